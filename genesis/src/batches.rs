@@ -9,10 +9,11 @@
 //! 4. They raise the threshold.
 //! 5. They vote to replace the derived keys with the real ones.
 
+use ledger_types::family::Context as _;
 use ledger_types::hash::sha512_256;
 use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, PROTOCOL, TOPOLOGY};
 use ledger_types::signature::Curve;
-use ledger_types::{Batch, ConfigHash, Lineage, NetworkId, PrivateKey, Topology, Verified};
+use ledger_types::{Batch, ConfigHash, Lineage, NetworkId, PrivateKey, Protocol, Topology, Verified};
 use txfamilies::settings::{proposal_id, propose, vote};
 use txfamilies::{MemoryContext, UnsignedTransaction, batch_of, registry};
 
@@ -33,6 +34,8 @@ pub struct Genesis {
     pub cfg_hash: ConfigHash,
     /// The time of block 0, in milliseconds since 1970.
     pub time_ms: u64,
+    /// The rules for block 1.
+    pub protocol: Protocol,
     /// The batches of block 0, in order. Each is valid in the state produced by the previous ones.
     pub batches: Vec<Verified<Batch>>,
 }
@@ -69,6 +72,7 @@ impl NetworkFile {
             topology: self.topology.clone(),
             cfg_hash: self.cfg_hash(),
             time_ms: self.time_ms,
+            protocol: context.protocol(),
             batches,
         })
     }
@@ -108,20 +112,19 @@ impl NetworkFile {
     }
 }
 
-/// Executes a batch under the protocol that the earlier batches have selected.
+/// Executes a batch, and then adopts the protocol that it selects.
 fn try_out(
     context: &mut MemoryContext,
     batch: &Batch,
     steps: &[GenesisTransaction],
 ) -> Result<(), NetworkFileError> {
-    context.begin_block().map_err(|unknown| NetworkFileError::Protocol { protocol: unknown.needed })?;
     for (transaction, step) in batch.transactions.iter().zip(steps) {
         context.apply(&registry(), transaction).map_err(|error| NetworkFileError::Refused {
             setting: step.setting.clone(),
             message: error.to_string(),
         })?;
     }
-    Ok(())
+    context.begin_block().map_err(|unknown| NetworkFileError::Protocol { protocol: unknown.needed })
 }
 
 /// A key that can be derived by anyone who knows the network id.

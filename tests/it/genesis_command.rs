@@ -85,6 +85,7 @@ fn members_create_a_network_from_their_public_key_files() {
     let shown_one = home.dgt(["genesis", "show", "one.toml"]).ok();
     assert_eq!(shown(&shown_one, "may be down"), "c1: 1 of 4");
     assert_eq!(shown(&shown_one, "name"), "banks");
+    assert_eq!(shown(&shown_one, "protocol"), "3");
     assert!(shown(&shown_one, "time").starts_with("20"), "{shown_one}");
     let text = std::fs::read_to_string(home.scratch("one.toml")).unwrap();
     assert!(text.contains("approval_threshold = 3") && text.contains("protocol = 3"), "{text}");

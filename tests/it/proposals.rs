@@ -66,6 +66,9 @@ fn a_mistyped_key_is_applied_with_a_warning() {
         warnings("dgt.colour=red"),
         "warning: this version of dgt ignores the setting \"dgt.colour\"\n"
     );
+    for slip in ["protocol=3", "dgt_protocol=3", "dtg.protocol=3"] {
+        assert!(warnings(slip).ends_with("; did you mean dgt.protocol?\n"), "{slip}");
+    }
     assert_eq!(warnings("dgt.consensus.delta_max_ms=5000"), "");
     assert_eq!(warnings("example.colour=red"), "");
 }

@@ -19,6 +19,8 @@ use txfamilies::{UnsignedTransaction, sign_batch};
 
 use crate::execution::protocol_2;
 
+const ADMIN_KEY: &str = "net/keys/admin.priv";
+
 /// A client that submits batches continuously, but not to the node that is about to stop.
 struct Writing<'a> {
     nodes: &'a [Client],
@@ -118,15 +120,7 @@ impl Upgrade<'_> {
 
     fn propose(&self, setting: &str) -> Ran {
         let url = self.writing.nodes[1].url();
-        self.network.home(1).dgt([
-            "proposal",
-            "create",
-            setting,
-            "--key",
-            "net/keys/admin.priv",
-            "--url",
-            url,
-        ])
+        self.network.home(1).dgt(["proposal", "create", setting, "--key", ADMIN_KEY, "--url", url])
     }
 }
 
@@ -142,6 +136,10 @@ fn the_previous_release_is_upgraded_under_load_and_adopts_protocol_3() {
         let old = upgrade.writing.nodes[3].url();
         let found = run(home.command().args(["doctor", "--other", old, "--home"]).arg(home.path())).stdout;
         assert!(found.contains(&format!("{old} has version 0.1.0")), "{found}");
+
+        let early =
+            home.dgt(["proposal", "create", "dgt.protocol=3", "--key", ADMIN_KEY, "--url", old]).failed(1);
+        assert!(early.contains("the node has version 0.1.0"), "{early}");
 
         // The way back is open until the vote.
         upgrade.forward([2, 3]);

@@ -22,6 +22,7 @@ pub(super) fn run(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
         writeln!(out, "rollback    to height {}, block {}: network {id}", rollback.height, rollback.block)?;
     }
     writeln!(out, "time        {}", clock::utc(network.time_ms()))?;
+    writeln!(out, "protocol    {}", genesis.protocol)?;
     writeln!(out, "committee   {}", genesis.cfg_hash)?;
     writeln!(out, "block 0     {}", head.id)?;
     writeln!(out, "state root  {}", head.state_root)?;

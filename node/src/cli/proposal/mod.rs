@@ -26,6 +26,9 @@ use super::output::{Cell, Column, Format, List, ListStyle, Row, printable, shell
 use super::settings::read_setting;
 use super::submit::nonce;
 
+/// The version that both releases before protocol 3 report.
+const UP_TO_PROTOCOL_2: &str = "0.1.0";
+
 const COLUMNS: &[Column] = &[
     Column { key: "proposal_id", heading: "PROPOSAL_ID" },
     Column { key: "key", heading: "KEY" },
@@ -136,7 +139,8 @@ impl VoteChecks {
     /// Refuses a value of `dgt.protocol` that this build does not support. If that value were adopted, nodes running
     /// this build would stop, and no vote could undo that.
     ///
-    /// Also refuses to skip protocol 2. Protocol 1 would store the number, and stay in force.
+    /// Also refuses the vote if the node that takes it is known to be too old. And refuses to skip protocol 2: protocol 1
+    /// would store the number, and stay in force.
     fn check_protocol(&self, connection: &Connection, key: &str, value: &str) -> Result<()> {
         let number = match value.parse::<u64>() {
             Ok(number) if key == setting::PROTOCOL && !self.force => number,
@@ -148,8 +152,16 @@ impl VoteChecks {
             "this version of dgt supports {key} up to {newest}, so nodes running it would stop at the next \
              block. Upgrade all nodes to a version that supports {number}, or use --force"
         );
+        if number <= Protocol::V2.number() {
+            return Ok(());
+        }
         ensure!(
-            number <= Protocol::V2.number() || connection.protocol()? >= Protocol::V2,
+            connection.get("/status", &[])?["data"]["node"]["version"] != UP_TO_PROTOCOL_2,
+            "the node has version {UP_TO_PROTOCOL_2}, which does not support {key}={number}, so it would stop at the \
+             next block. Upgrade all nodes first, or use --force"
+        );
+        ensure!(
+            connection.protocol()? >= Protocol::V2,
             "the network runs protocol 1, where {key}={number} would have no effect. Vote for 2 first: \
              dgt proposal create {key}=2{}",
             connection.flag()
@@ -158,18 +170,21 @@ impl VoteChecks {
     }
 }
 
-/// Warns about an unknown `dgt.` setting. The network accepts any setting name, so a mistyped one would be adopted and
-/// silently have no effect.
+/// Warns about an unknown `dgt.` setting, and about a name that resembles a known one. The network accepts any setting
+/// name, so a mistyped one would be adopted and silently have no effect.
 fn warn_if_mistyped(key: &str) {
     let lower = key.to_ascii_lowercase();
-    if !lower.starts_with("dgt.") || setting::DGT_KEYS.contains(&key) {
+    if setting::DGT_KEYS.contains(&key) {
         return;
     }
     let similarity = |known: &str| strsim::normalized_levenshtein(&lower, known);
     let nearest = setting::DGT_KEYS
         .into_iter()
-        .filter(|known| strsim::levenshtein(&lower, known) <= 3)
+        .filter(|known| strsim::levenshtein(&lower, known) <= 3 || known.strip_prefix("dgt.") == Some(&lower))
         .max_by(|a, b| similarity(a).total_cmp(&similarity(b)));
+    if nearest.is_none() && !lower.starts_with("dgt.") {
+        return;
+    }
     let suggestion = nearest.map(|known| format!("; did you mean {known}?")).unwrap_or_default();
     eprintln!("warning: this version of dgt ignores the setting {key:?}{suggestion}");
 }
