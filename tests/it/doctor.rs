@@ -219,7 +219,7 @@ fn problems_with_settings_and_ports_are_found() {
         home.path().display(),
         ANY_PORTS.join(" ")
     );
-    let found = Found::read(&run(Command::new("sh").args(["-c", &script])));
+    let found = Found::read(&run(home.at_home("sh").args(["-c", &script])));
     assert_eq!(found.findings.len(), 1, "{:?}", found.findings);
     assert!(found.one("limits", "warning", &["limit on open files is 256"]).fix.contains("LimitNOFILE="));
 }

@@ -78,7 +78,12 @@ impl Home {
     /// Like [`Self::command`], for any program.
     pub fn at_home(&self, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new(program);
-        command.env("HOME", self.folder.path()).current_dir(self.folder.path()).env_remove("DGT_API_URL");
+        command.env("HOME", self.folder.path()).current_dir(self.folder.path());
+        // `dgt` would take the tests' variables for mistyped settings, and a developer's `DGT_HOME` for its folder.
+        for (name, _) in std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"DGT_"))
+        {
+            command.env_remove(name);
+        }
         command
     }
 
