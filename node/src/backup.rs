@@ -100,10 +100,8 @@ pub(crate) fn apply_runs(
         let Some(run) = reader.fetch(Duration::ZERO).result.map_err(|reason| anyhow!(reason))?.run else {
             break;
         };
-        let executed =
-            run.blocks().iter().map(|block| ledger.replay(block)).collect::<Result<Vec<_>, _>>()?;
         certificates.write(&run)?;
-        ledger.commit(&executed)?;
+        ledger.append(run.blocks(), |_| ())?;
     }
     let height = ledger.sync()?;
     ensure!(

@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use ledger_types::Block;
+
 use super::{Ledger, LedgerError, records};
 use crate::execute::Executed;
 use crate::index::SLICES;
@@ -17,8 +19,10 @@ const BLOCKS_PER_WRITE: usize = 32;
 /// Blocks are added to a write until it contains this many transactions. Larger writes would barely reduce the cost per
 /// transaction, and would need a lot of free disk space at once.
 const TRANSACTIONS_PER_WRITE: u64 = 2_000;
-/// A write also ends once its blocks reach this total size.
+/// A write also ends once its blocks and their receipts reach this total size.
 const BYTES_PER_WRITE: usize = 4 << 20;
+/// [`Ledger::append`] commits whenever the executed blocks take this much memory.
+const UNCOMMITTED_BYTES: usize = 32 << 20;
 const _: () =
     assert!(BLOCKS_PER_WRITE as u64 <= SLICES, "a write must include each index slice at most once");
 
@@ -45,6 +49,36 @@ impl Ledger {
         }
         let committed = last.header().height;
         self.executed.lock().retain(|_, executed| executed.header().height > committed);
+        Ok(())
+    }
+
+    /// Executes and commits final blocks, in order, on top of the head, and calls `committed` with each group that has
+    /// become readable. If a block cannot be executed, those before it are still committed.
+    pub fn append(&self, blocks: &[Block], mut committed: impl FnMut(&[Block])) -> Result<(), LedgerError> {
+        let mut rest = blocks;
+        while !rest.is_empty() {
+            let mut executed = Vec::new();
+            let replayed = self.replay_first(rest, &mut executed);
+            self.commit(&executed)?;
+            let (group, behind) = rest.split_at(executed.len());
+            committed(group);
+            replayed?;
+            rest = behind;
+        }
+        Ok(())
+    }
+
+    /// Executes blocks until they reach [`UNCOMMITTED_BYTES`].
+    fn replay_first(&self, blocks: &[Block], executed: &mut Vec<Arc<Executed>>) -> Result<(), LedgerError> {
+        let mut bytes = 0;
+        for block in blocks {
+            let next = self.replay(block)?;
+            bytes += next.memory_bytes();
+            executed.push(next);
+            if bytes >= UNCOMMITTED_BYTES {
+                break;
+            }
+        }
         Ok(())
     }
 
@@ -115,7 +149,7 @@ fn blocks_of_next_write(blocks: &[Arc<Executed>]) -> usize {
     let mut bytes = 0;
     let is_full = blocks.iter().take(BLOCKS_PER_WRITE).position(|executed| {
         transactions += u64::from(executed.header().receipt_count);
-        bytes += executed.body().len();
+        bytes += executed.stored_bytes();
         transactions >= TRANSACTIONS_PER_WRITE || bytes >= BYTES_PER_WRITE
     });
     is_full.map_or(blocks.len().min(BLOCKS_PER_WRITE), |last| last + 1)

@@ -55,6 +55,17 @@ impl Executed {
         &self.receipts
     }
 
+    /// The size of the body and the receipts.
+    pub(crate) fn stored_bytes(&self) -> usize {
+        self.body.len() + self.receipts.iter().map(|(_, receipt)| receipt.len()).sum::<usize>()
+    }
+
+    /// Roughly the memory that the block takes until it is committed. It can be a hundred times the size of the body.
+    pub fn memory_bytes(&self) -> usize {
+        let values: usize = self.effects.changes.values().flatten().map(Bytes::len).sum();
+        self.stored_bytes() + values + self.tree.memory_bytes()
+    }
+
     /// How many versions of the state the network keeps as of this block; `None` means all.
     pub(crate) fn keep_versions(&self) -> Option<NonZeroU64> {
         self.keep_versions

@@ -56,6 +56,11 @@ impl TreeUpdate {
         Some(&self.records[self.nodes[at].1.clone()])
     }
 
+    /// The memory that the new nodes take.
+    pub(crate) fn memory_bytes(&self) -> usize {
+        self.records.len() + size_of_val(&self.nodes[..]) + size_of_val(&self.branches[..])
+    }
+
     pub(crate) fn top(&self) -> impl Iterator<Item = (&NodeKey, &Branch)> {
         self.top.iter().map(|(key, at)| (key, &self.branches[*at]))
     }

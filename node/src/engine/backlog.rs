@@ -7,32 +7,36 @@ use parking_lot::{Condvar, Mutex};
 
 use crate::fault::Fault;
 
-/// The number of unwritten final blocks at which execution pauses.
-const BLOCKS: usize = 128;
+/// The memory of unwritten final blocks at which execution pauses.
+const BYTES: usize = 128 << 20;
+/// A smaller block counts as this large, because each waiting block also makes every read of the state slower.
+const LEAST_BLOCK_BYTES: usize = 1 << 20;
 /// How often a waiting executor checks that the committer is still running.
 const LOOK: Duration = Duration::from_millis(200);
 
 #[derive(Default)]
 pub(super) struct Backlog {
-    blocks: Mutex<usize>,
+    bytes: Mutex<usize>,
     shrank: Condvar,
 }
 
 impl Backlog {
-    pub(super) fn add(&self) {
-        *self.blocks.lock() += 1;
+    /// Adds a block that takes this much memory.
+    pub(super) fn add(&self, bytes: usize) {
+        *self.bytes.lock() += bytes.max(LEAST_BLOCK_BYTES);
     }
 
-    pub(super) fn remove(&self, blocks: usize) {
-        *self.blocks.lock() -= blocks;
+    /// Removes a block that was added with this size.
+    pub(super) fn remove(&self, bytes: usize) {
+        *self.bytes.lock() -= bytes.max(LEAST_BLOCK_BYTES);
         self.shrank.notify_all();
     }
 
-    /// Waits until the committer's backlog is below `BLOCKS`, or the committer has stopped.
+    /// Waits until the committer's backlog is below `BYTES`, or the committer has stopped.
     pub(super) fn wait(&self, fault: &Fault) {
-        let mut blocks = self.blocks.lock();
-        while *blocks >= BLOCKS && fault.get().is_none() {
-            self.shrank.wait_for(&mut blocks, LOOK);
+        let mut bytes = self.bytes.lock();
+        while *bytes >= BYTES && fault.get().is_none() {
+            self.shrank.wait_for(&mut bytes, LOOK);
         }
     }
 }
@@ -57,12 +61,15 @@ mod tests {
             told
         };
         backlog.wait(&fault);
-        (0..BLOCKS).for_each(|_| backlog.add());
-        let told = waits();
-        assert_eq!(told.recv_timeout(2 * LOOK), Err(RecvTimeoutError::Timeout));
-        backlog.remove(1);
-        told.recv_timeout(Duration::from_secs(20)).expect("the wait should end once there is room");
-        backlog.add();
+        for (blocks, bytes) in [(128, 300), (8, 16 << 20)] {
+            (0..blocks).for_each(|_| backlog.add(bytes));
+            let told = waits();
+            assert_eq!(told.recv_timeout(2 * LOOK), Err(RecvTimeoutError::Timeout), "{blocks} blocks");
+            backlog.remove(bytes);
+            told.recv_timeout(Duration::from_secs(20)).expect("the wait should end once there is room");
+            (1..blocks).for_each(|_| backlog.remove(bytes));
+        }
+        backlog.add(BYTES);
         let told = waits();
         fault.set("no room".to_owned());
         told.recv_timeout(Duration::from_secs(20)).expect("the wait should end after a fault");

@@ -29,6 +29,8 @@ const QUIET: Duration = Duration::from_millis(200);
 pub(super) struct Decided {
     pub(super) block: BlockId,
     pub(super) height: u64,
+    /// The size with which the block was added to the backlog.
+    pub(super) bytes: usize,
     /// When the finalization became durable.
     pub(super) at: Instant,
 }
@@ -88,7 +90,7 @@ impl Committer {
             })
             .collect::<Result<_, _>>()?;
         self.ledger.commit(&blocks)?;
-        self.backlog.remove(blocks.len());
+        decided.iter().for_each(|decided| self.backlog.remove(decided.bytes));
         decided.iter().for_each(|decided| self.pipeline.stage(Stage::Commit, decided.at.elapsed()));
         blocks.iter().for_each(|executed| self.count(executed.block()));
         // Remove the batches from the pool only after their block is readable. Otherwise a client could briefly see the

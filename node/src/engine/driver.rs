@@ -163,8 +163,9 @@ impl Driver {
                 }
                 Effect::CheckStored { header, body } => self.give(Task::CheckStored { header, body })?,
                 Effect::Commit { block, header, certificate: _ } => {
-                    self.backlog.add();
-                    let decided = Decided { block, height: header.height, at: Instant::now() };
+                    let bytes = self.ledger.executed(&block).map_or(0, |executed| executed.memory_bytes());
+                    self.backlog.add(bytes);
+                    let decided = Decided { block, height: header.height, bytes, at: Instant::now() };
                     self.decided.send(decided).context("the commit thread has stopped")?;
                 }
                 Effect::Abandon { block } => self.ledger.forget(&block),

@@ -78,19 +78,16 @@ impl Applier {
 
     /// Executes and commits a run. If a block cannot be executed, those before it are still committed.
     fn apply(&mut self, run: &VerifiedRun) -> Result<(), LedgerError> {
-        let mut executed = Vec::new();
-        let replayed =
-            run.blocks().iter().try_for_each(|block| self.ledger.replay(block).map(|it| executed.push(it)));
         // Write the certificates first, so that a crash cannot leave a block without its proof.
         self.certificates.write(run)?;
-        self.ledger.commit(&executed)?;
-        for block in executed.iter().map(|executed| executed.block()) {
-            self.pending.remove_decided(block);
-            self.pool.iter().for_each(|pool| pool.remove_decided(block));
-            self.pipeline.committed(CommitContents::of(block));
-        }
-        self.head.send_replace(self.ledger.head().height);
-        replayed?;
+        self.ledger.append(run.blocks(), |committed| {
+            for block in committed {
+                self.pending.remove_decided(block);
+                self.pool.iter().for_each(|pool| pool.remove_decided(block));
+                self.pipeline.committed(CommitContents::of(block));
+            }
+            self.head.send_replace(self.ledger.head().height);
+        })?;
         Ok(self.ledger.check_rules()?)
     }
 }
