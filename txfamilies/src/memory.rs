@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use ledger_types::family::{ApplyError, Context, ContextError, FamilyRegistry};
+use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, FamilyRegistry};
 use ledger_types::receipt::Event;
 use ledger_types::{Address, NetworkId, Protocol, Transaction, UnknownProtocol, limits, setting};
 
@@ -21,6 +21,7 @@ pub struct MemoryContext {
     outputs: Vec<String>,
     events: Vec<Event>,
     receipt_data: Vec<Bytes>,
+    decoded: DecodedValues,
 }
 
 impl MemoryContext {
@@ -143,6 +144,15 @@ impl Context for MemoryContext {
     fn setting(&mut self, key: &str) -> Result<Option<String>, ContextError> {
         let value = self.parent.get(&setting::address(key));
         Ok(value.and_then(|value| setting::value_of(key, value)))
+    }
+
+    /// Steps limit batches, and this context knows only transactions.
+    fn count_steps(&mut self, _: usize) -> Result<(), ContextError> {
+        Ok(())
+    }
+
+    fn decoded(&mut self) -> &mut DecodedValues {
+        &mut self.decoded
     }
 
     fn protocol(&self) -> Protocol {

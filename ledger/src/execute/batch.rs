@@ -4,22 +4,22 @@ use std::collections::HashSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use ledger_types::block::RejectionReason;
-use ledger_types::family::{ApplyError, ContextError};
+use ledger_types::family::{ApplyError, ContextError, DecodedValues};
 use ledger_types::receipt::Receipt;
 use ledger_types::{Batch, Hash, Protocol, Rejection, Transaction, TransactionId, limits};
 
-use super::context::{BadPrefix, TransactionContext};
-use super::effects::{BatchEffects, BatchResult, StateChanges};
+use super::context::{BadPrefix, BatchScope, TransactionContext};
+use super::effects::{BatchEffects, BatchResult, ReceiptList, StateChanges};
 use super::scope::{Before, BlockScope};
-use super::work::Work;
+use super::work::WorkMeter;
 use crate::store::StoreError;
 
 struct Execution<'a> {
     scope: &'a BlockScope<'a>,
     before: &'a Before<'a>,
-    effects: BatchEffects,
+    batch: BatchScope,
+    receipts: ReceiptList,
     contents: HashSet<Hash>,
-    work: Work,
 }
 
 /// Why a transaction, and with it the batch, is invalid.
@@ -54,10 +54,13 @@ impl From<StoreError> for Stop {
 impl BlockScope<'_> {
     /// Executes a batch. Fails only on a local storage fault; an invalid batch is reported in the result.
     pub(super) fn execute(&self, before: &Before<'_>, batch: &Batch) -> Result<BatchResult, StoreError> {
-        let (effects, contents, work) = Default::default();
-        let mut run = Execution { scope: self, before, effects, contents, work };
-        let verdict = run.apply_all(batch)?.map(|()| run.effects);
-        Ok(BatchResult { verdict, work: run.work })
+        let meter = WorkMeter::new(self.rules.protocol, batch);
+        let shared = BatchScope { changes: StateChanges::new(), meter, decoded: DecodedValues::default() };
+        let (receipts, contents) = Default::default();
+        let mut run = Execution { scope: self, before, batch: shared, receipts, contents };
+        let applied = run.apply_all(batch)?;
+        let verdict = applied.map(|()| BatchEffects { changes: run.batch.changes, receipts: run.receipts });
+        Ok(BatchResult { verdict, work: run.batch.meter.done() })
     }
 }
 
@@ -83,8 +86,8 @@ impl Execution<'_> {
         }
         for_each_transaction(batch, |earlier, next| {
             let (changes, receipt) = self.apply(earlier, next)?;
-            self.effects.changes.extend(changes);
-            self.effects.receipts.push(&receipt);
+            self.batch.changes.extend(changes);
+            self.receipts.push(&receipt);
             Ok(())
         })
     }
@@ -109,20 +112,19 @@ impl Execution<'_> {
             let message = format!("There is no transaction family {name} {version}");
             return Err(Invalid::new(RejectionReason::UnknownFamily, message).into());
         };
-        let below = (&self.effects.changes, self.before);
+        let below = (&mut self.batch, self.before);
         let mut context =
-            TransactionContext::new(transaction, below, self.scope).map_err(|BadPrefix(text)| {
+            TransactionContext::new(family, transaction, below, self.scope).map_err(|BadPrefix(text)| {
                 let message = format!("Invalid address in inputs or outputs: '{text}'");
                 Invalid::new(RejectionReason::BadAddress, message)
             })?;
         // A panic makes the transaction invalid but never stops the node. Any partial changes are dropped with the
         // context.
-        let applied = catch_unwind(AssertUnwindSafe(|| family.apply(transaction, &mut context)));
+        let applied = catch_unwind(AssertUnwindSafe(|| context.apply(transaction)));
         if let Some(fault) = context.take_fault() {
             return Err(Stop::Fault(fault));
         }
-        self.work += context.work();
-        if let Some(message) = self.work.excess(Work::limit(self.scope.rules.protocol)) {
+        if let Some(message) = context.settle_work() {
             return Err(Invalid::new(RejectionReason::Limit, message).into());
         }
         match applied {

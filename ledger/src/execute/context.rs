@@ -2,29 +2,36 @@
 //! the changes made earlier in the batch and in the block.
 
 use bytes::Bytes;
-use ledger_types::family::{Context, ContextError};
+use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, TransactionFamily};
 use ledger_types::ids::ParseIdError;
 use ledger_types::receipt::{Event, Receipt, StateChange};
 use ledger_types::{Address, AddressPrefix, NetworkId, Protocol, Transaction, limits};
 
 use super::effects::StateChanges;
 use super::scope::{Before, BlockScope};
-use super::work::Work;
+use super::work::WorkMeter;
 use crate::store::StoreError;
 
+/// What the transactions of one batch share.
+pub(super) struct BatchScope {
+    /// The state changes made by the batch's earlier transactions.
+    pub(super) changes: StateChanges,
+    pub(super) meter: WorkMeter,
+    pub(super) decoded: DecodedValues,
+}
+
 pub(super) struct TransactionContext<'a> {
+    family: &'a dyn TransactionFamily,
     /// All inputs, followed by all outputs.
     declared: Vec<AddressPrefix>,
     input_count: usize,
-    /// The state changes made by the batch's earlier transactions.
-    batch: &'a StateChanges,
+    batch: &'a mut BatchScope,
     before: &'a Before<'a>,
     scope: &'a BlockScope<'a>,
     changes: StateChanges,
     events: Vec<Event>,
     data: Vec<Bytes>,
     receipt_bytes: usize,
-    read_bytes: usize,
     fault: Option<StoreError>,
 }
 
@@ -34,8 +41,9 @@ pub(super) struct BadPrefix(pub(super) String);
 
 impl<'a> TransactionContext<'a> {
     pub(super) fn new(
+        family: &'a dyn TransactionFamily,
         transaction: &Transaction,
-        (batch, before): (&'a StateChanges, &'a Before<'a>),
+        (batch, before): (&'a mut BatchScope, &'a Before<'a>),
         scope: &'a BlockScope<'a>,
     ) -> Result<Self, BadPrefix> {
         let inputs = &transaction.header.inputs;
@@ -45,6 +53,7 @@ impl<'a> TransactionContext<'a> {
             declared.push(text.parse().map_err(|_: ParseIdError| BadPrefix(text.clone()))?);
         }
         Ok(Self {
+            family,
             declared,
             input_count: inputs.len(),
             batch,
@@ -54,9 +63,14 @@ impl<'a> TransactionContext<'a> {
             events: Vec::new(),
             data: Vec::new(),
             receipt_bytes: 0,
-            read_bytes: 0,
             fault: None,
         })
+    }
+
+    /// Runs the family, unless the batch has too few steps left to decode the payload.
+    pub(super) fn apply(&mut self, transaction: &Transaction) -> Result<(), ApplyError> {
+        self.count_decoding(transaction.payload.len())?;
+        self.family.apply(transaction, self)
     }
 
     /// The storage fault that a read encountered, if any. A fault must abort the block's execution, regardless of how
@@ -65,8 +79,12 @@ impl<'a> TransactionContext<'a> {
         self.fault.take()
     }
 
-    pub(super) fn work(&self) -> Work {
-        Work::of(self.changes.values(), self.read_bytes)
+    /// Adds the transaction's writes to the batch's work. Returns the rejection message if the batch has passed a limit,
+    /// regardless of how the family handled the error.
+    pub(super) fn settle_work(&mut self) -> Option<String> {
+        let value_bytes = self.changes.values().flatten().map(Bytes::len).sum();
+        self.batch.meter.count_writes(self.changes.len(), value_bytes, self.receipt_bytes);
+        self.batch.meter.excess()
     }
 
     /// The transaction's changes and its receipt. The receipt lists the set operations first and then the deletes. Both
@@ -93,6 +111,10 @@ impl<'a> TransactionContext<'a> {
         })
     }
 
+    fn count_decoding(&mut self, bytes: usize) -> Result<(), ContextError> {
+        self.count_steps(self.family.steps_per_byte().saturating_mul(bytes))
+    }
+
     fn grow_receipt(&mut self, bytes: usize) -> Result<(), ContextError> {
         self.receipt_bytes = self.receipt_bytes.saturating_add(bytes);
         if self.receipt_bytes > limits::RECEIPT_BYTES {
@@ -117,13 +139,17 @@ impl Context for TransactionContext<'_> {
             return Err(ContextError::GetUnauthorized(*address));
         }
         let of_block = self.before.block.iter().map(|effects| &effects.changes);
-        let changed =
-            [&self.changes, self.batch].into_iter().chain(of_block).find_map(|changes| changes.get(address));
+        let changed = [&self.changes, &self.batch.changes]
+            .into_iter()
+            .chain(of_block)
+            .find_map(|changes| changes.get(address));
         let value = match changed {
             Some(value) => value.clone(),
             None => self.read(self.before.past.state(address))?,
         };
-        self.read_bytes += value.as_ref().map_or(0, Bytes::len);
+        let bytes = value.as_ref().map_or(0, Bytes::len);
+        self.batch.meter.count_read(bytes);
+        self.count_decoding(bytes)?;
         Ok(value)
     }
 
@@ -170,7 +196,20 @@ impl Context for TransactionContext<'_> {
     }
 
     fn setting(&mut self, key: &str) -> Result<Option<String>, ContextError> {
-        self.read(self.before.past.setting(key))
+        let value = self.read(self.before.past.setting(key))?;
+        self.count_decoding(value.as_ref().map_or(0, String::len))?;
+        Ok(value)
+    }
+
+    fn count_steps(&mut self, steps: usize) -> Result<(), ContextError> {
+        match self.batch.meter.count_steps(steps) {
+            true => Ok(()),
+            false => Err(ContextError::Limit { what: "computation", limit: limits::STEPS }),
+        }
+    }
+
+    fn decoded(&mut self) -> &mut DecodedValues {
+        &mut self.batch.decoded
     }
 
     fn protocol(&self) -> Protocol {

@@ -21,7 +21,6 @@ pub(super) struct BatchResult {
     pub(super) work: Work,
 }
 
-#[derive(Default)]
 pub(super) struct BatchEffects {
     pub(super) changes: StateChanges,
     pub(super) receipts: ReceiptList,

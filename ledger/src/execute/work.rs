@@ -1,22 +1,25 @@
-//! Measures the work of executing batches in terms of state accesses. The block size limit alone does not bound this
-//! work: an 8 MiB block of small rows would cause 400,000 state changes, which would take every node seconds to
-//! execute.
+//! Measures the work of executing batches: state accesses and, from protocol 3 on, steps of computation. The block size
+//! limit alone does not bound this work: an 8 MiB block of small rows would cause 400,000 state changes, and a small
+//! transaction can make a family decode and rewrite a large value.
 
 use std::ops::AddAssign;
 
-use bytes::Bytes;
-use ledger_types::{Protocol, limits};
+use ledger_types::{Batch, Protocol, limits};
+
+/// A byte that is written is encoded, copied into the receipt, and hashed there and in the state tree.
+const STEPS_PER_WRITTEN_BYTE: usize = 4;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Work {
     changes: usize,
     written_bytes: usize,
     read_bytes: usize,
+    steps: usize,
 }
 
 impl Work {
     pub(super) const UNLIMITED: Self =
-        Self { changes: usize::MAX, written_bytes: usize::MAX, read_bytes: usize::MAX };
+        Self { changes: usize::MAX, written_bytes: usize::MAX, read_bytes: usize::MAX, steps: usize::MAX };
 
     /// The work limit. No single batch may exceed it, and a block is full once its total work reaches it.
     pub(super) fn limit(protocol: Protocol) -> Self {
@@ -27,18 +30,7 @@ impl Work {
             changes: limits::STATE_CHANGES,
             written_bytes: limits::STATE_CHANGE_BYTES,
             read_bytes: limits::STATE_READ_BYTES,
-        }
-    }
-
-    /// The work of one transaction. A transaction counts as at least one change. In `written`, `None` is a delete.
-    pub(super) fn of<'a>(
-        written: impl ExactSizeIterator<Item = &'a Option<Bytes>>,
-        read_bytes: usize,
-    ) -> Self {
-        Self {
-            changes: written.len().max(1),
-            written_bytes: written.flatten().map(Bytes::len).sum(),
-            read_bytes,
+            steps: if protocol >= Protocol::V3 { limits::STEPS } else { usize::MAX },
         }
     }
 
@@ -51,19 +43,7 @@ impl Work {
         self.changes < limit.changes
             && self.written_bytes < limit.written_bytes
             && self.read_bytes < limit.read_bytes
-    }
-
-    /// The rejection message for a batch with this much work, or `None` if the work is within the limit.
-    pub(super) fn excess(self, limit: Self) -> Option<String> {
-        if self.changes > limit.changes {
-            Some(format!("The batch makes more than {} state changes", limit.changes))
-        } else if self.written_bytes > limit.written_bytes {
-            Some(format!("The batch writes more than {} bytes of state", limit.written_bytes))
-        } else if self.read_bytes > limit.read_bytes {
-            Some(format!("The batch reads more than {} bytes of state", limit.read_bytes))
-        } else {
-            None
-        }
+            && self.steps < limit.steps
     }
 }
 
@@ -72,5 +52,65 @@ impl AddAssign for Work {
         self.changes = self.changes.saturating_add(more.changes);
         self.written_bytes = self.written_bytes.saturating_add(more.written_bytes);
         self.read_bytes = self.read_bytes.saturating_add(more.read_bytes);
+        self.steps = self.steps.saturating_add(more.steps);
+    }
+}
+
+/// Counts the work of one batch against that batch's limit.
+pub(super) struct WorkMeter {
+    protocol: Protocol,
+    limit: Work,
+    done: Work,
+}
+
+impl WorkMeter {
+    pub(super) fn new(protocol: Protocol, batch: &Batch) -> Self {
+        let mut limit = Work::limit(protocol);
+        if protocol >= Protocol::V3 {
+            let for_size = limits::WRITTEN_BYTES_PER_BYTE.saturating_mul(batch.encoded_len());
+            limit.written_bytes =
+                limit.written_bytes.min(for_size.saturating_add(limits::WRITTEN_BYTES_PER_BATCH));
+        }
+        Self { protocol, limit, done: Work::default() }
+    }
+
+    pub(super) fn done(&self) -> Work {
+        self.done
+    }
+
+    /// Returns whether the steps are still within their limit.
+    pub(super) fn count_steps(&mut self, steps: usize) -> bool {
+        self.done += Work { steps, ..Work::default() };
+        self.done.steps <= self.limit.steps
+    }
+
+    pub(super) fn count_read(&mut self, read_bytes: usize) {
+        self.done += Work { read_bytes, ..Work::default() };
+    }
+
+    /// Counts what one transaction has written. A transaction counts as at least one change. `receipt_bytes` is the
+    /// size of its events and receipt data.
+    pub(super) fn count_writes(&mut self, changes: usize, value_bytes: usize, receipt_bytes: usize) {
+        let written_bytes = value_bytes + if self.protocol >= Protocol::V3 { receipt_bytes } else { 0 };
+        let steps = STEPS_PER_WRITTEN_BYTE.saturating_mul(written_bytes);
+        self.done += Work { changes: changes.max(1), written_bytes, read_bytes: 0, steps };
+    }
+
+    /// The rejection message for the batch, or `None` if its work is within the limit.
+    pub(super) fn excess(&self) -> Option<String> {
+        let Self { protocol, limit, done } = self;
+        if done.changes > limit.changes {
+            Some(format!("The batch makes more than {} state changes", limit.changes))
+        } else if done.written_bytes > limit.written_bytes && *protocol >= Protocol::V3 {
+            Some(format!("The batch writes more than the {} bytes that its size allows", limit.written_bytes))
+        } else if done.written_bytes > limit.written_bytes {
+            Some(format!("The batch writes more than {} bytes of state", limit.written_bytes))
+        } else if done.read_bytes > limit.read_bytes {
+            Some(format!("The batch reads more than {} bytes of state", limit.read_bytes))
+        } else if done.steps > limit.steps {
+            Some(format!("The batch takes more than {} steps to execute", limit.steps))
+        } else {
+            None
+        }
     }
 }

@@ -1,6 +1,10 @@
 //! The interface between the ledger and transaction families. A family sees only its transaction and a context: no
 //! files, network, clock, environment or randomness. It must compute with integers only.
 
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use bytes::Bytes;
 use thiserror::Error;
 
@@ -18,6 +22,12 @@ pub trait TransactionFamily: Send + Sync {
     /// as older releases of dgt treat it.
     fn since(&self) -> Protocol {
         Protocol::V1
+    }
+
+    /// The [steps](crate::limits::STEPS) that are counted for each byte of the payload and of what the family reads.
+    /// The default covers decoding them once. A family with a lower rate must [count](Context::count_steps) the rest.
+    fn steps_per_byte(&self) -> usize {
+        16
     }
 
     /// Applies one transaction. Its changes take effect only if the whole batch succeeds. An [`ApplyError`] makes
@@ -76,6 +86,13 @@ pub trait Context {
     /// regardless of execution order.
     fn setting(&mut self, key: &str) -> Result<Option<String>, ContextError>;
 
+    /// Counts [steps](crate::limits::STEPS) of computation that the bytes of payload and state do not cover. Fails
+    /// once the batch has passed its limit.
+    fn count_steps(&mut self, steps: usize) -> Result<(), ContextError>;
+
+    /// The state values that the batch's transactions have decoded so far.
+    fn decoded(&mut self) -> &mut DecodedValues;
+
     /// The rules by which the block is executed.
     fn protocol(&self) -> Protocol;
 
@@ -84,6 +101,28 @@ pub trait Context {
 
     /// The block's time in milliseconds since 1970. A family has no other clock.
     fn block_time_ms(&self) -> u64;
+}
+
+/// Spares a batch from decoding the same large value in each transaction. It begins empty with each batch, so the steps
+/// that it saves are the same on every node, however the block is executed.
+#[derive(Clone, Debug, Default)]
+pub struct DecodedValues(BTreeMap<Address, (Bytes, Arc<dyn Any + Send + Sync>)>);
+
+impl DecodedValues {
+    /// Bounds the memory. It affects the steps of a batch, so changing it requires a new protocol version.
+    const ADDRESSES: usize = 64;
+
+    /// What was decoded from the value at this address, unless the value has changed since.
+    pub fn get<T: Any + Send + Sync>(&self, address: &Address, value: &Bytes) -> Option<Arc<T>> {
+        let (_, decoded) = self.0.get(address).filter(|(known, _)| known == value)?;
+        decoded.clone().downcast().ok()
+    }
+
+    pub fn insert(&mut self, address: Address, value: Bytes, decoded: Arc<dyn Any + Send + Sync>) {
+        if self.0.len() < Self::ADDRESSES || self.0.contains_key(&address) {
+            self.0.insert(address, (value, decoded));
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]

@@ -21,6 +21,14 @@ pub const STATE_CHANGES: usize = 10_000;
 pub const STATE_CHANGE_BYTES: usize = 16 * 1024 * 1024;
 /// Like [`STATE_CHANGES`], but for the total size of the values read.
 pub const STATE_READ_BYTES: usize = 128 * 1024 * 1024;
+/// Like [`STATE_CHANGES`], but for computation, under protocol 3 and later. A step is about a nanosecond in a release
+/// build. Steps are counted, never timed, so all nodes get the same number.
+pub const STEPS: usize = 250_000_000;
+/// Under protocol 3 and later, a batch may write this many bytes of state, events and receipt data, plus
+/// [`WRITTEN_BYTES_PER_BYTE`] times its own size, and at most [`STATE_CHANGE_BYTES`]. This much lets even the smallest
+/// transaction rewrite two values of the largest size, as a vote or a payment may have to.
+pub const WRITTEN_BYTES_PER_BATCH: usize = 2 * STATE_VALUE_BYTES;
+pub const WRITTEN_BYTES_PER_BYTE: usize = 16;
 /// The maximum total size of a block's entries, and therefore also of a single batch.
 pub const BLOCK_BYTES: usize = 8 * 1024 * 1024;
 /// The maximum total size of the batches in the pool.

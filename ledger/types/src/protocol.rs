@@ -16,7 +16,8 @@ pub enum Protocol {
     /// Adds committee changes, signer permissions, more transaction families, indefinite-length CBOR in payloads, and
     /// the setting values that Sawtooth documents.
     V2,
-    /// The same results as V2, except that the next version is 4.
+    /// Adds to V2:
+    /// - limits on the steps of a batch and of a block, and a limit on a batch's writes that depends on its size.
     V3,
 }
 

@@ -46,7 +46,7 @@ impl TransactionFamily for Probe {
             names: &["probe"],
             version: "1.0",
             namespaces: &["f00d00"],
-            commands: &["panic", "delete", "value", "events", "data", "put"],
+            commands: &["panic", "delete", "value", "events", "data", "note", "put"],
         }
     }
 
@@ -62,6 +62,7 @@ impl TransactionFamily for Probe {
             b"events" => (0..=limits::EVENTS_PER_TRANSACTION)
                 .try_for_each(|_| Ok(context.add_event("", Vec::new(), Bytes::new())?)),
             b"data" => Ok(context.add_receipt_data(vec![0; limits::RECEIPT_BYTES].into())?),
+            b"note" => Ok(context.add_receipt_data(vec![0; limits::RECEIPT_BYTES / 2].into())?),
             [b'p', b'u', b't', put @ ..] => {
                 let (address, value) = put.split_first_chunk().unwrap();
                 Ok(context.set(Address(*address), Bytes::copy_from_slice(value))?)
@@ -100,8 +101,13 @@ impl Chain {
 
     /// Like [`Chain::new`], for a network that started with protocol version 1.
     pub(crate) fn with_first_protocol() -> Self {
+        Self::with_protocol(None)
+    }
+
+    /// Like [`Chain::new`], for a network whose file has this protocol.
+    pub(crate) fn with_protocol(protocol: Option<u64>) -> Self {
         let new = new_network();
-        let settings = NetworkSettings { protocol: None, ..new.settings().clone() };
+        let settings = NetworkSettings { protocol, ..new.settings().clone() };
         let clusters = new.topology().clusters().to_vec();
         Self::of(&NetworkFile::new(new.name(), TIME_MS, settings, clusters).unwrap())
     }
@@ -303,7 +309,7 @@ impl Chain {
         self.ledger = None;
     }
 
-    fn ledger(&self) -> &Ledger {
+    pub(crate) fn ledger(&self) -> &Ledger {
         self.ledger.as_ref().expect("the chain should be open")
     }
 

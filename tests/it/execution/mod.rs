@@ -6,6 +6,7 @@ mod containers;
 mod permissions;
 pub(crate) mod protocol_2;
 mod rejections;
+mod work;
 
 use chain::{Chain, PROBE_ADDRESS, probe};
 use ledger::LedgerError;

@@ -4,6 +4,7 @@
 //! result, the limit on a block's state changes also limits how many rows the block can read.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::{Address, Protocol, Transaction, TransactionId, setting};
@@ -14,8 +15,8 @@ use super::identifier::Identifier;
 use super::payload::{Alteration, FAMILY, Payload, VERSION, Verb};
 use super::schema::{RowError, TableSchema, position_in};
 use super::stored::{DefinitionSlot, StoredRow};
-use super::timestamp;
 use super::value::Row;
+use super::{steps, timestamp};
 use crate::settings::authorized_keys;
 
 #[derive(Clone, Copy, Debug)]
@@ -35,15 +36,23 @@ impl TransactionFamily for ContainerFamily {
         Protocol::V2
     }
 
+    fn steps_per_byte(&self) -> usize {
+        steps::PER_BYTE
+    }
+
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
         let Payload { name, verb, of, until_ms } = Payload::decode(&transaction.payload)
             .map_err(|reason| ApplyError::Invalid(format!("invalid payload: {reason}")))?;
+        context.count_steps(steps::of_verb(&verb))?;
         let now_ms = context.block_time_ms();
         if let Some(until_ms) = until_ms.filter(|until_ms| *until_ms < now_ms) {
             let until = timestamp::format(until_ms.cast_signed());
             return reject(format!("the transaction was valid only until {until}"));
         }
-        let mut access = ContainerAccess { context, transaction, name, of, now_ms, seen: BTreeSet::new() };
+        let slot = read_slot(context, name.address())?;
+        let slot = slot.as_deref();
+        let mut access =
+            ContainerAccess { context, transaction, name, slot, of, now_ms, seen: BTreeSet::new() };
         match verb {
             Verb::Create(schema, options) => access.create(schema, options),
             Verb::Put(rows) => access.put(rows),
@@ -55,11 +64,25 @@ impl TransactionFamily for ContainerFamily {
     }
 }
 
+/// Reads the value at a definition's address. Decoding a wide definition takes a hundred times as long as putting a row,
+/// so a batch decodes it again only if it has changed.
+fn read_slot(context: &mut dyn Context, address: Address) -> Result<Option<Arc<DefinitionSlot>>, ApplyError> {
+    let Some(value) = context.get(&address)? else { return Ok(None) };
+    if let Some(slot) = context.decoded().get(&address, &value) {
+        return Ok(Some(slot));
+    }
+    let slot = Arc::new(DefinitionSlot::decode(&value).map_err(|reason| invalid_state(&address, &reason))?);
+    context.count_steps(steps::of_slot(&slot))?;
+    context.decoded().insert(address, value, slot.clone());
+    Ok(Some(slot))
+}
+
 /// Gives one transaction access to the container named in its payload.
 struct ContainerAccess<'a> {
     context: &'a mut dyn Context,
     transaction: &'a Transaction,
     name: Identifier,
+    slot: Option<&'a DefinitionSlot>,
     of: Option<TransactionId>,
     now_ms: u64,
     /// The addresses of the rows that the transaction has referred to so far.
@@ -74,12 +97,12 @@ enum Privilege {
     Admin,
 }
 
-impl ContainerAccess<'_> {
+impl<'a> ContainerAccess<'a> {
     fn create(&mut self, schema: TableSchema, options: TableOptions) -> Result<(), ApplyError> {
         let name = self.name.clone();
-        let drops = match self.slot()? {
+        let drops = match self.slot {
             None => 0,
-            Some(DefinitionSlot::Dropped { drops, .. }) => drops,
+            Some(DefinitionSlot::Dropped { drops, .. }) => *drops,
             Some(live) if *live.name() == name => return reject(format!("container {name} already exists")),
             Some(live) => return reject(format!("container {} has the same address as {name}", live.name())),
         };
@@ -97,7 +120,7 @@ impl ContainerAccess<'_> {
             let invalid = |error: RowError| ApplyError::Invalid(error.at(format_args!("row {number}")));
             let values = definition.schema.check_row(row).map_err(invalid)?;
             definition.check_time(&values, self.now_ms).map_err(invalid)?;
-            let (address, old) = self.find(&definition, &definition.schema.key_of(&values), number)?;
+            let (address, old) = self.find(definition, &definition.schema.key_of(&values), number)?;
             self.check_distinct(address, number)?;
             if definition.options.insert_only && old.is_some_and(|old| old != values) {
                 let name = &self.name;
@@ -118,7 +141,7 @@ impl ContainerAccess<'_> {
         for (number, key) in (1..).zip(keys) {
             let invalid = |error: RowError| ApplyError::Invalid(error.at(format_args!("row {number}")));
             let key = definition.schema.check_key(key).map_err(invalid)?;
-            let (address, _) = self.find(&definition, &key, number)?;
+            let (address, _) = self.find(definition, &key, number)?;
             self.check_distinct(address, number)?;
             self.context.delete(address)?;
         }
@@ -126,8 +149,11 @@ impl ContainerAccess<'_> {
     }
 
     fn alter(&mut self, alteration: Alteration) -> Result<(), ApplyError> {
-        let (mut definition, privilege) = self.owned()?;
-        definition.schema = altered(&definition.schema, &alteration).map_err(ApplyError::Invalid)?;
+        let (old, privilege) = self.owned()?;
+        self.context.count_steps(steps::of_alteration(&old.schema, &alteration))?;
+        let schema = altered(&old.schema, &alteration).map_err(ApplyError::Invalid)?;
+        let mut definition =
+            Definition { schema, name: old.name.clone(), options: old.options.clone(), ..*old };
         if let Some(keep_ms) = alteration.keep_ms {
             let shrinks = keep_ms.unwrap_or(u64::MAX) < definition.options.keep_ms.unwrap_or(u64::MAX);
             if shrinks && definition.options.insert_only && privilege != Privilege::Admin {
@@ -150,20 +176,20 @@ impl ContainerAccess<'_> {
         if options.insert_only && privilege != Privilege::Admin {
             return reject(format!("{name} is insert-only, so it cannot be dropped"));
         }
-        self.set(name.address(), &DefinitionSlot::Dropped { name, drops: drops + 1 }.encode())
+        self.set(name.address(), &DefinitionSlot::Dropped { name: name.clone(), drops: drops + 1 }.encode())
     }
 
     /// Deletes the listed rows. The client must supply the list, because finding the rows during execution would mean
     /// scanning past every row ever deleted.
     fn sweep(&mut self, rows: &[RowSuffix]) -> Result<(), ApplyError> {
-        let slot = self.slot()?.ok_or_else(|| self.unknown())?;
+        let slot = self.slot.ok_or_else(|| self.unknown())?;
         for (number, suffix) in (1..).zip(rows) {
             let address = self.name.row_address(suffix);
             self.check_distinct(address, number)?;
             if is_definition_address(&address) {
                 return reject(format!("row {number}: not the address of a row"));
             }
-            if self.get(&address, StoredRow::decode)?.is_some_and(|row| slot.holds(&row, self.now_ms)) {
+            if self.row(&address)?.is_some_and(|row| slot.holds(&row, self.now_ms)) {
                 return reject(format!("row {number} has not expired"));
             }
             self.context.delete(address)?;
@@ -179,7 +205,7 @@ impl ContainerAccess<'_> {
         number: usize,
     ) -> Result<(Address, Option<Row>), ApplyError> {
         let address = definition.row_address(key);
-        let row = self.get(&address, StoredRow::decode)?.filter(|row| row.drops == definition.drops);
+        let row = self.row(&address)?.filter(|row| row.drops == definition.drops);
         if row.as_ref().is_some_and(|row| definition.schema.key_of(&row.values) != *key) {
             return reject(format!("row {number}: another key has the same address"));
         }
@@ -193,7 +219,7 @@ impl ContainerAccess<'_> {
         }
     }
 
-    fn writable(&mut self) -> Result<Definition, ApplyError> {
+    fn writable(&self) -> Result<&'a Definition, ApplyError> {
         let definition = self.definition()?;
         match definition.may_write(&self.transaction.signer) {
             true => Ok(definition),
@@ -201,7 +227,7 @@ impl ContainerAccess<'_> {
         }
     }
 
-    fn owned(&mut self) -> Result<(Definition, Privilege), ApplyError> {
+    fn owned(&mut self) -> Result<(&'a Definition, Privilege), ApplyError> {
         let definition = self.definition()?;
         let signer = self.transaction.signer;
         let admins = self.context.setting(setting::CONTAINER_ADMINS)?.unwrap_or_default();
@@ -214,26 +240,22 @@ impl ContainerAccess<'_> {
         }
     }
 
-    fn definition(&mut self) -> Result<Definition, ApplyError> {
-        let definition = self.slot()?.and_then(|slot| slot.definition_of(&self.name));
-        let definition = definition.ok_or_else(|| self.unknown())?;
+    fn definition(&self) -> Result<&'a Definition, ApplyError> {
+        let definition: &Definition = match self.slot {
+            Some(DefinitionSlot::Live(definition)) if definition.name == self.name => definition,
+            _ => return Err(self.unknown()),
+        };
         if self.of.is_some_and(|id| id != definition.id) {
             return reject(format!("the transaction was signed for another container named {}", self.name));
         }
         Ok(definition)
     }
 
-    fn slot(&mut self) -> Result<Option<DefinitionSlot>, ApplyError> {
-        self.get(&self.name.address(), DefinitionSlot::decode)
-    }
-
-    fn get<T>(
-        &mut self,
-        address: &Address,
-        decode: fn(&[u8]) -> Result<T, String>,
-    ) -> Result<Option<T>, ApplyError> {
-        let value = self.context.get(address)?.map(|value| decode(&value)).transpose();
-        value.map_err(|reason| ApplyError::Invalid(format!("invalid state at {address}: {reason}")))
+    fn row(&mut self, address: &Address) -> Result<Option<StoredRow>, ApplyError> {
+        let Some(value) = self.context.get(address)? else { return Ok(None) };
+        let row = StoredRow::decode(&value).map_err(|reason| invalid_state(address, &reason))?;
+        self.context.count_steps(steps::of_row(&row))?;
+        Ok(Some(row))
     }
 
     fn set(&mut self, address: Address, value: &[u8]) -> Result<(), ApplyError> {
@@ -259,6 +281,10 @@ fn altered(schema: &TableSchema, alteration: &Alteration) -> Result<TableSchema,
         columns.iter_mut().for_each(|column| column.indexed = indexed.contains(&column.name));
     }
     TableSchema::with_key_at(columns, schema.key().to_vec())
+}
+
+fn invalid_state(address: &Address, reason: &str) -> ApplyError {
+    ApplyError::Invalid(format!("invalid state at {address}: {reason}"))
 }
 
 fn reject<T>(message: String) -> Result<T, ApplyError> {

@@ -16,6 +16,7 @@ mod identifier;
 pub mod limits;
 mod payload;
 mod schema;
+mod steps;
 mod stored;
 pub mod timestamp;
 mod value;

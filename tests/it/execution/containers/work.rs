@@ -1,26 +1,51 @@
 //! Tests the limits on how much state a batch or a block may read and change.
 
+use std::time::Duration;
+
 use ledger_types::block::RejectionReason;
 use ledger_types::proto::client as proto;
 use query::TableLimits;
-use txfamilies::container::{Alteration, Value, Verb};
+use rustix::time::{ClockId, clock_gettime};
+use txfamilies::container::{Alteration, Column, ColumnType, Value, Verb};
 use txfamilies::sign_batch;
 
 use super::{Site, create, put_keys, transaction};
+use crate::execution::chain::Chain;
 use crate::execution::{alice, one, rejected};
 
 fn site() -> Site {
-    let mut site = Site::new(TableLimits::default());
+    site_with_protocol(3)
+}
+
+fn site_with_protocol(protocol: u64) -> Site {
+    let mut site = Site { chain: Chain::with_protocol(Some(protocol)), ..Site::new(TableLimits::default()) };
     ["a", "b"].into_iter().for_each(|name| site.commit(name, create("k LONG PRIMARY KEY")));
     site
 }
 
+/// Creates a container of 1,000 columns with the longest names.
+fn create_wide() -> Verb {
+    let columns: String = (1..1000).map(|index| format!(", c{index:062} LONG")).collect();
+    create(&format!("k LONG PRIMARY KEY{columns}"))
+}
+
+/// Puts rows with 1,000 values of one byte each, apart from the key.
+fn put_full_rows(keys: std::ops::Range<i64>) -> Verb {
+    let row = |key| std::iter::once(key).chain([1; 999]).map(Value::Integer).collect();
+    Verb::Put(keys.map(row).collect())
+}
+
+fn batch(name: &str, nonce: &str, verbs: impl IntoIterator<Item = Verb>) -> proto::Batch {
+    let transactions = verbs
+        .into_iter()
+        .zip(0..)
+        .map(|(verb, index)| transaction(name, verb).with_nonce(format!("{nonce} {index}")));
+    sign_batch(&alice(), &transactions.collect::<Vec<_>>())
+}
+
 /// A batch of `count` transactions that each put the same 200 rows, followed by the command `last` if there is one.
 fn puts(name: &str, nonce: usize, count: usize, last: Option<Verb>) -> proto::Batch {
-    let verbs = std::iter::repeat_n(put_keys(0..200), count).chain(last).enumerate();
-    let transactions =
-        verbs.map(|(index, verb)| transaction(name, verb).with_nonce(format!("{nonce} {index}")));
-    sign_batch(&alice(), &transactions.collect::<Vec<_>>())
+    batch(name, &nonce.to_string(), std::iter::repeat_n(put_keys(0..200), count).chain(last))
 }
 
 #[test]
@@ -60,19 +85,91 @@ fn the_changes_of_rejected_batches_fill_a_block_too() {
 #[test]
 #[ignore = "slow"]
 fn small_transactions_cannot_write_unlimited_bytes() {
+    for (protocol, words) in [(2, "more than 16777216 bytes of state"), (3, "bytes that its size allows")] {
+        let mut site = site_with_protocol(protocol);
+        site.commit("wide", create_wide());
+        let alters = batch("wide", "", vec![Verb::Alter(Alteration::default()); 300]);
+        let message = rejected(&mut site.chain, &alters, RejectionReason::Limit);
+        assert!(message.starts_with("The batch writes") && message.ends_with(words), "{message}");
+    }
+}
+
+#[test]
+fn a_batch_decodes_a_definition_only_once() {
+    let mut site = site_with_protocol(2);
+    site.commit("wide", create_wide());
+    let processor_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap();
+    let mut time_of = |batches: &[proto::Batch]| {
+        let began = processor_time();
+        site.chain.commit(batches);
+        assert!(batches.iter().all(|batch| site.chain.is_committed(batch)));
+        processor_time() - began
+    };
+    // Batches for one container are executed on the caller's thread.
+    let puts = || (0..200).map(|key| put_keys(key..key + 1));
+    let together = time_of(&[batch("wide", "together", puts())]);
+    let apart = time_of(&puts().map(|put| batch("wide", "apart", [put])).collect::<Vec<_>>());
+    assert!(3 * together < apart, "{together:?} in one batch, {apart:?} in a batch each");
+}
+
+#[test]
+fn a_batch_sees_its_own_changes_of_a_definition() {
     let mut site = site();
-    let columns: String = (1..1000).map(|index| format!(", c{index:062} LONG")).collect();
-    site.commit("wide", create(&format!("k LONG PRIMARY KEY{columns}")));
-    let alter =
-        |index: u32| transaction("wide", Verb::Alter(Alteration::default())).with_nonce(index.to_string());
-    let batch = sign_batch(&alice(), &(0..300).map(alter).collect::<Vec<_>>());
-    let message = rejected(&mut site.chain, &batch, RejectionReason::Limit);
-    assert_eq!(message, "The batch writes more than 16777216 bytes of state");
+    let add = vec![Column::new("v".parse().unwrap(), ColumnType::Long)];
+    let pair = || Verb::Put(vec![vec![Value::Integer(1), Value::Integer(2)]]);
+    let verbs =
+        [put_keys(0..1), Verb::Alter(Alteration { add, ..Alteration::default() }), pair(), Verb::Drop];
+    let changes = batch("a", "", verbs.into_iter().chain([create("k LONG PRIMARY KEY"), pair()]));
+    let message = rejected(&mut site.chain, &changes, RejectionReason::Family);
+    assert_eq!(message, "row 1: too many values: got 2, expected at most 1");
+    let last = &changes.transactions[5].header_signature;
+    assert_eq!(site.chain.rejection(&changes).unwrap().transaction.to_string(), *last);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_batch_of_millions_of_values_is_stopped_at_its_limit() {
+    let mut site = site();
+    site.commit("wide", create_wide());
+    let puts = batch("wide", "", (0..1000).map(|index| put_full_rows(7 * index..7 * index + 7)));
+    let next = one(&transaction("a", put_keys(0..1)));
+    site.chain.commit(&[puts.clone(), next.clone()]);
+    let rejection = site.chain.rejection(&puts).expect("the batch should be rejected");
+    assert_eq!(rejection.message, "The batch takes more than 250000000 steps to execute");
+    let stopped_at =
+        puts.transactions.iter().position(|it| it.header_signature == rejection.transaction.to_string());
+    assert!(stopped_at.is_some_and(|index| index < 600), "{stopped_at:?}");
+    assert!(!site.chain.is_committed(&next), "the rejected batch should fill its block");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_largest_batches_of_the_feed_and_of_a_sweep_are_within_the_limits() {
+    let mut site = site();
+    site.commit("wide", create_wide());
+    // The feed takes 6 MiB of text, in which a value needs two bytes. The second time, it also reads the stored rows.
+    for nonce in ["new", "repeated"] {
+        let puts = batch("wide", nonce, (0..4).map(|index| put_full_rows(787 * index..787 * (index + 1))));
+        site.chain.commit(std::slice::from_ref(&puts));
+        assert_eq!(site.chain.rejection(&puts), None, "{nonce}");
+    }
+    // A sweep reads 1,000 rows of the largest size, and so does an import that replaces them.
+    let columns: String = (2..1000).map(|index| format!(", c{index} LONG")).collect();
+    site.commit("large", create(&format!("k LONG PRIMARY KEY, data BLOB{columns}")));
+    let row = |key| {
+        [vec![Value::Integer(key), Value::Blob(vec![0; 64_500])], vec![Value::Integer(1); 998]].concat()
+    };
+    let rows: Vec<_> = (0..1000).map(row).collect();
+    for rows in rows.chunks(100) {
+        let puts = batch("large", "", rows.chunks(10).map(|rows| Verb::Put(rows.to_vec())));
+        site.chain.commit_at(site.chain.header().time_ms + 1, &[puts]);
+    }
+    site.commit("large", put_keys(0..1000));
 }
 
 #[test]
 fn small_transactions_cannot_read_unlimited_bytes() {
-    let mut site = site();
+    let mut site = site_with_protocol(2);
     site.commit("large", create("k LONG PRIMARY KEY, data BLOB"));
     let rows = (0..15).map(|key| vec![Value::Integer(key), Value::Blob(vec![0; 65_000])]);
     site.commit("large", Verb::Put(rows.collect()));

@@ -35,6 +35,11 @@ impl TransactionFamily for Dec {
         Protocol::V2
     }
 
+    /// Only accounts grow large, and most of their bytes are hashes, which are merely copied.
+    fn steps_per_byte(&self) -> usize {
+        8
+    }
+
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Applied {
         let payload = Payload::decode(&transaction.payload)?;
         let key = &transaction.signer;

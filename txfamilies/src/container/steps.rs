@@ -1,0 +1,46 @@
+//! The [steps](ledger_types::limits::STEPS) that the family counts. Its time goes into values and columns rather than
+//! bytes: a blob is only copied, while a number of one byte must be decoded, checked and encoded. These numbers
+//! determine which batches are rejected, so changing one requires a new protocol version.
+
+use super::payload::{Alteration, Verb};
+use super::schema::TableSchema;
+use super::stored::{DefinitionSlot, StoredRow};
+
+/// To hash and copy a byte.
+pub(super) const PER_BYTE: usize = 2;
+const PER_STORED_VALUE: usize = 16;
+const PER_NEW_VALUE: usize = 40;
+/// To decode or to encode a column, and to check its name.
+const PER_COLUMN: usize = 1_000;
+/// To compare a column's name with another.
+const PER_COMPARISON: usize = 32;
+
+/// The steps for what a payload contains.
+pub(super) fn of_verb(verb: &Verb) -> usize {
+    match verb {
+        Verb::Create(schema, _) => 2 * of_schema(schema),
+        Verb::Put(rows) | Verb::Delete(rows) => PER_NEW_VALUE * rows.iter().map(Vec::len).sum::<usize>(),
+        Verb::Alter(alteration) => 2 * PER_COLUMN * alteration.add.len(),
+        Verb::Drop | Verb::Sweep(_) => 0,
+    }
+}
+
+/// The steps to find the renamed columns, and to check and encode the result.
+pub(super) fn of_alteration(schema: &TableSchema, alteration: &Alteration) -> usize {
+    of_schema(schema) + PER_COMPARISON * alteration.rename.len() * schema.columns().len()
+}
+
+pub(super) fn of_slot(slot: &DefinitionSlot) -> usize {
+    match slot {
+        DefinitionSlot::Live(definition) => of_schema(&definition.schema),
+        DefinitionSlot::Dropped { .. } => 0,
+    }
+}
+
+pub(super) fn of_row(row: &StoredRow) -> usize {
+    PER_STORED_VALUE * row.values.len()
+}
+
+fn of_schema(schema: &TableSchema) -> usize {
+    PER_COLUMN * schema.columns().len()
+}
