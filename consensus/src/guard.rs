@@ -8,10 +8,13 @@ use ledger_types::codec::{CodecError, Decoder, Encoder};
 pub struct Incarnation {
     /// Increases with each start.
     pub counter: u64,
-    /// 8 random bytes followed by the id of the vote store. The random bytes distinguish incarnations with the same
+    /// 8 unique bytes followed by the id of the vote store. The unique bytes distinguish incarnations with the same
     /// counter.
     pub nonce: [u8; 16],
 }
+
+/// Takes the place of the store's id in the stored incarnation of a copy that may not vote yet.
+const UNCONFIRMED: [u8; 8] = [0xff; 8];
 
 /// Facts about the vote store that do not come from its records.
 #[derive(Clone, Copy, Debug)]
@@ -19,10 +22,12 @@ pub struct Host {
     /// The incarnation recorded in the `vote-generation` file, which is stored next to the keys and excluded from
     /// backups.
     pub file: Option<Incarnation>,
+    /// Whether `vote-generation` is a copy of the file that the node wrote. A copy says nothing about later starts.
+    pub is_file_copy: bool,
     /// Identifies the store. Any copy has a different id, whether it is a restored backup, a loaded dump or a copied
     /// file.
     pub store_id: [u8; 8],
-    /// Fresh random bytes.
+    /// Bytes that differ at each start.
     pub random: [u8; 8],
     /// Whether there are other validators. If so, this node may have sent them votes that are missing from its store.
     pub has_peers: bool,
@@ -53,6 +58,9 @@ pub enum Standing {
     /// The store and `vote-generation` agree. The store therefore has all votes, unless it was reverted to an older
     /// copy together with `vote-generation`. Only peers can detect that case.
     Current,
+    /// The store and `vote-generation` agree, but that file is a copy. Either the node was moved, or it was restored
+    /// together with its keys. Only peers can tell which.
+    Copied,
     /// `vote-generation` is missing or behind the store, and the store is not a copy. There is no way to tell whether
     /// the store is outdated.
     Unproven,
@@ -89,18 +97,37 @@ impl Start {
         // `Unproven` start for which the rollback guard never recorded a result.
         let may_be_newest =
             host.file.is_none_or(|file| stored.is_some_and(|stored| stored.counter > file.counter));
-        let is_copy = has_votes && stored.is_some_and(|life| life.nonce[8..] != host.store_id);
-        let standing = if stored.is_some() && stored == host.file {
-            Standing::Current
-        } else if !may_be_newest {
+        let is_copy = stored.is_some_and(|life| life.nonce[8..] != host.store_id);
+        let is_unconfirmed = host.file.and(stored).is_some_and(|life| life.nonce[8..] == UNCONFIRMED);
+        let agrees = stored.is_some() && stored == host.file;
+        let standing = if !agrees && !may_be_newest {
             Standing::Old
-        } else if !host.has_peers {
+        } else if !host.has_peers || (agrees && !host.is_file_copy) {
             Standing::Current
-        } else if is_copy {
+        } else if agrees || is_unconfirmed {
+            Standing::Copied
+        } else if is_copy && has_votes {
             Standing::Old
+        } else if is_copy && host.is_file_copy {
+            Standing::Copied
         } else {
             Standing::Unproven
         };
         Self { previous: stored, current, standing }
+    }
+
+    /// Whether the stored incarnation differs from the current one until the rollback guard lets the node vote.
+    pub(crate) fn is_provisional(&self) -> bool {
+        matches!(self.standing, Standing::Unproven | Standing::Copied)
+    }
+
+    /// The incarnation to write to the store. If the standing is provisional, it is chosen so that the next start has
+    /// the same standing, although `vote-generation` is then an original again.
+    pub(crate) fn to_store(self) -> Incarnation {
+        let Incarnation { counter, mut nonce } = self.current;
+        if self.standing == Standing::Copied {
+            nonce[8..].copy_from_slice(&UNCONFIRMED);
+        }
+        Incarnation { counter: counter.saturating_add(u64::from(self.is_provisional())), nonce }
     }
 }

@@ -1,7 +1,7 @@
 //! Defines the vote store's interface and [`begin`], which is the only way to start a node from its vote store. The
 //! node implements the interface on LMDB; the simulator implements it in memory.
 
-use crate::guard::{Host, Incarnation, Standing, Start};
+use crate::guard::{Host, Standing, Start};
 use crate::record::{Change, Record};
 
 /// Storage for the records that must survive a crash.
@@ -63,10 +63,6 @@ pub fn begin<S: VoteStore>(
         Operator::Restored => start.standing = Standing::Old,
         Operator::Trusts => start.standing = Standing::Trusted,
     }
-    // After an `Unproven` start, keep the store's counter one ahead of the counter in `vote-generation`. The next start
-    // is then `Unproven` too, unless the rollback guard finishes its check and records the result first.
-    let ahead = u64::from(start.standing == Standing::Unproven);
-    let counter = start.current.counter.saturating_add(ahead);
     let mut changes = Vec::new();
     if operator != Operator::Silent {
         // The operator has acknowledged the damage. Delete the damaged records, so that later starts do not report them
@@ -74,7 +70,7 @@ pub fn begin<S: VoteStore>(
         changes.extend(loaded.damaged.iter().cloned().map(Change::Discard));
     }
     // This write must come after the removals, because the incarnation record may be one of the damaged ones.
-    changes.push(Change::Put(Record::Incarnation(Incarnation { counter, ..start.current })));
+    changes.push(Change::Put(Record::Incarnation(start.to_store())));
     match start.standing {
         // Later writes may overwrite the damaged records and hide the damage. The `Guard` record ensures that the
         // rollback guard stays active after a restart.
@@ -85,7 +81,7 @@ pub fn begin<S: VoteStore>(
             let guards = loaded.records.extract_if(.., |record| matches!(record, Record::Guard { .. }));
             changes.extend(guards.map(|guard| Change::Delete(guard.key())));
         }
-        Standing::Current | Standing::Unproven => {}
+        Standing::Current | Standing::Copied | Standing::Unproven => {}
     }
     store.write(&changes)?;
     Ok((start, loaded))

@@ -3,8 +3,11 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
+
+use ledger_types::hash::sha256;
 
 /// A new file, written as `TARGET.tmp`. It is removed on drop unless it was published.
 pub struct TempFile {
@@ -79,6 +82,18 @@ impl Drop for TempFolder {
         // If the folder was published, there is nothing left to remove.
         let _ = fs::remove_dir_all(&self.0);
     }
+}
+
+/// Identifies a file by its inode and creation time. The id survives a rename, and a file-level copy gets a different one.
+/// A block-level copy, such as a disk snapshot or a cloned volume, keeps the id and cannot be detected this way.
+pub fn file_id(path: &Path) -> io::Result<[u8; 8]> {
+    let metadata = fs::metadata(path)?;
+    // The creation time is included because a copy on another machine may have the same inode by chance. If the file
+    // system does not record creation times, such a copy goes undetected.
+    let created = metadata.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+    let nanoseconds = created.map_or(0, |time| time.as_nanos());
+    let hash = sha256(&[&metadata.ino().to_be_bytes(), &nanoseconds.to_be_bytes()]);
+    Ok(std::array::from_fn(|index| hash.0[index]))
 }
 
 /// The path `TARGET.tmp`. It is in the target's folder, because a rename cannot cross file systems.

@@ -13,6 +13,7 @@ mod cli_commands;
 mod command_line;
 mod consortium;
 mod containers;
+mod copies;
 mod crash;
 mod custody;
 mod damage;

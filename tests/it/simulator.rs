@@ -23,6 +23,7 @@ const RARE: &str = "rule: built on a block that was abandoned";
 /// Each of these events must occur in at least one of the runs that have no committee changes.
 const WITH_ONE_COMMITTEE: &[&str] = &[
     "drill: damage",
+    "drill: move",
     "drill: restore",
     "drill: rollback",
     "fault: bit flipped",
@@ -56,6 +57,7 @@ const WITH_ONE_COMMITTEE: &[&str] = &[
     "sent: REQUEST entries",
     "sent: REQUEST proposal",
     "sent: REQUEST range",
+    "start: copied",
     "start: observer",
     "start: old",
     "start: unproven",

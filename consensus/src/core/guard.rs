@@ -35,6 +35,9 @@ enum Phase {
     /// The node has lost vote history. It signs nothing until enough voting peers have reported their marks. A peer's
     /// mark is the highest view in which that peer may have signed something.
     Forgot,
+    /// The node's files are copies of unknown age. It signs nothing until every validator has answered, or until it has
+    /// a bound as in `Forgot`.
+    Copied,
     /// The node cannot prove that its vote store is up to date. It abstains in all views up to a provisional bound,
     /// unless the other nodes fail to finish one of those views in time.
     Patient { since_ms: u64 },
@@ -65,6 +68,9 @@ pub(super) struct Guard {
     /// The provisional bound. It is set if the node could not prove at startup that its vote store is current, and
     /// lifted if the other nodes cannot finish a view without this node.
     quiet: u64,
+    /// The part of the provisional bound that is never lifted: for a copy, the highest view of which any validator had a
+    /// certificate.
+    certified: u64,
     /// The highest incarnation (process lifetime) of any other process that used this node's key, as reported by peers.
     foreign: Option<Incarnation>,
     /// The value of `foreign` when the bound was set. The bound already accounts for that incarnation and all earlier
@@ -86,6 +92,7 @@ impl Guard {
     pub(super) fn new(start: Start) -> Self {
         let phase = match start.standing {
             Standing::Current | Standing::Unproven => Phase::Asking,
+            Standing::Copied => Phase::Copied,
             Standing::Old => Phase::Forgot,
             Standing::Observer => Phase::Observing,
             Standing::Trusted => Phase::Voting,
@@ -97,6 +104,7 @@ impl Guard {
             phase,
             bound: 0,
             quiet: 0,
+            certified: 0,
             foreign: None,
             forgiven: None,
             shown: 0,
@@ -111,9 +119,7 @@ impl Guard {
     pub(super) fn restore(&mut self, bound: Option<u64>) {
         match bound {
             Some(bound) => self.bound = self.bound.max(bound),
-            None if matches!(self.phase, Phase::Asking | Phase::Patient { .. } | Phase::Voting) => {
-                self.phase = Phase::Forgot;
-            }
+            None if self.phase != Phase::Observing => self.phase = Phase::Forgot,
             None => {}
         }
     }
@@ -121,7 +127,7 @@ impl Guard {
     /// Called when the vote store is older than the block store. The vote store is always written first, so vote
     /// history must have been lost. Returns whether this call activates the guard.
     pub(super) fn restore_older_records(&mut self) -> bool {
-        let is_news = matches!(self.phase, Phase::Asking) || self.phase == Phase::Voting;
+        let is_news = matches!(self.phase, Phase::Asking | Phase::Copied | Phase::Voting);
         let is_answered_for = self.start.standing == Standing::Trusted;
         if is_news && !is_answered_for {
             self.phase = Phase::Forgot;
@@ -132,13 +138,13 @@ impl Guard {
     /// The views in which the guard forbids signing.
     fn silence(&self) -> Silence {
         match self.phase {
-            Phase::Observing | Phase::Asking | Phase::Forgot => Silence::All,
+            Phase::Observing | Phase::Asking | Phase::Forgot | Phase::Copied => Silence::All,
             Phase::Patient { .. } | Phase::Voting => Silence::UpTo(self.bound.max(self.quiet)),
         }
     }
 
     fn is_asking(&self) -> bool {
-        matches!(self.phase, Phase::Asking | Phase::Forgot)
+        matches!(self.phase, Phase::Asking | Phase::Forgot | Phase::Copied)
     }
 
     /// Remembers a peer's newest vote. Votes are ordered by view; within a view, NOTARIZE counts as the oldest.
@@ -177,7 +183,7 @@ impl Core {
             _ if self.only_follows() => Duty::Follows,
             (Phase::Observing, _) => Duty::Observes,
             (Phase::Asking, _) => Duty::Asks,
-            (Phase::Forgot, _) => Duty::Forgot,
+            (Phase::Forgot | Phase::Copied, _) => Duty::Forgot,
             (_, Silence::UpTo(bound)) if self.view <= bound => Duty::SilentUpTo(bound),
             _ => Duty::Votes,
         }
@@ -205,6 +211,12 @@ impl Core {
         let next = match self.guard.phase {
             Phase::Asking => self.end_of_asking(),
             Phase::Forgot => self.end_of_forgetting(),
+            // Give all peers time to answer first. A bound that cannot be lifted would stop a network whose nodes are
+            // moved in quick succession.
+            Phase::Copied if self.has_listened() => {
+                self.end_of_copying().or_else(|| self.end_of_forgetting())
+            }
+            Phase::Copied => self.end_of_copying(),
             // The peers finished all views up to the provisional bound without this node's vote, so there is no need to
             // lift the bound.
             Phase::Patient { .. } if self.view > self.guard.quiet => {
@@ -214,14 +226,16 @@ impl Core {
                 // (SPEC 3.16 E5).
                 (!self.may_end_before(self.guard.quiet)).then_some(Phase::Voting)
             }
-            Phase::Patient { .. } if self.patience_ends_ms() <= Some(self.now.monotonic_ms) => {
+            Phase::Patient { since_ms }
+                if self.patience_ends_ms().is_some_and(|end| end <= self.now.monotonic_ms) =>
+            {
                 // Do not warn in a new network, which has no vote history to lose.
                 if !self.is_network_new() {
                     let what = "voting although the vote store could not be confirmed to be up to date";
                     tracing::warn!(own = %self.own, view = self.view, "{what}");
                 }
-                self.guard.quiet = 0;
-                Some(Phase::Voting)
+                self.guard.quiet = self.guard.certified;
+                Some(Phase::Patient { since_ms })
             }
             Phase::Observing | Phase::Patient { .. } | Phase::Voting => None,
         };
@@ -249,7 +263,7 @@ impl Core {
         // report only the highest incarnation that they have seen, so this node's incarnation must be the highest.
         let above = foreign.filter(|life| life.counter >= start.current.counter);
         let counter = above.map_or(start.current.counter, |life| life.counter.saturating_add(1));
-        if above.is_some() || start.standing == Standing::Unproven {
+        if above.is_some() || start.is_provisional() {
             self.journal.put(Record::Incarnation(Incarnation { counter, ..start.current }));
         }
     }
@@ -271,10 +285,24 @@ impl Core {
         Some(Phase::Patient { since_ms: self.now.monotonic_ms })
     }
 
-    /// Ends the `Forgot` phase once a quorum of voting peers have reported their marks. Every lost vote is in a view no
-    /// higher than the highest mark plus one. This is because the node could sign in a view only with a certificate for
-    /// the previous view, and at least one honest signer of that certificate is among these peers.
-    fn end_of_forgetting(&mut self) -> Option<Phase> {
+    /// Ends the `Copied` phase once every validator has answered without showing a lost vote. If this node then signs
+    /// nothing in the views of their certificates, no honest validator holds a vote that it could contradict.
+    fn end_of_copying(&mut self) -> Option<Phase> {
+        let has_answered = |id: ValidatorId| id == self.own || self.guard.answers.contains_key(&id);
+        if !self.committee.topology().validators().all(|(id, _)| has_answered(id)) {
+            return None;
+        }
+        // This node has kept the certificate of each answer, or a later one.
+        self.guard.certified = self.newest_certificate().map_or(0, Certificate::view);
+        // If the peers can go on without this node, let them pass every view in which it may have voted.
+        self.guard.quiet = self.proven_bound().unwrap_or(0).max(self.guard.certified);
+        Some(Phase::Patient { since_ms: self.now.monotonic_ms })
+    }
+
+    /// The highest view in which this node may have voted, if a quorum of voting peers have reported their marks. It is
+    /// the highest mark plus one, because the node could sign in a view only with a certificate for the previous view,
+    /// and at least one honest signer of that certificate is among these peers.
+    fn proven_bound(&self) -> Option<u64> {
         let answers = self.guard.answers.iter();
         let counted = answers.filter(|(_, heard)| heard.standing == AnswerStanding::Voting);
         let counted: Vec<(ValidatorId, u64)> = counted.map(|(peer, heard)| (*peer, heard.mark)).collect();
@@ -282,7 +310,12 @@ impl Core {
             return None;
         }
         let marks = counted.iter().map(|(_, mark)| *mark);
-        let bound = marks.max().unwrap_or(0).saturating_add(1).max(self.safety.mark());
+        Some(marks.max().unwrap_or(0).saturating_add(1).max(self.safety.mark()))
+    }
+
+    /// Ends the `Forgot` phase once the peers' marks prove a bound.
+    fn end_of_forgetting(&mut self) -> Option<Phase> {
+        let bound = self.proven_bound()?;
         self.guard.bound = self.guard.bound.max(bound).max(self.guard.shown);
         self.guard.forgiven = self.guard.forgiven.max(self.guard.foreign);
         let epoch = self.committee.epoch();
@@ -396,7 +429,7 @@ impl Core {
             standing: match self.guard.phase {
                 _ if self.only_follows() => AnswerStanding::Guarded,
                 Phase::Asking => AnswerStanding::Asking,
-                Phase::Observing | Phase::Forgot => AnswerStanding::Guarded,
+                Phase::Observing | Phase::Forgot | Phase::Copied => AnswerStanding::Guarded,
                 Phase::Patient { .. } | Phase::Voting => AnswerStanding::Voting,
             },
             mark,
@@ -462,7 +495,9 @@ impl Core {
 
     fn patience_ends_ms(&self) -> Option<u64> {
         match self.guard.phase {
-            Phase::Patient { since_ms } if self.view <= self.guard.quiet => {
+            Phase::Patient { since_ms }
+                if self.view.max(self.guard.certified.saturating_add(1)) <= self.guard.quiet =>
+            {
                 // Wait only briefly in a new network, where the other nodes may be waiting for this one.
                 let is_new = self.is_network_new();
                 let patience_ms = if is_new { 2 * self.timers.delta_ms() } else { PATIENCE_MS };

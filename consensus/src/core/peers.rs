@@ -22,6 +22,9 @@ const DOUBT_MS: u64 = 15_000;
 /// Once this many milliseconds have passed since a peer last asked for its own vote bound, the peer is assumed to have
 /// learned the bound.
 const ASKED_MS: u64 = 3_000;
+/// For this many milliseconds after a peer becomes reachable, its heartbeats are answered with the highest finalization.
+/// That covers several heartbeats, in case one answer is lost.
+const COMPARE_MS: u64 = 3_000;
 /// A peer that lags by more than this many views is sent certificates to help it catch up, even while the network is
 /// busy.
 const FAR_BEHIND: u64 = 8;
@@ -53,6 +56,8 @@ pub(super) struct Peers {
     /// The peers that have signalled that they are not voting, each with the times of its first and latest signal. At
     /// most one entry per validator.
     asking: BTreeMap<ValidatorId, (u64, u64)>,
+    /// When each peer last became reachable. At most one entry per validator.
+    returned_ms: BTreeMap<ValidatorId, u64>,
     /// Whether a quorum was reachable at the last check.
     was_quorum_heard: bool,
     /// Whether the last check found that a quorum was reachable but too few validators were voting.
@@ -66,6 +71,7 @@ impl Peers {
             heartbeat_at_ms: now_ms,
             known: BTreeMap::new(),
             asking: BTreeMap::new(),
+            returned_ms: BTreeMap::new(),
             was_quorum_heard: true,
             was_stuck: false,
         }
@@ -76,6 +82,9 @@ impl Core {
     /// Records that a peer is reachable. Any authenticated message from the peer is proof of that.
     pub(super) fn note_heard(&mut self, peer: ValidatorId) {
         if peer != self.own && self.committee.vote_key(peer).is_some() {
+            if !self.is_heard(peer) {
+                self.peers.returned_ms.insert(peer, self.now.monotonic_ms);
+            }
             self.peers.known.entry(peer).or_default().heard_ms = self.now.monotonic_ms;
         }
     }
@@ -171,6 +180,16 @@ impl Core {
         if lags && (is_quiet || is_far) {
             let lacks_view = heartbeat.view < self.view;
             self.help(peer, if lacks_view { heartbeat.view } else { heartbeat.final_view });
+        }
+        // A lagging peer is helped, and halts if it is on another branch. Between equal peers, a fork would go unnoticed
+        // until the next block.
+        let is_back = |since_ms: &u64| self.now.monotonic_ms < since_ms.saturating_add(COMPARE_MS);
+        if !lags
+            && heartbeat.final_view == self.safety.floor()
+            && self.peers.returned_ms.get(&peer).is_some_and(is_back)
+            && let Some(finalization) = self.highest_finalization().cloned()
+        {
+            self.answer(peer, Message::Certificate(finalization));
         }
         Ok(())
     }

@@ -7,7 +7,7 @@ use ledger_types::certificate::VoteKind;
 use crate::common::{Committed, Store, Subject, World};
 
 /// A network that has committed some blocks and then been idle.
-fn grown(shape: &[usize], seed: u64, height: u64) -> World {
+pub(crate) fn grown(shape: &[usize], seed: u64, height: u64) -> World {
     let mut world = World::asleep(shape, seed);
     world.is_guarded = true;
     world.start_all();
@@ -17,7 +17,7 @@ fn grown(shape: &[usize], seed: u64, height: u64) -> World {
     world
 }
 
-fn submit(world: &mut World, first: u64, blocks: u64) {
+pub(crate) fn submit(world: &mut World, first: u64, blocks: u64) {
     (first..first + 2 * blocks).for_each(|batch| world.submit(batch));
 }
 
@@ -25,7 +25,7 @@ fn backup(world: &World, node: usize) -> (Store, Vec<Committed>) {
     (world.nodes[node].store.clone(), world.nodes[node].chain.clone())
 }
 
-fn duties(world: &World) -> Vec<Option<Duty>> {
+pub(crate) fn duties(world: &World) -> Vec<Option<Duty>> {
     world.statuses().into_iter().map(|status| status.map(|status| status.duty)).collect()
 }
 
@@ -36,7 +36,7 @@ fn restore(world: &mut World, node: usize, (store, chain): (Store, Vec<Committed
 }
 
 /// Runs until all nodes vote. Returns how long that took, in milliseconds.
-fn time_until_all_vote(world: &mut World) -> u64 {
+pub(crate) fn time_until_all_vote(world: &mut World) -> u64 {
     let began_ms = world.now_ms;
     while duties(world).iter().any(|duty| *duty != Some(Duty::Votes)) {
         world.run_for(100);
@@ -211,7 +211,7 @@ fn nodes_that_ran_alone_can_move_with_all_their_files() {
         world.run_for(5_000);
         world.kill(node);
         // Unlike a restore from a backup, this move keeps `vote-generation`.
-        world.nodes[node].machine += 1;
+        world.put_back(node, world.copy_of(node));
     }
     world.start_all();
     world.submit(1);

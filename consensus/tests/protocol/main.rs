@@ -5,6 +5,7 @@ mod catch_up;
 mod clocks;
 mod codec;
 mod common;
+mod copies;
 mod costs;
 mod entries;
 mod epochs;

@@ -7,7 +7,8 @@ use consensus::{Change, Record, RecordKey};
 
 use crate::common::{MapStore, Store, records, write};
 
-const HOST: Host = Host { file: None, store_id: [1; 8], random: [9; 8], has_peers: true, epoch: 0 };
+const HOST: Host =
+    Host { file: None, is_file_copy: false, store_id: [1; 8], random: [9; 8], has_peers: true, epoch: 0 };
 
 /// An incarnation whose nonce contains the store id of `HOST`.
 fn incarnation(counter: u64, random: u8) -> Incarnation {
@@ -43,6 +44,41 @@ fn store_and_file_determine_the_standing() {
         let expected = Start { previous: stored, current: incarnation(counter, 9), standing };
         assert_eq!(start, expected, "store {stored:?}, file {file:?}");
     }
+}
+
+#[test]
+fn a_copy_of_the_file_vouches_for_no_store() {
+    let copied = Incarnation { counter: 3, nonce: [7; 16] };
+    let cases = [
+        (Some(copied), copied, true, Standing::Copied),
+        // Both files were overwritten in place, so the store has kept its id.
+        (Some(incarnation(3, 1)), incarnation(3, 1), true, Standing::Copied),
+        (Some(copied), incarnation(2, 1), false, Standing::Copied),
+        (Some(copied), incarnation(2, 1), true, Standing::Old),
+        (None, copied, false, Standing::Old),
+    ];
+    for (stored, file, has_votes, standing) in cases {
+        let host = Host { is_file_copy: true, ..on(Some(file)) };
+        assert_eq!(
+            Start::new(stored, has_votes, &host).standing,
+            standing,
+            "store {stored:?}, file {file:?}"
+        );
+    }
+}
+
+#[test]
+fn a_copy_stays_one_after_a_crash_before_or_after_the_file_is_written() {
+    let mut store = worn(false, Some(Record::Floor { epoch: 0, view: 4 }));
+    let mut host = Host { is_file_copy: true, ..on(Some(incarnation(3, 1))) };
+    for is_written in [false, true, false, true, true] {
+        let (start, _) = begin(&mut store, &host, Operator::Silent).unwrap();
+        assert_eq!(start.standing, Standing::Copied);
+        if is_written {
+            host = on(Some(start.current));
+        }
+    }
+    assert_eq!(begin(&mut store, &HOST, Operator::Silent).unwrap().0.standing, Standing::Old);
 }
 
 #[test]

@@ -1,14 +1,11 @@
 //! The vote store. Misreading a vote could make the node vote twice, so a read does not simply fail on damage: it
 //! reports which records are damaged. The consensus crate defines what the records mean.
 
-use std::os::unix::fs::MetadataExt as _;
-use std::time::SystemTime;
-
 use bytes::Bytes;
 use ledger_types::NetworkId;
-use ledger_types::hash::sha256;
 
 use super::{File, FileKind, StoreError, Writer, schema, seal};
+use crate::durable::file_id;
 
 /// A new value for a key, or `None` to delete its record.
 pub type RecordChange = (Vec<u8>, Option<Vec<u8>>);
@@ -89,19 +86,9 @@ impl ConsensusFile {
         self.file.read()?.get_copy(key)
     }
 
-    /// Identifies this file by its inode and creation time. A file-level copy gets a different id. A block-level copy,
-    /// such as a disk snapshot or a cloned volume, keeps the same id and cannot be detected this way.
+    /// See [`file_id`].
     pub fn id(&self) -> std::io::Result<[u8; 8]> {
-        let metadata = std::fs::metadata(self.file.path())?;
-        // The creation time is included because a copy on another machine may have the same inode by chance. If the
-        // file system does not record creation times, such a copy goes undetected.
-        let created =
-            metadata.created().ok().and_then(|time| time.duration_since(SystemTime::UNIX_EPOCH).ok());
-        let nanoseconds = created.map_or(0, |time| time.as_nanos());
-        let hash = sha256(&[&metadata.ino().to_be_bytes(), &nanoseconds.to_be_bytes()]);
-        let mut id = [0; 8];
-        id.copy_from_slice(&hash.0[..8]);
-        Ok(id)
+        file_id(self.file.path())
     }
 
     pub fn file(&self) -> &File {

@@ -48,9 +48,11 @@ impl HaltFile {
         }
         bail!(
             "this node halted at {}: {}. {path} has the certificates that prove it. Either the network is \
-             forked or this node's files are wrong: compare the newest blocks of all nodes. If only this \
-             node differs, restore it or empty its data folder, and remove halted.json. Otherwise run \
-             `dgt rollback` on all nodes, to a block that all of them have",
+             forked or this node's files are wrong. First back up every node (`dgt backup create`): this one may \
+             hold the only copy of committed blocks. Then ask the members which nodes were restored or copied, \
+             and compare the newest blocks of all nodes. If this node alone differs and no other was restored, \
+             empty its data folder and remove halted.json. Otherwise run `dgt rollback` on all nodes, to a block \
+             that the members agree on",
             proof.time,
             proof.reason
         )

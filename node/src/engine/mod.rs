@@ -21,6 +21,7 @@ mod refs;
 #[cfg(test)]
 mod tests;
 mod view_recorder;
+mod vote_generation;
 mod vote_store;
 
 use std::path::PathBuf;
@@ -30,6 +31,7 @@ use std::thread::JoinHandle;
 
 use anyhow::{Context as _, Result};
 use api::Pipeline;
+use consensus::guard::Standing;
 use consensus::{CommittedHead, Committee, Core, Ed25519Signer, Input, Params, Timing};
 use ledger::store::ConsensusFile;
 use ledger::{Ledger, Pool};
@@ -108,8 +110,12 @@ impl Engine {
         let votes = LedgerVotes(ledger.clone());
         let (start, loaded) = begin_incarnation(&ledger, &vote_generation, &committee, Some(own), occasion)?;
         let doubt = vote_store::doubt(&start, &loaded, committee.topology());
-        if let Some(doubt) = &doubt {
-            tracing::error!(doubt, "this node does not vote");
+        match &doubt {
+            Some(doubt) if start.standing == Standing::Copied => {
+                tracing::warn!(doubt, "this node does not vote yet");
+            }
+            Some(doubt) => tracing::error!(doubt, "this node does not vote"),
+            None => {}
         }
         let params = Params { committee: committee.clone(), own, timing, start };
         let records = loaded.records;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context as _, Result};
-use consensus::guard::{Host, Incarnation, Standing, Start};
+use consensus::guard::{Host, Standing, Start};
 use consensus::store::{LoadedRecords, Operator, VoteStore, begin};
 use consensus::{Change, Committee, Record};
 use data_encoding::HEXLOWER;
@@ -12,8 +12,8 @@ use ledger::Ledger;
 use ledger::store::{ConsensusFile, StoreError};
 use ledger_types::{NetworkId, Topology, ValidatorId};
 
+use super::vote_generation::{NextGeneration, VoteGeneration};
 use crate::clusters;
-use crate::keys::write_line;
 use crate::votes::{LedgerVotes, LiveVotes, load};
 
 /// Wraps a stopped node's vote store and discards all writes. Used for a dry run of the next start.
@@ -31,7 +31,7 @@ impl VoteStore for Untouched<'_> {
     }
 }
 
-/// Why a node starts a new [`Incarnation`].
+/// Why a node starts a new incarnation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Occasion {
     /// The process is starting. Holds what the operator has declared about the vote store.
@@ -53,15 +53,17 @@ pub(crate) fn begin_incarnation(
 ) -> Result<(Start, LoadedRecords)> {
     let network_id = committee.network_id();
     let has_peers = committee.topology().validators().any(|(id, _)| Some(id) != own);
-    let host = host(ledger.consensus(), file, network_id, has_peers, committee.epoch())?;
+    let found = host(ledger.consensus(), file, network_id, has_peers)?;
+    let writing = || format!("writing {}", file.display());
+    let next = NextGeneration::create(file).with_context(writing)?;
+    let host = Host { random: next.unique_bytes().with_context(writing)?, epoch: committee.epoch(), ..found };
     let begun = match occasion {
         Occasion::Launch(operator) => begin(&mut LedgerVotes(ledger.clone()), &host, operator),
         Occasion::Boundary => begin(&mut LiveVotes(ledger.clone()), &host, Operator::Silent),
         Occasion::NoLostVotes => begin(&mut LiveVotes(ledger.clone()), &host, Operator::Trusts),
     };
     let (start, loaded) = begun.context("loading the vote store")?;
-    let line = format!("{} {network_id}", HEXLOWER.encode(&start.current.to_bytes()));
-    write_line(file, &line, 0o644)?;
+    next.publish(start.current, network_id).with_context(writing)?;
     Ok((start, loaded))
 }
 
@@ -76,8 +78,7 @@ pub(super) fn foresee(
     network_id: NetworkId,
     topology: &Topology,
 ) -> Result<Option<String>> {
-    // Any epoch will do: it only affects the records that this dry run discards.
-    let host = host(votes, file, network_id, has_peers(topology), 0)?;
+    let host = host(votes, file, network_id, has_peers(topology))?;
     let (start, loaded) =
         begin(&mut Untouched(votes), &host, Operator::Silent).context("loading the vote store")?;
     // A replica's folder looks like that of a validator that has lost its vote history. But a replica has never voted,
@@ -86,18 +87,16 @@ pub(super) fn foresee(
     Ok(doubt(&start, &loaded, topology).filter(|_| !is_replica))
 }
 
-fn host(
-    votes: &ConsensusFile,
-    file: &Path,
-    network_id: NetworkId,
-    has_peers: bool,
-    epoch: u64,
-) -> Result<Host> {
-    let mut random = [0; 8];
-    getrandom::fill(&mut random)
-        .map_err(|error| anyhow::anyhow!("the system's random number generator failed: {error}"))?;
+/// What the files show, for a dry run of a start. The epoch and the random bytes affect only the records that a dry run
+/// discards.
+fn host(votes: &ConsensusFile, file: &Path, network_id: NetworkId, has_peers: bool) -> Result<Host> {
     let store_id = votes.id().context("reading the vote store's id")?;
-    Ok(Host { file: read(file, network_id)?, store_id, random, has_peers, epoch })
+    let generation = VoteGeneration::read(file, network_id)?;
+    // A file from an earlier release cannot tell. Assume that it was copied if the vote store was.
+    let is_file_copy =
+        generation.as_ref().is_some_and(|it| it.is_copy.unwrap_or(it.incarnation.nonce[8..] != store_id));
+    let file = generation.map(|it| it.incarnation);
+    Ok(Host { file, is_file_copy, store_id, random: [0; 8], has_peers, epoch: 0 })
 }
 
 fn has_peers(topology: &Topology) -> bool {
@@ -144,23 +143,14 @@ pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) 
                 ),
             })
         }
+        Standing::Copied => Some(
+            "keys/vote-generation is a copy, so this node was either moved or restored: it votes again by itself \
+             once every validator has answered and none has seen a later vote. Start any nodes that are down. If \
+             all are up and this persists, too many were restored from old copies: run `dgt rollback` on all \
+             nodes, to a block that all of them have. If the node was only moved and another one cannot be \
+             started, `dgt start --trust-vote-store` makes it vote"
+                .to_owned(),
+        ),
         Standing::Current | Standing::Unproven | Standing::Old => None,
     }
-}
-
-/// Reads the last incarnation from the file. An incarnation from before a rollback has an older network id and is
-/// ignored. That is safe: any votes that this node has cast since the rollback are in the vote store.
-fn read(file: &Path, network_id: NetworkId) -> Result<Option<Incarnation>> {
-    let text = match std::fs::read_to_string(file) {
-        Ok(text) => text,
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(error).with_context(|| format!("reading {}", file.display())),
-    };
-    let told = text.trim().split_once(' ').and_then(|(incarnation, of)| {
-        let bytes = HEXLOWER.decode(incarnation.as_bytes()).ok()?;
-        let of: NetworkId = of.parse().ok()?;
-        let incarnation = Incarnation::from_bytes(bytes.into()).ok()?;
-        Some((of == network_id).then_some(incarnation))
-    });
-    told.with_context(|| format!("{} is damaged: remove it and start with --restored", file.display()))
 }

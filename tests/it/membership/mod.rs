@@ -1,6 +1,6 @@
 //! Tests for committee changes, using the same commands as an operator would.
 
-mod common;
+pub(crate) mod common;
 mod evidence;
 mod growing;
 mod page;

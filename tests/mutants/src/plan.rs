@@ -53,6 +53,7 @@ pub fn plan(name: &str) -> Option<Plan> {
         "guard-hides-bound" => violation(&[attack::LIAR_ABOUT_ITS_PAST, attack::RESTORES]),
         "guard-blind-to-own-votes" => Some(Plan { attacks: &[attack::TWO_ROLLED_BACK], sign: Sign::Fork }),
         "guard-trusts-copies" => violation(&[attack::TWO_NEW_MACHINES]),
+        "guard-trusts-copied-keys" | "guard-copy-asks-a-quorum" => violation(&[attack::TWO_WITH_THEIR_KEYS]),
         "guard-stuck-in-idle-view" | "guard-keeps-low-counter" | "guard-keeps-damage" => {
             violation(&[attack::DRILL])
         }

@@ -105,7 +105,8 @@ fn votes(ledger: &Ledger, generation: &[u8]) -> Result<Vec<Record>, String> {
     });
     // Reuse the recorded store id, so that the check treats these copied files as the originals.
     let store_id = stored.map_or([0; 8], |life| std::array::from_fn(|index| life.nonce[8 + index]));
-    let host = Host { file: Some(file), store_id, random: [0; 8], has_peers: true, epoch: 0 };
+    let host =
+        Host { file: Some(file), is_file_copy: false, store_id, random: [0; 8], has_peers: true, epoch: 0 };
     match Start::new(stored, true, &host).standing {
         Standing::Current | Standing::Unproven => Ok(records),
         doubtful => {

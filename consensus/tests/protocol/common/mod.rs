@@ -30,6 +30,9 @@ pub use subject::{BODY, Subject, Votes, candidate};
 /// The keys and values of a vote store.
 pub type Store = BTreeMap<Vec<u8>, Vec<u8>>;
 
+/// A vote store, a block store and `vote-generation`.
+pub type Files = (Store, Vec<Committed>, Option<Incarnation>);
+
 /// The wall-clock time when the monotonic clock reads zero.
 const WALL_START_MS: u64 = 1_700_000_000_000;
 
@@ -51,6 +54,8 @@ pub struct Node {
     pub store: Store,
     /// The content of `vote-generation`.
     pub file: Option<Incarnation>,
+    /// Whether `file` is a copy of the one that the node wrote.
+    pub is_file_copy: bool,
     /// How many times the node moved to another machine.
     pub machine: u8,
     /// How far the node's wall clock is ahead of the simulated time.
@@ -104,6 +109,7 @@ impl World {
             core: None,
             store: Store::new(),
             file: None,
+            is_file_copy: false,
             machine: 0,
             clock_ahead_ms: 0,
             chain: vec![genesis.clone()],
@@ -143,9 +149,16 @@ impl World {
         let random = self.draw_number().to_be_bytes();
         let has_peers = self.nodes.len() > 1;
         let shell = &mut self.nodes[node];
-        let host = Host { file: shell.file, store_id: [shell.machine; 8], random, has_peers, epoch: 0 };
+        let host = Host {
+            file: shell.file,
+            is_file_copy: shell.is_file_copy,
+            store_id: [shell.machine; 8],
+            random,
+            has_peers,
+            epoch: 0,
+        };
         let Ok((start, loaded)) = begin(&mut MapStore(&mut shell.store), &host, operator);
-        shell.file = Some(start.current);
+        (shell.file, shell.is_file_copy) = (Some(start.current), false);
         let params =
             Params { committee: self.committee.clone(), own: shell.place, timing: Timing::LAN, start };
         let head = shell.chain.last().expect("the chain should begin with genesis").clone();
@@ -172,6 +185,21 @@ impl World {
     pub fn replace_machine(&mut self, node: usize, store: Store, chain: Vec<Committed>) {
         let shell = &mut self.nodes[node];
         (shell.store, shell.chain, shell.file) = (store, chain, None);
+        shell.machine += 1;
+    }
+
+    /// Copies a node's files, including `vote-generation`.
+    pub fn copy_of(&self, node: usize) -> Files {
+        let shell = &self.nodes[node];
+        (shell.store.clone(), shell.chain.clone(), shell.file)
+    }
+
+    /// Stops a node and replaces its files with copies.
+    pub fn put_back(&mut self, node: usize, files: Files) {
+        self.kill(node);
+        let shell = &mut self.nodes[node];
+        (shell.store, shell.chain, shell.file) = files;
+        shell.is_file_copy = true;
         shell.machine += 1;
     }
 

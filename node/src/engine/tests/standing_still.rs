@@ -52,7 +52,14 @@ fn damage_that_the_operator_has_acknowledged_is_not_reported_again() {
         writer.commit().unwrap();
         let mut file = None;
         let mut standing = |operator| {
-            let host = Host { epoch: 0, file, store_id: [1; 8], random: [1; 8], has_peers: true };
+            let host = Host {
+                epoch: 0,
+                file,
+                is_file_copy: false,
+                store_id: [1; 8],
+                random: [1; 8],
+                has_peers: true,
+            };
             let (start, _) = begin(&mut LedgerVotes(bench.ledger.clone()), &host, operator).unwrap();
             file = Some(start.current);
             start.standing

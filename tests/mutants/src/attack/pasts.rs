@@ -144,31 +144,37 @@ pub const FORGETS_AND_DIES: Attack = Attack {
     },
 };
 
-/// Two of four nodes lose their disks and are restored from backups on new machines. Of the other two, one lags, and
-/// one has the latest final blocks but is disconnected.
-pub const TWO_NEW_MACHINES: Attack = Attack {
-    name: "two new machines, 1x4",
-    draw: |seed| {
-        let (mut scenario, mut random) = busy(seed, &[4]);
-        let order = shuffled(&mut random, 4);
-        let lagging = 1 << order[2];
-        let knowing = 1 << order[3];
-        let back_ms = 3_900 + random.below(0..600);
-        let lag_ms = random.below(3_000..3_300);
-        part(&mut scenario, lagging, !lagging, lag_ms, back_ms);
-        for node in &order[..2] {
-            copy(&mut scenario, *node, lag_ms);
-            happen(&mut scenario, *node, back_ms, random.below(1..20), Trouble::RestoredElsewhere);
-        }
-        // Restart the other two nodes, so that they forget the votes of the restored nodes.
-        for node in &order[2..] {
-            happen(&mut scenario, *node, back_ms, random.below(1..20), Trouble::Killed);
-        }
-        part(&mut scenario, knowing, !knowing, back_ms, back_ms + 6_000);
-        heal(&mut scenario, back_ms + 6_000);
-        scenario
-    },
+/// Two of four nodes lose their disks and are restored from backups on new machines.
+pub const TWO_NEW_MACHINES: Attack =
+    Attack { name: "two new machines, 1x4", draw: |seed| restore_two(seed, Trouble::RestoredElsewhere) };
+
+/// Like [`TWO_NEW_MACHINES`], but the backups include `vote-generation`.
+pub const TWO_WITH_THEIR_KEYS: Attack = Attack {
+    name: "two nodes restored with their keys, 1x4",
+    draw: |seed| restore_two(seed, Trouble::RestoredWithKeys),
 };
+
+/// Restores two of four nodes. Of the other two, one lags, and one has the latest final blocks but is disconnected.
+fn restore_two(seed: u64, trouble: Trouble) -> Scenario {
+    let (mut scenario, mut random) = busy(seed, &[4]);
+    let order = shuffled(&mut random, 4);
+    let lagging = 1 << order[2];
+    let knowing = 1 << order[3];
+    let back_ms = 3_900 + random.below(0..600);
+    let lag_ms = random.below(3_000..3_300);
+    part(&mut scenario, lagging, !lagging, lag_ms, back_ms);
+    for node in &order[..2] {
+        copy(&mut scenario, *node, lag_ms);
+        happen(&mut scenario, *node, back_ms, random.below(1..20), trouble);
+    }
+    // Restart the other two nodes, so that they forget the votes of the restored nodes.
+    for node in &order[2..] {
+        happen(&mut scenario, *node, back_ms, random.below(1..20), Trouble::Killed);
+    }
+    part(&mut scenario, knowing, !knowing, back_ms, back_ms + 6_000);
+    heal(&mut scenario, back_ms + 6_000);
+    scenario
+}
 
 /// The machines of two of the four nodes are reset to an earlier state, including all their files. Of the other two
 /// nodes, one lags, and one is up to date but connected only for a moment.

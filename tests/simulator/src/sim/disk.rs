@@ -119,6 +119,8 @@ pub(super) enum Return {
     BesideItsKeys,
     /// Restored on a new machine that has the keys but not `vote-generation`.
     Elsewhere,
+    /// Restored together with a copy of `vote-generation`. The node notices that the files are copies, but not their age.
+    WithItsKeys,
     /// The whole machine is restored from a snapshot, including `vote-generation`. The node cannot detect this at
     /// startup.
     Snapshot,
@@ -134,6 +136,8 @@ pub(super) struct Disk {
     pub(super) store: Store,
     /// `keys/vote-generation`, which backups do not contain.
     pub(super) file: Option<Incarnation>,
+    /// Whether `file` is a copy of the one that the node wrote.
+    pub(super) is_file_copy: bool,
     /// Distinguishes the vote store from its copies.
     pub(super) store_id: u64,
     /// Whether a bit of the vote store has flipped since the operator last started the node with `--restored`.
@@ -150,6 +154,7 @@ impl Disk {
         Self {
             store: Store::default(),
             file: None,
+            is_file_copy: false,
             store_id: 0,
             has_new_damage: false,
             chain: vec![genesis],
@@ -188,8 +193,11 @@ impl Disk {
     pub(super) fn restore(&mut self, copy: Self, to: Return) {
         let store_id = self.store_id + 1;
         *self = match to {
-            Return::BesideItsKeys => Self { file: self.file, store_id, ..copy },
+            Return::BesideItsKeys => {
+                Self { file: self.file, is_file_copy: self.is_file_copy, store_id, ..copy }
+            }
             Return::Elsewhere => Self { file: None, store_id, ..copy },
+            Return::WithItsKeys => Self { is_file_copy: true, store_id, ..copy },
             Return::Snapshot => copy,
             Return::VotesOnly => {
                 Self { store: copy.store, store_id, has_new_damage: copy.has_new_damage, ..self.copy() }

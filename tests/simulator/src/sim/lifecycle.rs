@@ -68,6 +68,12 @@ impl Shell {
             }
             Trouble::Restored => self.go_back(common, mishap, Return::BesideItsKeys),
             Trouble::RestoredElsewhere => self.go_back(common, mishap, Return::Elsewhere),
+            Trouble::RestoredWithKeys => self.go_back(common, mishap, Return::WithItsKeys),
+            Trouble::Moved => {
+                common.recorder.count("fault: moved");
+                self.stop(common, None, mishap.down_ms);
+                self.disk.restore(self.disk.copy(), Return::WithItsKeys);
+            }
             Trouble::VotesRestored => self.go_back(common, mishap, Return::VotesOnly),
             Trouble::BlocksRestored => self.go_back(common, mishap, Return::BlocksOnly),
             Trouble::MachineRolledBack => self.go_back(common, mishap, Return::Snapshot),
@@ -79,6 +85,7 @@ impl Shell {
         common.recorder.count(match to {
             Return::BesideItsKeys => "fault: old files restored",
             Return::Elsewhere => "fault: old files restored on a new machine",
+            Return::WithItsKeys => "fault: old files restored with the keys",
             Return::VotesOnly => "fault: old vote store restored",
             Return::BlocksOnly => "fault: old block store restored",
             Return::Snapshot => "fault: machine rolled back",
@@ -155,6 +162,7 @@ impl Shell {
     pub(super) fn host(&mut self, common: &Common) -> Host {
         Host {
             file: self.disk.file,
+            is_file_copy: self.disk.file.is_some() && self.disk.is_file_copy,
             store_id: self.disk.store_id.to_be_bytes(),
             random: self.random.draw().to_be_bytes(),
             has_peers: self.has_peers(common),
@@ -235,9 +243,10 @@ impl Shell {
             common.queue.plan(common.now_ms + 1, again);
             return None;
         }
-        self.disk.file = Some(start.current);
+        (self.disk.file, self.disk.is_file_copy) = (Some(start.current), false);
         common.recorder.count(match start.standing {
             Standing::Current => "start: current",
+            Standing::Copied => "start: copied",
             Standing::Unproven => "start: unproven",
             Standing::Trusted => "start: trusted",
             Standing::Old => "start: old",

@@ -45,6 +45,8 @@ impl Model {
 pub enum Drill {
     /// All nodes are restored from backups, one after the other.
     Restore,
+    /// All nodes move to other machines at about the same time.
+    Move,
     /// A machine is rolled back to a snapshot taken several restarts ago, and recovers. Later it restarts while another
     /// node is down.
     Rollback,
@@ -64,6 +66,7 @@ impl Drill {
     pub fn name(self) -> &'static str {
         match self {
             Self::Restore => "restore",
+            Self::Move => "move",
             Self::Rollback => "rollback",
             Self::Damage => "damage",
             Self::Backdating => "backdating",
@@ -116,6 +119,11 @@ pub enum Trouble {
     Restored,
     /// The copy is restored on a new machine that has the keys but not the `vote-generation` file.
     RestoredElsewhere,
+    /// The copy is restored together with `vote-generation`, as new files. Use it only where an honest node keeps the
+    /// node's later votes, or where the others go on without it (SPEC 3.14).
+    RestoredWithKeys,
+    /// The node is stopped, and starts on another machine with copies of all its files.
+    Moved,
     /// Only the vote store is restored from the copy.
     VotesRestored,
     /// Only the block store is restored from the copy.
@@ -222,6 +230,8 @@ impl Scenario {
                 Trouble::BitFlips
                     | Trouble::Restored
                     | Trouble::RestoredElsewhere
+                    | Trouble::RestoredWithKeys
+                    | Trouble::Moved
                     | Trouble::VotesRestored
                     | Trouble::BlocksRestored
             )

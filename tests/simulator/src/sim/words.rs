@@ -163,6 +163,10 @@ fn happens(mishap: &Mishap) -> String {
         Trouble::Copied => "has its files copied while it runs".into(),
         Trouble::CopiedAtRest => format!("is stopped and has its files copied, down for {down_ms} ms"),
         Trouble::Restored => format!("has its files restored from the copy, down for {down_ms} ms"),
+        Trouble::RestoredWithKeys => {
+            format!("has its files and keys restored from the copy, down for {down_ms} ms")
+        }
+        Trouble::Moved => format!("moves to another machine with all its files, down for {down_ms} ms"),
         Trouble::VotesRestored => format!("has its vote store restored from the copy, down for {down_ms} ms"),
         Trouble::BlocksRestored => {
             format!("has its block store restored from the copy, down for {down_ms} ms")

@@ -200,13 +200,13 @@ impl World {
         self.actors[role.node] = Actor::Liar(Box::new(liar));
     }
 
-    /// Checks that, at the end of a rollback or damage drill, no running node is still waiting for its peers or its
+    /// Checks that, at the end of a move, rollback or damage drill, no running node is still waiting for its peers or its
     /// operator.
     fn check_recovery(&mut self) {
         let scenario = &self.common.scenario;
         // Shrinking a scenario may leave too little time to recover from its last fault. Skip the check in that case.
         let had_time = scenario.mishaps.iter().all(|it| it.at_ms + Drill::RECOVERY_MS <= scenario.heal_ms);
-        if !had_time || !matches!(scenario.drill, Some(Drill::Rollback | Drill::Damage)) {
+        if !had_time || !matches!(scenario.drill, Some(Drill::Move | Drill::Rollback | Drill::Damage)) {
             return;
         }
         let stuck = self.live().find_map(|shell| {

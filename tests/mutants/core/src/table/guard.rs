@@ -23,8 +23,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
             },
             Patch {
                 file: "core/guard.rs",
-                find: "None if matches!(self.phase, Phase::Asking",
-                replace: "None if !MUTANT && matches!(self.phase, Phase::Asking",
+                find: "None if self.phase != Phase::Observing",
+                replace: "None if !MUTANT && self.phase != Phase::Observing",
             },
         ],
     },
@@ -33,8 +33,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "a guarded node resumes voting one view too early, just after the highest mark",
         patches: &[Patch {
             file: "core/guard.rs",
-            find: ".saturating_add(1).max(self.safety.mark()); self.guard.bound =",
-            replace: ".saturating_add(u64::from(!MUTANT)).max(self.safety.mark()); self.guard.bound =",
+            find: "Some(marks.max().unwrap_or(0).saturating_add(1)",
+            replace: "Some(marks.max().unwrap_or(0).saturating_add(u64::from(!MUTANT))",
         }],
     },
     Mutant {
@@ -120,8 +120,26 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "a vote store restored on a new machine is trusted to be up to date",
         patches: &[Patch {
             file: "guard.rs",
-            find: "} else if is_copy {",
-            replace: "} else if is_copy && !MUTANT {",
+            find: "} else if is_copy && has_votes {",
+            replace: "} else if is_copy && has_votes && !MUTANT {",
+        }],
+    },
+    Mutant {
+        name: "guard-trusts-copied-keys",
+        breaks: "a vote store that is restored together with `vote-generation` is trusted to be up to date",
+        patches: &[Patch {
+            file: "guard.rs",
+            find: "(agrees && !host.is_file_copy)",
+            replace: "(agrees && (MUTANT || !host.is_file_copy))",
+        }],
+    },
+    Mutant {
+        name: "guard-copy-asks-a-quorum",
+        breaks: "a copy votes before every validator has answered",
+        patches: &[Patch {
+            file: "core/guard.rs",
+            find: "id == self.own || self.guard.answers.contains_key(&id);",
+            replace: "id == self.own || self.guard.answers.contains_key(&id) || (MUTANT && self.guard.answers.len() > 1);",
         }],
     },
     Mutant {

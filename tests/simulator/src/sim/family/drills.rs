@@ -25,7 +25,8 @@ impl Scenario {
     }
 
     pub(super) fn choose_drill(&self, family: &Family, random: &mut Random) -> Option<Drill> {
-        const HONEST: [Drill; 4] = [Drill::Restore, Drill::Restore, Drill::Rollback, Drill::Damage];
+        const HONEST: [Drill; 5] =
+            [Drill::Restore, Drill::Restore, Drill::Move, Drill::Rollback, Drill::Damage];
         if !self.suits_drill() {
             return None;
         }
@@ -48,6 +49,7 @@ impl Scenario {
         self.load = Load { batches: 12, every_ms: 500, reach_permille: 1_000, is_gossiped: true };
         match drill {
             Drill::Restore => self.draw_restore_drill(random),
+            Drill::Move => self.draw_move_drill(random),
             Drill::Rollback => self.draw_rollback_drill(random),
             Drill::Damage => self.draw_damage_drill(random),
             Drill::Backdating => self.draw_backdating_drill(random),
@@ -61,11 +63,27 @@ impl Scenario {
         let mut at_ms = IDLE_MS;
         for node in 0..self.size() {
             self.plan(BACKUP_MS + 300 * node as u64, node, Trouble::CopiedAtRest, random.below(1..100));
-            let trouble = if random.once_in(3) { Trouble::Restored } else { Trouble::RestoredElsewhere };
+            let troubles = [Trouble::Restored, Trouble::RestoredElsewhere, Trouble::RestoredWithKeys];
+            let trouble = troubles[index(random, 0, troubles.len())];
             self.plan(at_ms, node, trouble, random.below(1..2_000));
             at_ms += draw_recovery_ms(random);
         }
         self.heal_ms = at_ms;
+    }
+
+    /// Moves all nodes, at once or in quick succession, and often while blocks are being decided. Some are restarted
+    /// before they vote again.
+    fn draw_move_drill(&mut self, random: &mut Random) {
+        let begin_ms = random.below(BACKUP_MS..IDLE_MS / 2);
+        let spread_ms = [1, 50, 3_000][index(random, 0, 3)];
+        for node in 0..self.size() {
+            let at_ms = begin_ms + random.below(0..spread_ms);
+            self.plan(at_ms, node, Trouble::Moved, random.below(1..1_000));
+            if random.once_in(3) {
+                self.plan(at_ms + random.below(1..2_000), node, Trouble::Killed, random.below(1..100));
+            }
+        }
+        self.heal_ms = IDLE_MS + draw_recovery_ms(random);
     }
 
     fn draw_rollback_drill(&mut self, random: &mut Random) {

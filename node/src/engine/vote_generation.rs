@@ -1,0 +1,68 @@
+//! The file `keys/vote-generation`, which names the node's last incarnation, and recognizes a copy of itself (SPEC 3.10).
+//!
+//! Each start writes a new file, and puts that file's id into the incarnation's nonce. A separate field would keep earlier
+//! releases from reading the file.
+
+use std::io::Write as _;
+use std::path::Path;
+
+use anyhow::{Context as _, Result, anyhow};
+use consensus::guard::Incarnation;
+use data_encoding::HEXLOWER;
+use ledger::durable::{TempFile, file_id};
+use ledger_types::NetworkId;
+
+/// Begins each nonce that contains the id of its file. Earlier releases wrote random bytes instead.
+const TAG: [u8; 2] = *b"id";
+
+pub(super) struct VoteGeneration {
+    pub(super) incarnation: Incarnation,
+    /// `None` if an earlier release wrote the file.
+    pub(super) is_copy: Option<bool>,
+}
+
+impl VoteGeneration {
+    /// Reads the file. An incarnation from before a rollback has an older network id and is ignored. That is safe: any
+    /// votes that this node has cast since the rollback are in the vote store.
+    pub(super) fn read(path: &Path, network_id: NetworkId) -> Result<Option<Self>> {
+        let reading = || format!("reading {}", path.display());
+        let text = match std::fs::read_to_string(path) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
+            text => text.with_context(reading)?,
+        };
+        let fields = text.trim().split_once(' ').and_then(|(incarnation, of)| {
+            let bytes = HEXLOWER.decode(incarnation.as_bytes()).ok()?;
+            Incarnation::from_bytes(bytes.into()).ok().zip(of.parse::<NetworkId>().ok())
+        });
+        let (incarnation, of) = fields
+            .with_context(|| format!("{} is damaged: remove it and start with --restored", path.display()))?;
+        let id = file_id(path).with_context(reading)?;
+        let is_copy = incarnation.nonce.starts_with(&TAG).then(|| incarnation.nonce[2..6] != id[..4]);
+        Ok((of == network_id).then_some(Self { incarnation, is_copy }))
+    }
+}
+
+/// The file for the next incarnation, still under a temporary name.
+pub(super) struct NextGeneration(TempFile);
+
+impl NextGeneration {
+    pub(super) fn create(path: &Path) -> std::io::Result<Self> {
+        TempFile::create(path, 0o644).map(Self)
+    }
+
+    /// The first half of the nonce: the tag, four bytes of the file's id, and two random bytes.
+    pub(super) fn unique_bytes(&self) -> Result<[u8; 8]> {
+        let mut bytes = [0; 8];
+        bytes[..2].copy_from_slice(&TAG);
+        bytes[2..6].copy_from_slice(&file_id(self.0.path())?[..4]);
+        getrandom::fill(&mut bytes[6..])
+            .map_err(|error| anyhow!("the system's random number generator failed: {error}"))?;
+        Ok(bytes)
+    }
+
+    pub(super) fn publish(mut self, incarnation: Incarnation, network_id: NetworkId) -> std::io::Result<()> {
+        let line = format!("{} {network_id}\n", HEXLOWER.encode(&incarnation.to_bytes()));
+        self.0.write_all(line.as_bytes())?;
+        self.0.publish()
+    }
+}
