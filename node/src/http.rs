@@ -1,13 +1,20 @@
-//! The HTTP client's proxy and TLS configuration, shared by the command line and by replicas.
+//! The HTTP client's configuration, shared by the command line and by replicas.
+
+mod credentials;
+mod proxy;
 
 use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
 
-use ureq::Agent;
-use ureq::config::ConfigBuilder;
-use ureq::http::Uri;
+use ureq::config::{ConfigBuilder, RedirectAuthHeaders};
+use ureq::http::header::{AUTHORIZATION, LOCATION};
+use ureq::http::{Request, Response, Uri};
+use ureq::middleware::MiddlewareNext;
 use ureq::tls::{Certificate, RootCerts, TlsConfig, TlsConfigBuilder};
 use ureq::typestate::AgentScope;
+use ureq::{Agent, Body, SendBody};
+
+pub(crate) use credentials::{check_credentials, masked, without_password};
 
 /// The system's root certificates, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`.
 static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
@@ -16,14 +23,47 @@ static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
     found.certs.iter().map(|der| Certificate::from_der(der).to_owned()).into()
 });
 
-/// The configuration for requests to `url`. HTTP error statuses are returned as responses, not as errors.
+/// Like [`direct_config`], but requests to other machines use the proxy that the environment names.
 pub(crate) fn config(url: &str) -> ConfigBuilder<AgentScope> {
+    let config = direct_config(url);
+    if is_own_machine(url) {
+        return config;
+    }
+    match without_password(url).parse().ok().and_then(|url| proxy::obstacle(&url)) {
+        None => config.proxy(ureq::Proxy::try_from_env()),
+        Some(obstacle) => config.middleware(move |_: Request<SendBody<'_>>, _: MiddlewareNext<'_>| {
+            Err(ureq::Error::Other(obstacle.clone().into()))
+        }),
+    }
+}
+
+/// The configuration for requests to the node at `url`, whose credentials it adds. HTTP error statuses are returned as
+/// responses, not as errors. So are redirects: ureq would repeat a POST as a GET, and a source must not be able to
+/// direct a node to other hosts.
+pub(crate) fn direct_config(url: &str) -> ConfigBuilder<AgentScope> {
     // Load the root certificates only for HTTPS, because loading them takes longer than running a typical command.
-    let is_https = url.parse::<Uri>().is_ok_and(|url| url.scheme_str() == Some("https"));
+    let is_https = without_password(url).parse::<Uri>().is_ok_and(|url| url.scheme_str() == Some("https"));
     let roots = if is_https { ROOTS.clone() } else { RootCerts::new_with_certs(&[]) };
-    let tls = tls().root_certs(roots).build();
-    let config = Agent::config_builder().http_status_as_error(false).tls_config(tls);
-    if is_own_machine(url) { config.proxy(None) } else { config }
+    let authorization = credentials::authorization(url);
+    Agent::config_builder()
+        .http_status_as_error(false)
+        .max_redirects(0)
+        .redirect_auth_headers(RedirectAuthHeaders::SameHost)
+        .proxy(None)
+        .tls_config(tls().root_certs(roots).build())
+        .middleware(move |mut request: Request<SendBody<'_>>, next: MiddlewareNext<'_>| {
+            if let Some(header) = &authorization {
+                request.headers_mut().entry(AUTHORIZATION).or_insert_with(|| header.clone());
+            }
+            next.handle(request)
+        })
+}
+
+/// Describes a response that is a redirect.
+pub(crate) fn redirection(response: &Response<Body>) -> Option<String> {
+    let location = response.headers().get(LOCATION).filter(|_| response.status().is_redirection())?;
+    let location = masked(location.to_str().ok()?);
+    Some(format!("it redirects to {location} ({}); use the node's new URL", response.status()))
 }
 
 pub(crate) fn tls() -> TlsConfigBuilder {
@@ -31,24 +71,10 @@ pub(crate) fn tls() -> TlsConfigBuilder {
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
 }
 
-/// Removes the username and password from a URL, for use in messages. Does not use a URL parser, because the password
-/// must be removed even if the URL is malformed.
-pub(crate) fn without_password(url: &str) -> String {
-    let (scheme, rest) = url.split_at(url.find("://").map_or(0, |at| at + "://".len()));
-    // If the text before the first slash is a plain `HOST` or `HOST:PORT`, any @ belongs to the path.
-    let host = rest.split('/').next().unwrap_or(rest);
-    let is_bare =
-        !host.contains('@') && host.rsplit_once(':').is_none_or(|(_, port)| port.parse::<u16>().is_ok());
-    match rest.rsplit_once('@') {
-        Some((_, rest)) if !is_bare => format!("{scheme}{rest}"),
-        _ => url.to_owned(),
-    }
-}
-
 /// Whether a URL refers to this machine. Such a URL must bypass the proxy, because on the proxy, `localhost` means a
 /// different machine.
 pub(crate) fn is_own_machine(url: &str) -> bool {
-    let url: Option<Uri> = url.parse().ok();
+    let url: Option<Uri> = without_password(url).parse().ok();
     let Some(host) = url.as_ref().and_then(Uri::host) else { return false };
     let is_own = |address: IpAddr| address.is_loopback() || address.is_unspecified();
     host.eq_ignore_ascii_case("localhost") || host.trim_matches(['[', ']']).parse().is_ok_and(is_own)
@@ -56,19 +82,7 @@ pub(crate) fn is_own_machine(url: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{is_own_machine, without_password};
-
-    #[test]
-    fn passwords_are_removed_even_from_malformed_urls() {
-        for (url, shown) in [
-            ("https://ann:secret@node:8108/status", "https://node:8108/status"),
-            ("https://ann:se/cret@node", "https://node"),
-            ("ann:secret@node:8108", "node:8108"),
-            ("http://node:8108/dec/aliases/a@b", "http://node:8108/dec/aliases/a@b"),
-        ] {
-            assert_eq!(without_password(url), shown);
-        }
-    }
+    use super::is_own_machine;
 
     #[test]
     fn requests_to_this_machine_use_no_proxy() {

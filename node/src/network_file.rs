@@ -34,8 +34,13 @@ pub(crate) fn check_time(file: &NetworkFile) -> Result<()> {
 
 /// Replaces a file atomically.
 pub(crate) fn write_whole(path: &Path, text: &str) -> Result<()> {
+    write_with_mode(path, text, 0o666)
+}
+
+/// Like [`write_whole`], with the permissions `mode`.
+pub(crate) fn write_with_mode(path: &Path, text: &str, mode: u32) -> Result<()> {
     let write = || {
-        let mut file = TempFile::create(path, 0o666)?;
+        let mut file = TempFile::create(path, mode)?;
         file.write_all(text.as_bytes())?;
         file.publish()
     };

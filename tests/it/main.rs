@@ -30,6 +30,7 @@ mod export;
 mod faults;
 mod feed;
 mod first_start;
+mod front;
 mod fuzz;
 mod fuzz_rest;
 mod genesis_command;

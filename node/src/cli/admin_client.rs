@@ -106,15 +106,14 @@ impl AdminClient {
         body: &str,
         timeout: Option<Duration>,
     ) -> Result<T> {
-        let url = join_url(&self.url, path);
-        let config = http::config(&url).max_redirects(0).timeout_connect(Some(PATIENCE));
+        let config = http::config(&self.url).timeout_connect(Some(PATIENCE));
         let agent: Agent = config.timeout_global(timeout).build().into();
-        let mut request = Request::builder().method(method).uri(&url);
+        let mut request = Request::builder().method(method);
         if let Some(token) = &self.token {
             request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
         }
-        let request = request.body(body).context("--url is not a valid URL")?;
-        let data = self.data_of(Answer::read(agent.run(request), url)?)?;
+        let answer = Answer::fetch(&self.url, path, |url| agent.run(request.uri(url).body(body)?))?;
+        let data = self.data_of(answer)?;
         serde_json::from_value(data).context("unexpected response; is --url a node's admin port?")
     }
 

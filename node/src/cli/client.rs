@@ -3,7 +3,7 @@
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, bail};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
 use ledger_types::{Protocol, setting};
 use serde_json::Value;
@@ -18,6 +18,8 @@ use crate::http;
 pub(super) const DEFAULT_URL: &str = "http://127.0.0.1:8108";
 /// The request timeout. If a request asks the node to wait, the waiting time is added to this timeout.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
+/// How many redirects a read follows.
+const REDIRECTS: u32 = 10;
 /// Maximum size of a response body.
 const ANSWER_BYTES: u64 = 64 << 20;
 /// The error code returned when a state address has no value.
@@ -106,46 +108,56 @@ impl Connection {
 
     /// Fetches a JSON document for a health check. Uses `patience` as the timeout, and bypasses any proxy.
     pub(super) fn probe(&self, path: &str, patience: Duration) -> Result<Value> {
-        let url = self.url(path);
-        let mut config = http::config(&url).timeout_global(Some(patience)).proxy(None);
+        let mut config =
+            http::direct_config(&self.url("")).timeout_global(Some(patience)).max_redirects(REDIRECTS);
         if self.accepts_any_certificate {
             config = config.tls_config(http::tls().disable_verification(true).build());
         }
         let agent: Agent = config.build().into();
-        Answer::read(agent.get(&url).call(), url)?.document(self)
+        Answer::fetch(&self.url, path, |url| agent.get(url).call())?.document(self)
     }
 
     /// Gets the statuses of batches. If any is pending, the node delays its response for up to `wait`.
     pub(super) fn statuses(&self, ids: &[String], wait: Duration) -> Result<Vec<Value>> {
-        let url = self.url(&format!("/batch_statuses?wait={}", wait.as_secs()));
-        let request = self.agent(PATIENCE + wait).post(&url).header("Content-Type", "application/json");
-        let answer = Answer::read(request.send(&serde_json::to_string(ids)?), url.clone())?;
+        let path = format!("/batch_statuses?wait={}", wait.as_secs());
+        let body = serde_json::to_string(ids)?;
+        let post =
+            |url: &str| self.agent(PATIENCE + wait).post(url).content_type("application/json").send(&body);
+        let answer = Answer::fetch(&self.url, &path, post)?;
+        let url = answer.url.clone();
         match &answer.document(self)?["data"] {
             Value::Array(statuses) if statuses.len() == ids.len() => Ok(statuses.clone()),
-            _ => {
-                bail!("{}: expected one status per batch in the response", http::without_password(&url))
-            }
+            _ => bail!("{url}: expected one status per batch in the response"),
         }
     }
 
     /// Posts a SQL query. There is no response timeout, because the node limits how long a query runs.
     pub(super) fn query(&self, request: &Value) -> Result<Value> {
-        let url = self.url("/query");
-        let agent: Agent = http::config(&url).timeout_connect(Some(PATIENCE)).build().into();
-        let post = agent.post(&url).header("Content-Type", "application/json");
-        Answer::read(post.send(request.to_string()), url)?.document(self)
+        let agent: Agent = http::config(&self.url("")).timeout_connect(Some(PATIENCE)).build().into();
+        let post = |url: &str| agent.post(url).content_type("application/json").send(request.to_string());
+        Answer::fetch(&self.url, "/query", post)?.document(self)
     }
 
     /// Posts an encoded `BatchList`.
     pub(super) fn submit(&self, list: &[u8]) -> Result<()> {
-        let url = self.url("/batches");
-        let request = self.agent(PATIENCE).post(&url).header("Content-Type", "application/octet-stream");
-        Answer::read(request.send(list), url)?.document(self).map(drop)
+        let post =
+            |url: &str| self.agent(PATIENCE).post(url).content_type("application/octet-stream").send(list);
+        let answer = Answer::fetch(&self.url, "/batches", post)?;
+        let Answer { url, status, .. } = &answer;
+        ensure!(
+            *status == StatusCode::ACCEPTED || !status.is_success(),
+            "{url}: the answer was {status} instead of 202 Accepted; is this a node's REST interface?"
+        );
+        answer.document(self).map(drop)
     }
 
     fn ask(&self, path: &str, query: &[(&str, &str)]) -> Result<Answer> {
-        let url = self.url(path);
-        Answer::read(self.agent(PATIENCE).get(&url).query_pairs(query.iter().copied()).call(), url)
+        let agent: Agent = http::config(&self.url(""))
+            .timeout_global(Some(PATIENCE))
+            .max_redirects(REDIRECTS)
+            .build()
+            .into();
+        Answer::fetch(&self.url, path, |url| agent.get(url).query_pairs(query.iter().copied()).call())
     }
 
     fn agent(&self, patience: Duration) -> Agent {
@@ -164,8 +176,8 @@ impl Connection {
             return anyhow!("{url}: not found; --url must end with the port, as in http://127.0.0.1:8108");
         }
         // Only the admin port has this route.
-        match self.agent(PATIENCE).get(self.url("/log")).call() {
-            Ok(log) if log.status().is_success() || log.status() == StatusCode::UNAUTHORIZED => {
+        match self.ask("/log", &[]) {
+            Ok(log) if log.status.is_success() || log.status == StatusCode::UNAUTHORIZED => {
                 anyhow!("{base} is a node's admin port; --url needs its REST interface (setting api.address)")
             }
             _ => anyhow!("{url}: not found; is this a node's REST interface?"),
@@ -183,12 +195,26 @@ pub(super) struct Answer {
 }
 
 impl Answer {
-    pub(super) fn read(response: Result<Response<Body>, ureq::Error>, url: impl AsRef<str>) -> Result<Self> {
-        let url = http::without_password(url.as_ref());
+    /// Requests `path` from the node at `base`. `send` gets the whole URL.
+    pub(super) fn fetch(
+        base: &str,
+        path: &str,
+        send: impl FnOnce(&str) -> Result<Response<Body>, ureq::Error>,
+    ) -> Result<Self> {
+        // The part that is wrong may be a password, so the URL is not shown.
+        http::check_credentials(base).map_err(|reason| anyhow!("invalid URL of a node: {reason}"))?;
+        let url = join_url(&http::without_password(base), path);
+        let response = send(&url);
+        if let Err(ureq::Error::Other(obstacle)) = &response {
+            bail!("{url}: {obstacle}");
+        }
         let mut response = response.with_context(|| match url.starts_with("https:") {
             true => format!("no answer from {url} (is the node running, and is its certificate trusted?)"),
             false => format!("no answer from {url} (is the node running?)"),
         })?;
+        if let Some(redirection) = http::redirection(&response) {
+            bail!("{url}: {redirection}");
+        }
         let status = response.status();
         let body = response.body_mut().with_config().limit(ANSWER_BYTES).read_to_string();
         let text = body.with_context(|| format!("reading the response from {url}"))?;

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use anyhow::Result;
+use clap::error::{ContextKind, ContextValue};
 use clap::{CommandFactory as _, Parser, Subcommand};
 
 use super::container::ContainerCommand;
@@ -15,6 +16,7 @@ use super::{
     genesis, identity, init, join, keygen, log_filter, mdb, operator, peer, proposal, query, receipt,
     rollback, rotate, settings, start, state, status, testnet, topology, transaction, verify,
 };
+use crate::http::masked;
 use crate::log;
 use crate::reason::reason;
 use crate::sql::worker;
@@ -137,7 +139,7 @@ pub(crate) fn run() -> ExitCode {
     let command = match mdb::Mdb::named(&program, words.collect()) {
         Some(tool) => Command::Mdb(tool),
         // On invalid usage, --help or --version, clap exits here with its own exit code.
-        None => Cli::parse().command,
+        None => Cli::try_parse().unwrap_or_else(|error| without_passwords(error).exit()).command,
     };
     let mut out = Stdout::new();
     let done = execute(command, &mut out).and_then(|()| Ok(out.flush()?));
@@ -151,6 +153,24 @@ pub(crate) fn run() -> ExitCode {
     };
     log::flush();
     code
+}
+
+/// Masks the passwords in the arguments that an error quotes.
+fn without_passwords(mut error: clap::Error) -> clap::Error {
+    let arguments = Vec::from_iter(std::env::args_os().map(|it| it.to_string_lossy().into_owned()));
+    for kind in [ContextKind::InvalidValue, ContextKind::InvalidArg, ContextKind::InvalidSubcommand] {
+        let Some(ContextValue::String(quoted)) = error.get(kind) else { continue };
+        // A list may have been split inside a password, which only the whole argument reveals.
+        let is_split = |whole: &&String| {
+            quoted.contains([':', '@'])
+                && whole.contains(',')
+                && whole.contains(quoted)
+                && masked(whole) != **whole
+        };
+        let shown = masked(arguments.iter().find(is_split).unwrap_or(quoted));
+        error.insert(kind, ContextValue::String(shown));
+    }
+    error
 }
 
 fn execute(command: Command, out: &mut dyn Write) -> Result<()> {

@@ -8,6 +8,7 @@ use clap::Args;
 
 use crate::config::{Flag, LogFormat, ResolvedSettings, Settings, resolve};
 use crate::home::Home;
+use crate::http::masked;
 
 /// A node's folder, and flags that override its settings file.
 #[derive(Clone, Debug, Args)]
@@ -66,7 +67,9 @@ impl NodeFlags {
         ];
         let mut flags = Vec::new();
         for text in &self.set {
-            let Some((key, value)) = text.split_once('=') else { bail!("--set {text}: expected KEY=VALUE") };
+            let Some((key, value)) = text.split_once('=') else {
+                bail!("--set {}: expected KEY=VALUE", masked(text))
+            };
             flags.push(Flag { flag: "--set", key: key.to_owned(), value: value.to_owned() });
         }
         // Dedicated flags come last, so that they override --set.

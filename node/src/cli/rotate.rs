@@ -28,7 +28,7 @@ pub(super) struct Rotate {
     #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
     home: PathBuf,
     /// URL of the node's REST interface [default: taken from the node's settings].
-    #[arg(long, env = "DGT_API_URL")]
+    #[arg(long, env = "DGT_API_URL", hide_env_values = true)]
     url: Option<String>,
     /// Instead of rotating, delete the old keys from earlier rotations. This node will then be unable to vote if the
     /// network is rolled back to a block before those rotations.

@@ -5,18 +5,20 @@ use std::path::PathBuf;
 use thiserror::Error;
 
 use super::source::SettingSource;
+use crate::http::masked;
 
 #[derive(Debug, Error)]
 pub(crate) enum ConfigError {
     #[error("reading {}", path.display())]
     Read { path: PathBuf, source: std::io::Error },
-    #[error("{}: {message}", path.display())]
-    Syntax { path: PathBuf, message: String },
-    #[error("{place}: unknown setting {key:?}{}", suggestion(*nearest))]
+    /// The line is not quoted, because it may have a password.
+    #[error("{place}: invalid TOML: {message}")]
+    Syntax { place: SettingSource, message: String },
+    #[error("{place}: unknown setting {:?}{}", masked(key), suggestion(*nearest))]
     UnknownKey { place: SettingSource, key: String, nearest: Option<&'static str> },
     #[error("{place}: {key}: expected {expected}, found {found}")]
     Type { place: SettingSource, key: &'static str, expected: &'static str, found: &'static str },
-    #[error("{place}: {key} = {value:?}: {reason}")]
+    #[error("{place}: {key} = {:?}: {reason}", masked(value))]
     Value { place: SettingSource, key: &'static str, value: String, reason: String },
     #[error("{low} ({low_value}) must not be above {high} ({high_value})")]
     Order { low: &'static str, low_value: String, high: &'static str, high_value: String },

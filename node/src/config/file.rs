@@ -11,6 +11,7 @@ use super::field::Field;
 use super::keys::SettingKey;
 use super::settings::Settings;
 use super::source::SettingSource;
+use crate::http::masked;
 use crate::text_file::read_text;
 
 /// Size limit of a settings file, in bytes. Real files are far smaller.
@@ -29,13 +30,20 @@ pub(crate) fn file_values(path: &Path) -> Result<FileValues, ConfigError> {
     Ok(read(path)?.into_iter().map(|value| (value.key.name, value.text)).collect())
 }
 
+/// Whether a value has a URL with a password.
+pub(crate) fn has_password(values: &FileValues) -> bool {
+    values.values().any(|value| masked(value) != *value)
+}
+
 /// Reads the settings in a file and returns them sorted by name.
 pub(super) fn read(path: &Path) -> Result<Vec<FileValue>, ConfigError> {
     let text = File::open(path).and_then(|file| read_text(file, LARGEST));
     let text = text.map_err(|source| ConfigError::Read { path: path.to_owned(), source })?;
-    let syntax = |message: String| ConfigError::Syntax { path: path.to_owned(), message };
-    let table = DeTable::parse(&text).map_err(|error| syntax(error.to_string().trim_end().to_owned()))?;
     let mut reading = SettingsParser { path, text: &text, values: Vec::new() };
+    let table = DeTable::parse(&text).map_err(|error| ConfigError::Syntax {
+        place: reading.place(error.span().unwrap_or_default().start),
+        message: error.message().to_owned(),
+    })?;
     reading.table("", table.get_ref())?;
     Ok(reading.values)
 }

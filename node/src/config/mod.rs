@@ -17,7 +17,7 @@ mod template;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use file::{FileValues, file_values};
+pub(crate) use file::{FileValues, file_values, has_password};
 pub(crate) use keys::KEYS;
 pub(crate) use layers::{Flag, ResolvedSettings, resolve, unknown_variables};
 pub(crate) use peers::{format_peers, parse_endpoint, parse_peers, parse_validator};

@@ -160,7 +160,7 @@ fn unknown_names_and_wrong_types_are_refused() {
         ("api.limits.ids = \"1000\"", &["api.limits.ids", "expected an integer, found string"]),
         ("api.limits.ids = 1.5", &["expected an integer, found float"]),
         ("api = 1", &["unknown setting \"api\""]),
-        ("api.limits.ids = ", &["dgt.toml", "line 1"]),
+        ("api.limits.ids = ", &["dgt.toml:1", "invalid TOML"]),
         ("api.limits.ids = 1\napi.limits.ids = 2", &["duplicate key"]),
     ] {
         let refusal = resolve_file(text).map(drop).unwrap_err();

@@ -39,14 +39,12 @@ pub(super) struct RunAnswer {
 impl RemoteNode {
     pub(crate) fn new(url: &str) -> Self {
         let config = http::config(url)
-            // A source must not be able to direct this node to other hosts.
-            .max_redirects(0)
             .timeout_resolve(Some(SILENCE))
             .timeout_connect(Some(CONNECT))
             .timeout_per_read(Some(SILENCE))
             .timeout_per_write(Some(SILENCE))
             .timeout_global(Some(REQUEST));
-        Self { url: url.to_owned(), agent: config.build().into() }
+        Self { url: http::without_password(url), agent: config.build().into() }
     }
 
     /// Requests the run that starts at `height`. The source waits up to `wait` for that block. If `limit` is set, it
@@ -96,6 +94,8 @@ pub(crate) fn error_message(mut response: Response<Body>) -> String {
     let document: Value = serde_json::from_slice(&body).unwrap_or_default();
     match document["error"]["message"].as_str() {
         Some(message) => message.replace(char::is_control, " "),
-        None => format!("it responded with {}", response.status()),
+        None => {
+            http::redirection(&response).unwrap_or_else(|| format!("it responded with {}", response.status()))
+        }
     }
 }

@@ -173,6 +173,9 @@ fn sources_are_urls_or_folders_and_hide_passwords() {
     assert_eq!(parse("./a:b@c"), Ok(ChainSource::Folder("./a:b@c".into())));
     assert!(parse("ann:secret@node").is_err(), "should be refused, or the password would be logged");
     assert_eq!(parse("https://ann:secret@node/dgt/").unwrap().to_string(), "https://node/dgt");
+    for half in ["http://ann:sec", "ret@node", "ret@node:8108", "http://ann:12/secret@node"] {
+        assert!(parse(half).is_err(), "{half}");
+    }
     for invalid in
         ["", "tcp://node:8101", "http://", "http:/ann:secret@node:1", "http://a b", "http://node?x"]
     {

@@ -9,3 +9,4 @@ mod reads;
 mod shell;
 mod site;
 mod terminal;
+mod urls;

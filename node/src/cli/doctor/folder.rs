@@ -6,6 +6,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use super::report::{Finding, Severity};
+use crate::config::{file_values, has_password};
 use crate::home::Home;
 use crate::keys::{ADMIN, KeyFiles};
 use crate::node_keys::{read, unreadable};
@@ -121,6 +122,15 @@ pub(super) fn keys(home: &Home) -> Vec<Finding> {
     let rotated = VoteKeys::read(home).map(|keys| keys.rotation_files()).unwrap_or_default();
     findings.extend(rotated.iter().filter_map(|private| open_to_others(private)));
     findings
+}
+
+/// Reports a settings file that has a password and that all users can read.
+pub(super) fn readable_password(settings: &Path) -> Option<Finding> {
+    let is_open = std::fs::metadata(settings).ok()?.mode() & EVERYBODY_READS != 0;
+    let path = settings.display();
+    (is_open && has_password(&file_values(settings).ok()?)).then(|| {
+        Finding::warning(format!("all users can read the password in {path}"), format!("chmod o-r {path}"))
+    })
 }
 
 /// Reports a private key that other users can access.

@@ -29,6 +29,7 @@ use super::testnet::ports::is_of_another_process;
 use super::testnet::process::{Pid, holder};
 use crate::config::{Settings, unknown_variables};
 use crate::home::Home;
+use crate::http;
 use crate::identity::{Beginning, Identity, Seat};
 use crate::node_keys::{ed25519, unreadable};
 use crate::reason::reason;
@@ -100,7 +101,9 @@ impl Doctor {
             Err(refusal) => (None, vec![refusal.into()]),
         };
         report.add("keys", keys_place, keys);
-        report.add("settings", home.settings_file().display().to_string(), of_settings(&settings));
+        let mut findings = of_settings(&settings);
+        findings.extend(folder::readable_password(&home.settings_file()));
+        report.add("settings", home.settings_file().display().to_string(), findings);
 
         let process = holder(&home.vote_lock());
         let disk = machine::disk(&home, &settings, self.free_gib);
@@ -136,7 +139,7 @@ impl Doctor {
             None => examine_stopped(&mut report, &home, &settings, &genesis, seat.as_ref()),
         }
         for url in &self.other {
-            report.add("other", url.clone(), running::other(url, &genesis));
+            report.add("other", http::without_password(url), running::other(url, &genesis));
         }
         Ok(report)
     }

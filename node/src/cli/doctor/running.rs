@@ -14,6 +14,7 @@ use crate::cli::item::bytes_at;
 use crate::clock::wall_ms;
 use crate::clusters;
 use crate::config::Settings;
+use crate::http::without_password;
 use crate::reason::reason;
 
 /// The timeout for a request.
@@ -182,6 +183,7 @@ pub(super) fn other(url: &str, genesis: &Genesis) -> Vec<Finding> {
             return vec![Finding::warning(error, fix)];
         }
     };
+    let url = &without_password(url);
     let mut findings = of_network(&node, genesis, url);
     if node["version"].as_str().is_some_and(|version| version != VERSION) {
         let what = format!("{url} has version {}, but this dgt is {VERSION}", text(&node, "version"));

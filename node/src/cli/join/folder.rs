@@ -13,12 +13,12 @@ use ureq::http::Uri;
 use super::Join;
 use super::network::ServedNetwork;
 use crate::cli::output::printable;
-use crate::config::{FileValues, file_values, format_peers, parse_peers, template_with};
+use crate::config::{FileValues, file_values, format_peers, has_password, parse_peers, template_with};
 use crate::home::Home;
 use crate::keys::{KeyFiles, generate};
-use crate::network_file::{read_network, write_whole};
+use crate::network_file::{read_network, write_whole, write_with_mode};
 use crate::node_keys::{self, ed25519};
-use crate::{names, unused};
+use crate::{http, names, unused};
 
 /// How far the API port is above the network port. Test networks use the same offset: 8101 and 8108.
 const API_PORT_DISTANCE: u16 = 7;
@@ -91,7 +91,7 @@ pub(super) fn write(
     write_whole(&home.network_file(), &network.file.to_toml())?;
     keys.write(home)?;
     if values != stored {
-        write_whole(&file, &template_with(&values))?;
+        write_with_mode(&file, &template_with(&values), if has_password(&values) { 0o600 } else { 0o666 })?;
     }
     change.map_or(Ok(()), |change| {
         write_whole(&home.path().join(CHANGE_FILE), &format!("{}\n", change.to_json()))
@@ -165,7 +165,7 @@ fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>)
 fn dialable(address: &str, url: &str) -> Option<String> {
     let address = match address.parse::<SocketAddr>() {
         Ok(socket) if socket.ip().is_unspecified() => {
-            format!("{}:{}", url.parse::<Uri>().ok()?.host()?, socket.port())
+            format!("{}:{}", http::without_password(url).parse::<Uri>().ok()?.host()?, socket.port())
         }
         _ => address.to_owned(),
     };

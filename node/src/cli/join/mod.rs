@@ -60,9 +60,9 @@ pub(super) struct Join {
 }
 
 fn node_url(text: &str) -> Result<String, String> {
-    match text.parse() {
-        Ok(ChainSource::Node(url)) => Ok(url),
-        _ => Err("expected a URL such as http://node.example:8108".to_owned()),
+    match text.parse()? {
+        ChainSource::Node(url) => Ok(url),
+        ChainSource::Folder(_) => Err("expected a URL such as http://node.example:8108".to_owned()),
     }
 }
 

@@ -1,0 +1,108 @@
+//! What commands do with redirects, proxies, and passwords in URLs.
+
+use std::os::unix::fs::PermissionsExt as _;
+
+use tests::binary::run;
+use tests::node::{Home, Start};
+use tests::testnet::{Testnet, free_ports, wait};
+
+use crate::cli_commands::site::Site;
+use crate::front::{response, serve};
+
+#[test]
+fn only_202_means_accepted_and_only_reads_follow_a_redirect() {
+    let site = Site::new();
+    let node = site.client().url().to_owned();
+    let location = format!("{node}/batches");
+    let moved =
+        serve(move |it| response(&format!("301 Moved Permanently\r\nlocation: {node}{}", it.target())));
+    for (url, words) in [(&moved, location.as_str()), (&serve(|_| response("200 OK")), "instead of 202")] {
+        let error = site.dgt(&["bgt", "set", "alice", "1", "--wait", "0", "--url", url]).failed(1);
+        assert!(error.contains(words), "{error}");
+    }
+    assert_eq!(site.ok(&["block", "list", "--url", &moved]), site.ok(&["block", "list"]));
+}
+
+#[test]
+fn an_unusable_proxy_is_not_bypassed() {
+    let site = Site::new();
+    // This short form of 127.0.0.1 is not recognized as the own machine.
+    let url = site.client().url().replace("127.0.0.1", "127.1");
+    let proxy = serve(|_| response("502 Bad Gateway"));
+    for (scheme, words) in [("socks5", "ALL_PROXY names a SOCKS proxy"), ("htp", "ALL_PROXY is not the URL")]
+    {
+        let mut command = site.home.command();
+        command
+            .env_clear()
+            .env("ALL_PROXY", proxy.replace("http", scheme))
+            .args(["block", "list", "--url", &url]);
+        let error = run(&mut command).failed(1);
+        assert!(error.contains(words), "{error}");
+        run(command.env("NO_PROXY", "127.1")).ok();
+    }
+}
+
+#[test]
+fn an_encoded_password_works_and_stays_private() {
+    let network = Testnet::start(1, 1);
+    let node = network.client(0).url().to_owned();
+    let guarded = serve(move |request| match request.header("authorization") {
+        // ann:s3cret@/#,
+        Some("Basic YW5uOnMzY3JldEAvIyw=") => request.pass_to(&node),
+        _ => response("401 Unauthorized"),
+    });
+    let url = guarded.replace("://", "://ann:s3cret%40%2F%23%2C@");
+    let home = network.home(0).beside("new");
+    let join = format!(
+        "join {url} --network-id {} --name new --address 127.0.0.1:{} --api 127.0.0.1:0 --home new",
+        network.lineage(0).current(),
+        free_ports(1)
+    );
+    assert!(!home.dgt(join.split(' ')).ok().contains("s3cret"));
+    let settings = home.path().join("etc/dgt.toml");
+    assert_eq!(settings.metadata().unwrap().permissions().mode() & 0o777, 0o600);
+
+    let joining = Start::as_settled(&home, &[]).serve();
+    home.dgt(["bgt", "set", "alice", "1", "--url", &url]).ok();
+    wait("the new node has the block", || match joining.client().head().height {
+        0 => Err(joining.client().get("/status").to_string()),
+        _ => Ok(()),
+    });
+    std::fs::set_permissions(&settings, std::fs::Permissions::from_mode(0o644)).unwrap();
+    let api = joining.client().url().replace("http://", "--api=");
+    let report = home.dgt(["doctor", "--home=new", &api, "--other", &url]).stdout;
+    assert!(report.contains("all users can read the password") && report.contains(&guarded), "{report}");
+    assert!(!(report + &joining.stop()).contains("s3cret"));
+}
+
+#[test]
+fn errors_quote_no_password() {
+    let home = Home::new();
+    let host = serve(|_| response("502 Bad Gateway")).replace("http://", "");
+    std::fs::write(home.scratch("broken.toml"), format!("network.follow = http://ann:s3cret@{host}"))
+        .unwrap();
+    let mut leaks = Vec::new();
+    for (line, words) in [
+        ("config validate --follow htps://ann:s3cret@HOST", "expected an http"),
+        ("config validate --follow http://ann:s3cret,s3cret@HOST", "%2C"),
+        ("config validate --follow http://ann:12,s3cret@HOST", "%2C"),
+        ("config validate --set http://ann:s3cret@HOST", "KEY=VALUE"),
+        ("config validate --config broken.toml", "broken.toml:1"),
+        ("config validate http://ann:s3cret@HOST", "unexpected argument"),
+        ("archive out --from http://ann:s3cret,s3cret@HOST", "%2C"),
+        ("feed --sql --from http://ann:s3cret@HOST?query", "expected an http"),
+        ("join htps://ann:s3cret@HOST", "expected an http"),
+        ("status --url http://HOST/s3cret@HOST", "%2F"),
+        ("log --url http://HOST/s3cret@HOST", "%2F"),
+        ("rotate --help", "DGT_API_URL"),
+    ] {
+        let mut command = home.command();
+        command.args(line.replace("HOST", &host).split(' ')).env("DGT_API_URL", format!("ann:s3cret@{host}"));
+        let ran = run(&mut command);
+        let printed = ran.stdout + &ran.stderr;
+        if printed.contains("s3cret") || !printed.contains(words) {
+            leaks.push(format!("{line}: {printed}"));
+        }
+    }
+    assert!(leaks.is_empty(), "{leaks:#?}");
+}
