@@ -89,7 +89,7 @@ async fn converse_over(
     turns: RequestCounter,
     closing: Closing,
 ) {
-    match timeout(patience, tls.0.accept(socket)).await {
+    match timeout(patience, tls.acceptor().accept(socket)).await {
         Ok(Ok(stream)) => converse(stream, client, router, turns, closing).await,
         Ok(Err(error)) => tracing::debug!(%error, "TLS handshake failed"),
         Err(_elapsed) => tracing::debug!("TLS handshake timed out"),

@@ -67,4 +67,4 @@ pub use router::router;
 pub use runs::{PreparedRun, RunError, RunSource, run_headers};
 pub use shared::ApiState;
 pub use sql::{SqlAnswer, SqlError, SqlFormat, SqlFuture, SqlRequest, SqlSource};
-pub use tls::{Tls, TlsError};
+pub use tls::{Tls, TlsCertificate, TlsError};

@@ -1,17 +1,49 @@
 //! TLS for nodes that are not behind a proxy. The certificate chain and its key come from PEM files.
 
+use std::ops::Range;
 use std::sync::Arc;
 
+use parking_lot::RwLock;
 use rustls::ServerConfig;
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use thiserror::Error;
 use tokio_rustls::TlsAcceptor;
+use x509_cert::der::Decode as _;
+use x509_cert::time::Time;
 
 /// A listener's TLS configuration. Supports TLS 1.2 and 1.3. Cheap to clone.
 #[derive(Clone)]
-pub struct Tls(pub(crate) TlsAcceptor);
+pub struct Tls(Arc<RwLock<TlsCertificate>>);
+
+impl Tls {
+    pub fn new(certificate: TlsCertificate) -> Self {
+        Self(Arc::new(RwLock::new(certificate)))
+    }
+
+    /// Serves another certificate to new connections. Open connections continue.
+    pub fn replace(&self, certificate: TlsCertificate) {
+        *self.0.write() = certificate;
+    }
+
+    /// The [`TlsCertificate::validity`] of the certificate that is served.
+    pub fn validity(&self) -> Option<Range<u64>> {
+        self.0.read().validity.clone()
+    }
+
+    pub(crate) fn acceptor(&self) -> TlsAcceptor {
+        self.0.read().acceptor.clone()
+    }
+}
+
+/// A certificate chain with its key.
+pub struct TlsCertificate {
+    acceptor: TlsAcceptor,
+    /// When the chain's first certificate is valid, in milliseconds since 1970. `None` if its dates cannot be read:
+    /// clients may accept a certificate that our parser does not.
+    pub validity: Option<Range<u64>>,
+}
 
 #[derive(Debug, Error)]
 pub enum TlsError {
@@ -24,21 +56,24 @@ pub enum TlsError {
     Pair(#[from] rustls::Error),
 }
 
-impl Tls {
+impl TlsCertificate {
     /// `chain` must begin with the node's own certificate, and `key` must be that certificate's private key.
     pub fn from_pem(chain: &[u8], key: &[u8]) -> Result<Self, TlsError> {
         let chain = CertificateDer::pem_slice_iter(chain).collect::<Result<Vec<_>, _>>();
         let chain = chain.map_err(|error| TlsError::Certificate(error.to_string()))?;
-        if chain.is_empty() {
+        let Some(own) = chain.first() else {
             return Err(TlsError::Certificate("the file contains no certificate".to_owned()));
-        }
+        };
+        let ms = |time: Time| time.to_unix_duration().as_secs() * 1000;
+        let dates = x509_cert::Certificate::from_der(own).ok().map(|own| own.tbs_certificate.validity);
+        let validity = dates.map(|dates| ms(dates.not_before)..ms(dates.not_after));
         let key = PrivateKeyDer::from_pem_slice(key).map_err(|error| TlsError::Key(error.to_string()))?;
         let mut config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
             .with_safe_default_protocol_versions()?
             .with_no_client_auth()
             .with_single_cert(chain, key)?;
         config.alpn_protocols = vec![b"http/1.1".to_vec()];
-        Ok(Self(TlsAcceptor::from(Arc::new(config))))
+        Ok(Self { acceptor: TlsAcceptor::from(Arc::new(config)), validity })
     }
 }
 

@@ -146,6 +146,22 @@ groups:
           summary: "The clocks of {{ $labels.instance }} and {{ $labels.validator }} differ by {{ $value | humanizeDuration }}"
           description: "Proposals from a node with a wrong clock get no votes from peers. Check NTP on both machines."
 
+      - alert: DgtTlsExpires
+        expr: dgt_tls_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The {{ $labels.port }} certificate of {{ $labels.instance }} expires within 14 days, or has expired"
+          description: "Replace the certificate and its key. The node loads them without a restart."
+
+      - alert: DgtTlsReloadFailed
+        expr: dgt_tls_reload_failed == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the files of its {{ $labels.port }} certificate"
+          description: "The node serves the earlier certificate until it stops. The log and `dgt doctor` say why."
+
       - alert: DgtServerErrors
         expr: sum by (instance, route) (rate(dgt_http_requests_total{code=~"5.."}[5m])) > 0.1
         for: 5m

@@ -160,3 +160,33 @@ tests:
             exp_annotations:
               summary: "The clocks of a and c1-2 differ by 700ms"
               description: "Proposals from a node with a wrong clock get no votes from peers. Check NTP on both machines."
+
+  - name: Certificates
+    interval: 1m
+    input_series:
+      # The test's clock starts at 0. This certificate expires after 14 days and one hour.
+      - series: dgt_tls_expiry_timestamp_seconds{instance="a", port="api"}
+        values: "1213200x120"
+      # The files of `admin` do not match only while they are replaced.
+      - series: dgt_tls_reload_failed{instance="a", port="admin"}
+        values: "0x118 1 1"
+      - series: dgt_tls_reload_failed{instance="a", port="api"}
+        values: "1x120"
+    alert_rule_test:
+      - eval_time: 50m
+        alertname: DgtTlsExpires
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: DgtTlsExpires
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a, port: api}
+            exp_annotations:
+              summary: "The api certificate of a expires within 14 days, or has expired"
+              description: "Replace the certificate and its key. The node loads them without a restart."
+      - eval_time: 2h
+        alertname: DgtTlsReloadFailed
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a, port: api}
+            exp_annotations:
+              summary: "a cannot use the files of its api certificate"
+              description: "The node serves the earlier certificate until it stops. The log and `dgt doctor` say why."

@@ -43,6 +43,7 @@ mod status;
 mod testing;
 mod text_file;
 mod thread;
+mod tls;
 mod unused;
 mod validator;
 mod vote_keys;

@@ -1,16 +1,15 @@
 //! Binds and serves the REST interface and the admin port.
 
 use std::net::SocketAddr;
-use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::{Context as _, Result, bail};
-use api::{ApiLimits, AuditSink, AuditedPort, Tls};
+use anyhow::{Context as _, Result};
+use api::{ApiLimits, AuditSink, AuditedPort};
 use tokio::net::TcpListener;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
-use crate::config::Settings;
+use crate::tls::PortsTls;
 
 /// Maximum number of concurrent connections to the admin port.
 const ADMIN_CONNECTIONS: usize = 32;
@@ -24,37 +23,6 @@ pub(crate) fn listen(address: SocketAddr) -> Result<std::net::TcpListener> {
     rustix::net::listen(&listener, ACCEPT_QUEUE)?;
     listener.set_nonblocking(true)?;
     Ok(listener)
-}
-
-/// The TLS configuration of each port; `None` for plain HTTP.
-pub(crate) struct PortsTls {
-    pub(crate) api: Option<Tls>,
-    admin: Option<Tls>,
-}
-
-pub(crate) fn tls_of(settings: &Settings) -> Result<PortsTls> {
-    let Settings { tls_certificate, tls_key, admin_tls_certificate, admin_tls_key, .. } = settings;
-    Ok(PortsTls {
-        api: load_tls("api", tls_certificate.as_deref(), tls_key.as_deref())?,
-        admin: load_tls("admin", admin_tls_certificate.as_deref(), admin_tls_key.as_deref())?,
-    })
-}
-
-/// Loads a certificate chain and its key. `table` is the section of the settings file that names them.
-fn load_tls(table: &str, chain: Option<&Path>, key: Option<&Path>) -> Result<Option<Tls>> {
-    let read = |path: &Path| std::fs::read(path).with_context(|| format!("reading {}", path.display()));
-    match (chain, key) {
-        (None, None) => Ok(None),
-        (Some(chain), Some(key)) => {
-            let tls = Tls::from_pem(&read(chain)?, &read(key)?);
-            tls.map(Some).with_context(|| {
-                format!("loading the TLS certificate {} and its key {}", chain.display(), key.display())
-            })
-        }
-        _ => {
-            bail!("{table}.tls_certificate and {table}.tls_key must be set together: one of them is missing")
-        }
-    }
 }
 
 /// The listeners and routers of the REST interface and the admin port.
@@ -78,6 +46,14 @@ impl StopSignals {
     }
 }
 
+/// Keeps SIGHUP from ending the process. Tools that renew certificates send it, also while a node is still starting.
+pub(crate) fn ignore_hangups() -> Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
+    let _entered = runtime.enter();
+    // Tokio never removes a handler, so this one outlasts the runtime.
+    signal(SignalKind::hangup()).map(drop).context("handling SIGHUP")
+}
+
 impl Servers {
     /// Serves until a stop signal arrives or a fatal fault occurs, then lets requests in progress finish.
     pub(crate) async fn run(
@@ -92,10 +68,11 @@ impl Servers {
         let router = api::audited(router, AuditedPort::Rest, audit.clone());
         let admin_router = api::audited(admin_router, AuditedPort::Admin, audit);
         let admin_limits = ApiLimits { connections: ADMIN_CONNECTIONS, ..ApiLimits::default() };
+        let [api_tls, admin_tls] = [tls.api, tls.admin].map(|port| port.map(|port| port.served));
         let serving = async {
             tokio::try_join!(
-                api::serve(listener, router, limits, tls.api, stop.clone().cancelled_owned()),
-                api::serve(admin, admin_router, &admin_limits, tls.admin, stop.clone().cancelled_owned()),
+                api::serve(listener, router, limits, api_tls, stop.clone().cancelled_owned()),
+                api::serve(admin, admin_router, &admin_limits, admin_tls, stop.clone().cancelled_owned()),
             )
             .map(drop)
         };

@@ -33,11 +33,11 @@ pub(crate) use crate::network_file::{read_network, write_whole};
 use crate::peers::endpoint;
 use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, RunServer};
-pub(crate) use crate::serving::tls_of;
-use crate::serving::{PortsTls, Servers, StopSignals, listen};
+use crate::serving::{Servers, StopSignals, ignore_hangups, listen};
 use crate::sql::SqlService;
 use crate::status::Certificates;
 use crate::thread;
+use crate::tls::PortsTls;
 use crate::validator::RunningValidator;
 
 /// Timeout for a graceful shutdown after a fault.
@@ -96,6 +96,7 @@ pub(crate) struct Started<'a> {
 impl Node {
     /// Opens a node's folder. A first start without a network file creates keys and a single-node network.
     pub(crate) fn open(settings: &NodeSettings) -> Result<Self> {
+        ignore_hangups()?;
         let home = Home::new(&settings.home)?;
         home.check_access()?;
         // `Identity::read` writes nothing, so a refused start leaves no new files behind.
@@ -106,7 +107,7 @@ impl Node {
         if let Some(trouble) = place.trouble(&home.data()).filter(|_| place != FileSystemKind::Memory) {
             tracing::warn!("{trouble}");
         }
-        let tls = tls_of(&settings.own)?;
+        let tls = PortsTls::load(&settings.own)?;
         if let Some(warning) = admin::exposure(&home, &settings.own)? {
             tracing::warn!("{warning}");
         }
@@ -188,6 +189,7 @@ impl Node {
             let fault = fault.clone();
             move |reason| fault.set_fatal(reason)
         };
+        self.tls.watch(&metrics, on_panic.clone())?;
         let start_sql =
             || SqlService::start(self.settings.query, &self.home.data(), ledger.reader(), head.clone());
         let sql = self.settings.query.enabled.then(start_sql).transpose()?;

@@ -1,15 +1,16 @@
 //! The REST interface and the admin port over TLS, with a self-signed certificate.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use rustix::process::Signal;
 use tests::binary::{Ran, run};
 use tests::node::{Home, Start};
 use tests::testnet::{Testnet, free_ports, wait};
 use tests::tools;
 
 /// Creates a self-signed certificate for 127.0.0.1. Returns the paths of the certificate and its key.
-fn certificate(home: &Home, name: &str) -> (PathBuf, PathBuf) {
+pub(crate) fn certificate(home: &Home, name: &str) -> (PathBuf, PathBuf) {
     tools::require("openssl");
     let chain = home.scratch(&format!("{name}.pem"));
     let key = home.scratch(&format!("{name}.key"));
@@ -130,4 +131,81 @@ fn operators_reach_the_admin_port_over_tls() {
     assert!(run(&mut log).failed(1).contains("invalid peer certificate"));
     assert_eq!(run(log.env("SSL_CERT_FILE", &chain)).ok(), "warn\n");
     assert_eq!(local("healthcheck"), "ready\n", "healthcheck must not need a token or certificate");
+}
+
+/// Signs a certificate again, so that it expires after `days`.
+fn set_days(chain: &Path, key: &Path, days: &str) {
+    let mut openssl = Command::new("openssl");
+    let signed = run(openssl.args(["x509", "-days", days, "-in"]).arg(chain).arg("-signkey").arg(key)).ok();
+    std::fs::write(chain, signed).unwrap();
+}
+
+#[test]
+#[ignore = "needs curl and openssl"]
+fn replaced_certificates_are_served_without_a_restart_and_bad_ones_are_reported() {
+    let home = Home::new();
+    let [old, new, expired] = ["old", "new", "expired"].map(|version| {
+        std::fs::create_dir(home.scratch(version)).unwrap();
+        certificate(&home, &format!("{version}/tls"))
+    });
+    set_days(&new.0, &new.1, "90");
+    set_days(&expired.0, &expired.1, "0");
+    // The files of the REST interface are overwritten. Those of the admin port are behind a link, as in Kubernetes.
+    let [chain, key] = ["api.pem", "api.key"].map(|name| home.scratch(name));
+    let overwrite = |from: &Path, to: &Path| _ = std::fs::copy(from, to).unwrap();
+    let link = |version: &str| {
+        std::os::unix::fs::symlink(version, home.scratch("next")).unwrap();
+        std::fs::rename(home.scratch("next"), home.scratch("current")).unwrap();
+    };
+    overwrite(&old.0, &chain);
+    overwrite(&old.1, &key);
+    link("old");
+    let address = format!("127.0.0.1:{}", free_ports(1));
+    let admin = format!("https://{address}");
+    home.dgt(["init", "--home=c1/dgt1"]).ok();
+    let settings = format!(
+        "[api]\ntls_certificate = 'api.pem'\ntls_key = 'api.key'\n\
+         [admin]\naddress = '{address}'\ntls_certificate = 'current/tls.pem'\ntls_key = 'current/tls.key'"
+    );
+    std::fs::write(home.path().join("etc/dgt.toml"), settings).unwrap();
+    let node = home.start();
+    let api = node.client().url().to_owned();
+    let wait_for = |url: &str, trusted: &Path, lines: &[&str]| {
+        wait(&format!("{url} serves {} and has {lines:?}", trusted.display()), || {
+            let ran = curl(&["--cacert".as_ref(), trusted.as_os_str()], &format!("{url}/metrics"));
+            assert_ne!(ran.code, Some(7), "the node has ended");
+            if lines.iter().all(|line| ran.stdout.contains(line)) { Ok(ran.stdout) } else { Err(ran.stderr) }
+        })
+    };
+    let doctor = || home.dgt(["doctor", "--home=c1/dgt1", &api.replace("https://", "--api=")]);
+    let report = doctor().ok();
+    assert!(report.contains("api.pem expires at") && report.contains("tls.pem expires at"), "{report}");
+
+    node.signal(Signal::HUP);
+    link("expired");
+    let report = doctor();
+    assert!(report.code == Some(1) && report.stdout.contains("tls.pem expired at"), "{report:?}");
+    overwrite(&new.0, &chain);
+    for url in [&api, &admin] {
+        wait_for(url, &old.0, &["reload_failed{port=\"api\"} 1", "reload_failed{port=\"admin\"} 1"]);
+    }
+
+    overwrite(&new.1, &key);
+    link("new");
+    for url in [&api, &admin] {
+        let metrics =
+            wait_for(url, &new.0, &["reload_failed{port=\"api\"} 0", "reload_failed{port=\"admin\"} 0"]);
+        let expiry =
+            metrics.lines().find_map(|it| it.strip_prefix("dgt_tls_expiry_timestamp_seconds{port=\"api\"} "));
+        let left =
+            expiry.unwrap().parse::<u64>().unwrap() - std::time::UNIX_EPOCH.elapsed().unwrap().as_secs();
+        assert_eq!(left.div_ceil(86_400), 90);
+    }
+    assert!(!doctor().ok().contains("TLS certificate"));
+    let log = node.stop();
+    for words in
+        ["api.pem expires at", "tls.pem expired at", "cannot use the key", "serving a new TLS certificate"]
+    {
+        assert!(log.contains(words), "{words}: {log}");
+    }
 }

@@ -4,6 +4,7 @@
 mod common;
 mod pipeline;
 mod standing;
+mod tls;
 mod views;
 
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use prometheus_client::registry::{Registry, Unit};
 use crate::node::{NodeDescription, StatusSource};
 use common::{PREFIX, durations};
 pub use pipeline::{CommitContents, Pipeline, Stage, ViewEnd};
+use tls::TlsMetrics;
 pub use views::{ViewLog, ViewRecord};
 
 /// The metrics of one node. Labels only take values from fixed lists, so clients cannot add time series.
@@ -29,6 +31,7 @@ pub struct Metrics {
     requests: Family<RequestLabels, Counter>,
     durations: Family<RouteLabels, Histogram, fn() -> Histogram>,
     pipeline: Arc<Pipeline>,
+    pub tls: TlsMetrics,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -60,7 +63,8 @@ impl Metrics {
         let about = "Time from receiving a request's headers until the response headers are ready, by route";
         registry.register_with_unit("http_request_duration", about, Unit::Seconds, by_route.clone());
         let pipeline = Pipeline::register(&mut registry, validators);
-        Self { registry, requests, durations: by_route, pipeline }
+        let tls = TlsMetrics::register(&mut registry);
+        Self { registry, requests, durations: by_route, pipeline, tls }
     }
 
     /// The metrics that the node's engine updates.

@@ -142,9 +142,15 @@ fn check_page(scrape: &Scrape) {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "needs openssl"]
 fn dashboard_and_alerts_match_the_metrics_of_a_node() {
-    let mut network = Testnet::start(1, 4);
+    let mut network = Testnet::create(1, 4);
+    // Some metrics exist only with TLS.
+    let (chain, tls_key) = crate::tls::certificate(network.home(0), "admin");
+    let setting = |name: &str, path: PathBuf| format!("--set=admin.{name}={}", path.display());
+    network.start_with(0, &[&setting("tls_certificate", chain), &setting("tls_key", tls_key)]);
+    network.start_all();
+    network.wait_ready();
     let wallets = key(Curve::Ed25519, "alice");
     network.commit(0, &sign_batch(&wallets, &[set("a", 1), set("b", 1)]));
     // The intkey entry `nobody` does not exist, so the batch is rejected.

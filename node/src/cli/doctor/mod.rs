@@ -34,8 +34,9 @@ use crate::identity::{Beginning, Identity, Seat};
 use crate::node_keys::{ed25519, unreadable};
 use crate::reason::reason;
 use crate::refusal::Subject;
+use crate::tls::{DateConcern, PortTls, PortsTls};
 use crate::vote_keys::VoteKeys;
-use crate::wiring::{read_network, tls_of};
+use crate::wiring::read_network;
 
 #[derive(Debug, Args)]
 pub(super) struct Doctor {
@@ -209,8 +210,24 @@ fn of_settings(settings: &Settings) -> Vec<Finding> {
             "correct its name, or remove it",
         )
     });
-    let tls = tls_of(settings).err().map(|error| {
-        Finding::error(reason(&error), "set tls_certificate and tls_key to a PEM chain and its key")
-    });
-    unknown.chain(tls).collect()
+    unknown.chain(certificates(settings)).collect()
+}
+
+fn certificates(settings: &Settings) -> Vec<Finding> {
+    let ports = match PortsTls::load(settings) {
+        Ok(ports) => ports,
+        Err(error) => {
+            let fix = "set tls_certificate and tls_key to a PEM chain and its key";
+            return vec![Finding::error(reason(&error), fix)];
+        }
+    };
+    let fix = "replace the certificate and its key; a running node loads them by itself";
+    let mut concerns = Vec::from_iter(ports.iter().filter_map(PortTls::concern));
+    // Both ports may use the same files.
+    concerns.dedup();
+    let finding = |concern: DateConcern| match concern.is_valid {
+        true => Finding::warning(concern.text, fix),
+        false => Finding::error(concern.text, fix),
+    };
+    concerns.into_iter().map(finding).collect()
 }

@@ -1,0 +1,203 @@
+//! The certificates of the two ports: loads them, follows changes of their files, and warns before they expire.
+//!
+//! The files are compared by content, so it does not matter how they are replaced: in place, by a rename, or by
+//! turning a symbolic link anywhere in their paths.
+
+use std::fs::File;
+use std::io::Read as _;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use api::{Metrics, Tls, TlsCertificate};
+use sha2::{Digest as _, Sha256};
+use zeroize::Zeroizing;
+
+use crate::clock::{utc, wall_ms};
+use crate::config::Settings;
+use crate::reason::reason;
+use crate::thread;
+
+const INTERVAL: Duration = Duration::from_secs(1);
+const DAY_MS: u64 = 86_400_000;
+/// How long before a certificate expires the warnings begin. The alert `DgtTlsExpires` has the same limit.
+const NOTICE_MS: u64 = 14 * DAY_MS;
+/// Size limit of a PEM file.
+const FILE_BYTES: u64 = 1 << 20;
+
+/// The TLS configuration of each port; `None` for plain HTTP.
+#[derive(Clone)]
+pub(crate) struct PortsTls {
+    pub(crate) api: Option<PortTls>,
+    pub(crate) admin: Option<PortTls>,
+}
+
+impl PortsTls {
+    pub(crate) fn load(settings: &Settings) -> Result<Self> {
+        let Settings { tls_certificate, tls_key, admin_tls_certificate, admin_tls_key, .. } = settings;
+        Ok(Self {
+            api: PortTls::load("api", tls_certificate.as_deref(), tls_key.as_deref())?,
+            admin: PortTls::load("admin", admin_tls_certificate.as_deref(), admin_tls_key.as_deref())?,
+        })
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &PortTls> {
+        self.api.iter().chain(&self.admin)
+    }
+
+    /// Keeps the certificates current. The threads are never joined, because reading a file may hang.
+    pub(crate) fn watch(
+        &self,
+        metrics: &Arc<Metrics>,
+        on_panic: impl FnOnce(String) + Clone + Send + 'static,
+    ) -> Result<()> {
+        for port in self.iter() {
+            let mut watch =
+                TlsWatch { port: port.clone(), metrics: metrics.clone(), failure: None, warned: None };
+            watch.report();
+            thread::spawn("tls", (), move |()| watch.run(), on_panic.clone()).context("starting a thread")?;
+        }
+        Ok(())
+    }
+}
+
+#[derive(Clone)]
+pub(crate) struct PortTls {
+    /// The table of the settings file that names the files.
+    name: &'static str,
+    files: TlsFiles,
+    /// Identifies the contents from which the served certificate was loaded.
+    digest: [u8; 32],
+    pub(crate) served: Tls,
+}
+
+impl PortTls {
+    fn load(name: &'static str, chain: Option<&Path>, key: Option<&Path>) -> Result<Option<Self>> {
+        let files = match (chain, key) {
+            (None, None) => return Ok(None),
+            (Some(chain), Some(key)) => TlsFiles { chain: chain.to_owned(), key: key.to_owned() },
+            _ => bail!(
+                "{name}.tls_certificate and {name}.tls_key must be set together: one of them is missing"
+            ),
+        };
+        let contents = files.read()?;
+        let served = Tls::new(files.parse(&contents)?);
+        Ok(Some(Self { name, files, digest: contents.digest(), served }))
+    }
+
+    /// Loads the files if they have changed. After an error, the earlier certificate is still served.
+    fn reload(&mut self) -> Result<()> {
+        let contents = self.files.read()?;
+        let digest = contents.digest();
+        if digest == self.digest {
+            return Ok(());
+        }
+        let certificate = self.files.parse(&contents)?;
+        if let Some(concern) = self.concern_of(certificate.validity.clone()).filter(|it| !it.is_valid) {
+            bail!(concern.text);
+        }
+        let expires = certificate.validity.as_ref().map(|validity| utc(validity.end));
+        self.served.replace(certificate);
+        self.digest = digest;
+        tracing::info!(port = self.name, expires, "serving a new TLS certificate");
+        Ok(())
+    }
+
+    /// What is wrong with the dates of the served certificate, or soon will be.
+    pub(crate) fn concern(&self) -> Option<DateConcern> {
+        self.concern_of(self.served.validity())
+    }
+
+    fn concern_of(&self, validity: Option<Range<u64>>) -> Option<DateConcern> {
+        let validity = validity?;
+        let now_ms = wall_ms();
+        let (words, at_ms) = match now_ms {
+            _ if now_ms >= validity.end => ("expired at", validity.end),
+            _ if now_ms < validity.start => ("is not valid before", validity.start),
+            _ if validity.end - now_ms < NOTICE_MS => ("expires at", validity.end),
+            _ => return None,
+        };
+        let text = format!("the TLS certificate {} {words} {}", self.files.chain.display(), utc(at_ms));
+        Some(DateConcern { text, is_valid: validity.contains(&now_ms) })
+    }
+}
+
+#[derive(PartialEq)]
+pub(crate) struct DateConcern {
+    pub(crate) text: String,
+    /// Whether clients accept the certificate now.
+    pub(crate) is_valid: bool,
+}
+
+#[derive(Clone)]
+struct TlsFiles {
+    chain: PathBuf,
+    key: PathBuf,
+}
+
+struct PemContents {
+    chain: Zeroizing<Vec<u8>>,
+    key: Zeroizing<Vec<u8>>,
+}
+
+impl PemContents {
+    fn digest(&self) -> [u8; 32] {
+        Sha256::new().chain_update(Sha256::digest(&*self.chain)).chain_update(&*self.key).finalize().into()
+    }
+}
+
+impl TlsFiles {
+    fn read(&self) -> Result<PemContents> {
+        let read = |path: &Path| {
+            let mut bytes = Zeroizing::new(Vec::new());
+            let size = File::open(path).and_then(|file| file.take(FILE_BYTES + 1).read_to_end(&mut bytes));
+            let size = size.with_context(|| format!("reading {}", path.display()))?;
+            ensure!(size as u64 <= FILE_BYTES, "{}: larger than 1 MiB, so not a PEM file", path.display());
+            Ok(bytes)
+        };
+        Ok(PemContents { chain: read(&self.chain)?, key: read(&self.key)? })
+    }
+
+    fn parse(&self, contents: &PemContents) -> Result<TlsCertificate> {
+        TlsCertificate::from_pem(&contents.chain, &contents.key).with_context(|| {
+            format!("loading the TLS certificate {} and its key {}", self.chain.display(), self.key.display())
+        })
+    }
+}
+
+/// The thread that follows the files of one port.
+struct TlsWatch {
+    port: PortTls,
+    metrics: Arc<Metrics>,
+    /// Why the files cannot be used.
+    failure: Option<String>,
+    /// The last warning about the dates, and its day. It is repeated daily.
+    warned: Option<(DateConcern, u64)>,
+}
+
+impl TlsWatch {
+    fn run(mut self) {
+        loop {
+            std::thread::sleep(INTERVAL);
+            let failure = self.port.reload().err().map(|error| reason(&error));
+            if let Some(reason) = failure.as_ref().filter(|_| failure != self.failure) {
+                tracing::warn!(port = self.port.name, reason, "keeping the earlier TLS certificate");
+            }
+            self.failure = failure;
+            self.report();
+        }
+    }
+
+    fn report(&mut self) {
+        let port = self.port.name;
+        let warning = self.port.concern().map(|concern| (concern, wall_ms() / DAY_MS));
+        if let Some((concern, _)) = warning.as_ref().filter(|_| warning != self.warned) {
+            tracing::warn!(port, "{}", concern.text);
+        }
+        self.warned = warning;
+        let expiry_ms = self.port.served.validity().map(|validity| validity.end);
+        self.metrics.tls.set(port, expiry_ms, self.failure.is_some());
+    }
+}
