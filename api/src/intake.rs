@@ -1,5 +1,6 @@
 //! The interface through which the API submits batches to the node.
 
+use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
 
@@ -16,6 +17,11 @@ pub trait BatchIntake: Send + Sync + 'static {
     /// committed or [pending](BatchIntake::is_pending), so that no client sees UNKNOWN after a 202.
     fn submit(&self, batches: Vec<Batch>) -> Submission<'_>;
 
+    /// Like [`Self::submit`], for batches that another node has forwarded.
+    fn submit_forwarded(&self, batches: Vec<Batch>, _mark: ForwardMark) -> Submission<'_> {
+        self.submit(batches)
+    }
+
     /// Whether this node has the batch and no block has committed or rejected it yet. A batch stays pending until the
     /// block that records its outcome is readable.
     fn is_pending(&self, id: &BatchId) -> bool;
@@ -25,6 +31,30 @@ pub trait BatchIntake: Send + Sync + 'static {
 
     /// The uncommitted transaction that a pending batch depends on, if there is one.
     fn missing_dependency(&self, id: &BatchId) -> Option<String>;
+}
+
+/// Accompanies a submission from node to node, so that none forwards it twice.
+#[derive(Clone, Copy, Debug)]
+pub struct ForwardMark {
+    /// Chosen at random by the node that the client asked.
+    pub id: u64,
+    /// How often the submission has been forwarded.
+    pub hops: usize,
+}
+
+impl ForwardMark {
+    pub const HEADER: &str = "dgt-forwarded";
+
+    pub(crate) fn parse(header: &str) -> Option<Self> {
+        let (id, hops) = header.split_once('/')?;
+        Some(Self { id: id.parse().ok()?, hops: hops.parse().ok()? })
+    }
+}
+
+impl fmt::Display for ForwardMark {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}/{}", self.id, self.hops)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]

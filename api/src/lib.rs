@@ -56,7 +56,7 @@ pub use audit::{AuditCategory, AuditEvent, AuditSink, AuditedPort, audited};
 pub use coin::{AccountChange, CoinError, CoinSource, StateAtHeight};
 pub use connection::serve;
 pub use containers::{ContainerError, ContainerSource, JsonPage, PageBounds, RowClaim, RowSelection};
-pub use intake::{BatchIntake, IntakeError, Submission};
+pub use intake::{BatchIntake, ForwardMark, IntakeError, Submission};
 pub use limits::{ApiLimits, Cors};
 pub use metrics::{CommitContents, Metrics, Pipeline, Stage, ViewEnd, ViewLog, ViewRecord};
 pub use node::{

@@ -13,7 +13,7 @@ use crate::body::{self, has_content_type};
 use crate::call::Call;
 use crate::envelope::{self, Envelope};
 use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::intake::IntakeError;
+use crate::intake::{ForwardMark, IntakeError};
 use crate::listing::{page_of_chain, page_of_ids};
 use crate::shapes::BatchShape;
 use crate::shared::ApiContext;
@@ -41,7 +41,12 @@ pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Reque
         Arc::clone(&shared).heavy(move |shared| decode_permitted(shared, list, &note)).await?
     };
     let ids: Vec<BatchId> = batches.iter().map(|batch| batch.id).collect();
-    shared.api.intake.submit(batches).await.map_err(|error| refusal(error, &ids))?;
+    let mark = parts.headers.get(ForwardMark::HEADER).and_then(|it| ForwardMark::parse(it.to_str().ok()?));
+    let submission = match mark {
+        Some(mark) => shared.api.intake.submit_forwarded(batches, mark),
+        None => shared.api.intake.submit(batches),
+    };
+    submission.await.map_err(|error| refusal(error, &ids))?;
     tracing::debug!(count = ids.len(), first = %ids[0], "batches admitted");
     let ids = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
     Ok(envelope::accepted(call.link_to("/batch_statuses", &[("id", &ids)])))

@@ -1,11 +1,17 @@
 //! Forwards batches from clients to a source node, which verifies and admits them.
+//!
+//! A source may forward them in turn, and sources may list each other. So a submission has a [`ForwardMark`], and a
+//! node refuses one that it has seen, which makes the sender try its next source.
 
+use std::collections::VecDeque;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
-use api::{BatchIntake, IntakeError, StatusSource as _, Submission};
+use api::{BatchIntake, ForwardMark, IntakeError, StatusSource as _, Submission};
 use ledger::reader::IdPrefix;
 use ledger_types::proto::client::BatchList;
 use ledger_types::{Batch, BatchId};
+use parking_lot::Mutex;
 use prost::Message as _;
 use tokio::sync::{Semaphore, oneshot};
 use ureq::http::StatusCode;
@@ -16,8 +22,13 @@ use crate::reason::reason;
 use crate::runs::{ChainSource, RemoteNode, error_message};
 use crate::thread;
 
-/// Maximum number of submissions forwarded concurrently. Further submissions wait.
+/// Maximum number of submissions with the same number of hops that are forwarded concurrently. Further ones wait.
 const CONCURRENT: usize = 16;
+/// How often a submission may be forwarded.
+const HOPS: usize = 16;
+/// How many of the latest submissions a node recognizes.
+const REMEMBERED: usize = 1024;
+const SEEN: &str = "it has seen this submission before, so the sources lead in a circle";
 
 /// A source that is a node rather than a folder.
 #[derive(Clone)]
@@ -26,11 +37,15 @@ struct ForwardTarget {
     index: usize,
     name: String,
     node: RemoteNode,
+    /// Whether the last submission to this target went in a circle. Such targets are tried last.
+    led_back: Arc<AtomicBool>,
 }
 
 pub(super) struct Forwarder {
     targets: Vec<ForwardTarget>,
-    slots: Arc<Semaphore>,
+    /// By the number of hops. With shared slots, two busy replicas that list each other would wait for each other.
+    slots: [Arc<Semaphore>; HOPS],
+    seen: Mutex<VecDeque<u64>>,
     pending: Arc<ForwardedBatches>,
     status: Arc<FollowerStatus>,
 }
@@ -42,15 +57,30 @@ impl Forwarder {
         status: Arc<FollowerStatus>,
     ) -> Self {
         let targets = sources.iter().enumerate().filter_map(|(index, source)| match source {
-            ChainSource::Node(url) => {
-                Some(ForwardTarget { index, name: source.to_string(), node: RemoteNode::new(url) })
-            }
+            ChainSource::Node(url) => Some(ForwardTarget {
+                index,
+                name: source.to_string(),
+                node: RemoteNode::new(url),
+                led_back: Arc::default(),
+            }),
             ChainSource::Folder(_) => None,
         });
-        Self { targets: targets.collect(), slots: Arc::new(Semaphore::new(CONCURRENT)), pending, status }
+        let slots = std::array::from_fn(|_| Arc::new(Semaphore::new(CONCURRENT)));
+        Self { targets: targets.collect(), slots, seen: Mutex::default(), pending, status }
     }
 
-    async fn forward(&self, batches: Vec<Batch>) -> Result<(), IntakeError> {
+    /// Remembers a submission, or fails if it was here before.
+    fn remember(&self, mark: ForwardMark) -> Result<(), IntakeError> {
+        let mut seen = self.seen.lock();
+        if seen.contains(&mark.id) {
+            return Err(failed(SEEN));
+        }
+        seen.truncate(REMEMBERED - 1);
+        seen.push_front(mark.id);
+        Ok(())
+    }
+
+    async fn forward(&self, batches: Vec<Batch>, mark: Option<ForwardMark>) -> Result<(), IntakeError> {
         if self.targets.is_empty() {
             return Err(IntakeError::ReadOnly(
                 "this replica follows a folder, so it cannot forward batches".to_owned(),
@@ -59,19 +89,27 @@ impl Forwarder {
         if let Some(reason) = self.status.not_ready() {
             return Err(IntakeError::NotReady(reason));
         }
-        let slot = self.slots.clone().acquire_owned().await.map_err(failed)?;
+        let mark = match mark {
+            Some(mark) => mark,
+            None => ForwardMark { id: getrandom::u64().map_err(failed)?, hops: 0 },
+        };
+        let slots =
+            self.slots.get(mark.hops).ok_or_else(|| failed(format!("they have passed {HOPS} nodes")))?;
+        let slot = slots.clone().acquire_owned().await.map_err(failed)?;
+        self.remember(mark)?;
         let since_height = self.pending.begin().ok_or(IntakeError::QueueFull)?;
         // A client's signature is valid in any network, so another network could execute these batches. Forward them
         // only to sources that are known to be on this chain.
-        let targets: Vec<_> =
+        let mut targets: Vec<_> =
             self.targets.iter().filter(|it| self.status.is_working(it.index)).cloned().collect();
+        targets.sort_by_cached_key(|target| target.led_back.load(Ordering::Relaxed));
         let ids: Vec<BatchId> = batches.iter().map(|batch| batch.id).collect();
         let (answer, answered) = oneshot::channel();
         // Use a detached thread instead of one of tokio's blocking threads, which would delay a shutdown.
         let posting = thread::detach("forward", move || {
             let _slot = slot;
             // Fails only if the client is no longer waiting.
-            let _ = answer.send(post(&targets, &batches));
+            let _ = answer.send(post(&targets, &batches, ForwardMark { hops: mark.hops + 1, ..mark }));
         });
         posting.map_err(failed)?;
         answered.await.map_err(failed)??;
@@ -81,7 +119,11 @@ impl Forwarder {
 
 impl BatchIntake for Forwarder {
     fn submit(&self, batches: Vec<Batch>) -> Submission<'_> {
-        Box::pin(self.forward(batches))
+        Box::pin(self.forward(batches, None))
+    }
+
+    fn submit_forwarded(&self, batches: Vec<Batch>, mark: ForwardMark) -> Submission<'_> {
+        Box::pin(self.forward(batches, Some(mark)))
     }
 
     fn pending_with(&self, prefix: &IdPrefix) -> Vec<BatchId> {
@@ -102,21 +144,27 @@ fn failed(error: impl std::fmt::Display) -> IntakeError {
 }
 
 /// Tries the targets in order until one accepts the batches or refuses them as invalid.
-fn post(targets: &[ForwardTarget], batches: &[Batch]) -> Result<(), IntakeError> {
+fn post(targets: &[ForwardTarget], batches: &[Batch], mark: ForwardMark) -> Result<(), IntakeError> {
     let list = BatchList { batches: batches.iter().map(Batch::to_proto).collect(), ..BatchList::default() };
     let list = list.encode_to_vec();
-    let mut refusal = failed("none of its sources works; `dgt status` says why");
-    for ForwardTarget { name, node, .. } in targets {
-        refusal = match node.submit(&list).map(|response| (response.status(), error_message(response))) {
+    let mut refusal = None;
+    for ForwardTarget { name, node, led_back, .. } in targets {
+        let answer =
+            node.submit(&list, Some(mark)).map(|response| (response.status(), error_message(response)));
+        let is_circle = answer.as_ref().is_ok_and(|(_, message)| message.ends_with(SEEN));
+        led_back.store(is_circle, Ordering::Relaxed);
+        refusal = Some(match answer {
             Ok((StatusCode::ACCEPTED, _)) => return Ok(()),
             Ok((StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE, message)) => {
                 let reason = message.split_once("Reason: ").map_or(&*message, |(_, reason)| reason);
                 return Err(IntakeError::InvalidList(reason.to_owned()));
             }
             Ok((StatusCode::TOO_MANY_REQUESTS, _)) => IntakeError::QueueFull,
+            // Any other refusal tells the client more.
+            Ok(_) if is_circle && refusal.is_some() => continue,
             Ok((_, message)) => failed(format!("{name}: {message}")),
             Err(error) => failed(format!("{name}: {}", reason(&error))),
-        };
+        });
     }
-    Err(refusal)
+    Err(refusal.unwrap_or_else(|| failed("none of its sources works; `dgt status` says why")))
 }

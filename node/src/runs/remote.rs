@@ -5,7 +5,7 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use api::run_headers;
+use api::{ForwardMark, run_headers};
 use serde_json::Value;
 use ureq::http::{Response, StatusCode};
 use ureq::{Agent, Body};
@@ -77,9 +77,12 @@ impl RemoteNode {
         Ok(RunAnswer { run, head: head.map(|(height, block)| Cursor { height, block }), behind })
     }
 
-    /// Posts an encoded `BatchList`.
-    pub(crate) fn submit(&self, list: &[u8]) -> Result<Response<Body>> {
-        let request = self.agent.post(format!("{}/batches", self.url));
+    /// Posts an encoded `BatchList`. A list that this node only passes on has a `mark`.
+    pub(crate) fn submit(&self, list: &[u8], mark: Option<ForwardMark>) -> Result<Response<Body>> {
+        let mut request = self.agent.post(format!("{}/batches", self.url));
+        if let Some(mark) = mark {
+            request = request.header(ForwardMark::HEADER, mark.to_string());
+        }
         request.content_type("application/octet-stream").send(list).context("no answer")
     }
 }

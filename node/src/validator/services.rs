@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::{
-    BatchIntake, IntakeError, Link, LinkTraffic, NodeRole, NodeStatus, Offender, PeerReport, StatusSource,
-    Submission, VotingState,
+    BatchIntake, ForwardMark, IntakeError, Link, LinkTraffic, NodeRole, NodeStatus, Offender, PeerReport,
+    StatusSource, Submission, VotingState,
 };
 use consensus::{Committee, PeerStatus};
 use ledger::reader::{FileUse, IdPrefix};
@@ -30,7 +30,7 @@ pub(super) struct ValidatorIntake {
 }
 
 impl ValidatorIntake {
-    async fn route(&self, batches: Vec<Batch>) -> Result<(), IntakeError> {
+    async fn route(&self, batches: Vec<Batch>, mark: Option<ForwardMark>) -> Result<(), IntakeError> {
         let term = self.term.get();
         let is_linked = || term.committee.quorum().is_met_by(self.context.links.reachable().into_keys());
         match &term.activity {
@@ -43,14 +43,21 @@ impl ValidatorIntake {
             Activity::Follows { .. } if self.context.settings.join.is_empty() => Err(IntakeError::NotReady(
                 "this node is not in the committee and cannot forward batches: use another node".to_owned(),
             )),
-            Activity::Follows { services, .. } => services.intake.submit(batches).await,
+            Activity::Follows { services, .. } => match mark {
+                Some(mark) => services.intake.submit_forwarded(batches, mark).await,
+                None => services.intake.submit(batches).await,
+            },
         }
     }
 }
 
 impl BatchIntake for ValidatorIntake {
     fn submit(&self, batches: Vec<Batch>) -> Submission<'_> {
-        Box::pin(self.route(batches))
+        Box::pin(self.route(batches, None))
+    }
+
+    fn submit_forwarded(&self, batches: Vec<Batch>, mark: ForwardMark) -> Submission<'_> {
+        Box::pin(self.route(batches, Some(mark)))
     }
 
     fn is_pending(&self, id: &BatchId) -> bool {

@@ -1,5 +1,6 @@
 //! Tests that run replicas and archives as real processes.
 
+mod circle;
 mod common;
 mod faults;
 mod files;

@@ -82,7 +82,7 @@ fn post_all<'a>(nodes: impl Iterator<Item = &'a (String, RemoteNode)>, batches: 
 /// Posts one batch. Each batch needs its own request, because one invalid batch makes a node refuse the whole list.
 fn post(node: &RemoteNode, batch: &Batch) -> Result<PostedBatch, String> {
     let list = BatchList { batches: vec![batch.to_proto()], ..BatchList::default() };
-    let response = node.submit(&list.encode_to_vec()).map_err(|error| reason(&error))?;
+    let response = node.submit(&list.encode_to_vec(), None).map_err(|error| reason(&error))?;
     let refusal = match (response.status(), error_message(response)) {
         (StatusCode::ACCEPTED, _) => None,
         (StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE, message) => Some(message),
