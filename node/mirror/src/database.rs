@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ledger_types::{BlockId, Epoch, NetworkId};
+use ledger_types::{BlockId, Epoch, NetworkId, PublicKey};
 use tokio::sync::Notify;
 use tokio_postgres::{Row, Transaction};
 
@@ -101,8 +101,9 @@ impl Mirror {
         PublishQueue(&mut self.session.client)
     }
 
-    /// Stores the given runs. The first must start at the block after the cursor.
-    pub async fn apply(&mut self, runs: &[RunRows]) -> Result<()> {
+    /// Stores the given runs. The first must start at the block after the cursor. `publisher` is the key that signs
+    /// the outbox's rows.
+    pub async fn apply(&mut self, runs: &[RunRows], publisher: Option<PublicKey>) -> Result<()> {
         if runs.is_empty() {
             return Ok(());
         }
@@ -112,7 +113,7 @@ impl Mirror {
         });
         let database = begin(&mut self.session.client).await?;
         if self.cursor.move_to(end, &database).await?.try_get("awaits_verdicts")? {
-            outbox::record_verdicts(&database, runs).await?;
+            outbox::record_verdicts(&database, runs, publisher).await?;
         }
         let is_complete = write_runs(&database, runs).await?;
         database.commit().await?;

@@ -22,6 +22,6 @@ mod submission;
 
 pub use database::{Mirror, MirrorCursor};
 pub use error::MirrorError;
-pub use outbox::{PostedBatch, PublishQueue};
-pub use run::{MirrorScope, RunRows};
+pub use outbox::{OutboxBatch, PublishQueue};
+pub use run::{BatchDecision, MirrorScope, RunRows};
 pub use schema::{SCHEMA, install};

@@ -1,56 +1,92 @@
-//! Reads and updates `ledger.outbox` (sql/publish.sql). A batch's id is stored before the batch is posted, so its
-//! verdict can always be matched to its rows.
+//! Reads and updates `ledger.outbox` (sql/publish.sql).
+//!
+//! A node keeps no order between batches, so the feed sends one batch at a time, with as many submissions as fit. The
+//! order holds whatever becomes of earlier batches, because every batch begins with the oldest pending submission and
+//! skips none: of two that overlap, the later one is rejected for repeating a transaction.
+//!
+//! Commits are recognized by the transactions, which are the same in any batch. Rejections are recognized by the
+//! batch's id, which is stored only for a submission that is sent alone.
 
-use ledger_types::limits::BLOCK_BYTES;
-use ledger_types::{Batch, BatchId, PrivateKey};
+use ledger_types::limits::TRANSACTIONS_PER_BATCH;
+use ledger_types::{Batch, PrivateKey, PublicKey, TransactionId};
 use tokio_postgres::{Client, Transaction};
 
 use crate::columns::decode_definition;
 use crate::copy::without_nul;
-use crate::error::Result;
+use crate::error::{Result, undecodable};
 use crate::run::RunRows;
 use crate::schema::begin;
 use crate::submission::{self, PublishedRows};
 
-/// A node's response to a posted batch.
-pub struct PostedBatch {
-    pub id: BatchId,
-    pub refusal: Option<String>,
+/// The size limit of a batch with several submissions. It is what nginx lets pass by default.
+const SHARED_BYTES: usize = 1_000_000;
+
+/// A batch with consecutive submissions.
+pub struct OutboxBatch {
+    pub batch: Batch,
+    /// The submissions in the batch, in order.
+    pub submissions: Vec<String>,
+}
+
+impl OutboxBatch {
+    /// The index of the submission to which a transaction belongs.
+    pub fn position_of(&self, id: TransactionId) -> Option<usize> {
+        let transaction = self.batch.transactions.iter().find(|transaction| transaction.id == id)?;
+        let (name, _) = submission::place_of(transaction)?;
+        self.submissions.iter().position(|submission| submission == name)
+    }
 }
 
 pub struct PublishQueue<'a>(pub(crate) &'a mut Client);
 
 impl PublishQueue<'_> {
-    /// Signs the pending submissions and stores their batch ids. Call this before applying blocks: a restored dump can
-    /// contain rows that have no batch id yet, even though their batch already has a verdict on the ledger.
+    /// Signs the pending submissions, stores their batch ids, and looks for their verdicts in the history. Call this
+    /// before applying blocks: a restored dump can contain rows whose batch already has a verdict on the ledger.
     pub async fn sign_all(self, key: &PrivateKey) -> Result<()> {
         let database = begin(self.0).await?;
-        for row in database.query(include_str!("../sql/queries/unsigned_submissions.sql"), &[]).await? {
-            sign(&database, key, row.try_get(0)?).await?;
+        for row in database.query(include_str!("../sql/queries/reset_submissions.sql"), &[]).await? {
+            let submission = row.try_get(0)?;
+            if let Some(batch) = sign(&database, key, submission).await? {
+                record_batch(&database, submission, &batch).await?;
+            }
         }
         Ok(database.commit().await?)
     }
 
-    /// The next batches to post, oldest first.
-    pub async fn due(self, key: &PrivateKey) -> Result<Vec<Batch>> {
+    /// The next batch to post, with at most `limit` submissions.
+    pub async fn next(self, key: &PrivateKey, limit: usize) -> Result<Option<OutboxBatch>> {
         let database = begin(self.0).await?;
+        let mut submissions = Vec::new();
         let mut batches = Vec::new();
-        for row in database.query(include_str!("../sql/queries/due_submissions.sql"), &[]).await? {
-            batches.extend(sign(&database, key, row.try_get(0)?).await?);
-            if batches.iter().map(Batch::encoded_len).sum::<usize>() >= BLOCK_BYTES {
+        let (mut bytes, mut transactions) = (0, 0);
+        let query = include_str!("../sql/queries/next_submissions.sql");
+        for row in database.query(query, &[&(limit as i64)]).await? {
+            let submission: String = row.try_get(0)?;
+            let Some(batch) = sign(&database, key, &submission).await? else { continue };
+            bytes += batch.encoded_len();
+            transactions += batch.transactions.len();
+            if !batches.is_empty() && (bytes > SHARED_BYTES || transactions > TRANSACTIONS_PER_BATCH) {
                 break;
             }
+            submissions.push(submission);
+            batches.push(batch);
+        }
+        if let ([submission], [batch]) = (&submissions[..], &batches[..]) {
+            record_batch(&database, submission, batch).await?;
         }
         database.commit().await?;
-        Ok(batches)
+        if batches.is_empty() {
+            return Ok(None);
+        }
+        let batch =
+            submission::merge(key, &batches).map_err(|error| undecodable("a batch of the outbox", error))?;
+        Ok(Some(OutboxBatch { batch, submissions }))
     }
 
-    pub async fn record_posts(self, posts: &[PostedBatch]) -> Result<()> {
+    /// Gives up on a submission, unless it has a verdict.
+    pub async fn refuse(self, submission: &str, reason: &str) -> Result<()> {
         let database = begin(self.0).await?;
-        let update = "UPDATE ledger.outbox SET sent_at = now(), refusal = coalesce(refusal, $2) WHERE batch = $1 AND height IS NULL";
-        for PostedBatch { id, refusal } in posts {
-            database.execute(update, &[&id.to_string(), &refusal.as_deref().map(without_nul)]).await?;
-        }
+        refuse(&database, submission, reason).await?;
         Ok(database.commit().await?)
     }
 
@@ -60,30 +96,28 @@ impl PublishQueue<'_> {
     }
 }
 
-/// Builds and signs the batch for a submission (the rows of one database transaction). Stores the batch's id, or the
-/// reason why the batch could not be built.
+/// Builds and signs the batch that a submission (the rows of one database transaction) has when it is sent alone. If
+/// there is no such batch, stores the reason.
 async fn sign(database: &Transaction<'_>, key: &PrivateKey, submission: &str) -> Result<Option<Batch>> {
     match read(database, submission).await?.and_then(|parts| submission::sign(key, submission, &parts)) {
-        Ok(batch) => {
-            let first = batch.transactions.first().map(|first| first.id.to_string());
-            database
-                .execute(
-                    "SELECT ledger.record_batch($1, $2, $3)",
-                    &[&submission, &batch.id.to_string(), &first],
-                )
-                .await?;
-            Ok(Some(batch))
-        }
-        Err(refusal) => {
-            database
-                .execute(
-                    "UPDATE ledger.outbox SET refusal = $2 WHERE submission = $1",
-                    &[&submission, &refusal],
-                )
-                .await?;
-            Ok(None)
-        }
+        Ok(batch) => Ok(Some(batch)),
+        Err(reason) => refuse(database, submission, &reason).await.map(|()| None),
     }
+}
+
+async fn record_batch(database: &Transaction<'_>, submission: &str, batch: &Batch) -> Result<()> {
+    let first = batch.transactions.first().map(|first| first.id.to_string());
+    database
+        .execute("SELECT ledger.record_batch($1, $2, $3)", &[&submission, &batch.id.to_string(), &first])
+        .await?;
+    Ok(())
+}
+
+async fn refuse(database: &Transaction<'_>, submission: &str, reason: &str) -> Result<()> {
+    let update =
+        "UPDATE ledger.outbox SET refusal = $2 WHERE submission = $1 AND height IS NULL AND refusal IS NULL";
+    database.execute(update, &[&submission, &without_nul(reason)]).await?;
+    Ok(())
 }
 
 /// Reads a submission's rows. If they cannot be published, the inner `Result` contains the reason.
@@ -107,10 +141,24 @@ async fn read(
     Ok(Ok(parts))
 }
 
-pub(crate) async fn record_verdicts(database: &Transaction<'_>, runs: &[RunRows]) -> Result<()> {
+pub(crate) async fn record_verdicts(
+    database: &Transaction<'_>,
+    runs: &[RunRows],
+    publisher: Option<PublicKey>,
+) -> Result<()> {
+    // Anybody can copy a nonce, so only the member's own transactions count.
+    let own = runs.iter().flat_map(|run| &run.submissions).filter(|it| Some(it.signer) == publisher);
+    let (submissions, batches, heights): (Vec<_>, Vec<_>, Vec<_>) =
+        own.map(|it| (it.name.as_str(), it.batch.to_string(), it.height)).collect();
+    if !submissions.is_empty() {
+        database
+            .execute(include_str!("../sql/queries/record_commits.sql"), &[&submissions, &batches, &heights])
+            .await?;
+    }
     let verdicts = runs.iter().flat_map(|run| &run.verdicts);
-    let (batches, heights, messages): (Vec<_>, Vec<_>, Vec<_>) =
-        verdicts.map(|it| (it.batch.to_string(), it.height, it.rejection.as_deref())).collect();
+    let (batches, heights, messages): (Vec<_>, Vec<_>, Vec<_>) = verdicts
+        .map(|it| (it.batch.to_string(), it.height, it.rejection.as_ref().map(|it| without_nul(&it.message))))
+        .collect();
     database.execute("SELECT ledger.record_verdicts($1, $2, $3)", &[&batches, &heights, &messages]).await?;
     Ok(())
 }

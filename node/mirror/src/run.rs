@@ -2,12 +2,14 @@
 
 use bytes::Bytes;
 use ledger_types::receipt::Receipt;
-use ledger_types::{BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, Transaction, setting};
+use ledger_types::{
+    BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, PublicKey, Rejection, Transaction, setting,
+};
 use txfamilies::container;
 
-use crate::copy::without_nul;
 use crate::error::{MirrorError, Result, undecodable};
 use crate::history::{HistoryRows, MirrorPosition};
+use crate::submission;
 
 /// What a mirror stores. The scope cannot be changed later, so the history never has gaps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,10 +18,19 @@ pub enum MirrorScope {
     ContainersOnly,
 }
 
-pub(crate) struct BatchDecision {
+pub struct BatchDecision {
     pub(crate) batch: BatchId,
     pub(crate) height: i64,
-    pub(crate) rejection: Option<String>,
+    /// `None` for a commit.
+    pub rejection: Option<Rejection>,
+}
+
+/// A committed transaction that may be the first of a submission.
+pub(crate) struct CommittedSubmission {
+    pub(crate) name: String,
+    pub(crate) signer: PublicKey,
+    pub(crate) batch: BatchId,
+    pub(crate) height: i64,
 }
 
 pub struct RunRows {
@@ -30,6 +41,7 @@ pub struct RunRows {
     /// These transactions are decoded later, one at a time, because their rows can take much more memory once decoded.
     pub(crate) container_transactions: Vec<(MirrorPosition, Transaction, Receipt)>,
     pub(crate) verdicts: Vec<BatchDecision>,
+    pub(crate) submissions: Vec<CommittedSubmission>,
 }
 
 impl RunRows {
@@ -49,12 +61,17 @@ impl RunRows {
             history: (scope == MirrorScope::Everything).then(HistoryRows::default),
             container_transactions: Vec::new(),
             verdicts: Vec::new(),
+            submissions: Vec::new(),
         };
         for (block, receipts) in blocks.iter().zip(receipts) {
             run.add_block(block);
             run.add_transactions(block, receipts)?;
         }
         Ok(run)
+    }
+
+    pub fn decision_on(&self, batch: BatchId) -> Option<&BatchDecision> {
+        self.verdicts.iter().find(|decision| decision.batch == batch)
     }
 
     fn add_block(&mut self, block: &Block) {
@@ -66,7 +83,7 @@ impl RunRows {
             height: block.header.height.cast_signed(),
             rejection: match entry {
                 Entry::Batch(_) => None,
-                Entry::Rejection(rejection) => Some(without_nul(&rejection.message).into_owned()),
+                Entry::Rejection(rejection) => Some(Rejection::clone(rejection)),
             },
         }));
     }
@@ -89,6 +106,15 @@ impl RunRows {
                 history.add_receipt(at, &receipt);
             }
             if transaction.header.family_name == container::FAMILY {
+                if let Some((name, 0)) = submission::place_of(transaction) {
+                    let (name, signer) = (name.to_owned(), transaction.signer);
+                    self.submissions.push(CommittedSubmission {
+                        name,
+                        signer,
+                        batch: *batch,
+                        height: at.height,
+                    });
+                }
                 self.container_transactions.push((at, transaction.clone(), receipt));
             }
         }

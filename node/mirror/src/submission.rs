@@ -1,11 +1,11 @@
-//! Turns a submission (the rows of one database transaction) into a batch. The same rows always produce the same bytes,
-//! so the ledger commits them only once, no matter how often they are signed and posted.
+//! Turns a submission (the rows of one database transaction) into a batch. The same rows always produce the same
+//! transactions, so the ledger commits them only once, no matter how often they are signed and posted.
 
 use ledger_types::limits::PAYLOAD_BYTES;
-use ledger_types::{Batch, PrivateKey};
+use ledger_types::{Batch, BatchError, PrivateKey, Transaction};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{Definition, Payload, Row, Verb, encoded_len};
-use txfamilies::{UnsignedTransaction, sign_batch};
+use txfamilies::{UnsignedTransaction, batch_of, sign_batch};
 
 use crate::columns::from_sql_text;
 
@@ -63,4 +63,15 @@ pub(crate) fn sign(key: &PrivateKey, submission: &str, parts: &[PublishedRows]) 
         }
     }
     Batch::from_proto(sign_batch(key, &transactions)).map_err(|error| error.to_string())
+}
+
+/// The submission that a transaction's nonce names, and the transaction's index in it.
+pub(crate) fn place_of(transaction: &Transaction) -> Option<(&str, usize)> {
+    let (submission, index) = transaction.header.nonce.split_once('-')?;
+    Some((submission, index.parse().ok()?))
+}
+
+/// Puts the transactions of several batches into one. A single batch stays the same.
+pub(crate) fn merge(key: &PrivateKey, batches: &[Batch]) -> Result<Batch, BatchError> {
+    Batch::from_proto(batch_of(key, batches.iter().flat_map(|batch| batch.to_proto().transactions).collect()))
 }

@@ -2,7 +2,7 @@
 
 use std::io::{Read as _, Write};
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
 use ledger_types::limits::BATCHES_PER_LIST;
@@ -11,10 +11,11 @@ use prost::Message as _;
 use serde_json::Value;
 
 use super::batch::statuses;
-use super::client::Connection;
+use super::client::{Connection, PATIENCE};
 
 /// The maximum total size of the batches in one request. It is below a node's default limit on request bodies.
 const REQUEST_BYTES: usize = 8 << 20;
+const POLL: Duration = Duration::from_secs(2);
 /// Size limit of the input file.
 const FILE_BYTES: u64 = 1 << 30;
 
@@ -31,11 +32,15 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wai
     let known =
         if wait.is_zero() { statuses(connection, &ids, wait).unwrap_or_default() } else { Vec::new() };
     let mut accepted = 0;
+    let mut previous: &[String] = &[];
     for batches in requests(list.batches) {
         let count = batches.len();
-        submit(connection, batches).with_context(|| {
-            format!("{accepted} of {} batches were accepted before this error", ids.len())
-        })?;
+        settle(connection, previous, wait.max(PATIENCE))
+            .and_then(|()| submit(connection, batches))
+            .with_context(|| {
+                format!("{accepted} of {} batches were accepted before this error", ids.len())
+            })?;
+        previous = &ids[accepted..accepted + count];
         accepted += count;
     }
     if wait.is_zero() {
@@ -46,6 +51,25 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wai
         return Ok(());
     }
     report(out, connection, &ids, wait)
+}
+
+/// Waits until the next request cannot overtake these batches: a node keeps the order only within one request. Batches
+/// that wait for a dependency do not count, since the next request may bring it.
+fn settle(connection: &Connection, ids: &[String], patience: Duration) -> Result<()> {
+    let start = Instant::now();
+    let is_due = |status: &Value| {
+        matches!(status["status"].as_str(), Some("PENDING" | "UNKNOWN")) && status["reason"].is_null()
+    };
+    while statuses(connection, ids, POLL)?.iter().any(is_due) {
+        if start.elapsed() >= patience {
+            eprintln!(
+                "warning: batches are still undecided after {} s; later ones may overtake them",
+                patience.as_secs()
+            );
+            break;
+        }
+    }
+    Ok(())
 }
 
 /// A random string that makes otherwise identical transactions distinct.

@@ -7,10 +7,11 @@ use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use prost::Message as _;
 use serde_json::json;
-use tests::load::{dec, key, set};
+use tests::load::{dec, inc, key, set};
 use txfamilies::sign_batch;
 
 use crate::cli_commands::site::Site;
+use crate::front::delaying_first_post;
 
 fn encode(batches: &[proto::Batch]) -> Vec<u8> {
     proto::BatchList { batches: batches.to_vec(), ..proto::BatchList::default() }.encode_to_vec()
@@ -30,10 +31,12 @@ fn batch(name: &str) -> proto::Batch {
 #[ignore = "slow"]
 fn a_file_of_batches_is_submitted_and_the_command_waits_for_the_outcomes() {
     let site = Site::new();
-    // More batches than fit into one request.
-    let batches: Vec<_> = (0..1_050).map(|n| batch(&format!("n{n}"))).collect();
+    // More batches than fit into one request. The last one needs the first request to be executed before it.
+    let mut batches: Vec<_> = (0..1_050).map(|n| batch(&format!("n{n}"))).collect();
+    batches.push(sign_batch(&key(Curve::Secp256k1, "cli"), &[inc("n999", 1)]));
+    let url = delaying_first_post(site.client().url());
     let path = file(&site, &encode(&batches));
-    let printed = site.ok(&["batch", "submit", path.to_str().unwrap(), "--wait", "60"]);
+    let printed = site.ok(&["batch", "submit", path.to_str().unwrap(), "--wait", "60", "--url", &url]);
     let expected: String =
         batches.iter().map(|batch| format!("COMMITTED {}\n", batch.header_signature)).collect();
     assert_eq!(printed, expected);

@@ -1,9 +1,10 @@
 //! Publishing: rows that a user inserts in PostgreSQL are sent to the ledger and then arrive back in the mirror.
 
 use tests::binary::run;
-use tests::feed::Feed;
+use tests::feed::{Feed, feed_command};
 
-use crate::feed::site::{MIRROR, Site, assert_contains, create, create_publishable};
+use crate::feed::site::{MIRROR, Site, assert_contains, create, create_publishable, put};
+use crate::front::delaying_first_post;
 
 /// A site that publishes the table `stage` to the container `t`. The table `reference` receives the rows of `t`.
 fn publishing(columns: &str) -> Site {
@@ -32,7 +33,7 @@ fn values_arrive_unchanged_whatever_the_clerks_settings() {
     assert_eq!(site.sql("SELECT k FROM reference WHERE s IS NULL"), "1");
     assert_eq!(
         site.sql("SELECT author, count(height), count(DISTINCT batch) FROM ledger.outbox GROUP BY 1"),
-        "clerk|4|2"
+        "clerk|4|1"
     );
 
     site.sql("GRANT USAGE ON SCHEMA ledger TO clerk");
@@ -96,11 +97,11 @@ fn a_transaction_arrives_whole_or_the_outbox_says_why_not() {
 #[ignore = "needs PostgreSQL"]
 fn nothing_is_sent_twice_after_a_kill_or_a_restore() {
     let site = publishing("k LONG");
-    // The constraint stalls the feed after it signs the batch and before it records the batch as sent. The test kills
-    // the feed at that point.
+    // The constraint stalls the feed after it posts the batch and before it records the commit. The test kills the feed
+    // at that point. The two transactions share the batch.
     site.sql(
-        "INSERT INTO stage VALUES (1), (2);
-         ALTER TABLE ledger.outbox ADD CONSTRAINT hold CHECK (sent_at IS NULL AND height IS NULL)",
+        "INSERT INTO stage VALUES (1); INSERT INTO stage VALUES (2);
+         ALTER TABLE ledger.outbox ADD CONSTRAINT hold CHECK (height IS NULL)",
     );
     let unsigned = site.postgres.dump(MIRROR);
     let mut feed = Feed::start(&mut site.publishing_feed());
@@ -112,7 +113,7 @@ fn nothing_is_sent_twice_after_a_kill_or_a_restore() {
         assert_eq!(site.sql("SELECT height FROM ledger.outbox; TABLE reference ORDER BY k"), "2\n2\n1\n2");
         assert_eq!(
             site.sql("SELECT count(*) FROM ledger.transactions WHERE height > 1; TABLE ledger.rejections"),
-            "1"
+            "2"
         );
     };
     release();
@@ -126,4 +127,34 @@ fn nothing_is_sent_twice_after_a_kill_or_a_restore() {
     release();
     assert_contains(&run(site.feed(MIRROR).arg("--once")).stderr, "pass --key");
     assert_sent_once();
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn transactions_arrive_in_order_and_an_invalid_one_fails_alone() {
+    let site = publishing("k LONG, v LONG");
+    site.commit(&[put("t", &[&[40, 1]])]);
+    site.sql(
+        "DO $$ BEGIN FOR k IN 1..60 LOOP INSERT INTO stage VALUES (k, 0); COMMIT; END LOOP; END $$;
+         -- As if the first transaction had stayed open, and had added a row after the second one was committed.
+         UPDATE ledger.outbox SET (submission, rows_so_far) = ((SELECT submission FROM ledger.outbox WHERE number = 1), 2)
+         WHERE number = 3",
+    );
+    let source = delaying_first_post(site.client.url());
+    let mut feed = feed_command(&site.home, &source, &site.postgres.url(MIRROR));
+    run(feed.args(["--key", ".dgt/keys/member.priv", "--once"])).ok();
+
+    let expected = [40, 2, 1].into_iter().chain(3..40).chain(41..=60);
+    assert_eq!(
+        site.sql(
+            "SELECT string_agg(key[1], ' ' ORDER BY step, number) FROM ledger.journal WHERE verb = 'put'"
+        ),
+        Vec::from_iter(expected.map(|k| k.to_string())).join(" ")
+    );
+    assert_eq!(
+        site.sql("SELECT fields[1], refusal FROM ledger.outbox WHERE height IS NULL"),
+        "40|row 1: a different row with this key exists, and t is insert-only"
+    );
+    let blocks = site.client.head().height;
+    assert!(blocks < 20, "transactions must share batches, but there are {blocks} blocks");
 }

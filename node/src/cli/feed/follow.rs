@@ -4,6 +4,7 @@ use std::io::Write;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use ledger_types::{BatchId, PrivateKey};
 use mirror::connect::DatabaseSession;
 use mirror::{Mirror, MirrorCursor, MirrorError};
 use tokio::signal::unix::{SignalKind, signal};
@@ -11,7 +12,8 @@ use tokio::time::{MissedTickBehavior, interval, sleep};
 
 use super::fetch::{self, Arrival};
 use super::plan::FeedPlan;
-use super::post::{PostResult, Poster};
+use super::post::PostResult;
+use super::publish::Publisher;
 use super::report::FeedReport;
 use crate::runs::Cursor;
 
@@ -67,7 +69,7 @@ struct Following<'a, 'out> {
     plan: &'a FeedPlan,
     report: &'a mut FeedReport<'out>,
     mirror: Mirror,
-    poster: Poster,
+    publisher: Publisher,
     is_in_step: bool,
     /// The indexes of the sources that are known to serve this network's chain. Batches are posted only to these,
     /// because a signed batch would also be valid in another network.
@@ -76,8 +78,8 @@ struct Following<'a, 'out> {
 
 impl<'a, 'out> Following<'a, 'out> {
     fn start(plan: &'a FeedPlan, mirror: Mirror, report: &'a mut FeedReport<'out>) -> Result<Self> {
-        let poster = Poster::start(&plan.sources)?;
-        Ok(Self { plan, report, mirror, poster, is_in_step: false, working: Vec::new() })
+        let publisher = Publisher::start(&plan.sources)?;
+        Ok(Self { plan, report, mirror, publisher, is_in_step: false, working: Vec::new() })
     }
 
     async fn run(mut self) -> Result<()> {
@@ -94,7 +96,7 @@ impl<'a, 'out> Following<'a, 'out> {
             let mut arrivals = Vec::new();
             tokio::select! {
                 _ = queue.recv_many(&mut arrivals, fetch::QUEUE) => self.store(arrivals).await?,
-                result = self.poster.result() => self.record(result?).await?,
+                result = self.publisher.poster.result() => self.record(result?).await?,
                 () = notifications.notified() => checks.reset_immediately(),
                 _ = checks.tick() => {
                     self.mirror.refresh().await?;
@@ -137,30 +139,31 @@ impl<'a, 'out> Following<'a, 'out> {
             anyhow::Ok(())
         });
         // Even if a fetch failed, the runs that arrived before the failure are valid, so store them.
-        self.mirror.apply(&runs).await?;
+        self.mirror.apply(&runs, self.plan.key.as_ref().map(PrivateKey::public_key)).await?;
+        let is_decided = self.publisher.mirrored(&mut self.mirror, &runs).await?;
         fetched?;
         let height = self.mirror.cursor().height;
         self.report.progress(height, goal.unwrap_or(height), self.is_in_step)?;
-        if was_in_step { Ok(()) } else { self.publish().await }
+        if was_in_step && !is_decided { Ok(()) } else { self.publish().await }
     }
 
-    /// Posts the batches that are due. Does nothing until the mirror has caught up, because a block that is not
+    /// Posts the rows that are due. Does nothing until the mirror has caught up, because a block that is not
     /// mirrored yet may already have rejected a pending batch.
     async fn publish(&mut self) -> Result<()> {
-        if !self.is_in_step || self.poster.is_busy() {
+        if !self.is_in_step {
             return Ok(());
         }
         if let Some(key) = &self.plan.key {
-            self.poster.post(self.mirror.outbox().due(key).await?, self.working.clone());
+            self.publisher.publish(&mut self.mirror, key, &self.working).await?;
         } else if self.mirror.outbox().has_pending().await? {
             self.report.warn("rows are waiting in ledger.outbox; pass --key to publish them".to_owned());
         }
         Ok(())
     }
 
-    async fn record(&mut self, PostResult { posted, trouble }: PostResult) -> Result<()> {
-        self.mirror.outbox().record_posts(&posted).await?;
-        let Some(trouble) = trouble else { return self.publish().await };
+    async fn record(&mut self, (batch, result): (BatchId, PostResult)) -> Result<()> {
+        self.publisher.answered(&mut self.mirror, batch, &result).await?;
+        let PostResult::Failed(trouble) = result else { return self.publish().await };
         ensure!(!self.plan.once, "cannot publish: {trouble}");
         self.report.warn(format!("cannot publish: {trouble}; retrying"));
         Ok(())

@@ -8,6 +8,7 @@ mod follow;
 mod partition;
 mod plan;
 mod post;
+mod publish;
 mod report;
 
 use std::io::Write;

@@ -1,9 +1,8 @@
 //! The thread that posts the member's batches.
 
 use anyhow::{Context as _, Result};
-use ledger_types::Batch;
 use ledger_types::proto::client::BatchList;
-use mirror::PostedBatch;
+use ledger_types::{Batch, BatchId};
 use prost::Message as _;
 use tokio::sync::mpsc;
 use ureq::http::StatusCode;
@@ -13,20 +12,22 @@ use crate::runs::{ChainSource, RemoteNode, error_message};
 use crate::thread;
 
 struct PostRequest {
-    batches: Vec<Batch>,
+    batch: Batch,
     sources: Vec<usize>,
 }
 
-pub(super) struct PostResult {
-    pub(super) posted: Vec<PostedBatch>,
-    /// Why the remaining batches were not posted.
-    pub(super) trouble: Option<String>,
+pub(super) enum PostResult {
+    Accepted,
+    /// A node found the batch invalid or too large.
+    Refused(String),
+    /// No node takes batches now.
+    Failed(String),
 }
 
-/// A handle to the posting thread, which works on one request at a time so that batches are posted in order.
+/// A handle to the posting thread, which works on one request at a time.
 pub(super) struct Poster {
     requests: mpsc::Sender<PostRequest>,
-    results: mpsc::Receiver<PostResult>,
+    results: mpsc::Receiver<(BatchId, PostResult)>,
     is_busy: bool,
 }
 
@@ -39,10 +40,10 @@ impl Poster {
         let (requests, mut queue) = mpsc::channel(1);
         let (answers, results) = mpsc::channel(1);
         let serve = move || {
-            while let Some(PostRequest { batches, sources }) = queue.blocking_recv() {
-                // Sending fails if the feed has reconnected in the meantime. The feed then posts the batches again.
-                let _ = answers
-                    .blocking_send(post_all(sources.iter().flat_map(|index| &nodes[*index]), &batches));
+            while let Some(PostRequest { batch, sources }) = queue.blocking_recv() {
+                let result = post(sources.iter().flat_map(|index| &nodes[*index]), &batch);
+                // Sending fails if the feed has reconnected in the meantime. The feed then posts the rows again.
+                let _ = answers.blocking_send((batch.id, result));
             }
         };
         thread::detach("post", serve).context("starting a thread")?;
@@ -53,40 +54,31 @@ impl Poster {
         self.is_busy
     }
 
-    pub(super) fn post(&mut self, batches: Vec<Batch>, sources: Vec<usize>) {
-        self.is_busy |=
-            !batches.is_empty() && self.requests.try_send(PostRequest { batches, sources }).is_ok();
+    pub(super) fn post(&mut self, batch: Batch, sources: Vec<usize>) {
+        self.is_busy |= self.requests.try_send(PostRequest { batch, sources }).is_ok();
     }
 
-    pub(super) async fn result(&mut self) -> Result<PostResult> {
+    pub(super) async fn result(&mut self) -> Result<(BatchId, PostResult)> {
         let result = self.results.recv().await.context("the thread that posts batches panicked")?;
         self.is_busy = false;
         Ok(result)
     }
 }
 
-/// Posts the batches in order. If a node fails, the remaining batches go to the next node.
-fn post_all<'a>(nodes: impl Iterator<Item = &'a (String, RemoteNode)>, batches: &[Batch]) -> PostResult {
-    let mut posted = Vec::new();
+/// Tries the nodes in order until one accepts or refuses the batch.
+fn post<'a>(nodes: impl Iterator<Item = &'a (String, RemoteNode)>, batch: &Batch) -> PostResult {
+    let list = BatchList { batches: vec![batch.to_proto()], ..BatchList::default() }.encode_to_vec();
     let mut trouble = "no working node is available".to_owned();
     for (name, node) in nodes {
-        match batches[posted.len()..].iter().try_for_each(|batch| post(node, batch).map(|it| posted.push(it)))
+        trouble = match node.submit(&list, None).map(|response| (response.status(), error_message(response)))
         {
-            Ok(()) => return PostResult { posted, trouble: None },
-            Err(message) => trouble = format!("{name}: {message}"),
-        }
+            Ok((StatusCode::ACCEPTED, _)) => return PostResult::Accepted,
+            Ok((StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE, message)) => {
+                return PostResult::Refused(message);
+            }
+            Ok((_, message)) => format!("{name}: {message}"),
+            Err(error) => format!("{name}: {}", reason(&error)),
+        };
     }
-    PostResult { posted, trouble: Some(trouble) }
-}
-
-/// Posts one batch. Each batch needs its own request, because one invalid batch makes a node refuse the whole list.
-fn post(node: &RemoteNode, batch: &Batch) -> Result<PostedBatch, String> {
-    let list = BatchList { batches: vec![batch.to_proto()], ..BatchList::default() };
-    let response = node.submit(&list.encode_to_vec(), None).map_err(|error| reason(&error))?;
-    let refusal = match (response.status(), error_message(response)) {
-        (StatusCode::ACCEPTED, _) => None,
-        (StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE, message) => Some(message),
-        (_, message) => return Err(message),
-    };
-    Ok(PostedBatch { id: batch.id, refusal })
+    PostResult::Failed(trouble)
 }
