@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result};
 use ledger::store::{FileKind, FileName};
 use rustix::fs::{Access, access};
 
+use crate::reason::SANDBOX_HINT;
 use crate::refusal::{Refusal, Subject};
 
 #[derive(Clone, Debug)]
@@ -90,7 +91,7 @@ impl Home {
         let cause = error.chain().find_map(|cause| cause.downcast_ref::<std::io::Error>())?;
         match cause.kind() {
             ErrorKind::ReadOnlyFilesystem => Some(format!(
-                "remount the file system read-write: a node writes to keys/ and data/ in {home}"
+                "remount the file system read-write: a node writes to keys/ and data/ in {home}; {SANDBOX_HINT}"
             )),
             ErrorKind::PermissionDenied => {
                 let user = rustix::process::geteuid().as_raw();

@@ -1,5 +1,11 @@
 //! Formats errors for display.
 
+use std::io::{self, ErrorKind};
+
+/// A path can be read-only for the node alone, which nothing outside the service shows.
+pub(crate) const SANDBOX_HINT: &str =
+    "under systemd, a path outside the node's folder must be listed in the unit's ReadWritePaths=";
+
 /// Joins an error and its causes into one line. A cause is skipped if the line already ends with its text, because many
 /// errors include their cause in their own message.
 pub(crate) fn reason(error: &anyhow::Error) -> String {
@@ -10,6 +16,10 @@ pub(crate) fn reason(error: &anyhow::Error) -> String {
         } else if !text.ends_with(&cause) {
             text = format!("{text}: {cause}");
         }
+    }
+    let mut causes = error.chain().filter_map(|cause| cause.downcast_ref::<io::Error>());
+    if causes.any(|cause| cause.kind() == ErrorKind::ReadOnlyFilesystem) {
+        text = format!("{text}; {SANDBOX_HINT}");
     }
     text
 }

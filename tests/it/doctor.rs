@@ -479,6 +479,18 @@ fn read_only_folders_are_found() {
         assert!(found.one("folder", "error", &[folder, "Read-only"]).fix.contains("remount the file system"));
     }
     examine(&home).assert_no_findings();
+
+    // This is how the sandbox of the systemd unit shows another disk.
+    let disk = home.scratch("disk");
+    let _mount = Mount::read_only(&disk, &disk);
+    let refusal = Start::new(&home).arg(format!("--set=log.audit={}", disk.display())).refusal();
+    assert!(refusal.contains("ReadWritePaths="), "{refusal}");
+    std::fs::remove_dir(home.path().join("backup")).unwrap();
+    std::os::unix::fs::symlink(&disk, home.path().join("backup")).unwrap();
+    let admin = format!("127.0.0.1:{}", tests::testnet::free_ports(1));
+    let _node = Start::new(&home).arg("--admin").arg(&admin).serve();
+    let refusal = home.dgt(["backup", "create", "monday", "--url", &admin]).failed(1);
+    assert!(refusal.contains("ReadWritePaths="), "{refusal}");
 }
 
 #[test]
