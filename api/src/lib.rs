@@ -34,6 +34,7 @@ mod link;
 mod listing;
 mod metrics;
 mod node;
+mod obstacle;
 mod openapi;
 mod paging;
 mod query;
@@ -63,6 +64,7 @@ pub use node::{
     CatchingUp, FinalitySource, FollowedSource, Following, Link, LinkTraffic, NodeDescription, NodeRole,
     NodeStatus, Offender, PeerReport, SeatStatus, StatusSource, Transition, TransitionStage, VotingState,
 };
+pub use obstacle::{Obstacle, ObstacleKind};
 pub use router::router;
 pub use runs::{PreparedRun, RunError, RunSource, run_headers};
 pub use shared::ApiState;

@@ -7,6 +7,8 @@ use ledger_types::family::FamilyDescription;
 use ledger_types::{Lineage, ValidatorId};
 use serde::Serialize;
 
+use crate::obstacle::Obstacle;
+
 /// The properties of a node that do not change while it runs, and a handle for reading its epochs.
 #[derive(Clone)]
 pub struct NodeDescription {
@@ -22,13 +24,6 @@ pub struct NodeDescription {
 /// Reports a node's dynamic state: the properties that change while the node runs.
 pub trait StatusSource: Send + Sync + 'static {
     fn status(&self) -> NodeStatus;
-
-    /// The fault that keeps the node from taking part in its network, if there is one.
-    fn fault(&self) -> Option<String>;
-
-    /// Why the node currently refuses batches, or `None` if it accepts them. It refuses them if it has a fault or
-    /// cannot reach enough validators. [`crate::BatchIntake`] reports the same reason.
-    fn not_ready(&self) -> Option<String>;
 
     /// The traffic on the links to the other validators since the node started.
     fn traffic(&self) -> LinkTraffic;
@@ -49,6 +44,8 @@ pub trait FinalitySource: Send + Sync + 'static {
 /// The part of `GET /status` that changes while the node runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeStatus {
+    /// Why a write to this node cannot be committed now. [`crate::BatchIntake`] refuses with the same words.
+    pub obstacle: Option<Obstacle>,
     /// The links to the other validators, in the topology's order.
     pub links: Vec<Link>,
     /// The node's clock, in milliseconds since 1970.
@@ -74,7 +71,10 @@ pub struct NodeStatus {
     pub heard: usize,
     /// Whether the validators counted in `heard` form a quorum.
     pub is_quorum_heard: bool,
-    /// How many more validators can fail, in the worst case, without loss of the quorum. `None` if there is no quorum.
+    /// How many of the validators counted in `heard` are allowed to vote.
+    pub voting: usize,
+    /// How many more validators can fail, in the worst case, without loss of the quorum. `None` if those that vote are
+    /// not a quorum.
     pub may_fail: Option<usize>,
     /// The validators that are proven to have equivocated.
     pub offenders: Vec<Offender>,
@@ -84,6 +84,16 @@ pub struct NodeStatus {
 }
 
 impl NodeStatus {
+    /// Why clients should use another node, or `None` if this one is ready.
+    pub(crate) fn not_ready(&self) -> Option<&str> {
+        self.obstacle.as_ref().filter(|it| !it.kind.is_ready()).map(|it| it.detail.as_str())
+    }
+
+    /// The fault that keeps the node from taking part in its network, if there is one.
+    pub fn fault(&self) -> Option<&str> {
+        self.obstacle.as_ref().filter(|it| it.kind.is_fault()).map(|it| it.detail.as_str())
+    }
+
     /// The endpoints of the connected peers.
     pub(crate) fn peers(&self) -> impl Iterator<Item = &str> {
         self.links.iter().filter(|link| link.is_up).map(|link| link.endpoint.as_str())
@@ -150,6 +160,9 @@ pub struct Following {
     /// An upper bound on the replica's lag: the replica has every final block that is more than this many milliseconds
     /// old.
     pub behind_ms: u64,
+    /// Whether a source has ever confirmed that the replica had the newest block.
+    #[serde(skip)]
+    pub is_confirmed: bool,
     pub sources: Vec<FollowedSource>,
 }
 
@@ -168,6 +181,8 @@ pub struct Link {
     /// The validator's address, for example `tcp://127.0.0.1:8102`.
     pub endpoint: String,
     pub is_up: bool,
+    /// Whether the validator votes. `None` if this node cannot tell, as while the link is down.
+    pub is_voting: Option<bool>,
     /// Why the link is down or, if the link is up, why this node's own attempts to dial the peer fail. `None` if no
     /// problem is known.
     pub trouble: Option<String>,

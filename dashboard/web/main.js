@@ -19,7 +19,7 @@ import { transactions } from './pages/transactions.js';
 import { value } from './pages/value.js';
 import { el, patch, replace } from './parts/dom.js';
 import { stateBadge } from './parts/health.js';
-import { badge, button, href, link } from './parts/inline.js';
+import { badge, button, href, link, visible } from './parts/inline.js';
 import { shortcuts } from './parts/keys.js';
 import { form, heading, note, notice } from './parts/layout.js';
 import { frame as words, labels } from './words/en.js';
@@ -106,7 +106,7 @@ document.body.append(banner, main, el('footer', {}, version, link(urlOf('docs'),
 watch('status', ({ node }) => {
   patch(
     identity,
-    el('b', {}, node.name),
+    el('b', {}, visible(node.validator_name ?? node.name)),
     node.network_state && el('small', {}, '· ', labels.network),
     stateBadge(node),
   );

@@ -28,7 +28,7 @@ groups:
           description: "Writes are refused until enough validators are back. `dgt peer list` shows why each link is down."
 
       - alert: DgtNothingDecided
-        expr: dgt_pool_oldest_seconds > 30 and on (instance) rate(dgt_blocks_committed_total[2m]) == 0
+        expr: dgt_obstacle{kind="stalled"} == 1
         for: 30s
         labels: {severity: page}
         annotations:
@@ -40,8 +40,8 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} is not accepting batches"
-          description: "GET /readyz returns the reason."
+          summary: "{{ $labels.instance }} is not ready"
+          description: "`dgt status` and GET /readyz give the reason; see Obstacles in docs/operating.md."
 
       - alert: DgtDiskFull
         expr: dgt_disk_free_bytes < 268435456
@@ -52,7 +52,7 @@ groups:
           description: "Below 32 MiB the node stops voting. To recover, free some space and restart the node."
 
       - alert: DgtLastSpareValidator
-        expr: dgt_validators_heard < dgt_validators and dgt_validators_heard <= dgt_quorum
+        expr: dgt_validators_voting < dgt_validators and dgt_validators_voting <= dgt_quorum
         for: 5m
         labels: {severity: page}
         annotations:
@@ -80,14 +80,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} is not voting"
-          description: "`dgt status` shows the reason under `duty`; see docs/recovery.md, Restored nodes."
+          description: "`dgt status` shows the reason under `fault` or `obstacle`; see docs/recovery.md, Restored nodes."
 
       - alert: DgtLinkDown
         expr: dgt_link_up == 0
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} has no link to {{ $labels.validator }}"
+          summary: "{{ $labels.instance }} has no link to {{ or $labels.name $labels.validator }}"
           description: "`dgt peer list` shows the reason."
 
       - alert: DgtVotesMissed
@@ -95,7 +95,7 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.validator }} misses {{ $value | humanizePercentage }} of the views, as seen by {{ $labels.instance }}"
+          summary: "{{ or $labels.name $labels.validator }} misses {{ $value | humanizePercentage }} of the views, as seen by {{ $labels.instance }}"
           description: "The validator is down, slow or poorly connected. Contact the member that runs it."
 
       - alert: DgtViewsNullified
@@ -122,6 +122,14 @@ groups:
           summary: "The pool of {{ $labels.instance }} is nearly full"
           description: "Batches arrive faster than they are committed, or commits have stopped. When the pool is full, clients get HTTP 429."
 
+      - alert: DgtPoolFull
+        expr: dgt_obstacle{kind="pool_full"} == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The pool of {{ $labels.instance }} has no room for some or all clients"
+          description: "They get HTTP 429. Batches arrive faster than they are committed, or too many wait for a dependency."
+
       - alert: DgtDiskFillsUp
         expr: predict_linear(dgt_disk_free_bytes[6h], 259200) < 268435456 and dgt_disk_free_bytes offset 3h > 0
         for: 30m
@@ -143,7 +151,7 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "The clocks of {{ $labels.instance }} and {{ $labels.validator }} differ by {{ $value | humanizeDuration }}"
+          summary: "The clocks of {{ $labels.instance }} and {{ or $labels.name $labels.validator }} differ by {{ $value | humanizeDuration }}"
           description: "Proposals from a node with a wrong clock get no votes from peers. Check NTP on both machines."
 
       - alert: DgtTlsExpires

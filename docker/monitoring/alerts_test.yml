@@ -11,7 +11,7 @@ tests:
     input_series:
       - series: up{job="dgt", instance="a"}
         values: "1x30 0x60"
-      - series: dgt_link_up{instance="b", validator="c1-1"}
+      - series: dgt_link_up{instance="b", validator="c1-1", name="alpha"}
         values: "1x30 0x60"
       - series: dgt_views_ended_total{instance="b", outcome="notarized"}
         values: "0+10x300"
@@ -38,9 +38,9 @@ tests:
       - eval_time: 11m
         alertname: DgtLinkDown
         exp_alerts:
-          - exp_labels: {severity: ticket, instance: b, validator: c1-1}
+          - exp_labels: {severity: ticket, instance: b, validator: c1-1, name: alpha}
             exp_annotations:
-              summary: "b has no link to c1-1"
+              summary: "b has no link to alpha"
               description: "`dgt peer list` shows the reason."
       - eval_time: 30m
         alertname: DgtVotesMissed
@@ -56,18 +56,12 @@ tests:
   - name: Batches wait, with and without blocks
     interval: 10s
     input_series:
-      - series: dgt_pool_oldest_seconds{instance="stuck"}
-        values: "0x12 0+10x60"
-      - series: dgt_blocks_committed_total{instance="stuck"}
-        values: "0+1x12 12x60"
-      - series: dgt_pool_oldest_seconds{instance="busy"}
-        values: "100x72"
-      - series: dgt_blocks_committed_total{instance="busy"}
-        values: "0+1x72"
-      - series: dgt_pool_oldest_seconds{instance="idle"}
+      - series: dgt_obstacle{instance="stuck", kind="stalled"}
+        values: "0x18 1x54"
+      - series: dgt_obstacle{instance="busy", kind="stalled"}
         values: "0x72"
-      - series: dgt_blocks_committed_total{instance="idle"}
-        values: "5x72"
+      - series: dgt_obstacle{instance="busy", kind="pool_full"}
+        values: "1x72"
     alert_rule_test:
       - eval_time: 3m
         alertname: DgtNothingDecided
@@ -75,39 +69,46 @@ tests:
       - eval_time: 6m
         alertname: DgtNothingDecided
         exp_alerts:
-          - exp_labels: {severity: page, instance: stuck}
+          - exp_labels: {severity: page, instance: stuck, kind: stalled}
             exp_annotations:
               summary: "Batches are waiting at stuck, but no blocks are being committed"
               description: "Run `dgt status` on all nodes; compare view, heard validators and duty. Then read the logs."
+      - eval_time: 6m
+        alertname: DgtPoolFull
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: busy, kind: pool_full}
+            exp_annotations:
+              summary: "The pool of busy has no room for some or all clients"
+              description: "They get HTTP 429. Batches arrive faster than they are committed, or too many wait for a dependency."
 
   - name: How many more validators may fail
     interval: 10s
     input_series:
-      # Four networks. `last` needs 3 of its 4 validators for a quorum, and 3 are heard. `fine` needs 6 of 8, and 7 are
-      # heard. `lone` has a single validator, and `three` needs all 3 of its validators.
+      # Four networks. `last` needs 3 of its 4 validators for a quorum, and 3 vote. `fine` needs 6 of 8, and 7
+      # vote. `lone` has a single validator, and `three` needs all 3 of its validators.
       - series: dgt_validators{instance="last"}
         values: "4x60"
       - series: dgt_quorum{instance="last"}
         values: "3x60"
-      - series: dgt_validators_heard{instance="last"}
+      - series: dgt_validators_voting{instance="last"}
         values: "3x60"
       - series: dgt_validators{instance="fine"}
         values: "8x60"
       - series: dgt_quorum{instance="fine"}
         values: "6x60"
-      - series: dgt_validators_heard{instance="fine"}
+      - series: dgt_validators_voting{instance="fine"}
         values: "7x60"
       - series: dgt_validators{instance="lone"}
         values: "1x60"
       - series: dgt_quorum{instance="lone"}
         values: "1x60"
-      - series: dgt_validators_heard{instance="lone"}
+      - series: dgt_validators_voting{instance="lone"}
         values: "1x60"
       - series: dgt_validators{instance="three"}
         values: "3x60"
       - series: dgt_quorum{instance="three"}
         values: "3x60"
-      - series: dgt_validators_heard{instance="three"}
+      - series: dgt_validators_voting{instance="three"}
         values: "3x60"
     alert_rule_test:
       - eval_time: 6m

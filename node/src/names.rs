@@ -9,12 +9,24 @@ pub(crate) fn find(topology: &Topology, name: &str) -> Option<ValidatorId> {
     at.or_else(|| topology.validators().find(|(_, validator)| validator.name == name)).map(|(id, _)| id)
 }
 
-/// Formats a validator's id and name, as in `c1-2 (a2)`, or only the id if the two are the same.
-pub(crate) fn both(topology: &Topology, id: ValidatorId) -> String {
-    match topology.validator(id) {
-        Some(validator) if validator.name != id.to_string() => format!("{id} ({})", validator.name),
-        _ => id.to_string(),
+/// A validator as people should see it: `a2 (place c1-2)`, or only the name if the two are the same. The name comes
+/// first, because commands take the name, and one validator's place may be another's name.
+pub(crate) fn with_place(name: &str, place: &str) -> String {
+    match name == place {
+        true => place.to_owned(),
+        false => format!("{} (place {place})", name.escape_debug()),
     }
+}
+
+/// [`with_place`] for a validator of `topology`.
+pub(crate) fn both(topology: &Topology, id: ValidatorId) -> String {
+    let place = id.to_string();
+    with_place(topology.validator(id).map_or(&place, |validator| &validator.name), &place)
+}
+
+/// [`both`] for several validators, separated by commas.
+pub(crate) fn list(topology: &Topology, ids: impl Iterator<Item = ValidatorId>) -> String {
+    ids.map(|id| both(topology, id)).collect::<Vec<_>>().join(", ")
 }
 
 #[cfg(test)]
@@ -42,7 +54,10 @@ mod tests {
         assert_eq!([find(&topology, "a2"), find(&topology, "c1-2")], [Some(id(1)); 2]);
         assert_eq!(find(&topology, "c1-1"), Some(id(0)), "an id must take precedence over a name");
         assert_eq!([find(&topology, "a9"), find(&topology, "c1-9"), find(&topology, "")], [None; 3]);
-        assert_eq!([both(&topology, id(1)), both(&topology, id(2))], ["c1-2 (a2)", "c1-3 (c1-1)"]);
+        assert_eq!(
+            [both(&topology, id(1)), both(&topology, id(2))],
+            ["a2 (place c1-2)", "c1-1 (place c1-3)"]
+        );
         assert_eq!(both(&named(&["c1-1"]), id(0)), "c1-1");
     }
 }

@@ -1,8 +1,9 @@
 //! Provides the API with the node's status.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use api::{CatchingUp, FinalitySource, LogLevels};
+use api::{CatchingUp, FinalitySource, LogLevels, Obstacle, ObstacleKind, StatusSource};
 use ledger::Ledger;
 use ledger::reader::{FileUse, ReadError};
 use ledger_types::Topology;
@@ -11,6 +12,27 @@ use ledger_types::certificate::Certificate;
 use crate::log::LogLevel;
 use crate::progress::CatchUpRate;
 use crate::votes;
+
+/// How often the node asks itself for obstacles.
+const WATCH_EVERY: Duration = Duration::from_secs(1);
+
+/// Logs when an obstacle appears, changes its kind, or passes.
+pub(crate) async fn log_obstacles(source: Arc<dyn StatusSource>) {
+    let mut logged = None;
+    loop {
+        tokio::time::sleep(WATCH_EVERY).await;
+        let obstacle = source.status().obstacle;
+        let kind = obstacle.as_ref().map(|obstacle| obstacle.kind);
+        match obstacle {
+            _ if std::mem::replace(&mut logged, kind) == kind => {}
+            None => tracing::info!("writes can be committed"),
+            Some(Obstacle { detail, kind: kind @ (ObstacleKind::Starting | ObstacleKind::Behind) }) => {
+                tracing::info!(obstacle = kind.name(), "{detail}");
+            }
+            Some(Obstacle { detail, kind }) => tracing::warn!(obstacle = kind.name(), "{detail}"),
+        }
+    }
+}
 
 /// How many votes a decision needs.
 pub(crate) fn quorum(topology: &Topology) -> u32 {

@@ -35,7 +35,7 @@ use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, RunServer};
 use crate::serving::{Servers, StopSignals, ignore_hangups, listen};
 use crate::sql::SqlService;
-use crate::status::Certificates;
+use crate::status::{Certificates, log_obstacles};
 use crate::thread;
 use crate::tls::PortsTls;
 use crate::validator::RunningValidator;
@@ -164,7 +164,7 @@ impl Node {
         let listener = TcpListener::from_std(self.listener)?;
         let admin = TcpListener::from_std(self.admin)?;
         let epochs = ledger.reader().epochs(self.genesis.topology.clone())?;
-        let metrics = Arc::new(Metrics::new(epochs.current().topology.validators().map(|(id, _)| id)));
+        let metrics = Arc::new(Metrics::default());
         let (head_sender, head) = watch::channel(ledger.head().height);
         let fault = Arc::new(Fault::none());
         let context = RoleContext {
@@ -190,6 +190,7 @@ impl Node {
             move |reason| fault.set_fatal(reason)
         };
         self.tls.watch(&metrics, on_panic.clone())?;
+        thread::spawn_task("obstacles", log_obstacles(status.clone()), on_panic.clone());
         let start_sql =
             || SqlService::start(self.settings.query, &self.home.data(), ledger.reader(), head.clone());
         let sql = self.settings.query.enabled.then(start_sql).transpose()?;
@@ -290,7 +291,7 @@ impl RunningNode {
             beginning: service.beginning,
             heard: status.heard,
             is_quorum_heard: status.is_quorum_heard,
-            refusal: service.state.status.fault(),
+            refusal: status.fault().map(str::to_owned),
         });
         let limits = &service.settings.limits;
         let services = AdminServices {

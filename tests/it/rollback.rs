@@ -300,6 +300,9 @@ fn nodes_recommend_a_rollback_when_too_many_are_restored() {
         });
         let fault = network.status(index)["fault"].to_string();
         assert!(fault.contains("dgt rollback"), "/status: {fault}");
+        let status = network.home(index).dgt(["status", "--url", client.url()]).ok();
+        assert!(status.contains("\nstate      WAIT\nquorum     not reached: "), "{status}");
+        assert!(status.contains(" of 4 can vote, 3 must vote"), "{status}");
         let refused = client.try_submit(&[batch("refused")]).unwrap();
         assert!(refused.status == 503 && refused.text.contains("dgt rollback"), "{refused:?}");
     }

@@ -263,6 +263,11 @@ pub struct Node {
 }
 
 impl Node {
+    /// See [`Process::await_warning`].
+    pub fn await_warning(&mut self, words: &str) {
+        self.process.await_warning(words);
+    }
+
     /// The lines that the node printed at startup.
     pub fn greeting(&self) -> &[String] {
         &self.greeting

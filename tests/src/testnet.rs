@@ -116,6 +116,16 @@ impl Testnet {
         self.seats[index].validator.to_string()
     }
 
+    /// Gives a validator another name in all network files. No node may have run yet.
+    pub fn rename(&self, old: &str, new: &str) {
+        let own = self.seats.iter().map(|seat| seat.home.path().join("etc/network.toml"));
+        for file in own.chain([self.path().join("network.toml")]) {
+            let text = std::fs::read_to_string(&file).expect("reading network.toml");
+            std::fs::write(&file, text.replace(&format!("{old:?}"), &format!("{new:?}")))
+                .expect("writing network.toml");
+        }
+    }
+
     /// The nodes of a cluster. Clusters are numbered from 0.
     pub fn cluster(&self, cluster: u16) -> Vec<usize> {
         (0..self.len()).filter(|index| self.seats[*index].validator.cluster == cluster).collect()

@@ -1,5 +1,6 @@
 //! Helpers shared by the metrics.
 
+use ledger_types::{Topology, ValidatorId};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 
@@ -8,7 +9,15 @@ pub(super) const PREFIX: &str = "dgt";
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub(super) struct ValidatorLabels {
-    pub(super) validator: String,
+    validator: String,
+    name: String,
+}
+
+impl ValidatorLabels {
+    pub(super) fn of(topology: &Topology, place: ValidatorId) -> Self {
+        let name = topology.validator(place).map(|validator| validator.name.clone()).unwrap_or_default();
+        Self { validator: place.to_string(), name }
+    }
 }
 
 /// A histogram with buckets from 0.25 ms to 16 s.

@@ -11,7 +11,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use ledger_types::ValidatorId;
 use prometheus_client::encoding::{EncodeLabelSet, text};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -46,15 +45,7 @@ struct RouteLabels {
 }
 
 impl Default for Metrics {
-    /// Creates metrics with an empty set of validators.
     fn default() -> Self {
-        Self::new(std::iter::empty())
-    }
-}
-
-impl Metrics {
-    /// Creates a node's metrics. `validators` lists the network's validators.
-    pub fn new(validators: impl Iterator<Item = ValidatorId>) -> Self {
         let mut registry = Registry::with_prefix(PREFIX);
         let requests = Family::default();
         let by_route = Family::new_with_constructor(durations as fn() -> Histogram);
@@ -62,11 +53,13 @@ impl Metrics {
         registry.register("http_requests", about, Family::clone(&requests));
         let about = "Time from receiving a request's headers until the response headers are ready, by route";
         registry.register_with_unit("http_request_duration", about, Unit::Seconds, by_route.clone());
-        let pipeline = Pipeline::register(&mut registry, validators);
+        let pipeline = Pipeline::register(&mut registry);
         let tls = TlsMetrics::register(&mut registry);
         Self { registry, requests, durations: by_route, pipeline, tls }
     }
+}
 
+impl Metrics {
     /// The metrics that the node's engine updates.
     pub fn pipeline(&self) -> Arc<Pipeline> {
         self.pipeline.clone()

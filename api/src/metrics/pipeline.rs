@@ -1,10 +1,12 @@
 //! Metrics for the stages that a transaction passes through. The node's engine updates them as the events occur.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use ledger_types::{Block, ValidatorId};
+use ledger_types::{Block, Topology, ValidatorId};
+use parking_lot::Mutex;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -94,14 +96,11 @@ pub struct Pipeline {
     rejected: Counter,
     view_ends: [Counter; VIEW_ENDS.len()],
     missed_votes: Family<ValidatorLabels, Counter>,
+    validators: Mutex<BTreeMap<ValidatorId, ValidatorLabels>>,
 }
 
 impl Pipeline {
-    /// Registers the metrics. Missed votes are counted for each of `validators`.
-    pub(super) fn register(
-        registry: &mut Registry,
-        validators: impl Iterator<Item = ValidatorId>,
-    ) -> Arc<Self> {
+    pub(super) fn register(registry: &mut Registry) -> Arc<Self> {
         let by_stage = Family::<StageLabels, Histogram, _>::new_with_constructor(durations as fn() -> _);
         // Create all time series up front, so that their rates start at 0 instead of showing no data.
         let stages = STAGES.map(|stage| by_stage.get_or_create_owned(&StageLabels { stage }));
@@ -120,8 +119,8 @@ impl Pipeline {
             rejected: Counter::default(),
             view_ends,
             missed_votes: missed.clone(),
+            validators: Mutex::default(),
         };
-        pipeline.add_validators(validators);
         let about = "Duration of each stage, from the arrival of a request until its block is readable";
         registry.register_with_unit("stage_duration", about, Unit::Seconds, by_stage);
         for (name, help, histogram) in [
@@ -153,11 +152,17 @@ impl Pipeline {
         Arc::new(pipeline)
     }
 
-    /// Starts counting missed votes for these validators too.
-    pub fn add_validators(&self, validators: impl Iterator<Item = ValidatorId>) {
-        for id in validators {
-            drop(self.missed_votes.get_or_create(&ValidatorLabels { validator: id.to_string() }));
+    /// Counts missed votes for the validators of this committee from now on. The series of a validator that has left is
+    /// removed, so that each place has only one.
+    pub fn set_validators(&self, topology: &Topology) {
+        let current: BTreeMap<_, _> =
+            topology.validators().map(|(id, _)| (id, ValidatorLabels::of(topology, id))).collect();
+        current.values().for_each(|labels| drop(self.missed_votes.get_or_create(labels)));
+        let mut validators = self.validators.lock();
+        for (_, labels) in validators.iter().filter(|(id, labels)| current.get(id) != Some(labels)) {
+            self.missed_votes.remove(labels);
         }
+        *validators = current;
     }
 
     /// Records the duration of a completed stage.
@@ -208,8 +213,8 @@ impl Pipeline {
 
     /// Counts a view in which a validator did not vote.
     pub fn vote_missed(&self, validator: ValidatorId) {
-        if let Some(counter) = self.missed_votes.get(&ValidatorLabels { validator: validator.to_string() }) {
-            counter.inc();
+        if let Some(labels) = self.validators.lock().get(&validator) {
+            self.missed_votes.get_or_create(labels).inc();
         }
     }
 }

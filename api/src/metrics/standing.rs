@@ -3,6 +3,7 @@
 use std::sync::atomic::AtomicU64;
 
 use ledger::reader::FileUse;
+use ledger_types::Topology;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::ConstCounter;
 use prometheus_client::metrics::family::Family;
@@ -11,6 +12,7 @@ use prometheus_client::registry::{Registry, Unit};
 
 use super::common::{PREFIX, ValidatorLabels};
 use crate::node::{Link, LinkTraffic, NodeDescription, NodeStatus, StatusSource, VotingState};
+use crate::obstacle::ObstacleKind;
 
 /// The node's state at the time of a scrape.
 struct NodeState {
@@ -18,8 +20,6 @@ struct NodeState {
     traffic: LinkTraffic,
     height: u64,
     query_height: Option<u64>,
-    is_ready: bool,
-    has_fault: bool,
     validators: usize,
     disk_free_bytes: Option<u64>,
 }
@@ -37,8 +37,8 @@ const GAUGES: &[Read<u64>] = &[
         it.query_height.unwrap_or(0)
     }),
     ("view", "Current consensus view", |it| it.status.view),
-    ("ready", "Whether the node accepts batches", |it| it.is_ready.into()),
-    ("fault", "Whether a fault keeps the node out of the network", |it| it.has_fault.into()),
+    ("ready", "Whether a write to this node can be committed", |it| it.status.not_ready().is_none().into()),
+    ("fault", "Whether a fault keeps the node out of the network", |it| it.status.fault().is_some().into()),
     ("pool_batches", "Batches in the pool", |it| it.status.pool_batches as u64),
     ("links", "Links to other validators, whether established or not", |it| it.status.links.len() as u64),
     ("links_up", "Established links to other validators", |it| it.status.peers().count() as u64),
@@ -47,11 +47,15 @@ const GAUGES: &[Read<u64>] = &[
     ("offenders", "Validators with a proven equivocation", |it| it.status.offenders.len() as u64),
 ];
 
+/// Reported by every node that the committee lists, even if it lacks its vote key.
+const VOTES: Read<u64> = ("votes", "Whether the node may vote", |it| {
+    matches!(it.status.duty, VotingState::Votes | VotingState::Silent).into()
+});
+
 /// Gauges that only validators report. On a replica, their values would trigger false alerts.
 const VALIDATOR_GAUGES: &[Read<u64>] = &[
-    ("votes", "Whether the node may vote", |it| {
-        matches!(it.status.duty, VotingState::Votes | VotingState::Silent).into()
-    }),
+    VOTES,
+    ("validators_voting", "Validators heard recently that may vote", |it| it.status.voting as u64),
     ("validators_heard", "Validators heard recently, including this one", |it| it.status.heard as u64),
     ("quorum_heard", "Whether the validators heard recently form a quorum", |it| {
         it.status.is_quorum_heard.into()
@@ -82,8 +86,14 @@ struct FileLabels {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct ObstacleLabels {
+    kind: &'static str,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct NodeLabels {
     validator: String,
+    name: String,
     network_id: String,
     version: &'static str,
 }
@@ -96,14 +106,13 @@ pub(super) fn read(
     description: &NodeDescription,
     source: &dyn StatusSource,
 ) -> Registry {
+    let topology = &description.epochs.current().topology;
     let node = NodeState {
         status: source.status(),
         traffic: source.traffic(),
         height: head,
         query_height,
-        is_ready: source.not_ready().is_none(),
-        has_fault: source.fault().is_some(),
-        validators: description.epochs.current().topology.validators().count(),
+        validators: topology.validators().count(),
         disk_free_bytes: source.disk_free_bytes(),
     };
     let mut registry = Registry::with_prefix(PREFIX);
@@ -116,7 +125,12 @@ pub(super) fn read(
             ConstGauge::new(seconds(following.behind_ms)),
         );
     }
-    let of_role = if node.status.following.is_none() { VALIDATOR_GAUGES } else { &[] };
+    let obstacle = node.status.obstacle.as_ref().map(|obstacle| obstacle.kind);
+    let of_role = match (&node.status.following, obstacle) {
+        (None, _) => VALIDATOR_GAUGES,
+        (Some(_), Some(ObstacleKind::NoVoteKey)) => &[VOTES],
+        (Some(_), _) => &[],
+    };
     for (name, help, read) in GAUGES.iter().chain(of_role) {
         registry.register(*name, *help, gauge(read(&node)));
     }
@@ -132,11 +146,20 @@ pub(super) fn read(
     let oldest = ConstGauge::new(seconds(node.status.pool_oldest_ms.unwrap_or(0)));
     registry.register_with_unit("pool_oldest", about, Unit::Seconds, oldest);
     register_files(&mut registry, source.files());
-    register_links(&mut registry, &node.status.links);
+    register_links(&mut registry, &node.status.links, topology);
+    register_obstacles(&mut registry, obstacle);
     let identity = Family::<NodeLabels, Gauge>::default();
-    identity.get_or_create(&labels_of(description, &node.status)).set(1);
+    identity.get_or_create(&labels_of(description, &node.status, topology)).set(1);
     registry.register("node", "Always 1; the labels identify this node", identity);
     registry
+}
+
+fn register_obstacles(registry: &mut Registry, current: Option<ObstacleKind>) {
+    let obstacles = Family::<ObstacleLabels, Gauge>::default();
+    for kind in ObstacleKind::ALL {
+        obstacles.get_or_create(&ObstacleLabels { kind: kind.name() }).set((current == Some(kind)).into());
+    }
+    registry.register("obstacle", "1 for the reason why a write to this node cannot be committed", obstacles);
 }
 
 fn register_files(registry: &mut Registry, files: Vec<FileUse>) {
@@ -151,12 +174,12 @@ fn register_files(registry: &mut Registry, files: Vec<FileUse>) {
     registry.register_with_unit("store_map", "Size of the memory map of a ledger file", Unit::Bytes, maps);
 }
 
-fn register_links(registry: &mut Registry, links: &[Link]) {
+fn register_links(registry: &mut Registry, links: &[Link], topology: &Topology) {
     let up = Family::<ValidatorLabels, Gauge>::default();
     let final_heights = Family::<ValidatorLabels, Gauge>::default();
     let clock_offsets = Family::<ValidatorLabels, Gauge<f64, AtomicU64>>::default();
     for link in links {
-        let labels = ValidatorLabels { validator: link.validator.to_string() };
+        let labels = ValidatorLabels::of(topology, link.validator);
         up.get_or_create(&labels).set(link.is_up.into());
         if let Some(report) = &link.heartbeat {
             final_heights.get_or_create(&labels).set(saturated(report.final_height));
@@ -181,9 +204,11 @@ fn saturated(value: u64) -> i64 {
     i64::try_from(value).unwrap_or(i64::MAX)
 }
 
-fn labels_of(description: &NodeDescription, status: &NodeStatus) -> NodeLabels {
+fn labels_of(description: &NodeDescription, status: &NodeStatus, topology: &Topology) -> NodeLabels {
+    let validator = status.seat.place.and_then(|place| topology.validator(place));
     NodeLabels {
         validator: status.seat.name(),
+        name: validator.map_or_else(|| status.seat.name(), |validator| validator.name.clone()),
         network_id: description.lineage.current().to_string(),
         version: env!("CARGO_PKG_VERSION"),
     }

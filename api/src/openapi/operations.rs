@@ -350,7 +350,7 @@ pub(super) const OPERATIONS: &[Operation] = &[
         answer: json("ResultSet", "The result. With `Accept: text/csv` it is CSV."),
         errors: &[SqlInvalid, SqlAborted, SqlUnavailable, SqlDisabled, InvalidResourceId, BatchNotFound, BODY[0], BODY[1], BODY[2]],
     },
-    get("/readyz", "getReadiness", "Whether the node accepts batches", &[], json("Health", "The node accepts batches."),
+    get("/readyz", "getReadiness", "Whether a write to this node can be committed", &[], json("Health", "The node is ready."),
         &[NodeNotReady]),
     get("/receipts", "getReceipts", "The receipts of transactions", &[IdsRequired, After],
         json("Receipts", "The receipts in the order of the request."),

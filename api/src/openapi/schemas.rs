@@ -4,6 +4,8 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::obstacle::ObstacleKind;
+
 pub(super) fn all() -> Map<String, Value> {
     let groups = [envelopes(), chain(), activity(), finality(), money(), containers(), node()];
     groups.into_iter().flatten().map(|(name, schema)| (name.to_owned(), schema)).collect()
@@ -190,8 +192,8 @@ fn chain() -> Vec<(&'static str, Value)> {
 fn vertex() -> Value {
     json!({
         "block_num": number(), "children": array(id()), "entries": {"type": "integer"}, "id": id(),
-        "parents": array(id()), "proposer": text(), "state_root_hash": hash(), "time_ms": number(),
-        "transactions": {"type": "integer"}, "view": number(),
+        "parents": array(id()), "proposer": text(), "proposer_name": nullable("string"), "state_root_hash": hash(),
+        "time_ms": number(), "transactions": {"type": "integer"}, "view": number(),
     })
 }
 
@@ -312,13 +314,19 @@ fn node() -> Vec<(&'static str, Value)> {
                     "behind_ms": {"type": "integer"},
                     "sources": array(object(json!({"source": text(), "trouble": nullable("string")}))),
                 })),
-                "is_quorum_heard": {"type": "boolean"}, "lag": number(), "leader": text(),
+                "is_quorum_heard": {"type": "boolean"}, "is_ready": {"type": "boolean"}, "lag": number(),
+                "leader": text(), "leader_name": nullable("string"),
                 "links": array(object(json!({
                     "clock_offset_ms": nullable("integer"), "endpoint": text(), "is_up": {"type": "boolean"},
                     "final_height": nullable("string"), "trouble": nullable("string"), "validator": text(),
+                    "is_voting": nullable("boolean"), "name": nullable("string"),
                 }))),
                 "may_fail": nullable("integer"), "name": text(), "network_id": hash(),
                 "network_state": {"type": ["string", "null"], "enum": ["INIT_WAIT", "STABLE", "UNSTABLE", "WAIT", null]},
+                "obstacle": json!({"oneOf": [{"type": "null"}, object(json!({
+                    "detail": text(), "kind": {"type": "string", "enum": ObstacleKind::ALL},
+                }))]}),
+                "validator_name": nullable("string"), "voting": {"type": "integer"},
                 "offenders": array(object(json!({
                     "epoch": number(), "evidence": text(), "name": text(), "validator": text(), "view": number(),
                 }))),

@@ -63,9 +63,9 @@ fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNote) -> ApiRe
         if shared.api.reader.batch_place(&batch.id)?.is_some() {
             continue;
         }
-        return Err(match shared.api.status.not_ready() {
+        return Err(match shared.api.status.status().not_ready() {
             // A node that is not ready may have outdated policies, so return an error that tells the client to retry.
-            Some(reason) => ApiError::batches_refused(&reason),
+            Some(reason) => ApiError::batches_refused(reason),
             None => ApiError::invalid_batches(&format!("{}{}", place(at, batches.len()), denial.message)),
         });
     }

@@ -80,6 +80,7 @@ pub(crate) struct Vertex {
     id: BlockId,
     header: BlockHeader,
     child: Option<BlockId>,
+    proposer_name: Option<String>,
 }
 
 impl Vertex {
@@ -87,7 +88,9 @@ impl Vertex {
         let reader = &shared.api.reader;
         let header = header_at(reader, height)?;
         let child = if height < pin.height { reader.block_id(height + 1)? } else { None };
-        Ok(Self { id: header.id(), header, child })
+        let epoch = shared.api.description.epochs.get(header.epoch)?;
+        let proposer_name = epoch.topology.validator(header.proposer).map(|validator| validator.name.clone());
+        Ok(Self { id: header.id(), header, child, proposer_name })
     }
 }
 
@@ -109,6 +112,7 @@ pub(crate) struct VertexShape {
     id: BlockId,
     parents: Vec<BlockId>,
     proposer: String,
+    proposer_name: Option<String>,
     state_root_hash: Hash,
     time_ms: String,
     transactions: u32,
@@ -125,6 +129,7 @@ impl VertexShape {
             id: vertex.id,
             parents: if header.height == 0 { Vec::new() } else { vec![header.parent] },
             proposer: header.proposer.to_string(),
+            proposer_name: vertex.proposer_name.clone(),
             state_root_hash: header.state_root,
             time_ms: header.time_ms.to_string(),
             transactions: header.receipt_count,

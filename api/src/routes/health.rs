@@ -16,11 +16,11 @@ pub(crate) async fn alive() -> Response {
     json::response(StatusCode::OK, &ReadinessShape { status: "ok" })
 }
 
-/// `GET /readyz`: 200 if the node accepts batches, otherwise 503 with the reason. Reads work in both cases.
+/// `GET /readyz`: 200 if a write to this node can be committed, otherwise 503 with the reason. Reads work in both cases.
 pub(crate) async fn ready(State(shared): State<Arc<ApiContext>>) -> ApiResult {
-    match shared.api.status.not_ready() {
+    match shared.api.status.status().not_ready() {
         None => Ok(json::response(StatusCode::OK, &ReadinessShape { status: "ready" })),
-        Some(reason) => Err(ApiError::not_ready(&reason)),
+        Some(reason) => Err(ApiError::not_ready(reason)),
     }
 }
 

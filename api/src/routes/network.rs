@@ -62,19 +62,17 @@ pub(crate) async fn families(State(shared): State<Arc<ApiContext>>, call: Call) 
 
 /// The current state of the committee, as seen by this node.
 pub(super) struct CommitteeState {
-    /// The validators whose link is up, plus this node unless it has a fault.
+    /// The validators whose link is up, except those known not to vote, plus this node unless it has a fault.
     active: BTreeSet<ValidatorId>,
     leader: ValidatorId,
 }
 
 impl CommitteeState {
     pub(super) fn of(shared: &ApiContext) -> Self {
-        let source = &shared.api.status;
-
-        let status = source.status();
-        let linked = status.links.iter().filter(|link| link.is_up).map(|link| link.validator);
-        let own = status.seat.place.filter(|_| source.fault().is_none());
-        Self { active: linked.chain(own).collect(), leader: status.leader }
+        let status = shared.api.status.status();
+        let linked = status.links.iter().filter(|link| link.is_up && link.is_voting != Some(false));
+        let own = status.seat.place.filter(|_| status.fault().is_none());
+        Self { active: linked.map(|link| link.validator).chain(own).collect(), leader: status.leader }
     }
 }
 

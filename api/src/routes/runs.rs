@@ -48,7 +48,7 @@ fn headers(api: &ApiState) -> AppendHeaders<Vec<(&'static str, String)>> {
     // make that head seem current.
     let status = api.status.status();
     let head = api.reader.head();
-    let is_current = status.is_quorum_heard && status.lag(head.height) == 0 && api.status.fault().is_none();
+    let is_current = status.is_quorum_heard && status.lag(head.height) == 0 && status.fault().is_none();
     let behind_ms = status.following.map(|following| following.behind_ms).or(is_current.then_some(0));
     let mut headers = vec![
         ("cache-control", "no-store".to_owned()),

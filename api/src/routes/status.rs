@@ -3,13 +3,14 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use ledger_types::{BlockId, NetworkId};
+use ledger_types::{BlockId, NetworkId, Topology, ValidatorId};
 use serde::Serialize;
 
 use crate::call::Call;
 use crate::envelope::Envelope;
 use crate::error::ApiResult;
 use crate::node::{CatchingUp, Following, Link, NodeRole, NodeStatus, Offender, Transition, VotingState};
+use crate::obstacle::{Obstacle, ObstacleKind};
 use crate::shared::{ApiContext, ApiState};
 
 /// `GET /peers`.
@@ -44,23 +45,24 @@ impl<'a> NodeStatusShape<'a> {
 #[derive(Serialize)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 enum NetworkState {
-    /// No quorum has been reachable since the node started.
+    /// No quorum has been heard since the node started.
     InitWait,
-    /// All validators are reachable.
+    /// All validators vote.
     Stable,
-    /// A quorum is reachable, but some validators are not.
+    /// A quorum votes, but some validators do not.
     Unstable,
-    /// The quorum was lost.
+    /// No block can become final.
     Wait,
 }
 
 impl NetworkState {
     /// `None` on a replica, which has no links to validators.
     fn of(status: &NodeStatus, validators: usize, has_heard_quorum: bool) -> Option<Self> {
-        status.following.is_none().then_some(match status.is_quorum_heard {
-            true if status.heard >= validators => Self::Stable,
+        let is_stalled = status.obstacle.as_ref().is_some_and(|it| it.kind == ObstacleKind::Stalled);
+        status.following.is_none().then_some(match status.may_fail.is_some() && !is_stalled {
+            true if status.voting >= validators => Self::Stable,
             true => Self::Unstable,
-            false if has_heard_quorum => Self::Wait,
+            false if status.is_quorum_heard || has_heard_quorum => Self::Wait,
             false => Self::InitWait,
         })
     }
@@ -75,7 +77,7 @@ struct NodeShape<'a> {
     duty: VotingState,
     epoch: String,
     /// The fault that prevents the node from participating, if any.
-    fault: Option<String>,
+    fault: Option<&'a str>,
     final_height: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     following: Option<&'a Following>,
@@ -83,25 +85,31 @@ struct NodeShape<'a> {
     heard: usize,
     height: String,
     is_quorum_heard: bool,
+    is_ready: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     joining: Option<&'a Transition>,
     lag: String,
     leader: String,
+    leader_name: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     leaving: Option<&'a Transition>,
     links: Vec<LinkShape<'a>>,
     may_fail: Option<usize>,
+    /// The node's place. Its name is in `validator_name`.
     name: String,
     network_id: NetworkId,
     network_state: Option<NetworkState>,
+    obstacle: Option<&'a Obstacle>,
     offenders: &'a [Offender],
     pool_batches: usize,
     quorum: u32,
     role: NodeRole,
     time_ms: String,
+    validator_name: Option<String>,
     validators: usize,
     version: &'static str,
     view: String,
+    voting: usize,
 }
 
 impl<'a> NodeShape<'a> {
@@ -117,30 +125,40 @@ impl<'a> NodeShape<'a> {
             joining: status.seat.joining.as_ref(),
             leaving: status.seat.leaving.as_ref(),
             duty: status.duty,
-            fault: api.status.fault(),
+            fault: status.fault(),
             final_height: status.final_height.max(head.height).to_string(),
             following: status.following.as_ref(),
             head: head.id,
             heard: status.heard,
             height: head.height.to_string(),
             is_quorum_heard: status.is_quorum_heard,
+            is_ready: status.not_ready().is_none(),
             lag: status.lag(head.height).to_string(),
             leader: status.leader.to_string(),
-            links: status.links.iter().map(LinkShape::of).collect(),
+            leader_name: name_of(&epoch.topology, status.leader),
+            links: status.links.iter().map(|link| LinkShape::of(link, &epoch.topology)).collect(),
             may_fail: status.may_fail,
             name: status.seat.name(),
             network_id: description.lineage.current(),
             network_state: NetworkState::of(status, validators, api.metrics.pipeline().has_heard_quorum()),
+            obstacle: status.obstacle.as_ref(),
             offenders: &status.offenders,
             pool_batches: status.pool_batches,
             quorum: status.quorum,
             role: status.role,
             time_ms: status.time_ms.to_string(),
+            validator_name: status.seat.place.and_then(|place| name_of(&epoch.topology, place)),
             validators,
             version: env!("CARGO_PKG_VERSION"),
             view: status.view.to_string(),
+            voting: status.voting,
         }
     }
+}
+
+/// `None` if the place is vacant, which it can be just after a boundary.
+fn name_of(topology: &Topology, place: ValidatorId) -> Option<String> {
+    topology.validator(place).map(|validator| validator.name.clone())
 }
 
 #[derive(Serialize)]
@@ -151,17 +169,21 @@ struct LinkShape<'a> {
     /// The height of the validator's newest final block. `None` while the link is down.
     final_height: Option<String>,
     is_up: bool,
+    is_voting: Option<bool>,
+    name: Option<String>,
     trouble: Option<&'a str>,
     validator: String,
 }
 
 impl<'a> LinkShape<'a> {
-    fn of(link: &'a Link) -> Self {
+    fn of(link: &'a Link, topology: &Topology) -> Self {
         Self {
             clock_offset_ms: link.heartbeat.map(|heartbeat| heartbeat.clock_offset_ms),
             endpoint: &link.endpoint,
             final_height: link.heartbeat.map(|heartbeat| heartbeat.final_height.to_string()),
             is_up: link.is_up,
+            is_voting: link.is_voting,
+            name: name_of(topology, link.validator),
             trouble: link.trouble.as_deref(),
             validator: link.validator.to_string(),
         }

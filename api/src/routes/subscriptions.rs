@@ -139,7 +139,7 @@ impl Subscriber {
     async fn subscribe(&mut self, prefixes: Vec<String>) -> Result<(), Gone> {
         let next = self.shared.api.reader.head().height;
         self.subscription = Some(Subscription { prefixes, next });
-        if self.shared.api.status.fault().is_some() {
+        if self.shared.api.status.status().fault().is_some() {
             self.send_json(&json!({"warning": "Validator unavailable"})).await?;
         }
         self.send_next().await

@@ -77,7 +77,7 @@ async fn metrics_count_requests_by_route_and_not_by_path() {
         "dgt_batches_rejected_total 4",
         "dgt_views_ended_total{outcome=\"notarized\"} 0",
         "dgt_views_ended_total{outcome=\"nullified\"} 1",
-        "dgt_votes_missed_total{validator=\"c1-1\"} 1",
+        "dgt_votes_missed_total{validator=\"c1-1\",name=\"n1\"} 1",
         "dgt_store_map_bytes{file=\"consensus-01.lmdb\"} 8192",
         "# EOF",
     ] {
@@ -98,7 +98,7 @@ async fn metrics_count_requests_by_route_and_not_by_path() {
         node.get("/status").await.json()["data"]["node"]["offenders"],
         json!([{"epoch": "0", "evidence": "ab", "name": "n3", "validator": "c1-3", "view": "12"}])
     );
-    *node.engine.fault.lock() = Some("no room".into());
+    node.fail("no room");
     assert!(node.get("/metrics").await.body.contains("\ndgt_ready 0\n"));
 }
 

@@ -69,6 +69,7 @@ async fn the_address_on_the_ledger_precedes_that_of_a_link() {
         validator: ValidatorId { cluster: 0, node },
         endpoint: endpoint.to_owned(),
         is_up: false,
+        is_voting: None,
         trouble: None,
         heartbeat: None,
     };

@@ -25,7 +25,7 @@ async fn the_topology_is_a_tree_of_clusters() {
     let gates = node.get("/gates").await.json();
     assert_eq!(gates["data"], json!([{"cluster": "c1", "gate": validator}]));
 
-    *node.engine.fault.lock() = Some("no room".into());
+    node.fail("no room");
     validator["node_state"] = json!("inactive");
     assert_eq!(node.get("/topology").await.json()["data"]["children"]["c1"]["children"]["n1"], validator);
 }
@@ -38,6 +38,7 @@ async fn linked_node() -> Node {
         validator: ValidatorId { cluster, node: at },
         endpoint: format!("tcp://10.0.{cluster}.{at}:8101"),
         is_up,
+        is_voting: is_up.then_some(true),
         trouble: (!is_up).then(|| "it hangs up".to_owned()),
         heartbeat: is_up.then_some(PeerReport { final_height: 4, clock_offset_ms: -1_500 }),
     };
@@ -55,18 +56,18 @@ async fn the_status_has_the_links_the_leader_and_the_lag() {
     let node = linked_node().await;
     node.commit();
     let data = node.get("/status").await.json()["data"].clone();
-    let link = |validator: &str, endpoint: &str, is_up: bool| {
+    let link = |validator: &str, name: &str, endpoint: &str, is_up: bool| {
         let trouble = (!is_up).then_some("it hangs up");
         let offset = is_up.then_some(-1_500);
         json!({
             "clock_offset_ms": offset, "endpoint": endpoint, "final_height": is_up.then_some("4"),
-            "is_up": is_up, "trouble": trouble, "validator": validator,
+            "is_up": is_up, "is_voting": is_up.then_some(true), "name": name, "trouble": trouble, "validator": validator,
         })
     };
     let links = [
-        link("c1-2", "tcp://10.0.0.1:8101", true),
-        link("c2-1", "tcp://10.0.1.0:8101", false),
-        link("c2-2", "tcp://10.0.1.1:8101", true),
+        link("c1-2", "n2", "tcp://10.0.0.1:8101", true),
+        link("c2-1", "n3", "tcp://10.0.1.0:8101", false),
+        link("c2-2", "n4", "tcp://10.0.1.1:8101", true),
     ];
     assert_eq!(data["node"]["links"], json!(links));
     for (name, expected) in [
@@ -75,6 +76,7 @@ async fn the_status_has_the_links_the_leader_and_the_lag() {
         ("is_quorum_heard", json!(true)),
         ("lag", json!("4")),
         ("leader", json!("c2-1")),
+        ("leader_name", json!("n3")),
         ("time_ms", json!("1500")),
         ("validators", json!(4)),
         ("version", json!(env!("CARGO_PKG_VERSION"))),
@@ -91,22 +93,22 @@ async fn the_status_has_the_links_the_leader_and_the_lag() {
         "dgt_links_up 2",
         "dgt_lag_blocks 4",
         "dgt_validators 4",
-        "dgt_link_up{validator=\"c1-2\"} 1",
-        "dgt_link_up{validator=\"c2-1\"} 0",
-        "dgt_peer_final_height{validator=\"c2-2\"} 4",
-        "dgt_peer_clock_offset_seconds{validator=\"c1-2\"} -1.5",
-        "dgt_votes_missed_total{validator=\"c2-1\"} 0",
+        "dgt_link_up{validator=\"c1-2\",name=\"n2\"} 1",
+        "dgt_link_up{validator=\"c2-1\",name=\"n3\"} 0",
+        "dgt_peer_final_height{validator=\"c2-2\",name=\"n4\"} 4",
+        "dgt_peer_clock_offset_seconds{validator=\"c1-2\",name=\"n2\"} -1.5",
+        "dgt_votes_missed_total{validator=\"c2-1\",name=\"n3\"} 0",
     ] {
         assert!(metrics.lines().any(|found| found == line), "{line} is not in\n{metrics}");
     }
     assert!(
-        !metrics.contains("dgt_peer_clock_offset_seconds{validator=\"c2-1\"}"),
+        !metrics.contains("dgt_peer_clock_offset_seconds{validator=\"c2-1\",name=\"n3\"}"),
         "no clock offset should be exported for a link that is down"
     );
     node.engine.status.lock().links[0].heartbeat = None;
     let metrics = node.get("/metrics").await.body;
     assert!(
-        !metrics.contains("dgt_peer_final_height{validator=\"c1-2\"}"),
+        !metrics.contains("dgt_peer_final_height{validator=\"c1-2\",name=\"n2\"}"),
         "the stale height should not be exported"
     );
 }
@@ -158,7 +160,7 @@ async fn without_a_quorum_a_node_refuses_batches_but_serves_reads() {
     let own = node.get("/topology").await.json()["data"]["children"]["c1"]["children"]["n1"].clone();
     assert_eq!(own["node_state"], "active", "the node should still be shown as active");
     let metrics = node.get("/metrics").await.body;
-    for line in ["dgt_quorum_heard 0", "dgt_ready 0"] {
+    for line in ["dgt_quorum_heard 0", "dgt_ready 0", "dgt_obstacle{kind=\"no_quorum\"} 1"] {
         assert!(metrics.lines().any(|found| found == line), "{line} is not in\n{metrics}");
     }
 }
@@ -187,7 +189,7 @@ async fn the_dag_is_a_single_branch_up_to_the_requested_head() {
     assert_eq!(json!(ids), json!([head.id, middle.id, genesis.id]));
     let expected = json!({
         "block_num": "1", "children": [head.id], "entries": 1, "id": middle.id, "parents": [genesis.id],
-        "proposer": "c1-1", "state_root_hash": middle.state_root, "time_ms": "1000", "transactions": 2, "view": "258",
+        "proposer": "c1-1", "proposer_name": "n1", "state_root_hash": middle.state_root, "time_ms": "1000", "transactions": 2, "view": "258",
     });
     assert_eq!(answer["data"][1], expected);
     assert_eq!(answer["data"][2]["parents"], json!([]));
@@ -236,7 +238,7 @@ async fn a_node_with_a_fault_is_alive_but_not_ready() {
     assert_eq!(node.get("/healthz").await.json(), json!({"status": "ok"}));
     let ready = node.get("/readyz").await;
     assert_eq!((ready.status, ready.json()), (200, json!({"status": "ready"})));
-    *node.engine.fault.lock() = Some("the map is full".into());
+    node.fail("the map is full");
     assert_eq!(node.get("/healthz").await.status, 200);
     let faulty = node.get("/readyz").await;
     assert_eq!(faulty.error(), (503, 108));

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use api::{
     ApiLimits, ApiState, BatchIntake, FinalitySource, IntakeError, LinkTraffic, Metrics, NodeDescription,
-    NodeRole, NodeStatus, SeatStatus, StatusSource, Submission, VotingState,
+    NodeRole, NodeStatus, ObstacleKind, SeatStatus, StatusSource, Submission, VotingState,
 };
 use bytes::Bytes;
 use ledger::execute::{BlockTemplate, PendingBatch};
@@ -126,9 +126,6 @@ impl BatchIntake for Held {
 
 /// A stub engine that reports the values set by the test.
 pub(crate) struct Engine {
-    pub(crate) fault: Mutex<Option<String>>,
-    /// If set, the node refuses batches for this reason (such as a lost quorum), even though it has no fault.
-    shortage: Mutex<Option<String>>,
     pub(crate) status: Mutex<NodeStatus>,
     pub(crate) certificates: Mutex<BTreeMap<u64, Certificate>>,
     pub(crate) disk_free_bytes: Mutex<Option<u64>>,
@@ -137,6 +134,7 @@ pub(crate) struct Engine {
 impl Default for Engine {
     fn default() -> Self {
         let status = NodeStatus {
+            obstacle: None,
             links: Vec::new(),
             time_ms: 1_500,
             view: 7,
@@ -149,6 +147,7 @@ impl Default for Engine {
             pool_oldest_ms: None,
             duty: VotingState::Votes,
             heard: 1,
+            voting: 1,
             catching_up: None,
             following: None,
             is_quorum_heard: true,
@@ -157,8 +156,6 @@ impl Default for Engine {
             seat: SeatStatus { place: Some(ValidatorId { cluster: 0, node: 0 }), ..SeatStatus::default() },
         };
         Self {
-            fault: Mutex::default(),
-            shortage: Mutex::default(),
             status: Mutex::new(status),
             certificates: Mutex::default(),
             disk_free_bytes: Mutex::new(Some(1 << 30)),
@@ -169,14 +166,6 @@ impl Default for Engine {
 impl StatusSource for Engine {
     fn status(&self) -> NodeStatus {
         self.status.lock().clone()
-    }
-
-    fn fault(&self) -> Option<String> {
-        self.fault.lock().clone()
-    }
-
-    fn not_ready(&self) -> Option<String> {
-        self.fault().or_else(|| self.shortage.lock().clone())
     }
 
     fn traffic(&self) -> LinkTraffic {
@@ -244,11 +233,13 @@ impl Node {
         let (head, watched) = watch::channel(0);
         let held = Arc::new(Held::default());
         let engine = Arc::new(Engine::default());
+        let metrics = Metrics::default();
+        metrics.pipeline().set_validators(&topology);
         let state = ApiState {
             reader: ledger.reader(),
             intake: held.clone(),
             head: watched,
-            metrics: Arc::new(Metrics::new(topology.validators().map(|(id, _)| id))),
+            metrics: Arc::new(metrics),
             finality: engine.clone(),
             runs: engine.clone(),
             coin: Arc::new(crate::coin::NotIssued),
@@ -343,8 +334,14 @@ impl Node {
     /// Makes the node report that too few validators are reachable.
     pub(crate) fn lose_quorum(&self, arithmetic: &str) {
         *self.held.refusal.lock() = Some(arithmetic.to_owned());
-        *self.engine.shortage.lock() = Some(arithmetic.to_owned());
-        self.engine.status.lock().is_quorum_heard = false;
+        let mut status = self.engine.status.lock();
+        status.obstacle = Some(ObstacleKind::NoQuorum.because(arithmetic));
+        status.is_quorum_heard = false;
+        status.may_fail = None;
+    }
+
+    pub(crate) fn fail(&self, fault: &str) {
+        self.engine.status.lock().obstacle = Some(ObstacleKind::Fault.because(fault));
     }
 
     /// Waits until at least `requests` requests are blocked waiting for a new head.

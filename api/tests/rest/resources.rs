@@ -143,7 +143,8 @@ async fn a_lone_node_has_a_status_and_no_peers() {
             "catching_up": null, "duty": "votes", "epoch": "0", "fault": null, "final_height": "0", "head": head, "heard": 1, "height": "0", "is_quorum_heard": true, "lag": "0",
             "leader": "c1-1", "links": [], "name": "c1-1", "network_id": "09".repeat(32), "offenders": [], "pool_batches": 0,
             "quorum": 1, "role": "leader", "time_ms": "1500", "validators": 1, "version": env!("CARGO_PKG_VERSION"), "view": "7",
-            "may_fail": 0, "network_state": "STABLE",
+            "may_fail": 0, "network_state": "STABLE", "is_ready": true, "obstacle": null, "voting": 1,
+            "leader_name": "n1", "validator_name": "n1",
         },
         "peers": [],
     });

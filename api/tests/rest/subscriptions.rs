@@ -139,7 +139,7 @@ async fn invalid_messages_get_the_errors_of_sawtooth() {
         subscriber.say(text).await;
         assert_eq!(subscriber.hear().await, json!({"error": error}), "{text}");
     }
-    *node.engine.fault.lock() = Some("no room".into());
+    node.fail("no room");
     subscriber.subscribe(&[]).await;
     assert_eq!(subscriber.hear().await, json!({"warning": "Validator unavailable"}));
     assert_eq!(subscriber.hear().await["block_num"], "0");

@@ -3,7 +3,7 @@
 import { SETTINGS } from '../families/settings.js';
 import { findBlock } from '../node/ledger.js';
 import { el } from '../parts/dom.js';
-import { badge, href, id, idLink, text, time } from '../parts/inline.js';
+import { badge, href, id, idLink, leaderOf, text, time } from '../parts/inline.js';
 import { transactionList } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
 import { signerTable } from '../parts/signers.js';
@@ -70,7 +70,7 @@ function blockFacts(block) {
       [labels.height, [number(height), ' ', badge('good', words.final)]],
       [labels.id, id(block.id)],
       [labels.time, time(block.time_ms)],
-      [labels.leader, height > 0n && fill(words.inView, block.proposer, BigInt(block.view))],
+      [labels.leader, height > 0n && fill(words.inView, leaderOf(block), BigInt(block.view))],
       [labels.transactions, number(block.transactions)],
       [labels.stateRoot, id(block.state_root_hash, href('state', '', { at: height }))],
     ),

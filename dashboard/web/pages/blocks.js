@@ -1,7 +1,7 @@
 // The Blocks page: lists 50 blocks, starting at the head or at a given height or date.
 
 import { findBlock, position } from '../node/ledger.js';
-import { blockLink, idLink, time } from '../parts/inline.js';
+import { blockLink, idLink, leaderOf, time } from '../parts/inline.js';
 import { card, commands, curl, dgt, heading, loading, momentForm, note } from '../parts/layout.js';
 import { ROWS, footer, pageLink, table } from '../parts/table.js';
 import { labels, ledger as words, network } from '../words/en.js';
@@ -29,7 +29,7 @@ async function content(visit) {
       'number',
     ],
     [labels.batches, ([it, more]) => !more && number(it.entries), 'number'],
-    [labels.leader, ([it, more]) => !more && it.parents[0] && it.proposer],
+    [labels.leader, ([it, more]) => !more && it.parents[0] && leaderOf(it)],
     [labels.view, ([it, more]) => !more && number(it.view), 'number'],
     [labels.id, ([it, more]) => !more && idLink('block', it.id)],
   ]);

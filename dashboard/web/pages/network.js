@@ -98,6 +98,7 @@ class NetworkPage {
       boxes,
       committee: { validators, views },
     } = this;
+    this.player.committee = { epoch: node?.epoch, validators };
     if (!node || this.isPaused) return;
     patch(boxes.health, health(node, validators));
     patch(boxes.validators, validatorTable(node, validators, views));

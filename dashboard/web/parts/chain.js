@@ -2,7 +2,7 @@
 
 import { labels, network as words } from '../words/en.js';
 import { duration, fill, number } from '../words/format.js';
-import { blockLink } from './inline.js';
+import { blockLink, leaderOf } from './inline.js';
 import { strip } from './layout.js';
 import { table } from './table.js';
 
@@ -39,6 +39,6 @@ export const newestBlocks = ({ blocks }, now) =>
     [labels.height, it => blockLink(it.block_num)],
     [labels.age, it => duration(1000 * Math.max(1, Math.round((now - Number(it.time_ms)) / 1000)))],
     [labels.transactions, it => number(it.transactions), 'number'],
-    [labels.leader, it => (it.parents.length ? it.proposer : '–')],
+    [labels.leader, it => (it.parents.length ? leaderOf(it) : '–')],
     [labels.finalAfter, it => duration(it.final_ms), 'number'],
   ]);

@@ -31,7 +31,7 @@ export const isLagging = (node, link) => link.is_up && blocksBehind(node, link) 
 
 /** @type {(node: NodeStatus, validators: Validator[]) => Content} */
 export function health(node, validators) {
-  const isWell = node.duty === 'votes' && node.is_quorum_heard && !node.fault && !node.catching_up;
+  const isWell = node.duty === 'votes' && node.is_ready && !node.catching_up;
   const duty = node.fault ? words.faulty : isWell ? words.healthy : words.duties[node.duty];
   return [
     el(
@@ -47,7 +47,7 @@ export function health(node, validators) {
           {},
           !node.following && arithmetic(node, validators),
           ' ',
-          fill(words.thisNode, visible(node.name), duty),
+          fill(words.thisNode, visible(node.validator_name ?? node.name), duty),
         ),
       ),
     ),
@@ -56,17 +56,19 @@ export function health(node, validators) {
 }
 
 /** @type {(node: NodeStatus) => string} */
-function outlook({ following, may_fail }) {
+function outlook({ following, may_fail, obstacle }) {
   if (following) return fill(words.follows, duration(following.behind_ms));
+  if (obstacle?.kind === 'stalled') return words.stalled;
   return may_fail === null ? words.cannotDecide : fill(words.mayFail[Math.min(may_fail, 2)], may_fail);
 }
 
 /** @type {(node: NodeStatus, validators: Validator[]) => string} */
 function arithmetic(node, validators) {
   const total = fill(words.heard, node.heard, node.validators, node.quorum);
+  if (node.voting < node.heard) return `${total} ${fill(words.voting, node.voting)}`;
   // Mention clusters only if the per-cluster quorums tolerate fewer failures than the overall count does.
   if ((node.may_fail ?? -1) >= node.heard - node.quorum) return total;
-  const down = new Set(node.links.filter(link => !link.is_up).map(link => link.validator));
+  const down = new Set(node.links.filter(link => !link.is_voting).map(link => link.validator));
   const [weakest] = [...new Set(validators.map(it => it.cluster))]
     .map(name => {
       const all = validators.filter(it => it.cluster === name);
@@ -82,12 +84,16 @@ function arithmetic(node, validators) {
 /** @type {(node: NodeStatus) => Content} */
 function problems(node) {
   const { fault, catching_up, height, final_height, links, offenders, following, joining, leaving, change } = node;
-  /** @type {(tone: Tone, texts: string[], who: { name?: string, validator: string }[]) => Content} */
+  const { obstacle, is_ready } = node;
+  /** @type {(tone: Tone, texts: string[], who: { name: string | null, validator: string }[]) => Content} */
   const about = (tone, [title, fix], who) =>
     who.length > 0 && notice(tone, fill(title, who.map(it => visible(it.name ?? it.validator)).join(', ')), fix);
   const remaining = catching_up?.remaining_seconds;
   return [
-    fault && notice('bad', words.fault, text(fault, 2000), words.faultFix),
+    fault
+      ? notice('bad', words.fault, text(fault, 2000), words.faultFix)
+      : obstacle &&
+        notice(is_ready ? 'warn' : 'bad', is_ready ? words.busy : words.notReady, text(obstacle.detail, 2000)),
     catching_up &&
       notice(
         'warn',
@@ -108,6 +114,11 @@ function problems(node) {
       'warn',
       words.unlinked,
       links.filter(link => !link.is_up),
+    ),
+    about(
+      'warn',
+      words.mute,
+      links.filter(link => link.is_voting === false),
     ),
     about(
       'warn',

@@ -81,3 +81,6 @@ export function time(ms) {
 
 /** @type {(tone: Tone, label: string) => HTMLElement} */
 export const badge = (tone, label) => el(`span.badge.${tone}`, {}, label);
+
+/** @type {(block: Pick<Rest.Vertex, 'proposer' | 'proposer_name'>) => string} */
+export const leaderOf = block => visible(block.proposer_name ?? block.proposer);

@@ -6,7 +6,7 @@ import { el, patch } from './dom.js';
 import { button } from './inline.js';
 import { note } from './layout.js';
 import { dot, hasHappened, rings } from './rings.js';
-import { momentsOf, stepsOf } from './story.js';
+import { momentsOf, namesIn, stepsOf } from './story.js';
 
 /** The user's choices for how long one view takes to play. */
 const PLAY_MS = [3000, 10_000, 1000];
@@ -18,6 +18,8 @@ export const compareViews = (a, b) => Number(BigInt(a.epoch) - BigInt(b.epoch) |
 export class Player {
   /** @type {Rest.View | undefined} */
   shown;
+  /** @type {Parameters<typeof namesIn>[1]} */
+  committee = { validators: [] };
   /** @type {Rest.View | undefined} */
   #newest;
   /** @type {number[]} */
@@ -102,7 +104,7 @@ export class Player {
     this.#announcedAt = performance.now();
     patch(
       this.#announcement,
-      stepsOf(view)
+      stepsOf(view, namesIn(view, this.committee))
         .map(step => step.sentence)
         .join(' '),
     );
@@ -119,9 +121,10 @@ export class Player {
 
   /** @type {(view: Rest.View, now: number) => void} */
   #draw(view, now) {
-    const steps = stepsOf(view);
+    const nameOf = namesIn(view, this.committee);
+    const steps = stepsOf(view, nameOf);
     const done = steps.filter(step => hasHappened(step.ms, now));
-    patch(this.#picture, rings(view, now, done[done.length - 1].stage));
+    patch(this.#picture, rings(view, now, done[done.length - 1].stage, nameOf));
     patch(
       this.#story,
       note(fill(words.caption, BigInt(view.view))),

@@ -8,6 +8,7 @@ import { el } from './dom.js';
 const [INNER, OUTER] = [82, 150];
 /** Names are shown only if each validator has at least this much arc length. */
 const LABEL_ROOM = 50;
+const LABEL_CHARS = 9;
 /** The gap between two clusters, as a fraction of the ring. */
 const GAP = 0.02;
 
@@ -36,8 +37,8 @@ export function dot([notarize, finalize, nullify], r) {
   ];
 }
 
-/** @type {(view: Rest.View, now: number, stage: string) => Content} */
-export function rings(view, now, stage) {
+/** @type {(view: Rest.View, now: number, stage: string, nameOf: (place: string) => string) => Content} */
+export function rings(view, now, stage, nameOf) {
   const all = Object.keys(view.votes).sort(byPlace);
   const inner = all.filter(validator => clusterOf(validator) === clusterOf(view.leader));
   const leader = inner.indexOf(view.leader);
@@ -48,16 +49,27 @@ export function rings(view, now, stage) {
       all.filter(validator => !inner.includes(validator)),
       OUTER,
       view.notarized_ms,
+      nameOf,
     ),
-    ring(view, now, [...inner.slice(leader), ...inner.slice(0, leader)], INNER, view.certified_ms ?? view.notarized_ms),
+    ring(
+      view,
+      now,
+      [...inner.slice(leader), ...inner.slice(0, leader)],
+      INNER,
+      view.certified_ms ?? view.notarized_ms,
+      nameOf,
+    ),
     el('text', { y: -24 }, view.block_num ? words.block : words.view),
     el('text.height', {}, number(view.block_num ?? view.view)),
     el('text.stage', { y: 24 }, stage),
   ];
 }
 
-/** @type {(view: Rest.View, now: number, validators: string[], radius: number, closedAt: number | null) => Content} */
-function ring(view, now, validators, radius, closedAt) {
+/**
+ * @type {(view: Rest.View, now: number, validators: string[], radius: number, closedAt: number | null,
+ *   nameOf: (place: string) => string) => Content}
+ */
+function ring(view, now, validators, radius, closedAt, nameOf) {
   const isFinal = hasHappened(view.final_ms, now);
   const isNullified = !isFinal && hasHappened(view.nullified_ms, now);
   const isClosed = isFinal || (!isNullified && hasHappened(closedAt, now));
@@ -86,10 +98,12 @@ function ring(view, now, validators, radius, closedAt) {
     seats.map(({ validator, turn, votes }) => {
       const [x, y] = point(size + 18, turn);
       const isLeader = validator === view.leader;
+      const name = nameOf(validator);
+      const short = name.length > LABEL_CHARS ? `${name.slice(0, LABEL_CHARS - 1)}…` : name;
       const label =
         isLeader || room >= LABEL_ROOM
-          ? el(isLeader ? 'text.stage' : 'text', { x, y }, validator, isLeader && words.leads)
-          : el('title', {}, validator);
+          ? el(isLeader ? 'text.stage' : 'text', { x, y }, short, isLeader && words.leads)
+          : el('title', {}, name);
       return el('g', { transform: `translate(${point(radius, turn)})` }, dot(votes, size), label);
     }),
   );

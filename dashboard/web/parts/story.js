@@ -2,17 +2,27 @@
 
 import { rings as words } from '../words/en.js';
 import { fill } from '../words/format.js';
+import { visible } from './inline.js';
 
 /** @typedef {{ ms: number | null, stage: string, sentence: string }} Step */
 
-/** @type {(view: Rest.View) => Step[]} */
-export function stepsOf(view) {
+/**
+ * Looks up the names of a view's validators. In another epoch, others may have held the places, so these stay places.
+ * @type {(view: Rest.View, committee: { epoch?: string, validators: Validator[] }) => (place: string) => string}
+ */
+export function namesIn(view, { epoch, validators }) {
+  return place => visible(validators.find(it => it.validator === place && view.epoch === epoch)?.name ?? place);
+}
+
+/** @type {(view: Rest.View, nameOf?: (place: string) => string) => Step[]} */
+export function stepsOf(view, nameOf = String) {
   const silent = Object.keys(view.votes).filter(validator => view.votes[validator].every(ms => ms === null));
+  const silentNames = silent.map(nameOf).join(', ');
   /** @type {(ms: number | null, texts: string[]) => Step} */
   const step = (ms, [stage, sentence]) => ({
     ms,
     stage,
-    sentence: fill(sentence, view.leader, BigInt(view.block_num ?? 0), silent.join(', ') || words.nobody),
+    sentence: fill(sentence, nameOf(view.leader), BigInt(view.block_num ?? 0), silentNames || words.nobody),
   });
   const reached = [
     step(0, view.block_num ? words.proposed : words.notProposed),

@@ -17,7 +17,10 @@ export function validatorTable(node, validators, views) {
     table(rows, [
       [
         labels.validator,
-        it => [link(href('search', it.name), visible(it.name)), it.name !== it.validator && ` ${it.validator}`],
+        ({ name, validator }) => [
+          link(href('search', name), visible(name)),
+          name !== validator && fill(words.atPlace, validator),
+        ],
       ],
       [labels.cluster, it => visible(it.cluster)],
       [labels.role, it => roleOf(node, it)],
@@ -48,6 +51,8 @@ export function validatorTable(node, validators, views) {
 /** @type {(node: NodeStatus, validator: Validator) => Content} */
 function roleOf(node, { name, validator }) {
   if (node.offenders.some(it => it.name === name)) return badge('bad', words.byzantine);
+  if (node.links.some(link => link.validator === validator && link.is_voting === false))
+    return badge('warn', words.doesNotVote);
   return node.leader === validator ? el('b', {}, words.leads) : words.votes;
 }
 

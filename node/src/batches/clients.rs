@@ -44,7 +44,6 @@ pub(crate) struct ClientAdmission {
 
 pub(crate) struct ClientIntake {
     admission: Arc<Admission>,
-    engine: EngineHooks,
     room: Arc<Semaphore>,
     batches: Arc<ClientBatches>,
     // Must be declared after `batches`, so that it is dropped later. Dropping this field joins the admission thread,
@@ -110,20 +109,16 @@ impl ClientIntake {
     pub(crate) fn start(verifiers: Arc<Verifiers>, to: ClientAdmission) -> Result<Self> {
         let (verified, checked) = channel();
         let admission = to.admission.clone();
-        let engine = to.engine.clone();
-        let fail = engine.fail.clone();
+        let fail = to.engine.fail.clone();
         let thread = Joined::spawn("admit", move |reason| fail(reason), move || to.run(&checked))
             .context("starting the admission thread")?;
         let most_jobs = std::thread::available_parallelism().map_or(1, usize::from);
         let batches = Arc::new(ClientBatches { verifiers, most_jobs, waiting: Mutex::default(), verified });
         let room = Arc::new(Semaphore::new(TAKEN_BYTES));
-        Ok(Self { admission, engine, room, batches, _thread: thread })
+        Ok(Self { admission, room, batches, _thread: thread })
     }
 
     async fn admit(&self, batches: Vec<Batch>) -> Result<(), IntakeError> {
-        if let Some(reason) = (self.engine.not_ready)() {
-            return Err(IntakeError::NotReady(reason));
-        }
         let stops = || IntakeError::NotReady("the node is stopping".to_owned());
         let sizes: Vec<usize> = batches.iter().map(Batch::encoded_len).collect();
         let room = sizes.iter().map(|bytes| bytes + BATCH_BYTES).sum::<usize>().min(TAKEN_BYTES);

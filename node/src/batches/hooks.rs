@@ -7,8 +7,6 @@ use std::sync::Arc;
 pub(crate) struct EngineHooks {
     /// Reports that the pool has new batches.
     pub(crate) pool_changed: Arc<dyn Fn() + Send + Sync>,
-    /// If the node is currently refusing client batches, returns the reason.
-    pub(crate) not_ready: Arc<dyn Fn() -> Option<String> + Send + Sync>,
     /// Shuts the process down gracefully after a fatal error.
     pub(crate) fail: Arc<dyn Fn(String) + Send + Sync>,
 }

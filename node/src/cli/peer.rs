@@ -11,6 +11,7 @@ use super::client::Connection;
 use super::item::cell_at;
 use super::output::{Cell, Column, DocumentFormat, Format, List, ListStyle, Row, print_document};
 use super::topology::names;
+use crate::names::with_place;
 
 const COLUMNS: &[Column] = &[
     Column { key: "validator", heading: "VALIDATOR" },
@@ -56,7 +57,7 @@ impl Peer {
     }
 }
 
-/// A node's status, with each validator's name appended to its place, as in `c2-1 (b1)`.
+/// A node's status, with each validator's name added to its place.
 pub(super) fn named_status(connection: &Connection) -> Result<Value> {
     let mut status = connection.get("/status", &[])?["data"].clone();
     let names = names(&connection.get("/topology", &[])?["data"]);
@@ -77,18 +78,20 @@ pub(super) fn print_links(out: &mut dyn Write, status: &Value) -> Result<()> {
     list.finish(None)
 }
 
-/// Turns a validator's place, such as `c2-1`, into `c2-1 (b1)` by appending its name. Does nothing if the name equals
-/// the place.
+/// Turns a validator's place, such as `c2-1`, into `b1 (place c2-1)`.
 fn add_name(field: &mut Value, names: &BTreeMap<String, String>) {
-    let validator = field.as_str().unwrap_or_default();
-    if let Some(name) = names.get(validator).filter(|name| *name != validator) {
-        *field = format!("{validator} ({name})").into();
+    let place = field.as_str().unwrap_or_default();
+    if let Some(name) = names.get(place) {
+        *field = with_place(name, place).into();
     }
 }
 
 fn row(link: &Value) -> Result<Row> {
     let state = if link["is_up"].as_bool().unwrap_or_default() { "up" } else { "down" };
-    let why = link["trouble"].as_str().unwrap_or_default();
+    let why = match link["is_voting"].as_bool() {
+        Some(false) => "it does not vote: `dgt status` there says why",
+        Some(true) | None => link["trouble"].as_str().unwrap_or_default(),
+    };
     let cells = [state, why].map(|text| Cell::Text(text.to_owned()));
     Ok([cell_at(link, "/validator")?, cell_at(link, "/endpoint")?].into_iter().chain(cells).collect())
 }
@@ -111,9 +114,9 @@ mod tests {
         let mut out = Vec::new();
         print_links(&mut out, &json!({"node": {"links": links}})).unwrap();
         let expected = "\
-VALIDATOR  ENDPOINT                 STATE  WHY
-c1-2       tcp://127.0.0.1:8102     up
-c2-1 (b1)  tcp://node.example:8201  down   connection refused
+VALIDATOR        ENDPOINT                 STATE  WHY
+c1-2             tcp://127.0.0.1:8102     up
+b1 (place c2-1)  tcp://node.example:8201  down   connection refused
 ";
         assert_eq!(String::from_utf8(out).unwrap(), expected);
     }

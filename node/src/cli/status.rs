@@ -39,15 +39,6 @@ fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
     let node = &status["node"];
     let text = |name: &str| text_at(node, name);
     let count = |name: &str| node[name].as_u64().unwrap_or_default();
-    let heard = count("heard");
-    let all = count("validators");
-    let must_vote = count("quorum");
-    let quorum =
-        if node["is_quorum_heard"].as_bool().unwrap_or_default() { "reached" } else { "not reached" };
-    let clusters = match node["is_quorum_heard"] == false && heard >= must_vote {
-        true => ", but a cluster lacks its own quorum: see the links below",
-        false => "",
-    };
     let lines = [
         ("node", format!("{} at {}", text("/name")?, text_at(status, "/endpoint")?)),
         ("network", text("/network_id")?.to_owned()),
@@ -62,14 +53,17 @@ fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
     let of_role = match node.get("following") {
         Some(following) => following_lines(following)?,
         None => vec![
-            ("quorum", format!("{quorum}: {heard} of {all} heard, {must_vote} must vote{clusters}")),
+            ("quorum", quorum(node)),
             ("pool", format!("{} batches", count("pool_batches"))),
             ("offenders", offenders(node)?),
         ],
     };
-    let fault = node["fault"].as_str().map(|fault| ("fault", fault.to_owned()));
-    for (name, line) in
-        lines.into_iter().chain(membership_lines(node)).chain(network_state(node)).chain(of_role).chain(fault)
+    for (name, line) in lines
+        .into_iter()
+        .chain(membership_lines(node))
+        .chain(network_state(node))
+        .chain(of_role)
+        .chain(readiness(node))
     {
         writeln!(out, "{name:<9}  {}", printable(&line))?;
     }
@@ -78,6 +72,29 @@ fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
         print_links(out, status)?;
     }
     Ok(())
+}
+
+fn quorum(node: &Value) -> String {
+    let [heard, all, must_vote] =
+        ["heard", "validators", "quorum"].map(|name| node[name].as_u64().unwrap_or_default());
+    let is_heard = node["is_quorum_heard"] == true;
+    let voting = node["voting"].as_u64().filter(|voting| *voting < heard);
+    let is_reached = is_heard && (voting.is_none() || node["may_fail"].is_u64());
+    let voting = voting.map(|voting| format!(", {voting} of {all} can vote")).unwrap_or_default();
+    let clusters = match !is_heard && heard >= must_vote {
+        true => ", but a cluster lacks its own quorum: see the links below",
+        false => "",
+    };
+    let reached = if is_reached { "reached" } else { "not reached" };
+    format!("{reached}: {heard} of {all} heard{voting}, {must_vote} must vote{clusters}")
+}
+
+/// Status lines that say whether a write can be committed, and if not, why. Older releases report only the fault.
+fn readiness(node: &Value) -> impl Iterator<Item = (&'static str, String)> {
+    let ready = node["is_ready"].as_bool().map(|is_ready| ("ready", if is_ready { "yes" } else { "no" }));
+    let fault = node["fault"].as_str().map(|fault| ("fault", fault));
+    let why = fault.or_else(|| Some(("obstacle", node["obstacle"]["detail"].as_str()?)));
+    ready.into_iter().chain(why).map(|(name, line)| (name, line.to_owned()))
 }
 
 /// Status lines for the epoch and for a pending committee change. Nodes that run an older release omit these fields.
@@ -141,7 +158,7 @@ pub(super) struct Healthcheck {
 }
 
 impl Healthcheck {
-    /// Fails unless the node is participating in its network and accepting batches.
+    /// Fails unless a write to the node can be committed.
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
         // --home overrides DGT_API_URL, which may be set for other commands.

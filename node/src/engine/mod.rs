@@ -190,7 +190,7 @@ impl Engine {
             spawn("commit", &fault, commits, move |commits| committer.run(commits))?,
             spawn("answer", &fault, (), move |()| answerer.run())?,
         ];
-        let handle = EngineHandle { inputs, committee, shown, going, doubt, fault };
+        let handle = EngineHandle { inputs, committee, own, shown, going, doubt, fault };
         Ok(Self { handle, recovered_height, threads })
     }
 

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use api::{BatchIntake, ForwardMark, IntakeError, StatusSource as _, Submission};
+use api::{BatchIntake, ForwardMark, IntakeError, Submission};
 use ledger::reader::IdPrefix;
 use ledger_types::proto::client::BatchList;
 use ledger_types::{Batch, BatchId};
@@ -86,8 +86,8 @@ impl Forwarder {
                 "this replica follows a folder, so it cannot forward batches".to_owned(),
             ));
         }
-        if let Some(reason) = self.status.not_ready() {
-            return Err(IntakeError::NotReady(reason));
+        if let Some(obstacle) = self.status.obstacle() {
+            return Err(IntakeError::NotReady(obstacle.detail));
         }
         let mark = match mark {
             Some(mark) => mark,

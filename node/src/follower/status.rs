@@ -5,7 +5,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use api::{
-    FollowedSource, Following, LinkTraffic, NodeRole, NodeStatus, SeatStatus, StatusSource, VotingState,
+    FollowedSource, Following, LinkTraffic, NodeRole, NodeStatus, Obstacle, ObstacleKind, SeatStatus,
+    StatusSource, VotingState,
 };
 use ledger::reader::FileUse;
 use ledger::{Epochs, Ledger};
@@ -74,6 +75,12 @@ impl FollowerStatus {
         state.rate = state.watch.note(state.head.height, state.goal(), Instant::now());
     }
 
+    /// Why this replica is not ready and forwards no batches.
+    pub(super) fn obstacle(&self) -> Option<Obstacle> {
+        let fault = self.fault.get().map(|fault| ObstacleKind::Fault.because(fault));
+        fault.or_else(|| self.state.lock().obstacle())
+    }
+
     /// Whether the last request to a source succeeded. Success shows that the source is on the same chain as this
     /// replica.
     pub(super) fn is_working(&self, source: usize) -> bool {
@@ -114,9 +121,11 @@ impl FollowerState {
         self.current_at.map_or(head_age, |at| at.elapsed().min(head_age))
     }
 
-    fn not_ready(&self) -> Option<String> {
+    fn obstacle(&self) -> Option<Obstacle> {
         if self.sources.iter().all(|source| source.last.is_none()) {
-            return Some("this replica has just started and is contacting its sources".to_owned());
+            return Some(
+                ObstacleKind::Starting.because("this replica has just started and is contacting its sources"),
+            );
         }
         let behind = Some(self.behind()).filter(|behind| *behind > READY_WITHIN)?;
         let lag = self.goal() - self.head.height;
@@ -129,18 +138,27 @@ impl FollowerState {
         };
         let limit = READY_WITHIN.as_secs();
         let behind = behind.as_secs();
-        Some(format!("this replica is more than {limit} s behind ({behind} s): {cause}"))
+        Some(
+            ObstacleKind::Behind
+                .because(format!("this replica is more than {limit} s behind ({behind} s): {cause}")),
+        )
     }
 }
 
 impl StatusSource for FollowerStatus {
     fn status(&self) -> NodeStatus {
+        let obstacle = self.obstacle();
         let state = self.state.lock();
         let source =
             |it: &SourceState| FollowedSource { source: it.name.clone(), trouble: it.trouble().cloned() };
         let behind_ms = u64::try_from(state.behind().as_millis()).unwrap_or(u64::MAX);
         NodeStatus {
-            following: Some(Following { behind_ms, sources: state.sources.iter().map(source).collect() }),
+            obstacle,
+            following: Some(Following {
+                behind_ms,
+                is_confirmed: state.current_at.is_some(),
+                sources: state.sources.iter().map(source).collect(),
+            }),
             role: NodeRole::Observer,
             duty: VotingState::Follows,
             time_ms: wall_ms(),
@@ -152,6 +170,7 @@ impl StatusSource for FollowerStatus {
             // A replica has neither links nor a pool.
             links: Vec::new(),
             heard: 0,
+            voting: 0,
             is_quorum_heard: false,
             may_fail: None,
             offenders: Vec::new(),
@@ -160,14 +179,6 @@ impl StatusSource for FollowerStatus {
             pool_oldest_ms: None,
             seat: SeatStatus::default(),
         }
-    }
-
-    fn fault(&self) -> Option<String> {
-        self.fault.get()
-    }
-
-    fn not_ready(&self) -> Option<String> {
-        self.fault.get().or_else(|| self.state.lock().not_ready())
     }
 
     fn traffic(&self) -> LinkTraffic {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use consensus::{Message, Recipients};
@@ -20,6 +21,7 @@ use crate::clock::wall_ms;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LinkState {
     pub(crate) peer: ValidatorId,
+    name: String,
     /// `tcp://HOST:PORT` or `quic://HOST:PORT`; empty if no address is known.
     pub(crate) endpoint: String,
     pub(crate) is_up: bool,
@@ -150,6 +152,11 @@ impl Links {
         self.peer(key).is_some_and(|peer| peer.is_up())
     }
 
+    /// How long the link to a peer has been up. `None` while it is down.
+    pub(crate) fn up_for(&self, key: &NetKey) -> Option<Duration> {
+        self.peer(key)?.up_for()
+    }
+
     /// The validators whose links are up.
     pub(crate) fn reachable(&self) -> BTreeMap<ValidatorId, NetKey> {
         let table = self.table.read();
@@ -199,6 +206,7 @@ impl Links {
         let state = |LinkEntry { config, peer }: &LinkEntry| {
             Some(LinkState {
                 peer: config.place?,
+                name: config.name.clone(),
                 endpoint: config
                     .addresses
                     .first()
@@ -233,7 +241,7 @@ impl Links {
         let states = self.states();
         let named = |is_it: fn(&LinkProblem) -> bool| -> Vec<String> {
             let states = states.iter().filter(|state| state.trouble.as_ref().is_some_and(is_it));
-            states.map(|state| state.peer.to_string()).collect()
+            states.map(|state| state.name.clone()).collect()
         };
         let elsewhere = named(LinkProblem::is_wrong_address);
         let refusing = named(LinkProblem::is_refusal);

@@ -1,5 +1,7 @@
 //! The shared state of the link to one peer, with a `Track` for each kind of frame.
 
+use std::time::{Duration, Instant};
+
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -17,6 +19,7 @@ const BATCHES_BYTES: usize = 32 << 20;
 #[derive(Debug)]
 pub(super) struct Peer {
     is_up: watch::Sender<bool>,
+    came_up_at: Mutex<Instant>,
     /// Why the link is down, if known. A wrong address is reported even while the link is up, because this
     /// node still cannot dial the peer.
     trouble: Mutex<Option<LinkProblem>>,
@@ -56,6 +59,7 @@ impl Peer {
     pub(super) fn new() -> Self {
         Self {
             is_up: watch::Sender::new(false),
+            came_up_at: Mutex::new(Instant::now()),
             trouble: Mutex::default(),
             consensus: Track::new(StreamKind::Consensus),
             blocks: Track::new(StreamKind::Blocks),
@@ -79,9 +83,15 @@ impl Peer {
         *self.is_up.borrow()
     }
 
+    /// How long the link has been up. `None` while it is down.
+    pub(super) fn up_for(&self) -> Option<Duration> {
+        self.is_up().then(|| self.came_up_at.lock().elapsed())
+    }
+
     /// Marks the link as up: the peer accepts this node's messages.
     pub(super) fn set_up(&self) {
         self.trouble.lock().take_if(|trouble| !trouble.is_wrong_address());
+        *self.came_up_at.lock() = Instant::now();
         self.is_up.send_replace(true);
     }
 

@@ -114,7 +114,7 @@ impl LinkedSource {
         while state.answer.is_none() && self.links.is_up(&key) {
             if began.elapsed() > ANSWER {
                 state.turns.insert(id, began + PENALTY);
-                bail!("{id} did not answer");
+                bail!("{} did not answer", self.links.name(&key));
             }
             self.answered.wait_for(&mut state, LINK_CHECK);
         }

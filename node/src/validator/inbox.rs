@@ -16,6 +16,7 @@ use tokio::time::timeout;
 use super::history::HistoryServer;
 use super::term::{Activity, CurrentTerm, Term};
 use crate::batches::PeerIntake;
+use crate::names;
 use crate::network::{Inbox, Links, StreamKind};
 use crate::quota::PeerQuotas;
 use crate::role::RoleContext;
@@ -142,8 +143,7 @@ impl Inbox for PeerInbox {
     }
 
     fn displaced(&self, by: &[ValidatorId]) {
-        let peers: Vec<String> = by.iter().map(ValidatorId::to_string).collect();
-        let by = peers.join(", ");
+        let by = names::list(self.term.get().committee.topology(), by.iter().copied());
         self.term.fail(format!(
             "another process uses this node's keys and is linked to {by}: stop one of the two processes"
         ));

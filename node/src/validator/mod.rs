@@ -9,6 +9,7 @@ mod history;
 pub(crate) mod inbox;
 mod offenders;
 mod reached;
+mod readiness;
 mod roster;
 mod seat;
 mod services;
@@ -16,6 +17,7 @@ mod shared;
 mod signatures;
 mod supervisor;
 pub(crate) mod term;
+mod turnout;
 
 use std::sync::Arc;
 use std::sync::mpsc::{SyncSender, sync_channel};
@@ -35,6 +37,7 @@ use crate::peers::listen_address;
 use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::thread::{self, Joined};
 use inbox::PeerInbox;
+use readiness::Readiness;
 use services::{ValidatorIntake, ValidatorStatus};
 use shared::ValidatorContext;
 use supervisor::{Supervisor, Wakeup};
@@ -88,9 +91,10 @@ impl RunningValidator {
             }
         };
         let pool = ClientIntake::start(verifiers, context.client_admission(&term))?;
+        let readiness = Arc::new(Readiness::new(context.clone()));
         let services = RoleServices {
-            intake: Arc::new(ValidatorIntake { context: context.clone(), term: term.clone(), pool }),
-            status: Arc::new(ValidatorStatus { context, term }),
+            intake: Arc::new(ValidatorIntake { readiness: readiness.clone(), term: term.clone(), pool }),
+            status: Arc::new(ValidatorStatus { context, readiness, term }),
         };
 
         let (wake, wakeups) = sync_channel(1);

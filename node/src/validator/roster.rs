@@ -30,7 +30,7 @@ pub(super) fn of(
         );
         peers.insert(
             validator.net_key,
-            PeerConfig { name: id.to_string(), place: Some(id), handover: None, addresses },
+            PeerConfig { name: names::both(&epoch.topology, id), place: Some(id), handover: None, addresses },
         );
     }
     for (agreed, next) in membership.prospects() {
@@ -47,9 +47,9 @@ pub(super) fn of(
             });
         }
     }
-    for (id, validator) in previous.validators() {
+    for (_, validator) in previous.validators() {
         let former = PeerConfig {
-            name: format!("{id} (former)"),
+            name: format!("{} (former)", validator.name.escape_debug()),
             place: None,
             addresses: Vec::new(),
             handover: Some(handover),

@@ -13,6 +13,7 @@ use txfamilies::settings::decode_candidates;
 use txfamilies::topology::TopologyChange;
 
 use super::shared::ValidatorContext;
+use crate::names;
 use crate::runs::LinkedSource;
 use crate::vote_keys::VoteKeys;
 
@@ -91,8 +92,9 @@ pub(super) fn of_outsider(
     ) {
         (Some(votes), ..) => votes,
         (None, Some(place), _) => format!(
-            "the vote key of {place} in epoch {} is not in {}. If it is still missing once the node has caught up, put \
-             the key back, or have the members replace it with `dgt topology replace`",
+            "the vote key of {} in epoch {} is not in {}. If it is still missing once the node has caught up, put \
+             the key back and restart, or have the members replace it with `dgt topology replace`",
+            names::both(&epoch.topology, place),
             epoch.number,
             context.home.keys().display()
         ),

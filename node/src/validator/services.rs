@@ -13,18 +13,18 @@ use ledger::reader::{FileUse, IdPrefix};
 use ledger_types::{Batch, BatchId, ValidatorId};
 
 use super::offenders;
+use super::readiness::{Readiness, WriteTarget};
 use super::shared::ValidatorContext;
 use super::term::{Activity, CurrentTerm};
+use super::turnout::Turnout;
 use crate::batches::ClientIntake;
-use crate::clock::wall_ms;
 use crate::engine::EngineHandle;
 use crate::network::LinkState;
 use crate::status::{catching_up, disk_free_bytes, files, quorum};
 
-/// Adds client batches to the pool and broadcasts them. If the node has no seat, and either lacks links to a quorum or
-/// is past its handover period, the batches are forwarded to a source instead.
+/// Adds client batches to the pool and broadcasts them, or forwards them to a source, as [`Readiness`] decides.
 pub(super) struct ValidatorIntake {
-    pub(super) context: Arc<ValidatorContext>,
+    pub(super) readiness: Arc<Readiness>,
     pub(super) term: CurrentTerm,
     pub(super) pool: ClientIntake,
 }
@@ -32,21 +32,16 @@ pub(super) struct ValidatorIntake {
 impl ValidatorIntake {
     async fn route(&self, batches: Vec<Batch>, mark: Option<ForwardMark>) -> Result<(), IntakeError> {
         let term = self.term.get();
-        let is_linked = || term.committee.quorum().is_met_by(self.context.links.reachable().into_keys());
-        match &term.activity {
-            Activity::Votes { .. } => self.pool.submit(batches).await,
-            Activity::Follows { handover, .. }
-                if is_linked() && handover.is_none_or(|it| wall_ms() < it.ends_ms) =>
-            {
-                self.pool.submit(batches).await
-            }
-            Activity::Follows { .. } if self.context.settings.join.is_empty() => Err(IntakeError::NotReady(
-                "this node is not in the committee and cannot forward batches: use another node".to_owned(),
-            )),
-            Activity::Follows { services, .. } => match mark {
-                Some(mark) => services.intake.submit_forwarded(batches, mark).await,
-                None => services.intake.submit(batches).await,
+        match self.readiness.target(&term).map_err(|obstacle| IntakeError::NotReady(obstacle.detail))? {
+            WriteTarget::Source(source) => match mark {
+                Some(mark) => source.submit_forwarded(batches, mark).await,
+                None => source.submit(batches).await,
             },
+            WriteTarget::Pool => self.pool.submit(batches).await.inspect_err(|error| {
+                if matches!(error, IntakeError::QueueFull) {
+                    self.readiness.pool_refused();
+                }
+            }),
         }
     }
 }
@@ -82,11 +77,12 @@ impl BatchIntake for ValidatorIntake {
 
 pub(super) struct ValidatorStatus {
     pub(super) context: Arc<ValidatorContext>,
+    pub(super) readiness: Arc<Readiness>,
     pub(super) term: CurrentTerm,
 }
 
 impl ValidatorStatus {
-    fn links(&self, peers: &BTreeMap<ValidatorId, PeerStatus>) -> Vec<Link> {
+    fn links(&self, peers: &BTreeMap<ValidatorId, PeerStatus>, turnout: Option<&Turnout<'_>>) -> Vec<Link> {
         // Views start at 1. View 0 means that the peer has sent votes but no heartbeat yet.
         let told = |link: &LinkState| peers.get(&link.peer).filter(|peer| link.is_up && peer.view > 0);
         let link = |link: LinkState| Link {
@@ -97,18 +93,20 @@ impl ValidatorStatus {
             validator: link.peer,
             endpoint: link.endpoint,
             is_up: link.is_up,
+            is_voting: turnout.and_then(|turnout| turnout.is_voting(link.peer)),
             trouble: link.trouble.map(|trouble| trouble.to_string()),
         };
         self.context.links.states().into_iter().map(link).collect()
     }
 
     fn of_engine(&self, engine: &EngineHandle, committee: &Committee, earlier: &[Offender]) -> NodeStatus {
-        let ValidatorContext { pool, clock, seat, .. } = &*self.context;
+        let ValidatorContext { pool, clock, seat, links, .. } = &*self.context;
         let status = engine.status();
-        let role = match (engine.refusal(), status.role) {
-            (Some(_), _) => NodeRole::Observer,
-            (None, consensus::Role::Leader) => NodeRole::Leader,
-            (None, consensus::Role::Voter) => NodeRole::Validator,
+        let turnout = Turnout::of(committee, engine, links);
+        let role = match status.role {
+            _ if engine.fault().is_some() || engine.why_not_voting().is_some() => NodeRole::Observer,
+            consensus::Role::Leader => NodeRole::Leader,
+            consensus::Role::Voter => NodeRole::Validator,
         };
         let recent = engine
             .evidence()
@@ -119,7 +117,8 @@ impl ValidatorStatus {
         let now = clock.now();
         let seat = seat.lock().clone();
         NodeStatus {
-            links: self.links(&engine.peers().into_iter().collect()),
+            obstacle: None,
+            links: self.links(&engine.peers().into_iter().collect(), Some(&turnout)),
             time_ms: now.wall_ms,
             view: status.view,
             leader: status.leader,
@@ -140,9 +139,10 @@ impl ValidatorStatus {
             },
             following: None,
             seat,
-            heard: status.heard,
-            is_quorum_heard: status.is_quorum_heard,
-            may_fail: engine.may_fail(),
+            heard: turnout.heard().count(),
+            is_quorum_heard: turnout.is_quorum_heard(),
+            voting: turnout.voting().count(),
+            may_fail: committee.quorum().may_fail(turnout.voting()),
             offenders: earlier.iter().cloned().chain(recent).collect(),
         }
     }
@@ -151,32 +151,19 @@ impl ValidatorStatus {
 impl StatusSource for ValidatorStatus {
     fn status(&self) -> NodeStatus {
         let term = self.term.get();
-        match &term.activity {
+        let status = match &term.activity {
             Activity::Votes { engine, earlier_offenders } => {
                 self.of_engine(engine, &term.committee, earlier_offenders)
             }
             Activity::Follows { services, .. } => {
                 let seat = self.context.seat.lock().clone();
-                NodeStatus { links: self.links(&BTreeMap::new()), seat, ..services.status.status() }
+                let mut links = self.links(&BTreeMap::new(), None);
+                // A link that this node does not dial is not missing.
+                links.retain(|link| link.is_up || !link.endpoint.is_empty());
+                NodeStatus { links, seat, ..services.status.status() }
             }
-        }
-    }
-
-    fn fault(&self) -> Option<String> {
-        match &self.term.get().activity {
-            Activity::Votes { engine, .. } => engine.refusal().or_else(|| engine.too_many_forgot()),
-            Activity::Follows { services, .. } => services.status.fault(),
-        }
-    }
-
-    fn not_ready(&self) -> Option<String> {
-        match &self.term.get().activity {
-            Activity::Votes { engine, .. } => engine.not_ready(),
-            Activity::Follows { services, .. } => services.status.fault().or_else(|| {
-                let behind = services.status.not_ready()?;
-                Some(self.context.seat.lock().leaving.clone().map_or(behind, |leaving| leaving.detail))
-            }),
-        }
+        };
+        NodeStatus { obstacle: self.readiness.obstacle(&term), ..status }
     }
 
     fn traffic(&self) -> LinkTraffic {

@@ -242,7 +242,7 @@ impl EpochState {
         }
         self.keys.finish_rotation(*number, topology)?;
         self.set_roster(context)?;
-        role.pipeline.add_validators(topology.validators().map(|(id, _)| id));
+        role.pipeline.set_validators(topology);
         let committee = Arc::new(Committee::of(role.lineage.clone(), &self.epoch));
         let Some((own, key)) = self.keys.seat_in(topology).filter(|_| !self.is_past()) else {
             return self.follow(context, committee, occasion);
@@ -304,9 +304,9 @@ impl EpochState {
         let is_listed = roster.peers.remove(&context.net_key).is_some();
         // Peers refuse a node that is not in the roster, so an unlisted node normally does not dial them. However, a
         // later epoch may list this node. So the node still dials if it knows that a later epoch exists, or if it has
-        // no other way to learn of one.
+        // no other way to learn of one. It always accepts links: the validators dial it if the members add it again.
         if !is_listed && !self.is_past() && (self.departure.is_some() || !context.settings.join.is_empty()) {
-            roster.peers.clear();
+            roster.peers.values_mut().for_each(|peer| peer.addresses.clear());
         }
         context.links.set_roster(roster);
         Ok(())
@@ -336,7 +336,7 @@ impl EpochState {
         let (follower, services) = Follower::start(context.role.clone(), &context.settings.join, linked)?;
         Ok((
             EpochWorker::Follower { _threads: follower },
-            Term::new(committee, Activity::Follows { services, source, handover }),
+            Term::new(committee, Activity::Follows { services, source, handover, is_past: self.is_past() }),
         ))
     }
 }

@@ -32,6 +32,8 @@ pub(crate) enum Activity {
         source: Arc<LinkedSource>,
         /// `None` unless this node has left the committee.
         handover: Option<Handover>,
+        /// Whether this node has been in a later epoch, before it was restored.
+        is_past: bool,
     },
 }
 
@@ -83,13 +85,9 @@ impl CurrentTerm {
     /// The callbacks for batch admission.
     pub(crate) fn hooks(&self) -> EngineHooks {
         let changed = self.clone();
-        let refusing = self.clone();
         let failing = self.clone();
         EngineHooks {
             pool_changed: Arc::new(move || changed.pool_changed()),
-            not_ready: Arc::new(move || {
-                refusing.fault.get().or_else(|| refusing.get().engine()?.takes_no_batches())
-            }),
             fail: Arc::new(move |reason| failing.fail(reason)),
         }
     }

@@ -7,7 +7,7 @@
 //! number of responses of each kind.
 
 mod connections;
-mod forgery;
+pub(crate) mod forgery;
 mod limits;
 mod payloads;
 mod pool;

@@ -19,6 +19,7 @@ use crate::dashboard::sample::{Sample, genesis, signed, signer};
 fn a_network_is_browsed_verified_and_watched_through_failures() {
     let mut browser = Browser::start();
     let mut network = Testnet::create(2, 4);
+    network.rename("c2-4", "omega");
     network.start_node(0);
     let client = network.client(0).clone();
     browser.open(client.url());
@@ -183,14 +184,14 @@ fn by_keyboard(browser: &mut Browser, sample: &Sample) {
 fn lose_the_quorum(browser: &mut Browser, network: &mut Testnet) {
     network.stop(7);
     browser.see("UNSTABLE The network has a quorum, but the next failure can stop it. 7 of 8");
-    browser.see("No link to c2-4.");
+    browser.see("No link to omega.");
     // Commit enough blocks for the stopped node's turn as leader to come up.
     (0..16).for_each(|n| network.commit(0, &signed(&[set(&format!("unstable-{n}"), n)])));
     browser.until(r"/ down .*– – [1-9]/.test(probe.text())");
     browser.screenshots("network-unstable");
     browser.click("Pause");
-    step_back_to(browser, "c2-4 leads, but no block");
-    browser.click("Replay").until("/Nullified.*Silent: [^.]*c2-4/.test(probe.text())");
+    step_back_to(browser, "omega leads, but no block");
+    browser.click("Replay").until("/Nullified.*Silent: [^.]*omega/.test(probe.text())");
     browser.until("document.querySelector('.story .done:last-child')");
     browser.screenshots("network-nullified");
     browser.click("Resume");
@@ -199,6 +200,8 @@ fn lose_the_quorum(browser: &mut Browser, network: &mut Testnet) {
         " WAIT No quorum: writes are refused, reads still work. Cluster c2 has 2 validators up and needs 3.",
     );
     browser.see("6 of 8 validators are reachable");
+    browser.see("Not ready: 6 of 8 validators are heard");
+    browser.see("Missing: c2-3, omega (place c2-4)");
     browser.screenshots("network-wait");
     let status = network.home(0).dgt(["status", "--url", network.client(0).url()]).ok();
     assert!(status.contains("\nstate      WAIT\n"), "{status}");

@@ -7,3 +7,4 @@ mod page;
 mod quorum;
 mod replacing;
 mod rotating;
+mod seats;

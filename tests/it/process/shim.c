@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -19,7 +20,8 @@ static int is_meant(const char *variable) {
 
 // Hangs in the thread named by SHIM_HANGS. In the thread named by SHIM_PANICS it returns an error once, which makes
 // Rust's clock functions panic. SHIM_CALL selects which call fails (default: the first). Calls are counted only after
-// the file named by SHIM_TRIGGER appears.
+// the file named by SHIM_TRIGGER appears. The monotonic clock is ahead by one second for each byte in the file named by
+// SHIM_SKIPS.
 int clock_gettime(clockid_t clock, struct timespec *time) {
     static __thread int calls;
     const char *call = getenv("SHIM_CALL"), *trigger = getenv("SHIM_TRIGGER");
@@ -30,7 +32,13 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
         errno = EINVAL;
         return -1;
     }
-    return syscall(SYS_clock_gettime, clock, time);
+    int result = syscall(SYS_clock_gettime, clock, time);
+    const char *skips = getenv("SHIM_SKIPS");
+    struct stat file;
+    if (clock == CLOCK_MONOTONIC && skips && !stat(skips, &file)) {
+        time->tv_sec += file.st_size;
+    }
+    return result;
 }
 
 // Delays each lookup by SHIM_RESOLVES seconds.

@@ -65,7 +65,7 @@ pub(super) async fn publish(shared: Arc<ApiContext>, channel: watch::Sender<Live
         }
         if tick.is_multiple_of(SECOND) {
             let status = api.status.status();
-            let compared = Some((without_clocks(status.clone()), api.status.fault(), height));
+            let compared = Some((without_clocks(status.clone()), height));
             if compared != last_status || tick.is_multiple_of(KEEP_ALIVE) {
                 events.status = event("status", &NodeStatusShape::of(&status, api));
             }

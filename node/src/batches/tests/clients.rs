@@ -122,14 +122,3 @@ async fn unverified_submissions_are_bounded_even_if_clients_disconnect() {
     drop(release);
     assert_eq!(intake.submit(vec![unverified(&batch(2))]).await, Ok(()), "the queue should have drained");
 }
-
-#[tokio::test]
-async fn a_node_that_is_not_ready_refuses_batches() {
-    let bench = Bench::new();
-    let links = Links::none();
-    let not_ready = Arc::new(|| Some("too few are heard".to_owned()));
-    let intake = intake_with(&bench, &links, EngineHooks { not_ready, ..bench.hooks() });
-    let refused = intake.submit(vec![unverified(&batch(1))]).await;
-    assert_eq!(refused, Err(IntakeError::NotReady("too few are heard".to_owned())));
-    assert_eq!(bench.pool.size().0, 0);
-}

@@ -42,12 +42,11 @@ impl Bench {
         Self { _directory: directory, network, ledger, pool, admission, verifiers, changed, changes }
     }
 
-    /// Hooks that simulate a ready engine.
+    /// Hooks that simulate an engine.
     fn hooks(&self) -> EngineHooks {
         let changed = self.changed.clone();
         EngineHooks {
             pool_changed: Arc::new(move || _ = changed.send(())),
-            not_ready: Arc::new(|| None),
             fail: Arc::new(|reason| panic!("{reason}")),
         }
     }

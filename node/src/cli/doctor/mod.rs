@@ -23,6 +23,7 @@ use ledger_types::Topology;
 use ledger_types::topology::NetKey;
 
 use self::report::{Finding, Report};
+use super::client::Connection;
 use super::node_flags::{NodeFlags, environment};
 use super::output::DocumentStyle;
 use super::testnet::ports::is_of_another_process;
@@ -149,8 +150,11 @@ impl Doctor {
 /// Checks a running node using the status that it reports.
 fn examine_running(report: &mut Report, settings: &Settings, genesis: &Genesis, process: Pid) {
     if settings.tls_certificate.is_some() {
-        let subject = format!("process {}, not checked further: it uses https", process.as_raw_nonzero());
-        return report.add("node", subject, Vec::new());
+        let subject =
+            format!("process {}, checked only for readiness: it uses https", process.as_raw_nonzero());
+        let is_known = settings.admin.port() > 0 && !is_of_another_process(settings.admin.port(), process);
+        let finding = is_known.then(|| running::not_ready(&Connection::local_admin(settings))).flatten();
+        return report.add("node", subject, finding.into_iter().collect());
     }
     let url = running::url(settings);
     let findings = match is_of_another_process(settings.api.port(), process) {

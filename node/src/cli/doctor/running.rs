@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use api::ObstacleKind;
 use genesis::Genesis;
-use ledger_types::{Topology, ValidatorId, setting};
+use ledger_types::{Topology, setting};
 use serde_json::Value;
 use txfamilies::topology::Membership;
 
@@ -12,9 +13,9 @@ use super::report::Finding;
 use crate::cli::client::{Connection, reached};
 use crate::cli::item::bytes_at;
 use crate::clock::wall_ms;
-use crate::clusters;
 use crate::config::Settings;
 use crate::http::without_password;
+use crate::names::with_place;
 use crate::reason::reason;
 
 /// The timeout for a request.
@@ -44,35 +45,13 @@ pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
             format!("the running node has version {}, but this dgt is {VERSION}", text(&node, "version"));
         findings.push(Finding::warning(what, "restart the node to run this version"));
     }
-    let duty = text(&node, "duty");
-    let following = node.get("following");
-    findings.extend(following.map(sources).unwrap_or_default());
+    findings.extend(node.get("following").map(sources).unwrap_or_default());
     findings.extend(transitions(&node));
-    let is_validator = ["following", "joining", "leaving"].iter().all(|field| node[field].is_null());
-    if let Some(fault) = node["fault"].as_str() {
-        let fix = "see docs/operating.md, Messages";
-        findings.push(Finding::error(format!("the node does not take part in its network: {fault}"), fix));
-    } else if is_validator && !["votes", "silent", "asks"].contains(&duty.as_str()) {
-        let what = format!("the node does not vote: its duty is {duty}");
-        findings.push(Finding::error(what, "see docs/recovery.md, Restored nodes"));
-    }
-    if is_validator && node["is_quorum_heard"] == Value::Bool(false) {
-        let is_up = |id: ValidatorId| {
-            let links = node["links"].as_array().map(Vec::as_slice).unwrap_or_default();
-            let link = links.iter().find(|link| link["validator"] == id.to_string());
-            link.is_none_or(|link| link["is_up"] == Value::Bool(true))
-        };
-        let counts = format!(
-            "{} of {} validators are heard, but {} must vote",
-            node["heard"], node["validators"], node["quorum"]
-        );
-        // Add per-cluster counts only if there are several clusters. With a single cluster, the totals are enough.
-        let several = committee(url).filter(|committee| clusters::count(committee) > 1);
-        let clusters = several.and_then(|committee| clusters::lacking(&committee, is_up));
-        let clusters = clusters.map(|lacking| format!(" ({lacking})"));
-        let what = format!("{counts}{}: no block can become final", clusters.unwrap_or_default());
-        findings.push(Finding::error(what, "start the validators whose links are down"));
-    }
+    findings.extend(match node.get("obstacle") {
+        Some(found) => obstacle(found),
+        // An older release gives its reason only at `/readyz`.
+        None => not_ready(&Connection::new(url.to_owned())),
+    });
     let lag: u64 = text(&node, "lag").parse().unwrap_or(0);
     if lag > LAG {
         let fix = "wait: `dgt status` shows the remaining time; if the lag grows, the machine is too slow";
@@ -82,6 +61,35 @@ pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
     findings.extend(offenders(&node, url));
     findings.extend(links(&node));
     findings
+}
+
+/// Reports the node's own answer to why a write cannot be committed. What passes by itself is only a warning.
+fn obstacle(obstacle: &Value) -> Option<Finding> {
+    let detail = obstacle["detail"].as_str()?;
+    let fix = "see docs/operating.md, Obstacles";
+    Some(match ObstacleKind::named(&text(obstacle, "kind")) {
+        Some(ObstacleKind::Fault | ObstacleKind::NotVoting | ObstacleKind::NoVoteKey) | None => {
+            Finding::error(
+                format!("the node does not take part in its network: {detail}"),
+                "see docs/operating.md, Messages",
+            )
+        }
+        Some(ObstacleKind::NoQuorum) => Finding::error(
+            format!("no block can become final: {detail}"),
+            "start the validators whose links are down",
+        ),
+        Some(ObstacleKind::TooFewVote | ObstacleKind::Stalled) => Finding::error(detail, fix),
+        Some(ObstacleKind::CutOff | ObstacleKind::Starting | ObstacleKind::Behind) => {
+            Finding::warning(format!("the node is not ready: {detail}"), fix)
+        }
+        Some(ObstacleKind::PoolFull) => Finding::warning(detail, fix),
+    })
+}
+
+/// Asks `/readyz`, for a node whose status cannot tell.
+pub(super) fn not_ready(node: &Connection) -> Option<Finding> {
+    let error = node.probe("/readyz", PATIENCE).err()?;
+    Some(Finding::error(reason(&error), "see docs/operating.md, Obstacles"))
 }
 
 fn committee(url: &str) -> Option<Topology> {
@@ -133,20 +141,22 @@ fn links(node: &Value) -> Vec<Finding> {
     let mut findings = Vec::new();
     for link in links.iter().filter(|link| link["is_up"] == Value::Bool(false)) {
         let why = link["trouble"].as_str().unwrap_or("unknown reason");
-        let what = format!("no link to {} at {}: {why}", text(link, "validator"), text(link, "endpoint"));
+        let what = format!("no link to {} at {}: {why}", validator(link), text(link, "endpoint"));
         let fix = "ask its operator whether the peer is up and has the same network file; if so, correct network.peers";
         findings.push(Finding::warning(what, fix));
     }
     for link in links.iter().filter(|link| link["is_up"] == Value::Bool(true)) {
+        if link["is_voting"] == Value::Bool(false) {
+            let what = format!("{} is linked, but does not vote", validator(link));
+            findings.push(Finding::warning(what, "ask its operator what `dgt status` says there"));
+        }
         if let Some(trouble) = link["trouble"].as_str() {
-            let what = format!(
-                "{} can connect to this node, but not the reverse: {trouble}",
-                text(link, "validator")
-            );
+            let what =
+                format!("{} can connect to this node, but not the reverse: {trouble}", validator(link));
             findings.push(Finding::warning(what, "correct network.peers"));
         }
     }
-    let told = |link: &Value| Some((text(link, "validator"), link["clock_offset_ms"].as_i64()?));
+    let told = |link: &Value| Some((validator(link), link["clock_offset_ms"].as_i64()?));
     let clocks: Vec<(String, i64)> = links.iter().filter_map(told).collect();
     let off: Vec<_> = clocks.iter().filter(|(_, ms)| ms.unsigned_abs() > CLOCK_MS).collect();
     let all = |sign: fn(i64) -> bool| off.iter().filter(|(_, ms)| sign(*ms)).count();
@@ -236,6 +246,12 @@ fn offset(ms: i64) -> String {
         Some((unit, name)) => format!("{:.0} {name} {side}", seconds / unit),
         None => format!("{seconds:.1} s {side}"),
     }
+}
+
+/// The validator at the other end of a link. Older releases report only its place.
+fn validator(link: &Value) -> String {
+    let place = text(link, "validator");
+    with_place(link["name"].as_str().unwrap_or(&place), &place)
 }
 
 /// A text field of a document, or an empty string if the field is missing.

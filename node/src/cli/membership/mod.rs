@@ -1,6 +1,7 @@
 //! Helpers for the commands that change the committee. The helpers read the committee from a node, describe changes,
 //! and check evidence.
 
+pub(super) mod cautions;
 pub(super) mod evidence;
 pub(super) mod signer;
 pub(super) mod words;

@@ -8,7 +8,7 @@ use ledger_types::setting;
 use txfamilies::topology::TopologyChange;
 
 use crate::cli::client::Connection;
-use crate::cli::membership::{evidence, read_changeable, read_membership, words};
+use crate::cli::membership::{cautions, evidence, read_changeable, read_membership, words};
 use crate::cli::output::printable;
 
 /// The topology change that a proposal contains, if any.
@@ -27,11 +27,16 @@ pub(super) fn review(
     allow_false_evidence: bool,
 ) -> Result<()> {
     let membership = read_changeable(connection)?;
+    cautions::refuse_places(change, &membership.committee)?;
     let next = membership.check(change).map_err(|reason| {
         let can_be_forced = membership.check(&TopologyChange { force: true, ..change.clone() }).is_ok();
         anyhow!("{}{}", printable(&reason), if can_be_forced { " (`dgt topology ... --force`)" } else { "" })
     })?;
     words::print_change(out, change, &membership.committee, &next)?;
+    cautions::print_absent(out, connection, &membership.committee, &next)?;
+    for warning in cautions::confusable(change, &membership.committee, &next) {
+        eprintln!("warning: {warning}");
+    }
     for verdict in evidence::verify_all(connection, &membership.committee, change) {
         match verdict {
             Ok(proven) => writeln!(out, "evidence  verified: {proven}")?,

@@ -14,17 +14,16 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 
 use api::Metrics;
 use consensus::store::Operator;
-use consensus::{Committee, CoreStatus, Duty, Role, Timing};
+use consensus::{CoreStatus, Duty, Role, Timing};
 use genesis::Genesis;
 use ledger::{BatchSource, Ledger, Pool};
-use ledger_types::topology::Cluster;
-use ledger_types::{Batch, BlockId, Topology, Verified};
+use ledger_types::{Batch, Verified};
 use parking_lot::Mutex;
 
 use super::block_sizer::BlockSizer;
 use super::event::EngineEvent;
 use super::executor::{ExecutionThread, Task};
-use super::handle::{EngineHandle, Shown, below_quorum};
+use super::handle::{EngineHandle, Shown};
 use crate::batches::{Admission, Broadcast, Collector};
 use crate::clock::Clock;
 use crate::engine::{Engine, Occasion, Parts};
@@ -105,6 +104,7 @@ impl Bench {
         EngineHandle {
             inputs: self.sender.clone(),
             committee: testing::committee(&self.ledger, &self.network),
+            own: testing::validator(1),
             going: Default::default(),
             shown: Arc::new(Mutex::new(Shown {
                 status,
@@ -144,45 +144,4 @@ fn start(directory: &Path, network: &Genesis) -> anyhow::Result<Engine> {
         head: Default::default(),
         pipeline: Metrics::default().pipeline(),
     })
-}
-
-#[test]
-fn below_the_quorum_writes_are_refused_with_the_numbers() {
-    let bench = Bench::new(4);
-    assert_eq!(bench.handle(3, true).not_ready(), None);
-    let two = "2 of 4 validators are heard, but 3 must vote (the quorum): writes are refused until one more \
-               is back; reads continue";
-    assert_eq!(bench.handle(2, false).not_ready().unwrap(), two);
-    let one = bench.handle(1, false);
-    assert!(one.not_ready().unwrap().contains("until 2 more are back"));
-    assert_eq!(one.refusal(), None, "the node should still take part in consensus");
-    one.fault.set("a fault".to_owned());
-    assert_eq!(one.not_ready().unwrap(), "a fault", "the fault should take precedence");
-}
-
-#[test]
-fn a_node_that_does_not_vote_yet_accepts_batches_but_is_not_ready() {
-    let bench = Bench::new(4);
-    for duty in [Duty::Asks, Duty::SilentUpTo(5)] {
-        let handle = bench.handle(4, true);
-        handle.shown.lock().status.duty = duty;
-        assert_eq!(handle.takes_no_batches(), None, "{duty:?}");
-        assert!(handle.not_ready().is_some(), "{duty:?}");
-    }
-    let alone = Bench::new(1).handle(1, true);
-    alone.shown.lock().status.duty = Duty::Asks;
-    assert_eq!(alone.not_ready(), None);
-}
-
-#[test]
-fn the_cluster_that_lacks_votes_is_named() {
-    let mut network = testing::network(4);
-    let mut clusters = network.topology.clusters().to_vec();
-    let validators = clusters[0].validators.split_off(2);
-    clusters.push(Cluster { name: "b".to_owned(), validators });
-    network.topology = Topology::new(clusters).unwrap();
-    let heard: Vec<_> = network.topology.validators().map(|(id, _)| id).take(3).collect();
-    let committee = Committee::new(network.lineage, 0, network.topology, &BlockId::ZERO);
-    let told = below_quorum(&heard, &committee);
-    assert!(told.contains("3 of 4") && told.contains("b: 1 of 2 heard, 2 must vote"), "{told}");
 }

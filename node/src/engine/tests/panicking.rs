@@ -6,7 +6,7 @@ use super::{EngineEvent, start};
 use crate::testing;
 
 #[tokio::test]
-async fn a_node_refuses_batches_and_stops_after_a_panic_of_its_consensus_thread() {
+async fn a_node_stops_after_a_panic_of_its_consensus_thread() {
     let directory = tempfile::tempdir().unwrap();
     let engine = start(directory.path(), &testing::network(1)).unwrap();
     let handle = engine.handle();
@@ -16,6 +16,6 @@ async fn a_node_refuses_batches_and_stops_after_a_panic_of_its_consensus_thread(
         .await
         .expect("timed out waiting for the fault");
     assert_eq!(reason, "the thread consensus panicked: requested by the test");
-    assert_eq!((handle.fault(), handle.not_ready()), (Some(reason.clone()), Some(reason)));
+    assert_eq!(handle.fault(), Some(reason));
     drop(engine);
 }

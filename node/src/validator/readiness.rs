@@ -1,0 +1,224 @@
+//! Decides whether a write to this node can be committed now, and if not, why. Probes, refused writes, `/status`,
+//! metrics and the log all get their answer from here.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use api::{BatchIntake, NodeStatus, Obstacle, ObstacleKind};
+use consensus::{Duty, Timing};
+use parking_lot::Mutex;
+
+use super::shared::ValidatorContext;
+use super::term::{Activity, Term};
+use super::turnout::Turnout;
+use crate::clock::wall_ms;
+use crate::engine::EngineHandle;
+
+/// The network counts as stalled after this many times `dgt.consensus.delta_max_ms` without a block. That is enough
+/// for several leaders in a row to run into their timeouts.
+const STALL_DELTAS: u64 = 30;
+/// The time for a stall under the smallest value of that setting. A busy machine or a slow disk pauses for less.
+const STALL_LEAST_MS: u64 = 30_000;
+/// A validator that lacks more final blocks than this is too far behind to vote on new ones.
+const LAG_BLOCKS: u64 = 100;
+/// How long a full pool is reported after it last refused a client.
+const FULL_FOR: Duration = Duration::from_secs(10);
+
+pub(super) struct Readiness {
+    context: Arc<ValidatorContext>,
+    standstill: Mutex<Standstill>,
+    pool_refused_at: Mutex<Option<Instant>>,
+}
+
+/// Where a client's batches go.
+pub(super) enum WriteTarget<'a> {
+    Pool,
+    Source(&'a dyn BatchIntake),
+}
+
+impl Readiness {
+    pub(super) fn new(context: Arc<ValidatorContext>) -> Self {
+        Self { context, standstill: Mutex::default(), pool_refused_at: Mutex::default() }
+    }
+
+    /// The most serious obstacle, if there is any. It must be called regularly, or a stall is noticed late.
+    pub(super) fn obstacle(&self, term: &Term) -> Option<Obstacle> {
+        let refusal = self.target(term).err();
+        let stall = self.stall(term.engine().filter(|_| refusal.is_none()));
+        let of_activity = || match &term.activity {
+            Activity::Votes { engine, .. } => not_voting_yet(engine, term),
+            Activity::Follows { services, .. } => self.of_follower(&services.status.status(), term),
+        };
+        refusal.or(stall).or_else(of_activity).or_else(|| self.full_pool())
+    }
+
+    /// Where to put a client's batches, or why they are refused. The other obstacles refuse nothing: a batch can wait
+    /// in the pool until they pass, and it may be the vote that ends a stall.
+    pub(super) fn target<'a>(&self, term: &'a Term) -> Result<WriteTarget<'a>, Obstacle> {
+        let ValidatorContext { role, links, settings, .. } = &*self.context;
+        if let Some(fault) = role.fault.get() {
+            return Err(ObstacleKind::Fault.because(fault));
+        }
+        match &term.activity {
+            Activity::Votes { engine, .. } => {
+                let shortage = Turnout::of(&term.committee, engine, links).shortage();
+                let Some(own) = engine.why_not_voting() else {
+                    return shortage.map_or(Ok(WriteTarget::Pool), Err);
+                };
+                // Do not advise a rollback in a single-node network, since there are no peers to agree on one.
+                let others = shortage.filter(|it| it.kind == ObstacleKind::TooFewVote && has_peers(term));
+                let others = others.map(|it| format!(". {}", it.detail)).unwrap_or_default();
+                Err(ObstacleKind::NotVoting.because(format!("{own}{others}")))
+            }
+            Activity::Follows { handover, .. }
+                if term.committee.quorum().is_met_by(links.reachable().into_keys())
+                    && handover.is_none_or(|it| wall_ms() < it.ends_ms) =>
+            {
+                Ok(WriteTarget::Pool)
+            }
+            Activity::Follows { services, .. } => {
+                let status = services.status.status();
+                // The sources of `network.join` come first. The links, which come last, are no way to forward.
+                let sources = status.following.iter().flat_map(|it| &it.sources);
+                if sources.take(settings.join.len()).any(|source| source.trouble.is_none()) {
+                    return Ok(WriteTarget::Source(services.intake.as_ref()));
+                }
+                Err(self.of_unseated_validator(&status, term).unwrap_or_else(|| {
+                    let what =
+                        "this node is not in the committee and cannot forward batches: use another node";
+                    ObstacleKind::CutOff.because(self.with_seat(what))
+                }))
+            }
+        }
+    }
+
+    /// Notes that the pool had no room for a client's batches.
+    pub(super) fn pool_refused(&self) {
+        *self.pool_refused_at.lock() = Some(Instant::now());
+    }
+
+    /// Catches the causes that nothing else here knows: a quorum seems to vote, but nothing is committed. `engine` is
+    /// `None` while no block is expected of this node.
+    fn stall(&self, engine: Option<&EngineHandle>) -> Option<Obstacle> {
+        let ValidatorContext { role, pool, clock, .. } = &*self.context;
+        let now_ms = clock.now().monotonic_ms;
+        let height = role.ledger.head().height;
+        let due = engine.and_then(|engine| match pool.pending_since_ms() {
+            Some(since_ms) => Some((since_ms, "batches that can run are waiting")),
+            None => (engine.status().final_height > height).then_some((0, "later blocks are final")),
+        });
+        let still_ms = self.standstill.lock().note(due.map(|_| height), now_ms);
+        let (since_ms, why) = due?;
+        let waited_ms = still_ms.min(now_ms.saturating_sub(since_ms));
+        let delta_max_ms = || self.context.timing().unwrap_or(Timing::LAN).delta_max_ms;
+        (waited_ms >= STALL_LEAST_MS && waited_ms / STALL_DELTAS >= delta_max_ms()).then(|| {
+            ObstacleKind::Stalled.because(format!(
+                "this node has committed no block for {} s, although {why} and a quorum is heard. Compare \
+                 `dgt status` and the logs of all validators, and run `dgt doctor` there{}",
+                waited_ms / 1000,
+                self.full_pool().map(|full| format!(". Also, {}", full.detail)).unwrap_or_default()
+            ))
+        })
+    }
+
+    fn full_pool(&self) -> Option<Obstacle> {
+        self.pool_refused_at.lock().filter(|at| at.elapsed() < FULL_FOR)?;
+        let (batches, bytes) = self.context.pool.size();
+        Some(ObstacleKind::PoolFull.because(format!(
+            "the pool is full for some or all clients, who get 429: it has {batches} batches of {} MiB in all",
+            bytes >> 20
+        )))
+    }
+
+    fn of_follower(&self, status: &NodeStatus, term: &Term) -> Option<Obstacle> {
+        self.of_unseated_validator(status, term).or_else(|| {
+            let leaving = self.context.seat.lock().leaving.clone();
+            match (status.obstacle.clone(), leaving) {
+                (Some(obstacle), Some(leaving)) => Some(obstacle.kind.because(leaving.detail)),
+                // A later epoch may give this node a seat, and then it is not ready before it votes.
+                (None, None) if !is_confirmed(status) => Some(
+                    ObstacleKind::Behind.because("no source has confirmed yet that this node is up to date"),
+                ),
+                (obstacle, _) => obstacle,
+            }
+        })
+    }
+
+    /// The obstacle of a node that only follows the chain although the network may count on its vote.
+    fn of_unseated_validator(&self, status: &NodeStatus, term: &Term) -> Option<Obstacle> {
+        let is_listed = term.committee.topology().find_by_net_key(&self.context.net_key).is_some();
+        let kind = match term.activity {
+            Activity::Follows { is_past: true, .. } => ObstacleKind::Behind,
+            _ if is_listed && is_confirmed(status) => ObstacleKind::NoVoteKey,
+            _ if is_listed => ObstacleKind::Behind,
+            _ => return None,
+        };
+        Some(kind.because(self.with_seat("this node does not vote")))
+    }
+
+    /// Appends why this node has no seat.
+    fn with_seat(&self, what: &str) -> String {
+        let seat = self.context.seat.lock();
+        let transition = seat.joining.as_ref().or(seat.leaving.as_ref());
+        transition.map_or_else(|| what.to_owned(), |transition| format!("{what}; {}", transition.detail))
+    }
+}
+
+/// Why a validator that accepts batches does not vote yet. A rolling restart or restore moves on to the next node only
+/// after this returns `None`.
+fn not_voting_yet(engine: &EngineHandle, term: &Term) -> Option<Obstacle> {
+    let status = engine.status();
+    let lag = status.final_height.saturating_sub(status.decided_height);
+    match status.duty {
+        Duty::Asks if has_peers(term) => Some(
+            ObstacleKind::Starting.because("this node has just started and is asking its peers for its last votes"),
+        ),
+        Duty::SilentUpTo(view) => Some(ObstacleKind::Starting.because(format!(
+            "this node accepts batches but does not vote yet: it may have lost votes up to view {view}, as after a \
+             restore. It votes again within seconds, or with the next block at the latest. Do not stop or restore \
+             another node before then"
+        ))),
+        _ if lag > LAG_BLOCKS => Some(
+            ObstacleKind::Behind.because(format!("this node cannot vote before it has fetched {lag} more blocks")),
+        ),
+        _ => None,
+    }
+}
+
+fn has_peers(term: &Term) -> bool {
+    term.committee.topology().validators().nth(1).is_some()
+}
+
+fn is_confirmed(status: &NodeStatus) -> bool {
+    status.following.as_ref().is_some_and(|following| following.is_confirmed)
+}
+
+/// Measures how long the head has stood still while a block was due.
+#[derive(Default)]
+struct Standstill {
+    height: Option<u64>,
+    since_ms: u64,
+}
+
+impl Standstill {
+    /// `height` is that of the head, or `None` if no block is due. Returns for how long it has been the same.
+    fn note(&mut self, height: Option<u64>, now_ms: u64) -> u64 {
+        if std::mem::replace(&mut self.height, height) != height {
+            self.since_ms = now_ms;
+        }
+        now_ms.saturating_sub(self.since_ms)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Standstill;
+
+    #[test]
+    fn each_block_and_each_pause_without_work_restarts_the_clock() {
+        let mut standstill = Standstill::default();
+        let samples =
+            [(Some(7), 100), (Some(7), 130), (Some(8), 140), (Some(8), 145), (None, 150), (Some(8), 900)];
+        assert_eq!(samples.map(|(height, now_ms)| standstill.note(height, now_ms)), [0, 30, 0, 5, 0, 0]);
+    }
+}

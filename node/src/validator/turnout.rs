@@ -1,0 +1,177 @@
+//! Which validators vote now, as far as this node can tell, and whether they are a quorum.
+
+use std::time::Duration;
+
+use api::{Obstacle, ObstacleKind};
+use consensus::Committee;
+use ledger_types::ValidatorId;
+use ledger_types::topology::Validator;
+
+use crate::engine::EngineHandle;
+use crate::network::Links;
+use crate::{clusters, names};
+
+/// A validator that votes sends a heartbeat every second. One that has been linked for this long without being heard
+/// is not merely slow to begin.
+const FIRST_WORD: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Presence {
+    Votes,
+    /// Heard, but not allowed to vote.
+    Abstains,
+    /// Linked, but not heard: it lacks its vote key, has a fault, or is in another epoch.
+    Mute,
+    /// Not linked, or only just.
+    Absent,
+}
+
+pub(super) struct Turnout<'a> {
+    committee: &'a Committee,
+    validators: Vec<(ValidatorId, Presence)>,
+}
+
+impl<'a> Turnout<'a> {
+    pub(super) fn of(committee: &'a Committee, engine: &EngineHandle, links: &Links) -> Self {
+        let (heard, doubtful) = engine.heard_and_doubtful();
+        let presence = |id, validator: &Validator| {
+            if id == engine.own() {
+                let is_out = doubtful.contains(&id) || engine.fault().is_some();
+                return if is_out { Presence::Abstains } else { Presence::Votes };
+            }
+            // The core needs seconds of silence to miss a peer. A closed link tells at once.
+            match (links.up_for(&validator.net_key), heard.contains(&id)) {
+                (Some(_), true) if doubtful.contains(&id) => Presence::Abstains,
+                (Some(_), true) => Presence::Votes,
+                (Some(linked), false) if linked >= FIRST_WORD => Presence::Mute,
+                (Some(_) | None, _) => Presence::Absent,
+            }
+        };
+        let validators = committee.topology().validators().map(|(id, it)| (id, presence(id, it))).collect();
+        Self { committee, validators }
+    }
+
+    fn those(&self, wanted: &'static [Presence]) -> impl Iterator<Item = ValidatorId> {
+        self.validators.iter().filter(|(_, presence)| wanted.contains(presence)).map(|(id, _)| *id)
+    }
+
+    pub(super) fn heard(&self) -> impl Iterator<Item = ValidatorId> {
+        self.those(&[Presence::Votes, Presence::Abstains])
+    }
+
+    pub(super) fn voting(&self) -> impl Iterator<Item = ValidatorId> {
+        self.those(&[Presence::Votes])
+    }
+
+    /// `None` if this node cannot tell, because it has no link to the validator.
+    pub(super) fn is_voting(&self, validator: ValidatorId) -> Option<bool> {
+        let (_, presence) = self.validators.iter().find(|(id, _)| *id == validator)?;
+        (*presence != Presence::Absent).then_some(*presence == Presence::Votes)
+    }
+
+    pub(super) fn is_quorum_heard(&self) -> bool {
+        self.committee.quorum().is_met_by(self.heard())
+    }
+
+    /// Why the validators that vote are not a quorum, or `None` if they are.
+    pub(super) fn shortage(&self) -> Option<Obstacle> {
+        if self.committee.quorum().is_met_by(self.voting()) {
+            return None;
+        }
+        Some(match self.is_quorum_heard() {
+            true => ObstacleKind::TooFewVote.because(self.too_few_vote()),
+            false => ObstacleKind::NoQuorum.because(self.too_few_heard()),
+        })
+    }
+
+    fn too_few_vote(&self) -> String {
+        format!(
+            "Of {} validators, {} must vote (the quorum), but {} lost their vote history, so no block can become \
+             final{}. Start any nodes that are down. If this persists, too many nodes were restored at once: stop all \
+             nodes and run `dgt rollback` on each, to a block that all of them have",
+            self.validators.len(),
+            self.committee.quorum().flat_quorum(),
+            names::list(self.committee.topology(), self.those(&[Presence::Abstains])),
+            self.missing(),
+        )
+    }
+
+    /// With several clusters, this also names those that are short of votes.
+    fn too_few_heard(&self) -> String {
+        let topology = self.committee.topology();
+        let heard: Vec<ValidatorId> = self.heard().collect();
+        let needed = self.committee.quorum().flat_quorum();
+        let until = match needed.saturating_sub(heard.len()) {
+            0 => "enough of them are back".to_owned(),
+            1 => "one more is back".to_owned(),
+            more => format!("{more} more are back"),
+        };
+        let lacking =
+            clusters::lacking(topology, |id| heard.contains(&id)).filter(|_| clusters::count(topology) > 1);
+        let lacking = lacking.map(|lacking| format!("; {lacking}")).unwrap_or_default();
+        format!(
+            "{} of {} validators are heard, but {needed} must vote (the quorum{lacking}): writes are refused until \
+             {until}; reads continue{}",
+            heard.len(),
+            self.validators.len(),
+            self.missing(),
+        )
+    }
+
+    /// Sentences to append to a message, which name the validators that are not heard.
+    fn missing(&self) -> String {
+        let named = |wanted| {
+            Some(names::list(self.committee.topology(), self.those(wanted))).filter(|list| !list.is_empty())
+        };
+        let absent = named(&[Presence::Absent]).map(|list| format!(". Missing: {list}"));
+        let mute = named(&[Presence::Mute])
+            .map(|list| format!(". Linked, but not voting: {list} (`dgt status` there says why)"));
+        absent.into_iter().chain(mute).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used, reason = "tests")]
+
+    use api::{Obstacle, ObstacleKind};
+    use consensus::Committee;
+    use ledger_types::topology::Cluster;
+    use ledger_types::{BlockId, Topology};
+
+    use super::Presence::{self, Absent, Abstains, Mute, Votes};
+    use super::Turnout;
+    use crate::testing;
+
+    /// The shortage among four validators, of which the last `split` are in a cluster of their own.
+    fn shortage(presences: [Presence; 4], split: usize) -> Option<Obstacle> {
+        let network = testing::network(4);
+        let mut clusters = network.topology.clusters().to_vec();
+        clusters[0].validators[3].name = "delta".to_owned();
+        let validators = clusters[0].validators.split_off(4 - split);
+        clusters.extend((split > 0).then(|| Cluster { name: "b".to_owned(), validators }));
+        let committee = Committee::new(network.lineage, 0, Topology::new(clusters).unwrap(), &BlockId::ZERO);
+        let validators = committee.topology().validators().map(|(id, _)| id).zip(presences).collect();
+        Turnout { committee: &committee, validators }.shortage()
+    }
+
+    #[test]
+    fn a_shortage_has_the_numbers_and_the_names() {
+        assert_eq!(shortage([Votes, Votes, Abstains, Votes], 0), None);
+        let detail = "2 of 4 validators are heard, but 3 must vote (the quorum): writes are refused until one more is \
+                      back; reads continue. Missing: c1-3. Linked, but not voting: delta (place c1-4) (`dgt status` \
+                      there says why)";
+        assert_eq!(shortage([Votes, Votes, Absent, Mute], 0), Some(ObstacleKind::NoQuorum.because(detail)));
+        let alone = shortage([Votes, Absent, Absent, Absent], 0).unwrap();
+        assert!(alone.detail.contains("until 2 more are back"), "{alone:?}");
+        let Obstacle { detail, kind } = shortage([Votes, Abstains, Mute, Votes], 0).unwrap();
+        assert_eq!(kind, ObstacleKind::TooFewVote);
+        assert!(detail.contains("but c1-2 lost their") && detail.contains("not voting: c1-3"), "{detail}");
+    }
+
+    #[test]
+    fn the_cluster_that_lacks_votes_is_named() {
+        let Obstacle { detail, .. } = shortage([Votes, Votes, Votes, Absent], 2).unwrap();
+        assert!(detail.contains("3 of 4") && detail.contains("b: 1 of 2 heard, 2 must vote"), "{detail}");
+    }
+}
