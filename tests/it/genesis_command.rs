@@ -114,6 +114,45 @@ fn members_create_a_network_from_their_public_key_files() {
 }
 
 #[test]
+fn a_member_sees_who_controls_the_network_of_a_file() {
+    let home = Home::new();
+    let members = create_members(&home, &["a", "b", "c"]);
+    let public = |file: &str| std::fs::read_to_string(home.scratch(file)).unwrap().trim().to_owned();
+    let [a, b] = ["a/keys/admin.pub", "b/keys/admin.pub"].map(public);
+    let check = |file: &str, arguments: &[&str]| {
+        let new = ["genesis", "new", "--out", file, "--member"].into_iter();
+        home.dgt(new.chain(members.iter().map(String::as_str)).chain(arguments.iter().copied())).ok();
+        (home.dgt(["genesis", "show", file]), home.dgt(["doctor", "--home", "b", "--network", file]).stdout)
+    };
+    let alone = "one admin key alone can change every setting";
+
+    let (fair, report) = check("fair.toml", &[]);
+    assert_eq!(shown(&fair.stdout, "threshold"), "2 of 3 admin keys must accept a change");
+    for line in ["validator   b at c1-2", &public("b/keys/vote.pub"), &format!("admin key   {b}")] {
+        assert!(fair.stdout.contains(line), "{line}: {fair:?}");
+    }
+    assert!(!fair.stderr.contains("admin key") && !report.contains("admin key"), "{fair:?} {report}");
+
+    let (seized, report) = check("seized.toml", &["--authorized-key", &a, "--approval-threshold", "1"]);
+    assert_eq!(shown(&seized.stdout, "admin key"), a);
+    assert!(seized.stderr.contains(alone), "{seized:?}");
+    assert!(report.contains(alone) && report.contains(&format!("{b}, has no vote")), "{report}");
+
+    let (all, _) = check("all.toml", &["--approval-threshold", "3"]);
+    assert!(all.stderr.contains("if one admin key is lost"), "{all:?}");
+
+    let other = format!(
+        "[settings]\nother = {{ \"dgt.container.admins\" = \"{a}\", \"dgt.dec.fawcet\" = \"1\\n\" }}"
+    );
+    let text = std::fs::read_to_string(home.scratch("fair.toml")).unwrap().replace("[settings]", &other);
+    std::fs::write(home.scratch("other.toml"), text).unwrap();
+    let other = home.dgt(["genesis", "show", "other.toml"]);
+    assert_eq!(shown(&other.stdout, "setting"), format!("dgt.container.admins = {a}"));
+    assert!(other.stdout.ends_with("fawcet = 1\\n\n"), "{other:?}");
+    assert!(other.stderr.contains("did you mean dgt.dec.faucet?"), "{other:?}");
+}
+
+#[test]
 fn a_time_in_seconds_is_refused() {
     let home = Home::new();
     home.dgt(["genesis", "new", "--home", "node", "--out", "network.toml"]).ok();

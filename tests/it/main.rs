@@ -50,6 +50,7 @@ mod partitions;
 mod power_loss;
 mod process;
 mod proposals;
+mod replays;
 mod replicas;
 mod rollback;
 mod samples;

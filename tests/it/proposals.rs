@@ -4,10 +4,18 @@ use std::ffi::OsStr;
 use std::path::Path;
 use std::process::Command;
 
+use serde_json::{Value, json};
 use tests::binary::{Ran, run};
 use tests::node::{Home, Node, Start};
 use tests::testnet::Testnet;
 use tests::{tools, workspace};
+
+/// Settings that protocol 3 rejects and earlier ones store, with the reason.
+const NEW_CHECKS: [(&str, &str); 3] = [
+    ("sawtooth.identity.allowed_keys=keys/admin.pub", "must list up to 100 public keys"),
+    ("dgt.protocol.before=2", "is read-only"),
+    ("dgt.topology.addresses={}", "is read-only"),
+];
 
 /// Runs `dgt proposal` against a node, by default with the node's own admin key.
 fn proposal(home: &Home, node: &Node, words: &[&str]) -> Ran {
@@ -36,6 +44,10 @@ fn key_file(home: &Home, name: &str) -> String {
 
 /// Starts a node in a new network whose settings can be changed by `keys`.
 fn governed(home: &Home, keys: &[&str], threshold: &str) -> Node {
+    governed_under("3", home, keys, threshold)
+}
+
+fn governed_under(protocol: &str, home: &Home, keys: &[&str], threshold: &str) -> Node {
     let folder = home.path();
     let file = home.scratch("network.toml");
     let mut new = home.command();
@@ -45,6 +57,8 @@ fn governed(home: &Home, keys: &[&str], threshold: &str) -> Node {
         new.args(["--authorized-key", key]);
     }
     run(&mut new).ok();
+    let text = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(&file, text.replace("protocol = 3", &format!("protocol = {protocol}"))).unwrap();
     Start::new(home).arg("--network").arg(&file).serve()
 }
 
@@ -69,6 +83,20 @@ fn a_mistyped_key_is_applied_with_a_warning() {
     for slip in ["protocol=3", "dgt_protocol=3", "dtg.protocol=3"] {
         assert!(warnings(slip).ends_with("; did you mean dgt.protocol?\n"), "{slip}");
     }
+    for (slip, meant) in [
+        ("sawtooth.settings.vote.approval_treshold=2", "sawtooth.settings.vote.approval_threshold"),
+        ("approval_threshold=2", "sawtooth.settings.vote.approval_threshold"),
+        ("sawtooth.identity.allowed_key=ab", "sawtooth.identity.allowed_keys"),
+    ] {
+        assert!(warnings(slip).ends_with(&format!("; did you mean {meant}?\n")), "{slip}");
+    }
+    assert!(
+        warnings("sawtooth.validator.block_validation_rules=NofX:1,intkey").contains("ignores the setting")
+    );
+    for (setting, reason) in NEW_CHECKS {
+        assert!(proposal(&home, &node, &["create", setting]).failed(1).contains(reason), "{setting}");
+    }
+    assert_eq!(warnings("sawtooth.publisher.max_batches_per_block=100"), "");
     assert_eq!(warnings("dgt.consensus.delta_max_ms=5000"), "");
     assert_eq!(warnings("example.colour=red"), "");
 }
@@ -134,7 +162,8 @@ fn with_a_threshold_of_two_the_second_vote_decides() {
     let id = create("a");
     assert_eq!(setting(&home, &node, "example.motto"), None);
     let listed = proposal(&home, &node, &["list", "--format", "csv"]).ok();
-    let row = format!("PROPOSAL_ID,KEY,VALUE,ACCEPT,REJECT,NEEDED\n{id},example.motto,a,1,0,2\n");
+    let headings = "PROPOSAL_ID,KEY,VALUE,ACCEPT,REJECT,NEEDED,PROPOSER,ACCEPTED_BY,REJECTED_BY";
+    let row = format!("{headings}\n{id},example.motto,a,1,0,2,{0},{0},\n", keys[0]);
     assert_eq!(listed.replace('\r', ""), row);
     assert!(!proposal(&home, &node, &["list", "--filter", "dgt."]).ok().contains("example"));
     let again = by("one", &["vote", &id, "accept"]).failed(1);
@@ -146,9 +175,82 @@ fn with_a_threshold_of_two_the_second_vote_decides() {
     assert!(by("three", &["vote", &id, "accept"]).failed(1).contains("no open proposal"));
 
     let id = create("b");
-    assert!(by("two", &["vote", &id, "reject"]).ok().contains("1 of 2 required votes"));
+    let said = by("two", &["vote", &id, "reject"]).ok();
+    assert!(
+        said.starts_with("voted to reject example.motto = b\n1 of 2 required votes, 1 against"),
+        "{said}"
+    );
+    let listed: Value = serde_json::from_str(&proposal(&home, &node, &["list", "-F", "json"]).ok()).unwrap();
+    assert_eq!(
+        [&listed[0]["accepted_by"], &listed[0]["rejected_by"]],
+        [&json!([keys[0]]), &json!([keys[1]])]
+    );
     assert_eq!(by("three", &["vote", &id, "reject"]).ok(), "rejected example.motto = b\n");
     assert_eq!(setting(&home, &node, "example.motto").as_deref(), Some("a"));
+    node.stop();
+}
+
+#[test]
+fn two_of_three_keys_can_always_decide() {
+    let home = Home::new();
+    let [a, b, lost, new] = ["a", "b", "lost", "new"].map(|name| keygen(&home, name, "secp256k1"));
+    let node = governed(&home, &[&a, &b, &lost], "2");
+    let by = |name: &str, words: &[&str]| {
+        proposal(&home, &node, &[words, &["--key", &key_file(&home, name)]].concat())
+    };
+    let create = |name: &str, settings: &[&str]| -> Vec<String> {
+        let said = by(name, &[&["create"], settings].concat()).ok();
+        let commands = said.lines().filter_map(|line| line.strip_prefix("  dgt proposal vote "));
+        commands.map(|rest| rest[..64].to_owned()).collect()
+    };
+    let keys = |keys: &[&str]| format!("sawtooth.settings.vote.authorized_keys={}", keys.join(","));
+
+    let with_lost = create("a", &[&keys(&[&a, &b, &lost, &new])]).remove(0);
+    let others = create("a", &["example.motto=a"; 31]);
+    let without_lost = create("b", &[&keys(&[&a, &b])]).remove(0);
+    assert!(by("a", &["create", "example.colour=red"]).failed(1).contains("of one key may be at most 32"));
+
+    assert!(
+        by("b", &["withdraw", &others[0]]).failed(1).contains("not authorized to withdraw this proposal")
+    );
+    assert_eq!(by("a", &["withdraw", &others[0]]).ok(), "withdrew example.motto = a\n");
+    assert_eq!(by("a", &["vote", &others[1], "reject"]).ok(), "withdrew example.motto = a\n");
+    by("b", &["vote", &others[2], "reject"]).ok();
+    let changed = by("b", &["vote", &others[2], "accept"]).ok();
+    assert!(changed.starts_with("applied example.motto = a\n"), "{changed}");
+    assert_eq!(changed.matches("closed the outdated proposal").count(), 28);
+
+    let removed = by("a", &["vote", &without_lost, "accept"]);
+    assert_eq!(removed.stderr, format!("note: the proposal removes the admin key {lost}\n"));
+    assert!(removed.ok().ends_with(&format!("closed the outdated proposal {with_lost}\n")));
+    assert!(by("b", &["vote", &with_lost, "accept"]).failed(1).contains("no open proposal"));
+    node.stop();
+}
+
+#[test]
+fn a_network_with_protocol_2_is_told_what_needs_protocol_3() {
+    let home = Home::new();
+    let keys = ["a", "b", "c"].map(|name| keygen(&home, name, "secp256k1"));
+    let node = governed_under("2", &home, &keys.each_ref().map(String::as_str), "2");
+    let by = |name: &str, words: &[&str]| {
+        proposal(&home, &node, &[words, &["--key", &key_file(&home, name)]].concat())
+    };
+    let id_in = |said: String| said.split_whitespace().rev().nth(1).unwrap().to_owned();
+    for (setting, reason) in NEW_CHECKS {
+        let ran = by("a", &["create", setting]);
+        assert!(ran.stderr.contains(reason) && ran.stderr.contains("protocol 2 does not check"), "{ran:?}");
+        ran.ok();
+    }
+    let many = by("a", &[&["create"][..], &["example.motto=a"; 21]].concat());
+    assert!(many.stderr.contains("24 of at most 32 proposals"), "{many:?}");
+    let id = id_in(many.ok());
+    by("b", &["vote", &id, "reject"]).ok();
+    for (name, words) in [("a", &["withdraw", &id][..]), ("b", &["vote", &id, "accept"])] {
+        let refusal = by(name, words).failed(1);
+        assert!(refusal.contains("needs dgt.protocol 3, but the network runs 2"), "{refusal}");
+    }
+    by("b", &["vote", &id_in(by("a", &["create", "dgt.protocol=3"]).ok()), "accept"]).ok();
+    assert_eq!(by("a", &["withdraw", &id]).ok(), "withdrew example.motto = a\n");
     node.stop();
 }
 
@@ -188,7 +290,9 @@ fn a_node_stops_before_the_first_block_of_an_unsupported_protocol() {
     let refused = proposal(&home, &node, &["create", "dgt.protocol=5", "--force"]).failed(1);
     assert_eq!(refused, "error: rejected: dgt.protocol is 3 and can only be raised to 4\n");
     // The node may stop before it reports the outcome of the vote.
-    proposal(&home, &node, &["create", "dgt.protocol=4", "--force"]);
+    let voted = proposal(&home, &node, &["create", "dgt.protocol=4", "--force"]);
+    let is_explained = voted.stderr.contains("a node that does not support dgt.protocol=4 stops");
+    assert!(is_explained || voted.stdout == "applied dgt.protocol = 4\n", "{voted:?}");
     let words = "the network's setting dgt.protocol is 4, but this dgt supports only up to 3: install a newer version";
     let ended = node.await_end();
     assert_eq!(ended.code, Some(1), "{ended:?}");

@@ -101,6 +101,9 @@ impl Execution<'_> {
         if self.scope.rules.protocol < Protocol::V2 {
             self.check_dependencies(earlier, transaction)?;
         }
+        if let Some(message) = self.scope.foreign(self.before.past, transaction)? {
+            return Err(Invalid::new(RejectionReason::Family, message).into());
+        }
         let header = &transaction.header;
         let name = header.family_name.as_str();
         let version = header.family_version.as_str();

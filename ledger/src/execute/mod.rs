@@ -9,6 +9,7 @@ mod context;
 mod effects;
 mod executed;
 mod executor;
+mod network;
 mod plan;
 mod rules;
 mod scope;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use ledger_types::{Address, BatchId, BlockHeader, Hash, TransactionId, setting};
+use ledger_types::{Address, BatchId, BlockHeader, Hash, NetworkId, TransactionId, setting};
 
 use super::Executed;
 use crate::index::{ChainPosition as _, Id, Places};
@@ -110,6 +110,14 @@ impl<'a> Past<'a> {
             (None, Some(height)) => self.parent.reader.header(height),
             (None, None) => Ok(None),
         }
+    }
+
+    /// The id that the network had before any rollback; `None` for genesis.
+    pub(super) fn first_network_id(&self) -> Result<Option<NetworkId>, StoreError> {
+        Ok(match self.parent.base_height {
+            Some(_) => self.parent.reader.header(0)?.map(|first| first.network_id),
+            None => self.parent.layers.last().map(|first| first.header().network_id),
+        })
     }
 
     /// The committed state, for reads at or below the base height.

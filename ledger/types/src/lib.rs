@@ -16,6 +16,7 @@ pub mod identity;
 pub mod ids;
 pub mod limits;
 pub mod lineage;
+pub mod nonce;
 pub mod protocol;
 pub mod quorum;
 pub mod receipt;

@@ -18,6 +18,12 @@ pub enum Protocol {
     V2,
     /// Adds to V2:
     /// - limits on the steps of a batch and of a block, and a limit on a batch's writes that depends on its size.
+    /// - [nonces](crate::nonce) that name the only network on which a transaction is valid. After a rollback, governance
+    ///   transactions must name it, and earlier declarations of readiness are void.
+    /// - changed votes on settings, and withdrawn proposals. Each key has its own room for open proposals, and a
+    ///   proposal closes when its setting changes or its proposer is no longer authorized.
+    /// - checks that `sawtooth.identity.allowed_keys` lists public keys, and that no key below `dgt.protocol` or
+    ///   `dgt.topology` is set.
     V3,
 }
 

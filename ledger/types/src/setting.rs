@@ -42,8 +42,13 @@ pub const TOPOLOGY: &str = "dgt.topology";
 /// A JSON map from validator name to `HOST:PORT`. This entry is stored at the same state address as [`TOPOLOGY`].
 pub const TOPOLOGY_ADDRESSES: &str = "dgt.topology.addresses";
 
-/// The `dgt.*` settings that members can vote on.
-pub const DGT_KEYS: [&str; 9] = [
+/// The settings that dgt reads and members can vote on.
+pub const VOTED_KEYS: [&str; 14] = [
+    AUTHORIZED_KEYS,
+    APPROVAL_THRESHOLD,
+    crate::identity::ALLOWED_KEYS,
+    MAX_BATCHES_PER_BLOCK,
+    TRANSACTION_FAMILIES,
     BLOCK_MAX_BYTES,
     DELTA0_MS,
     DELTA_MAX_MS,

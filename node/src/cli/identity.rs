@@ -20,7 +20,7 @@ use super::item::bytes_at;
 use super::output::{Cell, Column, List, ListStyle, Row};
 use super::pages::{Window, read_list};
 use super::settings::read_setting;
-use super::submit;
+use super::{governance, submit};
 
 const POLICY_COLUMNS: &[Column] = &[
     Column { key: "policy", heading: "POLICY" },
@@ -132,7 +132,7 @@ impl Signing {
     fn submit(&self, out: &mut dyn Write, connection: &Connection, payload: &Payload) -> Result<()> {
         require_protocol(connection)?;
         let key = self.key.among(&allowed_keys(connection)?, "change policies and roles")?;
-        let batch = txfamilies::sign_batch(&key, &[payload.transaction().with_nonce(submit::nonce()?)]);
+        let batch = governance::sign(connection, &key, [payload.transaction()])?;
         let id = batch.header_signature.clone();
         submit::submit(connection, vec![batch])?;
         submit::report(out, connection, &[id], Duration::from_secs(self.wait))

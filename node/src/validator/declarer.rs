@@ -8,7 +8,7 @@ use api::{Transition, TransitionStage};
 use consensus::{Duty, Quorum};
 use ledger::store::StoreError;
 use ledger_types::topology::Validator;
-use ledger_types::{Batch, BatchId, Topology, ValidatorId};
+use ledger_types::{Batch, BatchId, Topology, ValidatorId, nonce};
 use txfamilies::sign_batch;
 use txfamilies::topology::{AgreedChange, Declaration, Membership, newcomers};
 
@@ -102,10 +102,11 @@ impl Declarer {
             }
         }
         // The random nonce ensures that no earlier process has signed the same batch.
-        let nonce = getrandom::u64()
+        let random = getrandom::u64()
             .map_err(|error| anyhow!("the system's random number generator failed: {error}"))?;
         let ready = Declaration::Ready { change: agreed.id.clone(), until_ms: wall_ms() + VALID_MS };
-        let batch = sign_batch(&key.private, &[ready.transaction().with_nonce(nonce.to_string())]);
+        let nonce = nonce::naming(term.get().committee.network_id(), random);
+        let batch = sign_batch(&key.private, &[ready.transaction().with_nonce(nonce)]);
         let batch = Batch::from_proto(batch)?.verify()?;
         self.sent.insert(agreed.id.clone(), SentDeclaration { batch: batch.id, at: Instant::now() });
         let refusal = context.client_admission(term).admit_own(batch).err();

@@ -3,21 +3,27 @@
 use std::process::Command;
 
 use ledger_types::signature::Curve;
-use tests::binary::run;
+use tests::binary::{Ran, run};
 use tests::load::{key, set};
 use tests::tools;
 use txfamilies::sign_batch;
 
 use crate::cli_commands::site::Site;
 
-/// The lines that a command prints in a terminal of 80 columns.
-fn lines(site: &Site, arguments: &str) -> Vec<String> {
+/// Runs a command in a terminal of 80 columns, in which the user types `typed`.
+fn in_terminal(site: &Site, arguments: &str, typed: &str) -> Ran {
     tools::require("script");
     let line = format!("stty cols 80 rows 24; exec {} {arguments}", tests::binary::dgt().display());
+    let input = site.home.scratch("typed");
+    std::fs::write(&input, typed).unwrap();
     let mut script = Command::new("script");
     script.args(["--quiet", "--return", "--command", &line, "/dev/null"]);
-    let printed = run(script.env("DGT_API_URL", site.client().url()).stdin(std::process::Stdio::null())).ok();
-    printed.lines().map(|line| line.trim_end().to_owned()).collect()
+    run(script.env("DGT_API_URL", site.client().url()).stdin(std::fs::File::open(input).unwrap()))
+}
+
+/// The lines that a command prints in a terminal.
+fn lines(site: &Site, arguments: &str) -> Vec<String> {
+    in_terminal(site, arguments, "").ok().lines().map(|line| line.trim_end().to_owned()).collect()
 }
 
 #[test]
@@ -58,4 +64,27 @@ fn a_terminal_shows_one_line_for_each_of_the_newest_items() {
 #[ignore = "needs script"]
 fn a_terminal_shows_the_state_of_the_network_above_its_validators() {
     assert_eq!(lines(&Site::new(), "topology show")[0], "STABLE, 0 more may fail; 1 of 1 validators heard");
+}
+
+#[test]
+#[ignore = "needs script"]
+fn a_person_is_asked_about_a_mistyped_setting_and_sees_who_has_voted() {
+    let site = Site::new();
+    let home = site.home.path();
+    let create = |settings: &str, typed: &str| {
+        in_terminal(&site, &format!("proposal create {settings} --home {}", home.display()), typed)
+    };
+    let slip = "sawtooth.settings.vote.approval_treshold=2";
+    let declined = create(slip, "\n");
+    assert!(declined.code == Some(1) && declined.stdout.contains("anyway? [y/N]"), "{declined:?}");
+    assert!(!site.ok(&["settings", "list"]).contains("treshold"));
+    assert!(create(slip, "y\n").ok().contains("applied"));
+
+    let admin = std::fs::read_to_string(home.join("keys/admin.pub")).unwrap();
+    let keys = format!("{},{}", admin.trim(), key(Curve::Ed25519, "other").public_key());
+    let vote = "sawtooth.settings.vote";
+    create(&format!("{vote}.authorized_keys={keys} {vote}.approval_threshold=2 example.motto=a"), "").ok();
+    let listed = lines(&site, "proposal list");
+    assert_eq!(listed.last(), Some(&format!("  proposed by {}", admin.trim())), "{listed:?}");
+    assert!(listed.iter().all(|line| line.len() <= 80), "{listed:?}");
 }

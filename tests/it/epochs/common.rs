@@ -3,7 +3,7 @@ use std::path::{Path, PathBuf};
 use data_encoding::HEXLOWER;
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
-use ledger_types::{BlockHeader, PrivateKey, VoteKey};
+use ledger_types::{BlockHeader, PrivateKey, VoteKey, nonce};
 use serde_json::{Value, json};
 use tests::binary::{Ran, run};
 use tests::client::Client;
@@ -62,8 +62,10 @@ pub(crate) fn rotate(home: &Home, client: &Client, name: &str) {
     std::fs::write(keys.join("new"), HEXLOWER.encode(new.secret_bytes())).unwrap();
     std::fs::rename(keys.join("new"), keys.join("vote.next.priv")).unwrap();
     let public = |key: &PrivateKey| key.public_key().to_string().parse::<VoteKey>().unwrap();
-    let proof = new.sign(&Declaration::rotation_bytes(network_id(client).parse().unwrap(), public(&old)));
-    client.commit(&sign_batch(&old, &[Declaration::Rotate { vote_key: public(&new), proof }.transaction()]));
+    let network = network_id(client).parse().unwrap();
+    let proof = new.sign(&Declaration::rotation_bytes(network, public(&old)));
+    let rotation = Declaration::Rotate { vote_key: public(&new), proof }.transaction();
+    client.commit(&sign_batch(&old, &[rotation.with_nonce(nonce::naming(network, ""))]));
     wait_epoch(client, next);
 }
 

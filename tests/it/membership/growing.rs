@@ -74,6 +74,7 @@ fn a_refused_join_writes_nothing_and_a_repeated_one_keeps_keys_and_settings() {
         assert!(!home.path().exists(), "{line}");
     }
     let first = dgt(&network, &format!("{join} --block {}", network.client(0).head().id)).ok();
+    assert_says(&first, "For a vote on settings, create a key");
     let settings = home.path().join("etc/dgt.toml");
     std::fs::write(&settings, "[store]\ncheck_mib = 7\n").unwrap();
     assert_eq!(dgt(&network, &join).ok(), first);

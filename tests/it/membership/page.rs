@@ -66,6 +66,7 @@ fn a_reader_adds_a_fifth_node_rotates_its_key_and_removes_another() {
     let [remove, status] = recipe("Removing a node").map(with_ports);
     let removed = dgt(&network, &remove).ok();
     assert_says(&removed, "c1: c1-1, (vacant), c1-3, c1-4, c1-5");
+    assert_says(&removed, "admin key can still propose and vote");
     assert_says(&wait_for_words(&network, &status, "leaving    done"), "switched off");
     assert_healthy(&network, "net/dgt_clust/c1/dgt2");
     network.stop(1);

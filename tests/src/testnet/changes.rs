@@ -6,9 +6,9 @@ use std::path::Path;
 use data_encoding::HEXLOWER;
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
-use ledger_types::{PrivateKey, PublicKey, ValidatorId, setting};
+use ledger_types::{PrivateKey, PublicKey, ValidatorId, nonce, setting};
 use txfamilies::topology::{ChangeStep, Declaration, TopologyChange};
-use txfamilies::{settings, sign_batch};
+use txfamilies::{UnsignedTransaction, settings, sign_batch};
 
 use super::{FOLDER, PORTS_PER_NODE, Seat, Testnet, free_ports};
 use crate::load::key;
@@ -55,7 +55,7 @@ impl Testnet {
     pub fn proposal(&self, steps: Vec<ChangeStep>, force: bool) -> proto::Batch {
         let change = TopologyChange { steps, force }.to_json();
         let nonce = self.epoch(0).to_string();
-        sign_batch(&self.admin_key(), &[settings::propose(setting::TOPOLOGY, &change, &nonce)])
+        self.sign_named(0, &self.admin_key(), settings::propose(setting::TOPOLOGY, &change, &nonce))
     }
 
     /// Creates a node's next vote key, and returns a batch that switches the node to that key.
@@ -63,7 +63,12 @@ impl Testnet {
         let old = read_key(&self.home(index).path().join("keys/vote"));
         let new = self.make_key(index, "vote.next");
         let proof = new.sign(&Declaration::rotation_bytes(self.lineage(index).current(), public(&old)));
-        sign_batch(&old, &[Declaration::Rotate { vote_key: public(&new), proof }.transaction()])
+        self.sign_named(index, &old, Declaration::Rotate { vote_key: public(&new), proof }.transaction())
+    }
+
+    /// Signs a transaction that names a node's network, as governance must after a rollback.
+    fn sign_named(&self, index: usize, key: &PrivateKey, transaction: UnsignedTransaction) -> proto::Batch {
+        sign_batch(key, &[transaction.with_nonce(nonce::naming(self.lineage(index).current(), ""))])
     }
 
     pub fn epoch(&self, index: usize) -> u64 {

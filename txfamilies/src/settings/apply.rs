@@ -1,8 +1,9 @@
 //! Applies proposals and votes, after checking that the signer is authorized.
 
-use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
+use bytes::Bytes;
+use ledger_types::family::{ApplyError, Context, ContextError, FamilyDescription, TransactionFamily};
 use ledger_types::proto::families::SettingProposal;
-use ledger_types::{Transaction, setting};
+use ledger_types::{Protocol, Transaction, setting};
 
 use super::ballot::{OpenProposals, Outcome};
 use super::electorate::Electorate;
@@ -10,6 +11,9 @@ use super::entries;
 use super::payload::Payload;
 use super::values::is_topology_change;
 use crate::topology;
+
+/// The event for a proposal that the change of a setting has closed. Its attribute is the proposal's id.
+pub const CLOSED_EVENT: &str = "settings/closed";
 
 #[derive(Clone, Copy, Debug)]
 pub struct SettingsFamily;
@@ -47,20 +51,24 @@ fn propose(
     electorate.check_change(context, &proposal.setting, &proposal.value)?;
     if electorate.threshold > 1 {
         let mut ballot = OpenProposals::read(context)?;
-        ballot.open(id, proposal, proposer)?;
+        ballot.open(id, proposal, proposer, electorate)?;
         return ballot.write(context);
     }
     enact(context, &id, &proposal)?;
-    if proposal.setting != setting::AUTHORIZED_KEYS {
+    let are_keys_new = proposal.setting == setting::AUTHORIZED_KEYS;
+    if !are_keys_new && context.protocol() < Protocol::V3 {
         return Ok(());
     }
-    // The authorized keys have changed, so update the open proposals. No proposal is opened while the threshold is 1,
-    // but some may remain from when it was higher.
-    let mut ballot = OpenProposals::read(context)?;
+    // No proposal is opened while the threshold is 1, but some may remain from when it was higher.
+    let mut ballot = match OpenProposals::read(context) {
+        // Sawtooth does not require a client to declare their address while the threshold is 1.
+        Err(ApplyError::Context(ContextError::GetUnauthorized(_))) if !are_keys_new => return Ok(()),
+        read => read?,
+    };
     if ballot.is_empty() {
         return Ok(());
     }
-    ballot.adopt(&Electorate::read(context)?);
+    follow(context, &mut ballot, &proposal.setting)?;
     ballot.write(context)
 }
 
@@ -77,11 +85,20 @@ fn vote(
         // Check again: the keys, the threshold and the settings may have changed since the proposal was made.
         electorate.check_change(context, &proposal.setting, &proposal.value)?;
         enact(context, proposal_id, &proposal)?;
-        if proposal.setting == setting::AUTHORIZED_KEYS {
-            ballot.adopt(&Electorate::read(context)?);
-        }
+        follow(context, &mut ballot, &proposal.setting)?;
     }
     ballot.write(context)
+}
+
+/// Updates the open proposals after a setting has changed.
+fn follow(context: &mut dyn Context, ballot: &mut OpenProposals, key: &str) -> Result<(), ApplyError> {
+    if key != setting::AUTHORIZED_KEYS && context.protocol() < Protocol::V3 {
+        return Ok(());
+    }
+    for id in ballot.follow(key, &Electorate::read(context)?) {
+        context.add_event(CLOSED_EVENT, vec![("proposal".to_owned(), id)], Bytes::new())?;
+    }
+    Ok(())
 }
 
 fn enact(context: &mut dyn Context, id: &str, proposal: &SettingProposal) -> Result<(), ApplyError> {

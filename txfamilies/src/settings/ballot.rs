@@ -1,33 +1,27 @@
 //! Open proposals and the votes on them. The setting `sawtooth.settings.vote.proposals` stores them as a
 //! `SettingCandidates` message in base64.
 //!
-//! The total size of the open proposals is limited so that there is always room for another vote. Otherwise one
-//! authorized key could fill the setting that stores them, and no proposal could ever be decided again.
+//! The first vote on a proposal is its proposer's.
 
 use data_encoding::BASE64;
 use ledger_types::family::{ApplyError, Context};
 use ledger_types::proto::families::setting_candidate::VoteRecord;
 use ledger_types::proto::families::setting_vote::Vote;
 use ledger_types::proto::families::{SettingCandidate, SettingCandidates, SettingProposal};
-use ledger_types::setting;
+use ledger_types::{Protocol, setting};
 use prost::Message as _;
 
 use super::electorate::Electorate;
 use super::entries;
-
-/// The maximum number of proposals that can be open at the same time.
-pub const OPEN_PROPOSALS: usize = 32;
-/// The size limit for open proposals and their votes. It is checked only when a proposal is added, so later votes may
-/// push the size past it. Even with 100 votes on each of 32 proposals, the stored value stays below two thirds of the
-/// limit for a state value.
-pub const OPEN_PROPOSALS_BYTES: usize = 256 * 1024;
+use super::room::{self, Shares};
 
 /// The result of a vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
     /// The votes to accept have reached the threshold.
     Accepted,
-    /// The votes to reject have reached the threshold, or all keys have voted without reaching a decision.
+    /// The votes to reject have reached the threshold, all keys have voted without reaching a decision, or the proposer
+    /// has withdrawn the proposal.
     Closed,
     /// More votes are needed.
     Open,
@@ -40,20 +34,24 @@ pub fn decode_candidates(value: &str) -> Result<SettingCandidates, ApplyError> {
     SettingCandidates::decode(bytes.as_slice()).map_err(|_| unreadable())
 }
 
-pub(super) struct OpenProposals(SettingCandidates);
+pub(super) struct OpenProposals {
+    stored: SettingCandidates,
+    protocol: Protocol,
+}
 
 impl OpenProposals {
     pub(super) fn read(context: &mut dyn Context) -> Result<Self, ApplyError> {
         let value = entries::read(context, setting::PROPOSALS)?;
-        value.map_or_else(|| Ok(SettingCandidates::default()), |value| decode_candidates(&value)).map(Self)
+        let stored = value.as_deref().map(decode_candidates).transpose()?.unwrap_or_default();
+        Ok(Self { stored, protocol: context.protocol() })
     }
 
     pub(super) fn write(&self, context: &mut dyn Context) -> Result<(), ApplyError> {
-        entries::write(context, setting::PROPOSALS, &BASE64.encode(&self.0.encode_to_vec()))
+        entries::write(context, setting::PROPOSALS, &BASE64.encode(&self.stored.encode_to_vec()))
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.0.candidates.is_empty()
+        self.stored.candidates.is_empty()
     }
 
     /// Adds a proposal and records its proposer's vote to accept it.
@@ -62,21 +60,23 @@ impl OpenProposals {
         id: String,
         proposal: SettingProposal,
         proposer: &str,
+        electorate: &Electorate,
     ) -> Result<(), ApplyError> {
-        if self.0.candidates.iter().any(|candidate| candidate.proposal_id == id) {
+        let candidates = &mut self.stored.candidates;
+        if candidates.iter().any(|candidate| candidate.proposal_id == id) {
             return Err(ApplyError::invalid(format!("Duplicate proposal for \"{}\"", proposal.setting)));
         }
         let votes = vec![record(proposer, true)];
-        self.0.candidates.push(SettingCandidate { proposal_id: id, proposal: Some(proposal), votes });
-        if self.0.candidates.len() > OPEN_PROPOSALS || self.0.encoded_len() > OPEN_PROPOSALS_BYTES {
-            return Err(ApplyError::invalid(format!(
-                "open proposals may be at most {OPEN_PROPOSALS} and {OPEN_PROPOSALS_BYTES} bytes"
-            )));
+        candidates.push(SettingCandidate { proposal_id: id, proposal: Some(proposal), votes });
+        if self.protocol < Protocol::V3 {
+            return room::check_total(&self.stored);
         }
-        Ok(())
+        let mut shares = Shares::of(electorate);
+        let mut own = candidates.iter().filter(|candidate| proposer_of(candidate) == Some(proposer));
+        own.try_for_each(|candidate| shares.take(proposer, candidate))
     }
 
-    /// Adds a vote, and removes the proposal if it is now decided. Returns the proposal in either case.
+    /// Records a vote, and removes the proposal if it is now decided. Returns the proposal in either case.
     pub(super) fn vote(
         &mut self,
         id: &str,
@@ -84,32 +84,61 @@ impl OpenProposals {
         accept: bool,
         electorate: &Electorate,
     ) -> Result<(Outcome, SettingProposal), ApplyError> {
-        let candidates = &mut self.0.candidates;
+        let can_change = self.protocol >= Protocol::V3;
+        let candidates = &mut self.stored.candidates;
         let place = candidates
             .iter()
             .position(|candidate| candidate.proposal_id == id)
             .ok_or_else(|| ApplyError::invalid(format!("Proposal \"{id}\" does not exist")))?;
-        let votes = &mut candidates[place].votes;
-        if votes.iter().any(|vote| vote.public_key == voter) {
-            return Err(ApplyError::invalid(format!("\"{voter}\" already has voted")));
+        let candidate = &mut candidates[place];
+        let is_withdrawn = can_change && !accept && proposer_of(candidate) == Some(voter);
+        let vote = record(voter, accept);
+        match candidate.votes.iter_mut().find(|earlier| earlier.public_key == voter) {
+            None => candidate.votes.push(vote),
+            Some(earlier) if is_withdrawn || (can_change && *earlier != vote) => *earlier = vote,
+            Some(_) => return Err(ApplyError::invalid(format!("\"{voter}\" already has voted"))),
         }
-        votes.push(record(voter, accept));
-        let outcome = tally(votes, electorate);
-        let proposal = candidates[place].proposal.clone().unwrap_or_default();
+        let outcome = if is_withdrawn { Outcome::Closed } else { tally(&candidate.votes, electorate) };
+        let proposal = candidate.proposal.clone().unwrap_or_default();
         if outcome != Outcome::Open {
             candidates.remove(place);
         }
         Ok((outcome, proposal))
     }
 
-    /// Updates the open proposals after the authorized keys have changed. Removes votes from keys that are no longer
-    /// authorized, then closes proposals on which every authorized key has voted.
-    pub(super) fn adopt(&mut self, electorate: &Electorate) {
-        for candidate in &mut self.0.candidates {
-            candidate.votes.retain(|vote| electorate.is_member(&vote.public_key));
+    /// Updates the open proposals after the setting `key` has changed. `electorate` is the one after that change.
+    /// Returns the ids of the proposals that are closed by rules of protocol 3.
+    pub(super) fn follow(&mut self, key: &str, electorate: &Electorate) -> Vec<String> {
+        let are_keys_new = key == setting::AUTHORIZED_KEYS;
+        let candidates = &mut self.stored.candidates;
+        let mut closed = Vec::new();
+        if self.protocol >= Protocol::V3 {
+            let mut shares = Shares::of(electorate);
+            let mut is_outdated = |candidate: &SettingCandidate| {
+                // Accepting the other proposal would silently undo this change. Proposals for the topology are exempt:
+                // they name their steps, and do not replace a value.
+                let is_same = |other: &SettingProposal| other.setting == key && key != setting::TOPOLOGY;
+                let mut has_room = |proposer: &str| {
+                    electorate.is_member(proposer) && shares.take(proposer, candidate).is_ok()
+                };
+                candidate.proposal.as_ref().is_some_and(is_same)
+                    || (are_keys_new && !proposer_of(candidate).is_some_and(&mut has_room))
+            };
+            closed.extend(candidates.extract_if(.., |it| is_outdated(it)).map(|it| it.proposal_id));
         }
-        self.0.candidates.retain(|candidate| candidate.votes.len() < electorate.keys.len());
+        if are_keys_new {
+            for candidate in &mut *candidates {
+                candidate.votes.retain(|vote| electorate.is_member(&vote.public_key));
+            }
+            candidates.retain(|candidate| candidate.votes.len() < electorate.keys.len());
+        }
+        closed
     }
+}
+
+/// The key that can withdraw a proposal. If a proposer lost its vote before protocol 3, the next voter takes its place.
+pub fn proposer_of(candidate: &SettingCandidate) -> Option<&str> {
+    candidate.votes.first().map(|vote| vote.public_key.as_str())
 }
 
 fn record(voter: &str, accept: bool) -> VoteRecord {
@@ -132,23 +161,30 @@ fn tally(votes: &[VoteRecord], electorate: &Electorate) -> Outcome {
 #[cfg(test)]
 mod tests {
     use data_encoding::BASE64;
-    use ledger_types::limits;
     use ledger_types::proto::families::SettingProposal;
+    use ledger_types::{Protocol, limits, setting};
     use prost::Message as _;
 
-    use super::{OPEN_PROPOSALS, OPEN_PROPOSALS_BYTES, OpenProposals, Outcome, SettingCandidates};
-    use crate::settings::AUTHORIZED_KEYS_MAX;
+    use super::{OpenProposals, Outcome, SettingCandidates};
     use crate::settings::electorate::Electorate;
+    use crate::settings::{AUTHORIZED_KEYS_MAX, OPEN_PROPOSALS, OPEN_PROPOSALS_BYTES};
+
+    fn keys(count: usize) -> Vec<String> {
+        (0..count).map(|n| format!("{n:066}")).collect()
+    }
+
+    fn stored_bytes(ballot: &OpenProposals) -> usize {
+        BASE64.encode_len(ballot.stored.encoded_len())
+    }
 
     #[test]
     fn the_largest_ballot_fits_into_a_state_value() {
-        let keys: Vec<String> = (0..AUTHORIZED_KEYS_MAX).map(|n| format!("{n:066}")).collect();
-        let electorate = Electorate { threshold: keys.len(), keys };
-        let mut ballot = OpenProposals(SettingCandidates::default());
+        let electorate = Electorate { threshold: AUTHORIZED_KEYS_MAX, keys: keys(AUTHORIZED_KEYS_MAX) };
+        let mut ballot = OpenProposals { stored: SettingCandidates::default(), protocol: Protocol::V2 };
         for n in 0..OPEN_PROPOSALS {
             let value = "v".repeat(OPEN_PROPOSALS_BYTES / OPEN_PROPOSALS - 200);
             let proposal = SettingProposal { setting: "a".into(), value, nonce: String::new() };
-            ballot.open(format!("{n:064}"), proposal, &electorate.keys[0]).unwrap();
+            ballot.open(format!("{n:064}"), proposal, &electorate.keys[0], &electorate).unwrap();
         }
         for n in 0..OPEN_PROPOSALS {
             for voter in &electorate.keys[1..AUTHORIZED_KEYS_MAX - 1] {
@@ -156,7 +192,41 @@ mod tests {
                 assert_eq!(outcome, Outcome::Open);
             }
         }
-        let stored = BASE64.encode_len(ballot.0.encoded_len());
+        let stored = stored_bytes(&ballot);
         assert!(stored < limits::STATE_VALUE_BYTES / 3 * 2, "{stored}");
+    }
+
+    #[test]
+    fn a_minority_that_fills_its_room_leaves_room_to_replace_the_keys() {
+        for count in [3, 10, 40, 41, 70, AUTHORIZED_KEYS_MAX] {
+            let electorate = Electorate { threshold: count / 2 + 1, keys: keys(count) };
+            let (majority, minority) = electorate.keys.split_at(electorate.threshold);
+            let mut ballot = OpenProposals { stored: SettingCandidates::default(), protocol: Protocol::V3 };
+            let mut ids = (0..).map(|n| format!("{n:064}"));
+            for proposer in minority {
+                for bytes in (0..18).rev().map(|bits| 1 << bits) {
+                    let id = ids.next().unwrap();
+                    let proposal = SettingProposal { value: "v".repeat(bytes), ..SettingProposal::default() };
+                    if ballot.open(id.clone(), proposal, proposer, &electorate).is_err() {
+                        ballot.stored.candidates.pop();
+                        continue;
+                    }
+                    for voter in minority.iter().filter(|voter| *voter != proposer) {
+                        ballot.vote(&id, voter, true, &electorate).unwrap();
+                    }
+                }
+            }
+            let id = ids.next().unwrap();
+            let value = keys(AUTHORIZED_KEYS_MAX).join(",");
+            let proposal =
+                SettingProposal { setting: setting::AUTHORIZED_KEYS.into(), value, nonce: id.clone() };
+            ballot.open(id.clone(), proposal, &majority[0], &electorate).unwrap();
+            let mut outcome = Outcome::Open;
+            for voter in &majority[1..] {
+                assert!(stored_bytes(&ballot) < limits::STATE_VALUE_BYTES / 10 * 9, "{count} keys");
+                (outcome, _) = ballot.vote(&id, voter, true, &electorate).unwrap();
+            }
+            assert_eq!(outcome, Outcome::Accepted, "{count} keys");
+        }
     }
 }

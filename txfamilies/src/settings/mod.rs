@@ -7,6 +7,8 @@
 //!   effect when the votes to reject reach the threshold, or when every key has voted.
 //! - A key that is no longer authorized loses its votes. A proposal on which every remaining key has voted is then
 //!   closed.
+//! - From protocol 3 on, a key can change its vote, and a proposer's vote to reject withdraws the proposal. A proposal
+//!   is also closed when its setting changes, and when its proposer is no longer authorized.
 //! - A value is rejected if it would halt the chain or leave nobody able to change settings. This is checked both when
 //!   the value is proposed and when it is about to take effect.
 
@@ -15,13 +17,16 @@ mod ballot;
 mod electorate;
 mod entries;
 mod payload;
+mod room;
 mod values;
 
 // The ledger defines the addresses of settings, because it also reads settings.
 pub use ledger_types::setting::{NAMESPACE, address};
 
-pub use apply::SettingsFamily;
-pub use ballot::{OPEN_PROPOSALS, OPEN_PROPOSALS_BYTES, decode_candidates};
+pub use apply::{CLOSED_EVENT, SettingsFamily};
+pub use ballot::{decode_candidates, proposer_of};
 pub use payload::{Payload, proposal_id, propose, vote};
-pub(crate) use values::authorized_keys;
-pub use values::{ALGORITHM_NAME, ALGORITHM_VERSION, AUTHORIZED_KEYS_MAX, KEY_BYTES, check_value};
+pub use room::{OPEN_PROPOSALS, OPEN_PROPOSALS_BYTES};
+pub use values::{
+    ALGORITHM_NAME, ALGORITHM_VERSION, AUTHORIZED_KEYS_MAX, KEY_BYTES, authorized_keys, check_value,
+};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use ledger_types::setting::PermittedFamily;
-use ledger_types::{Protocol, PublicKey, limits, setting};
+use ledger_types::{Protocol, PublicKey, identity, limits, setting};
 
 /// This setting cannot be changed after genesis.
 pub const ALGORITHM_NAME: &str = "sawtooth.consensus.algorithm.name";
@@ -42,6 +42,16 @@ pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), Str
     if key.is_empty() || key.len() > KEY_BYTES {
         return Err(format!("a setting's key must have 1 to {KEY_BYTES} bytes"));
     }
+    if protocol >= Protocol::V3 {
+        if key == identity::ALLOWED_KEYS {
+            return check_admins(key, value);
+        }
+        // The ledger keeps entries of its own under such keys. A setting of the same name would be listed like them.
+        let is_below = |parent: &&str| key.strip_prefix(parent).is_some_and(|rest| rest.starts_with('.'));
+        if [setting::PROTOCOL, setting::TOPOLOGY].iter().any(is_below) {
+            return Err(format!("Setting {key} is read-only"));
+        }
+    }
     if protocol >= Protocol::V2 {
         match key {
             setting::PROTOCOL => return check_raised(value, protocol),
@@ -71,7 +81,7 @@ pub(super) fn is_topology_change(key: &str, protocol: Protocol) -> bool {
 }
 
 /// Splits the value of the `authorized_keys` setting into individual keys.
-pub(crate) fn authorized_keys(value: &str) -> impl Iterator<Item = &str> {
+pub fn authorized_keys(value: &str) -> impl Iterator<Item = &str> {
     value.split(',').map(str::trim).filter(|key| !key.is_empty())
 }
 

@@ -37,8 +37,14 @@ impl TransactionFamily for TopologyFamily {
             signer.parse().map_err(|_| ApplyError::invalid(format!("{signer} is not a vote key")))?;
         let now_ms = context.block_time_ms();
         let network_id = context.network_id();
+        let protocol = context.protocol();
         update(context, |membership| match declaration {
-            Declaration::Ready { change, until_ms } => membership.ready(node, &change, until_ms, now_ms),
+            Declaration::Ready { change, until_ms } => {
+                if protocol >= Protocol::V3 {
+                    membership.keep_ready_of(network_id);
+                }
+                membership.ready(node, &change, until_ms, now_ms)
+            }
             Declaration::Rotate { vote_key, proof } => {
                 let signed = Declaration::rotation_bytes(network_id, node);
                 let verified = PublicKey::Ed25519(vote_key.0).verify(&signed, &proof);

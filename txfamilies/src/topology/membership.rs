@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use ledger_types::proto::families::Setting;
 use ledger_types::proto::families::setting::Entry;
-use ledger_types::{Quorum, Topology, ValidatorId, VoteKey, setting};
+use ledger_types::{NetworkId, Quorum, Topology, ValidatorId, VoteKey, setting};
 use prost::Message as _;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -47,6 +47,9 @@ pub struct AgreedChange {
     pub change: TopologyChange,
     /// When each node's declaration of readiness expires, in milliseconds since 1970.
     pub ready: BTreeMap<VoteKey, u64>,
+    /// The network id under which the nodes declared that. Absent before protocol 3.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub network: Option<NetworkId>,
 }
 
 /// An agreed change that will not take effect.
@@ -117,13 +120,28 @@ impl Membership {
         let mut dropped =
             self.drop_changes(|older| older.overlaps(&change).then(|| format!("Replaced by {id}")));
         if next != self.committee {
-            self.agreed.push(AgreedChange { id: id.to_owned(), change, ready: BTreeMap::new() });
+            self.agreed.push(AgreedChange {
+                id: id.to_owned(),
+                change,
+                ready: BTreeMap::new(),
+                network: None,
+            });
         }
         if self.agreed.len() > AGREED_CHANGES {
             let reason = format!("More than {AGREED_CHANGES} changes are waiting");
             dropped.push(DroppedChange { id: self.agreed.remove(0).id, reason });
         }
         Ok(dropped)
+    }
+
+    /// Discards the declarations that were made under another network id. After a rollback, they say nothing about the
+    /// nodes: a newcomer may be gone, or still be on the old network.
+    pub(super) fn keep_ready_of(&mut self, network: NetworkId) {
+        for agreed in &mut self.agreed {
+            if agreed.network.replace(network) != Some(network) {
+                agreed.ready.clear();
+            }
+        }
     }
 
     /// Records that a node is ready for a change, and applies the change once enough nodes are ready.

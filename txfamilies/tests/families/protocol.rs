@@ -1,6 +1,6 @@
 //! Tests the rules that depend on the network's protocol version.
 
-use ledger_types::setting::{AUTHORIZED_KEYS, PROTOCOL, TRANSACTION_FAMILIES, address, value_of};
+use ledger_types::setting::{AUTHORIZED_KEYS, PROPOSALS, PROTOCOL, TRANSACTION_FAMILIES, address, value_of};
 use ledger_types::{Protocol, UnknownProtocol};
 use txfamilies::settings::propose;
 use txfamilies::{MemoryContext, UnsignedTransaction, bgt, intkey};
@@ -69,6 +69,20 @@ fn a_restriction_of_families_can_be_lifted_from_protocol_2_on() {
     propose_protocol(&mut context, "2").unwrap();
     context.begin_block().unwrap();
     apply(&mut context, 1, &lift).unwrap();
+}
+
+#[test]
+fn a_single_voter_need_not_declare_the_open_proposals_under_protocol_3() {
+    let mut context = governed();
+    for protocol in ["2", "3"] {
+        propose_protocol(&mut context, protocol).unwrap();
+        context.begin_block().unwrap();
+    }
+    let mut proposal = propose("a", "1", "");
+    for declared in [&mut proposal.inputs, &mut proposal.outputs] {
+        declared.retain(|declared| *declared != address(PROPOSALS).to_string());
+    }
+    assert_eq!(apply(&mut context, 1, &proposal), Ok(()));
 }
 
 /// Re-encodes the payload as an indefinite-length CBOR map, which is the form that the Jackson library writes.

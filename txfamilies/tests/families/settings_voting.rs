@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, PROPOSALS, address, value_of};
+use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, PROPOSALS, PROTOCOL, address, value_of};
 use proptest::prelude::*;
 use txfamilies::MemoryContext;
 use txfamilies::settings::{decode_candidates, proposal_id, propose, vote};
@@ -75,6 +75,9 @@ struct Model {
     threshold: usize,
     free: Option<u8>,
     open: BTreeMap<Proposal, BTreeMap<u8, bool>>,
+    has_protocol_3: bool,
+    /// The key that last opened each proposal.
+    proposers: BTreeMap<Proposal, u8>,
 }
 
 impl Model {
@@ -87,6 +90,13 @@ impl Model {
     }
 
     fn set(&mut self, change: Change) {
+        if self.has_protocol_3 {
+            self.open.retain(|proposal, _| {
+                let is_orphan =
+                    matches!(&change, Change::Keys(keys) if !keys.contains(&self.proposers[proposal]));
+                proposal.0.key() != change.key() && !is_orphan
+            });
+        }
         match change {
             Change::Free(value) => self.free = Some(value),
             Change::Threshold(threshold) => self.threshold = threshold,
@@ -109,6 +119,7 @@ impl Model {
             return false;
         }
         if open {
+            self.proposers.insert(proposal.clone(), by);
             self.open.insert(proposal, BTreeMap::from([(by, true)]));
         } else {
             self.set(proposal.0);
@@ -118,8 +129,14 @@ impl Model {
 
     fn vote(&mut self, by: u8, proposal: &Proposal, accept: bool) -> bool {
         let Some(mut votes) = self.open.get(proposal).cloned() else { return false };
-        if !self.keys.contains(&by) || votes.insert(by, accept).is_some() {
+        let earlier = votes.insert(by, accept);
+        if !self.keys.contains(&by)
+            || earlier.is_some_and(|earlier| earlier == accept || !self.has_protocol_3)
+        {
             return false;
+        }
+        if self.has_protocol_3 && self.proposers[proposal] == by {
+            return self.open.remove(proposal).is_some();
         }
         let accepted = votes.values().filter(|accept| **accept).count();
         let rejected = votes.values().filter(|accept| !**accept).count();
@@ -186,13 +203,17 @@ fn step() -> impl Strategy<Value = Step> {
 }
 
 /// Creates a state and a model with the same initial settings.
-fn start(keys: BTreeSet<u8>, threshold: usize) -> (MemoryContext, Model) {
+fn start(keys: BTreeSet<u8>, threshold: usize, protocol: u8) -> (MemoryContext, Model) {
     let first = *keys.first().expect("there should be at least one key");
     let mut context = MemoryContext::new(0);
-    for change in [Change::Keys(keys.clone()), Change::Threshold(threshold)] {
-        apply(&mut context, first, &propose(change.key(), &change.value(), "")).expect("setup succeeds");
-    }
-    (context, Model { keys, threshold, ..Model::default() })
+    let mut set = |key: &str, value: String| {
+        apply(&mut context, first, &propose(key, &value, "")).expect("setup succeeds");
+        context.begin_block().expect("the protocol is known");
+    };
+    set(AUTHORIZED_KEYS, Change::Keys(keys.clone()).value());
+    (2..=protocol).for_each(|number| set(PROTOCOL, number.to_string()));
+    set(APPROVAL_THRESHOLD, threshold.to_string());
+    (context, Model { keys, threshold, has_protocol_3: protocol == 3, ..Model::default() })
 }
 
 proptest! {
@@ -202,10 +223,11 @@ proptest! {
     fn votes_have_the_same_results_as_in_the_model(
         keys in proptest::collection::btree_set(0..KEYS, 1..6),
         threshold in 1..5usize,
+        protocol in 1..=3u8,
         steps in proptest::collection::vec(step(), 0..80),
     ) {
         let threshold = threshold.min(keys.len());
-        let (mut context, mut model) = start(keys, threshold);
+        let (mut context, mut model) = start(keys, threshold, protocol);
         let mut made = Vec::<Proposal>::new();
         for step in steps {
             let (result, allowed) = match &step {

@@ -5,13 +5,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Error, Result};
 use ledger_types::proto::client as proto;
-use ledger_types::{PrivateKey, PublicKey};
+use ledger_types::{NetworkId, PrivateKey, PublicKey, nonce};
 use txfamilies::container::{Definition, Identifier, Payload, Verb};
 
 use super::failover::Failover;
 use super::remote;
 use crate::cli::bgt::Signing;
-use crate::cli::item::number_at;
+use crate::cli::item::{number_at, text_at};
 use crate::cli::submit;
 
 /// How long a signed transaction stays valid. Anyone can resubmit a rejected transaction until it expires.
@@ -21,6 +21,7 @@ const VALID_MS: u64 = 3_600_000;
 pub(super) struct ContainerWriter {
     pub(super) nodes: Failover,
     key: PrivateKey,
+    network: NetworkId,
     wait: Duration,
     /// The time that the node reported, and when it was read. Expiry times are based on the node's clock, because the
     /// local clock may be wrong.
@@ -31,7 +32,14 @@ impl ContainerWriter {
     pub(super) fn connect(signing: &Signing, fallbacks: &[String]) -> Result<Self> {
         let (nodes, status) = Failover::connect(signing, fallbacks)?;
         let clock = (number_at(&status, "/data/node/time_ms")?, Instant::now());
-        Ok(Self { nodes, key: signing.private_key()?, wait: Duration::from_secs(signing.wait), clock })
+        let network = text_at(&status, "/data/node/network_id")?.parse()?;
+        Ok(Self {
+            nodes,
+            key: signing.private_key()?,
+            network,
+            wait: Duration::from_secs(signing.wait),
+            clock,
+        })
     }
 
     pub(super) fn public_key(&self) -> PublicKey {
@@ -64,7 +72,8 @@ impl ContainerWriter {
     }
 
     pub(super) fn sign(&self, payload: &Payload) -> Result<proto::Batch> {
-        Ok(txfamilies::sign_batch(&self.key, &[payload.transaction().with_nonce(submit::nonce()?)]))
+        let nonce = nonce::naming(self.network, submit::nonce()?);
+        Ok(txfamilies::sign_batch(&self.key, &[payload.transaction().with_nonce(nonce)]))
     }
 
     /// Submits one transaction and prints its status.

@@ -2,6 +2,7 @@
 //!
 //! It changes nothing, and works whether the node is running or not. It reports only what it can observe.
 
+mod control;
 mod files;
 mod folder;
 mod limits;
@@ -133,6 +134,7 @@ impl Doctor {
         network.extend(
             seat.as_ref().and_then(|seat| network::unreachable(&genesis.topology, &settings, seat.own)),
         );
+        network.extend(control::control(&home, &settings, &genesis.file));
         report.add("network", genesis.lineage.current().to_string(), network);
         let clock = machine::is_past(genesis.time_ms, "the network").into_iter().collect();
         report.add("clock", "compared with the network's start time", clock);

@@ -5,8 +5,11 @@ use std::io::Write;
 use anyhow::{Context as _, Result};
 use genesis::NetworkFile;
 use ledger::reader::Head;
+use ledger_types::Protocol;
 
+use crate::cli::output::printable;
 use crate::cli::quorum::print_quorum;
+use crate::cli::setting_slips::slip;
 use crate::network_file::check_time;
 use crate::{clock, wiring};
 
@@ -28,7 +31,41 @@ pub(super) fn run(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     writeln!(out, "state root  {}", head.state_root)?;
     writeln!(out, "clusters    {}", genesis.topology.clusters().len())?;
     print_quorum(out, &genesis.topology)?;
+    print_control(out, network)?;
     check_time(network)
+}
+
+/// Prints who votes on blocks and on settings, and the settings that give further keys rights.
+fn print_control(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
+    let topology = network.topology();
+    for (place, validator) in topology.validators() {
+        writeln!(out, "validator   {} at {place}", printable(&validator.name))?;
+        writeln!(
+            out,
+            "            vote key {}\n            net key  {}",
+            validator.vote_key, validator.net_key
+        )?;
+    }
+    let settings = network.settings();
+    for key in &settings.authorized_keys {
+        writeln!(out, "admin key   {key}")?;
+    }
+    let (threshold, keys) = (settings.approval_threshold as usize, settings.authorized_keys.len());
+    writeln!(out, "threshold   {threshold} of {keys} admin keys must accept a change")?;
+    for (key, value) in &settings.other {
+        writeln!(out, "setting     {} = {}", printable(key), printable(value))?;
+    }
+    out.flush()?;
+    if threshold == 1 && topology.validators().count() > 1 {
+        eprintln!("warning: one admin key alone can change every setting and replace every validator");
+    } else if threshold == keys && keys > 1 {
+        eprintln!("warning: if one admin key is lost, no setting and no validator can ever be changed");
+    }
+    // Block 0 stores these settings under protocol 1.
+    for slip in settings.other.iter().filter_map(|(key, value)| slip(key, value, Protocol::V1)) {
+        eprintln!("warning: {slip}");
+    }
+    Ok(())
 }
 
 /// Executes block 0 of a network in a temporary folder.

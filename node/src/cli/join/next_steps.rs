@@ -4,6 +4,7 @@ use std::io::Write;
 use std::path::Path;
 
 use anyhow::Result;
+use ledger_types::setting::AUTHORIZED_KEYS;
 use txfamilies::topology::{ChangeStep, Membership, TopologyChange};
 
 use crate::cli::client::Connection;
@@ -44,6 +45,11 @@ pub(super) fn for_members(
     if let [ChangeStep::Replace { name, .. }] = &change.steps[..] {
         writeln!(out, "Validator {} already exists: this change replaces its machine.", printable(name))?;
     }
+    writeln!(
+        out,
+        "This gives the node a vote on blocks. For a vote on settings, create a key with `dgt keygen`, and have it added \
+         to {AUTHORIZED_KEYS}."
+    )?;
     if let Err(reason) = membership.check(change) {
         writeln!(out, "As it stands, that change will be refused. {}.", printable(&reason))?;
     }

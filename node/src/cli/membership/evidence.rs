@@ -9,8 +9,8 @@ use ledger_types::Topology;
 use ledger_types::codec::Decoder;
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
-use super::reported_network_id;
 use crate::cli::client::Connection;
+use crate::cli::governance::reported_network_id;
 use crate::cli::item::text_at;
 use crate::cli::output::printable;
 use crate::cli::proof::NetworkHistory;

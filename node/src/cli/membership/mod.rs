@@ -7,16 +7,10 @@ pub(super) mod signer;
 pub(super) mod words;
 
 use anyhow::{Context as _, Result, ensure};
-use ledger_types::{NetworkId, Protocol, setting};
+use ledger_types::{Protocol, setting};
 use txfamilies::topology::Membership;
 
 use super::client::Connection;
-use super::item::text_at;
-
-/// The network id that a node reports.
-fn reported_network_id(connection: &Connection) -> Result<NetworkId> {
-    Ok(text_at(&connection.get("/status", &[])?, "/data/node/network_id")?.parse()?)
-}
 
 pub(super) fn read_membership(connection: &Connection) -> Result<Membership> {
     let value = connection.setting_value(setting::TOPOLOGY)?;

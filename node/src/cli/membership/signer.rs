@@ -5,13 +5,13 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 use ledger_types::topology::Validator;
 use ledger_types::{NetworkId, PrivateKey};
-use txfamilies::sign_batch;
 use txfamilies::topology::{Declaration, Membership, TopologyFamily};
 
-use super::{read_changeable, reported_network_id};
+use super::read_changeable;
 use crate::cli::client::Connection;
+use crate::cli::governance::{self, reported_network_id};
 use crate::cli::output::printable;
-use crate::cli::submit::{BatchRejected, commit, nonce};
+use crate::cli::submit::{BatchRejected, commit};
 use crate::home::Home;
 use crate::network_file::read_network;
 use crate::vote_keys::VoteKeys;
@@ -62,8 +62,8 @@ impl<'a> NodeSigner<'a> {
         let is_second_change =
             |BatchRejected(reason): &BatchRejected| reason == TopologyFamily::SECOND_CHANGE;
         loop {
-            let transaction = declaration.clone().transaction().with_nonce(nonce()?);
-            match commit(self.connection, sign_batch(&self.key, &[transaction]), wait) {
+            let batch = governance::sign(self.connection, &self.key, [declaration.clone().transaction()])?;
+            match commit(self.connection, batch, wait) {
                 Err(error)
                     if error.downcast_ref().is_some_and(is_second_change) && Instant::now() < deadline => {}
                 outcome => return outcome,

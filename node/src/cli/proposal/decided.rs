@@ -4,21 +4,24 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use ledger_types::proto::families::SettingCandidate;
 use ledger_types::{PrivateKey, setting};
 use serde_json::Value;
-use txfamilies::{UnsignedTransaction, sign_batch};
+use txfamilies::UnsignedTransaction;
+use txfamilies::settings::CLOSED_EVENT;
 
-use super::candidates;
+use super::open::{self, OpenProposal};
 use crate::cli::client::Connection;
+use crate::cli::governance;
 use crate::cli::item::bytes_at;
 use crate::cli::submit::{commit, submit};
 
 pub(super) struct Decided {
     /// The open proposals after the transaction, if it changed them.
-    pub(super) open: Vec<SettingCandidate>,
+    pub(super) open: Vec<OpenProposal>,
     /// The keys of the settings that the transaction changed.
     pub(super) updated: Vec<String>,
+    /// The ids of other proposals that this change has closed.
+    pub(super) closed: Vec<String>,
     /// Whether the transaction cast the deciding vote in favour of a committee change.
     pub(super) is_change_agreed: bool,
 }
@@ -30,10 +33,10 @@ pub(super) struct Decided {
 pub(super) fn decide(
     connection: &Connection,
     key: &PrivateKey,
-    transactions: &[UnsignedTransaction],
+    transactions: impl IntoIterator<Item = UnsignedTransaction>,
     wait: Duration,
 ) -> Result<Option<Vec<Decided>>> {
-    let batch = sign_batch(key, transactions);
+    let batch = governance::sign(connection, key, transactions)?;
     if wait.is_zero() {
         return submit(connection, vec![batch]).map(|()| None);
     }
@@ -52,11 +55,16 @@ impl Decided {
         let ballot = list("state_changes")?.iter().find(|change| change["address"] == *ballot);
         let ballot = ballot.map(|change| bytes_at(change, "/value")).transpose()?;
         let ballot = ballot.and_then(|value| setting::value_of(setting::PROPOSALS, &value));
-        let updated = |event: &Value| event["attributes"][0]["value"].as_str().map(str::to_owned);
+        let events = list("events")?;
+        let subjects = |kind: &str| -> Vec<String> {
+            let subject = |event: &Value| event["attributes"][0]["value"].as_str().map(str::to_owned);
+            events.iter().filter(|event| event["event_type"] == kind).filter_map(subject).collect()
+        };
         Ok(Self {
-            open: candidates(ballot)?.candidates,
-            updated: list("events")?.iter().filter_map(updated).collect(),
-            is_change_agreed: list("events")?.iter().any(|event| event["event_type"] == "topology/agreed"),
+            open: open::decode(ballot)?,
+            updated: subjects("settings/update"),
+            closed: subjects(CLOSED_EVENT),
+            is_change_agreed: !subjects("topology/agreed").is_empty(),
         })
     }
 }

@@ -5,7 +5,7 @@ use std::io::Write;
 
 use anyhow::{Result, anyhow, bail};
 use ledger_types::setting;
-use txfamilies::topology::TopologyChange;
+use txfamilies::topology::{ChangeStep, TopologyChange};
 
 use crate::cli::client::Connection;
 use crate::cli::membership::{cautions, evidence, read_changeable, read_membership, words};
@@ -43,6 +43,10 @@ pub(super) fn review(
             Err(error) if allow_false_evidence => eprintln!("warning: {error:#}"),
             Err(error) => bail!("{error:#}. Nothing was sent"),
         }
+    }
+    if change.steps.iter().any(|step| matches!(step, ChangeStep::Remove { .. })) {
+        let keys = setting::AUTHORIZED_KEYS;
+        writeln!(out, "The member's admin key can still propose and vote, until it is removed from {keys}.")?;
     }
     Ok(())
 }

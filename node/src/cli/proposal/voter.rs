@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use ledger_types::setting;
+use txfamilies::settings::authorized_keys;
 
 use crate::cli::client::Connection;
 use crate::cli::settings::read_setting;
@@ -17,9 +18,11 @@ impl Voters {
     pub(super) fn read(connection: &Connection) -> Result<Self> {
         let keys = read_setting(connection, setting::AUTHORIZED_KEYS)?.unwrap_or_default();
         let threshold = read_setting(connection, setting::APPROVAL_THRESHOLD)?;
-        Ok(Self {
-            keys: keys.split(',').map(|key| key.trim().to_owned()).collect(),
-            threshold: threshold.and_then(|text| text.parse().ok()).unwrap_or(1),
-        })
+        Ok(Self { keys: split(&keys), threshold: threshold.and_then(|text| text.parse().ok()).unwrap_or(1) })
     }
+}
+
+/// Splits a list of authorized keys.
+pub(super) fn split(keys: &str) -> Vec<String> {
+    authorized_keys(keys).map(str::to_owned).collect()
 }

@@ -209,7 +209,8 @@ fn withdrawal(connection: &Connection, name: String) -> Result<ChangeStep> {
     let waiting = read_changeable(connection)?.agreed;
     ensure!(
         waiting.iter().flat_map(|agreed| &agreed.change.steps).any(|step| step.name() == Some(&name)),
-        "no agreed change that affects {name} is waiting; to close an open proposal, run `dgt proposal vote ID reject`"
+        "no agreed change that affects {name} is waiting; to close an open proposal, its proposer runs `dgt proposal withdraw ID`, \
+         or the others `dgt proposal vote ID reject`"
     );
     Ok(ChangeStep::Withdraw { name })
 }

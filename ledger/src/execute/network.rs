@@ -1,0 +1,42 @@
+//! Keeps a transaction from being replayed on a copy of its network, on the original of a copy, or after the rollback
+//! that undid it.
+
+use ledger_types::nonce::{self, NamedNetwork};
+use ledger_types::{Protocol, Transaction, identity};
+
+use super::scope::BlockScope;
+use super::view::Past;
+use crate::store::StoreError;
+
+impl BlockScope<'_> {
+    /// Returns the reason if the transaction may have been signed for another network.
+    pub(super) fn foreign(
+        &self,
+        past: &Past<'_>,
+        transaction: &Transaction,
+    ) -> Result<Option<String>, StoreError> {
+        if self.rules.protocol < Protocol::V3 {
+            return Ok(None);
+        }
+        let header = &transaction.header;
+        let id = self.network_id;
+        Ok(match NamedNetwork::of(&header.nonce, id) {
+            NamedNetwork::Other => Some(format!(
+                "The transaction was signed for another network, or before a rollback: this network is {id}"
+            )),
+            // Sawtooth's clients name no network. They can govern until a rollback, after which their transactions
+            // cannot be told from those that it undid.
+            NamedNetwork::None
+                if identity::is_governance(&header.family_name, &header.family_version)
+                    && past.first_network_id()?.is_some_and(|first| first != id) =>
+            {
+                Some(format!(
+                    "Since its rollback, this network accepts only governance transactions that name it: use dgt \
+                     0.2.0 or later, or begin the nonce with {}",
+                    nonce::naming(id, "")
+                ))
+            }
+            NamedNetwork::None | NamedNetwork::This => None,
+        })
+    }
+}

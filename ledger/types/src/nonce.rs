@@ -1,0 +1,29 @@
+//! A transaction names its network in its nonce, as `dgt-network:ID:ANYTHING`. From protocol 3 on, it is then valid on
+//! no other network, and not after a rollback, which gives a network a new id. The nonce is signed, every client library
+//! can set it, and earlier protocols ignore it.
+
+use crate::ids::NetworkId;
+
+const PREFIX: &str = "dgt-network:";
+
+/// A nonce that names the network. `unique` distinguishes transactions that are otherwise identical.
+pub fn naming(network: NetworkId, unique: impl std::fmt::Display) -> String {
+    format!("{PREFIX}{network}:{unique}")
+}
+
+/// The network that a nonce names.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NamedNetwork {
+    None,
+    This,
+    /// Also a malformed id, so that a client's mistake does not leave its transactions valid everywhere.
+    Other,
+}
+
+impl NamedNetwork {
+    pub fn of(nonce: &str, this: NetworkId) -> Self {
+        let Some(rest) = nonce.strip_prefix(PREFIX) else { return Self::None };
+        let id = rest.split_once(':').map_or(rest, |(id, _)| id);
+        if id.parse().is_ok_and(|id: NetworkId| id == this) { Self::This } else { Self::Other }
+    }
+}

@@ -1,0 +1,38 @@
+//! Finds settings that a network would store although they do not do what their author expects.
+
+use ledger_types::{Protocol, setting};
+use txfamilies::settings::{ALGORITHM_NAME, ALGORITHM_VERSION, check_value};
+
+use super::output::printable;
+
+/// Describes the probable mistake in a setting for a network that runs `protocol`. Values that the network rejects are
+/// left to it.
+pub(super) fn slip(key: &str, value: &str, protocol: Protocol) -> Option<String> {
+    check_value(key, value, protocol).ok()?;
+    if key == setting::PROTOCOL {
+        let is_ignored = protocol == Protocol::V1 && value != "2";
+        return is_ignored.then(|| format!("under protocol 1, {key} has an effect only with the value 2"));
+    }
+    match check_value(key, value, Protocol::NEWEST) {
+        Err(reason) => Some(format!("{}, but protocol {protocol} does not check that", printable(&reason))),
+        Ok(()) => ignored(key),
+    }
+}
+
+/// Describes an unknown key that looks like one of dgt's or Sawtooth's. Other keys may be meant for other programs.
+fn ignored(key: &str) -> Option<String> {
+    if setting::VOTED_KEYS.contains(&key) || [ALGORITHM_NAME, ALGORITHM_VERSION].contains(&key) {
+        return None;
+    }
+    let lower = key.to_ascii_lowercase();
+    let similarity = |known: &str| strsim::normalized_levenshtein(&lower, known);
+    let nearest = setting::VOTED_KEYS
+        .into_iter()
+        .filter(|known| strsim::levenshtein(&lower, known) <= 3 || known.ends_with(&format!(".{lower}")))
+        .max_by(|a, b| similarity(a).total_cmp(&similarity(b)));
+    if nearest.is_none() && !["dgt.", "sawtooth."].iter().any(|prefix| lower.starts_with(prefix)) {
+        return None;
+    }
+    let suggestion = nearest.map(|known| format!("; did you mean {known}?")).unwrap_or_default();
+    Some(format!("this version of dgt ignores the setting {key:?}{suggestion}"))
+}
