@@ -11,7 +11,7 @@ CREATE TABLE ledger.outbox (
     height bigint,
     refusal text,
     refusal_height bigint, -- the block that rejected the batch, if one did
-    sent_at timestamptz,
+    sent_at timestamptz, -- needed by feeds of 0.1.0, which know the same version of the schema
     container_id text COLLATE "C" NOT NULL,
     submission text COLLATE "C" NOT NULL, -- identifies the database transaction
     rows_so_far integer NOT NULL,
