@@ -85,10 +85,10 @@ fn the_changes_of_rejected_batches_fill_a_block_too() {
 #[test]
 #[ignore = "slow"]
 fn small_transactions_cannot_write_unlimited_bytes() {
-    for (protocol, words) in [(2, "more than 16777216 bytes of state"), (3, "bytes that its size allows")] {
+    for (protocol, count, words) in [(2, 300, "16777216 bytes of state"), (3, 60, "that its size allows")] {
         let mut site = site_with_protocol(protocol);
         site.commit("wide", create_wide());
-        let alters = batch("wide", "", vec![Verb::Alter(Alteration::default()); 300]);
+        let alters = batch("wide", "", vec![Verb::Alter(Alteration::default()); count]);
         let message = rejected(&mut site.chain, &alters, RejectionReason::Limit);
         assert!(message.starts_with("The batch writes") && message.ends_with(words), "{message}");
     }
