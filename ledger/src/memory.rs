@@ -31,19 +31,18 @@ fn limit_in(root: &Path) -> Option<u64> {
 fn limit_of_group(root: &Path, line: &str) -> Option<u64> {
     let (_, rest) = line.split_once(':')?;
     let (controllers, path) = rest.split_once(':')?;
-    let (mount, file) = match controllers {
-        "" => ("sys/fs/cgroup", "memory.max"),
-        "memory" => ("sys/fs/cgroup/memory", "memory.limit_in_bytes"),
+    let (mount, files): (_, &[&str]) = match controllers {
+        // Above `memory.high`, the kernel takes the page cache away and slows the process down.
+        "" => ("sys/fs/cgroup", &["memory.max", "memory.high"]),
+        "memory" => ("sys/fs/cgroup/memory", &["memory.limit_in_bytes"]),
         _ => return None,
     };
     // Try every ancestor, including the root. Inside a Docker container, `path` may be a host path that does not exist;
     // the container sees only its own group, which is mounted as the root.
     let groups = Path::new(path.trim_start_matches('/')).ancestors();
-    let limits = groups.filter_map(|group| {
-        let text = std::fs::read_to_string(root.join(mount).join(group).join(file)).ok()?;
-        text.trim().parse::<u64>().ok()
-    });
-    limits.min()
+    let paths =
+        groups.flat_map(|group| files.iter().map(move |file| root.join(mount).join(group).join(file)));
+    paths.filter_map(|path| std::fs::read_to_string(path).ok()?.trim().parse::<u64>().ok()).min()
 }
 
 fn machine_bytes(root: &Path) -> Option<u64> {
@@ -80,6 +79,8 @@ mod tests {
         assert_eq!(machine(&[MEMORY, unified, own]), Some(ALL));
         let above = ("sys/fs/cgroup/a.slice/memory.max", "1073741824\n");
         assert_eq!(machine(&[MEMORY, unified, own, above]), Some(1 << 30));
+        let high = ("sys/fs/cgroup/a.slice/b.service/memory.high", "268435456\n");
+        assert_eq!(machine(&[MEMORY, unified, own, above, high]), Some(1 << 28));
         // A Docker container sees its own cgroup as the root cgroup.
         let container = ("sys/fs/cgroup/memory.max", "536870912\n");
         assert_eq!(machine(&[MEMORY, unified, container]), Some(1 << 29));
