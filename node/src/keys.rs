@@ -148,8 +148,10 @@ pub(crate) fn read_pair(path: &Path, curve: Curve) -> Result<(PrivateKey, bool)>
     let key = PrivateKey::from_bytes(public.curve(), secret).with_context(|| name.to_string())?;
     if key.public_key() != public {
         bail!(
-            "{} is not the public key of {name}: the files belong to different key pairs",
-            beside.display()
+            "{} is not the public key of {name}: the files belong to different key pairs (if the private key is \
+             the right one, its .pub file must contain {})",
+            beside.display(),
+            key.public_key()
         );
     }
     Ok((key, false))
@@ -254,9 +256,11 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let one = pair(folder.path(), "one", Curve::Ed25519);
         let two = pair(folder.path(), "two", Curve::Ed25519);
+        let right = read_public(&one.public).unwrap();
         std::fs::copy(&two.public, &one.public).unwrap();
         let refusal = read_private(&one.private, Curve::Ed25519).unwrap_err().to_string();
         assert!(refusal.contains("one.pub is not the public key of"), "{refusal}");
+        assert!(refusal.contains(&format!("must contain {right}")), "{refusal}");
         std::fs::write(&one.public, "no key").unwrap();
         assert!(read_private(&one.private, Curve::Ed25519).is_err());
 

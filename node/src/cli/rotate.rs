@@ -55,7 +55,8 @@ impl Rotate {
         }
         let key = rotate(&connection, &signer, Duration::from_secs(self.wait))?;
         writeln!(out, "{} now votes with the key {key}", signer.name())?;
-        writeln!(out, "Update your backup of {}.", home.keys().join("vote.priv").display())?;
+        let keys = home.keys();
+        writeln!(out, "Save all files in {} again, except vote-generation.", keys.display())?;
         writeln!(out, "The old key is kept in case of a rollback. To delete it, run")?;
         let url = self.url.map(|_| connection.flag()).unwrap_or_default();
         Ok(writeln!(out, "  dgt rotate --forget --home {}{url}", shell_word(&self.home.to_string_lossy()))?)

@@ -33,7 +33,7 @@ fn no_key_is_lost_that_the_committee_lists_or_may_list() {
     let next = "07".repeat(32);
     std::fs::write(keys.join("vote.next.priv"), &next).unwrap();
     assert_says(&dgt(&network, &forget).ok(), "no retired keys");
-    dgt(&network, ROTATE).ok();
+    assert_says(&dgt(&network, ROTATE).ok(), "dgt1/keys again");
     assert_eq!(std::fs::read_to_string(keys.join("vote.priv")).unwrap().trim(), next);
     assert_says(&dgt(&network, ROTATE).failed(1), "already rotated");
     assert!(!keys.join("vote.next.priv").exists());
