@@ -31,6 +31,13 @@ fn recipe(heading: &str) -> String {
     section.split("```").nth(1).unwrap().to_owned()
 }
 
+/// Returns the one-line loop on a page that runs `tool`.
+fn loop_with(page: &str, tool: &str) -> String {
+    let text = std::fs::read_to_string(workspace::root().join("docs").join(page)).unwrap();
+    let found = text.lines().find(|line| line.starts_with("for ") && line.contains(tool));
+    found.unwrap_or_else(|| panic!("{page} has no loop with {tool}")).to_owned()
+}
+
 fn in_data_folder(home: &Home, script: &str) -> String {
     tests::tools::require("mdb_dump");
     run(home.at_home("sh").current_dir(home.data()).args(["-ec", script])).ok()
@@ -125,6 +132,14 @@ fn nodes_with_different_files_agree_on_duplicates_digests_and_exports() {
     }
     assert!(on_folder(numbered, "export blocks").ok() == on_folder(single, "export blocks").ok());
     on_folder(&replica, "verify").ok();
+
+    let digests = numbered.digests();
+    let load = loop_with("backup.md", "mdb_load");
+    for page in ["backup.md", "docker.md"] {
+        let dump = loop_with(page, "mdb_dump").replace("data/", "./");
+        in_data_folder(numbered, &format!("{dump}; rm *.lmdb; {load}; rm *.dump"));
+        assert_eq!(numbered.digests(), digests, "{page}");
+    }
 }
 
 #[test]
@@ -136,9 +151,15 @@ fn a_closed_file_is_dumped_and_moved_under_load() {
     let early = filling("early");
     let client = node.client();
     client.commit(&early);
-    client.commit(&batch(&["next pair"]));
     // /dev/shm stands in for a second disk, because it is a separate file system.
     let disk = tempfile::tempdir_in("/dev/shm").unwrap();
+    let moving = recipe("Moving").replace("/mnt/archive", disk.path().to_str().unwrap());
+    in_data_folder(&home, &moving);
+    assert!(!home.file(BLOCK).is_symlink(), "a file must not be moved while it is written");
+    client.commit(&batch(&["next pair"]));
+    for filter in ["block-01.filter", "txn-receipts-01.filter"] {
+        wait("the filter is stored", || home.file(filter).metadata().map_err(|error| error.to_string()));
+    }
     let dump = std::thread::scope(|scope| {
         let operator = scope.spawn(|| {
             let dump = lmdb::dump(&home.file(BLOCK));
@@ -147,7 +168,7 @@ fn a_closed_file_is_dumped_and_moved_under_load() {
                 &home.dgt(["dump", home.file("merkle-01.lmdb").to_str().unwrap()]).failed(1),
                 "is held",
             );
-            in_data_folder(&home, &recipe("Moving").replace("/mnt/archive", disk.path().to_str().unwrap()));
+            in_data_folder(&home, &moving);
             dump
         });
         (0..)
