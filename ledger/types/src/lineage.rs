@@ -55,6 +55,11 @@ impl Lineage {
         Self { first: self.first, rollbacks: self.rollbacks.iter().take(rollbacks).copied().collect() }
     }
 
+    /// The lineage as it was while `id` was current; `None` if the network never had that id.
+    pub fn as_of(&self, id: NetworkId) -> Option<Self> {
+        (0..=self.rollbacks.len()).map(|count| self.up_to(count)).find(|then| then.current() == id)
+    }
+
     /// The network's original id, which is derived from the network file.
     pub fn first(&self) -> NetworkId {
         self.first

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result, bail};
 use bytes::Bytes;
 use clap::Args;
-use consensus::Record;
+use consensus::{Record, RecordKey};
 use genesis::NetworkFile;
 use ledger::backup::{Rollbacks, Undone, Votes};
 use ledger_types::{BlockHeader, BlockId, Lineage, NetworkId, Topology};
@@ -194,6 +194,22 @@ impl Votes for VoidVotes {
         // lost.
         let floor = Record::Floor { epoch: last.next_epoch(), view: last.view };
         vec![(floor.key().encode(), floor.value())]
+    }
+}
+
+/// Like [`VoidVotes`], for a backup that was made before the rollback. The node may have voted under the new network id
+/// since, and no file in `keys` need show it, so the guard record makes it ask its peers first.
+pub(super) struct RestoredVotes;
+
+impl Votes for RestoredVotes {
+    fn outlives(&self, key: &[u8], record: Bytes, last: &BlockHeader) -> bool {
+        // The incarnation shows that the backup is a validator's, and not a replica's.
+        key == RecordKey::Incarnation.encode() || VoidVotes.outlives(key, record, last)
+    }
+
+    fn fresh(&self, last: &BlockHeader) -> Vec<(Vec<u8>, Vec<u8>)> {
+        let guard = Record::Guard { epoch: last.next_epoch(), bound: None };
+        [VoidVotes.fresh(last), vec![(guard.key().encode(), guard.value())]].concat()
     }
 }
 

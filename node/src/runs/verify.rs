@@ -24,8 +24,7 @@ impl Cursor {
     /// Rewinds the cursor to account for any rollbacks since it was stored. `network` is the network id at the time it
     /// was stored. Returns `None` if the lineage does not include that id.
     pub(crate) fn rewound(mut self, network: NetworkId, lineage: &Lineage) -> Option<Self> {
-        let known =
-            (0..=lineage.rollbacks().len()).find(|count| lineage.up_to(*count).current() == network)?;
+        let known = lineage.as_of(network)?.rollbacks().len();
         for (rollback, _) in &lineage.rollbacks()[known..] {
             if rollback.height <= self.height {
                 self = Self { height: rollback.height, block: rollback.block };

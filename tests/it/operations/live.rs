@@ -4,14 +4,17 @@ use std::fs;
 use std::io::Write as _;
 use std::process::Command;
 
+use ledger_types::signature::Curve;
 use serde_json::json;
 use tests::binary::run;
 use tests::crowd::Crowd;
 use tests::faults::mount::Mount;
+use tests::load::{key, set};
 use tests::node::{Home, Start};
 use tests::random::Random;
 use tests::testnet::{Testnet, free_ports, wait};
 use tests::{lmdb, stopped};
+use txfamilies::sign_batch;
 
 use crate::operations::common::{Site, assert_says, elsewhere, names, on_folder, restore, set_in};
 
@@ -146,6 +149,62 @@ fn keep_spares_sets_with_more_blocks_and_does_not_count_incomplete_ones() {
     restore(&set_in(&home, "intact"), &home).ok();
     on_folder(&home, "backup create c1/dgt1/backup/new --keep 2").ok();
     assert_eq!(names(&set_in(&home, "")), ["ahead", "broken", "intact", "new"]);
+}
+
+#[test]
+fn keep_prefers_more_blocks_to_a_later_date() {
+    let site = Site::start();
+    site.dgt("", "backup create postdated").ok();
+    let path = set_in(&site.home, "postdated/manifest.json");
+    let mut manifest: serde_json::Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+    manifest["time"] = "2999-01-01T00:00:00Z".into();
+    fs::write(path, manifest.to_string()).unwrap();
+    stopped::fill(&site.node, "");
+    site.dgt("", "backup create recent").ok();
+    site.dgt("", "backup create new --keep 2").ok();
+    assert_eq!(names(&set_in(&site.home, "")), ["new", "recent"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn sets_from_before_a_rollback_are_restored_and_do_not_vote_on_trust() {
+    let batch = |name| sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)]);
+    let mut network = Testnet::create(1, 4);
+    let admin = format!("127.0.0.1:{}", free_ports(1));
+    network.start_with(0, &["--admin", &admin]);
+    (1..4).for_each(|index| network.start_node(index));
+    network.wait_ready();
+    let [_, agreed, _] = ["below", "at --since below", "above"].map(|words| {
+        network.commit(0, &batch(words));
+        let head = network.wait_same_head();
+        network.home(0).dgt(format!("backup create {words} --url {admin}").split(' ')).ok();
+        head
+    });
+    network.stop_all();
+    let rollback = format!("rollback --to-height {} --to-block {}", agreed.height, agreed.id);
+    (0..4).for_each(|index| _ = on_folder(network.home(index), &rollback).ok());
+    // These folders have no `vote-generation`, so only the restored files can tell that votes are missing.
+    for (name, effect) in [("at", " 0 of its blocks are undone"), ("above", "of its blocks are undone")] {
+        let other = elsewhere(network.home(0));
+        let printed = restore(&set_in(network.home(0), name), &other).ok();
+        assert_says(&printed, effect);
+        assert_says(&printed, LOST_VOTES);
+        assert_eq!(other.digests()[..3], network.home(0).digests()[..3], "{name}");
+    }
+
+    network.start_all();
+    network.wait_ready();
+    network.commit(0, &batch("after"));
+    network.stop(0);
+    assert_says(&restore(&set_in(network.home(0), "below"), network.home(0)).ok(), "must fetch the blocks");
+    network.start_node(0);
+    network.wait_ready();
+    network.commit_until_all_vote("restored");
+    network.wait_same_head();
+    network.stop_all();
+    network.check_same_files();
+    network.check_votes();
+    network.check_chain(0);
 }
 
 #[test]

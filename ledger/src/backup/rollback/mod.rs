@@ -147,9 +147,27 @@ impl Rollbacks {
     }
 
     /// Runs the rollback. If this fails or the process dies, calling it again resumes the rollback.
-    pub fn run(mut self, rollback: &Rollback, votes: &dyn Votes) -> Result<(), LedgerError> {
-        let to = self.check(rollback)?.to;
-        let head = Head { height: to.height, id: rollback.block, state_root: to.state_root };
+    pub fn run(self, rollback: &Rollback, votes: &dyn Votes) -> Result<(), LedgerError> {
+        self.run_keeping(rollback, rollback, votes)
+    }
+
+    /// Like [`Self::run`], but the files may also end below the agreed block. They then keep all their blocks, and the
+    /// node fetches the rest. An interrupted call cannot be resumed, so the files must be a temporary copy.
+    pub fn adopt(self, rollback: &Rollback, votes: &dyn Votes) -> Result<(), LedgerError> {
+        let Head { height, id: block, .. } = self.head;
+        let kept = if height < rollback.height { Rollback { height, block } } else { *rollback };
+        self.run_keeping(&kept, rollback, votes)
+    }
+
+    /// Removes the blocks above `kept`, and records `rollback`.
+    fn run_keeping(
+        mut self,
+        kept: &Rollback,
+        rollback: &Rollback,
+        votes: &dyn Votes,
+    ) -> Result<(), LedgerError> {
+        let to = self.check(kept)?.to;
+        let head = Head { height: to.height, id: kept.block, state_root: to.state_root };
         let after = self.stored.clone().then(*rollback);
         let network_id = after.current();
         let has_receipts_to_undo = !self.is_done(self.receipts.newest(), FileKind::Receipts, &after)?;

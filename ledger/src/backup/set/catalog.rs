@@ -1,5 +1,6 @@
 //! Lists the backup sets in a folder, and deletes individual or old sets.
 
+use std::cmp::Reverse;
 use std::fs;
 use std::io::ErrorKind;
 use std::num::NonZeroUsize;
@@ -83,6 +84,8 @@ impl StoredSet {
                 && set.manifest.height <= self.manifest.height
                 && set.manifest.names().all(|name| set.folder.join(name).is_file())
         });
+        // The time only breaks ties, because a clock may have been wrong.
+        others.sort_by_key(|set| Reverse(set.manifest.height));
         let delete = |set: Self| {
             let folder = set.folder.clone();
             set.delete().map(|()| folder)
