@@ -23,6 +23,13 @@ impl Home {
         Ok(Self { root })
     }
 
+    /// The folder that `--home` names, or else `DGT_HOME`, or else the default. For commands in which `--home` conflicts
+    /// with another argument: clap would report that conflict for the variable, too.
+    pub(crate) fn or_default(flag: Option<&Path>) -> Result<Self> {
+        let variable = std::env::var_os("DGT_HOME").filter(|folder| !folder.is_empty());
+        Self::new(flag.or(variable.as_deref().map(Path::new)).unwrap_or(Path::new("dgt_clust/c1/dgt1")))
+    }
+
     pub(crate) fn path(&self) -> &Path {
         &self.root
     }
@@ -110,7 +117,7 @@ impl Home {
         }
     }
 
-    /// The folder of the four LMDB files.
+    /// The folder of the LMDB files.
     pub(crate) fn data(&self) -> PathBuf {
         self.root.join("data")
     }

@@ -4,7 +4,7 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
 use ledger_types::signature::Curve;
-use tests::binary::Ran;
+use tests::binary::{Ran, run};
 use tests::lmdb::{self, BLOCK, FILES, MERKLE};
 use tests::load::{key, set};
 use tests::node::{Home, copy_files};
@@ -177,6 +177,25 @@ fn damaged_incomplete_mixed_and_foreign_sets_are_refused() {
         "{output}"
     );
     assert_eq!(other.digests(), before);
+}
+
+#[test]
+fn commands_for_a_stopped_node_follow_dgt_home_unless_they_are_given_a_folder() {
+    let (home, _) = stopped::node();
+    let dgt =
+        |line: &str, folder: &Path| run(home.command().args(line.split(' ')).env("DGT_HOME", folder)).ok();
+    let digests = home.digests();
+    dgt("backup create set", &home.path());
+    empty(&home);
+    for line in ["backup restore set", "verify", "digest", "export blocks", "genesis new --out new.toml"] {
+        dgt(line, &home.path());
+    }
+    assert_eq!(home.digests(), digests);
+    let unused = home.scratch("unused");
+    for line in ["verify c1/dgt1/data", "verify --home c1/dgt1", "backup create second c1/dgt1/data"] {
+        dgt(line, &unused);
+    }
+    assert!(!unused.exists() && !home.scratch("dgt_clust").exists());
 }
 
 #[test]

@@ -9,18 +9,19 @@ use ledger::backup::{FileDigest, digest, digest_store};
 use ledger::store::{FileKind, FileLock, FileName};
 
 use super::dumps::lock_to_read;
+use crate::home::Home;
 
 #[derive(Debug, Args)]
 pub(super) struct Digest {
-    /// Data folders of stopped nodes, or single LMDB files [default: ./dgt_clust/c1/dgt1/data]. In a folder, all
-    /// numbered files of a store are hashed together.
+    /// Data folders of stopped nodes, or single LMDB files [default: data in $DGT_HOME, else in dgt_clust/c1/dgt1].
+    /// In a folder, all numbered files of a store are hashed together.
     paths: Vec<PathBuf>,
 }
 
 impl Digest {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let paths = match self.paths.is_empty() {
-            true => vec![PathBuf::from("dgt_clust/c1/dgt1/data")],
+            true => vec![Home::or_default(None)?.data()],
             false => self.paths,
         };
         for path in paths {

@@ -15,16 +15,16 @@ pub(super) struct Place {
     /// The node's data folder [default: the data folder in --home]. The network file is read from DATA_DIR/../etc.
     #[arg(value_name = "DATA_DIR", conflicts_with = "home")]
     directory: Option<PathBuf>,
-    /// The folder of the stopped node.
-    #[arg(long, default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
-    home: PathBuf,
+    /// The folder of the stopped node [default: $DGT_HOME, else dgt_clust/c1/dgt1].
+    #[arg(long, value_name = "DIR")]
+    home: Option<PathBuf>,
 }
 
 impl Place {
     pub(super) fn data(&self) -> Result<PathBuf> {
         match &self.directory {
             Some(directory) => Ok(std::path::absolute(directory)?),
-            None => Ok(Home::new(&self.home)?.data()),
+            None => Ok(Home::or_default(self.home.as_deref())?.data()),
         }
     }
 

@@ -1,21 +1,19 @@
 //! `dgt transaction`.
 
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::client::Connection;
 use super::item::{bytes_at, cell_at, id_at, part};
 use super::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
 use super::pages::{Window, path_of, read_list};
-use super::proof::{NETWORK, NetworkHistory, RECEIPT};
+use super::proof::fetch_proof;
 use super::readable::{annotate, summary_of};
 use super::short_ids::{Kind, whole_id};
-use crate::network_file::read_network;
-use crate::text_file::read_text_file;
 
 const COLUMNS: &[Column] = &[
     Column { key: "transaction_id", heading: "TRANSACTION_ID" },
@@ -61,11 +59,11 @@ enum Command {
     /// Print a proof that covers a transaction and its state changes. Check it with `dgt verify-proof FILE --network-id
     /// ID`.
     Proof {
-        /// The transaction's id, or a prefix of it.
+        /// The transaction's id, or a prefix of it, or the whole id of a batch with one transaction.
         transaction_id: String,
-        /// The network file to include in the proof.
-        #[arg(long, value_name = "FILE", default_value = "dgt_clust/c1/dgt1/etc/network.toml")]
-        network: PathBuf,
+        /// The network file to include in the proof [default: the one that the node serves].
+        #[arg(long, value_name = "FILE")]
+        network: Option<PathBuf>,
     },
 }
 
@@ -94,24 +92,14 @@ impl Transaction {
             }
             Command::Proof { transaction_id, network } => {
                 let id = whole_id(&self.connection, Kind::Transaction, &transaction_id)?;
-                print_document(out, DocumentFormat::Json, &proof(&self.connection, &id, &network)?)
+                print_document(
+                    out,
+                    DocumentFormat::Json,
+                    &fetch_proof(&self.connection, &id, network.as_deref())?,
+                )
             }
         }
     }
-}
-
-/// Builds a proof that contains everything `dgt verify-proof` needs, except for the network id.
-fn proof(node: &Connection, id: &str, network: &Path) -> Result<Value> {
-    let fetch = |resource| {
-        Ok::<_, anyhow::Error>(node.get(&(path_of(resource, id)? + "/proof"), &[])?["data"].take())
-    };
-    let mut transaction = fetch("transactions")?;
-    // The proof's list of epochs may be truncated, so replace it with the full history.
-    if let Some(epochs) = transaction.pointer_mut("/block/epochs") {
-        let trusted = read_network(network)?.lineage().current();
-        *epochs = NetworkHistory::fetch(node, trusted)?.answer["epochs"].take();
-    }
-    Ok(json!({"data": transaction, NETWORK: read_text_file(network)?, RECEIPT: fetch("receipts")?}))
 }
 
 fn row(transaction: &Value) -> Result<Row> {

@@ -25,9 +25,9 @@ pub(super) struct Verify {
     /// to the data folder.
     #[arg(value_name = "DATA_DIR", conflicts_with = "home")]
     directory: Option<PathBuf>,
-    /// The folder of the stopped node.
-    #[arg(long, default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
-    home: PathBuf,
+    /// The folder of the stopped node [default: $DGT_HOME, else dgt_clust/c1/dgt1].
+    #[arg(long, value_name = "DIR")]
+    home: Option<PathBuf>,
     /// Check only hashes, certificates, receipts, state and indexes, without executing the blocks again.
     #[arg(long)]
     quick: bool,
@@ -39,7 +39,7 @@ pub(super) struct Verify {
 impl Verify {
     /// A full verification of the files in `directory`.
     pub(super) fn of(directory: PathBuf, network_file: Option<PathBuf>) -> Self {
-        Self { directory: Some(directory), home: PathBuf::new(), quick: false, network_file }
+        Self { directory: Some(directory), home: None, quick: false, network_file }
     }
 
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
@@ -74,7 +74,7 @@ impl Verify {
     /// The data folder and the network file.
     fn places(&self) -> Result<(PathBuf, PathBuf)> {
         let Some(directory) = &self.directory else {
-            let home = Home::new(&self.home)?;
+            let home = Home::or_default(self.home.as_deref())?;
             return Ok((home.data(), home.network_file()));
         };
         let directory = std::path::absolute(directory)?;

@@ -5,10 +5,13 @@ use std::path::Path;
 use std::process::Command;
 
 use data_encoding::BASE64;
+use ledger_types::signature::Curve;
 use serde_json::{Value, json};
 use tests::binary::{Ran, dgt, run};
+use tests::load::{key, set};
 use tests::node::Home;
 use tests::{tools, workspace};
+use txfamilies::sign_batch;
 
 use crate::cli_commands::site::{Site, text};
 
@@ -149,6 +152,37 @@ fn one_file_and_the_network_id_prove_a_transaction() {
     let forged = bundle.replace(key.trim(), &"ab".repeat(32));
     assert_ne!(forged, bundle);
     check(&forged, &["--network-id", &id]).failed(1);
+}
+
+#[test]
+fn a_proof_needs_only_the_id_that_a_payment_prints_and_is_never_written_invalid() {
+    let site = Site::with_blocks(2);
+    let batches = site.client().get("/batches");
+    let [pair, single] = [0, 1].map(|index| text(&batches, &format!("/data/{index}/header_signature")));
+    let refusal = site.dgt(&["transaction", "proof", pair]).failed(1);
+    assert!(refusal.contains("a batch with 2 transactions"), "{refusal}");
+    let head = site.client().head();
+    let Site { home, node } = site;
+    node.stop();
+    std::fs::copy(home.path().join("etc/network.toml"), home.scratch("original.toml")).unwrap();
+    home.dgt(["rollback", "--home=c1/dgt1", "--to-height", &head.height.to_string(), "--to-block", &head.id])
+        .ok();
+
+    let site = Site { node: home.start(), home };
+    let later = sign_batch(&key(Curve::Ed25519, "site"), &[set("later", 1)]);
+    site.client().commit(&later);
+    let id = text(&site.client().get("/status"), "/data/node/network_id").to_owned();
+    for (batch, summary) in
+        [(single, "intkey: set b1-0 to 0"), (&later.header_signature, "intkey: set later to 1")]
+    {
+        std::fs::write(site.home.scratch("proof.json"), site.ok(&["transaction", "proof", batch])).unwrap();
+        assert_eq!(site.json(&["verify-proof", "proof.json", "--network-id", &id])["summary"], summary);
+    }
+    let transaction = &later.transactions[0].header_signature;
+    let refusal = site.dgt(&["transaction", "proof", transaction, "--network", "original.toml"]).failed(1);
+    assert!(refusal.contains("rolled back") && refusal.contains("omit --network"), "{refusal}");
+    let mut by_variable = site.home.command();
+    run(by_variable.args(["verify-proof", "proof.json"]).env("DGT_HOME", site.home.path())).ok();
 }
 
 #[test]

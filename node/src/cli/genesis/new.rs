@@ -29,9 +29,10 @@ pub(in crate::cli) struct New {
     /// The network's name [default: "network" with --member, otherwise "lone"].
     #[arg(long)]
     name: Option<String>,
-    /// The node's folder, for a single-node network (without --member). Missing keys are created.
-    #[arg(long, default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
-    home: PathBuf,
+    /// The node's folder, for a single-node network (without --member). Missing keys are created [default: $DGT_HOME,
+    /// else dgt_clust/c1/dgt1].
+    #[arg(long, value_name = "DIR")]
+    home: Option<PathBuf>,
     /// A public key that can vote on settings. Can be repeated [default: the admin keys of all nodes].
     #[arg(long = "authorized-key", value_name = "KEY")]
     authorized_keys: Vec<PublicKey>,
@@ -62,7 +63,9 @@ impl New {
         writeln!(out, "created {file}")?;
         writeln!(out, "network  {}", network.network_id())?;
         if self.members.is_empty() {
-            writeln!(out, "start it with: dgt start --home {} --network {file}", self.home.display())?;
+            let home =
+                self.home.as_ref().map(|home| format!(" --home {}", home.display())).unwrap_or_default();
+            writeln!(out, "start it with: dgt start{home} --network {file}")?;
             return Ok(());
         }
         print_quorum(out, network.topology())?;
@@ -83,7 +86,7 @@ impl New {
 
     /// Returns the public keys of the node in `--home`. Creates any keys that are missing.
     fn own_node(&self) -> Result<Member> {
-        let home = Home::new(&self.home)?;
+        let home = Home::or_default(self.home.as_deref())?;
         home.create()?;
         let keys = NewNode::read_or_make(&home)?;
         keys.write(&home)?;

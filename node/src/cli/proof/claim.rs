@@ -32,18 +32,23 @@ pub(in crate::cli) struct VerifyProof {
 impl VerifyProof {
     pub(in crate::cli) fn run(self, out: &mut dyn Write) -> Result<()> {
         let (document, mut anchor) = self.source.read(Kind::Proof)?;
-        let mut claim = proven(&mut anchor, &document["data"])?;
-        if !document[RECEIPT].is_null() {
-            let receipt = proven(&mut anchor, &document[RECEIPT]).context("invalid proof of the receipt")?;
-            ensure!(
-                receipt["transaction_id"].is_string() && receipt["transaction_id"] == claim["transaction_id"],
-                "the receipt belongs to another transaction"
-            );
-            claim["changes"] = receipt["summary"].clone();
-            claim["receipt"] = receipt["receipt"].clone();
-        }
-        print_document(out, self.style.format, &claim)
+        print_document(out, self.style.format, &proven_document(&mut anchor, &document)?)
     }
+}
+
+/// Verifies a saved response, or the output of `dgt transaction proof`, and returns the statement that it proves.
+pub(super) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<Value> {
+    let mut claim = proven(anchor, &document["data"])?;
+    if !document[RECEIPT].is_null() {
+        let receipt = proven(anchor, &document[RECEIPT]).context("invalid proof of the receipt")?;
+        ensure!(
+            receipt["transaction_id"].is_string() && receipt["transaction_id"] == claim["transaction_id"],
+            "the receipt belongs to another transaction"
+        );
+        claim["changes"] = receipt["summary"].clone();
+        claim["receipt"] = receipt["receipt"].clone();
+    }
+    Ok(claim)
 }
 
 /// Verifies a node's response and returns the statement that it proves.

@@ -19,8 +19,9 @@ mod row;
 mod source;
 #[cfg(test)]
 mod tests;
+mod transaction;
 
 pub(super) use certificate::VerifyCertificate;
 pub(super) use claim::VerifyProof;
 pub(super) use history::NetworkHistory;
-pub(super) use source::{NETWORK, RECEIPT};
+pub(super) use transaction::fetch_proof;

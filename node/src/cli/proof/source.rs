@@ -9,6 +9,7 @@ use ledger_types::NetworkId;
 use serde_json::Value;
 
 use super::anchor::Anchor;
+use crate::home::Home;
 use crate::text_file::{read_text, read_text_file};
 use crate::wiring::read_network;
 
@@ -16,9 +17,9 @@ use crate::wiring::read_network;
 const ANSWER_BYTES: u64 = 64 << 20;
 
 /// The name of the JSON field that contains the network file.
-pub(in crate::cli) const NETWORK: &str = "network";
+pub(super) const NETWORK: &str = "network";
 /// In a transaction's proof, the field that contains the proof of the receipt.
-pub(in crate::cli) const RECEIPT: &str = "receipt";
+pub(super) const RECEIPT: &str = "receipt";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
@@ -31,9 +32,9 @@ pub(in crate::cli) struct Source {
     /// A file with the node's response, or - for standard input.
     #[arg(default_value = "-")]
     file: PathBuf,
-    /// The trusted network file.
-    #[arg(long, value_name = "FILE", default_value = "dgt_clust/c1/dgt1/etc/network.toml")]
-    network: PathBuf,
+    /// The trusted network file [default: etc/network.toml in $DGT_HOME, else in dgt_clust/c1/dgt1].
+    #[arg(long, value_name = "FILE")]
+    network: Option<PathBuf>,
     /// The trusted network id. The network file embedded in the output of `dgt transaction proof` must match this id.
     #[arg(long, value_name = "ID")]
     network_id: Option<NetworkId>,
@@ -69,18 +70,22 @@ impl Source {
 
     /// Builds the trust anchor. A network file embedded in the response is used only if it matches `--network-id`.
     fn anchor(&self, enclosed: Option<&str>) -> Result<Anchor> {
+        let network = match &self.network {
+            Some(given) => given.clone(),
+            None => Home::or_default(None)?.network_file(),
+        };
         let file = match (self.network_id, enclosed) {
             (Some(_), Some(text)) => {
                 NetworkFile::parse(text).context("invalid network file in the response")?
             }
-            (None, Some(_)) if !self.network.exists() => {
+            (None, Some(_)) if !network.exists() => {
                 bail!("specify the network that you trust with --network-id ID or --network FILE")
             }
-            (_, None) if !self.network.exists() => bail!(
+            (_, None) if !network.exists() => bail!(
                 "{} does not exist, and the response contains no network file: specify one with --network FILE",
-                self.network.display()
+                network.display()
             ),
-            _ => read_network(&self.network)?,
+            _ => read_network(&network)?,
         };
         let anchor = Anchor::of(file.genesis().context("invalid network file")?);
         let found = anchor.network_id();
