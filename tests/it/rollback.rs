@@ -300,12 +300,12 @@ fn nodes_recommend_a_rollback_when_too_many_are_restored() {
         });
         let fault = network.status(index)["fault"].to_string();
         assert!(fault.contains("dgt rollback"), "/status: {fault}");
-        let status = network.home(index).dgt(["status", "--url", client.url()]).ok();
-        assert!(status.contains("\nstate      WAIT\nquorum     not reached: "), "{status}");
-        assert!(status.contains(" of 4 can vote, 3 must vote"), "{status}");
         let refused = client.try_submit(&[batch("refused")]).unwrap();
         assert!(refused.status == 503 && refused.text.contains("dgt rollback"), "{refused:?}");
     }
+    let status = network.home(3).dgt(["status", "--url", network.client(3).url()]).ok();
+    assert!(status.contains("\nstate      WAIT\nquorum     not reached: 4 of 4 heard, "), "{status}");
+    assert!(status.contains(" of 4 can vote, 3 must vote"), "{status}");
     assert!(network.stop(0).contains("dgt rollback"), "the log must also recommend `dgt rollback`");
     network.stop_all();
 
