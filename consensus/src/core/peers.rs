@@ -228,7 +228,8 @@ impl Core {
         let is_stuck = self.is_quorum_heard() && !self.is_quorum_voting();
         let was_stuck = std::mem::replace(&mut self.peers.was_stuck, is_stuck);
         if is_stuck && !was_stuck {
-            let doubtful: Vec<String> = self.doubtful().map(|id| id.to_string()).collect();
+            let validators = self.doubtful().filter_map(|id| self.committee.topology().validator(id));
+            let doubtful: Vec<&str> = validators.map(|validator| validator.name.as_str()).collect();
             tracing::error!(
                 own = %self.own,
                 doubtful = doubtful.join(", "),

@@ -275,6 +275,7 @@ impl Core {
             tracing::error!(
                 own = %self.own,
                 offender = %free.key(),
+                name = self.committee.topology().validator(*free.key()).map(|it| it.name.as_str()),
                 view = evidence.view(),
                 "equivocation detected"
             );

@@ -33,6 +33,7 @@ use crate::config::{Settings, unknown_variables};
 use crate::home::Home;
 use crate::http;
 use crate::identity::{Beginning, Identity, Seat};
+use crate::names;
 use crate::node_keys::{ed25519, unreadable};
 use crate::reason::reason;
 use crate::refusal::Subject;
@@ -198,7 +199,10 @@ fn examine_stopped(
 fn outside(committee: &Topology, seat: &Seat) -> Finding {
     match ed25519(&seat.net_key).ok().and_then(|key| committee.find_by_net_key(&NetKey(key))) {
         Some(place) => Finding::warning(
-            format!("the keys/ folder lacks the vote key that the newest block lists for {place}"),
+            format!(
+                "the keys/ folder lacks the vote key that the newest block lists for {}",
+                names::both(committee, place)
+            ),
             "if the ledger predates the last key rotation, start the node; otherwise restore that key",
         ),
         None => Finding::warning(

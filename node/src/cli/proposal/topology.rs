@@ -7,6 +7,7 @@ use anyhow::{Result, anyhow, bail};
 use ledger_types::setting;
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
+use crate::cli::ask::confirm;
 use crate::cli::client::Connection;
 use crate::cli::membership::{cautions, evidence, read_changeable, read_membership, words};
 use crate::cli::output::printable;
@@ -36,6 +37,7 @@ pub(super) fn review(
     cautions::print_absent(out, connection, &membership.committee, &next)?;
     for warning in cautions::confusable(change, &membership.committee, &next) {
         eprintln!("warning: {warning}");
+        confirm("Is that what you mean?")?;
     }
     for verdict in evidence::verify_all(connection, &membership.committee, change) {
         match verdict {
