@@ -1,7 +1,7 @@
 //! Defines the vote store's interface and [`begin`], which is the only way to start a node from its vote store. The
 //! node implements the interface on LMDB; the simulator implements it in memory.
 
-use crate::guard::{Host, Standing, Start};
+use crate::guard::{Host, Incarnation, Standing, Start};
 use crate::record::{Change, Record};
 
 /// Storage for the records that must survive a crash.
@@ -30,6 +30,16 @@ pub struct LoadedRecords {
     pub damaged: Vec<Vec<u8>>,
 }
 
+impl LoadedRecords {
+    /// The incarnation that last used the store.
+    pub fn incarnation(&self) -> Option<Incarnation> {
+        self.records.iter().find_map(|record| match record {
+            Record::Incarnation(incarnation) => Some(*incarnation),
+            _ => None,
+        })
+    }
+}
+
 /// What the operator claims about the vote store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Operator {
@@ -51,12 +61,8 @@ pub fn begin<S: VoteStore>(
     operator: Operator,
 ) -> Result<(Start, LoadedRecords), S::Error> {
     let mut loaded = store.load()?;
-    let stored = loaded.records.iter().find_map(|record| match record {
-        Record::Incarnation(incarnation) => Some(*incarnation),
-        _ => None,
-    });
     let has_votes = loaded.records.iter().any(|record| !matches!(record, Record::Incarnation(_)));
-    let mut start = Start::new(stored, has_votes, host);
+    let mut start = Start::new(loaded.incarnation(), has_votes, host);
     match operator {
         Operator::Silent if !loaded.damaged.is_empty() => start.standing = Standing::Observer,
         Operator::Silent => {}

@@ -9,6 +9,7 @@ use ledger_types::Lineage;
 use tokio::sync::watch;
 
 use crate::fault::Fault;
+use crate::runs::Cursor;
 
 /// The resources that every role uses. They outlive epochs.
 #[derive(Clone)]
@@ -20,6 +21,8 @@ pub(crate) struct RoleContext {
     pub(crate) head: watch::Sender<u64>,
     pub(crate) pipeline: Arc<Pipeline>,
     pub(crate) fault: Arc<Fault>,
+    /// The block of `network.checkpoint`, if the ledger lacked it at the start.
+    pub(crate) checkpoint: Option<Cursor>,
 }
 
 /// Dropping a role stops its threads, and syncs all committed blocks to disk.

@@ -174,6 +174,12 @@ impl Node {
             head: head_sender,
             pipeline: metrics.pipeline(),
             fault: fault.clone(),
+            checkpoint: self
+                .settings
+                .checkpoint
+                .map(|it| it.above(&ledger, &self.genesis.lineage))
+                .transpose()?
+                .flatten(),
         };
         let (role, RoleServices { intake, status }) = match self.seat {
             Some(seat) => boxed(RunningValidator::start(
@@ -182,6 +188,7 @@ impl Node {
                 &self.home,
                 &self.settings,
                 self.operator,
+                self.beginning,
             )?),
             None => boxed(Follower::start(context, &self.settings.follow, None)?),
         };

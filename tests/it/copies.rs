@@ -5,10 +5,11 @@ use std::path::Path;
 use std::process::Command;
 
 use tests::binary::run;
-use tests::node::Home;
-use tests::testnet::Testnet;
+use tests::node::{Home, Start};
+use tests::testnet::{Testnet, free_ports, wait};
 
-use crate::membership::common::{assert_says, batch};
+use crate::membership::common::{assert_says, batch, status, wait_votes_in};
+use crate::membership::growing::grow;
 
 fn copy(from: &Path, to: &Path) {
     run(Command::new("cp").args(["-a", "--sparse=always"]).args([from, to])).ok();
@@ -65,4 +66,99 @@ fn three_nodes_restored_with_their_keys_wait_for_the_fourth() {
     assert_eq!(network.wait_same_head(), head);
     network.stop_all();
     network.check_votes();
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_founder_that_is_restored_from_before_its_network_grew_does_not_continue_alone() {
+    let mut network = Testnet::create(1, 1);
+    let installed = save(network.home(0), "installed");
+    network.start_node(0);
+    network.commit(0, &batch("alone"));
+    assert!(!network.stop(0).contains("dgt join"), "a first start gives no cause for a warning");
+    let saved = save(network.home(0), "saved");
+    network.start_node(0);
+    let nodes = grow(&network);
+    let second = nodes[0].0.client();
+    second.commit(&batch("grown"));
+    network.stop(0);
+    let joining = |network: &Testnet| network.status(0)["joining"]["detail"].to_string();
+
+    // The others dial it. Their proof outlasts a restart, and the flag does not override it.
+    restore(network.home(0), &saved);
+    for arguments in [&[][..], &["--trust-vote-store"]] {
+        network.start_with(0, arguments);
+        assert_eq!(network.client(0).try_submit(&[batch("fork")]).unwrap().status, 503);
+        assert_says(&joining(&network), "the network has reached epoch 1");
+        network.stop(0);
+    }
+
+    // `network.join` is a sign even if no source answers.
+    restore(network.home(0), &saved);
+    network.start_with(0, &["--set", &format!("network.join=http://127.0.0.1:{}", free_ports(1))]);
+    assert_eq!(network.client(0).try_submit(&[batch("fork")]).unwrap().status, 503);
+    assert_says(&joining(&network), "network.join suggests that others have joined");
+    network.stop(0);
+
+    // With the keys of its first day and nothing else, `dgt join` brings it back.
+    restore(network.home(0), &installed);
+    let home = network.home(0);
+    let id = network.lineage(0).current();
+    let address = second.get("/network")["data"]["addresses"]["c1-1"].as_str().unwrap().to_owned();
+    let join = format!("join {} --network-id {id} --name c1-1 --address {address} --home", second.url());
+    home.dgt(join.split(' ').chain([home.path().to_str().unwrap()])).ok();
+    network.start_node(0);
+    wait_votes_in(network.client(0), 1);
+    network.commit(0, &batch("back"));
+    assert!(network.client(0).head().height > 2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_checkpoint_keeps_followers_off_another_branch() {
+    // Without a peer address and without a sign, a copy of a network of one starts, and warns.
+    let home = Home::new();
+    home.start().stop();
+    let twin = save(&home, "twin");
+    let port = format!("network.address=127.0.0.1:{}", free_ports(1));
+    let [honest, fork] = [Start::new(&home).arg("--set").arg(&port).serve(), twin.start()];
+    honest.client().commit(&batch("honest"));
+    ["fork", "longer"].into_iter().for_each(|name| fork.client().commit(&batch(name)));
+    let head = honest.client().head();
+    let [honest_url, fork_url] = [&honest, &fork].map(|node| node.client().url().to_owned());
+    let id = status(honest.client())["network_id"].as_str().unwrap().to_owned();
+
+    let address = format!("127.0.0.1:{}", free_ports(1));
+    let join = format!("join {honest_url},{fork_url} --network-id {id} --block {} --name new", head.id);
+    home.dgt(format!("{join} --address {address} --api 127.0.0.1:0 --home new").split(' ')).ok();
+    let newcomer = home.beside("new");
+    let node = Start::new(&newcomer).arg("--set").arg(format!("network.join={fork_url}")).serve();
+    wait("the fork is refused", || {
+        assert_eq!(node.client().try_get("/readyz").unwrap().status, 503, "at {:?}", node.client().head());
+        let following = status(node.client())["following"].to_string();
+        if following.contains("another history") { Ok(()) } else { Err(following) }
+    });
+    assert_eq!(node.client().head().height, 0);
+    node.stop();
+    let node = newcomer.start();
+    wait("the honest chain is copied", || match node.client().head() {
+        copied if copied == head => Ok(()),
+        copied => Err(format!("{copied:?}")),
+    });
+
+    let checkpoint = format!("{}:{}", head.height, head.id);
+    let archive = |folder: &str, options: &str| {
+        home.dgt(format!("archive {folder} --network new/etc/network.toml {options}").split(' '))
+    };
+    archive("forked", &format!("--from {fork_url}")).ok();
+    assert_says(
+        &archive("copy", &format!("--from forked --checkpoint {checkpoint}")).failed(1),
+        "another history",
+    );
+    let both = format!("--from {fork_url},{honest_url} --checkpoint {checkpoint}");
+    assert_says(&archive("copy", &both).ok(), "ends at block 1");
+
+    assert_says(&fork.stop(), "stop this node now and run `dgt join`");
+    let refused = Start::new(&twin).arg("--set").arg(format!("network.checkpoint={checkpoint}")).refusal();
+    assert_says(&refused, "this node has another history");
 }

@@ -18,8 +18,9 @@ const JOBS: usize = 2;
 /// once the generator changes.
 const STORED: &str = include_str!("../vectors/scenarios.jsonl");
 
-/// An event that is too rare for [`SEEDS`] seeds. One of the stored scenarios has it.
+/// An event that is too rare for [`SEEDS`] seeds. The stored scenario in line [`RARE_LINE`] makes it likely.
 const RARE: &str = "rule: built on a block that was abandoned";
+const RARE_LINE: usize = 7;
 /// Each of these events must occur in at least one of the runs that have no committee changes.
 const WITH_ONE_COMMITTEE: &[&str] = &[
     "drill: damage",
@@ -188,11 +189,17 @@ fn too_many_faulty_validators_can_fork_the_chain_and_the_fork_is_detected() {
 
 #[test]
 fn stored_scenarios_pass() {
-    let mut has_rare = false;
     for (index, text) in STORED.lines().enumerate() {
         let outcome = run(&text.parse().unwrap(), Verbosity::Figures);
         assert!(outcome.violation.is_none(), "line {}: {:?}", index + 1, outcome.violation);
-        has_rare |= outcome.counters.contains_key(RARE);
     }
-    assert!(has_rare, "no stored scenario reaches {RARE:?} any more");
+}
+
+/// Any further message changes the course of a run, so this test tries the scenario with several seeds.
+#[test]
+fn a_stored_scenario_reaches_a_rare_event() {
+    let stored: Scenario = STORED.lines().nth(RARE_LINE - 1).unwrap().parse().unwrap();
+    let mut outcomes = (0..200).map(|seed| run(&Scenario { seed, ..stored.clone() }, Verbosity::Figures));
+    let outcome = outcomes.find(|outcome| outcome.counters.contains_key(RARE)).expect(RARE);
+    assert!(outcome.violation.is_none(), "seed {}: {:?}", outcome.seed, outcome.violation);
 }

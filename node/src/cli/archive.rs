@@ -36,11 +36,12 @@ pub(super) struct Archive {
 impl Archive {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let genesis = self.network.read()?;
+        let checkpoint = self.network.checkpoint(&genesis)?;
         let block_0 = execute_block_0(&genesis)?.id;
         let mut archive = runs::Archive::open(&self.folder, genesis.lineage.clone(), block_0)?;
         let first = Epoch::first(genesis.topology, block_0);
         let verifier = RunVerifier::new(&genesis.lineage, archive.epoch().unwrap_or(&first));
-        let mut reader = RunReader::new(&self.from, verifier, archive.cursor())?;
+        let mut reader = RunReader::new(&self.from, verifier, archive.cursor())?.through(checkpoint);
         let mut tracker = SourceTracker::new(&self.from);
         let mut is_done = false;
         while !is_done {
@@ -55,6 +56,7 @@ impl Archive {
         }
         let height = archive.cursor().height;
         ensure!(!tracker.all_fail(), "all sources failed; the archive ends at block {height}");
+        reader.ensure_checkpoint()?;
         Ok(writeln!(out, "the archive ends at block {height}")?)
     }
 }

@@ -6,6 +6,7 @@ use anyhow::{Context as _, Result};
 use clap::Args;
 use genesis::Genesis;
 use ledger::store::{FileLock, epochs};
+use ledger_types::Topology;
 
 use crate::home::Home;
 use crate::{engine, unused, wiring};
@@ -48,7 +49,11 @@ pub(super) fn read_network(file: &Path) -> Result<Genesis> {
 pub(super) fn next_start(data: &Path, genesis: &Genesis) -> Result<Option<String>> {
     let _lock = FileLock::take(&data.join("node.lock"))?;
     let (votes, _) = unused::votes(data)?;
-    let epoch = epochs::newest_in(data)?;
-    let committee = epoch.as_ref().map_or(&genesis.topology, |epoch| &epoch.topology);
-    engine::foresee(&votes, &Home::new(data.parent().unwrap_or(data))?, genesis.lineage.current(), committee)
+    let committee = committee_in(data, genesis)?;
+    engine::foresee(&votes, &Home::new(data.parent().unwrap_or(data))?, genesis.lineage.current(), &committee)
+}
+
+/// The newest committee that a stopped node's blocks name.
+pub(super) fn committee_in(data: &Path, genesis: &Genesis) -> Result<Topology> {
+    Ok(epochs::newest_in(data)?.map_or_else(|| genesis.topology.clone(), |epoch| epoch.topology))
 }

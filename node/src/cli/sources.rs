@@ -9,7 +9,7 @@ use genesis::Genesis;
 use super::place::read_network;
 use crate::clock::wall_ms;
 use crate::home::Home;
-use crate::runs::{ChainSource, Fetched, VerifiedRun};
+use crate::runs::{ChainSource, Checkpoint, Cursor, Fetched, VerifiedRun};
 
 #[derive(Debug, Args)]
 pub(super) struct NetworkChoice {
@@ -19,6 +19,10 @@ pub(super) struct NetworkChoice {
     /// The folder of a node of this network. Only its network file is read.
     #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
     home: PathBuf,
+    /// A recent block, from a member you trust. Only a chain that contains it is copied, which protects against one forged
+    /// with the keys of former validators.
+    #[arg(long, value_name = "HEIGHT:ID")]
+    checkpoint: Option<Checkpoint>,
 }
 
 impl NetworkChoice {
@@ -29,6 +33,10 @@ impl NetworkChoice {
         let path = Home::new(&self.home)?.network_file();
         ensure!(path.exists(), "a network file is needed to verify blocks: pass it with --network FILE");
         read_network(&path)
+    }
+
+    pub(super) fn checkpoint(&self, genesis: &Genesis) -> Result<Option<Cursor>> {
+        self.checkpoint.map_or(Ok(None), |checkpoint| checkpoint.in_force(&genesis.lineage))
     }
 }
 

@@ -11,7 +11,7 @@ use super::peers::{format_peers, parse_endpoint, parse_peers};
 use super::settings::LogFormat;
 use crate::log;
 use crate::network::Transport;
-use crate::runs::ChainSource;
+use crate::runs::{ChainSource, Checkpoint};
 
 /// A typed reference to the value of a setting.
 pub(crate) enum Field<'a> {
@@ -21,6 +21,7 @@ pub(crate) enum Field<'a> {
     Transport(&'a mut Transport),
     Peers(&'a mut Vec<(String, String)>),
     Sources(&'a mut Vec<ChainSource>),
+    Checkpoint(&'a mut Option<Checkpoint>),
     Number(&'a mut usize),
     Millis(&'a mut Duration),
     Switch(&'a mut bool),
@@ -50,6 +51,7 @@ impl Field<'_> {
             Self::Transport(transport) => transport.to_string(),
             Self::Peers(peers) => format_peers(peers),
             Self::Sources(sources) => sources.iter().map(ToString::to_string).collect::<Vec<_>>().join(","),
+            Self::Checkpoint(checkpoint) => checkpoint.map(|it| it.to_string()).unwrap_or_default(),
             Self::Number(number) => number.to_string(),
             Self::Millis(time) => time.as_millis().to_string(),
             Self::Switch(is_on) => is_on.to_string(),
@@ -76,6 +78,9 @@ impl Field<'_> {
             Self::Peers(peers) => *peers = parse_peers(text)?,
             Self::Sources(sources) => {
                 *sources = text.split_terminator(',').map(str::parse).collect::<Result<_, _>>()?;
+            }
+            Self::Checkpoint(checkpoint) => {
+                *checkpoint = (!text.is_empty()).then(|| text.parse()).transpose()?;
             }
             Self::Number(number) => {
                 let value = parse_number(text, range)?;

@@ -238,6 +238,12 @@ pub(crate) const KEYS: &[SettingKey] = &[
         |it| Field::Sources(&mut it.join),
     ),
     SettingKey::text(
+        "network.checkpoint",
+        "HEIGHT:ID of a block that the chain must contain. Below it the node is not ready and does not vote. \
+         Written by dgt join --block.",
+        |it| Field::Checkpoint(&mut it.checkpoint),
+    ),
+    SettingKey::text(
         "containers.sweep",
         "Whether the node removes expired and dropped rows from the state, signing with keys/sweep.priv.",
         |it| Field::Switch(&mut it.sweep),

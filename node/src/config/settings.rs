@@ -8,7 +8,7 @@ use std::str::FromStr;
 use api::ApiLimits;
 
 use crate::network::Transport;
-use crate::runs::ChainSource;
+use crate::runs::{ChainSource, Checkpoint};
 use crate::sql::SqlSettings;
 
 /// The API port of the first node in the first cluster.
@@ -40,6 +40,7 @@ pub(crate) struct Settings {
     pub(crate) follow: Vec<ChainSource>,
     /// The sources from which a node copies the chain while it has validator keys but no seat in the committee.
     pub(crate) join: Vec<ChainSource>,
+    pub(crate) checkpoint: Option<Checkpoint>,
     /// Whether this node submits transactions that sweep expired and dropped container rows from the state.
     pub(crate) sweep: bool,
     /// Maximum size of each LMDB file, in GiB. 0 means that only the disk limits the size.
@@ -86,6 +87,7 @@ impl Default for Settings {
             advertise: None,
             follow: Vec::new(),
             join: Vec::new(),
+            checkpoint: None,
             sweep: false,
             map_gib: 0,
             file_mib: 8192,

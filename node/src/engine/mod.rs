@@ -50,7 +50,7 @@ use block_sizer::BlockSizer;
 use event::EngineEvent;
 pub(crate) use handle::EngineHandle;
 use handle::{Going, Shown};
-pub(crate) use vote_store::{Occasion, begin_incarnation};
+pub(crate) use vote_store::{Occasion, VoteHistory, begin_incarnation, vote_history};
 
 pub(crate) struct Parts {
     pub(crate) ledger: Arc<Ledger>,

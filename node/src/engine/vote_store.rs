@@ -14,6 +14,7 @@ use ledger_types::{NetworkId, Topology, ValidatorId};
 
 use super::vote_generation::{NextGeneration, VoteGeneration};
 use crate::clusters;
+use crate::home::Home;
 use crate::votes::{LedgerVotes, LiveVotes, load};
 
 /// Wraps a stopped node's vote store and discards all writes. Used for a dry run of the next start.
@@ -67,6 +68,32 @@ pub(crate) fn begin_incarnation(
     Ok((start, loaded))
 }
 
+/// What a node's own files show about its votes, before it starts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum VoteHistory {
+    /// The node has not run since the vote store was last written.
+    Complete,
+    /// Nothing shows that the node has ever run.
+    Blank,
+    Doubtful,
+}
+
+pub(crate) fn vote_history(ledger: &Arc<Ledger>, home: &Home, network_id: NetworkId) -> Result<VoteHistory> {
+    let host = host(ledger.consensus(), &home.vote_generation_file(), network_id, true)?;
+    let loaded = LiveVotes(ledger.clone()).load().context("loading the vote store")?;
+    let stored = loaded.incarnation();
+    Ok(match Start::new(stored, true, &host).standing {
+        _ if loaded.records.iter().any(is_guarded) => VoteHistory::Doubtful,
+        Standing::Current => VoteHistory::Complete,
+        _ if stored.or(host.file).is_none() => VoteHistory::Blank,
+        _ => VoteHistory::Doubtful,
+    })
+}
+
+fn is_guarded(record: &Record) -> bool {
+    matches!(record, Record::Guard { bound: None, .. })
+}
+
 /// Predicts whether a stopped node will vote right after its next start. Returns `None` if it will, otherwise the
 /// reason.
 ///
@@ -105,7 +132,6 @@ fn has_peers(topology: &Topology) -> bool {
 
 /// If the node cannot vote immediately after starting, returns an explanation for the operator.
 pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) -> Option<String> {
-    let is_guarded = |record: &Record| matches!(record, Record::Guard { bound: None, .. });
     match start.standing {
         Standing::Trusted => None,
         Standing::Observer => {
@@ -128,10 +154,10 @@ pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) 
                      this node vote again"
                 ),
                 false => format!(
-                    "{cause}: start this node once with `dgt start --trust-vote-store`, and it continues \
-                     from its newest block. Anything committed after the backup is lost, since no other node \
-                     has it. But if other validators joined after the backup, that would fork the chain: catch up \
-                     from one of them with `dgt start --follow URL` instead"
+                    "{cause}. Have other validators joined since the backup? Then run `dgt join` for this folder, with \
+                     the URL of one of them; going on alone would fork the chain. If not, start this node once with \
+                     `dgt start --trust-vote-store`, and it continues from its newest block. Anything committed after \
+                     the backup is then lost, since no other node has it"
                 ),
                 true => format!(
                     "{cause}: this node does not vote until enough peers have told it how far it may have \

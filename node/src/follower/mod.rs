@@ -41,7 +41,7 @@ impl Follower {
         sources: &[ChainSource],
         linked: Option<(Arc<LinkedSource>, Arc<Pool>)>,
     ) -> Result<(Self, RoleServices)> {
-        let RoleContext { ledger, epochs, lineage, head: head_sender, pipeline, fault } = context;
+        let RoleContext { ledger, epochs, lineage, head: head_sender, pipeline, fault, checkpoint } = context;
         let (links, pool) = linked.unzip();
         let on_panic = {
             let fault = fault.clone();
@@ -52,9 +52,11 @@ impl Follower {
         let names =
             sources.iter().map(ToString::to_string).chain(links.is_some().then(|| "links".to_owned()));
         let mut reader =
-            RunReader::with_links(sources, links, RunVerifier::new(&lineage, &epochs.current()), cursor)?;
+            RunReader::with_links(sources, links, RunVerifier::new(&lineage, &epochs.current()), cursor)?
+                .through(checkpoint);
         let pending = Arc::new(pending::ForwardedBatches::new(ledger.reader()));
-        let status = Arc::new(status::FollowerStatus::new(ledger.clone(), epochs, names, fault.clone())?);
+        let status =
+            Arc::new(status::FollowerStatus::new(ledger.clone(), epochs, names, checkpoint, fault.clone())?);
         let stopped = Arc::new(AtomicBool::new(false));
         let applier = apply::Applier {
             ledger: ledger.clone(),

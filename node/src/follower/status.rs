@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use crate::clock::wall_ms;
 use crate::fault::Fault;
 use crate::progress::{CatchUpRate, Watch};
-use crate::runs::Fetched;
+use crate::runs::{Cursor, Fetched};
 use crate::status;
 
 /// A replica is not ready if it lags by more than this.
@@ -31,6 +31,8 @@ pub(super) struct FollowerStatus {
 
 struct FollowerState {
     head: BlockHeader,
+    /// The height of `network.checkpoint`, or 0.
+    checkpoint: u64,
     sources: Vec<SourceState>,
     /// When this replica was last up to date, according to a source.
     current_at: Option<Instant>,
@@ -49,12 +51,21 @@ impl FollowerStatus {
         ledger: Arc<Ledger>,
         epochs: Epochs,
         sources: impl Iterator<Item = String>,
+        checkpoint: Option<Cursor>,
         fault: Arc<Fault>,
     ) -> Result<Self> {
         let head =
             ledger.reader().header(ledger.head().height)?.context("the head block's header is missing")?;
         let sources = sources.map(|name| SourceState { name, last: None }).collect();
-        let state = FollowerState { head, sources, current_at: None, watch: Watch::default(), rate: None };
+        let checkpoint = checkpoint.map_or(0, |block| block.height);
+        let state = FollowerState {
+            head,
+            checkpoint,
+            sources,
+            current_at: None,
+            watch: Watch::default(),
+            rate: None,
+        };
         Ok(Self { ledger, epochs, fault, state: Mutex::new(state) })
     }
 
@@ -127,7 +138,8 @@ impl FollowerState {
                 ObstacleKind::Starting.because("this replica has just started and is contacting its sources"),
             );
         }
-        let behind = Some(self.behind()).filter(|behind| *behind > READY_WITHIN)?;
+        let lacks_checkpoint = self.head.height < self.checkpoint;
+        let behind = Some(self.behind()).filter(|behind| lacks_checkpoint || *behind > READY_WITHIN)?;
         let lag = self.goal() - self.head.height;
         let troubles = self.sources.iter().filter_map(|it| Some(format!("{}: {}", it.name, it.trouble()?)));
         let causes: Vec<String> =
@@ -136,6 +148,10 @@ impl FollowerState {
             true => "its sources are behind too, or cannot reach a quorum of validators".to_owned(),
             false => causes.join("; "),
         };
+        if lacks_checkpoint {
+            let detail = format!("this node lacks block {} of network.checkpoint: {cause}", self.checkpoint);
+            return Some(ObstacleKind::Behind.because(detail));
+        }
         let limit = READY_WITHIN.as_secs();
         let behind = behind.as_secs();
         Some(

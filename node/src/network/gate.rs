@@ -68,6 +68,8 @@ pub(super) struct OpenStream {
 #[derive(Debug)]
 pub(super) struct ConnectionGate {
     peers: BTreeSet<PeerId>,
+    /// Whether nodes that are not in `peers` may connect, too.
+    pub(super) is_open: bool,
     names: Names,
     /// The addresses of each peer, newest last.
     known: BTreeMap<PeerId, VecDeque<IpAddr>>,
@@ -85,6 +87,7 @@ impl ConnectionGate {
     pub(super) fn new(peers: BTreeSet<PeerId>, names: Names) -> Self {
         Self {
             peers,
+            is_open: false,
             names,
             known: BTreeMap::new(),
             strangers: Budget::new(HANDSHAKES, BURST),
@@ -154,7 +157,7 @@ impl ConnectionGate {
     }
 
     fn check(&self, peer: &PeerId) -> Result<(), ConnectionRefusal> {
-        match (self.peers.contains(peer), self.banned.contains(peer)) {
+        match (self.is_open || self.peers.contains(peer), self.banned.contains(peer)) {
             (false, _) => Err(ConnectionRefusal::Stranger),
             (true, true) => Err(ConnectionRefusal::Banned),
             (true, false) => Ok(()),

@@ -123,6 +123,15 @@ impl Links {
         self.changed.notify_one();
     }
 
+    pub(super) fn add_stranger(&self, key: NetKey) {
+        let config = PeerConfig { name: key.to_string(), place: None, handover: None, addresses: Vec::new() };
+        self.table
+            .write()
+            .entries
+            .entry(key)
+            .or_insert_with(|| LinkEntry { config, peer: Arc::new(Peer::new()) });
+    }
+
     pub(super) fn entries(&self) -> BTreeMap<NetKey, LinkEntry> {
         self.table.read().entries.clone()
     }

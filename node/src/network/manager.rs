@@ -28,6 +28,9 @@ use super::transport::Transport;
 use super::trouble::LinkProblem;
 use crate::thread;
 
+/// How many strangers may become peers, if the gate is open.
+const STRANGERS: usize = 8;
+
 /// A connection and its tasks. Dropping it aborts the tasks.
 struct Connection {
     peer: NetKey,
@@ -185,11 +188,23 @@ impl<I: Inbox> ConnectionManager<I> {
         self.remotes.iter().find(|(_, remote)| remote.id == *id).map(|(peer, _)| *peer)
     }
 
+    fn admit_stranger(&mut self, id: &PeerId) -> Option<NetKey> {
+        if !self.swarm.behaviour().is_open || self.remotes.len() >= STRANGERS {
+            return None;
+        }
+        // The id of a peer with an ed25519 key contains that key.
+        let key = PublicKey::try_decode_protobuf(id.as_ref().digest()).ok()?.try_into_ed25519().ok()?;
+        self.shared.links.add_stranger(NetKey(key.to_bytes()));
+        self.follow_roster();
+        self.peer_of(id)
+    }
+
     fn on_swarm(&mut self, event: SwarmEvent<Brought>) {
         match event {
             SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {
-                if let Some(peer) = self.peer_of(&peer_id) {
-                    self.on_connected(peer, connection_id, &endpoint);
+                match self.peer_of(&peer_id).or_else(|| self.admit_stranger(&peer_id)) {
+                    Some(peer) => self.on_connected(peer, connection_id, &endpoint),
+                    None => _ = self.swarm.close_connection(connection_id),
                 }
             }
             SwarmEvent::ConnectionClosed { peer_id, connection_id, cause, .. } => {

@@ -72,6 +72,12 @@ fn keypair(key: &PrivateKey) -> Result<Keypair> {
 }
 
 impl Network {
+    /// Lets the first few nodes that connect become peers, although no roster lists them.
+    pub(crate) fn admitting_strangers(mut self) -> Self {
+        self.swarm.behaviour_mut().is_open = true;
+        self
+    }
+
     /// Starts the connection manager, which runs until the returned token is cancelled. Must be called within
     /// a tokio runtime. If the task panics, `on_panic` is called with the reason.
     pub(crate) fn start(

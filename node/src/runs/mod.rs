@@ -5,6 +5,7 @@
 //! it passes verification and extends the reader's chain.
 
 mod archive;
+mod checkpoint;
 mod export;
 mod file;
 mod folder;
@@ -20,6 +21,7 @@ mod tests;
 mod verify;
 
 pub(crate) use archive::Archive;
+pub(crate) use checkpoint::Checkpoint;
 pub(crate) use export::export_runs;
 pub(crate) use linked::{FollowerFrame, LinkAnswer, LinkedSource};
 pub(crate) use reader::{Fetched, RunReader};

@@ -4,7 +4,9 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
+use consensus::Message;
+use ledger_types::BlockHeader;
 
 use super::folder::RunFolder;
 use super::linked::{LinkAnswer, LinkedSource};
@@ -55,11 +57,14 @@ struct TrackedSource {
     open: OpenSource,
     health: SourceHealth,
     next_request: Instant,
+    /// Whether the source has shown the checkpoint's block.
+    has_checkpoint: bool,
 }
 
 pub(crate) struct RunReader {
     verifier: RunVerifier,
     cursor: Cursor,
+    checkpoint: Option<Cursor>,
     /// Never empty.
     sources: Vec<TrackedSource>,
     current: usize,
@@ -85,9 +90,27 @@ impl RunReader {
             ChainSource::Folder(path) => OpenSource::Folder(RunFolder::new(path.clone())),
         };
         let now = Instant::now();
-        let track = |open| TrackedSource { open, health: SourceHealth::Untried, next_request: now };
+        let track = |open| TrackedSource {
+            open,
+            health: SourceHealth::Untried,
+            next_request: now,
+            has_checkpoint: false,
+        };
         let sources = sources.iter().map(open).chain(links.map(OpenSource::Links)).map(track).collect();
-        Ok(Self { verifier, cursor, sources, current: 0, turn_began: now })
+        Ok(Self { verifier, cursor, checkpoint: None, sources, current: 0, turn_began: now })
+    }
+
+    /// Makes the reader accept only a chain that contains this block.
+    pub(crate) fn through(self, checkpoint: Option<Cursor>) -> Self {
+        Self { checkpoint, ..self }
+    }
+
+    /// Fails while the reader is below its checkpoint.
+    pub(crate) fn ensure_checkpoint(&self) -> Result<()> {
+        match self.checkpoint.filter(|checkpoint| checkpoint.height > self.cursor.height) {
+            Some(Cursor { height, .. }) => bail!("no source has led to the checkpoint, block {height}"),
+            None => Ok(()),
+        }
     }
 
     /// Requests the next blocks from one source, and advances the cursor past them. A source that is a node waits up to
@@ -96,7 +119,7 @@ impl RunReader {
         let source = self.current;
         std::thread::sleep(self.sources[source].next_request.saturating_duration_since(Instant::now()));
         let began = Instant::now();
-        let result = self.ask(wait).map_err(|error| reason(&error));
+        let result = self.ask(wait).and_then(|delivery| self.check(delivery)).map_err(|error| reason(&error));
         self.sources[source].health = match result {
             Ok(_) => SourceHealth::Working,
             Err(_) => SourceHealth::FailedAt(Instant::now()),
@@ -115,12 +138,23 @@ impl RunReader {
         Fetched { source, result }
     }
 
+    fn check(&self, delivery: Delivery) -> Result<Delivery> {
+        if let Some((checkpoint, run)) = self.checkpoint.zip(delivery.run.as_ref()) {
+            has_block(run.blocks().iter().map(|block| &block.header), checkpoint)?;
+        }
+        Ok(delivery)
+    }
+
     fn ask(&mut self, wait: Duration) -> Result<Delivery> {
         let has_node = self.sources.iter().any(|source| matches!(source.open, OpenSource::Node(_)));
         let limit = self.has_other_node(self.current).then_some(TURN);
-        let TrackedSource { open, health, .. } = &mut self.sources[self.current];
+        let TrackedSource { open, health, has_checkpoint, .. } = &mut self.sources[self.current];
         match open {
             OpenSource::Node(node) => {
+                if let Some(checkpoint) = self.checkpoint.filter(|_| !*has_checkpoint) {
+                    ask_for_checkpoint(node, checkpoint, limit)?;
+                    *has_checkpoint = true;
+                }
                 // Long-poll only if the source is known to work. Batches are forwarded only to working sources, so a
                 // slow first response would delay the batches.
                 let wait = if *health == SourceHealth::Working { wait } else { Duration::ZERO };
@@ -171,6 +205,29 @@ impl RunReader {
         self.current = in_order.find(|index| !is_resting(*index)).unwrap_or((self.current + 1) % count);
         self.turn_began = Instant::now();
     }
+}
+
+/// Fails unless the node claims to have the checkpoint. The claim cannot be verified yet, but it keeps the reader from
+/// copying the beginning of another branch, from which there would be no way back.
+fn ask_for_checkpoint(node: &RemoteNode, checkpoint: Cursor, limit: Option<Duration>) -> Result<()> {
+    let run = node.run(checkpoint.height, Duration::ZERO, limit)?.run;
+    let message = run.map(|run| Message::decode(run.message)).transpose().context("invalid run")?;
+    let headers = if let Some(Message::Run(run)) = message { run.headers } else { Vec::new() };
+    ensure!(has_block(headers.iter(), checkpoint)?, "it lacks the checkpoint, block {}", checkpoint.height);
+    Ok(())
+}
+
+/// Whether the headers include the checkpoint. Fails if they have another block at its height.
+fn has_block<'a>(mut headers: impl Iterator<Item = &'a BlockHeader>, checkpoint: Cursor) -> Result<bool> {
+    let Cursor { height, block } = checkpoint;
+    let Some(found) = headers.find(|header| header.height == height).map(BlockHeader::id) else {
+        return Ok(false);
+    };
+    ensure!(
+        found == block,
+        "another history: block {height} is {found} there, but the checkpoint is {block}"
+    );
+    Ok(true)
 }
 
 fn check_answer(answer: RunAnswer, verifier: &RunVerifier, cursor: Cursor) -> Result<Delivery> {

@@ -5,10 +5,11 @@
 //! committee lists one of this node's vote keys, and a follower otherwise.
 
 mod declarer;
+mod founder;
 mod history;
 pub(crate) mod inbox;
 mod offenders;
-mod reached;
+pub(crate) mod reached;
 mod readiness;
 mod roster;
 mod seat;
@@ -31,11 +32,13 @@ use tokio_util::sync::CancellationToken;
 use crate::batches::{ClientIntake, PeerIntake, Verifiers};
 use crate::config::Settings;
 use crate::home::Home;
+use crate::identity::Beginning;
 use crate::network::{self, Links};
 use crate::node_keys::ed25519;
 use crate::peers::listen_address;
 use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::thread::{self, Joined};
+use founder::Launch;
 use inbox::PeerInbox;
 use readiness::Readiness;
 use services::{ValidatorIntake, ValidatorStatus};
@@ -60,18 +63,21 @@ impl RunningValidator {
         home: &Home,
         settings: &Settings,
         operator: Operator,
+        beginning: Beginning,
     ) -> Result<(Self, RoleServices)> {
         let public = NetKey(ed25519(&net_key)?);
         let network_id = role.lineage.current();
-        let open = |address| {
-            network::open(network::Config { network_id, net_key, transport: settings.transport, address })
+        let port = listen_address(settings, &role.epochs.current().topology)?
+            .map(|address| network::Config { network_id, net_key, transport: settings.transport, address });
+        let launch = match beginning {
+            Beginning::Nothing => founder::examine(&role, home, settings, public, port.clone(), operator)?,
+            Beginning::Network | Beginning::NetworkAndKeys => Launch { operator, rejoins: false },
         };
-        let (links, network) =
-            listen_address(settings, &role.epochs.current().topology)?.map(open).transpose()?.unzip();
+        let (links, network) = port.map(network::open).transpose()?.unzip();
         let context =
             Arc::new(ValidatorContext::new(role, links.unwrap_or_else(Links::none), public, home, settings));
         let mut head = context.role.head.subscribe();
-        let supervisor = Supervisor::start(context.clone(), operator)?;
+        let supervisor = Supervisor::start(context.clone(), &launch)?;
         let term = supervisor.term();
         let on_panic = {
             // Capture only `fault`, not the whole context. Threads that are never joined hold this closure, and would

@@ -1,4 +1,4 @@
-//! Records the newest epoch that this node has entered. The record is kept with the keys, so it survives a restore of
+//! Records the newest epoch that this node has entered, or of which it has seen proof. The record is kept with the keys, so it survives a restore of
 //! the data.
 //!
 //! The node never takes a seat in an epoch older than the recorded one. This matters most if it was the only validator
@@ -24,6 +24,10 @@ pub(super) fn read(home: &Home, network_id: NetworkId) -> Result<u64> {
     Ok(if id == network_id { epoch } else { 0 })
 }
 
-pub(super) fn write(home: &Home, network_id: NetworkId, epoch: u64) -> Result<()> {
+/// Records an epoch, unless it or a later one is on record.
+pub(crate) fn raise(home: &Home, network_id: NetworkId, epoch: u64) -> Result<()> {
+    if epoch <= read(home, network_id)? {
+        return Ok(());
+    }
     write_line(&home.changed_committee_marker(), &format!("{epoch} {network_id}"), 0o644)
 }

@@ -148,7 +148,7 @@ impl Readiness {
     fn of_unseated_validator(&self, status: &NodeStatus, term: &Term) -> Option<Obstacle> {
         let is_listed = term.committee.topology().find_by_net_key(&self.context.net_key).is_some();
         let kind = match term.activity {
-            Activity::Follows { is_past: true, .. } => ObstacleKind::Behind,
+            Activity::Follows { is_restrained: true, .. } => ObstacleKind::Behind,
             _ if is_listed && is_confirmed(status) => ObstacleKind::NoVoteKey,
             _ if is_listed => ObstacleKind::Behind,
             _ => return None,

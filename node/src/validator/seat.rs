@@ -64,17 +64,41 @@ impl Departure {
     }
 }
 
-/// The status of a node that once reached epoch `reached`, but whose chain now ends in an earlier epoch. This happens
-/// after a restore.
-pub(super) fn of_restored(epoch: &Epoch, reached: u64) -> SeatStatus {
-    let detail = format!(
-        "this node had reached epoch {reached}, but its blocks end in epoch {}, so it is catching up. If it has no \
-         links, set network.join to the URL of a validator. If no node has the later blocks, run `dgt rollback`",
-        epoch.number
-    );
-    SeatStatus {
-        joining: Some(Transition { stage: TransitionStage::Follows, detail }),
-        ..SeatStatus::default()
+/// Why a node only follows the chain: it takes no seat and sends no READY, even if its key is listed.
+#[derive(Clone, Copy)]
+pub(super) enum Restraint {
+    /// The network has reached a later epoch than this node's blocks, as after a restore.
+    Past { reached: u64 },
+    /// This node would be the only validator, but it may have been restored, and `network.join` is set.
+    Rejoins,
+    /// This node lacks the block of `network.checkpoint`.
+    Checkpoint { height: u64 },
+}
+
+impl Restraint {
+    pub(super) fn status(self, epoch: &Epoch) -> SeatStatus {
+        let number = epoch.number;
+        let detail = match self {
+            Self::Past { reached } => format!(
+                "the network has reached epoch {reached}, but this node's blocks end in epoch {number}, so it is \
+                 catching up. If it has no links, run `dgt join` or set network.join to the URL of a validator. If no \
+                 node has the later blocks, run `dgt rollback`"
+            ),
+            Self::Rejoins => format!(
+                "this node was the only validator in epoch {number}, but it may have been restored, and network.join \
+                 suggests that others have joined, so it is catching up. If none has ever joined, remove network.join \
+                 and start it once with `dgt start --trust-vote-store`"
+            ),
+            Self::Checkpoint { height } => {
+                format!(
+                    "this node is catching up to block {height}, which network.checkpoint names. `dgt status` shows its sources"
+                )
+            }
+        };
+        SeatStatus {
+            joining: Some(Transition { stage: TransitionStage::Follows, detail }),
+            ..SeatStatus::default()
+        }
     }
 }
 

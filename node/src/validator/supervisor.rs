@@ -8,15 +8,15 @@ use std::time::Duration;
 use anyhow::Result;
 use api::{SeatStatus, Transition};
 use bytes::Bytes;
-use consensus::store::Operator;
 use consensus::{Committee, Timing};
 use ledger::store::StoreError;
-use ledger_types::{Epoch, setting};
+use ledger_types::{Epoch, ValidatorId, setting};
 use tokio::sync::watch;
 use txfamilies::topology::Membership;
 
 use super::declarer::Declarer;
-use super::seat::{self, Departure};
+use super::founder::{Launch, is_alone};
+use super::seat::{self, Departure, Restraint};
 use super::shared::ValidatorContext;
 use super::term::{Activity, CurrentTerm, Term};
 use super::{offenders, reached, roster};
@@ -24,7 +24,7 @@ use crate::engine::{Engine, Occasion, Parts, begin_incarnation};
 use crate::follower::Follower;
 use crate::reason::reason;
 use crate::runs::LinkedSource;
-use crate::vote_keys::VoteKeys;
+use crate::vote_keys::{StoredVoteKey, VoteKeys};
 
 /// How often to check this node's links and its lag while an agreed change is pending or the node has no seat.
 const TICK: Duration = Duration::from_millis(100);
@@ -53,6 +53,8 @@ struct EpochState {
     /// The newest epoch that was on record when this node entered `epoch`, before `epoch` itself was recorded. After a
     /// restore, it may be higher than `epoch`.
     reached: u64,
+    /// See [`Launch::rejoins`]. Ends with the first epoch in which this node can ask peers.
+    rejoins: bool,
     keys: VoteKeys,
     membership: Membership,
     /// The encoded form of `membership`, kept so that a change can be detected without decoding.
@@ -64,9 +66,9 @@ struct EpochState {
 }
 
 impl Supervisor {
-    pub(super) fn start(context: Arc<ValidatorContext>, operator: Operator) -> Result<Self> {
-        let state = EpochState::read(&context, None)?;
-        let (worker, term) = state.begin(&context, Occasion::Launch(operator))?;
+    pub(super) fn start(context: Arc<ValidatorContext>, launch: &Launch) -> Result<Self> {
+        let state = EpochState { rejoins: launch.rejoins, ..EpochState::read(&context, None)? };
+        let (worker, term) = state.begin(&context, Occasion::Launch(launch.operator))?;
         let supervisor = Self { context, terms: watch::Sender::new(term), state, worker: Some(worker) };
         supervisor.report(None)?;
         Ok(supervisor)
@@ -109,7 +111,8 @@ impl Supervisor {
     fn step(&mut self) -> Result<()> {
         let is_over = self.context.role.epochs.current().number > self.state.epoch.number;
         self.clear_guard_if_proven()?;
-        if is_over {
+        // A node that has waited for its checkpoint takes its seat in the middle of an epoch.
+        if is_over || (!self.has_seat() && self.state.seat(&self.context).is_some()) {
             self.worker = None;
             // Dropping the worker syncs the boundary block. If that sync failed, the next epoch must not start.
             if self.context.role.fault.get().is_some() {
@@ -129,7 +132,7 @@ impl Supervisor {
             }
             None => context.broadcast.repeat(context.clock.now().monotonic_ms),
         }
-        if state.is_past() {
+        if state.restraint(context).is_some() {
             return self.report(None);
         }
         let progress = state.declarer.declare(context, &term, &state.membership, &state.keys)?;
@@ -181,17 +184,17 @@ impl Supervisor {
     /// Publishes this node's seat status for `/status`, and logs each new stage of joining or leaving.
     fn report(&self, progress: Option<Transition>) -> Result<()> {
         let EpochState { epoch, keys, departure, .. } = &self.state;
-        let status = match (&self.term().get().activity, progress) {
-            (Activity::Votes { .. }, progress) => SeatStatus {
+        let status = match (&self.term().get().activity, self.state.restraint(&self.context), progress) {
+            (Activity::Votes { .. }, _, progress) => SeatStatus {
                 place: keys.seat_in(&epoch.topology).map(|(own, _)| own),
                 change: progress.map(|progress| progress.detail),
                 ..SeatStatus::default()
             },
-            (Activity::Follows { .. }, _) if self.state.is_past() => {
-                seat::of_restored(epoch, self.state.reached)
+            (Activity::Follows { .. }, Some(restraint), _) => restraint.status(epoch),
+            (Activity::Follows { .. }, None, joining @ Some(_)) => {
+                SeatStatus { joining, ..SeatStatus::default() }
             }
-            (Activity::Follows { .. }, joining @ Some(_)) => SeatStatus { joining, ..SeatStatus::default() },
-            (Activity::Follows { source, .. }, None) => {
+            (Activity::Follows { source, .. }, None, None) => {
                 seat::of_outsider(&self.context, epoch, departure.as_ref(), source)?
             }
         };
@@ -223,6 +226,7 @@ impl EpochState {
             keys,
             departure,
             reached: reached::read(&context.home, context.role.lineage.current())?,
+            rejoins: previous.is_some_and(|it| it.rejoins && (it.is_past() || is_alone(&it.epoch.topology))),
             membership: context.membership()?,
             stored_membership: context.state_of(setting::TOPOLOGY)?,
             timing: context.timing()?,
@@ -237,14 +241,12 @@ impl EpochState {
         let Epoch { number, topology, .. } = &*self.epoch;
         // Record the epoch before renaming the keys. After the rename, the network file no longer lists this node's
         // key, and the node would refuse to start without the record.
-        if *number > self.reached {
-            reached::write(home, role.lineage.current(), *number)?;
-        }
+        reached::raise(home, role.lineage.current(), *number)?;
         self.keys.finish_rotation(*number, topology)?;
         self.set_roster(context)?;
         role.pipeline.set_validators(topology);
         let committee = Arc::new(Committee::of(role.lineage.clone(), &self.epoch));
-        let Some((own, key)) = self.keys.seat_in(topology).filter(|_| !self.is_past()) else {
+        let Some((own, key)) = self.seat(context) else {
             return self.follow(context, committee, occasion);
         };
         let engine = Engine::start(Parts {
@@ -269,6 +271,22 @@ impl EpochState {
             earlier_offenders: offenders::earlier(role, &self.epoch)?,
         };
         Ok((EpochWorker::Engine(engine), Term::new(committee, activity)))
+    }
+
+    /// This node's place and key, if it may take its seat.
+    fn seat(&self, context: &ValidatorContext) -> Option<(ValidatorId, &StoredVoteKey)> {
+        self.keys.seat_in(&self.epoch.topology).filter(|_| self.restraint(context).is_none())
+    }
+
+    fn restraint(&self, context: &ValidatorContext) -> Option<Restraint> {
+        if self.is_past() {
+            Some(Restraint::Past { reached: self.reached })
+        } else if self.rejoins && is_alone(&self.epoch.topology) {
+            Some(Restraint::Rejoins)
+        } else {
+            let lacked = context.role.checkpoint.filter(|it| it.height > context.role.ledger.head().height);
+            lacked.map(|it| Restraint::Checkpoint { height: it.height })
+        }
     }
 
     /// Whether this epoch is known to be over.
@@ -331,12 +349,13 @@ impl EpochState {
         }
         let handover =
             self.departure.as_ref().map(|departure| context.handover(&departure.epoch)).transpose()?;
+        let is_restrained = self.restraint(context).is_some();
         let source = Arc::new(LinkedSource::new(context.links.clone()));
         let linked = Some((source.clone(), context.pool.clone()));
         let (follower, services) = Follower::start(context.role.clone(), &context.settings.join, linked)?;
         Ok((
             EpochWorker::Follower { _threads: follower },
-            Term::new(committee, Activity::Follows { services, source, handover, is_past: self.is_past() }),
+            Term::new(committee, Activity::Follows { services, source, handover, is_restrained }),
         ))
     }
 }

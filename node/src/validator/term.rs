@@ -32,8 +32,8 @@ pub(crate) enum Activity {
         source: Arc<LinkedSource>,
         /// `None` unless this node has left the committee.
         handover: Option<Handover>,
-        /// Whether this node has been in a later epoch, before it was restored.
-        is_past: bool,
+        /// Whether this node has to catch up before it may take a seat, as after a restore.
+        is_restrained: bool,
     },
 }
 

@@ -9,7 +9,7 @@ use crate::membership::common::{
 use crate::membership::page::recipe;
 
 /// Grows a single-node network to four nodes.
-fn grow(network: &Testnet) -> [(Node, Newcomer); 3] {
+pub(crate) fn grow(network: &Testnet) -> [(Node, Newcomer); 3] {
     let nodes = [2, 3, 4].map(|number| {
         let newcomer = Newcomer::new(network, &format!("c1-{number}"), &format!("node{number}"));
         dgt(network, &newcomer.join).ok();
@@ -19,7 +19,7 @@ fn grow(network: &Testnet) -> [(Node, Newcomer); 3] {
     let refusal = dgt(network, &change.replace("--force", "")).failed(1);
     assert_says(&refusal, "would have 4 validators and need 3 votes, but has 1 without them");
     assert_says(&refusal, "--force");
-    dgt(network, &change).ok();
+    assert_says(&dgt(network, &change).ok(), "delete all older copies");
     wait_all_vote_in(network, 1);
     nodes.iter().for_each(|(node, _)| wait_votes_in(node.client(), 1));
     nodes

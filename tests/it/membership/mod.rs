@@ -2,7 +2,7 @@
 
 pub(crate) mod common;
 mod evidence;
-mod growing;
+pub(crate) mod growing;
 mod page;
 mod quorum;
 mod replacing;

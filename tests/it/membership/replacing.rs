@@ -51,7 +51,9 @@ fn a_machine_with_saved_keys_needs_no_vote_even_after_a_rotation() {
     for file in ["keys/vote.priv", "keys/net.priv"] {
         std::fs::copy(network.home(2).path().join(file), newcomer.home.path().join(file)).unwrap();
     }
-    assert_says(&dgt(&network, &newcomer.join).ok(), "dgt start --home new --restored");
+    // The node has to take its seat in the middle of the epoch, when it has reached this block.
+    let join = format!("{} --block {}", newcomer.join, network.client(0).head().id);
+    assert_says(&dgt(&network, &join).ok(), "dgt start --home new --restored");
     dgt(&network, &format!("topology address {} --home new", newcomer.address)).ok();
     assert_eq!(network.client(0).get("/network")["data"]["addresses"]["c1-3"], *newcomer.address);
     let node = Start::as_settled(&newcomer.home, &[]).arg("--restored").serve();

@@ -12,7 +12,7 @@ use ledger_types::{Lineage, NetworkId, Rollback};
 use super::create::open_existing;
 use super::report::{print_manifest, with_progress};
 use crate::backup;
-use crate::cli::place::{Place, next_start, read_network};
+use crate::cli::place::{Place, committee_in, next_start, read_network};
 use crate::cli::rollback::RestoredVotes;
 use crate::cli::verify::Verify;
 
@@ -55,8 +55,15 @@ impl Restore {
         writeln!(out, "{}: restored", data.display())?;
         print_manifest(out, &manifest)?;
         notes.iter().try_for_each(|note| writeln!(out, "{note}"))?;
-        if let Some(advice) = network.map(|genesis| next_start(&data, &genesis)).transpose()?.flatten() {
+        let Some(genesis) = network else { return Ok(()) };
+        if let Some(advice) = next_start(&data, &genesis)? {
             writeln!(out, "Before you start the node: {advice}")?;
+        } else if committee_in(&data, &genesis)?.validators().count() == 1 {
+            writeln!(
+                out,
+                "This backup is from a network of one. If other validators have joined since, run `dgt join` for this \
+                 folder before you start it as a validator: it would fork the chain."
+            )?;
         }
         Ok(())
     }

@@ -35,7 +35,8 @@ pub(super) fn start(
     epoch: &Epoch,
     cursor: Cursor,
 ) -> Result<mpsc::Receiver<Result<Arrival>>> {
-    let mut reader = RunReader::new(&plan.sources, RunVerifier::new(&plan.lineage, epoch), cursor)?;
+    let mut reader = RunReader::new(&plan.sources, RunVerifier::new(&plan.lineage, epoch), cursor)?
+        .through(plan.checkpoint);
     let mut tracker = SourceTracker::new(&plan.sources);
     let scope = plan.scope;
     let once = plan.once;
@@ -46,6 +47,10 @@ pub(super) fn start(
         let run = tracker.note(fetched);
         ensure!(!(once && tracker.all_fail()), "all sources failed");
         is_in_step = (is_in_step || tracker.has_reached_end()) && !tracker.all_fail();
+        if is_in_step && let Err(error) = reader.ensure_checkpoint() {
+            ensure!(!once, error);
+            is_in_step = false;
+        }
         let rows = run.map(|run| RunRows::new(run.blocks(), run.receipts(), run.next_epoch(), scope));
         Ok(Arrival { rows: rows.transpose()?, source_height, is_in_step, working: tracker.working() })
     };

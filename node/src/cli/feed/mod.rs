@@ -83,6 +83,7 @@ impl Feed {
         let plan = FeedPlan {
             destination,
             sources: self.from,
+            checkpoint: self.network.checkpoint(&genesis)?,
             lineage: genesis.lineage,
             first_epoch,
             block_0,

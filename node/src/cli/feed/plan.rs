@@ -8,11 +8,12 @@ use mirror::connect::Destination;
 use mirror::{MirrorScope, RunRows};
 
 use crate::cli::genesis::with_block_0;
-use crate::runs::ChainSource;
+use crate::runs::{ChainSource, Cursor};
 
 pub(super) struct FeedPlan {
     pub(super) destination: Destination,
     pub(super) sources: Vec<ChainSource>,
+    pub(super) checkpoint: Option<Cursor>,
     pub(super) lineage: Lineage,
     pub(super) first_epoch: Epoch,
     pub(super) block_0: RunRows,

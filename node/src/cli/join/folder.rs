@@ -18,6 +18,7 @@ use crate::home::Home;
 use crate::keys::{KeyFiles, generate};
 use crate::network_file::{read_network, write_whole, write_with_mode};
 use crate::node_keys::{self, ed25519};
+use crate::validator::reached;
 use crate::{http, names, unused};
 
 /// How far the API port is above the network port. Test networks use the same offset: 8101 and 8108.
@@ -90,6 +91,10 @@ pub(super) fn write(
     // single-node network.
     write_whole(&home.network_file(), &network.file.to_toml())?;
     keys.write(home)?;
+    if change.is_none() {
+        // These keys may have had a seat in earlier epochs, too, which the node must not take again.
+        reached::raise(home, network.file.lineage().current(), network.epoch)?;
+    }
     if values != stored {
         write_with_mode(&file, &template_with(&values), if has_password(&values) { 0o600 } else { 0o666 })?;
     }
@@ -119,6 +124,7 @@ fn settings(join: &Join, network: &ServedNetwork, mut values: FileValues) -> Res
         ("network.peers", format_peers(&peers)),
         ("network.join", join.urls.join(",")),
     ]);
+    values.extend(network.checkpoint.map(|checkpoint| ("network.checkpoint", checkpoint.to_string())));
     Ok(values)
 }
 

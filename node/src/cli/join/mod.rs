@@ -34,8 +34,8 @@ pub(super) struct Join {
     /// shows it.
     #[arg(long, value_name = "ID")]
     network_id: NetworkId,
-    /// The id of a recent block, also from a member you trust. It protects against a chain forged with the keys of
-    /// former validators.
+    /// The id of a recent block, also from a member you trust. The node then copies only a chain that contains it,
+    /// which protects against one forged with the keys of former validators.
     #[arg(long, value_name = "ID")]
     block: Option<BlockId>,
     /// The validator's name. If a validator with this name exists, this machine replaces it.

@@ -9,10 +9,13 @@ use serde::Deserialize as _;
 
 use crate::cli::client::Connection;
 use crate::cli::proof::NetworkHistory;
+use crate::runs::{Checkpoint, Cursor};
 
 pub(super) struct ServedNetwork {
     pub(super) file: NetworkFile,
+    pub(super) epoch: u64,
     pub(super) committee: Topology,
+    pub(super) checkpoint: Option<Checkpoint>,
     /// Each validator's `HOST:PORT`, by name. Unlike the other fields, the addresses are not verified. This is safe
     /// because every link authenticates its peer.
     pub(super) addresses: BTreeMap<String, String>,
@@ -23,14 +26,24 @@ impl ServedNetwork {
     /// node must also prove that this block is final in its chain.
     pub(super) fn fetch(node: &Connection, id: NetworkId, block: Option<BlockId>) -> Result<Self> {
         let NetworkHistory { mut anchor, answer } = NetworkHistory::fetch(node, id)?;
+        let mut checkpoint = None;
         if let Some(block) = block {
             let certificate = node.get(&format!("/blocks/{block}/certificate"), &[]);
             let proven = certificate.and_then(|it| anchor.check_answer(&it["data"]));
             let proven = proven.context("--block: the node cannot prove that this block is final")?;
             ensure!(proven.header.id() == block, "--block: the node sent a proof for a different block");
+            let block = Cursor { height: proven.header.height, block };
+            checkpoint = Some(Checkpoint { block, network: Some(anchor.file().lineage().current()) });
         }
         let addresses =
             BTreeMap::deserialize(&answer["addresses"]).context("the node sent invalid addresses")?;
-        Ok(Self { file: anchor.file().clone(), committee: anchor.newest().topology.clone(), addresses })
+        let newest = anchor.newest();
+        Ok(Self {
+            file: anchor.file().clone(),
+            epoch: newest.number,
+            committee: newest.topology.clone(),
+            checkpoint,
+            addresses,
+        })
     }
 }

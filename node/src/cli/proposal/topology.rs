@@ -61,6 +61,11 @@ pub(super) fn print_awaited(out: &mut dyn Write, connection: &Connection, id: &s
         writeln!(out, "It {}.", words::awaited(current, &next, |key| agreed.ready.contains_key(key)))?;
         if current.validators().count() == 1 && next.validators().count() > 1 {
             writeln!(out, "If the first node has no network.address yet, set it and restart the node.")?;
+            writeln!(
+                out,
+                "Once the change is in force, save the first node's folder `keys` again and delete all older copies of \
+                 it. A node that is started from one of them takes itself for the whole network, and can fork the chain."
+            )?;
         }
     }
     Ok(writeln!(

@@ -36,6 +36,7 @@ fn inbox_with(bench: &Bench, handle: EngineHandle, links: Links) -> PeerInbox {
         head: watch::Sender::new(0),
         pipeline: api::Metrics::default().pipeline(),
         fault: handle.fault.clone(),
+        checkpoint: None,
     };
     let term = Term::new(
         handle.committee.clone(),

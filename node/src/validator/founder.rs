@@ -1,0 +1,140 @@
+//! Keeps a restored node from continuing an epoch in which it was the only validator (SPEC 3.10, G7).
+//!
+//! Such a node needs nobody's vote, so the rollback guard has nobody to ask. If its network has grown since its files were
+//! saved, each block that it confirms forks the chain. It cannot tell that case from a move, so it looks for signs.
+
+use std::sync::Arc;
+use std::time::{Duration, UNIX_EPOCH};
+
+use anyhow::Result;
+use bytes::Bytes;
+use consensus::message::Entries;
+use consensus::store::Operator;
+use consensus::{Committee, Ed25519Verifier, Frame, Message};
+use ledger_types::topology::NetKey;
+use ledger_types::{BlockHeader, BlockId, Topology, ValidatorId};
+use tokio::sync::Notify;
+use tokio::time::timeout;
+
+use super::reached;
+use crate::config::Settings;
+use crate::engine::{VoteHistory, vote_history};
+use crate::home::Home;
+use crate::network::{self, Inbox, Links, Roster, StreamKind};
+use crate::role::RoleContext;
+use crate::runs::FollowerFrame;
+
+/// How long to listen for validators of a later epoch. They dial a missing peer at least every 2 s.
+const LISTEN: Duration = Duration::from_secs(5);
+
+/// How a node may start.
+pub(super) struct Launch {
+    /// What the operator has declared, unless the signs contradict it.
+    pub(super) operator: Operator,
+    /// Whether the node must follow `network.join` through the epochs in which it was alone.
+    pub(super) rejoins: bool,
+}
+
+pub(super) fn is_alone(committee: &Topology) -> bool {
+    committee.validators().nth(1).is_none()
+}
+
+/// Looks for signs that the network has left this node's epoch. Takes a few seconds if the node is alone, may have been
+/// restored, and has a peer port.
+pub(super) fn examine(
+    role: &RoleContext,
+    home: &Home,
+    settings: &Settings,
+    net_key: NetKey,
+    port: Option<network::Config>,
+    operator: Operator,
+) -> Result<Launch> {
+    let network_id = role.lineage.current();
+    let is_doubtful = match vote_history(&role.ledger, home, network_id)? {
+        VoteHistory::Complete => operator == Operator::Restored,
+        VoteHistory::Blank => !has_original_keys(role, home)?,
+        VoteHistory::Doubtful => true,
+    };
+    let epoch = role.epochs.current();
+    let is_sole = |committee: &Topology| is_alone(committee) && committee.find_by_net_key(&net_key).is_some();
+    // A node that joined the network has had `network.join` from its first day. Only for a founder is it a sign.
+    let is_founder = role.epochs.get(0)?.topology.find_by_net_key(&net_key).is_some();
+    let rejoins = is_doubtful && is_founder && !settings.join.is_empty();
+    if !is_doubtful || !is_sole(&epoch.topology) {
+        return Ok(Launch { operator, rejoins });
+    }
+    if rejoins || reached::read(home, network_id)? > epoch.number {
+        return Ok(Launch { operator: Operator::Restored, rejoins });
+    }
+    if let Some(port) = port
+        && hears_of_boundary(port, Committee::of(role.lineage.clone(), &epoch))?
+    {
+        tracing::error!("a peer has proved that this node's files are from before the committee changed");
+        reached::raise(home, network_id, epoch.number + 1)?;
+        return Ok(Launch { operator: Operator::Restored, rejoins });
+    }
+    tracing::warn!(
+        "this node is the only validator that its files know of, but they may be old copies. If other validators \
+         have joined since they were saved, each write forks the chain: stop this node now and run `dgt join`"
+    );
+    Ok(Launch { operator, rejoins })
+}
+
+/// Whether the vote key's file is as old as the network. An earlier start would then have left `vote-generation` beside
+/// it.
+fn has_original_keys(role: &RoleContext, home: &Home) -> Result<bool> {
+    let created = std::fs::metadata(home.keys().join("vote.priv")).and_then(|file| file.created());
+    let created = created.ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+    let genesis = role.ledger.reader().header(0)?.map(|header| Duration::from_millis(header.time_ms + 1));
+    Ok(created.is_some_and(|created| Some(created) <= genesis))
+}
+
+/// Opens the peer port to strangers, and returns whether one of them proves that the committee's epoch has ended.
+fn hears_of_boundary(port: network::Config, committee: Committee) -> Result<bool> {
+    tracing::info!("listening for validators that may have joined since this node's files were saved");
+    // Dropping this runtime closes the port and the strangers' links, before the node opens the port for its real peers.
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    runtime.block_on(async {
+        let (links, network) = network::open(port)?;
+        links.set_roster(Roster { epoch: committee.epoch(), ..Roster::default() });
+        let proven = Arc::new(Notify::new());
+        let inbox = Inquiry { committee, links, proven: proven.clone() };
+        network.admitting_strangers().start(inbox, |reason| tracing::error!(reason, "stopped listening"));
+        Ok(timeout(LISTEN, proven.notified()).await.is_ok())
+    })
+}
+
+/// Leads a stranger from its first heartbeat to the proof of a boundary, by the rules for lagging nodes (SPEC 3.16 E6).
+struct Inquiry {
+    committee: Committee,
+    links: Links,
+    proven: Arc<Notify>,
+}
+
+impl Inbox for Inquiry {
+    async fn take(&self, from: NetKey, _: StreamKind, frame: Bytes) -> Result<(), String> {
+        match Frame::decode(frame).map(|frame| frame.message) {
+            // A node in a later epoch answers any message with the boundary's finalization. This one needs no signature.
+            Ok(Message::Heartbeat(_)) => {
+                let nothing = Entries { block: BlockId::ZERO, entries: Bytes::new() };
+                self.links.send_to(&from, &Message::Entries(nothing));
+            }
+            // Only the header shows that the finalized block is a boundary.
+            Ok(Message::Certificate(certificate)) if certificate.epoch() == self.committee.epoch() => {
+                if let Some(block) = certificate.certified().candidate() {
+                    FollowerFrame::Fetch { from_height: block.height }.send(&self.links, &from);
+                }
+            }
+            Ok(Message::Run(run)) if run.headers.last().is_some_and(BlockHeader::is_boundary) => {
+                Message::Run(run)
+                    .verify(&self.committee, &Ed25519Verifier)
+                    .map_err(|error| error.to_string())?;
+                self.proven.notify_one();
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn displaced(&self, _: &[ValidatorId]) {}
+}
