@@ -377,8 +377,8 @@ fn running(network: &mut Testnet) {
     );
     network.stop(1);
     network.stop(2);
-    let found = wait(network, "the quorum is lost", |found| {
-        found.findings.iter().any(|finding| finding.what.contains("no block can become final"))
+    let found = wait(network, "both peers have been dialled in vain", |found| {
+        found.findings.iter().filter(|finding| finding.what.contains("no node answers")).count() == 2
     });
     found.one("node", "error", &["2 of 4 validators are heard, but 3 must vote"]);
     found.one("node", "warning", &["no link to c1-2", "no node answers"]);
