@@ -29,8 +29,8 @@ pub trait BatchIntake: Send + Sync + 'static {
     /// The pending batches whose ids have this prefix.
     fn pending_with(&self, prefix: &IdPrefix) -> Vec<BatchId>;
 
-    /// The uncommitted transaction that a pending batch depends on, if there is one.
-    fn missing_dependency(&self, id: &BatchId) -> Option<String>;
+    /// Why a pending batch is not going into a block, or why the node has dropped a batch, if that is known.
+    fn reason(&self, id: &BatchId) -> Option<String>;
 }
 
 /// Accompanies a submission from node to node, so that none forwards it twice.

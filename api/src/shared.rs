@@ -83,6 +83,9 @@ impl ApiContext {
 
     /// Waits until there is memory for a request body. The memory is reserved until the permit is dropped.
     pub(crate) async fn reserve_body(&self, bytes: usize) -> ApiResult<OwnedSemaphorePermit> {
+        // A small body takes no more than its connection's buffers do. It does not wait, or a dozen clients that
+        // announce large bodies could hold up all writes.
+        let bytes = if bytes <= self.limits.bodies_bytes / 8192 { 0 } else { bytes };
         let permit = Arc::clone(&self.bodies).acquire_many_owned(permits(bytes)).await;
         permit.map_err(|_closed| ErrorKind::Busy.into())
     }

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use ledger_types::certificate::Candidate;
 use ledger_types::{BlockHeader, BlockId};
 
+use crate::effect::Scrutiny;
 use crate::message::Propose;
 
 /// An undecided block.
@@ -33,10 +34,10 @@ pub(crate) enum Check {
     /// The check has not begun: the parent is not checked yet, or the block's view has not started. If the body is
     /// `None`, the shell will have to assemble it.
     Waiting(Option<KnownBody>),
-    /// The shell is assembling the body.
-    Assembling,
-    /// The shell is executing the body that it assembled. The body is in the vote store.
-    ExecutingAssembled,
+    /// The shell is assembling and executing the body.
+    Assembling(Scrutiny),
+    /// The check failed, which proves nothing. The block is replayed if it becomes certified.
+    Failed,
     /// The shell is executing a body that this node already had.
     ExecutingKnown { is_stored: bool },
     /// Executed, and all roots match.
@@ -101,15 +102,14 @@ impl TrackedBlock {
 impl Check {
     /// Whether the shell is assembling or executing the block.
     pub(crate) fn is_running(&self) -> bool {
-        matches!(self, Self::Assembling | Self::ExecutingAssembled | Self::ExecutingKnown { .. })
+        matches!(self, Self::Assembling(_) | Self::ExecutingKnown { .. })
     }
 
     /// Whether the vote store has the body.
     pub(crate) fn is_stored(&self) -> bool {
         match self {
             Self::Waiting(body) => body.as_ref().is_some_and(|known| known.is_stored),
-            Self::Assembling => false,
-            Self::ExecutingAssembled => true,
+            Self::Assembling(_) | Self::Failed => false,
             Self::ExecutingKnown { is_stored } | Self::Valid { is_stored } | Self::Invalid { is_stored } => {
                 *is_stored
             }
@@ -184,8 +184,8 @@ impl BlockTree {
         }
     }
 
-    /// Adds a block from a run. If the block is already known, the run's body is used only if the check has not begun
-    /// and no body is stored.
+    /// Adds a block from a run. If the block is already known, the run's body is used only if the check has failed,
+    /// or if it has not begun and no body is stored.
     pub(crate) fn insert_final(&mut self, header: BlockHeader, body: Bytes) {
         let check = Check::Waiting(Some(KnownBody { body, is_stored: false }));
         match self.by_id.entry(header.id()) {
@@ -199,7 +199,7 @@ impl BlockTree {
             Entry::Occupied(known) => {
                 let known = known.into_mut();
                 known.is_final = true;
-                if matches!(known.check, Check::Waiting(None)) {
+                if matches!(known.check, Check::Waiting(None) | Check::Failed) {
                     known.check = check;
                 }
             }

@@ -16,6 +16,16 @@ pub enum Recipients {
     One(ValidatorId),
 }
 
+/// How a proposed block is executed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scrutiny {
+    /// The block is not certified. Confirm every entry, which needs the rejected batches too.
+    Check,
+    /// The block or a descendant is certified, so an honest node has checked it. Take its rejections unchecked. This
+    /// needs only what the block itself contains.
+    Replay,
+}
+
 /// One action. The shell starts effects in the given order. It need not wait for an effect to finish, unless the
 /// effect's documentation says so.
 #[derive(Clone, Debug)]
@@ -34,10 +44,11 @@ pub enum Effect {
         /// final.
         allow_empty: bool,
     },
-    /// Assemble a peer's block from the pool, and answer with `ProposalAssembled` or `ProposalMissing`. Then execute
-    /// the block on top of its parent, and answer with `ProposalChecked`. The parent has already been checked.
+    /// Assemble a peer's block from the pool and execute it on its parent, which is executed already. Answer with
+    /// `ProposalExecuted`, `ProposalMissing` or `ProposalFailed`.
     CheckProposal {
         header: BlockHeader,
+        scrutiny: Scrutiny,
         /// The proposer's references to the entries.
         refs: Bytes,
         /// Entries that the pool lacked and a peer has supplied; empty on the first attempt. Unverified and opaque to
@@ -91,6 +102,8 @@ pub enum Effect {
     },
     /// The block can never become final: discard the results of its execution.
     Abandon { block: BlockId },
+    /// The view was nullified, and no notarization of it is known. Building or checking its block may stop.
+    ViewFailed { view: u64 },
     /// A view begins. `Core::status` has the details.
     EnterView { view: u64, leader: ValidatorId },
     /// Stop the node so that an operator can inspect it: its data contradicts a certificate. No further effects follow.

@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
 
+use crate::effect::Scrutiny;
 use crate::journal::PersistId;
 use crate::message::VerifiedMessage;
 use crate::params::Timing;
@@ -44,25 +45,34 @@ pub enum Input {
         /// The view from `BuildProposal`.
         view: u64,
     },
-    /// First answer to `CheckProposal`: all entries are available, and their root matches the header.
-    ProposalAssembled {
+    /// Answers `CheckProposal`: the block was executed, its entries satisfy the rules, and all roots match the header.
+    ProposalExecuted {
         block: BlockId,
         /// The encoded block; opaque to the core.
         body: Bytes,
     },
-    /// Sent instead of `ProposalAssembled` if entries are missing, or if the supplied entries do not match the header.
+    /// Answers `CheckProposal` if entries are missing, or if the supplied entries do not match the header.
     /// The block may still prove valid with entries from another peer.
     ProposalMissing {
         block: BlockId,
         /// The indices of the missing entries, ascending. Empty if the refs or the body cannot belong to this header.
         missing: Vec<u32>,
     },
-    /// Second answer to `CheckProposal`, and the answer to `CheckStored`: the block was executed on its parent.
+    /// Answers `CheckProposal` in all other cases. A failed check proves nothing; a failed replay makes the block
+    /// invalid.
+    ProposalFailed {
+        block: BlockId,
+        /// That of the `CheckProposal`. The block may have been certified since.
+        scrutiny: Scrutiny,
+    },
+    /// Answers `CheckStored`: the block was executed on its parent.
     ProposalChecked {
         block: BlockId,
         /// Whether all roots match the header and the entries satisfy the rules.
         valid: bool,
     },
+    /// Building or executing a block took this long, whether or not it was completed. Send it before the answer.
+    ExecutionTook { ms: u64 },
     /// A message from a peer, with verified signatures.
     Message {
         /// The peer that delivered the message, as authenticated by the link. It need not be the message's signer.

@@ -35,7 +35,7 @@ pub use crate::core::{CommittedHead, Core, CoreStatus, Duty, PeerStatus, Role};
 pub use certificates::CertificateError;
 pub use committee::Committee;
 pub use crypto::{Ed25519Signer, Ed25519Verifier, Signer, Verifier};
-pub use effect::{Effect, Recipients};
+pub use effect::{Effect, Recipients, Scrutiny};
 pub use ignored::Ignored;
 pub use input::{Input, Now};
 pub use journal::PersistId;

@@ -1,21 +1,61 @@
 //! The timers of a view (SPEC 3.7). They affect liveness, but never safety.
 
+use ledger_types::ValidatorId;
+
 use crate::params::Timing;
+
+/// How long a slow execution extends the timers, in milliseconds. This outlasts the pause after which a leader tries a
+/// slow batch again, so that the next try has enough time.
+const SLOW_EXECUTION_MS: u64 = 120_000;
+/// The pause before a repeat or a request doubles at most this many times.
+const BACKOFF_DOUBLINGS: usize = 3;
 
 #[derive(Debug)]
 pub(crate) struct Timers {
     timing: Timing,
-    /// How many times the initial delay estimate is doubled.
+    /// How many times the initial delay estimate is doubled, because views have failed.
     doublings: u64,
+    /// The message delay that this node has observed. It rises at once and falls slowly.
+    observed_ms: u64,
+    /// How many views in a row have timed out although the estimate was at its limit.
+    overruns: u64,
+    slowest: Option<SlowExecution>,
+    /// The view of this node's newest FINALIZE, and when it was signed.
+    finalized: Option<(u64, u64)>,
+    /// The share by which this node's pauses are longer, in 32nds, so that the nodes do not all repeat at once.
+    offset: u64,
     entered_ms: u64,
     armed_ms: Option<u64>,
-    repeat_ms: Option<u64>,
+    repeat: Option<Repeat>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct SlowExecution {
+    took_ms: u64,
+    until_ms: u64,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Repeat {
+    due_ms: u64,
+    count: usize,
 }
 
 impl Timers {
     /// Starts the timers of a view that begins now.
-    pub(crate) fn new(timing: Timing, now_ms: u64) -> Self {
-        Self { timing, doublings: 0, entered_ms: now_ms, armed_ms: None, repeat_ms: None }
+    pub(crate) fn new(timing: Timing, own: ValidatorId, now_ms: u64) -> Self {
+        Self {
+            timing,
+            doublings: 0,
+            observed_ms: 0,
+            overruns: 0,
+            slowest: None,
+            finalized: None,
+            offset: (u64::from(own.cluster) * 3 + u64::from(own.node) * 5) % 16,
+            entered_ms: now_ms,
+            armed_ms: None,
+            repeat: None,
+        }
     }
 
     pub(crate) fn set_timing(&mut self, timing: Timing) {
@@ -24,15 +64,16 @@ impl Timers {
 
     /// The current estimate of the message delay.
     pub(crate) fn delta_ms(&self) -> u64 {
-        let factor = 1u64.checked_shl(u32::try_from(self.doublings).unwrap_or(u32::MAX)).unwrap_or(u64::MAX);
-        self.timing.delta_ms.saturating_mul(factor).min(self.timing.delta_max_ms)
+        let assumed_ms = self.timing.delta_ms.saturating_mul(1 << self.doublings);
+        assumed_ms.max(self.observed_ms).min(self.timing.delta_max_ms)
     }
 
     /// Starts a view. The delay estimate grows with the number of views since the last final view. The first two of
     /// these views do not count, because finality normally lags by up to two views.
     pub(crate) fn on_enter(&mut self, now_ms: u64, view: u64, final_view: u64) {
         self.doublings = self.doublings.max(view.saturating_sub(final_view).saturating_sub(2)).min(63);
-        (self.entered_ms, self.armed_ms, self.repeat_ms) = (now_ms, None, None);
+        self.slowest = self.slowest.filter(|slowest| now_ms < slowest.until_ms);
+        (self.entered_ms, self.armed_ms, self.repeat) = (now_ms, None, None);
     }
 
     pub(crate) fn entered_ms(&self) -> u64 {
@@ -41,12 +82,51 @@ impl Timers {
 
     /// Resets the delay estimate when a quorum is reachable again.
     pub(crate) fn on_quorum_back(&mut self) {
-        self.doublings = 0;
+        (self.doublings, self.observed_ms, self.overruns, self.finalized) = (0, 0, 0, None);
     }
 
-    /// Lowers the delay estimate when a block becomes final.
-    pub(crate) fn on_final(&mut self) {
+    /// Starts to measure how long a quorum takes to finalize the view.
+    pub(crate) fn on_finalize_signed(&mut self, now_ms: u64, view: u64) {
+        // Under load, the next FINALIZE is signed before this view is final. The older measurement goes on.
+        if self.finalized.is_none_or(|(earlier, _)| earlier + 2 < view) {
+            self.finalized = Some((view, now_ms));
+        }
+    }
+
+    /// Adapts the delay estimate when a view becomes final. The measure is the time to a quorum, so that it does not
+    /// depend on the slowest validators.
+    pub(crate) fn on_final(&mut self, now_ms: u64, view: u64) {
+        self.overruns = 0;
         self.doublings = self.doublings.saturating_sub(1);
+        self.observed_ms -= self.observed_ms.div_ceil(8);
+        // A later view's finalization says nothing about the delay: the measured view may have failed.
+        if let Some((measured, signed_ms)) = self.finalized.take_if(|(measured, _)| *measured <= view)
+            && measured == view
+        {
+            let sample_ms = now_ms.saturating_sub(signed_ms).saturating_mul(2);
+            self.observed_ms = self.observed_ms.max(sample_ms).min(self.timing.delta_max_ms);
+        }
+    }
+
+    /// Notes that a view timed out although a quorum is reachable. If the estimate cannot grow any more, the next view
+    /// gets more time all the same. Otherwise a network that is too slow for its settings would never decide again.
+    pub(crate) fn on_timeout(&mut self) {
+        if self.delta_ms() >= self.timing.delta_max_ms {
+            self.overruns = self.overruns.saturating_add(1);
+        }
+    }
+
+    /// Allows the next views as much time for execution as this node has just needed.
+    pub(crate) fn on_execution(&mut self, now_ms: u64, took_ms: u64) {
+        let took_ms = took_ms.min(self.timing.delta_max_ms.saturating_mul(2));
+        if took_ms >= self.execution_ms() {
+            self.slowest =
+                Some(SlowExecution { took_ms, until_ms: now_ms.saturating_add(SLOW_EXECUTION_MS) });
+        }
+    }
+
+    fn execution_ms(&self) -> u64 {
+        self.slowest.map_or(0, |slowest| slowest.took_ms).max(self.timing.execution_ms)
     }
 
     /// Arms the view's timers if `is_needed` is set, and disarms them otherwise. Running timers are not restarted.
@@ -72,21 +152,35 @@ impl Timers {
 
     /// When to resend messages that may have been lost.
     pub(crate) fn repeat_deadline(&self) -> Option<u64> {
-        self.repeat_ms
+        self.repeat.map(|repeat| repeat.due_ms)
     }
 
     /// Returns whether a resend is due, and if so schedules the next one. The first call with `is_needed` set only
     /// starts the timer.
     pub(crate) fn is_time_to_repeat(&mut self, now_ms: u64, is_needed: bool) -> bool {
-        if !is_needed {
-            self.repeat_ms = None;
-            return false;
+        let count = match self.repeat {
+            _ if !is_needed => {
+                self.repeat = None;
+                return false;
+            }
+            Some(repeat) if now_ms < repeat.due_ms => return false,
+            Some(repeat) => repeat.count.saturating_add(1),
+            None => 0,
+        };
+        self.repeat = Some(Repeat { due_ms: now_ms.saturating_add(self.pause_ms(count)), count });
+        count > 0
+    }
+
+    /// How long to wait before a message is sent again, if it has been repeated `repeats` times. The pause grows,
+    /// because repeats slow an overloaded network further.
+    pub(crate) fn pause_ms(&self, repeats: usize) -> u64 {
+        let first_ms = 2 * self.delta_ms().max(1);
+        if repeats == 0 {
+            return first_ms;
         }
-        let is_due = self.repeat_ms.is_some_and(|due| due <= now_ms);
-        if is_due || self.repeat_ms.is_none() {
-            self.repeat_ms = Some(now_ms.saturating_add(2 * self.delta_ms().max(1)));
-        }
-        is_due
+        let longest_ms = self.timing.delta_max_ms.max(1).saturating_mul(2);
+        let pause_ms = first_ms.saturating_mul(1 << repeats.min(BACKOFF_DOUBLINGS)).min(longest_ms);
+        pause_ms.saturating_add(pause_ms / 32 * self.offset)
     }
 
     /// The maximum duration of a view with pending work.
@@ -99,6 +193,7 @@ impl Timers {
     }
 
     fn wait_ms(&self, deltas: u64) -> u64 {
-        deltas.saturating_mul(self.delta_ms()).saturating_add(2 * self.timing.execution_ms)
+        let wait_ms = deltas.saturating_mul(self.delta_ms()).saturating_add(2 * self.execution_ms());
+        wait_ms.saturating_add((wait_ms / 2).saturating_mul(self.overruns))
     }
 }

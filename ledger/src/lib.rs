@@ -13,7 +13,7 @@ mod index;
 pub mod memory;
 pub mod permissions;
 mod place;
-mod pool;
+pub mod pool;
 pub mod reader;
 pub mod roots;
 pub mod state;

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use genesis::NetworkFile;
-use ledger::execute::{BlockTemplate, PendingBatch, ProposedEntry};
+use ledger::execute::{BlockTemplate, PendingBatch, ProposedEntry, Unhurried};
 use ledger::{GenesisBlock, Ledger, OpenOptions};
 use ledger_types::signature::Curve;
 use ledger_types::topology::NetKey;
@@ -123,7 +123,7 @@ impl Bench {
         self.ledger.forget(&built.id());
         let entries: Vec<ProposedEntry> =
             batches.iter().map(|batch| ProposedEntry { batch: batch.clone(), rejection: None }).collect();
-        let checked = measured(&mut costs[1], || ledger.check(&header, &entries).unwrap());
+        let checked = measured(&mut costs[1], || ledger.check(&header, &entries, &Unhurried).unwrap());
         measured(&mut costs[2], || ledger.commit(&[checked]).unwrap());
     }
 }

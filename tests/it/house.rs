@@ -54,8 +54,8 @@ const MAY_IMPORT: [(&str, &[&str]); 15] = [
             "simulator",
         ],
     ),
-    ("simulator", &["ledger-types", "consensus"]),
-    ("mutants", &["ledger-types", "mutated-consensus"]),
+    ("simulator", &["ledger-types", "ledger", "consensus"]),
+    ("mutants", &["ledger-types", "ledger", "mutated-consensus"]),
     ("mutated-consensus", &["ledger-types"]),
 ];
 

@@ -4,7 +4,7 @@
 use std::ops::Range;
 use std::time::Instant;
 
-use simulator::sim::{Family, Model, Scenario, Step, Summary, Verbosity, play, run};
+use simulator::sim::{Family, Load, Model, Scenario, Signatures, Step, Summary, Verbosity, play, run};
 use tests::measure::number_from_env;
 use tests::random::Random;
 
@@ -43,6 +43,7 @@ const WITH_ONE_COMMITTEE: &[&str] = &[
     "fault: power lost",
     "fault: sync failed",
     "fault: unsynced writes lost",
+    "refused: no room in the pool",
     "refused: unreadable",
     "refused: unverified",
     "rule: assembled with a peer's entries",
@@ -50,7 +51,10 @@ const WITH_ONE_COMMITTEE: &[&str] = &[
     "rule: empty block built",
     "rule: entries served",
     "rule: executed and refused",
+    "rule: execution abandoned",
+    "rule: replayed without a rejected batch",
     "rule: run served",
+    "rule: slow batch left behind",
     "rule: stored block checked",
     "rule: unassemblable",
     "sent: NULLIFY of a range",
@@ -202,4 +206,25 @@ fn a_stored_scenario_reaches_a_rare_event() {
     let mut outcomes = (0..200).map(|seed| run(&Scenario { seed, ..stored.clone() }, Verbosity::Figures));
     let outcome = outcomes.find(|outcome| outcome.counters.contains_key(RARE)).expect(RARE);
     assert!(outcome.violation.is_none(), "seed {}: {:?}", outcome.seed, outcome.violation);
+}
+
+/// Each node needs so long for a message that a round takes ten times `delta_ms`.
+#[test]
+fn overloaded_nodes_do_not_flood_each_other_with_repeats() {
+    let mut scenario = Scenario::draw(0, &Family { shape: Some(vec![8; 4]), ..Family::calm() });
+    scenario.timing = consensus::Timing::LAN;
+    scenario.signatures = Signatures::Simulated;
+    scenario.load = Load { batches: 20, every_ms: 4_000, reach_permille: 0, is_gossiped: true };
+    (scenario.message_us, scenario.heal_ms) = (5_000, 40_000);
+    let outcome = run(&scenario, Verbosity::Figures);
+    assert!(outcome.violation.is_none(), "{:?}", outcome.violation);
+    let sent =
+        |kind: &str| outcome.counters.get(kind).copied().unwrap_or(0) as f64 / (32 * outcome.blocks) as f64;
+    let votes = sent("sent: NOTARIZE") + sent("sent: FINALIZE") + sent("sent: NULLIFY");
+    let certificates = sent("sent: CERT");
+    println!(
+        "for each of {} blocks, a node sent {votes:.1} votes and {certificates:.1} certificates",
+        outcome.blocks
+    );
+    assert!(votes < 2.5 && certificates < 25.0, "a block needs 2 votes and 1 certificate");
 }

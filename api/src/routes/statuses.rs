@@ -89,7 +89,7 @@ enum BatchStatus {
 struct BatchStatusShape {
     id: BatchId,
     invalid_transactions: Vec<InvalidShape>,
-    /// Why the batch is still PENDING, if known.
+    /// Why the batch is still PENDING, or why it was dropped and is UNKNOWN, if that is known.
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
     status: BatchStatus,
@@ -111,17 +111,16 @@ impl BatchStatusShape {
         let api = &shared.api;
         let is_pending = api.intake.is_pending(id);
         let mut rejection = None;
-        let mut reason = None;
         let status = if api.reader.batch_place(id)?.is_some() {
             BatchStatus::Committed
         } else if is_pending {
-            let missing = api.intake.missing_dependency(id);
-            reason = missing.map(|dependency| format!("The dependency {dependency} is not committed yet"));
             BatchStatus::Pending
         } else {
             rejection = api.reader.rejection(id)?;
             if rejection.is_some() { BatchStatus::Invalid } else { BatchStatus::Unknown }
         };
+        let is_open = matches!(status, BatchStatus::Pending | BatchStatus::Unknown);
+        let reason = is_open.then(|| api.intake.reason(id)).flatten();
         let invalid =
             |rejection: Rejection| InvalidShape { id: rejection.transaction, message: rejection.message };
         let invalid_transactions = rejection.into_iter().map(invalid).collect();

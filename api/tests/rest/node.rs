@@ -117,10 +117,11 @@ impl BatchIntake for Held {
         self.batches.lock().iter().map(|batch| batch.id).filter(|id| prefix.matches(&id.0)).collect()
     }
 
-    fn missing_dependency(&self, id: &BatchId) -> Option<String> {
+    fn reason(&self, id: &BatchId) -> Option<String> {
         let batches = self.batches.lock();
         let batch = batches.iter().find(|batch| batch.id == *id)?;
-        batch.transactions.iter().find_map(|transaction| transaction.header.dependencies.first().cloned())
+        let dependency = batch.transactions.iter().find_map(|it| it.header.dependencies.first())?;
+        Some(format!("The dependency {dependency} is not committed yet"))
     }
 }
 

@@ -7,14 +7,15 @@ use ledger_types::{BlockId, ValidatorId};
 
 use super::state::Core;
 use crate::blocks::{BlockSource, Check, KnownBody, TrackedBlock};
-use crate::effect::{Effect, Recipients};
+use crate::effect::{Effect, Recipients, Scrutiny};
 use crate::ignored::Ignored;
 use crate::message::{Entries, Message, Wanted};
 use crate::record::Record;
 
 impl Core {
     /// Starts checking each block that is ready. A block is ready if its parent is executed, and either its view has
-    /// begun or the block is certified.
+    /// begun or the block is certified. A check that has failed, or lacks entries, begins again as a replay once the
+    /// block is certified.
     pub(super) fn check_proposals(&mut self) -> bool {
         self.fetch_certified();
         let is_ready = |(id, block): &(&BlockId, &TrackedBlock)| {
@@ -22,17 +23,33 @@ impl Core {
             let has_come = header.view <= self.view || self.is_certified(block.candidate());
             let parent = self.blocks.header(&header.parent).filter(|parent| !self.ends_epoch(parent));
             let fits = parent.is_some_and(|parent| parent.height.checked_add(1) == Some(header.height));
-            matches!(block.check, Check::Waiting(_))
-                && has_come
-                && fits
-                && self.blocks.is_executed(&header.parent)
-                && !self.is_conflicting(id)
+            let is_due = match block.check {
+                Check::Waiting(_) => true,
+                Check::Assembling(Scrutiny::Check) if !self.gathers.contains(id) => false,
+                Check::Assembling(Scrutiny::Check) | Check::Failed => self.scrutiny(id) == Scrutiny::Replay,
+                _ => false,
+            };
+            is_due && has_come && fits && self.blocks.is_executed(&header.parent) && !self.is_conflicting(id)
         };
         let ready: Vec<BlockId> = self.blocks.iter().filter(is_ready).map(|(id, _)| *id).collect();
         ready.into_iter().filter(|id| self.check(id)).count() > 0
     }
 
+    /// A block is replayed if it or a descendant is certified. Descendants count because a finalization deletes the
+    /// notarizations of its ancestors.
+    fn scrutiny(&self, id: &BlockId) -> Scrutiny {
+        let height = self.blocks.header(id).map_or(u64::MAX, |header| header.height);
+        let vouches = |(other, block): (&BlockId, &TrackedBlock)| {
+            (other == id || block.header().height > height) && {
+                let candidate = block.candidate();
+                self.is_certified(candidate) && self.blocks.path(candidate).leads_over(id)
+            }
+        };
+        if self.blocks.iter().any(vouches) { Scrutiny::Replay } else { Scrutiny::Check }
+    }
+
     fn check(&mut self, id: &BlockId) -> bool {
+        let scrutiny = self.scrutiny(id);
         let Some(block) = self.blocks.get_mut(id) else { return false };
         let header = block.header().clone();
         let (check, effect) = match (&block.check, &block.source) {
@@ -40,9 +57,10 @@ impl Core {
                 let effect = Effect::CheckStored { header, body: body.clone() };
                 (Check::ExecutingKnown { is_stored: *is_stored }, effect)
             }
-            (Check::Waiting(None), BlockSource::Proposed(propose)) => {
+            (_, BlockSource::Proposed(propose)) => {
                 let refs = propose.refs.clone();
-                (Check::Assembling, Effect::CheckProposal { header, refs, entries: Bytes::new() })
+                let effect = Effect::CheckProposal { header, scrutiny, refs, entries: Bytes::new() };
+                (Check::Assembling(scrutiny), effect)
             }
             _ => return false,
         };
@@ -51,14 +69,14 @@ impl Core {
         true
     }
 
-    pub(super) fn on_assembled(&mut self, id: BlockId, body: Bytes) -> Result<(), Ignored> {
+    pub(super) fn on_executed(&mut self, id: BlockId, body: Bytes) -> Result<(), Ignored> {
         let block = self.blocks.get_mut(&id).ok_or(Ignored::Stale)?;
         // If the block has no proposal, it arrived in a run. Its body will be written to the block store, so the vote
         // store does not need it.
         let BlockSource::Proposed(propose) = &block.source else { return Err(Ignored::Unasked) };
         match &mut block.check {
             Check::Waiting(_) => return Err(Ignored::Unasked),
-            Check::Assembling => block.check = Check::ExecutingAssembled,
+            Check::Assembling(_) | Check::Failed => block.check = Check::Valid { is_stored: true },
             // A run delivered the body while the shell was still assembling the block.
             Check::ExecutingKnown { is_stored }
             | Check::Valid { is_stored }
@@ -73,10 +91,23 @@ impl Core {
         Ok(())
     }
 
+    pub(super) fn on_failed(&mut self, id: BlockId, scrutiny: Scrutiny) -> Result<(), Ignored> {
+        let block = self.blocks.get_mut(&id).ok_or(Ignored::Stale)?;
+        if !matches!(block.check, Check::Assembling(asked) if asked == scrutiny) {
+            return Err(Ignored::Unasked);
+        }
+        block.check = match scrutiny {
+            Scrutiny::Check => Check::Failed,
+            Scrutiny::Replay => Check::Invalid { is_stored: false },
+        };
+        self.is_refused |= block.header().view == self.view;
+        Ok(())
+    }
+
     pub(super) fn on_missing(&mut self, id: BlockId, missing: Vec<u32>) -> Result<(), Ignored> {
         let block = self.blocks.get(&id).ok_or(Ignored::Stale)?;
         let is_stored = match block.check {
-            Check::Assembling => false,
+            Check::Assembling(_) => false,
             Check::ExecutingKnown { is_stored } => is_stored,
             // Two peers may send entries at the same time. The second answer must not undo the result of the first.
             _ => return Err(Ignored::Unasked),
@@ -102,12 +133,13 @@ impl Core {
     /// Requests missing entries: first from the proposer, then from validators that voted for the block or certified
     /// it.
     pub(super) fn gather(&mut self) -> bool {
-        let is_open =
-            |id: &BlockId| self.blocks.get(id).is_some_and(|block| matches!(block.check, Check::Assembling));
+        let is_open = |id: &BlockId| {
+            self.blocks.get(id).is_some_and(|block| matches!(block.check, Check::Assembling(_)))
+        };
         self.gathers.retain(is_open);
         let now_ms = self.now.monotonic_ms;
-        let retry_at_ms = now_ms.saturating_add(2 * self.timers.delta_ms().max(1));
         for block in self.gathers.due(now_ms) {
+            let retry_at_ms = now_ms.saturating_add(self.timers.pause_ms(self.gathers.attempts(&block) / 2));
             let sources = self.sources(&block);
             let is_certified =
                 self.blocks.get(&block).is_some_and(|known| self.is_certified(known.candidate()));
@@ -169,20 +201,22 @@ impl Core {
         if !self.gathers.accept(&id, from) {
             return Err(Ignored::Unasked);
         }
-        let propose = self.blocks.get(&id).and_then(TrackedBlock::proposal).ok_or(Ignored::Stale)?;
+        let block = self.blocks.get(&id).ok_or(Ignored::Stale)?;
+        let (Check::Assembling(scrutiny), Some(propose)) = (&block.check, block.proposal()) else {
+            return Err(Ignored::Stale);
+        };
         let header = propose.header.clone();
         let refs = propose.refs.clone();
-        self.effects.push(Effect::CheckProposal { header, refs, entries });
+        self.effects.push(Effect::CheckProposal { header, scrutiny: *scrutiny, refs, entries });
         Ok(())
     }
 
     pub(super) fn on_checked(&mut self, id: BlockId, valid: bool) -> Result<(), Ignored> {
         let view = self.view;
         let block = self.blocks.get_mut(&id).ok_or(Ignored::Stale)?;
-        let is_stored = block.check.is_stored();
+        let Check::ExecutingKnown { is_stored } = block.check else { return Err(Ignored::Unasked) };
         // A final block need not be in the vote store, because it will be written to the block store.
-        let is_here = is_stored || block.is_final;
-        if !block.check.is_running() || (valid && !is_here) {
+        if valid && !is_stored && !block.is_final {
             return Err(Ignored::Unasked);
         }
         block.check = if valid { Check::Valid { is_stored } } else { Check::Invalid { is_stored } };
@@ -217,10 +251,9 @@ impl Core {
             block.is_some_and(|block| matches!(block.check, Check::Waiting(_)) || block.check.is_running())
         };
         self.fetches.retain(|id| is_open(id) || missing.iter().any(|(block, _)| block == id));
-        let delta_ms = self.timers.delta_ms().max(1);
         for (block, certificate) in missing {
             let signers = certificate.signers().filter(|signer| *signer != self.own);
-            if let Some((peer, wanted)) = self.fetches.next_request(block, signers, now_ms, delta_ms) {
+            if let Some((peer, wanted)) = self.fetches.next_request(block, signers, now_ms, &self.timers) {
                 self.request_from(peer, wanted);
             }
         }

@@ -52,7 +52,7 @@ impl Core {
         self.safety.raise_floor(&mut self.journal, candidate.view);
         self.views.drop_to_floor(candidate.view, self.committee.epoch(), &mut self.journal);
         self.finalizations.insert(candidate.height, certificate);
-        self.timers.on_final();
+        self.timers.on_final(self.now.monotonic_ms, candidate.view);
         Ok(())
     }
 

@@ -12,6 +12,10 @@ impl Core {
     /// Advances to the highest view that a known certificate allows this node to enter.
     pub(super) fn enter_views(&mut self) -> bool {
         let Some(certificate) = self.opening_certificate() else { return false };
+        let is_notarized = self.views.get(self.view).is_some_and(|slot| slot.notarization.is_some());
+        if certificate.nullifies(self.view) && !is_notarized {
+            self.effects.push(Effect::ViewFailed { view: self.view });
+        }
         self.view = certificate.view() + 1;
         self.timers.on_enter(self.now.monotonic_ms, self.view, self.safety.floor());
         self.building = Building::Idle;
@@ -61,6 +65,12 @@ impl Core {
     pub(super) fn view_deadline(&self) -> Option<u64> {
         let is_given_up = self.safety.has_voted(VoteKind::Nullify, self.view);
         if is_given_up || self.safety.locked_up_to(self.view) >= self.view {
+            return None;
+        }
+        // A sole validator has no other leader to turn to, so it waits for its own block, however long that takes.
+        let is_busy = matches!(self.building, Building::Asked { .. })
+            || self.safety.has_voted(VoteKind::Notarize, self.view);
+        if is_busy && self.committee.topology().validators().nth(1).is_none() {
             return None;
         }
         let is_proposed = self.views.get(self.view).is_some_and(|slot| slot.proposal.is_some());

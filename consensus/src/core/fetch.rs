@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ledger_types::{BlockId, ValidatorId};
 
 use crate::message::Wanted;
+use crate::timers::Timers;
 
 /// The blocks whose proposals are needed, and the peers that were asked for them.
 #[derive(Debug, Default)]
@@ -29,15 +30,15 @@ impl Fetches {
         block: BlockId,
         signers: impl Iterator<Item = ValidatorId>,
         now_ms: u64,
-        delta_ms: u64,
+        timers: &Timers,
     ) -> Option<(ValidatorId, Wanted)> {
         // Votes often arrive before the proposal, so wait a little before the first request.
-        let first = Fetch { due_ms: now_ms.saturating_add(delta_ms), ..Fetch::default() };
+        let first = Fetch { due_ms: now_ms.saturating_add(timers.delta_ms().max(1)), ..Fetch::default() };
         let fetch = self.0.entry(block).or_insert(first);
         if fetch.due_ms > now_ms {
             return None;
         }
-        fetch.due_ms = now_ms.saturating_add(2 * delta_ms);
+        fetch.due_ms = now_ms.saturating_add(timers.pause_ms(fetch.attempts / 2));
         let signers: Vec<ValidatorId> = signers.collect();
         let turn = fetch.attempts % signers.len().max(1);
         fetch.attempts += 1;

@@ -19,7 +19,13 @@ pub(super) enum Building {
     /// No block has been requested in this view, or the pool has changed since the shell found nothing to propose.
     Idle,
     /// The leader asked the shell to build a block.
-    Asked { parent: Candidate, time_ms: u64, allow_empty: bool },
+    Asked {
+        parent: Candidate,
+        time_ms: u64,
+        allow_empty: bool,
+        /// Whether the pool has changed since. The shell may not have seen that change.
+        has_news: bool,
+    },
     /// The shell found nothing to propose.
     Nothing,
     /// The leader asked its peers for nullifications that the proposal needs.
@@ -41,10 +47,7 @@ impl Core {
         }
         let has_batches = self.pending_since_ms.is_some() && self.building != Building::Nothing;
         let allow_empty = self.is_tip_overdue();
-        let is_asked = match self.building {
-            Building::Asked { allow_empty: asked, .. } => asked || !allow_empty,
-            _ => false,
-        };
+        let is_asked = matches!(self.building, Building::Asked { .. });
         if is_asked || !(has_batches || allow_empty) {
             return false;
         }
@@ -61,7 +64,7 @@ impl Core {
         };
         // SPEC 3.5 V2: use the proposer's clock, but keep the block's time later than its parent's.
         let time_ms = self.now.wall_ms.max(parent_time_ms.saturating_add(1));
-        self.building = Building::Asked { parent, time_ms, allow_empty };
+        self.building = Building::Asked { parent, time_ms, allow_empty, has_news: false };
         let view = self.view;
         let height = parent.height + 1;
         self.effects.push(Effect::BuildProposal { view, parent: parent.block, height, time_ms, allow_empty });
@@ -113,16 +116,18 @@ impl Core {
 
     pub(super) fn on_pending(&mut self, since_ms: Option<u64>) -> Result<(), Ignored> {
         self.pending_since_ms = since_ms;
-        if since_ms.is_some() && self.building == Building::Nothing {
-            self.building = Building::Idle;
+        match &mut self.building {
+            Building::Nothing if since_ms.is_some() => self.building = Building::Idle,
+            Building::Asked { has_news, .. } => *has_news = true,
+            _ => {}
         }
         Ok(())
     }
 
     pub(super) fn on_nothing(&mut self, view: u64) -> Result<(), Ignored> {
         match self.building {
-            Building::Asked { allow_empty: false, .. } if view == self.view => {
-                self.building = Building::Nothing;
+            Building::Asked { allow_empty: false, has_news, .. } if view == self.view => {
+                self.building = if has_news { Building::Idle } else { Building::Nothing };
                 Ok(())
             }
             _ => Err(Ignored::Unasked),

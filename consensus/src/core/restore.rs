@@ -93,7 +93,7 @@ impl Core {
             blocks: BlockTree::new(DecidedHead { id: head.block, header: head.header }),
             finalizations: BTreeMap::new(),
             former: BTreeMap::new(),
-            timers: Timers::new(timing, now.monotonic_ms),
+            timers: Timers::new(timing, own, now.monotonic_ms),
             pending_since_ms: None,
             building: Building::Idle,
             is_refused: false,

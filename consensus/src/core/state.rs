@@ -123,9 +123,14 @@ impl Core {
             Input::Pending { since_ms } => self.on_pending(since_ms),
             Input::ProposalBuilt { view, header, refs, body } => self.on_built(view, header, refs, body),
             Input::NothingToPropose { view } => self.on_nothing(view),
-            Input::ProposalAssembled { block, body } => self.on_assembled(block, body),
+            Input::ProposalExecuted { block, body } => self.on_executed(block, body),
+            Input::ProposalFailed { block, scrutiny } => self.on_failed(block, scrutiny),
             Input::ProposalMissing { block, missing } => self.on_missing(block, missing),
             Input::ProposalChecked { block, valid } => self.on_checked(block, valid),
+            Input::ExecutionTook { ms } => {
+                self.timers.on_execution(self.now.monotonic_ms, ms);
+                Ok(())
+            }
             Input::Message { from, message } => self.on_peer_message(from, message.into_message()),
             Input::Persisted(id) => {
                 self.journal.on_persisted(id);

@@ -86,6 +86,7 @@ impl Core {
         let above = Candidate { view: parent.view, height: parent.height, block: header.parent };
         let is_parent_certified =
             header.parent == self.blocks.head().id || self.views.notarization_of(above).is_some();
+        // A body is stored only after the block was built or executed here.
         let is_ready = block.check.is_stored()
             && is_parent_certified
             && self.blocks.is_executed(&header.parent)
@@ -140,6 +141,7 @@ impl Core {
         let certificates: Vec<Certificate> = self.views.iter().filter_map(ready).collect();
         certificates.iter().fold(false, |voted, certificate| {
             let vote = self.safety.finalize(&mut self.journal, certificate);
+            self.timers.on_finalize_signed(self.now.monotonic_ms, certificate.view());
             self.hold_vote(vote) | voted
         })
     }
@@ -150,12 +152,16 @@ impl Core {
         let is_needed = self.pending_since_ms.is_some() || is_proposed || self.is_tip_overdue();
         self.timers.arm(self.now.monotonic_ms, is_needed);
         let deadline = self.view_deadline();
+        let is_over = deadline.is_some_and(|due| due <= self.now.monotonic_ms);
         // Do not wait for a future-dated proposal if it will not become acceptable before the view's deadline.
-        let is_late = deadline.is_some_and(|due| {
-            due <= self.now.monotonic_ms || self.proposal_hold_deadline().is_some_and(|held| held > due)
-        });
+        let is_late = is_over
+            || deadline.is_some_and(|due| self.proposal_hold_deadline().is_some_and(|held| held > due));
         let is_lost = self.is_refused || (is_needed && self.is_view_hopeless(is_proposed));
-        (is_late || is_lost) && self.nullify(self.view)
+        let has_given_up = (is_late || is_lost) && self.nullify(self.view);
+        if has_given_up && is_over && self.is_quorum_heard() {
+            self.timers.on_timeout();
+        }
+        has_given_up
     }
 
     /// Votes NULLIFY for a range of views that ends at `view`. The range starts just after the most recent view that

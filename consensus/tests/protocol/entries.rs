@@ -68,9 +68,10 @@ fn the_proposer_is_asked_first_then_those_who_voted_for_the_block() {
     let (mut node, header) = waiting();
     let supporters = support(&mut node, &header, 2);
     let mut order = Vec::new();
-    for _ in 0..4 {
+    // The third pause is longer.
+    for pause_ms in [100, 100, 300, 0] {
         order.extend(asked(&mut node, &header));
-        node.wait(100);
+        node.wait(pause_ms);
     }
     let one = supporters[0];
     let other = supporters[1];
@@ -244,10 +245,9 @@ fn invalid_entries_that_come_second_change_nothing() {
     node.hear_from(supporters[0], entries(&header, b"garbage"));
     assert_eq!(checks(&mut node, &header).len(), 2);
     let block = header.id();
-    let assembled = Input::ProposalAssembled { block, body: Bytes::from_static(BODY) };
+    let assembled = Input::ProposalExecuted { block, body: Bytes::from_static(BODY) };
     assert_eq!(node.feed(assembled), [(VoteKind::Notarize, 1)]);
     miss(&mut node, &header);
-    node.feed(Input::ProposalChecked { block, valid: true });
     assert_eq!(
         node.hear(node.certificate(Certified::Notarization(candidate(&header)))),
         [(VoteKind::Finalize, 1)]

@@ -21,6 +21,8 @@ mod peers;
 mod quorum;
 mod restarts;
 mod rules;
+mod scrutiny;
 mod snapshot;
 mod start;
+mod timers;
 mod verify;

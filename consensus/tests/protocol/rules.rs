@@ -45,7 +45,7 @@ fn v2_the_body_must_be_here_and_the_parent_known() {
     let header = node.child_of_genesis(1);
     assert_eq!(node.hear(node.propose(&header)), []);
     assert_eq!(node.feed(Input::ProposalChecked { block: header.id(), valid: true }), [], "not assembled");
-    let assembled = Input::ProposalAssembled { block: header.id(), body: Bytes::new() };
+    let assembled = Input::ProposalExecuted { block: header.id(), body: Bytes::new() };
     assert_eq!(node.feed(assembled), [(VoteKind::Notarize, 1)]);
 
     let mut node = voter(&[4], 1, false);
@@ -109,12 +109,10 @@ fn v3_finalize_waits_until_this_node_has_executed_the_block() {
     let mut node = voter(&[4], 1, false);
     let header = node.child_of_genesis(1);
     node.hear(node.propose(&header));
-    node.feed(Input::ProposalAssembled { block: header.id(), body: Bytes::new() });
     let notarization = node.certificate(Certified::Notarization(candidate(&header)));
     assert_eq!(node.hear(notarization), []);
     assert_eq!(node.core.status().view, 1, "view 2 must not begin until the block is executed");
-    let checked = Input::ProposalChecked { block: header.id(), valid: true };
-    assert_eq!(node.feed(checked), [(VoteKind::Finalize, 1)]);
+    assert!(node.assemble(&header).contains(&(VoteKind::Finalize, 1)));
     assert_eq!(node.core.status().view, 2);
 }
 
@@ -123,8 +121,7 @@ fn a_block_that_executes_differently_ends_the_view() {
     let mut node = voter(&[4], 1, false);
     let header = node.child_of_genesis(1);
     node.hear(node.propose(&header));
-    node.feed(Input::ProposalAssembled { block: header.id(), body: Bytes::new() });
-    let checked = Input::ProposalChecked { block: header.id(), valid: false };
+    let checked = Input::ProposalFailed { block: header.id(), scrutiny: consensus::Scrutiny::Check };
     assert_eq!(node.feed(checked), [(VoteKind::Nullify, 1)]);
 }
 

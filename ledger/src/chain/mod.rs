@@ -26,8 +26,8 @@ use ledger_types::{BatchId, BlockHeader, BlockId};
 use parking_lot::Mutex;
 
 use crate::execute::{
-    BlockTemplate, Built, CheckError, Executed, Executor, ParentView, PendingBatch, ProposedEntry,
-    check_rules, list_of,
+    BlockTemplate, Built, CheckError, Executed, Executor, Pace, ParentView, PendingBatch, ProposedEntry,
+    Selection, Unhurried, check_rules, list_of,
 };
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
@@ -82,8 +82,22 @@ impl Ledger {
         candidates: &[PendingBatch],
         max_transactions: usize,
     ) -> Result<(Arc<Executed>, Vec<BatchId>), LedgerError> {
-        let Built { executed, deferred } = self
-            .on_parent(parent, |view| Ok(self.executor.build(view, slot, candidates, max_transactions)?))?;
+        let selection = Selection { side: Vec::new(), main: candidates.to_vec() };
+        self.propose(parent, slot, &selection, max_transactions, &Unhurried)
+    }
+
+    /// Like [`Self::build`], but within a leader's time.
+    pub fn propose(
+        &self,
+        parent: &BlockId,
+        slot: &BlockTemplate,
+        selection: &Selection,
+        max_transactions: usize,
+        pace: &dyn Pace,
+    ) -> Result<(Arc<Executed>, Vec<BatchId>), LedgerError> {
+        let propose =
+            |view: &ParentView| Ok(self.executor.propose(view, slot, selection, max_transactions, pace)?);
+        let Built { executed, deferred } = self.on_parent(parent, propose)?;
         Ok((self.keep(executed), deferred))
     }
 
@@ -93,9 +107,10 @@ impl Ledger {
         &self,
         header: &BlockHeader,
         entries: &[ProposedEntry],
+        pace: &dyn Pace,
     ) -> Result<Arc<Executed>, LedgerError> {
         let list = list_of(header, entries)?;
-        let check = |view: &ParentView| Ok(self.executor.check(view, header, entries, &list)?);
+        let check = |view: &ParentView| Ok(self.executor.check(view, header, entries, &list, pace)?);
         let executed = self.on_parent(&header.parent, check)?;
         Ok(self.keep(executed))
     }

@@ -87,6 +87,8 @@ pub(super) struct Ground<'a> {
     pub(super) done: &'a Effects,
     /// The total work that all threads have done on the block so far.
     pub(super) work: Mutex<Work>,
+    /// No batch is started after this much time has elapsed.
+    pub(super) until_ms: u64,
 }
 
 /// A thread pool with `threads - 1` threads, since the caller's thread works too. `None` if `threads` is at most 1, or
@@ -173,7 +175,8 @@ impl Ground<'_> {
         Ok((outcomes, past.into_branches()))
     }
 
-    /// Claims and executes groups until none are left or the total work exceeds what any block can contain.
+    /// Claims and executes groups until none are left, the time is up, or the total work exceeds what any block can
+    /// contain.
     fn take_turns(
         &self,
         past: &Past<'_>,
@@ -188,7 +191,7 @@ impl Ground<'_> {
         while let Some(group) = groups.get(next.fetch_add(1, Ordering::Relaxed)) {
             let mut of_group = Effects::default();
             for (index, place) in group.iter().enumerate() {
-                if !self.work.lock().is_below(limit) {
+                if !self.work.lock().is_below(limit) || self.scope.pace.elapsed_ms() >= self.until_ms {
                     return Ok(outcomes);
                 }
                 let before = Before { past, block: &[&of_group, self.done] };

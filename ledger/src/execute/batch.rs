@@ -58,7 +58,10 @@ impl BlockScope<'_> {
         let shared = BatchScope { changes: StateChanges::new(), meter, decoded: DecodedValues::default() };
         let (receipts, contents) = Default::default();
         let mut run = Execution { scope: self, before, batch: shared, receipts, contents };
-        let applied = run.apply_all(batch)?;
+        let began_ms = self.pace.elapsed_ms();
+        let applied = run.apply_all(batch);
+        self.pace.executed(&batch.id, self.pace.elapsed_ms().saturating_sub(began_ms));
+        let applied = applied?;
         let verdict = applied.map(|()| BatchEffects { changes: run.batch.changes, receipts: run.receipts });
         Ok(BatchResult { verdict, work: run.batch.meter.done() })
     }
@@ -97,6 +100,9 @@ impl Execution<'_> {
         earlier: &[Transaction],
         transaction: &Transaction,
     ) -> Result<(StateChanges, Receipt), Stop> {
+        if self.scope.pace.is_abandoned() {
+            return Err(StoreError::Abandoned.into());
+        }
         self.check_new(transaction)?;
         if self.scope.rules.protocol < Protocol::V2 {
             self.check_dependencies(earlier, transaction)?;

@@ -9,6 +9,8 @@ use ledger_types::{Batch, BatchId, Block, BlockHeader, Entry};
 use super::Executed;
 use super::builder::BlockBuilder;
 use super::executor::{BlockTemplate, CheckError, Executor, PendingBatch, ProposedEntry};
+use super::filling::{Filling, Selection};
+use super::pace::{Pace, Unhurried};
 use super::rules::Rules;
 use super::view::{ParentView, Past};
 use crate::roots::EntryList;
@@ -32,29 +34,52 @@ impl Executor {
         candidates: &[PendingBatch],
         max_transactions: usize,
     ) -> Result<Built, StoreError> {
+        let selection = Selection { side: Vec::new(), main: candidates.to_vec() };
+        self.propose(parent, slot, &selection, max_transactions, &Unhurried)
+    }
+
+    /// Like [`Self::build`], but within a leader's time. `max_transactions` applies to each portion.
+    pub(crate) fn propose(
+        &self,
+        parent: &ParentView,
+        slot: &BlockTemplate,
+        selection: &Selection,
+        max_transactions: usize,
+        pace: &dyn Pace,
+    ) -> Result<Built, StoreError> {
         let past = parent.open()?;
-        let mut run = BlockBuilder::new(self, &past, slot.clone())?.with_at_most(max_transactions);
+        let mut run = BlockBuilder::new(self, &past, slot.clone())?.with_pace(pace);
+        let mut filling = Filling::default();
         let mut deferred = Vec::new();
         let mut seen = HashSet::new();
-        let fresh = candidates.iter().filter(|candidate| seen.insert(candidate.batch.id));
-        let mut fresh = fresh.filter_map(|candidate| undecided(&past, candidate).transpose()).peekable();
-        'block: loop {
-            let window = run.window(&mut fresh, |candidate| Some(&candidate.batch))?;
-            if window.is_empty() {
-                break;
-            }
-            let mut ahead = run.ahead(window.iter().map(|candidate| &**candidate.batch))?;
-            for PendingBatch { batch, waited_enough, .. } in window {
-                if !run.has_room(batch) {
-                    break 'block;
+        for (candidates, portion) in selection.portions() {
+            run.allow(max_transactions);
+            let fresh = candidates.iter().filter(|candidate| seen.insert(candidate.batch.id));
+            let mut fresh = fresh.filter_map(|candidate| undecided(&past, candidate).transpose()).peekable();
+            'portion: loop {
+                let window = run.window(&mut fresh, |candidate| Some(&candidate.batch))?;
+                if window.is_empty() {
+                    break;
                 }
-                match run.outcome(&mut ahead, batch)? {
-                    Err(rejection)
-                        if rejection.reason == RejectionReason::MissingDependency && !waited_enough =>
-                    {
-                        deferred.push(batch.id);
+                let mut ahead =
+                    run.ahead(window.iter().map(|candidate| &**candidate.batch), portion.until_ms)?;
+                for PendingBatch { batch, waited_enough, .. } in window {
+                    // A batch that was executed ahead has been started in time.
+                    let started_ms = if ahead.is_empty() { pace.elapsed_ms() } else { 0 };
+                    if !run.has_room(batch) || !filling.takes(batch, portion, started_ms) {
+                        break 'portion;
                     }
-                    outcome => run.push(batch.share(), outcome),
+                    match run.outcome(&mut ahead, batch)? {
+                        Err(rejection)
+                            if rejection.reason == RejectionReason::MissingDependency && !waited_enough =>
+                        {
+                            deferred.push(batch.id);
+                        }
+                        outcome => {
+                            filling.add(batch);
+                            run.push(batch.share(), outcome);
+                        }
+                    }
                 }
             }
         }
@@ -69,20 +94,21 @@ impl Executor {
         header: &BlockHeader,
         entries: &[ProposedEntry],
         list: &EntryList,
+        pace: &dyn Pace,
     ) -> Result<Executed, CheckError> {
         let differs = |index: usize, what: &str| CheckError::Differs {
             height: header.height,
             what: format!("entry {index}: {what}"),
         };
         let past = parent.open()?;
-        let mut run = BlockBuilder::new(self, &past, header.into())?.with_list(list);
+        let mut run = BlockBuilder::new(self, &past, header.into())?.with_list(list).with_pace(pace);
         let mut rest = entries.iter().enumerate().map(Ok::<_, StoreError>).peekable();
         loop {
             let window = run.window(&mut rest, |(_, entry)| Some(&entry.batch))?;
             if window.is_empty() {
                 break;
             }
-            let mut ahead = run.ahead(window.iter().map(|(_, entry)| &**entry.batch))?;
+            let mut ahead = run.ahead(window.iter().map(|(_, entry)| &**entry.batch), u64::MAX)?;
             for (index, entry) in window {
                 if !run.has_room(&entry.batch) {
                     return Err(differs(index, "exceeds the block's limits"));
@@ -114,7 +140,7 @@ impl Executor {
             if window.is_empty() {
                 return run.finish_as(&block.header);
             }
-            let mut ahead = run.ahead(window.iter().filter_map(|(_, entry)| batch_of(entry)))?;
+            let mut ahead = run.ahead(window.iter().filter_map(|(_, entry)| batch_of(entry)), u64::MAX)?;
             for (index, entry) in window {
                 match entry {
                     Entry::Rejection(rejection) => run.push_rejection(rejection.clone()),

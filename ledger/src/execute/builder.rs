@@ -14,6 +14,7 @@ use super::Executed;
 use super::ahead::Ground;
 use super::effects::{BatchResult, BatchVerdict, Effects, ReceiptList};
 use super::executor::{BlockTemplate, CheckError, Executor};
+use super::pace::{Pace, Unhurried};
 use super::rules::Rules;
 use super::scope::{Before, BlockScope};
 use super::view::Past;
@@ -25,6 +26,7 @@ use crate::store::epochs::{COMMITTEE_ADDRESS, committee_in};
 pub(super) struct BlockBuilder<'a> {
     executor: &'a Executor,
     past: &'a Past<'a>,
+    pace: &'a dyn Pace,
     rules: Rules,
     limits: Limits,
     template: BlockTemplate,
@@ -92,6 +94,7 @@ impl<'a> BlockBuilder<'a> {
         Ok(Self {
             executor,
             past,
+            pace: &Unhurried,
             rules,
             limits,
             template,
@@ -105,11 +108,15 @@ impl<'a> BlockBuilder<'a> {
         })
     }
 
-    /// Sets the transaction limit: the builder stops accepting batches once the block has this many transactions.
-    /// Transactions in rejected batches count too.
-    pub(super) fn with_at_most(mut self, transactions: usize) -> Self {
-        self.limits.transactions = transactions;
+    pub(super) fn with_pace(mut self, pace: &'a dyn Pace) -> Self {
+        self.pace = pace;
         self
+    }
+
+    /// Sets the transaction limit: the builder stops accepting batches once it has taken this many more transactions.
+    /// Transactions in rejected batches count too.
+    pub(super) fn allow(&mut self, transactions: usize) {
+        self.limits.transactions = self.size.transactions.saturating_add(transactions);
     }
 
     /// Disables the size limits for a replay. They were enforced before the block became final.
@@ -159,10 +166,11 @@ impl<'a> BlockBuilder<'a> {
         Ok(window)
     }
 
-    /// Executes the next batches in parallel, if worthwhile.
+    /// Executes the next batches in parallel, if worthwhile, and starts none after `until_ms`.
     pub(super) fn ahead<'b>(
         &self,
         batches: impl Iterator<Item = &'b Batch>,
+        until_ms: u64,
     ) -> Result<VecDeque<BatchResult>, StoreError> {
         if self.past.parent().is_empty() {
             // Each batch of block 0 selects the rules for the next.
@@ -173,6 +181,7 @@ impl<'a> BlockBuilder<'a> {
             parent: self.past.parent(),
             done: &self.effects,
             work: Mutex::new(self.size.work),
+            until_ms,
         };
         self.executor.ahead.execute(&ground, self.past, &batches.collect::<Vec<_>>())
     }
@@ -202,6 +211,7 @@ impl<'a> BlockBuilder<'a> {
             rules: &self.rules,
             network_id: self.template.network_id,
             time_ms: self.template.time_ms,
+            pace: self.pace,
         }
     }
 

@@ -4,6 +4,7 @@ use ledger_types::family::FamilyRegistry;
 use ledger_types::{Hash, NetworkId, TransactionId};
 
 use super::effects::Effects;
+use super::pace::Pace;
 use super::rules::Rules;
 use super::view::Past;
 use crate::store::StoreError;
@@ -14,6 +15,7 @@ pub(super) struct BlockScope<'a> {
     pub(super) rules: &'a Rules,
     pub(super) network_id: NetworkId,
     pub(super) time_ms: u64,
+    pub(super) pace: &'a dyn Pace,
 }
 
 /// Everything that a batch can read, apart from the effects of its own transactions.

@@ -18,6 +18,9 @@ pub struct Denial {
     pub message: String,
 }
 
+/// Says whether the roles apply to a transaction.
+pub type IsRestricted<'a> = &'a dyn Fn(&Transaction) -> bool;
+
 /// The permissions defined by one version of the state.
 #[derive(Debug, Default)]
 pub(crate) struct Permissions(Mutex<RoleCache>);
@@ -26,13 +29,28 @@ impl Permissions {
     /// Checks the batch's signers, and returns `None` if the batch is permitted. `state` must read the same version of
     /// the state in every call.
     pub(crate) fn denial(&self, batch: &Batch, state: ReadState<'_>) -> Result<Option<Denial>, StoreError> {
-        match self.of_batch_signer(batch, state)? {
-            None => self.of_transaction_signers(batch, state),
+        self.denial_of(batch, &is_restricted, state)
+    }
+
+    /// Like [`Self::denial`], but the caller says to which transactions the roles apply.
+    pub(super) fn denial_of(
+        &self,
+        batch: &Batch,
+        is_restricted: IsRestricted<'_>,
+        state: ReadState<'_>,
+    ) -> Result<Option<Denial>, StoreError> {
+        match self.of_batch_signer(batch, is_restricted, state)? {
+            None => self.of_transaction_signers(batch, is_restricted, state),
             denial => Ok(denial),
         }
     }
 
-    fn of_batch_signer(&self, batch: &Batch, state: ReadState<'_>) -> Result<Option<Denial>, StoreError> {
+    fn of_batch_signer(
+        &self,
+        batch: &Batch,
+        is_restricted: IsRestricted<'_>,
+        state: ReadState<'_>,
+    ) -> Result<Option<Denial>, StoreError> {
         let transaction = match batch.transactions.iter().find(|transaction| is_restricted(transaction)) {
             Some(first) => first.id,
             // Governance families are exempt because they check their own signers. No family checks the signer of an
@@ -51,6 +69,7 @@ impl Permissions {
     fn of_transaction_signers(
         &self,
         batch: &Batch,
+        is_restricted: IsRestricted<'_>,
         state: ReadState<'_>,
     ) -> Result<Option<Denial>, StoreError> {
         // Look up the role once for consecutive transactions of one family. Most batches have only one family.
@@ -73,6 +92,6 @@ impl Permissions {
     }
 }
 
-fn is_restricted(transaction: &Transaction) -> bool {
+pub(super) fn is_restricted(transaction: &Transaction) -> bool {
     !identity::is_governance(&transaction.header.family_name, &transaction.header.family_version)
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use ledger_types::Batch;
 use parking_lot::Mutex;
 
-use super::check::{Denial, Permissions};
+use super::check::{Denial, IsRestricted, Permissions, is_restricted};
 use crate::reader::{ReadError, Reader};
 
 /// Checks batches against the permissions at the current head. Roles and policies are read only once per block, no
@@ -24,9 +24,18 @@ impl HeadPermissions {
     /// Returns the reason why the next block would deny the batch, or `None` if the batch is permitted. Does not verify
     /// signatures.
     pub fn denial(&self, batch: &Batch) -> Result<Option<Denial>, ReadError> {
+        self.denial_of(batch, &is_restricted)
+    }
+
+    /// Like [`Self::denial`], but the caller says to which transactions the roles apply.
+    pub fn denial_of(
+        &self,
+        batch: &Batch,
+        is_restricted: IsRestricted<'_>,
+    ) -> Result<Option<Denial>, ReadError> {
         loop {
             let (height, permissions) = self.at_head();
-            match permissions.denial(batch, &|address| self.reader.state(address, height)) {
+            match permissions.denial_of(batch, is_restricted, &|address| self.reader.state(address, height)) {
                 // Concurrent commits have pruned the state at `height`. Retry at the new head.
                 Err(ReadError::NoState { .. }) if self.reader.head().height > height => {}
                 checked => return checked,

@@ -9,6 +9,6 @@ mod roles;
 #[cfg(test)]
 mod tests;
 
-pub use check::Denial;
 pub(crate) use check::Permissions;
+pub use check::{Denial, IsRestricted};
 pub use head::HeadPermissions;

@@ -61,6 +61,9 @@ pub enum StoreError {
     /// The files are intact, but the next blocks need a newer version of dgt.
     #[error(transparent)]
     UnknownProtocol(#[from] UnknownProtocol),
+    /// Not a fault: the caller no longer needs the result of an execution.
+    #[error("the execution was abandoned")]
+    Abandoned,
     #[error("{file}: record {record} is damaged: {reason}")]
     Damaged { file: String, record: String, reason: String },
 }

@@ -31,13 +31,11 @@ pub const WRITTEN_BYTES_PER_BATCH: usize = 2 * STATE_VALUE_BYTES;
 pub const WRITTEN_BYTES_PER_BYTE: usize = 16;
 /// The maximum total size of a block's entries, and therefore also of a single batch.
 pub const BLOCK_BYTES: usize = 8 * 1024 * 1024;
-/// The maximum total size of the batches in the pool.
+/// The maximum total size of the pool's batches that can run. Those that wait have a second budget of this size.
 pub const POOL_BYTES: usize = 64 * 1024 * 1024;
-/// The maximum number of batches in the pool.
+/// Like [`POOL_BYTES`], but for the number of batches.
 pub const POOL_BATCHES: usize = 20_000;
-/// The maximum number of pool batches that may be waiting for a dependency.
-pub const POOL_WAITING_BATCHES: usize = 10_000;
-/// How long a batch waits for a missing dependency before it is rejected.
+/// How long a batch stays in a side queue of the pool. If it waits for a dependency, it is then rejected.
 pub const DEPENDENCY_WAIT_MS: u64 = 1_200_000;
 pub const REJECTION_MESSAGE_BYTES: usize = 1_024;
 pub const EVENTS_PER_TRANSACTION: usize = 1_000;

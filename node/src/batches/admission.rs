@@ -2,34 +2,79 @@
 
 use std::sync::Arc;
 
+use ledger::pool::{KnownChain, PoolFull};
 use ledger::store::StoreError;
 use ledger::{AdmitError, BatchSource, Pool, Reader};
-use ledger_types::{Batch, BatchId, Verified};
+use ledger_types::{Batch, BatchId, PublicKey, TransactionId, Verified};
+use parking_lot::Mutex;
 
 use super::arriving::Arriving;
+use super::governors::Governors;
 use crate::clock::Clock;
 
 /// For this many milliseconds after a batch is rejected, a copy from a peer counts as a late duplicate.
 pub(super) const LATE_MS: u64 = 10_000;
+/// How long a full pool is reported after it last refused a client, in milliseconds.
+const FULL_MS: u64 = 10_000;
 
 pub(crate) struct Admission {
     pub(super) pool: Arc<Pool>,
     /// Batches that have arrived from peers but have not been admitted yet.
     pub(super) arriving: Arc<Arriving>,
+    pub(super) governors: Governors,
+    /// When and why the pool last refused a client's batches.
+    full: Mutex<Option<(u64, PoolFull)>>,
     reader: Reader,
     clock: Clock,
 }
 
+impl KnownChain for Admission {
+    fn height(&self) -> u64 {
+        self.reader.height()
+    }
+
+    fn has_batch(&self, id: &BatchId) -> Result<bool, StoreError> {
+        self.reader.has_batch(id)
+    }
+
+    fn has_transaction(&self, id: &TransactionId) -> Result<bool, StoreError> {
+        self.reader.has_transaction(id)
+    }
+
+    fn governor(&self, batch: &Batch) -> Result<Option<PublicKey>, StoreError> {
+        self.governors.of(batch)
+    }
+}
+
 impl Admission {
     pub(crate) fn new(pool: Arc<Pool>, reader: Reader, clock: Clock) -> Self {
-        Self { pool, arriving: Arc::default(), reader, clock }
+        let governors = Governors::new(reader.clone());
+        Self { pool, arriving: Arc::default(), governors, full: Mutex::default(), reader, clock }
     }
 
     /// Adds batches to the pool atomically. Low-priority threads must not call this, because holding the pool's lock
     /// there would cause priority inversion.
     #[allow(clippy::disallowed_methods, reason = "this is the pool's only entry point")]
     pub(super) fn admit(&self, batches: Vec<Verified<Batch>>, source: BatchSource) -> Result<(), AdmitError> {
-        self.pool.admit(batches, source, &self.reader, self.clock.now().monotonic_ms)
+        let admitted = self.pool.admit(batches, source, self, self.clock.now().monotonic_ms);
+        admitted.inspect_err(|error| self.note(error, source))
+    }
+
+    /// Fails if the pool has no room for these batches, whose signatures need not be verified yet.
+    pub(super) fn foresee(&self, batches: &[Batch], source: BatchSource) -> Result<(), AdmitError> {
+        self.pool.foresee(batches, source, self).inspect_err(|error| self.note(error, source))
+    }
+
+    /// Why the pool has recently refused a client's batches, if it has.
+    pub(crate) fn recent_refusal(&self) -> Option<PoolFull> {
+        let (at_ms, full) = (*self.full.lock())?;
+        (self.clock.now().monotonic_ms < at_ms + FULL_MS).then_some(full)
+    }
+
+    fn note(&self, error: &AdmitError, source: BatchSource) {
+        if let (AdmitError::Full(full), BatchSource::Client) = (error, source) {
+            *self.full.lock() = Some((self.clock.now().monotonic_ms, *full));
+        }
     }
 
     /// Whether a batch is committed or was rejected recently. A peer's copy of a recently rejected batch is a late

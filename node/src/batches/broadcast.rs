@@ -59,31 +59,27 @@ impl Broadcast {
 
     /// Sends the oldest pending batches to all peers.
     pub(crate) fn send_pending(&self) {
-        let pending = self.pool.candidates(REPEATED);
-        for frame in frames(pending.iter().map(|candidate| &**candidate.batch)).into_iter().take(1) {
+        let pending = self.pool.to_resend(REPEATED);
+        for frame in frames(pending.iter().map(|batch| &***batch)).take(1) {
             self.links.put(Recipients::Others, StreamKind::Batches, &frame);
         }
     }
 }
 
 /// Splits batches into frames, in order.
-fn frames<'a>(batches: impl Iterator<Item = &'a Batch>) -> Vec<Bytes> {
-    let mut frames = Vec::new();
-    let mut frame = Vec::new();
-    let mut bytes = 0;
-    for batch in batches {
-        let is_full = bytes + batch.encoded_len() > FRAME_BYTES || frame.len() == BATCHES_PER_LIST;
-        if is_full && !frame.is_empty() {
-            frames.push(batch_list::encode(frame.drain(..)));
-            bytes = 0;
+fn frames<'a>(batches: impl Iterator<Item = &'a Batch>) -> impl Iterator<Item = Bytes> {
+    let mut batches = batches.peekable();
+    std::iter::from_fn(move || {
+        let mut frame = vec![batches.next()?];
+        let mut bytes = frame[0].encoded_len();
+        while frame.len() < BATCHES_PER_LIST
+            && let Some(batch) = batches.next_if(|batch| bytes + batch.encoded_len() <= FRAME_BYTES)
+        {
+            bytes += batch.encoded_len();
+            frame.push(batch);
         }
-        bytes += batch.encoded_len();
-        frame.push(batch);
-    }
-    if !frame.is_empty() {
-        frames.push(batch_list::encode(frame));
-    }
-    frames
+        Some(batch_list::encode(frame))
+    })
 }
 
 #[cfg(test)]
@@ -108,7 +104,7 @@ mod tests {
         let batches: Vec<_> = (0..5).map(|number| large_batch(number, 60)).chain([batch(9)]).collect();
         let each = batches[0].encoded_len();
         assert!(each < FRAME_BYTES && 2 * each > FRAME_BYTES / 2, "{each} bytes");
-        let frames = frames(batches.iter().map(|batch| &**batch));
+        let frames: Vec<_> = frames(batches.iter().map(|batch| &**batch)).collect();
         assert!(frames.len() > 1 && frames.iter().all(|frame| frame.len() <= FRAME_BYTES));
         let read: Vec<BatchId> = frames
             .into_iter()
@@ -116,7 +112,7 @@ mod tests {
             .map(|batch| batch.id)
             .collect();
         assert_eq!(read, ids(&batches));
-        assert!(super::frames(std::iter::empty()).is_empty());
+        assert!(super::frames(std::iter::empty()).next().is_none());
     }
 
     #[test]

@@ -10,13 +10,16 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use api::{BatchIntake, IntakeError, Pipeline, Stage, Submission};
+use ledger::pool::KnownChain as _;
 use ledger::reader::IdPrefix;
 use ledger::{AdmitError, BatchSource};
 use ledger_types::{Batch, BatchError, BatchId, Verified};
 use parking_lot::Mutex;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::sync::oneshot;
+use tokio::task::spawn_blocking;
 
 use super::admission::Admission;
+use super::backpressure::{Backpressure, TakenRoom};
 use super::broadcast::Broadcast;
 use super::hooks::EngineHooks;
 use super::verifiers::Verifiers;
@@ -28,9 +31,7 @@ const PIECE_BYTES: usize = 16 << 10;
 /// Submissions are admitted in groups, and a group stops growing at this many bytes. The limit is low because a batch
 /// should reach the peers soon after it enters the pool, and is broadcast only once its whole group has been admitted.
 const GROUP_BYTES: usize = 64 << 10;
-/// Maximum total size of the client batches that are waiting to be admitted. At this limit, further submissions block.
-/// Each batch counts as its encoded size plus `BATCH_BYTES` of memory overhead.
-pub(super) const TAKEN_BYTES: usize = 32 << 20;
+/// The memory that a batch takes beyond its encoded size.
 const BATCH_BYTES: usize = 1 << 10;
 
 /// Adds verified submissions to the pool, broadcasts them to the peers, and notifies the engine.
@@ -44,7 +45,7 @@ pub(crate) struct ClientAdmission {
 
 pub(crate) struct ClientIntake {
     admission: Arc<Admission>,
-    room: Arc<Semaphore>,
+    room: Backpressure,
     batches: Arc<ClientBatches>,
     // Must be declared after `batches`, so that it is dropped later. Dropping this field joins the admission thread,
     // and that thread exits only once `batches` is gone.
@@ -89,9 +90,9 @@ struct SubmissionProgress {
     left: usize,
     /// The reply channel. `None` once the reply is sent.
     answer: Option<AdmissionReply>,
-    /// The submission's share of [`TAKEN_BYTES`]. It is released once the submission is admitted or, if the submission
+    /// The submission's room. It is released once the submission is admitted or, if the submission
     /// fails, once its last batch has left the queue.
-    room: Option<OwnedSemaphorePermit>,
+    room: Option<TakenRoom>,
 }
 
 type AdmissionReply = oneshot::Sender<Result<(), IntakeError>>;
@@ -101,7 +102,7 @@ struct VerifiedSubmission {
     batches: Vec<Verified<Batch>>,
     answer: AdmissionReply,
     took: Duration,
-    _room: Option<OwnedSemaphorePermit>,
+    _room: Option<TakenRoom>,
 }
 
 impl ClientIntake {
@@ -114,21 +115,40 @@ impl ClientIntake {
             .context("starting the admission thread")?;
         let most_jobs = std::thread::available_parallelism().map_or(1, usize::from);
         let batches = Arc::new(ClientBatches { verifiers, most_jobs, waiting: Mutex::default(), verified });
-        let room = Arc::new(Semaphore::new(TAKEN_BYTES));
+        let room = Backpressure::new();
         Ok(Self { admission, room, batches, _thread: thread })
     }
 
     async fn admit(&self, batches: Vec<Batch>) -> Result<(), IntakeError> {
-        let stops = || IntakeError::NotReady("the node is stopping".to_owned());
+        let batches = self.screen(batches).await?;
         let sizes: Vec<usize> = batches.iter().map(Batch::encoded_len).collect();
-        let room = sizes.iter().map(|bytes| bytes + BATCH_BYTES).sum::<usize>().min(TAKEN_BYTES);
-        let room = u32::try_from(room).map_err(|_| IntakeError::QueueFull)?;
-        // If a client disconnects while waiting for this permit, its batches are simply dropped. Once the permit is
-        // acquired, the batches count towards `TAKEN_BYTES`.
-        let room = self.room.clone().acquire_many_owned(room).await.map_err(|_| stops())?;
+        let bytes = sizes.iter().map(|bytes| bytes + BATCH_BYTES).sum();
+        let Some(first) = batches.first() else { return Ok(()) };
+        // If a client disconnects while waiting for room, its batches are simply dropped.
+        let room = self.room.take(first.signer, bytes).await.ok_or_else(stops)?;
         let (answer, answered) = oneshot::channel();
         self.batches.put(batches, &sizes, answer, room);
         answered.await.unwrap_or_else(|_| Err(stops()))
+    }
+
+    /// Refuses what the pool would not take, before it costs verification or delays that of other batches.
+    async fn screen(&self, batches: Vec<Batch>) -> Result<Vec<Batch>, IntakeError> {
+        let unreadable = |error| refusal(AdmitError::Store(error));
+        for batch in &batches {
+            // A client that posts a committed batch again must not be told that it is invalid.
+            if let Some(reason) = self.admission.governors.refusal(batch).map_err(unreadable)?
+                && !self.admission.has_batch(&batch.id).map_err(unreadable)?
+            {
+                return Err(IntakeError::Invalid { batch: batch.id, reason });
+            }
+        }
+        if !self.admission.pool.is_crowded() {
+            return Ok(batches);
+        }
+        let admission = self.admission.clone();
+        let foreseen =
+            spawn_blocking(move || admission.foresee(&batches, BatchSource::Client).map(|()| batches));
+        foreseen.await.map_err(|_| stops())?.map_err(refusal)
     }
 
     #[cfg(test)]
@@ -139,13 +159,7 @@ impl ClientIntake {
 
 impl ClientBatches {
     /// Queues batches and schedules jobs to verify them.
-    fn put(
-        self: &Arc<Self>,
-        batches: Vec<Batch>,
-        sizes: &[usize],
-        answer: AdmissionReply,
-        room: OwnedSemaphorePermit,
-    ) {
+    fn put(self: &Arc<Self>, batches: Vec<Batch>, sizes: &[usize], answer: AdmissionReply, room: TakenRoom) {
         let left = batches.len();
         let progress =
             SubmissionProgress { verified: vec![None; left], left, answer: Some(answer), room: Some(room) };
@@ -312,9 +326,13 @@ impl BatchIntake for ClientIntake {
         self.admission.pool.ids_with(prefix)
     }
 
-    fn missing_dependency(&self, id: &BatchId) -> Option<String> {
-        self.admission.pool.missing_dependency(id)
+    fn reason(&self, id: &BatchId) -> Option<String> {
+        self.admission.pool.reason(id)
     }
+}
+
+fn stops() -> IntakeError {
+    IntakeError::NotReady("the node is stopping".to_owned())
 }
 
 fn invalid(batch: BatchId, error: &BatchError) -> IntakeError {
@@ -323,7 +341,7 @@ fn invalid(batch: BatchId, error: &BatchError) -> IntakeError {
 
 fn refusal(error: AdmitError) -> IntakeError {
     match error {
-        AdmitError::Full { .. } => IntakeError::QueueFull,
+        AdmitError::Full(_) => IntakeError::QueueFull,
         AdmitError::Store(error) => IntakeError::NotReady(error.to_string()),
     }
 }

@@ -1,9 +1,10 @@
 //! Finds the batches that a proposal refers to, no matter which stage of admission they have reached.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use ledger::pool::FoundBatches;
 use ledger::store::StoreError;
 use ledger::{AdmitError, BatchSource};
 use ledger_types::{Batch, BatchId, Verified, batch_list};
@@ -20,7 +21,7 @@ pub(crate) struct Collector {
 /// The batches that are still wanted, and those that were found.
 struct Search {
     wanted: Vec<BatchId>,
-    found: HashMap<BatchId, Arc<Verified<Batch>>>,
+    found: FoundBatches,
 }
 
 impl Search {
@@ -39,15 +40,10 @@ impl Collector {
     /// Looks for the wanted batches in the pool, among the unverified batches from peers, and in `sent`, a batch list
     /// that a peer sent.
     ///
-    /// Batches found outside the pool are verified immediately, and added to the pool if it has room. This helps in two
-    /// cases. If the proposal's view fails, the batches are still available for the next one. If a peer sends the
-    /// batches in several parts, the earlier parts need not be requested again.
-    pub(crate) fn collect(
-        &self,
-        wanted: Vec<BatchId>,
-        sent: Bytes,
-    ) -> Result<HashMap<BatchId, Arc<Verified<Batch>>>, StoreError> {
-        let mut search = Search { wanted, found: HashMap::new() };
+    /// Batches found outside the pool are verified immediately, and added to the pool if it has room. If the
+    /// proposal's view fails, they are then still available for the next one.
+    pub(crate) fn collect(&self, wanted: Vec<BatchId>, sent: Bytes) -> Result<FoundBatches, StoreError> {
+        let mut search = Search { wanted, found: FoundBatches::new() };
         self.take_pooled(&mut search);
         if !search.wanted.is_empty() {
             self.take_arriving(&mut search)?;
@@ -88,8 +84,12 @@ impl Collector {
         batches.retain(|batch| wanted.remove(&batch.id));
         let verified: Result<Vec<_>, _> = batches.into_par_iter().map(Batch::verify).collect();
         let verified = verified.unwrap_or_default();
-        if !verified.is_empty() {
-            self.admit(verified.clone())?;
+        // A batch with dependencies might land in a side queue, which a faulty leader must not be able to fill.
+        let is_free =
+            |batch: &&Verified<Batch>| batch.transactions.iter().all(|it| it.header.dependencies.is_empty());
+        let free: Vec<Verified<Batch>> = verified.iter().filter(is_free).cloned().collect();
+        if !free.is_empty() {
+            self.admit(free)?;
         }
         search.add(verified.into_iter().map(Arc::new));
         Ok(())
@@ -98,7 +98,7 @@ impl Collector {
     fn admit(&self, batches: Vec<Verified<Batch>>) -> Result<(), StoreError> {
         match self.admission.admit(batches, BatchSource::Peer) {
             Ok(()) => (self.pool_changed)(),
-            Err(AdmitError::Full { .. }) => {}
+            Err(AdmitError::Full(_)) => {}
             Err(AdmitError::Store(error)) => return Err(error),
         }
         Ok(())

@@ -9,9 +9,11 @@
 
 mod admission;
 mod arriving;
+mod backpressure;
 mod broadcast;
 mod clients;
 mod collector;
+mod governors;
 mod hooks;
 mod peers;
 #[cfg(test)]

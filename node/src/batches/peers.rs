@@ -89,12 +89,14 @@ impl PeerBatches {
     /// synchronous call. Otherwise the task could be cancelled between the two steps when the link closes, and the
     /// batches would stay queued forever.
     fn hold(self: &Arc<Self>, from: NetKey, frame: Bytes, permit: Permit) -> Result<(), String> {
-        let batches = unknown(frame, &self.admission)?;
+        let mut batches = unknown(frame, &self.admission)?;
         // Check for room before verifying signatures, so that a peer's batches cost almost nothing while the pool is
         // full.
-        let (count, bytes) = self.admission.pool.size();
-        if !has_room(count, bytes, &batches) {
-            return Ok(());
+        if self.admission.pool.is_crowded() {
+            // If a proposal names a batch that is dropped here, it is fetched from the proposer.
+            batches.retain(|batch| {
+                self.admission.foresee(std::slice::from_ref(batch), BatchSource::Peer).is_ok()
+            });
         }
         let mut arrivals =
             self.admission.arriving.hold(from, batches, &Arc::new(permit)).into_iter().peekable();
@@ -140,7 +142,7 @@ fn admit_all(checked: &Receiver<Vec<VerifiedBatch>>, admission: &Admission, engi
             }
             match admission.admit(vec![batch.clone()], BatchSource::Peer) {
                 Ok(()) => is_new = true,
-                Err(error @ AdmitError::Full { .. }) => tracing::debug!(%error, "dropped a peer's batch"),
+                Err(error @ AdmitError::Full(_)) => tracing::debug!(%error, "dropped a peer's batch"),
                 Err(AdmitError::Store(error)) => unreadable(&error),
             }
         }
@@ -150,25 +152,19 @@ fn admit_all(checked: &Receiver<Vec<VerifiedBatch>>, admission: &Admission, engi
     }
 }
 
-/// Decodes a frame, and returns the batches that are neither in the pool nor already committed or rejected.
+/// Decodes a frame, and returns the batches that are neither in the pool nor already committed or rejected. Leaves
+/// out those that this node would refuse from a client for their signer. That is no offence: released nodes pass them on.
 fn unknown(frame: Bytes, admission: &Admission) -> Result<Vec<Batch>, String> {
     let mut batches = batch_list::decode(frame).map_err(|error| format!("invalid batch list: {error}"))?;
     if batches.len() > BATCHES_PER_LIST {
         return Err(format!("a frame has {} batches, which exceeds the limit", batches.len()));
     }
     batches.retain(|batch| {
-        let decided = admission.is_decided(&batch.id).inspect_err(unreadable);
-        !admission.pool.contains(&batch.id) && decided.is_ok_and(|is_decided| !is_decided)
+        let is_wanted =
+            || Ok(!admission.is_decided(&batch.id)? && admission.governors.refusal(batch)?.is_none());
+        !admission.pool.contains(&batch.id) && is_wanted().inspect_err(unreadable).unwrap_or(false)
     });
     Ok(batches)
-}
-
-/// Whether a pool that contains `count` batches totalling `bytes` has room for these peer batches. A batch that is
-/// dropped for lack of room can be fetched from the proposer if a proposal refers to it.
-pub(super) fn has_room(count: usize, bytes: usize, batches: &[Batch]) -> bool {
-    let more: usize = batches.iter().map(Batch::encoded_len).sum();
-    let (most, most_bytes) = BatchSource::Peer.limits();
-    count + batches.len() <= most && bytes + more <= most_bytes
 }
 
 fn unreadable(error: &StoreError) {

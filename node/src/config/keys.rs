@@ -84,7 +84,7 @@ pub(crate) const KEYS: &[SettingKey] = &[
     }),
     SettingKey::number(
         "api.limits.bodies_bytes",
-        "The limit on the total size of all request bodies in memory; must be at least body_bytes.",
+        "The limit on the total size of all request bodies in memory; must be at least body_bytes. Bodies of up to 1/8192 of it do not count.",
         1..=1024 * 1024 * MIB,
         |it| Field::Number(&mut it.limits.bodies_bytes),
     ),

@@ -9,8 +9,7 @@ use consensus::message::Entries;
 use consensus::{Message, Recipients};
 use ledger::store::StoreError;
 use ledger::{Ledger, Pool};
-use ledger_types::limits::BLOCK_BYTES;
-use ledger_types::{Batch, Block, BlockId, Entry, Rollback, ValidatorId, Verified, batch_list};
+use ledger_types::{Block, BlockId, Rollback, ValidatorId, batch_list};
 use parking_lot::Mutex;
 
 use crate::network::Links;
@@ -98,8 +97,7 @@ impl Answerer {
         })
     }
 
-    /// Returns the block's batches at `indices`, as many as fit into one message. For a rejected batch, the block
-    /// stores only the rejection, so the batch itself is available only while it is in the pool.
+    /// Returns the block's batches at `indices`, as many as fit into one message.
     fn entries(&self, id: BlockId, indices: &[u32]) -> Result<Option<Entries>, StoreError> {
         // Look among the executed blocks first, then among the committed ones. A commit publishes the new head before
         // it drops the executed block, so this order cannot miss a block.
@@ -111,13 +109,7 @@ impl Answerer {
         let Some(block) = executed.as_ref().map(|executed| executed.block()).or(committed.as_ref()) else {
             return Ok(None);
         };
-        let places = indices.iter().filter_map(|index| block.entries.get(usize::try_from(*index).ok()?));
-        let found: Vec<Found<'_>> = places.filter_map(|entry| self.batch_of(entry)).collect();
-        let fitting = found.iter().map(Found::batch).scan(0, |bytes, batch| {
-            *bytes += batch.encoded_len();
-            (*bytes <= BLOCK_BYTES).then_some(batch)
-        });
-        let entries = batch_list::encode(fitting);
+        let entries = batch_list::encode(self.pool.batches_at(block, indices).iter().map(Arc::as_ref));
         Ok((!entries.is_empty()).then_some(Entries { block: id, entries }))
     }
 
@@ -125,26 +117,5 @@ impl Answerer {
         let reader = self.ledger.reader();
         let Some(height) = reader.height_of(id)? else { return Ok(None) };
         reader.block(height)
-    }
-
-    fn batch_of<'a>(&self, entry: &'a Entry) -> Option<Found<'a>> {
-        match entry {
-            Entry::Batch(batch) => Some(Found::InBlock(batch)),
-            Entry::Rejection(rejection) => self.pool.get(&rejection.batch).map(Found::Pooled),
-        }
-    }
-}
-
-enum Found<'a> {
-    InBlock(&'a Batch),
-    Pooled(Arc<Verified<Batch>>),
-}
-
-impl Found<'_> {
-    fn batch(&self) -> &Batch {
-        match self {
-            Self::InBlock(batch) => batch,
-            Self::Pooled(batch) => batch,
-        }
     }
 }

@@ -1,10 +1,11 @@
 //! Adapts the size of this node's proposals to the time that blocks take to execute.
 //!
-//! A view's timeouts have an upper limit. If a full block takes longer than that to execute, as on overloaded machines,
-//! the view times out. Without this module, every later leader would propose the same batches and time out too.
+//! A leader stops starting batches when its time is up. But it executes many of them in parallel, and loses the results
+//! of those that come after an unfinished one. So it tries only as many as it can expect to finish.
 
 use std::time::Duration;
 
+use ledger::execute::BUILD_MS;
 use ledger_types::{Block, Entry};
 
 const MAX_TRANSACTIONS: usize = 2_000;
@@ -16,7 +17,7 @@ pub(super) struct BlockSizer {
 
 impl BlockSizer {
     /// The execution time that a block should not exceed. It fits into a view even with the shortest default timeouts.
-    pub(super) const BUDGET: Duration = Duration::from_millis(500);
+    pub(super) const BUDGET: Duration = Duration::from_millis(BUILD_MS);
 
     pub(super) fn new(budget: Duration) -> Self {
         Self { budget, transactions: MAX_TRANSACTIONS }

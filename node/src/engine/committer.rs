@@ -63,7 +63,6 @@ impl Committer {
                     self.commit(&queued).and_then(|()| self.sync_after(&mut synced, BLOCKS_PER_SYNC))
                 }
                 Err(RecvTimeoutError::Timeout) => {
-                    self.expire();
                     self.broadcast.repeat(self.clock.now().monotonic_ms);
                     self.sync_after(&mut synced, 1)
                 }
@@ -72,6 +71,7 @@ impl Committer {
             if let Err(error) = step {
                 return self.fail(&error);
             }
+            self.expire();
             let goal = self.consensus.lock().status.final_height;
             *self.going.lock() = watch.note(self.ledger.head().height, goal, Instant::now());
         }

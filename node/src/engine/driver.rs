@@ -21,6 +21,7 @@ use super::executor::Task;
 use super::halt::HaltFile;
 use super::handle::Shown;
 use super::meter::BlockTimer;
+use super::pace::FailedView;
 use crate::clock::Clock;
 use crate::fault::Fault;
 use crate::network::Links;
@@ -47,6 +48,7 @@ pub(super) struct Driver {
     pub(super) fault: Arc<Fault>,
     pub(super) halt_file: HaltFile,
     pub(super) backlog: Arc<Backlog>,
+    pub(super) failed_view: Arc<FailedView>,
 }
 
 /// The inputs of one turn, and the records to write before it ends.
@@ -156,10 +158,15 @@ impl Driver {
                     turn.changes.extend(changes);
                 }
                 Effect::BuildProposal { view, parent, height: _, time_ms, allow_empty } => {
-                    self.give(Task::Build { view, parent, time_ms, allow_empty })?;
+                    let final_view = self.core.status().final_view;
+                    self.give(Task::Build { view, final_view, parent, time_ms, allow_empty })?;
                 }
-                Effect::CheckProposal { header, refs, entries } => {
-                    self.give(Task::Check { header, refs, entries })?;
+                Effect::CheckProposal { header, scrutiny, refs, entries } => {
+                    self.give(Task::Check { header, scrutiny, refs, entries })?;
+                }
+                Effect::ViewFailed { view } => {
+                    self.failed_view.set(view);
+                    self.give(Task::Blame { view })?;
                 }
                 Effect::CheckStored { header, body } => self.give(Task::CheckStored { header, body })?,
                 Effect::Commit { block, header, certificate: _ } => {

@@ -6,15 +6,18 @@ use std::time::{Duration, Instant};
 
 use api::{Pipeline, Stage};
 use bytes::Bytes;
-use consensus::{Committee, Input};
+use consensus::{Committee, Input, Scrutiny, Timing};
 use ledger::execute::{BlockTemplate, Executed, ProposedEntry};
+use ledger::pool::{Assembler, FoundBatches, Gathered, LeaderTurn, NamedBatch};
+use ledger::store::StoreError;
 use ledger::{Ledger, LedgerError, Pool, roots};
-use ledger_types::{Block, BlockHeader, BlockId, ValidatorId};
+use ledger_types::{BatchId, Block, BlockHeader, BlockId, Entry, ValidatorId};
 
 use super::backlog::Backlog;
 use super::block_sizer::BlockSizer;
 use super::event::EngineEvent;
-use super::refs;
+use super::pace::{FailedView, ViewPace};
+use super::refs::{self, EntryRef};
 use crate::batches::Collector;
 use crate::clock::Clock;
 use crate::fault::Fault;
@@ -23,20 +26,15 @@ use crate::fault::Fault;
 const CANDIDATES_PER_BLOCK: usize = 4_000;
 
 pub(super) enum Task {
-    /// Build this node's proposal.
-    Build { view: u64, parent: BlockId, time_ms: u64, allow_empty: bool },
+    /// Build this node's proposal. `final_view` is the newest view that is final.
+    Build { view: u64, final_view: u64, parent: BlockId, time_ms: u64, allow_empty: bool },
+    /// The view has failed. If this node built its block, leave the slow batches behind.
+    Blame { view: u64 },
     /// Assemble and check another validator's proposal. `refs` lists the proposal's entries (see `refs.rs`). `entries`
     /// contains those of the proposal's batches that a peer has sent, if any.
-    Check { header: BlockHeader, refs: Bytes, entries: Bytes },
+    Check { header: BlockHeader, scrutiny: Scrutiny, refs: Bytes, entries: Bytes },
     /// Check a block whose body was stored before a restart.
     CheckStored { header: BlockHeader, body: Bytes },
-}
-
-enum Assembled {
-    /// The complete list of entries: no batch is missing.
-    Whole(Vec<ProposedEntry>),
-    /// The indices of the batches that are missing. Empty if the refs do not belong to the block.
-    Missing(Vec<u32>),
 }
 
 pub(super) struct ExecutionThread {
@@ -51,6 +49,10 @@ pub(super) struct ExecutionThread {
     pub(super) fault: Arc<Fault>,
     pub(super) backlog: Arc<Backlog>,
     pub(super) sizer: BlockSizer,
+    pub(super) failed_view: Arc<FailedView>,
+    pub(super) assembler: Assembler,
+    /// The last view in which this node built a block, and how long its batches took.
+    pub(super) built: Option<(u64, Vec<(BatchId, u64)>)>,
 }
 
 impl ExecutionThread {
@@ -73,11 +75,27 @@ impl ExecutionThread {
 
     fn execute(&mut self, task: Task) -> Result<(), LedgerError> {
         match task {
-            Task::Build { view, parent, time_ms, allow_empty } => {
-                let answer = self.build(view, parent, time_ms, allow_empty)?;
-                self.answer(answer);
+            Task::Build { view, final_view, parent, time_ms, allow_empty } => {
+                let begun = Instant::now();
+                let turn = LeaderTurn {
+                    open_views: view.saturating_sub(final_view + 1),
+                    is_parent_final: parent == self.ledger.head().id,
+                    limit: CANDIDATES_PER_BLOCK,
+                };
+                let answer = self.build(view, turn, parent, time_ms, allow_empty)?;
+                self.answer_after(begun, answer);
             }
-            Task::Check { header, refs, entries } => self.check(&header, refs, entries)?,
+            Task::Blame { view } => {
+                if let Some((_, took_ms)) = self.built.take_if(|(built, _)| *built == view) {
+                    self.pool.blame(&took_ms, self.validators(), self.clock.now().monotonic_ms);
+                    self.tell(EngineEvent::PoolChanged);
+                }
+            }
+            Task::Check { header, scrutiny, refs, entries } => {
+                let begun = Instant::now();
+                let answer = self.check(&header, scrutiny, refs, entries)?;
+                self.answer_after(begun, answer);
+            }
             Task::CheckStored { header, body } => self.check_stored(&header, body)?,
         }
         Ok(())
@@ -86,6 +104,7 @@ impl ExecutionThread {
     fn build(
         &mut self,
         view: u64,
+        turn: LeaderTurn,
         parent: BlockId,
         time_ms: u64,
         allow_empty: bool,
@@ -99,10 +118,14 @@ impl ExecutionThread {
             time_ms,
         };
         let begun = Instant::now();
-        let candidates = self.pool.candidates(CANDIDATES_PER_BLOCK);
-        let built = self.ledger.build(&parent, &slot, &candidates, self.sizer.transactions());
-        if let Err(LedgerError::UnknownParent { .. }) = built {
-            // The other validators abandoned this view while the task was queued, and the core dropped the parent.
+        let selection = self.pool.draw(turn, self.clock.now().monotonic_ms);
+        let pace = ViewPace::begin(view, &self.failed_view);
+        let built = self.ledger.propose(&parent, &slot, &selection, self.sizer.transactions(), &pace);
+        let took_ms = pace.into_times();
+        self.pool.note_times(&took_ms, self.validators(), self.clock.now().monotonic_ms);
+        self.built = Some((view, took_ms));
+        if let Err(LedgerError::UnknownParent { .. } | LedgerError::Store(StoreError::Abandoned)) = built {
+            // The other validators gave up this view meanwhile. The core may have dropped the parent.
             return Ok(Input::NothingToPropose { view });
         }
         if built.as_ref().is_err_and(LedgerError::is_unknown_protocol) {
@@ -111,10 +134,17 @@ impl ExecutionThread {
             return Ok(Input::NothingToPropose { view });
         }
         let (executed, deferred) = built?;
-        self.pool.defer(&deferred, &self.ledger.reader())?;
+        if !deferred.is_empty() {
+            self.pool.defer(&deferred);
+            self.tell(EngineEvent::PoolChanged);
+        }
         if executed.block().entries.is_empty() && !allow_empty {
             self.ledger.forget(&executed.id());
             return Ok(Input::NothingToPropose { view });
+        }
+        // A side queue's batches say nothing about the cost of the others.
+        if selection.side.is_empty() {
+            self.sizer.record(executed.block(), begun.elapsed());
         }
         self.measure(Stage::Build, begun, executed.block());
         Ok(Input::ProposalBuilt {
@@ -125,63 +155,80 @@ impl ExecutionThread {
         })
     }
 
-    fn check(&mut self, header: &BlockHeader, refs: Bytes, entries: Bytes) -> Result<(), LedgerError> {
+    fn check(
+        &mut self,
+        header: &BlockHeader,
+        scrutiny: Scrutiny,
+        refs: Bytes,
+        sent: Bytes,
+    ) -> Result<Input, LedgerError> {
         let block = header.id();
+        // Several peers may have sent the entries.
+        if let Some(executed) = self.ledger.executed(&block) {
+            return Ok(Input::ProposalExecuted { block, body: executed.body().clone() });
+        }
+        // The proposer may have sent this header with the refs of a different block. Other validators may have the
+        // correct refs.
+        let other_refs = Input::ProposalMissing { block, missing: Vec::new() };
+        let failed = Input::ProposalFailed { block, scrutiny };
         let begun = Instant::now();
-        let entries = match self.assemble(header, refs, entries)? {
-            Assembled::Whole(entries) => entries,
-            Assembled::Missing(missing) => {
-                self.answer(Input::ProposalMissing { block, missing });
-                return Ok(());
+        let Ok(refs) = refs::decode(refs, header.entry_count) else { return Ok(other_refs) };
+        let name = |entry: &EntryRef| NamedBatch { id: entry.batch, is_rejected: entry.rejection.is_some() };
+        let named: Vec<NamedBatch> = refs.iter().map(name).collect();
+        let is_certified = scrutiny == Scrutiny::Replay;
+        let find = |wanted| self.collector.collect(wanted, sent);
+        let batches = match self.assembler.gather(header, &named, is_certified, find)? {
+            Gathered::Whole(batches) => batches,
+            Gathered::Missing(missing) => return Ok(Input::ProposalMissing { block, missing }),
+            Gathered::TooLarge if is_certified => return Ok(other_refs),
+            Gathered::TooLarge => {
+                tracing::warn!(%block, "a proposal names more batches than a block can hold");
+                return Ok(failed);
             }
         };
-        let checked = match self.ledger.check(header, &entries) {
+        match self.execute_proposal(header, scrutiny, refs, &batches) {
             Ok(executed) => {
+                self.sizer.record(executed.block(), begun.elapsed());
                 self.measure(Stage::Check, begun, executed.block());
-                self.answer(Input::ProposalAssembled { block, body: executed.body().clone() });
-                true
+                Ok(Input::ProposalExecuted { block, body: executed.body().clone() })
             }
-            // The refs do not match the header: the proposer may have sent this header with the refs of a different
-            // block. Other validators may have the correct refs.
-            Err(LedgerError::OtherEntries) => {
-                self.answer(Input::ProposalMissing { block, missing: Vec::new() });
-                return Ok(());
-            }
+            Err(LedgerError::OtherEntries) => Ok(other_refs),
+            Err(LedgerError::Store(StoreError::Abandoned)) => Ok(failed),
             Err(error @ (LedgerError::Check(_) | LedgerError::UnknownParent { .. })) => {
                 tracing::warn!(%block, %error, "invalid proposal");
-                false
+                Ok(failed)
             }
             Err(error) if error.is_unknown_protocol() => {
                 tracing::warn!(%block, %error, "cannot check a proposal");
-                false
+                Ok(failed)
             }
-            Err(fault) => return Err(fault),
-        };
-        self.answer(Input::ProposalChecked { block, valid: checked });
-        Ok(())
+            Err(fault) => Err(fault),
+        }
     }
 
-    /// Collects the proposal's batches. `entries` holds the batches that a peer has already sent, if any.
-    fn assemble(&self, header: &BlockHeader, refs: Bytes, entries: Bytes) -> Result<Assembled, LedgerError> {
-        let Ok(refs) = refs::decode(refs, header.entry_count) else {
-            return Ok(Assembled::Missing(Vec::new()));
+    fn execute_proposal(
+        &self,
+        header: &BlockHeader,
+        scrutiny: Scrutiny,
+        refs: Vec<EntryRef>,
+        batches: &FoundBatches,
+    ) -> Result<Arc<Executed>, LedgerError> {
+        let batch = |id| batches.get(&id).ok_or(LedgerError::OtherEntries);
+        if scrutiny == Scrutiny::Check {
+            let entry =
+                |it: EntryRef| Ok(ProposedEntry { batch: batch(it.batch)?.clone(), rejection: it.rejection });
+            let entries = refs.into_iter().map(entry).collect::<Result<Vec<_>, LedgerError>>()?;
+            return self.ledger.check(header, &entries, &ViewPace::begin(header.view, &self.failed_view));
+        }
+        let entry = |it: EntryRef| match it.rejection {
+            Some(rejection) => Ok(Entry::Rejection(rejection)),
+            None => Ok(Entry::Batch(batch(it.batch)?.share())),
         };
-        let wanted = refs.iter().map(|entry| entry.batch).collect();
-        let batches = self.collector.collect(wanted, entries)?;
-        let mut assembled = Vec::new();
-        let mut missing = Vec::new();
-        for (index, entry) in (0u32..).zip(refs) {
-            match batches.get(&entry.batch) {
-                Some(batch) => {
-                    assembled.push(ProposedEntry { batch: batch.clone(), rejection: entry.rejection });
-                }
-                None => missing.push(index),
-            }
+        let entries = refs.into_iter().map(entry).collect::<Result<Vec<_>, LedgerError>>()?;
+        if roots::of_entries(&entries) != header.entries_root {
+            return Err(LedgerError::OtherEntries);
         }
-        if !missing.is_empty() {
-            return Ok(Assembled::Missing(missing));
-        }
-        Ok(Assembled::Whole(assembled))
+        self.ledger.replay(&Block { header: header.clone(), entries })
     }
 
     /// Executes a stored block. The rejections in the block are not checked again, because this node or a quorum has
@@ -207,19 +254,38 @@ impl ExecutionThread {
         Ok(())
     }
 
-    /// Records how long a block took to execute, and how long its batches waited in the pool before that.
-    fn measure(&mut self, stage: Stage, begun: Instant, block: &Block) {
+    /// Records how long a block took to execute, and how long its batches waited in the pool before that. Their
+    /// signers have had their turn.
+    fn measure(&self, stage: Stage, begun: Instant, block: &Block) {
         let took = begun.elapsed();
-        self.sizer.record(block, took);
+        let now_ms = self.clock.now().monotonic_ms;
+        self.pool.serve(block, now_ms);
         self.pipeline.stage(stage, took);
-        for waited_ms in self.pool.waited_ms(block, self.clock.now().monotonic_ms) {
+        for waited_ms in self.pool.waited_ms(block, now_ms) {
             self.pipeline.stage(Stage::Pool, Duration::from_millis(waited_ms).saturating_sub(took));
         }
     }
 
+    fn validators(&self) -> usize {
+        self.committee.topology().validators().count()
+    }
+
+    /// Answers a task. If it took longer than the timers allow, says so first.
+    fn answer_after(&self, begun: Instant, input: Input) {
+        let ms = u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX);
+        if ms > Timing::LAN.execution_ms {
+            self.answer(Input::ExecutionTook { ms });
+        }
+        self.answer(input);
+    }
+
     fn answer(&self, input: Input) {
+        self.tell(input.into());
+    }
+
+    fn tell(&self, event: EngineEvent) {
         // Fails only if the driver has stopped.
-        let _ = self.answers.send(input.into());
+        let _ = self.answers.send(event);
     }
 }
 

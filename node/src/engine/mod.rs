@@ -16,6 +16,7 @@ mod executor;
 mod halt;
 mod handle;
 mod meter;
+mod pace;
 mod recovery;
 mod refs;
 #[cfg(test)]
@@ -33,6 +34,7 @@ use anyhow::{Context as _, Result};
 use api::Pipeline;
 use consensus::guard::Standing;
 use consensus::{CommittedHead, Committee, Core, Ed25519Signer, Input, Params, Timing};
+use ledger::pool::Assembler;
 use ledger::store::ConsensusFile;
 use ledger::{Ledger, Pool};
 use ledger_types::{NetworkId, PrivateKey, Topology, ValidatorId};
@@ -136,7 +138,9 @@ impl Engine {
             answers::Answerer::new(ledger, pool, links, committee.origin())
         };
         let backlog = Arc::new(backlog::Backlog::default());
+        let failed_view = Arc::new(pace::FailedView::default());
         let driver = driver::Driver {
+            failed_view: failed_view.clone(),
             core,
             votes,
             ledger: ledger.clone(),
@@ -169,6 +173,9 @@ impl Engine {
             fault: fault.clone(),
             backlog: backlog.clone(),
             sizer: BlockSizer::new(BlockSizer::BUDGET),
+            failed_view,
+            assembler: Assembler::default(),
+            built: None,
         };
         let going = Going::default();
         let committer = committer::Committer {

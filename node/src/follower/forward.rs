@@ -134,7 +134,7 @@ impl BatchIntake for Forwarder {
         self.pending.contains(id)
     }
 
-    fn missing_dependency(&self, _: &BatchId) -> Option<String> {
+    fn reason(&self, _: &BatchId) -> Option<String> {
         None
     }
 }

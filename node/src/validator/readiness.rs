@@ -2,7 +2,6 @@
 //! metrics and the log all get their answer from here.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use api::{BatchIntake, NodeStatus, Obstacle, ObstacleKind};
 use consensus::{Duty, Timing};
@@ -21,13 +20,10 @@ const STALL_DELTAS: u64 = 30;
 const STALL_LEAST_MS: u64 = 30_000;
 /// A validator that lacks more final blocks than this is too far behind to vote on new ones.
 const LAG_BLOCKS: u64 = 100;
-/// How long a full pool is reported after it last refused a client.
-const FULL_FOR: Duration = Duration::from_secs(10);
 
 pub(super) struct Readiness {
     context: Arc<ValidatorContext>,
     standstill: Mutex<Standstill>,
-    pool_refused_at: Mutex<Option<Instant>>,
 }
 
 /// Where a client's batches go.
@@ -38,7 +34,7 @@ pub(super) enum WriteTarget<'a> {
 
 impl Readiness {
     pub(super) fn new(context: Arc<ValidatorContext>) -> Self {
-        Self { context, standstill: Mutex::default(), pool_refused_at: Mutex::default() }
+        Self { context, standstill: Mutex::default() }
     }
 
     /// The most serious obstacle, if there is any. It must be called regularly, or a stall is noticed late.
@@ -92,11 +88,6 @@ impl Readiness {
         }
     }
 
-    /// Notes that the pool had no room for a client's batches.
-    pub(super) fn pool_refused(&self) {
-        *self.pool_refused_at.lock() = Some(Instant::now());
-    }
-
     /// Catches the causes that nothing else here knows: a quorum seems to vote, but nothing is committed. `engine` is
     /// `None` while no block is expected of this node.
     fn stall(&self, engine: Option<&EngineHandle>) -> Option<Obstacle> {
@@ -122,10 +113,11 @@ impl Readiness {
     }
 
     fn full_pool(&self) -> Option<Obstacle> {
-        self.pool_refused_at.lock().filter(|at| at.elapsed() < FULL_FOR)?;
+        let full = self.context.admission.recent_refusal()?;
         let (batches, bytes) = self.context.pool.size();
         Some(ObstacleKind::PoolFull.because(format!(
-            "the pool is full for some or all clients, who get 429: it has {batches} batches of {} MiB in all",
+            "the pool is full for some or all clients, who get 429: {full}. It has {batches} batches of {} \
+             MiB in all",
             bytes >> 20
         )))
     }

@@ -37,11 +37,7 @@ impl ValidatorIntake {
                 Some(mark) => source.submit_forwarded(batches, mark).await,
                 None => source.submit(batches).await,
             },
-            WriteTarget::Pool => self.pool.submit(batches).await.inspect_err(|error| {
-                if matches!(error, IntakeError::QueueFull) {
-                    self.readiness.pool_refused();
-                }
-            }),
+            WriteTarget::Pool => self.pool.submit(batches).await,
         }
     }
 }
@@ -70,8 +66,8 @@ impl BatchIntake for ValidatorIntake {
         ids
     }
 
-    fn missing_dependency(&self, id: &BatchId) -> Option<String> {
-        self.pool.missing_dependency(id)
+    fn reason(&self, id: &BatchId) -> Option<String> {
+        self.pool.reason(id)
     }
 }
 

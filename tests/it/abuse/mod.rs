@@ -7,6 +7,7 @@
 //! number of responses of each kind.
 
 mod connections;
+mod floods;
 pub(crate) mod forgery;
 mod limits;
 mod payloads;

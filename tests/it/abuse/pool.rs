@@ -1,6 +1,6 @@
 //! Fills the pool with batches whose dependencies are never committed.
 
-use ledger_types::limits::{PAYLOAD_BYTES, POOL_BYTES, POOL_WAITING_BATCHES};
+use ledger_types::limits::{PAYLOAD_BYTES, POOL_BATCHES};
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use serde_json::json;
@@ -11,6 +11,8 @@ use crate::abuse::forgery::raw;
 use crate::abuse::victim::{Victim, kind};
 
 const LIST: usize = 1_000;
+/// A side queue may take half of the budget, and one signer half of that.
+const SHARE: usize = POOL_BATCHES / 4;
 /// The number of maximum-size payloads per batch. One more would exceed the block size limit.
 const PAYLOADS: usize = 7;
 
@@ -26,11 +28,11 @@ fn batches_with_missing_dependencies_cannot_exceed_their_share_of_the_pool() {
     let waiting = |number: usize| {
         sign_batch(&bob, &[set("w", 1).with_nonce(number.to_string()).after(missing_dependency())])
     };
-    for list in 0..POOL_WAITING_BATCHES / LIST {
+    for list in 0..SHARE / LIST {
         let batches: Vec<proto::Batch> = (0..LIST).map(|index| waiting(list * LIST + index)).collect();
         assert_eq!(victim.submit(&batches).status, 202);
     }
-    let one_more = [waiting(POOL_WAITING_BATCHES)];
+    let one_more = [waiting(SHARE)];
     let answer = victim.submit(&one_more);
     assert_eq!(kind(answer.status, &answer.text), "429/31", "{answer:?}");
     let [one_more] = one_more;
@@ -56,7 +58,8 @@ fn a_pool_at_its_byte_limit_refuses_batches() {
         });
         sign_batch(&bob, &payloads.collect::<Vec<_>>())
     };
-    let most = POOL_BYTES / (PAYLOADS * PAYLOAD_BYTES);
+    // The third batch takes the signer beyond its quarter of the budget.
+    let most = 3;
     for number in 0..most {
         assert_eq!(victim.submit(&[large(number)]).status, 202, "{number}");
     }

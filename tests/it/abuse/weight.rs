@@ -8,7 +8,7 @@ use ledger_types::limits::{PAYLOAD_BYTES, REST_BODY_BYTES};
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use tests::client::Outcome;
-use tests::load::key;
+use tests::load::{key, set};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::runtime::Runtime;
@@ -100,6 +100,26 @@ fn the_largest_bodies_time_out_when_they_are_incomplete() {
     assert!(answers.of("408/104") >= 12, "{answers:?}");
     victim.add(&answers);
     victim.survived("incomplete bodies of maximum size");
+    victim.stop();
+}
+
+#[test]
+fn a_small_batch_does_not_wait_behind_large_bodies_that_never_come() {
+    let victim = Victim::start(&[]);
+    let request = post("/batches", "application/octet-stream", &vec![0; REST_BODY_BYTES]);
+    let head = &request[..request.len() - REST_BODY_BYTES];
+    let announce = |_| {
+        let mut socket = std::net::TcpStream::connect(victim.address()).unwrap();
+        std::io::Write::write_all(&mut socket, head).unwrap();
+        socket
+    };
+    let stuck: Vec<_> = (0..20).map(announce).collect();
+    // The bodies time out after 30 s. Several batches are posted, since the first may overtake them.
+    let client = victim.client().within(Duration::from_secs(20));
+    for number in 0..5 {
+        client.commit(&sign_batch(&key(Curve::Ed25519, "bob"), &[set(&format!("small {number}"), 1)]));
+    }
+    drop(stuck);
     victim.stop();
 }
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use genesis::{NetworkFile, NetworkSettings};
 use ledger::backup::{FileDigest, digest};
-use ledger::execute::{BlockTemplate, Executed, PendingBatch, ProposedEntry};
+use ledger::execute::{BlockTemplate, Executed, PendingBatch, ProposedEntry, Unhurried};
 use ledger::{GenesisBlock, Head, Ledger, LedgerError, OpenOptions, Reader};
 use ledger_types::family::{ApplyError, Context, FamilyDescription, FamilyRegistry, TransactionFamily};
 use ledger_types::proto::client as proto;
@@ -180,7 +180,7 @@ impl Chain {
         let entries: Vec<_> = proposed.iter().map(|entry| Entry::Batch(entry.batch.share())).collect();
         let mut header = self.build(batches, true).0.header().clone();
         header.entries_root = ledger::roots::of_entries(&entries);
-        self.ledger().check(&header, &proposed).map(drop)
+        self.ledger().check(&header, &proposed, &Unhurried).map(drop)
     }
 
     fn build(&self, batches: &[proto::Batch], waited_enough: bool) -> (Arc<Executed>, Vec<BatchId>) {

@@ -16,8 +16,7 @@ pub fn plan(name: &str) -> Option<Plan> {
         "v2-cluster-not-awaited" => violation(&[attack::ROUGH_CLUSTERS]),
         "v2-body-not-recorded" => violation(&[attack::CALM]),
         "v3-without-notarization" | "v3-after-nullify" => violation(&[attack::ROUGH]),
-        "v3-without-execution" => violation(&[attack::WRONG_ROOT_SLOWLY]),
-        "v3-roots-not-compared" => violation(&[attack::WRONG_ROOT]),
+        "v2-failed-check-accepted" => violation(&[attack::WRONG_ROOT]),
         "v4-nullify-after-finalize" => violation(&[attack::FLOODER, attack::ROUGH]),
         "v4-range-unchecked" => violation(&[attack::ROUGH]),
         "v5-propose-unsynced"
@@ -58,11 +57,12 @@ pub fn plan(name: &str) -> Option<Plan> {
             violation(&[attack::DRILL])
         }
         "guard-lost-at-crash" => violation(&[attack::FORGETS_AND_DIES]),
-        "proposes-twice" => violation(&[attack::ROUGH]),
+        "proposes-twice" => violation(&[attack::CRASHES]),
         "conflict-ignored" => Some(Plan { attacks: &[attack::TWO_OF_FOUR], sign: Sign::NoHalt }),
         "nothing-repeated" => violation(&[attack::ROUGH_CLUSTERS, attack::PARTITIONS_OF_SIX]),
         "proposals-not-fetched" => violation(&[attack::SILENCE_WHILE_AWAY]),
         "entries-not-gathered" => violation(&[attack::SILENCE_WHILE_SCATTERED]),
+        "certified-blocks-checked" => violation(&[attack::REJECTIONS_LOST]),
         "runs-not-asked-for" | "timers-off" => violation(&[attack::ROUGH]),
         "epoch-child-on-boundary" => violation(&[attack::BOUNDARY_EXTENDED]),
         "epoch-entered-by-notarization" | "epoch-not-signed" => violation(&[attack::CHANGES]),

@@ -29,14 +29,20 @@ impl World {
                     let answer = self.build(node, view, (parent, height), time_ms, allow_empty);
                     self.nodes[node].answers.push_back(answer);
                 }
-                Effect::CheckProposal { header, refs, .. } => {
-                    let block = header.id();
-                    self.nodes[node]
-                        .answers
-                        .push_back(Input::ProposalAssembled { block, body: refs.clone() });
-                    self.execute(node, header, &refs);
+                Effect::CheckProposal { header, scrutiny, refs, .. } => {
+                    let answer = match self.execute(node, header, &refs) {
+                        Input::ProposalChecked { block, valid: true } => {
+                            Input::ProposalExecuted { block, body: refs }
+                        }
+                        Input::ProposalChecked { block, .. } => Input::ProposalFailed { block, scrutiny },
+                        missing => missing,
+                    };
+                    self.nodes[node].answers.push_back(answer);
                 }
-                Effect::CheckStored { header, body } => self.execute(node, header, &body),
+                Effect::CheckStored { header, body } => {
+                    let answer = self.execute(node, header, &body);
+                    self.nodes[node].answers.push_back(answer);
+                }
                 Effect::Persist { id, changes } => self.nodes[node].unsynced.push_back((id, changes)),
                 Effect::Send { to, message } => self.send(node, to, message),
                 Effect::Commit { block, header, certificate } => {
@@ -53,7 +59,7 @@ impl World {
                 }
                 Effect::SendEntries { to, block, .. } => self.send_entries(node, to, block),
                 Effect::SendRun { to, from_height } => self.send_run(node, to, from_height),
-                Effect::EnterView { .. } => {}
+                Effect::EnterView { .. } | Effect::ViewFailed { .. } => {}
                 Effect::Halt { reason, .. } => assert!(reason.is_empty(), "halted: {reason}"),
             }
         }
@@ -126,19 +132,18 @@ impl World {
         }
     }
 
-    pub(super) fn execute(&mut self, node: usize, header: BlockHeader, body: &Bytes) {
+    pub(super) fn execute(&mut self, node: usize, header: BlockHeader, body: &Bytes) -> Input {
         let shell = &mut self.nodes[node];
         let block = header.id();
         let parent_root =
             shell.executed.get(&header.parent).expect("the parent should be executed first").0.state_root;
         if header.entries_root != sha256(&[body]) {
-            shell.answers.push_back(Input::ProposalMissing { block, missing: Vec::new() });
-            return;
+            return Input::ProposalMissing { block, missing: Vec::new() };
         }
         let valid = header.state_root == sha256(&[&parent_root.0, body]);
         let number = |bytes: &[u8]| u64::from_be_bytes(bytes.try_into().expect("eight bytes"));
         shell.executed.insert(block, (header, body.chunks(8).map(number).collect()));
-        shell.answers.push_back(Input::ProposalChecked { block, valid });
+        Input::ProposalChecked { block, valid }
     }
 
     pub(super) fn send(&mut self, node: usize, to: Recipients, message: Message) {

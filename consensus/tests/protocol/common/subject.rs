@@ -257,10 +257,7 @@ impl Subject {
 
     /// Reports a block as assembled and valid.
     pub fn assemble(&mut self, header: &BlockHeader) -> Votes {
-        let block = header.id();
-        let mut votes = self.feed(Input::ProposalAssembled { block, body: Bytes::from_static(BODY) });
-        votes.extend(self.feed(Input::ProposalChecked { block, valid: true }));
-        votes
+        self.feed(Input::ProposalExecuted { block: header.id(), body: Bytes::from_static(BODY) })
     }
 
     /// Builds a chain of `count` blocks on top of `on`, one per view, starting at `first_view`.

@@ -161,7 +161,7 @@ fn check(
     header: &BlockHeader,
     entries: &[ProposedEntry],
 ) -> Result<Executed, CheckError> {
-    executor.check(parent, header, entries, &list_of(header, entries)?)
+    executor.check(parent, header, entries, &list_of(header, entries)?, &crate::execute::Unhurried)
 }
 
 #[test]

@@ -6,9 +6,10 @@ use api::{BatchIntake as _, IntakeError, Metrics};
 use futures_util::FutureExt as _;
 use futures_util::future::join_all;
 use ledger::BatchSource;
-use ledger_types::{Batch, Verified};
+use ledger_types::{Batch, PublicKey, Verified};
 
-use super::super::clients::{ClientAdmission, ClientIntake, TAKEN_BYTES};
+use super::super::backpressure::{SIGNER_BYTES, TAKEN_BYTES};
+use super::super::clients::{ClientAdmission, ClientIntake};
 use super::super::{Broadcast, EngineHooks};
 use super::{Bench, occupy, stops};
 use crate::network::{Links, StreamKind};
@@ -112,7 +113,8 @@ async fn unverified_submissions_are_bounded_even_if_clients_disconnect() {
     let each = large.encoded_len();
     let mut taken = 0;
     for number in 0..100 {
-        let mut gone = intake.submit(vec![large.clone()]);
+        let signer = PublicKey::Ed25519([number as u8; 32]);
+        let mut gone = intake.submit(vec![Batch { signer, ..large.clone() }]);
         assert!(gone.as_mut().now_or_never().is_none());
         drop(gone);
         taken = number * each;
@@ -121,4 +123,20 @@ async fn unverified_submissions_are_bounded_even_if_clients_disconnect() {
     assert!(intake.waiting_bytes() <= TAKEN_BYTES, "{}", intake.waiting_bytes());
     drop(release);
     assert_eq!(intake.submit(vec![unverified(&batch(2))]).await, Ok(()), "the queue should have drained");
+}
+
+#[tokio::test]
+async fn one_signer_does_not_fill_the_queue_for_verification() {
+    let bench = Bench::new();
+    let links = Links::none();
+    let intake = intake(&bench, &links);
+    let _release = occupy(&bench.verifiers, BatchSource::Client);
+    let large = unverified(&large_batch(1, 200));
+    let other = Batch { signer: PublicKey::Ed25519([1; 32]), ..unverified(&batch(2)) };
+    let mut flood: Vec<_> = (0..40).map(|_| intake.submit(vec![large.clone()])).collect();
+    assert!(flood.iter_mut().all(|submitted| submitted.now_or_never().is_none()));
+    let before = intake.waiting_bytes();
+    assert!(before > 0 && before <= SIGNER_BYTES, "{before}");
+    assert!(intake.submit(vec![other.clone()]).now_or_never().is_none());
+    assert_eq!(intake.waiting_bytes(), before + other.encoded_len());
 }

@@ -7,10 +7,9 @@ use bytes::Bytes;
 use futures_util::FutureExt as _;
 use ledger::BatchSource;
 use ledger_types::batch_list;
-use ledger_types::limits::{POOL_BATCHES, POOL_BYTES};
 
 use super::super::admission::LATE_MS;
-use super::super::peers::{ARRIVING_FRAMES, PeerIntake, SMALL_FRAME_BYTES, has_room};
+use super::super::peers::{ARRIVING_FRAMES, PeerIntake, SMALL_FRAME_BYTES};
 use super::{Bench, occupy, stops};
 use crate::clock::Clock;
 use crate::testing::{batch, commit_at, forged, large_batch, net_key, rejected_batch};
@@ -127,18 +126,6 @@ fn a_stopping_node_does_not_wait_for_arriving_batches() {
     stops(intake);
     assert_eq!(Arc::strong_count(&bench.admission), 1, "queued jobs must not keep the pool or files alive");
     drop(release);
-}
-
-#[test]
-fn the_last_quarter_of_the_pool_is_reserved_for_clients() {
-    let one = [batch(1).into_inner()];
-    let len = one[0].encoded_len();
-    let batches = POOL_BATCHES / 4 * 3;
-    let bytes = POOL_BYTES / 4 * 3;
-    assert!(has_room(0, 0, &one));
-    assert!(has_room(batches - 1, bytes - len, &one));
-    assert!(!has_room(batches, 0, &one));
-    assert!(!has_room(0, bytes - len + 1, &one));
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Tests how a node obtains the block entries that it lacks.
 
 use bytes::Bytes;
-use consensus::{Input, Message};
+use consensus::{Input, Message, Scrutiny};
 use ledger_types::{Batch, BlockHeader, Verified, batch_list};
 
 use super::super::answers::{Answerer, Question};
@@ -14,6 +14,7 @@ use crate::testing::{batch, forged, rejected_batch};
 #[derive(Debug, PartialEq, Eq)]
 enum Checked {
     Valid,
+    Failed,
     Missing(Vec<u32>),
 }
 
@@ -21,8 +22,13 @@ enum Checked {
 pub(super) fn propose(bench: &Bench, batches: &[Verified<Batch>]) -> (BlockHeader, Bytes) {
     bench.admit(batches);
     let head = bench.ledger.head();
-    let task =
-        Task::Build { view: 1, parent: head.id, time_ms: bench.network.time_ms + 1, allow_empty: false };
+    let task = Task::Build {
+        view: 1,
+        final_view: 0,
+        parent: head.id,
+        time_ms: bench.network.time_ms + 1,
+        allow_empty: false,
+    };
     let [EngineEvent::Input(built)] = &bench.execute(task)[..] else { panic!("one answer") };
     let Input::ProposalBuilt { header, refs, .. } = &**built else { panic!("{built:?}") };
     (header.clone(), refs.clone())
@@ -38,15 +44,25 @@ fn entries(bench: &Bench, header: &BlockHeader, indices: &[u32]) -> Option<Bytes
     }
 }
 
-fn check(bench: &Bench, (header, refs): &(BlockHeader, Bytes), entries: Bytes) -> Checked {
-    let events = bench.execute(Task::Check { header: header.clone(), refs: refs.clone(), entries });
+fn check(bench: &Bench, proposal: &(BlockHeader, Bytes), entries: Bytes) -> Checked {
+    execute(bench, proposal, Scrutiny::Check, entries)
+}
+
+fn execute(
+    bench: &Bench,
+    (header, refs): &(BlockHeader, Bytes),
+    scrutiny: Scrutiny,
+    entries: Bytes,
+) -> Checked {
+    let events = bench.execute(Task::Check { header: header.clone(), scrutiny, refs: refs.clone(), entries });
     let inputs = events.into_iter().filter_map(|event| match event {
         EngineEvent::Input(input) => Some(*input),
         _ => None,
     });
     match &inputs.collect::<Vec<_>>()[..] {
         [Input::ProposalMissing { missing, .. }] => Checked::Missing(missing.clone()),
-        [Input::ProposalAssembled { .. }, Input::ProposalChecked { valid: true, .. }] => Checked::Valid,
+        [Input::ProposalExecuted { .. }] => Checked::Valid,
+        [Input::ProposalFailed { .. }] => Checked::Failed,
         other => panic!("{other:?}"),
     }
 }
@@ -66,6 +82,31 @@ fn missing_entries_from_a_peer_complete_a_block() {
     assert_eq!(check(&voter, &proposal, rest), Checked::Valid);
     assert!(batches.iter().all(|batch| voter.pool.contains(&batch.id)));
     assert_eq!(entries(&voter, &proposal.0, &[0, 1, 2, 3]), entries(&leader, &proposal.0, &[0, 1, 2, 3]));
+}
+
+#[test]
+fn a_certified_block_needs_no_rejected_batch() {
+    let (leader, voter) = (Bench::new(4), Bench::new(4));
+    let batches = [batch(1), rejected_batch(1), batch(2)];
+    let proposal = propose(&leader, &batches);
+    // A restart empties the pool.
+    leader.pool.remove(&batches.each_ref().map(|batch| batch.id));
+    let served = entries(&leader, &proposal.0, &[0, 1, 2]).unwrap();
+    assert_eq!(check(&voter, &proposal, served), Checked::Missing(vec![1]));
+    let (_, other_refs) = propose(&Bench::new(4), &[batch(1), rejected_batch(2), batch(2)]);
+    let other = (proposal.0.clone(), other_refs);
+    assert_eq!(execute(&voter, &other, Scrutiny::Replay, Bytes::new()), Checked::Missing(Vec::new()));
+    assert_eq!(execute(&voter, &proposal, Scrutiny::Replay, Bytes::new()), Checked::Valid);
+}
+
+#[test]
+fn a_check_ends_with_its_view_but_a_replay_does_not() {
+    let voter = Bench::new(4);
+    let proposal = propose(&Bench::new(4), &[batch(1)]);
+    voter.admit(&[batch(1)]);
+    voter.failed_view.set(proposal.0.view);
+    assert_eq!(check(&voter, &proposal, Bytes::new()), Checked::Failed);
+    assert_eq!(execute(&voter, &proposal, Scrutiny::Replay, Bytes::new()), Checked::Valid);
 }
 
 #[test]

@@ -24,6 +24,7 @@ use super::block_sizer::BlockSizer;
 use super::event::EngineEvent;
 use super::executor::{ExecutionThread, Task};
 use super::handle::{EngineHandle, Shown};
+use super::pace::FailedView;
 use crate::batches::{Admission, Broadcast, Collector};
 use crate::clock::Clock;
 use crate::engine::{Engine, Occasion, Parts};
@@ -40,6 +41,7 @@ struct Bench {
     admission: Arc<Admission>,
     sender: Sender<EngineEvent>,
     events: Receiver<EngineEvent>,
+    failed_view: Arc<FailedView>,
 }
 
 impl Bench {
@@ -50,7 +52,16 @@ impl Bench {
         let (sender, events) = channel();
         let pool = Arc::new(Pool::new());
         let admission = Arc::new(Admission::new(pool.clone(), ledger.reader(), Clock::start()));
-        Self { _directory: directory, network, ledger, pool, admission, sender, events }
+        Self {
+            _directory: directory,
+            network,
+            ledger,
+            pool,
+            admission,
+            sender,
+            events,
+            failed_view: Arc::default(),
+        }
     }
 
     fn admit(&self, batches: &[Verified<Batch>]) {
@@ -80,9 +91,14 @@ impl Bench {
             fault: Arc::new(Fault::none()),
             backlog: Arc::default(),
             sizer,
+            failed_view: self.failed_view.clone(),
+            assembler: Default::default(),
+            built: None,
         };
         executor.run(&queue);
-        self.events.try_iter().collect()
+        // Whether a task is slow depends on the machine.
+        let is_time = |event: &EngineEvent| matches!(event, EngineEvent::Input(input) if matches!(**input, consensus::Input::ExecutionTook { .. }));
+        self.events.try_iter().filter(|event| !is_time(event)).collect()
     }
 
     fn handle(&self, heard: usize, is_quorum_heard: bool) -> EngineHandle {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use consensus::guard::{Host, Standing};
 use consensus::store::{Operator, begin};
-use consensus::{Input, RecordKey};
+use consensus::{Input, RecordKey, Scrutiny};
 use ledger_types::BlockId;
 
 use super::entries::propose;
@@ -18,7 +18,8 @@ use crate::votes::LedgerVotes;
 #[test]
 fn a_request_to_build_on_an_abandoned_block_proposes_nothing() {
     let bench = Bench::new(4);
-    let build = Task::Build { view: 3, parent: BlockId([9; 64]), time_ms: 5, allow_empty: false };
+    let build =
+        Task::Build { view: 3, final_view: 0, parent: BlockId([9; 64]), time_ms: 5, allow_empty: false };
     let heard = bench.execute(build);
     let [EngineEvent::Input(input)] = heard.as_slice() else { panic!("{} answers", heard.len()) };
     assert!(matches!(**input, Input::NothingToPropose { view: 3 }), "{input:?}");
@@ -31,9 +32,19 @@ fn after_a_slow_block_the_next_leader_proposes_a_smaller_one() {
     for (budget, entries) in [(Duration::MAX, 3), (Duration::ZERO, 1)] {
         let bench = Bench::new(4);
         bench.admit(&batches);
-        let check = Task::Check { header: header.clone(), refs: refs.clone(), entries: Bytes::new() };
-        let build =
-            Task::Build { view: 2, parent: header.parent, time_ms: header.time_ms, allow_empty: false };
+        let check = Task::Check {
+            header: header.clone(),
+            scrutiny: Scrutiny::Check,
+            refs: refs.clone(),
+            entries: Bytes::new(),
+        };
+        let build = Task::Build {
+            view: 2,
+            final_view: 0,
+            parent: header.parent,
+            time_ms: header.time_ms,
+            allow_empty: false,
+        };
         let heard = bench.execute_all(BlockSizer::new(budget), [check, build]);
         let Some(EngineEvent::Input(input)) = heard.last() else { panic!("no answer") };
         let Input::ProposalBuilt { header: built, .. } = &**input else { panic!("{input:?}") };

@@ -2,7 +2,7 @@
 
 use super::Attack;
 use crate::byzantine::Casting;
-use crate::sim::{Family, Model, Scenario, Share};
+use crate::sim::{Family, Flaw, Flood, Mishap, Model, Scenario, Share, Trouble};
 
 pub const CALM: Attack = Attack { name: "calm, 1x4", draw: |seed| Scenario::draw(seed, &calm(&[4])) };
 
@@ -104,12 +104,21 @@ pub const LIAR_IN_SYNC: Attack = Attack {
     },
 };
 
-/// A faulty leader proposes invalid blocks, and execution is slow.
-pub const WRONG_ROOT_SLOWLY: Attack = Attack {
-    name: "wrong root, slow execution, 1x4",
+/// Every block has rejections. While one node is down, a second one is destroyed, and the other two lose
+/// their pools in a restart.
+pub const REJECTIONS_LOST: Attack = Attack {
+    name: "rejected batches lost, 1x4",
     draw: |seed| {
-        let mut scenario = (WRONG_ROOT.draw)(seed);
-        scenario.slowness.execution_ms = 140;
+        let mut scenario = Scenario::draw(seed, &calm(&[4]));
+        // By then, the others no longer wait for the node that is down.
+        let at_ms = 6_200 + 7 * seed % 400;
+        let kill = |node, at_ms, down_ms| Mishap { at_ms, node, trouble: Trouble::Killed, down_ms };
+        let destroy = Mishap { trouble: Trouble::Destroyed, ..kill(2, at_ms, 0) };
+        scenario.mishaps =
+            vec![kill(3, 500, at_ms), destroy, kill(0, at_ms + 200, 100), kill(1, at_ms + 200, 100)];
+        scenario.flood = Some(Flood { flaws: vec![Flaw::Invalid], every_ms: 20 });
+        scenario.load.is_gossiped = true;
+        scenario.heal_ms = at_ms + 1_000;
         scenario
     },
 };

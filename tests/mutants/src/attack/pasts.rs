@@ -67,9 +67,9 @@ pub const LONE_WITNESS: Attack = Attack {
 pub const SILENCE_WHILE_AWAY: Attack =
     Attack { name: "one silent, one disconnected, 1x4", draw: |seed| fall_silent(seed, true) };
 
-/// One node goes permanently silent, and each batch reaches only some of the nodes.
+/// One node goes permanently silent, and each batch reaches only one node.
 pub const SILENCE_WHILE_SCATTERED: Attack =
-    Attack { name: "one silent, batches reach some nodes, 1x4", draw: |seed| fall_silent(seed, false) };
+    Attack { name: "one silent, batches reach one node, 1x4", draw: |seed| fall_silent(seed, false) };
 
 /// Four of seven nodes lose their vote history at the same time. One of the four loses a block that it alone had
 /// finalized. Of the other three nodes, two lag and one is disconnected for a while.
@@ -210,7 +210,7 @@ fn fall_silent(seed: u64, is_away: bool) -> Scenario {
     if is_away {
         part(&mut scenario, 1 << order[1], !(1 << order[1]), begin_ms - 100, begin_ms + 1_500);
     } else {
-        (scenario.load.reach_permille, scenario.load.is_gossiped) = (600, false);
+        (scenario.load.reach_permille, scenario.load.is_gossiped) = (0, false);
     }
     heal(&mut scenario, begin_ms + 1_500);
     scenario

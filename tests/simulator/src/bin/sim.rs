@@ -103,7 +103,8 @@ struct FamilyArgs {
     /// Behaviours (characters) that faulty validators may be given, as in `silent,late`
     #[arg(long, value_delimiter = ',')]
     casting: Option<Vec<String>>,
-    /// Faults to exclude: losses, partitions, crashes, disks, clocks, restores, rollbacks, drills or all
+    /// Faults to exclude: losses, partitions, crashes, disks, clocks, restores, rollbacks, drills, floods, overloads
+    /// or all
     #[arg(long, value_delimiter = ',')]
     without: Vec<String>,
     /// Faults to include in every scenario; takes the same names as `--without`
@@ -157,6 +158,8 @@ fn set(family: &mut Family, name: &str, share: Share) -> Result<()> {
         ("restores", &mut family.restores),
         ("rollbacks", &mut family.rollbacks),
         ("drills", &mut family.drills),
+        ("floods", &mut family.floods),
+        ("overloads", &mut family.overloads),
     ];
     let mut is_known = false;
     for (known, field) in all {

@@ -159,17 +159,19 @@ impl Face {
                 self.learn(&header, &body);
                 inputs.push_back(Input::ProposalBuilt { view, header, refs, body });
             }
-            Effect::CheckProposal { header, refs, .. } => {
+            Effect::CheckProposal { header, scrutiny, refs, .. } => {
                 let block = header.id();
                 // A simulated batch is just a number, so the body can be rebuilt from the refs without requesting
                 // entries.
                 let body = execution::body(&execution::read_refs(&refs).unwrap_or_default());
                 self.learn(&header, &body);
-                inputs.push_back(Input::ProposalAssembled { block, body });
                 // Treat a boundary block as invalid if no committee change is pending. Accepting the block would stop
                 // the core from proposing.
                 let valid = !header.is_boundary() || stage.handover.is_some();
-                inputs.push_back(Input::ProposalChecked { block, valid });
+                inputs.push_back(match valid {
+                    true => Input::ProposalExecuted { block, body },
+                    false => Input::ProposalFailed { block, scrutiny },
+                });
             }
             Effect::CheckStored { header, body } => {
                 let block = header.id();
@@ -192,6 +194,7 @@ impl Face {
                 self.head = header;
                 inputs.push_back(Input::BlockDurable { height });
             }
+            Effect::ViewFailed { .. } => {}
             Effect::Abandon { block } => {
                 self.headers.remove(&block);
                 self.bodies.remove(&block);

@@ -2,27 +2,54 @@
 
 use bytes::Bytes;
 use consensus::message::Entries;
-use consensus::{Input, Message, Recipients};
-use ledger_types::{BlockHeader, BlockId, ValidatorId};
+use consensus::{Input, Message, Recipients, Scrutiny};
+use ledger::pool::LeaderTurn;
+use ledger_types::{BatchId, BlockHeader, BlockId, ValidatorId};
 
+use super::batches;
 use super::common::Common;
 use super::execution::{self, Order};
-use super::pool::{Assembled, Pool};
+use super::pool::Assembled;
 use super::queue::Event;
 use super::shell::Shell;
 
 /// The maximum number of bodies in one RUN message. It is small so that longer runs need several requests.
 const RUN_BODIES: usize = 4;
+/// How long one transaction of a slow batch takes. The execution can be abandoned between two of them.
+const TRANSACTION_MS: u64 = 100;
 
 /// A task of the execution thread.
 #[derive(Debug)]
 pub(super) enum Task {
     /// Builds a proposal; the flag allows an empty block.
     Build(Order, bool),
+    /// Leaves the slow batches behind that this node proposed in a view that has failed.
+    Blame(u64),
     /// Assembles a peer's block from refs and received entries, and executes it.
-    Check(BlockHeader, Bytes, Bytes),
+    Check(BlockHeader, Scrutiny, Bytes, Bytes),
     /// Executes a block whose body is stored.
     CheckStored(BlockHeader, Bytes),
+    /// The rest of a build or check that has slow batches.
+    Finish(Box<Unfinished>),
+}
+
+#[derive(Debug)]
+pub(super) struct Unfinished {
+    view: u64,
+    due_ms: u64,
+    answer: Input,
+    /// The answer if the view fails first. A replay has none, since it is never abandoned.
+    otherwise: Option<Input>,
+}
+
+/// What the execution thread remembers between tasks.
+#[derive(Debug, Default)]
+pub(super) struct ExecutorState {
+    /// When the running task began.
+    began_ms: u64,
+    pub(super) failed_view: u64,
+    /// The last view in which this node built a block, and how long its batches took.
+    built: (u64, Vec<(BatchId, u64)>),
 }
 
 impl Shell {
@@ -36,48 +63,101 @@ impl Shell {
 
     fn begin_execution(&mut self, common: &mut Common) {
         let slowness = common.scenario.slowness;
-        let is_healed = common.late_batch.is_some();
-        let is_slow = !is_healed && self.random.below(0..1_000) < slowness.slow_permille;
-        let most_ms = if is_slow { slowness.slow_sync_ms } else { slowness.execution_ms };
-        if is_slow {
-            common.recorder.count("fault: executed late");
-        }
-        let delay_ms = self.random.below(0..most_ms + 1);
+        let delay_ms = match self.tasks.front() {
+            None => return,
+            Some(Task::Blame(_)) => 0,
+            Some(Task::Finish(_)) => TRANSACTION_MS,
+            Some(_) => {
+                let is_healed = common.late_batch.is_some();
+                let is_slow = !is_healed && self.random.below(0..1_000) < slowness.slow_permille;
+                let most_ms = if is_slow { slowness.slow_sync_ms } else { slowness.execution_ms };
+                if is_slow {
+                    common.recorder.count("fault: executed late");
+                }
+                self.executor.began_ms = common.now_ms;
+                self.random.below(0..most_ms + 1)
+            }
+        };
         common.plan_in(delay_ms, Event::Execute { node: self.node, life: self.life });
     }
 
     /// Completes the first task in the execution thread's queue.
     pub(super) fn on_executed(&mut self, common: &mut Common) {
         let Some(task) = self.tasks.pop_front() else { return };
-        // A newer build task replaces an older one.
-        let is_void =
-            matches!(task, Task::Build(..)) && self.tasks.iter().any(|it| matches!(it, Task::Build(..)));
-        if !self.tasks.is_empty() {
-            self.begin_execution(common);
-        }
-        match task {
-            Task::Build(..) if is_void => {}
+        let took_ms = common.now_ms - self.executor.began_ms;
+        let is_timed = matches!(task, Task::Build(..) | Task::Check(..) | Task::Finish(_));
+        let answer = match task {
+            // A newer build task replaces an older one.
+            Task::Build(..) if self.tasks.iter().any(|it| matches!(it, Task::Build(..))) => None,
             Task::Build(order, allow_empty) => self.build(common, order, allow_empty),
-            Task::Check(header, refs, entries) => self.check(common, &header, &refs, &entries),
+            Task::Blame(view) => self.blame(common, view),
+            Task::Check(header, scrutiny, refs, entries) => {
+                self.check(common, &header, scrutiny, &refs, &entries)
+            }
             Task::CheckStored(header, body) => {
                 common.recorder.count("rule: stored block checked");
                 let block = header.id();
-                if execution::is_body_of(&header, &body) {
-                    self.execute(common, block, &header, &body);
-                } else {
-                    self.handle(common, Input::ProposalMissing { block, missing: Vec::new() });
-                }
+                Some(match execution::is_body_of(&header, &body) {
+                    true => {
+                        Input::ProposalChecked { block, valid: self.execute(common, block, &header, &body) }
+                    }
+                    false => Input::ProposalMissing { block, missing: Vec::new() },
+                })
             }
+            Task::Finish(unfinished) => self.finish(common, *unfinished),
+        };
+        self.begin_execution(common);
+        let Some(answer) = answer else { return };
+        if is_timed && took_ms > common.scenario.timing.execution_ms {
+            self.handle(common, Input::ExecutionTook { ms: took_ms });
         }
+        self.handle(common, answer);
     }
 
-    fn build(&mut self, common: &mut Common, order: Order, allow_empty: bool) {
+    /// Returns the answer once the slow batches are executed or abandoned.
+    fn finish(&mut self, common: &mut Common, unfinished: Unfinished) -> Option<Input> {
+        if unfinished.due_ms <= common.now_ms {
+            return Some(unfinished.answer);
+        }
+        if self.executor.failed_view >= unfinished.view && unfinished.otherwise.is_some() {
+            common.recorder.count("rule: execution abandoned");
+            let (view, took_ms) = &mut self.executor.built;
+            let ran_ms = common.now_ms - self.executor.began_ms;
+            took_ms.iter_mut().filter(|_| *view == unfinished.view).for_each(|(_, ms)| *ms = ran_ms.min(*ms));
+            return unfinished.otherwise;
+        }
+        self.tasks.push_front(Task::Finish(Box::new(unfinished)));
+        None
+    }
+
+    fn blame(&mut self, common: &mut Common, view: u64) -> Option<Input> {
+        let (built, took_ms) = &self.executor.built;
+        if *built != view || took_ms.is_empty() {
+            return None;
+        }
+        common.recorder.count("rule: slow batch left behind");
+        self.pool.pending.blame(took_ms, self.validators(common), common.clocks(self.node).monotonic_ms);
+        Some(Input::Pending { since_ms: self.pool.pending.pending_since_ms() })
+    }
+
+    fn validators(&self, common: &Common) -> usize {
+        common.roster(self.epoch).nodes().count_ones() as usize
+    }
+
+    fn build(&mut self, common: &mut Common, order: Order, allow_empty: bool) -> Option<Input> {
         if self.pool.executed(&order.parent).is_none() {
             common.recorder.count("rule: built on a block that was abandoned");
         }
-        let Some(block) = self.pool.build(common.era(self.epoch), order, allow_empty) else {
+        let view = order.view;
+        let turn = LeaderTurn {
+            open_views: view.saturating_sub(self.core.as_ref()?.status().final_view + 1),
+            is_parent_final: order.parent == self.disk.head().id,
+            limit: usize::MAX,
+        };
+        let now_ms = common.clocks(self.node).monotonic_ms;
+        let Some(block) = self.pool.build(common.era(self.epoch), order, (turn, allow_empty), now_ms) else {
             common.recorder.count("rule: nothing to propose");
-            return self.handle(common, Input::NothingToPropose { view: order.view });
+            return Some(Input::NothingToPropose { view });
         };
         let batches = execution::batches(&block.body).unwrap_or_default();
         common.recorder.count(if batches.is_empty() {
@@ -86,43 +166,70 @@ impl Shell {
             "rule: block built"
         });
         common.recorder.tell(|| {
-            let view = order.view;
             let height = block.header.height;
             format!("{} builds block {height} for view {view} with {} batches", self.place, batches.len())
         });
         let header = block.header.clone();
         let body = block.body.clone();
-        let refs = execution::refs(&batches);
-        self.handle(common, Input::ProposalBuilt { view: order.view, header, refs, body });
+        self.pool.pending.serve(&batches::block(&header, &body), now_ms);
+        let took_ms = batches.iter().map(|batch| (batches::id(*batch), batches::execution_ms(*batch)));
+        self.executor.built = (view, took_ms.filter(|(_, ms)| *ms > 0).collect());
+        self.pool.pending.note_times(&self.executor.built.1, self.validators(common), now_ms);
+        let due_ms = due_ms(common, &body);
+        let answer = Input::ProposalBuilt { view, header, refs: execution::refs(&batches), body };
+        self.finish(
+            common,
+            Unfinished { view, due_ms, answer, otherwise: Some(Input::NothingToPropose { view }) },
+        )
     }
 
-    fn check(&mut self, common: &mut Common, header: &BlockHeader, refs: &Bytes, entries: &Bytes) {
+    fn check(
+        &mut self,
+        common: &mut Common,
+        header: &BlockHeader,
+        scrutiny: Scrutiny,
+        refs: &Bytes,
+        entries: &Bytes,
+    ) -> Option<Input> {
         let block = header.id();
-        match self.pool.assemble(header, refs, entries) {
-            Assembled::Whole(body) => {
-                if !entries.is_empty() {
-                    common.recorder.count("rule: assembled with a peer's entries");
-                }
-                self.handle(common, Input::ProposalAssembled { block, body: body.clone() });
-                self.execute(common, block, header, &body);
-            }
+        let failed = Input::ProposalFailed { block, scrutiny };
+        let is_certified = scrutiny == Scrutiny::Replay;
+        let now_ms = common.clocks(self.node).monotonic_ms;
+        let body = match self.pool.assemble(header, refs, (entries, is_certified), now_ms) {
+            Assembled::Whole(body) => body,
+            Assembled::TooLarge => return Some(failed),
             Assembled::Missing(missing) => {
                 common.recorder.count(match missing.is_empty() {
                     true => "rule: unassemblable",
                     false => "rule: entries missing",
                 });
-                self.handle(common, Input::ProposalMissing { block, missing });
+                return Some(Input::ProposalMissing { block, missing });
             }
+        };
+        if !entries.is_empty() {
+            common.recorder.count("rule: assembled with a peer's entries");
         }
+        let real = batches::block(header, &body);
+        if is_certified && real.rejections().any(|it| !self.pool.pending.contains(&it.batch)) {
+            common.recorder.count("rule: replayed without a rejected batch");
+        }
+        if !self.execute(common, block, header, &body) {
+            return Some(failed);
+        }
+        self.pool.pending.serve(&real, now_ms);
+        let due_ms = due_ms(common, &body);
+        let answer = Input::ProposalExecuted { block, body };
+        let otherwise = (!is_certified).then_some(failed);
+        self.finish(common, Unfinished { view: header.view, due_ms, answer, otherwise })
     }
 
-    fn execute(&mut self, common: &mut Common, block: BlockId, header: &BlockHeader, body: &Bytes) {
+    fn execute(&mut self, common: &mut Common, block: BlockId, header: &BlockHeader, body: &Bytes) -> bool {
         // If the parent was abandoned meanwhile, this block cannot become final, so report it as invalid.
         let valid = self.pool.execute(common.era(self.epoch), block, header, body).unwrap_or(false);
         if !valid {
             common.recorder.count("rule: executed and refused");
         }
-        self.handle(common, Input::ProposalChecked { block, valid });
+        valid
     }
 
     pub(super) fn send_entries(
@@ -134,7 +241,10 @@ impl Shell {
     ) {
         let committed = || self.disk.chain.iter().rev().find(|it| it.id == block);
         let Some(found) = self.pool.executed(&block).or_else(committed) else { return };
-        let entries = Pool::entries(&found.body, indices);
+        let entries = self.pool.entries(found, indices);
+        if entries.is_empty() {
+            return;
+        }
         common.recorder.count("rule: entries served");
         self.send(common, Recipients::One(to), &Message::Entries(Entries { block, entries }));
     }
@@ -145,4 +255,10 @@ impl Shell {
         common.recorder.count("rule: run served");
         self.reply(common, to, &Message::Run(Box::new(run)));
     }
+}
+
+/// When the slow batches of a block are executed, if they begin now.
+fn due_ms(common: &Common, body: &[u8]) -> u64 {
+    common.now_ms
+        + execution::batches(body).unwrap_or_default().into_iter().map(batches::execution_ms).sum::<u64>()
 }

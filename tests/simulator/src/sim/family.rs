@@ -8,11 +8,12 @@ mod rosters;
 
 use consensus::Timing;
 
+use super::batches::Flaw;
 use super::crypto::Signatures;
 use super::membership::Membership;
 use super::network::{Cut, Delay, NetworkPlan};
 use super::oracle::{Arithmetic, tolerated};
-use super::scenario::{Load, Model, Role, Scenario, Slowness};
+use super::scenario::{Flood, Load, Model, Role, Scenario, Slowness};
 use super::{LEAST_BLOCKS, mixing};
 use crate::byzantine::Casting;
 use crate::random::Random;
@@ -64,6 +65,10 @@ pub struct Family {
     pub rollbacks: Share,
     /// Fixed sequences of faults in an idle network: see [`super::Drill`].
     pub drills: Share,
+    /// A hostile client.
+    pub floods: Share,
+    /// Nodes that need time for each message.
+    pub overloads: Share,
     pub signatures: Option<Signatures>,
     /// Whether to draw short scenarios with committee changes instead of long ones with a fixed committee.
     pub changes: bool,
@@ -84,6 +89,8 @@ impl Family {
             restores: never,
             rollbacks: never,
             drills: never,
+            floods: never,
+            overloads: never,
             ..Self::default()
         }
     }
@@ -119,7 +126,7 @@ impl Scenario {
     /// Derives all parts of a scenario from a seed, within the limits of the family.
     pub fn draw(seed: u64, family: &Family) -> Self {
         if family.changes {
-            return Self::draw_with_changes(seed, family);
+            return Self::draw_with_changes(seed, family).with_strain(family);
         }
         let random = &mut Random::new(mixing::mix(seed, 0x5ce0));
         let model = family.model.unwrap_or_else(|| match random.below(0..100) {
@@ -145,6 +152,8 @@ impl Scenario {
             least_blocks: LEAST_BLOCKS + random.below(0..10),
             drill: None,
             membership: Membership::default(),
+            flood: None,
+            message_us: 0,
             signatures: family.signatures.unwrap_or(signatures),
             shape,
         };
@@ -158,7 +167,24 @@ impl Scenario {
         scenario.draw_beginning(random);
         scenario.draw_cuts(family, random);
         scenario.mishaps.sort_by_key(|mishap| mishap.at_ms);
-        scenario
+        scenario.with_strain(family)
+    }
+
+    /// Draws a hostile client and the cost of messages.
+    fn with_strain(mut self, family: &Family) -> Self {
+        let random = &mut Random::new(mixing::mix(self.seed, 0xf100d));
+        if family.floods.draw(random, 4) {
+            // A network that may stall for good must commit some blocks first.
+            let is_slow = |flaw: &Flaw| matches!(flaw, Flaw::Slow | Flaw::VerySlow);
+            let flaws: Vec<Flaw> =
+                Flaw::ALL.into_iter().filter(|it| self.must_progress() || !is_slow(it)).collect();
+            let flaws = (0..random.below(1..4)).map(|_| flaws[random.index(flaws.len())]).collect();
+            self.flood = Some(Flood { flaws, every_ms: random.below(50..500) });
+        }
+        if family.overloads.draw(random, 6) {
+            self.message_us = random.below(0..60_000) / self.size() as u64;
+        }
+        self
     }
 
     /// Draws the time at which faults begin. If the faults could stall the network permanently, they begin late enough

@@ -45,6 +45,10 @@ impl Shell {
                 self.stop(common, None, mishap.down_ms);
                 self.lose_power(common);
             }
+            Trouble::Destroyed => {
+                self.halt_process(common);
+                self.process = Process::Off;
+            }
             Trouble::FileLost => {
                 common.recorder.count("fault: generation file lost");
                 self.stop(common, None, mishap.down_ms);
@@ -152,6 +156,7 @@ impl Shell {
         self.in_flight.clear();
         (self.tick_ms, self.is_chain_due, self.failure) = (None, false, None);
         self.tasks.clear();
+        self.executor = Default::default();
         self.view = 0;
     }
 

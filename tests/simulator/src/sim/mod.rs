@@ -4,9 +4,11 @@
 //! plays the scenario; the same seed always gives the same run. An oracle that shares no code with the consensus crate
 //! checks every message and every committed block. [`shrink`] finds a short scenario with the same violation.
 //!
-//! The simulation runs production code for the cores, the message codec, verification, records, and startup from a vote
-//! store. The network, disks, clocks, executor and clients are simulated.
+//! The simulation runs production code for the cores, the message codec, verification, records, startup from a vote
+//! store, the pool, and the choice and assembly of a block's batches. The network, disks, clocks, execution and clients
+//! are simulated.
 
+mod batches;
 mod boundary;
 mod clock;
 mod common;
@@ -39,6 +41,7 @@ mod text;
 mod words;
 mod world;
 
+pub use batches::Flaw;
 pub use clock::ClockPlan;
 pub use crypto::Signatures;
 pub use family::{Family, Share};
@@ -48,7 +51,7 @@ pub use outcome::{LEAST_BLOCKS, Outcome, Violation};
 pub use record::{Acts, Counters, Verbosity};
 pub use roster::{Roster, Seat};
 pub use runner::play;
-pub use scenario::{Drill, Load, Mishap, Model, Role, Scenario, Slowness, Trouble};
+pub use scenario::{Drill, Flood, Load, Mishap, Model, Role, Scenario, Slowness, Trouble};
 pub use shrink::{Shrunk, shrink};
 pub use summary::{Summary, shape_name};
 

@@ -1,59 +1,85 @@
-//! A node's batches and executed blocks, which it uses to build, assemble and serve proposals.
+//! A node's batches and executed blocks. The batches are in the real [`ledger::Pool`], and the real rules choose them
+//! for a proposal, gather them for a check and serve them to peers.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use ledger_types::{BlockHeader, BlockId};
+use ledger::BatchSource;
+use ledger::execute::Filling;
+use ledger::pool::{Assembler, FoundBatches, Gathered, KnownChain, LeaderTurn, NamedBatch, PoolSize};
+use ledger::store::StoreError;
+use ledger_types::{Batch, BatchId, BlockHeader, BlockId, PublicKey, TransactionId, Verified};
 
+use super::batches;
 use super::common::Era;
 use super::disk::Committed;
-use super::execution::{self, BLOCK_BATCHES, ENTRY_BYTES, Order};
+use super::execution::{self, BLOCK_BATCHES, Order};
 
-const LONG_BACKLOG: usize = 8 * BLOCK_BATCHES;
+/// Few batches, so that a flood fills the pool within seconds.
+const BUDGET: PoolSize = PoolSize { batches: 256, ..PoolSize::BUDGET };
 
 pub(super) enum Assembled {
     /// The complete body.
     Whole(Bytes),
     /// The indices of the missing entries. Empty if the entry references are malformed or do not match the header.
     Missing(Vec<u32>),
+    /// The proposal names more batches than a block can hold.
+    TooLarge,
 }
 
 /// What a node keeps in memory outside its core.
-#[derive(Default)]
 pub(super) struct Pool {
-    /// Pending batches, with the monotonic time of their arrival.
-    pending: BTreeMap<u64, u64>,
-    /// The batches whose content this node has, so that it can use them to assemble blocks.
-    known: BTreeSet<u64>,
+    pub(super) pending: ledger::Pool,
+    assembler: Assembler,
+    /// The batches that committed blocks contain or reject.
     committed: BTreeSet<u64>,
     /// The committed head and the blocks executed on top of it.
     executed: BTreeMap<BlockId, Arc<Committed>>,
+}
+
+impl KnownChain for Pool {
+    /// The pool only compares heights, to notice a commit during an admission. The simulation has none.
+    fn height(&self) -> u64 {
+        0
+    }
+
+    fn has_batch(&self, id: &BatchId) -> Result<bool, StoreError> {
+        Ok(self.committed.contains(&batches::number(&id.0)))
+    }
+
+    fn has_transaction(&self, id: &TransactionId) -> Result<bool, StoreError> {
+        let batch = batches::number(&id.0);
+        Ok(self.committed.contains(&batch) && !batches::is_rejected(batch))
+    }
+
+    fn governor(&self, batch: &Batch) -> Result<Option<PublicKey>, StoreError> {
+        Ok(batches::is_change(batches::number(&batch.id.0)).then_some(PublicKey::Ed25519([0xff; 32])))
+    }
 }
 
 impl Pool {
     /// Restores the pool from the block store, as a restart does.
     pub(super) fn new(chain: &[Arc<Committed>]) -> Self {
         let batches = chain.iter().flat_map(|block| execution::batches(&block.body).unwrap_or_default());
-        let committed: BTreeSet<u64> = batches.collect();
         let head = chain.last().expect("the chain should contain at least block 0");
-        let executed = BTreeMap::from([(head.id, Arc::clone(head))]);
-        Self { pending: BTreeMap::new(), known: committed.clone(), committed, executed }
-    }
-
-    /// Adds a batch and returns whether it is new and pending.
-    pub(super) fn add(&mut self, batch: u64, monotonic_ms: u64) -> bool {
-        self.known.insert(batch);
-        let is_new = !self.committed.contains(&batch) && !self.pending.contains_key(&batch);
-        if is_new {
-            self.pending.insert(batch, monotonic_ms);
+        Self {
+            pending: ledger::Pool::with_budget(BUDGET),
+            assembler: Assembler::default(),
+            committed: batches.collect(),
+            executed: BTreeMap::from([(head.id, Arc::clone(head))]),
         }
-        is_new
     }
 
-    /// The arrival time of the oldest pending batch.
-    pub(super) fn since_ms(&self) -> Option<u64> {
-        self.pending.values().min().copied()
+    /// Offers a batch. Returns whether it is new, or `None` if the pool has no room for it.
+    pub(super) fn add(&self, batch: u64, source: BatchSource, monotonic_ms: u64) -> Option<bool> {
+        let is_new = !self.committed.contains(&batch) && !self.pending.contains(&batches::id(batch));
+        if is_new {
+            let batch = Verified::of_final_block(batches::real(batch));
+            self.pending.admit(vec![batch], source, self, monotonic_ms).ok()?;
+        }
+        Some(is_new)
     }
 
     /// The lowest batch number below `end` that this node has not committed.
@@ -78,16 +104,35 @@ impl Pool {
 
     /// Builds a block. Returns `None` if the parent is unknown, or if no batch is available and an empty block is not
     /// allowed.
-    pub(super) fn build(&mut self, era: &Era, order: Order, allow_empty: bool) -> Option<Arc<Committed>> {
+    pub(super) fn build(
+        &mut self,
+        era: &Era,
+        order: Order,
+        (turn, allow_empty): (LeaderTurn, bool),
+        monotonic_ms: u64,
+    ) -> Option<Arc<Committed>> {
         let taken = self.taken(order.parent);
-        let free = self.pending.keys().filter(|batch| !taken.contains(batch));
-        let mut batches: Vec<u64> = free.copied().collect();
-        // Batches are proposed in numeric order, and a committee change has the highest number. If the backlog is long,
-        // move the change to the front. Otherwise new batches would keep overtaking it.
-        if batches.len() > LONG_BACKLOG {
-            batches.sort_by_key(|batch| *batch < execution::FIRST_CHANGE);
+        let mut filling = Filling::default();
+        let mut batches = Vec::new();
+        let mut elapsed_ms = 0;
+        for (candidates, portion) in self.pending.draw(turn, monotonic_ms).portions() {
+            for candidate in candidates {
+                let batch = batches::number(&candidate.batch.id.0);
+                if taken.contains(&batch) {
+                    continue;
+                }
+                if batches.len() == BLOCK_BATCHES || !filling.takes(&candidate.batch, portion, elapsed_ms) {
+                    break;
+                }
+                if batches::is_waiting(batch) && !candidate.waited_enough {
+                    self.pending.defer(&[candidate.batch.id]);
+                    continue;
+                }
+                filling.add(&candidate.batch);
+                elapsed_ms += batches::execution_ms(batch);
+                batches.push(batch);
+            }
         }
-        batches.truncate(BLOCK_BATCHES);
         if batches.is_empty() && !allow_empty {
             return None;
         }
@@ -100,24 +145,42 @@ impl Pool {
 
     /// Assembles the block that `refs` describes, taking its batches from the pool and from the entries that a peer
     /// sent.
-    pub(super) fn assemble(&mut self, header: &BlockHeader, refs: &[u8], entries: &[u8]) -> Assembled {
+    pub(super) fn assemble(
+        &mut self,
+        header: &BlockHeader,
+        refs: &[u8],
+        (entries, is_certified): (&[u8], bool),
+        monotonic_ms: u64,
+    ) -> Assembled {
         // Malformed entries are ignored.
         let sent = execution::batches(entries).unwrap_or_default();
         let Some(batches) = execution::read_refs(refs) else { return Assembled::Missing(Vec::new()) };
-        let missing: Vec<u32> = (0u32..)
-            .zip(&batches)
-            .filter(|(_, batch)| !self.known.contains(batch) && !sent.contains(batch))
-            .map(|(index, _)| index)
-            .collect();
-        if !missing.is_empty() {
-            return Assembled::Missing(missing);
+        let name =
+            |batch: &u64| NamedBatch { id: batches::id(*batch), is_rejected: batches::is_rejected(*batch) };
+        let named: Vec<NamedBatch> = batches.iter().map(name).collect();
+        let mut received = Vec::new();
+        let find = |wanted: Vec<BatchId>| {
+            let found = wanted.into_iter().filter_map(|id| {
+                let batch = batches::number(&id.0);
+                let found = self.pending.get(&id).or_else(|| {
+                    received.push(*sent.iter().find(|it| **it == batch)?);
+                    Some(Arc::new(Verified::of_final_block(batches::real(batch))))
+                });
+                Some((id, found?))
+            });
+            Ok::<FoundBatches, Infallible>(found.collect())
+        };
+        let Ok(gathered) = self.assembler.gather(header, &named, is_certified, find);
+        for batch in received.into_iter().filter(|batch| !batches::is_waiting(*batch)) {
+            self.add(batch, BatchSource::Peer, monotonic_ms);
         }
         let body = execution::body(&batches);
-        if !execution::is_body_of(header, &body) {
-            return Assembled::Missing(Vec::new());
+        match gathered {
+            Gathered::Whole(_) if execution::is_body_of(header, &body) => Assembled::Whole(body),
+            Gathered::Missing(missing) => Assembled::Missing(missing),
+            Gathered::TooLarge if !is_certified => Assembled::TooLarge,
+            Gathered::Whole(_) | Gathered::TooLarge => Assembled::Missing(Vec::new()),
         }
-        self.known.extend(batches);
-        Assembled::Whole(body)
     }
 
     /// Executes a block and returns whether the results match its header. Returns `None` if its parent is unknown.
@@ -145,11 +208,8 @@ impl Pool {
 
     pub(super) fn commit(&mut self, id: &BlockId) -> Option<Arc<Committed>> {
         let block = self.executed.get(id).cloned()?;
-        for batch in execution::batches(&block.body).unwrap_or_default() {
-            self.pending.remove(&batch);
-            self.committed.insert(batch);
-            self.known.insert(batch);
-        }
+        self.committed.extend(execution::batches(&block.body).unwrap_or_default());
+        self.pending.remove_decided(&batches::block(&block.header, &block.body));
         let height = block.header.height;
         self.executed.retain(|other, it| other == id || it.header.height > height);
         Some(block)
@@ -159,12 +219,9 @@ impl Pool {
         self.executed.remove(id);
     }
 
-    /// Returns the entries of `body` at the given indices.
-    pub(super) fn entries(body: &Bytes, indices: &[u32]) -> Bytes {
-        let place = |index: &u32| {
-            let begin = usize::try_from(*index).ok()?.checked_mul(ENTRY_BYTES)?;
-            body.get(begin..begin.checked_add(ENTRY_BYTES)?)
-        };
-        indices.iter().filter_map(place).flatten().copied().collect::<Vec<u8>>().into()
+    /// Returns the block's entries at the given indices, as far as this node has them and a message holds them.
+    pub(super) fn entries(&self, block: &Committed, indices: &[u32]) -> Bytes {
+        let served = self.pending.batches_at(&batches::block(&block.header, &block.body), indices);
+        execution::body(&served.iter().map(|batch| batches::number(&batch.id.0)).collect::<Vec<_>>())
     }
 }

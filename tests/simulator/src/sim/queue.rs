@@ -11,6 +11,10 @@ use super::membership::Harm;
 pub(super) enum Event {
     /// A message arrives.
     Deliver { from: usize, to: usize, bytes: Bytes },
+    /// A busy node gets to a message that arrived earlier.
+    Read { from: usize, to: usize, bytes: Bytes },
+    /// The hostile client posts its `index`-th round of batches.
+    Flood { index: u64 },
     /// A batch arrives from a client or from a peer's pool.
     Batch { to: usize, batch: u64, is_forwarded: bool },
     /// A node's execution thread completes the task at the front of its queue.
@@ -83,7 +87,7 @@ impl Queue {
     }
 
     pub(super) fn drop_messages(&mut self) {
-        self.heap.retain(|Reverse(entry)| !matches!(entry.event, Event::Deliver { .. }));
+        self.heap.retain(|Reverse(entry)| !matches!(entry.event, Event::Deliver { .. } | Event::Read { .. }));
     }
 
     pub(super) fn next(&mut self) -> Option<(u64, Event)> {

@@ -3,6 +3,7 @@
 use consensus::Timing;
 use serde::{Deserialize, Serialize};
 
+use super::batches::Flaw;
 use super::clock::ClockPlan;
 use super::crypto::Signatures;
 use super::membership::Membership;
@@ -103,6 +104,8 @@ pub enum Trouble {
     Killed,
     /// The machine loses power. Unsynced writes to both the vote store and the block store are lost.
     PowerLost,
+    /// The machine is gone for good.
+    Destroyed,
     /// The next write finds the disk full. The process stops, and starts again when there is room.
     NoRoom,
     /// The next sync fails, and its data may or may not be written. The process stops.
@@ -165,6 +168,15 @@ pub struct Load {
     pub is_gossiped: bool,
 }
 
+/// A hostile client with one key. It does not stop when the other faults end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Flood {
+    /// In each round, the client posts one batch with each of these flaws.
+    pub flaws: Vec<Flaw>,
+    pub every_ms: u64,
+}
+
 /// Lets serde serialize [`Timing`] as part of a scenario.
 #[derive(Serialize, Deserialize)]
 #[serde(remote = "Timing", deny_unknown_fields)]
@@ -204,6 +216,11 @@ pub struct Scenario {
     pub signatures: Signatures,
     #[serde(default)]
     pub membership: Membership,
+    #[serde(default)]
+    pub flood: Option<Flood>,
+    /// How long a node needs for each message of an honest peer, in microseconds. Later messages wait meanwhile.
+    #[serde(default)]
+    pub message_us: u64,
 }
 
 impl Scenario {
@@ -228,6 +245,7 @@ impl Scenario {
             matches!(
                 trouble,
                 Trouble::BitFlips
+                    | Trouble::Destroyed
                     | Trouble::Restored
                     | Trouble::RestoredElsewhere
                     | Trouble::RestoredWithKeys

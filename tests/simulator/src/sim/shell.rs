@@ -15,7 +15,7 @@ use super::common::{Common, Progress};
 use super::crypto::Signed;
 use super::disk::Disk;
 use super::execution::{self, Order};
-use super::executor::Task;
+use super::executor::{ExecutorState, Task};
 
 use super::pool::Pool;
 use super::queue::Event;
@@ -75,6 +75,9 @@ pub(super) struct Shell {
     pub(super) is_chain_due: bool,
     /// Tasks of the execution thread; the first one is running.
     pub(super) tasks: VecDeque<Task>,
+    pub(super) executor: ExecutorState,
+    /// Until when the node is busy with the messages that have arrived, in microseconds.
+    pub(super) busy_until_us: u64,
     pub(super) random: Random,
     /// Whether the oracle checks this node. After an undetectable machine rollback, the node counts as faulty and is no
     /// longer checked.
@@ -110,6 +113,8 @@ impl Shell {
             tick_ms: None,
             is_chain_due: false,
             tasks: VecDeque::new(),
+            executor: ExecutorState::default(),
+            busy_until_us: 0,
             random,
             is_watched: true,
             has_halted: false,
@@ -161,7 +166,7 @@ impl Shell {
 
     /// Tells the core how long the oldest batch has been pending.
     pub(super) fn tell_pending(&mut self, common: &mut Common) {
-        let since_ms = self.pool.since_ms();
+        let since_ms = self.pool.pending.pending_since_ms();
         self.handle(common, Input::Pending { since_ms });
     }
 
@@ -187,8 +192,12 @@ impl Shell {
                 let order = Order { view, proposer: self.place, parent, time_ms };
                 self.order(common, Task::Build(order, allow_empty));
             }
-            Effect::CheckProposal { header, refs, entries } => {
-                self.order(common, Task::Check(header, refs, entries));
+            Effect::CheckProposal { header, scrutiny, refs, entries } => {
+                self.order(common, Task::Check(header, scrutiny, refs, entries));
+            }
+            Effect::ViewFailed { view } => {
+                self.executor.failed_view = view;
+                self.order(common, Task::Blame(view));
             }
             Effect::CheckStored { header, body } => self.order(common, Task::CheckStored(header, body)),
             Effect::SendEntries { to, block, indices } => self.send_entries(common, to, block, &indices),

@@ -37,11 +37,13 @@ const NUMBERS: [Number; 2] =
     [(|it| it.heal_ms, Scenario::heal_by), (|it| it.load.batches, |it, batches| it.load.batches = batches)];
 
 /// Each function replaces one part of a scenario with its simplest form.
-const SIMPLER: [fn(&mut Scenario); 5] = [
+const SIMPLER: [fn(&mut Scenario); 7] = [
     |it| it.network.loss_permille = 0,
     |it| it.network.duplicate_permille = 0,
     |it| it.network.bad = it.network.calm,
     |it| it.slowness.slow_permille = 0,
+    |it| it.flood = None,
+    |it| it.message_us = 0,
     |it| it.load = Load { reach_permille: 1_000, is_gossiped: true, ..it.load },
 ];
 

@@ -41,6 +41,15 @@ impl Scenario {
             (0, format!("messages take {}", delay(&network.calm))),
             (self.heal_ms, "all faults end".into()),
         ];
+        if let Some(flood) = &self.flood {
+            events.push((
+                0,
+                format!("a client posts {:?} batches every {} ms, for ever", flood.flaws, flood.every_ms),
+            ));
+        }
+        if self.message_us > 0 {
+            events.push((0, format!("a node needs {} microseconds for each message", self.message_us)));
+        }
         if network.duplicate_permille > 0 {
             events.push((0, format!("{} arrive twice", share(network.duplicate_permille))));
         }
@@ -177,6 +186,7 @@ fn happens(mishap: &Mishap) -> String {
         Trouble::MachineRolledBack => {
             format!("has its whole machine rolled back to the copy, down for {down_ms} ms")
         }
+        Trouble::Destroyed => "is gone for good".to_owned(),
         Trouble::FileLost => format!("is killed and loses `vote-generation`, down for {down_ms} ms"),
     }
 }

@@ -2,7 +2,9 @@
 
 mod changes;
 
+use bytes::Bytes;
 use consensus::Duty;
+use ledger::BatchSource;
 
 use super::common::Common;
 use super::liar::Liar;
@@ -67,6 +69,9 @@ impl World {
         if scenario.has_changes() {
             common.queue.plan(20, Event::Poll);
         }
+        if scenario.flood.is_some() {
+            common.queue.plan(20, Event::Flood { index: 1 });
+        }
         common.queue.plan(RESUBMIT_MS, Event::Resubmit);
         common.queue.plan(scenario.heal_ms, Event::Heal);
         Self {
@@ -124,6 +129,8 @@ impl World {
             Event::Heal => [14, 0, 0],
             Event::Poll => [15, 0, 0],
             Event::Harm(_) => [16, 0, 0],
+            Event::Read { from, to, .. } => [17, number(from * 64 + to), 0],
+            Event::Flood { index } => [18, *index, 0],
         };
         self.common.recorder.trace(numbers);
     }
@@ -131,10 +138,9 @@ impl World {
     fn dispatch(&mut self, event: Event) {
         let common = &mut self.common;
         match event {
-            Event::Deliver { from, to, bytes } => match &mut self.actors[to] {
-                Actor::Honest(shell) => shell.receive(common, from, &bytes),
-                Actor::Liar(liar) => liar.on_message(common, from, &bytes),
-            },
+            Event::Deliver { from, to, bytes } => self.deliver(from, to, bytes),
+            Event::Read { from, to, bytes } => self.read(from, to, &bytes),
+            Event::Flood { index } => self.flood(index),
             Event::Batch { to, batch, is_forwarded } => self.on_batch(to, batch, is_forwarded),
             Event::Execute { node, life } => {
                 if let Some(shell) = living(&mut self.actors, node, life) {
@@ -185,6 +191,33 @@ impl World {
             Event::Poll => self.poll(),
             Event::Harm(harm) => self.harm(harm),
         }
+    }
+
+    /// Lets a message wait until its receiver has dealt with the earlier ones. Those of faulty validators cost nothing,
+    /// because a real node limits each peer's rate.
+    fn deliver(&mut self, from: usize, to: usize, bytes: Bytes) {
+        let common = &mut self.common;
+        match &mut self.actors[to] {
+            Actor::Honest(shell) if common.scenario.message_us > 0 && !has(common.lying, from) => {
+                shell.busy_until_us =
+                    shell.busy_until_us.max(common.now_ms * 1_000) + common.scenario.message_us;
+                common.queue.plan(shell.busy_until_us / 1_000, Event::Read { from, to, bytes });
+            }
+            _ => self.read(from, to, &bytes),
+        }
+    }
+
+    fn read(&mut self, from: usize, to: usize, bytes: &Bytes) {
+        match &mut self.actors[to] {
+            Actor::Honest(shell) => shell.receive(&mut self.common, from, bytes),
+            Actor::Liar(liar) => liar.on_message(&mut self.common, from, bytes),
+        }
+    }
+
+    fn flood(&mut self, index: u64) {
+        let Some(flood) = self.common.scenario.flood.clone() else { return };
+        flood.flaws.iter().for_each(|flaw| self.reach(flaw.batch(index)));
+        self.common.plan_in(flood.every_ms.max(1), Event::Flood { index: index + 1 });
     }
 
     /// Replaces an honest node with a faulty one.
@@ -284,6 +317,13 @@ impl World {
     fn resubmit(&mut self) {
         self.check_liveness();
         self.rescue_stranded();
+        for actor in &mut self.actors {
+            if let Actor::Honest(shell) = actor
+                && shell.pool.pending.expire(self.common.clocks(shell.node).monotonic_ms)
+            {
+                shell.tell_pending(&mut self.common);
+            }
+        }
         let oldest = self.live().filter_map(|shell| shell.pool.first_missing(self.next_batch)).max();
         if let Some(batch) = oldest {
             for missing in batch..self.next_batch.min(batch + 8) {
@@ -296,8 +336,14 @@ impl World {
     fn on_batch(&mut self, to: usize, batch: u64, is_forwarded: bool) {
         let Actor::Honest(shell) = &mut self.actors[to] else { return };
         let now = self.common.clocks(to);
-        if !has(self.common.running, to) || !shell.pool.add(batch, now.monotonic_ms) {
+        if !has(self.common.running, to) {
             return;
+        }
+        let source = if is_forwarded { BatchSource::Peer } else { BatchSource::Client };
+        match shell.pool.add(batch, source, now.monotonic_ms) {
+            Some(true) => {}
+            Some(false) => return,
+            None => return self.common.recorder.count("refused: no room in the pool"),
         }
         shell.tell_pending(&mut self.common);
         // After the faults end, always forward batches to every node. Otherwise a leader could have an empty pool and

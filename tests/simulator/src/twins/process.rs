@@ -136,12 +136,20 @@ impl Process {
                     self.built =
                         self.build(view, parent, height, time_ms).map(|built| (now_ms + BUILD_MS, built));
                 }
-                Effect::CheckProposal { header, refs, entries: _ } => {
+                Effect::CheckProposal { header, scrutiny, refs, entries: _ } => {
                     let block = header.id();
-                    self.answers.push_back(Input::ProposalAssembled { block, body: refs.clone() });
-                    self.execute(block, header, refs);
+                    let answer = match self.execute(block, header, refs.clone()) {
+                        true => Input::ProposalExecuted { block, body: refs },
+                        false => Input::ProposalFailed { block, scrutiny },
+                    };
+                    self.answers.push_back(answer);
                 }
-                Effect::CheckStored { header, body } => self.execute(header.id(), header, body),
+                Effect::CheckStored { header, body } => {
+                    let block = header.id();
+                    let valid = self.execute(block, header, body);
+                    self.answers.push_back(Input::ProposalChecked { block, valid });
+                }
+                Effect::ViewFailed { .. } => {}
                 Effect::SendEntries { to, block, indices: _ } => {
                     if let Some((_, body)) = self.executed.get(&block) {
                         let entries = Entries { block, entries: body.clone() };
@@ -193,11 +201,11 @@ impl Process {
         Some(Input::ProposalBuilt { view, header, refs: body.clone(), body })
     }
 
-    fn execute(&mut self, block: BlockId, header: BlockHeader, body: Bytes) {
+    fn execute(&mut self, block: BlockId, header: BlockHeader, body: Bytes) -> bool {
         let parent = self.executed.get(&header.parent);
         let valid = parent.is_some_and(|(it, _)| state_root(&it.state_root, &body) == header.state_root);
         self.executed.insert(block, (header, body));
-        self.answers.push_back(Input::ProposalChecked { block, valid });
+        valid
     }
 
     /// Returns a run of committed blocks that starts at `from_height`. The run ends at the block named in the first

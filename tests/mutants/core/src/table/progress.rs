@@ -70,6 +70,15 @@ pub(super) const MUTANTS: &[Mutant] = &[
         }],
     },
     Mutant {
+        name: "certified-blocks-checked",
+        breaks: "a node needs the rejected batches of a certified block",
+        patches: &[Patch {
+            file: "core/check.rs",
+            find: "if self.blocks.iter().any(vouches) {",
+            replace: "if !MUTANT && self.blocks.iter().any(vouches) {",
+        }],
+    },
+    Mutant {
         name: "timers-off",
         breaks: "a node never abandons a view that makes no progress",
         patches: &[Patch {

@@ -1,10 +1,11 @@
 //! Mutants of the voting rules V0 to V4 (SPEC 3.5).
 //!
-//! Two rules have no mutant, because each is implied by another rule:
+//! Three rules have no mutant, because each is implied by another rule:
 //! - V0 for NOTARIZE. V2 requires certificates for all views since the parent's view, and those certificates already
 //!   move the node into the proposal's view.
 //! - V2's requirement that this node has executed the parent. The shell receives a block only after its parent is
 //!   executed, and the core has no body for the block until the shell replies.
+//! - V3's requirement that this node has executed the block. Its body is recorded only after the execution.
 
 use super::{Mutant, Patch};
 
@@ -174,27 +175,18 @@ pub(super) const MUTANTS: &[Mutant] = &[
         }],
     },
     Mutant {
-        name: "v3-without-execution",
-        breaks: "V3: a node signs FINALIZE before it has executed the block",
-        patches: &[Patch {
-            file: "core/vote.rs",
-            find: "matches!(it.check, Check::Valid { is_stored: true })",
-            replace: "matches!(it.check, Check::Valid { is_stored: true }) || MUTANT && it.check.is_stored()",
-        }],
-    },
-    Mutant {
-        name: "v3-roots-not-compared",
-        breaks: "V3: a block counts as valid although its header's roots differ from those computed by execution",
+        name: "v2-failed-check-accepted",
+        breaks: "V2 and V3: a block counts as valid although its check failed",
         patches: &[
             Patch {
                 file: "core/check.rs",
-                find: "block.check = if valid {",
-                replace: "block.check = if valid || MUTANT {",
+                find: "Scrutiny::Check => Check::Failed,",
+                replace: "Scrutiny::Check if MUTANT => Check::Valid { is_stored: true }, Scrutiny::Check => Check::Failed,",
             },
             Patch {
                 file: "core/check.rs",
-                find: "if !valid && block.header().view == view",
-                replace: "if !valid && !MUTANT && block.header().view == view",
+                find: "Check::Invalid { is_stored: false }, }; self.is_refused |=",
+                replace: "Check::Invalid { is_stored: false }, }; self.is_refused |= !MUTANT &&",
             },
         ],
     },

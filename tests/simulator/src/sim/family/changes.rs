@@ -71,6 +71,8 @@ impl Scenario {
             least_blocks: LEAST_BLOCKS,
             signatures: family.signatures.unwrap_or(signatures),
             membership: Membership::default(),
+            flood: None,
+            message_us: 0,
         };
         Draft { scenario, family, may_stall: random.once_in(5), random }.complete()
     }

@@ -1,0 +1,289 @@
+//! The pool of batches that wait for a block. A batch stays in it until a committed block contains or rejects it, so
+//! none is lost if a proposed block does not become final.
+//!
+//! Batches that can run are in the main queue, or in that of governance. All others are in side queues, where they
+//! neither take the room of these nor hold up their blocks. The queues affect only progress, and a restart may forget
+//! them.
+
+mod assembly;
+mod queues;
+mod room;
+#[cfg(test)]
+mod tests;
+mod turns;
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use ledger_types::limits::BLOCK_BYTES;
+use ledger_types::{Batch, BatchId, Block, Entry, PublicKey, TransactionId, Verified};
+use parking_lot::Mutex;
+use thiserror::Error;
+
+use crate::execute::Selection;
+use crate::index::IdPrefix;
+use crate::reader::Reader;
+use crate::store::StoreError;
+pub use assembly::{Assembler, FoundBatches, Gathered, NamedBatch};
+use queues::{Needs, PoolQueues};
+pub use room::{BatchSource, PoolFull, PoolQueue, PoolSize};
+pub use turns::LeaderTurn;
+use turns::Turns;
+
+/// Why a list of batches was not admitted.
+#[derive(Debug, Error)]
+pub enum AdmitError {
+    #[error(transparent)]
+    Full(#[from] PoolFull),
+    #[error(transparent)]
+    Store(#[from] StoreError),
+}
+
+/// What admission needs to know about the committed chain.
+pub trait KnownChain {
+    fn height(&self) -> u64;
+
+    fn has_batch(&self, id: &BatchId) -> Result<bool, StoreError>;
+
+    fn has_transaction(&self, id: &TransactionId) -> Result<bool, StoreError>;
+
+    /// If the batch consists of governance transactions that their signers may send: the first of these signers.
+    fn governor(&self, _batch: &Batch) -> Result<Option<PublicKey>, StoreError> {
+        Ok(None)
+    }
+}
+
+impl KnownChain for Reader {
+    fn height(&self) -> u64 {
+        self.head().height
+    }
+
+    fn has_batch(&self, id: &BatchId) -> Result<bool, StoreError> {
+        Ok(self.batch_place(id)?.is_some())
+    }
+
+    fn has_transaction(&self, id: &TransactionId) -> Result<bool, StoreError> {
+        Ok(self.transaction_place(id)?.is_some())
+    }
+}
+
+/// The batches that no committed block has included or rejected yet. Times may come from any monotonic clock, as long
+/// as all calls use the same one.
+pub struct Pool {
+    inner: Mutex<Inner>,
+}
+
+struct Inner {
+    queues: PoolQueues,
+    turns: Turns,
+}
+
+impl Default for Pool {
+    fn default() -> Self {
+        Self::with_budget(PoolSize::BUDGET)
+    }
+}
+
+impl Pool {
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    pub fn with_budget(budget: PoolSize) -> Self {
+        Self { inner: Mutex::new(Inner { queues: PoolQueues::new(budget), turns: Turns::default() }) }
+    }
+
+    /// Admits all batches or none. Skips batches that are already committed or in the pool, so that a batch sent twice
+    /// is committed only once. A batch submitted by a client counts as a client batch, even if a peer sent it first.
+    pub fn admit(
+        &self,
+        batches: Vec<Verified<Batch>>,
+        source: BatchSource,
+        chain: &dyn KnownChain,
+        now_ms: u64,
+    ) -> Result<(), AdmitError> {
+        // Look up the dependencies before locking the pool, since a batch may have many.
+        let looked_at = chain.height();
+        let needs = batches.iter().map(|batch| needs_of(batch, chain)).collect::<Result<Vec<_>, _>>()?;
+        let open: Vec<TransactionId> = needs.iter().flat_map(|needs| &needs.open).copied().collect();
+        self.change(now_ms, |Inner { queues, .. }| {
+            let mut seen = HashSet::new();
+            let mut new = Vec::new();
+            for (batch, needs) in batches.into_iter().zip(needs) {
+                match queues.find(&batch.id) {
+                    Some((_, pooled)) if source == BatchSource::Client => pooled.source = source,
+                    None if seen.insert(batch.id) && !chain.has_batch(&batch.id)? => new.push((batch, needs)),
+                    _ => {}
+                }
+            }
+            let claims = queues.reserve(new.iter().map(|(batch, needs)| (&**batch, needs)), source)?;
+            let height = chain.height();
+            for ((batch, needs), claim) in new.into_iter().zip(claims) {
+                queues.insert(batch, (needs, claim), source, height);
+            }
+            Ok::<_, AdmitError>(())
+        })?;
+        // The pool has missed the dependencies that were committed between the look-up and the insertion.
+        if chain.height() > looked_at {
+            for dependency in &open {
+                if chain.has_transaction(dependency)? {
+                    self.change(now_ms, |inner| inner.queues.satisfy(dependency));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the pool may be too full for a list, so that [`Self::foresee`] is worth its cost.
+    pub fn is_crowded(&self) -> bool {
+        self.inner.lock().queues.room.is_crowded()
+    }
+
+    /// Fails as [`Self::admit`] would now. This spares verifying the signatures of batches for which there is no room.
+    pub fn foresee(
+        &self,
+        batches: &[Batch],
+        source: BatchSource,
+        chain: &dyn KnownChain,
+    ) -> Result<(), AdmitError> {
+        let mut new = Vec::new();
+        for batch in batches {
+            if !self.contains(&batch.id) && !chain.has_batch(&batch.id)? {
+                new.push((batch, needs_of(batch, chain)?));
+            }
+        }
+        let queues = &mut self.inner.lock().queues;
+        let claims = queues.reserve(new.iter().map(|(batch, needs)| (*batch, needs)), source)?;
+        claims.into_iter().for_each(|claim| queues.room.give_back(claim));
+        Ok(())
+    }
+
+    pub fn contains(&self, id: &BatchId) -> bool {
+        self.inner.lock().queues.tickets.contains_key(id)
+    }
+
+    pub fn ids_with(&self, prefix: &IdPrefix) -> Vec<BatchId> {
+        self.inner.lock().queues.tickets.keys().filter(|id| prefix.matches(&id.0)).copied().collect()
+    }
+
+    /// Why a batch is in a side queue, or why it was dropped recently.
+    pub fn reason(&self, id: &BatchId) -> Option<String> {
+        self.inner.lock().queues.reason(id)
+    }
+
+    pub fn get(&self, id: &BatchId) -> Option<Arc<Verified<Batch>>> {
+        self.inner.lock().queues.get(id).map(|pooled| pooled.batch.clone())
+    }
+
+    /// The candidates for a block that this node builds.
+    pub fn draw(&self, turn: LeaderTurn, now_ms: u64) -> Selection {
+        self.change(now_ms, |Inner { queues, turns }| turns.draw(queues, turn))
+    }
+
+    /// Up to `limit` candidates that the peers should have, too. Those of a side queue are only included if a client
+    /// posted them here. Otherwise the nodes would hand them back and forth for ever.
+    pub fn to_resend(&self, limit: usize) -> Vec<Arc<Verified<Batch>>> {
+        let Inner { queues, turns } = &*self.inner.lock();
+        let sides = turns.awake(queues).filter(|queue| queue.is_side());
+        let aside = sides.flat_map(|queue| turns::line(queues, queue)).map(|(_, pooled)| pooled);
+        let all =
+            turns.main(queues, limit).into_iter().chain(aside.filter(|it| it.source == BatchSource::Client));
+        all.take(limit).map(|pooled| pooled.batch.clone()).collect()
+    }
+
+    /// Since when there has been a batch that may go into a block.
+    pub fn pending_since_ms(&self) -> Option<u64> {
+        let Inner { queues, turns } = &*self.inner.lock();
+        turns.awake(queues).filter_map(|queue| turns::since_ms(queues, queue)).min()
+    }
+
+    /// The number of batches in the pool, and their total size in bytes.
+    pub fn size(&self) -> (usize, usize) {
+        let queues = &self.inner.lock().queues;
+        (queues.batches.len(), queues.bytes)
+    }
+
+    /// The room that a queue takes.
+    pub fn held(&self, queue: PoolQueue) -> PoolSize {
+        self.inner.lock().queues.room.held(queue)
+    }
+
+    /// Makes batches wait that were left out of a block because of a missing dependency.
+    pub fn defer(&self, ids: &[BatchId]) {
+        self.change(0, |inner| ids.iter().for_each(|id| inner.queues.defer(id)));
+    }
+
+    /// Notes that a view which this node led ended without a notarization. `took_ms` has the execution time of its
+    /// batches. The slow ones are left behind, so that the next blocks do not fail in the same way.
+    pub fn blame(&self, took_ms: &[(BatchId, u64)], validators: usize, now_ms: u64) {
+        self.change(now_ms, |Inner { queues, turns }| turns.blame(queues, took_ms, validators));
+    }
+
+    /// Notes how long the batches of a block took that this node has built. If one took very long, the batches of
+    /// other signers need not share their blocks with the next ones like it.
+    pub fn note_times(&self, took_ms: &[(BatchId, u64)], validators: usize, now_ms: u64) {
+        self.change(now_ms, |Inner { queues, turns }| turns.suspect(queues, took_ms, validators));
+    }
+
+    /// Notes that a block was built or executed, so that other signers have the next turn.
+    pub fn serve(&self, block: &Block, now_ms: u64) {
+        self.change(now_ms, |Inner { queues, turns }| {
+            let here = block.entries.iter().filter_map(|entry| queues.get(&entry.batch_id()));
+            here.for_each(|pooled| turns.serve(queues, pooled));
+        });
+    }
+
+    /// How long each of the block's batches has been in the pool as of `now_ms`. Skips batches that are not in the
+    /// pool.
+    pub fn waited_ms(&self, block: &Block, now_ms: u64) -> Vec<u64> {
+        let queues = &self.inner.lock().queues;
+        let here = block.entries.iter().filter_map(|entry| queues.get(&entry.batch_id()));
+        here.map(|pooled| now_ms.saturating_sub(pooled.arrived_ms)).collect()
+    }
+
+    /// The batches of a block's entries at `indices`, as many as fit into one message. A block has only the rejection
+    /// of a rejected batch, so that batch is left out unless it is in the pool.
+    pub fn batches_at(&self, block: &Block, indices: &[u32]) -> Vec<Arc<Batch>> {
+        let entries = indices.iter().filter_map(|index| block.entries.get(usize::try_from(*index).ok()?));
+        let found = entries.filter_map(|entry| match entry {
+            Entry::Batch(batch) => Some(batch.clone()),
+            Entry::Rejection(rejection) => self.get(&rejection.batch).map(|batch| batch.share()),
+        });
+        let fitting = found.scan(0, |bytes, batch| {
+            *bytes += batch.encoded_len();
+            (*bytes <= BLOCK_BYTES).then_some(batch)
+        });
+        fitting.collect()
+    }
+
+    /// Removes the batches that a committed block contains or rejects, and wakes the batches that were waiting for one
+    /// of the block's transactions.
+    pub fn remove_decided(&self, block: &Block) {
+        self.change(0, |Inner { queues, .. }| {
+            block.batches().flat_map(|batch| &batch.transactions).for_each(|it| queues.satisfy(&it.id));
+            block.entries.iter().for_each(|entry| queues.remove(&entry.batch_id()));
+        });
+    }
+
+    /// Removes batches that have already been committed.
+    pub fn remove(&self, ids: &[BatchId]) {
+        self.change(0, |inner| ids.iter().for_each(|id| inner.queues.remove(id)));
+    }
+
+    /// Ends the waits and rests that are over, and returns whether there were any. Call it several times a second.
+    pub fn expire(&self, now_ms: u64) -> bool {
+        self.change(now_ms, |Inner { queues, turns }| queues.expire() | turns.expire(queues))
+    }
+
+    fn change<T>(&self, now_ms: u64, change: impl FnOnce(&mut Inner) -> T) -> T {
+        let mut inner = self.inner.lock();
+        inner.queues.now_ms = inner.queues.now_ms.max(now_ms);
+        let result = change(&mut inner);
+        inner.queues.settle();
+        result
+    }
+}
+
+fn needs_of(batch: &Batch, chain: &dyn KnownChain) -> Result<Needs, StoreError> {
+    Needs::of(batch, chain.governor(batch)?, |id| chain.has_transaction(id))
+}

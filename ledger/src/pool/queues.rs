@@ -1,0 +1,400 @@
+//! Keeps each batch in the queue that fits its state, and moves it when that state changes.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
+use std::sync::Arc;
+
+use ledger_types::{Batch, BatchId, PublicKey, TransactionId, Verified, limits};
+
+use super::room::{BatchSource, PoolFull, PoolQueue, PoolSize, Room, RoomClaim};
+
+/// How long a batch waits after its first failure, in milliseconds. Each further failure quadruples it.
+const RETRY_MS: u64 = 1_000;
+/// For this many dropped batches, the pool remembers the cause.
+const DROPPED: usize = 1_000;
+/// The memory that a decoded input, output or dependency takes beyond its bytes.
+const STRING_BYTES: usize = 32;
+/// The memory that the pool needs to watch one dependency.
+const WATCH_BYTES: usize = 256;
+
+/// Numbers batches in order of arrival.
+pub(super) type Ticket = u64;
+
+/// What the head says about a batch that is about to enter the pool.
+pub(super) struct Needs {
+    /// The batch's queue while it can run.
+    home: PoolQueue,
+    /// Whose share of the room it takes.
+    signer: PublicKey,
+    bytes: usize,
+    /// The dependencies that are neither committed nor earlier in the batch.
+    pub(super) open: BTreeSet<TransactionId>,
+    /// Whether a dependency is no transaction id, so that it can never be committed.
+    is_hopeless: bool,
+}
+
+impl Needs {
+    pub(super) fn of<E>(
+        batch: &Batch,
+        governor: Option<PublicKey>,
+        is_committed: impl Fn(&TransactionId) -> Result<bool, E>,
+    ) -> Result<Self, E> {
+        let mut open = BTreeSet::new();
+        let mut is_hopeless = false;
+        let mut known = HashSet::new();
+        let mut strings = 0;
+        let has_any = batch.transactions.iter().any(|it| !it.header.dependencies.is_empty());
+        for transaction in &batch.transactions {
+            let header = &transaction.header;
+            strings += header.inputs.len() + header.outputs.len() + header.dependencies.len();
+            for dependency in &header.dependencies {
+                match dependency.parse() {
+                    Ok(id) if known.insert(id) && !is_committed(&id)? => _ = open.insert(id),
+                    Ok(_) => {}
+                    Err(_) => is_hopeless = true,
+                }
+            }
+            known.extend(has_any.then_some(transaction.id));
+        }
+        if is_hopeless {
+            open.clear();
+        }
+        Ok(Self {
+            home: if governor.is_some() { PoolQueue::Governance } else { PoolQueue::Main },
+            signer: governor.unwrap_or(batch.signer),
+            bytes: batch.encoded_len() + strings * STRING_BYTES + open.len() * WATCH_BYTES,
+            open,
+            is_hopeless,
+        })
+    }
+}
+
+pub(super) struct Pooled {
+    pub(super) batch: Arc<Verified<Batch>>,
+    pub(super) source: BatchSource,
+    pub(super) claim: RoomClaim,
+    needs: Needs,
+    /// The open dependencies that no batch of the main or governance queue provides.
+    missing: BTreeSet<TransactionId>,
+    /// Whether a leader found a dependency missing. From then on, only its commit counts.
+    is_deferred: bool,
+    /// Whether a missing dependency is a reason to reject the batch.
+    pub(super) waited_enough: bool,
+    pub(super) arrived_ms: u64,
+    /// The height of the head when the batch arrived.
+    pub(super) since_height: u64,
+    failures: u32,
+    /// Until when a failed batch waits.
+    retry_ms: Option<u64>,
+    /// The batch's place in line while it is a candidate.
+    place: Option<Ticket>,
+}
+
+/// A batch that may go into a block.
+#[derive(Clone, Copy)]
+pub(super) struct InLine {
+    pub(super) ticket: Ticket,
+    /// Since when it may.
+    pub(super) since_ms: u64,
+}
+
+pub(super) struct PoolQueues {
+    /// The latest time that the pool was told.
+    pub(super) now_ms: u64,
+    pub(super) room: Room,
+    pub(super) batches: BTreeMap<Ticket, Pooled>,
+    pub(super) tickets: HashMap<BatchId, Ticket>,
+    /// The candidates of each queue, by their place in line.
+    pub(super) lines: BTreeMap<PoolQueue, BTreeMap<Ticket, InLine>>,
+    pub(super) next_ticket: Ticket,
+    /// The encoded size of all batches.
+    pub(super) bytes: usize,
+    /// How many batches of the main and governance queues contain each transaction.
+    provided: HashMap<TransactionId, usize>,
+    /// The batches that have each open dependency.
+    dependents: HashMap<TransactionId, BTreeSet<Ticket>>,
+    /// The batches of side queues whose time is not up yet.
+    aside: BTreeSet<Ticket>,
+    retries: BTreeSet<(u64, Ticket)>,
+    /// The batches whose state has changed, and which [`Self::settle`] has yet to look at.
+    unsettled: VecDeque<Ticket>,
+    dropped: VecDeque<(BatchId, String)>,
+}
+
+impl PoolQueues {
+    pub(super) fn new(budget: PoolSize) -> Self {
+        Self {
+            now_ms: 0,
+            room: Room::new(budget),
+            batches: BTreeMap::new(),
+            tickets: HashMap::new(),
+            lines: BTreeMap::new(),
+            next_ticket: 0,
+            bytes: 0,
+            provided: HashMap::new(),
+            dependents: HashMap::new(),
+            aside: BTreeSet::new(),
+            retries: BTreeSet::new(),
+            unsettled: VecDeque::new(),
+            dropped: VecDeque::new(),
+        }
+    }
+
+    pub(super) fn get(&self, id: &BatchId) -> Option<&Pooled> {
+        self.batches.get(self.tickets.get(id)?)
+    }
+
+    /// Takes room for all of these batches, or for none.
+    pub(super) fn reserve<'a>(
+        &mut self,
+        batches: impl Iterator<Item = (&'a Batch, &'a Needs)> + Clone,
+        source: BatchSource,
+    ) -> Result<Vec<RoomClaim>, PoolFull> {
+        let has_open = batches.clone().any(|(_, needs)| !needs.open.is_empty());
+        let mut earlier = HashSet::new();
+        let mut claims = Vec::new();
+        for (batch, needs) in batches {
+            let can_run = needs.open.iter().all(|id| self.provided.contains_key(id) || earlier.contains(id));
+            if can_run && has_open {
+                earlier.extend(batch.transactions.iter().map(|transaction| transaction.id));
+            }
+            let queue = if can_run { needs.home } else { PoolQueue::Dependencies };
+            let claim = RoomClaim { queue, signer: needs.signer, bytes: needs.bytes };
+            if let Err(full) = self.room.take(claim, source) {
+                claims.into_iter().for_each(|claim| self.room.give_back(claim));
+                return Err(full);
+            }
+            claims.push(claim);
+        }
+        Ok(claims)
+    }
+
+    /// Adds a batch for which [`Self::reserve`] has taken room.
+    pub(super) fn insert(
+        &mut self,
+        batch: Verified<Batch>,
+        (needs, claim): (Needs, RoomClaim),
+        source: BatchSource,
+        since_height: u64,
+    ) {
+        let ticket = self.ticket();
+        self.bytes += batch.encoded_len();
+        self.tickets.insert(batch.id, ticket);
+        needs.open.iter().for_each(|id| _ = self.dependents.entry(*id).or_default().insert(ticket));
+        let pooled = Pooled {
+            batch: Arc::new(batch),
+            source,
+            claim,
+            missing: needs.open.iter().filter(|id| !self.provided.contains_key(id)).copied().collect(),
+            is_deferred: false,
+            waited_enough: needs.is_hopeless,
+            needs,
+            arrived_ms: self.now_ms,
+            since_height,
+            failures: 0,
+            retry_ms: None,
+            place: None,
+        };
+        self.batches.insert(ticket, pooled);
+        self.enter(ticket);
+    }
+
+    pub(super) fn remove(&mut self, id: &BatchId) {
+        let Some(ticket) = self.tickets.remove(id) else { return };
+        self.leave(ticket);
+        let Some(pooled) = self.batches.remove(&ticket) else { return };
+        self.bytes -= pooled.batch.encoded_len();
+        self.retries.remove(&(pooled.retry_ms.unwrap_or_default(), ticket));
+        for dependency in &pooled.needs.open {
+            let Some(tickets) = self.dependents.get_mut(dependency) else { continue };
+            tickets.remove(&ticket);
+            if tickets.is_empty() {
+                self.dependents.remove(dependency);
+            }
+        }
+    }
+
+    /// Notes that a transaction is committed.
+    pub(super) fn satisfy(&mut self, dependency: &TransactionId) {
+        for ticket in self.dependents.remove(dependency).unwrap_or_default() {
+            let Some(pooled) = self.batches.get_mut(&ticket) else { continue };
+            pooled.needs.open.remove(dependency);
+            pooled.missing.remove(dependency);
+            self.unsettled.push_back(ticket);
+        }
+    }
+
+    /// Makes a batch wait until its dependencies are committed. That they are in the pool was not enough: they may come
+    /// later in line, or depend on this batch in turn.
+    pub(super) fn defer(&mut self, id: &BatchId) {
+        let Some((ticket, pooled)) = self.find(id) else { return };
+        pooled.is_deferred = true;
+        pooled.missing.clone_from(&pooled.needs.open);
+        self.unsettled.push_back(ticket);
+    }
+
+    /// Makes a batch wait before its next try, in the queue of failed batches.
+    pub(super) fn fail(&mut self, id: &BatchId) {
+        let now_ms = self.now_ms;
+        let Some((ticket, pooled)) = self.find(id) else { return };
+        let retry_ms = now_ms.saturating_add(RETRY_MS.saturating_mul(4u64.saturating_pow(pooled.failures)));
+        pooled.failures += 1;
+        let before = pooled.retry_ms.replace(retry_ms);
+        self.retries.remove(&(before.unwrap_or_default(), ticket));
+        self.retries.insert((retry_ms, ticket));
+        self.unsettled.push_back(ticket);
+    }
+
+    /// Ends the waits that are over. Returns whether there were any.
+    pub(super) fn expire(&mut self) -> bool {
+        let mut has_changed = false;
+        while let Some(&(_, ticket)) = self.retries.first().filter(|(due_ms, _)| *due_ms <= self.now_ms) {
+            self.retries.pop_first();
+            self.batches.entry(ticket).and_modify(|pooled| pooled.retry_ms = None);
+            self.unsettled.push_back(ticket);
+            has_changed = true;
+        }
+        while let Some(&ticket) = self.aside.first()
+            && let Some(pooled) = self.batches.get_mut(&ticket)
+            && pooled.arrived_ms.saturating_add(limits::DEPENDENCY_WAIT_MS) <= self.now_ms
+        {
+            self.aside.pop_first();
+            has_changed = true;
+            if pooled.claim.queue == PoolQueue::Dependencies {
+                pooled.waited_enough = true;
+                self.unsettled.push_back(ticket);
+            } else {
+                let id = pooled.batch.id;
+                let cause = "it takes too long to execute. Split it, or raise dgt.consensus.delta_max_ms";
+                self.discard(id, cause);
+            }
+        }
+        has_changed
+    }
+
+    /// Moves each batch whose state has changed into its queue. That may change the state of its dependents.
+    pub(super) fn settle(&mut self) {
+        while let Some(ticket) = self.unsettled.pop_front() {
+            let Some(pooled) = self.batches.get(&ticket) else { continue };
+            let queue = match (pooled.failures, pooled.missing.is_empty()) {
+                (0, true) => pooled.needs.home,
+                (0, false) => PoolQueue::Dependencies,
+                _ => PoolQueue::Failed,
+            };
+            let claim = RoomClaim { queue, ..pooled.claim };
+            let id = pooled.batch.id;
+            if queue == pooled.claim.queue {
+                self.line_up(ticket);
+                continue;
+            }
+            match self.room.take(claim, pooled.source) {
+                Ok(()) => {
+                    self.leave(ticket);
+                    self.batches.entry(ticket).and_modify(|pooled| {
+                        pooled.claim = claim;
+                        pooled.waited_enough = pooled.needs.is_hopeless;
+                    });
+                    self.enter(ticket);
+                }
+                Err(full) if queue.is_side() => self.discard(id, &full.to_string()),
+                // The batch can run. It does so from its side queue.
+                Err(_) => self.line_up(ticket),
+            }
+        }
+    }
+
+    /// Why a batch is not going into a block, or why it was dropped.
+    pub(super) fn reason(&self, id: &BatchId) -> Option<String> {
+        let Some(pooled) = self.get(id) else {
+            return self.dropped.iter().rfind(|(dropped, _)| dropped == id).map(|(_, cause)| cause.clone());
+        };
+        match pooled.missing.first().filter(|_| !pooled.waited_enough) {
+            Some(dependency) => Some(format!("The dependency {dependency} is not committed yet")),
+            None => (pooled.failures > 0)
+                .then(|| "The batch took too long to execute. It is tried again after others".to_owned()),
+        }
+    }
+
+    pub(super) fn find(&mut self, id: &BatchId) -> Option<(Ticket, &mut Pooled)> {
+        let ticket = *self.tickets.get(id)?;
+        Some((ticket, self.batches.get_mut(&ticket)?))
+    }
+
+    fn ticket(&mut self) -> Ticket {
+        self.next_ticket += 1;
+        self.next_ticket - 1
+    }
+
+    fn discard(&mut self, id: BatchId, cause: &str) {
+        self.remove(&id);
+        if self.dropped.len() == DROPPED {
+            self.dropped.pop_front();
+        }
+        self.dropped.push_back((id, format!("This node dropped the batch: {cause}")));
+    }
+
+    /// Enters a batch into the queue of its claim.
+    fn enter(&mut self, ticket: Ticket) {
+        self.line_up(ticket);
+        let Some(pooled) = self.batches.get(&ticket) else { return };
+        if pooled.claim.queue.is_side() {
+            self.aside.insert(ticket);
+            return;
+        }
+        for transaction in &pooled.batch.share().transactions {
+            let providers = self.provided.entry(transaction.id).or_default();
+            *providers += 1;
+            if *providers == 1 {
+                self.tell_dependents(&transaction.id, |missing| missing.remove(&transaction.id));
+            }
+        }
+    }
+
+    /// Takes a batch out of its queue, and frees its room there.
+    fn leave(&mut self, ticket: Ticket) {
+        let Some(pooled) = self.batches.get_mut(&ticket) else { return };
+        self.room.give_back(pooled.claim);
+        if let Some(place) = pooled.place.take() {
+            self.lines.entry(pooled.claim.queue).or_default().remove(&place);
+        }
+        if pooled.claim.queue.is_side() {
+            self.aside.remove(&ticket);
+            return;
+        }
+        for transaction in &pooled.batch.share().transactions {
+            match self.provided.remove(&transaction.id) {
+                Some(providers @ 2..) => _ = self.provided.insert(transaction.id, providers - 1),
+                _ => self.tell_dependents(&transaction.id, |missing| missing.insert(transaction.id)),
+            }
+        }
+    }
+
+    fn tell_dependents(&mut self, of: &TransactionId, change: impl Fn(&mut BTreeSet<TransactionId>) -> bool) {
+        for ticket in self.dependents.get(of).into_iter().flatten() {
+            if let Some(pooled) = self.batches.get_mut(ticket).filter(|pooled| !pooled.is_deferred)
+                && change(&mut pooled.missing)
+            {
+                self.unsettled.push_back(*ticket);
+            }
+        }
+    }
+
+    /// Puts a batch at the end of its queue's line if it has become a candidate, which is behind the batches that
+    /// provide its dependencies. Takes it out if it is no longer one.
+    fn line_up(&mut self, ticket: Ticket) {
+        let next = self.ticket();
+        let Some(pooled) = self.batches.get_mut(&ticket) else { return };
+        let is_candidate = pooled.retry_ms.is_none() && (pooled.missing.is_empty() || pooled.waited_enough);
+        let line = self.lines.entry(pooled.claim.queue).or_default();
+        match pooled.place {
+            None if is_candidate => {
+                line.insert(next, InLine { ticket, since_ms: self.now_ms });
+                pooled.place = Some(next);
+            }
+            Some(place) if !is_candidate => {
+                line.remove(&place);
+                pooled.place = None;
+            }
+            _ => {}
+        }
+    }
+}

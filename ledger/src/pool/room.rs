@@ -1,0 +1,165 @@
+//! Divides the pool's room among queues and signers.
+//!
+//! One rule applies at both levels: whoever holds as much as is still free gets no more. So one signer takes about half
+//! of a budget, two take a third each, and some room always remains for the next.
+
+use std::collections::{BTreeMap, HashMap};
+
+use ledger_types::{PublicKey, limits};
+use thiserror::Error;
+
+/// How a batch reached this node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BatchSource {
+    /// A client of this node submitted it.
+    Client,
+    /// Another node sent it.
+    Peer,
+}
+
+/// A part of the pool. The side queues share one budget; the others have their own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum PoolQueue {
+    /// Batches with which members and validators govern the network.
+    Governance,
+    /// All other batches that can run.
+    Main,
+    /// The side queue of batches that wait for a dependency.
+    Dependencies,
+    /// The side queue of batches that made this node late as leader.
+    Failed,
+}
+
+impl PoolQueue {
+    pub(super) fn is_side(self) -> bool {
+        !matches!(self, Self::Governance | Self::Main)
+    }
+
+    fn contents(self) -> &'static str {
+        match self {
+            Self::Governance => "governance batches",
+            Self::Main => "batches that wait for a block",
+            Self::Dependencies => "batches that wait for a dependency",
+            Self::Failed => "slow batches",
+        }
+    }
+}
+
+/// An amount of room.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct PoolSize {
+    pub batches: usize,
+    pub bytes: usize,
+}
+
+impl PoolSize {
+    /// The budget of the main queue, and that of the side queues. Governance has a quarter of it.
+    pub const BUDGET: Self = Self { batches: limits::POOL_BATCHES, bytes: limits::POOL_BYTES };
+
+    fn with(self, other: Self, combine: fn(usize, usize) -> usize) -> Self {
+        Self { batches: combine(self.batches, other.batches), bytes: combine(self.bytes, other.bytes) }
+    }
+
+    fn plus(self, more: Self) -> Self {
+        self.with(more, usize::saturating_add)
+    }
+
+    fn minus(self, less: Self) -> Self {
+        self.with(less, usize::saturating_sub)
+    }
+
+    fn quarters(self, count: usize) -> Self {
+        Self { batches: self.batches * count / 4, bytes: self.bytes * count / 4 }
+    }
+
+    fn is_below(self, limit: Self) -> bool {
+        self.batches < limit.batches && self.bytes < limit.bytes
+    }
+}
+
+/// Why the pool has no room for a batch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
+pub enum PoolFull {
+    #[error("there is no more room for {}", .0.contents())]
+    Queue(PoolQueue),
+    #[error("the signer {signer} has used up its share of the room for {}", queue.contents())]
+    Share { queue: PoolQueue, signer: PublicKey },
+}
+
+/// The room that one batch takes.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RoomClaim {
+    pub(super) queue: PoolQueue,
+    pub(super) signer: PublicKey,
+    pub(super) bytes: usize,
+}
+
+impl RoomClaim {
+    fn size(self) -> PoolSize {
+        PoolSize { batches: 1, bytes: self.bytes }
+    }
+}
+
+pub(super) struct Room {
+    budget: PoolSize,
+    queues: BTreeMap<PoolQueue, PoolSize>,
+    signers: HashMap<(PoolQueue, PublicKey), PoolSize>,
+}
+
+impl Room {
+    pub(super) fn new(budget: PoolSize) -> Self {
+        Self { budget, queues: BTreeMap::new(), signers: HashMap::new() }
+    }
+
+    pub(super) fn take(&mut self, claim: RoomClaim, source: BatchSource) -> Result<(), PoolFull> {
+        let RoomClaim { queue, signer, .. } = claim;
+        let free = self.free(queue, source);
+        // A side queue is full when it holds as much as is free, and each batch narrows that gap twice.
+        let left = match queue.is_side() {
+            true => free.plus(PoolSize { batches: 1, bytes: 1 }).minus(self.held(queue)).quarters(2),
+            false => free,
+        };
+        if !PoolSize::default().is_below(left) || claim.bytes > free.bytes {
+            return Err(PoolFull::Queue(queue));
+        }
+        let of_signer = self.signers.entry((queue, signer)).or_default();
+        if !of_signer.is_below(left) {
+            return Err(PoolFull::Share { queue, signer });
+        }
+        *of_signer = of_signer.plus(claim.size());
+        self.queues.insert(queue, self.held(queue).plus(claim.size()));
+        Ok(())
+    }
+
+    pub(super) fn give_back(&mut self, claim: RoomClaim) {
+        let key = (claim.queue, claim.signer);
+        self.queues.insert(claim.queue, self.held(claim.queue).minus(claim.size()));
+        let left = self.signers.remove(&key).unwrap_or_default().minus(claim.size());
+        if left.batches > 0 {
+            self.signers.insert(key, left);
+        }
+    }
+
+    pub(super) fn held(&self, queue: PoolQueue) -> PoolSize {
+        self.queues.get(&queue).copied().unwrap_or_default()
+    }
+
+    pub(super) fn has_signer(&self, queue: PoolQueue, signer: PublicKey) -> bool {
+        self.signers.contains_key(&(queue, signer))
+    }
+
+    /// Whether the pool holds so much that it may refuse a list.
+    pub(super) fn is_crowded(&self) -> bool {
+        let all = self.queues.values().fold(PoolSize::default(), |sum, held| sum.plus(*held));
+        !all.is_below(self.budget.quarters(1).quarters(2))
+    }
+
+    fn free(&self, queue: PoolQueue, source: BatchSource) -> PoolSize {
+        let budget = self.budget.quarters(if queue == PoolQueue::Governance { 1 } else { 4 });
+        // The last quarter is reserved for this node's clients, so that no peer can lock them out.
+        let budget = budget.quarters(if source == BatchSource::Peer { 3 } else { 4 });
+        let sharing =
+            self.queues.iter().filter(|(other, _)| **other == queue || other.is_side() && queue.is_side());
+        sharing.fold(budget, |free, (_, held)| free.minus(*held))
+    }
+}

@@ -1,0 +1,166 @@
+//! Decides which candidates a leader takes, and in which order.
+
+use std::collections::{BTreeMap, HashMap};
+
+use ledger_types::{BatchId, PublicKey};
+
+use super::queues::{PoolQueues, Pooled, Ticket};
+use super::room::{BatchSource, PoolQueue};
+use crate::execute::{BUILD_MS, PendingBatch, Selection};
+
+/// Candidates keep their order of arrival until one has waited this long, in milliseconds. Then they take turns.
+const BACKLOG_MS: u64 = 1_000;
+/// A batch that takes longer than this to execute is to blame if its view fails, in milliseconds.
+const SLOW_MS: u64 = 100;
+/// A rest is this many times as long as the time that all leaders would lose.
+const REST_FACTOR: u64 = 10;
+/// At most this much lost time counts towards a rest, in milliseconds.
+const LOST_MS: u64 = 2_500;
+/// After this many views in a row without finality, side queues get no turn while there is other work.
+const STALLED_VIEWS: u64 = 3;
+
+/// The situation in which a leader builds a block.
+#[derive(Clone, Copy, Debug)]
+pub struct LeaderTurn {
+    /// How many views before this one are not final.
+    pub open_views: u64,
+    pub is_parent_final: bool,
+    /// The maximum number of candidates.
+    pub limit: usize,
+}
+
+#[derive(Default)]
+pub(super) struct Turns {
+    /// The signers that were served out of a backlog. Their batches count as if they had arrived with this ticket.
+    sent_back: HashMap<PublicKey, Ticket>,
+    /// The signers of batches that made this leader late, and until when their other batches yield to everybody else's.
+    suspects: HashMap<PublicKey, u64>,
+    /// Until when each side queue is left alone.
+    rests: BTreeMap<PoolQueue, u64>,
+    /// The number of the draw that last served each side queue.
+    served: BTreeMap<PoolQueue, u64>,
+    draws: u64,
+}
+
+impl Turns {
+    pub(super) fn draw(&mut self, queues: &PoolQueues, turn: LeaderTurn) -> Selection {
+        self.draws += 1;
+        let main = self.main(queues, turn.limit);
+        let is_idle = main.is_empty() && turn.is_parent_final;
+        // One batch can fill a block, so the main queue gets at least every other block for itself.
+        let had_last_turn = self.served.values().any(|draw| draw + 1 == self.draws);
+        let is_open = is_idle || turn.open_views < STALLED_VIEWS && (main.is_empty() || !had_last_turn);
+        let sides = self.awake(queues).filter(|queue| is_open && queue.is_side());
+        let side = sides.min_by_key(|queue| self.served.get(queue)).map(|queue| {
+            // A failed batch goes alone, so that its next failure is its own.
+            let limit = if queue == PoolQueue::Failed { 1 } else { turn.limit / 2 };
+            (queue, line(queues, queue).take(limit).map(|(_, pooled)| pending(pooled)).collect())
+        });
+        self.served.extend(side.as_ref().map(|(queue, _)| (*queue, self.draws)));
+        Selection {
+            side: side.map(|(_, batches)| batches).unwrap_or_default(),
+            main: main.into_iter().map(pending).collect(),
+        }
+    }
+
+    /// The candidates of the governance and main queues.
+    pub(super) fn main<'a>(&self, queues: &'a PoolQueues, limit: usize) -> Vec<&'a Pooled> {
+        let is_trusted = |(_, pooled): &(Ticket, &Pooled)| !self.suspects.contains_key(&pooled.claim.signer);
+        let all = || line(queues, PoolQueue::Governance).chain(line(queues, PoolQueue::Main));
+        let mut chosen: Vec<(Ticket, &Pooled)> = all().filter(is_trusted).collect();
+        if chosen.is_empty() {
+            chosen = all().collect();
+        }
+        let oldest_ms = [PoolQueue::Governance, PoolQueue::Main].map(|queue| since_ms(queues, queue));
+        if oldest_ms.into_iter().flatten().all(|since_ms| queues.now_ms < since_ms + BACKLOG_MS) {
+            chosen.sort_by_key(|(place, _)| *place);
+            return chosen.into_iter().take(limit).map(|(_, pooled)| pooled).collect();
+        }
+        chosen.sort_by_cached_key(|(place, pooled)| {
+            self.sent_back.get(&pooled.claim.signer).map_or(*place, |back| *back.max(place))
+        });
+        // Governance, clients and peers alternate, so that not even many keys of one of them delay the others.
+        let mut lengths = [0; 3];
+        let ranked = chosen.into_iter().map(|(_, pooled)| {
+            let lane = match (pooled.claim.queue, pooled.source) {
+                (PoolQueue::Governance, _) => 0,
+                (_, BatchSource::Client) => 1,
+                (_, BatchSource::Peer) => 2,
+            };
+            lengths[lane] += 1;
+            ((lengths[lane], lane), pooled)
+        });
+        let mut ranked: Vec<((usize, usize), &Pooled)> = ranked.collect();
+        ranked.sort_by_key(|(rank, _)| *rank);
+        ranked.into_iter().take(limit).map(|(_, pooled)| pooled).collect()
+    }
+
+    /// The queues that have candidates and do not rest.
+    pub(super) fn awake(&self, queues: &PoolQueues) -> impl Iterator<Item = PoolQueue> {
+        let lines =
+            queues.lines.iter().filter(|(queue, line)| !line.is_empty() && !self.rests.contains_key(queue));
+        lines.map(|(queue, _)| *queue)
+    }
+
+    /// Notes that a block has a batch. If the batch had to wait, its signer goes to the end of the line.
+    pub(super) fn serve(&mut self, queues: &PoolQueues, pooled: &Pooled) {
+        if pooled.arrived_ms + BACKLOG_MS <= queues.now_ms {
+            self.sent_back.insert(pooled.claim.signer, queues.next_ticket);
+        }
+    }
+
+    /// Blames the slow batches of a block whose view failed.
+    pub(super) fn blame(&mut self, queues: &mut PoolQueues, took_ms: &[(BatchId, u64)], validators: usize) {
+        for (id, took_ms) in took_ms.iter().filter(|(_, took_ms)| *took_ms > SLOW_MS) {
+            let Some(claim) = queues.get(id).map(|pooled| pooled.claim) else { continue };
+            let until_ms = end_of_rest(queues, *took_ms, validators);
+            match claim.queue.is_side() {
+                true => _ = self.rests.insert(claim.queue, until_ms),
+                false => _ = self.suspects.insert(claim.signer, until_ms),
+            }
+            queues.fail(id);
+        }
+    }
+
+    /// Suspects the signers of batches that took all the time of a block by themselves.
+    pub(super) fn suspect(&mut self, queues: &PoolQueues, took_ms: &[(BatchId, u64)], validators: usize) {
+        for (id, took_ms) in took_ms.iter().filter(|(_, took_ms)| *took_ms > BUILD_MS) {
+            let until_ms = end_of_rest(queues, *took_ms, validators);
+            self.suspects.extend(queues.get(id).map(|pooled| (pooled.claim.signer, until_ms)));
+        }
+    }
+
+    /// Forgets what no longer applies. Returns whether a rest has ended.
+    pub(super) fn expire(&mut self, queues: &PoolQueues) -> bool {
+        let has_batches = |signer: PublicKey| {
+            [PoolQueue::Governance, PoolQueue::Main]
+                .iter()
+                .any(|queue| queues.room.has_signer(*queue, signer))
+        };
+        self.sent_back.retain(|signer, _| has_batches(*signer));
+        self.suspects.retain(|_, until_ms| queues.now_ms < *until_ms);
+        let rests = self.rests.len();
+        self.rests.retain(|_, until_ms| queues.now_ms < *until_ms);
+        self.rests.len() < rests
+    }
+}
+
+fn end_of_rest(queues: &PoolQueues, lost_ms: u64, validators: usize) -> u64 {
+    queues.now_ms + REST_FACTOR * validators as u64 * lost_ms.min(LOST_MS)
+}
+
+/// A queue's candidates in order, with their places.
+pub(super) fn line(queues: &PoolQueues, queue: PoolQueue) -> impl Iterator<Item = (Ticket, &Pooled)> {
+    let line = queues.lines.get(&queue).into_iter().flatten();
+    line.filter_map(|(place, candidate)| Some((*place, queues.batches.get(&candidate.ticket)?)))
+}
+
+/// Since when the first in a queue's line has been a candidate.
+pub(super) fn since_ms(queues: &PoolQueues, queue: PoolQueue) -> Option<u64> {
+    queues.lines.get(&queue)?.values().next().map(|first| first.since_ms)
+}
+
+fn pending(pooled: &Pooled) -> PendingBatch {
+    let Pooled { batch, waited_enough, since_height, .. } = pooled;
+    PendingBatch { batch: batch.clone(), waited_enough: *waited_enough, since_height: *since_height }
+}

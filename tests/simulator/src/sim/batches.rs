@@ -1,0 +1,135 @@
+//! Turns the numbers of simulated batches into what the real pool takes.
+
+use std::sync::{Arc, LazyLock};
+
+use bytes::Bytes;
+use ledger_types::block::RejectionReason;
+use ledger_types::hash::sha512;
+use ledger_types::{
+    Batch, BatchId, Block, BlockHeader, Entry, PublicKey, Rejection, Transaction, TransactionId,
+};
+use serde::{Deserialize, Serialize};
+
+use super::execution::{self, FIRST_CHANGE};
+
+/// The batches of a flood have numbers from here to twice as much.
+const FIRST_OF_FLOOD: u64 = FIRST_CHANGE << 1;
+/// One large batch fits into a block or a message, and two do not.
+const LARGE_BYTES: usize = 5 << 20;
+/// The number of honest clients.
+const CLIENTS: u64 = 3;
+
+/// What is wrong with a batch of a hostile client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Flaw {
+    /// It is rejected, so only pools ever have it.
+    Invalid,
+    Large,
+    LargeAndInvalid,
+    /// It depends on an earlier batch like itself, and the first of these on one that does not exist.
+    Waiting,
+    LargeAndWaiting,
+    /// It takes longer than the shortest timers allow.
+    Slow,
+    /// It takes longer than the longest timers allow.
+    VerySlow,
+}
+
+impl Flaw {
+    pub const ALL: [Self; 7] = [
+        Self::Invalid,
+        Self::Large,
+        Self::LargeAndInvalid,
+        Self::Waiting,
+        Self::LargeAndWaiting,
+        Self::Slow,
+        Self::VerySlow,
+    ];
+
+    /// The number of a flood's batch with this flaw. `index` counts the batches with the same flaw, from 1.
+    pub(super) fn batch(self, index: u64) -> u64 {
+        FIRST_OF_FLOOD + 8 * index + self as u64
+    }
+
+    fn of(batch: u64) -> Option<Self> {
+        Self::ALL.get((batch % 8) as usize).copied().filter(|_| batch / FIRST_OF_FLOOD == 1)
+    }
+}
+
+/// Whether a block's entry for this batch is a rejection.
+pub(super) fn is_rejected(batch: u64) -> bool {
+    matches!(Flaw::of(batch), Some(Flaw::Invalid | Flaw::LargeAndInvalid)) || is_waiting(batch)
+}
+
+pub(super) fn is_waiting(batch: u64) -> bool {
+    matches!(Flaw::of(batch), Some(Flaw::Waiting | Flaw::LargeAndWaiting))
+}
+
+pub(super) fn is_change(batch: u64) -> bool {
+    batch / FIRST_CHANGE == 1
+}
+
+/// How much longer than an ordinary one the batch takes to execute.
+pub(super) fn execution_ms(batch: u64) -> u64 {
+    match Flaw::of(batch) {
+        Some(Flaw::Slow) => 800,
+        Some(Flaw::VerySlow) => 6_000,
+        _ => 0,
+    }
+}
+
+/// The id of a batch, and of its only transaction.
+pub(super) fn id(batch: u64) -> BatchId {
+    let mut id = [0; 64];
+    id[..8].copy_from_slice(&batch.to_be_bytes());
+    BatchId(id)
+}
+
+pub(super) fn number(id: &[u8; 64]) -> u64 {
+    u64::from_be_bytes(*id.first_chunk().expect("an id is longer than a number"))
+}
+
+/// A batch as the pool sees it. Nothing checks its signatures or its payload.
+pub(super) fn real(batch: u64) -> Batch {
+    static LARGE: LazyLock<Bytes> = LazyLock::new(|| vec![0; LARGE_BYTES].into());
+    static BLANK: LazyLock<Transaction> = LazyLock::new(blank);
+    let flaw = Flaw::of(batch);
+    let mut transaction = BLANK.clone();
+    transaction.id = TransactionId(id(batch).0);
+    if matches!(flaw, Some(Flaw::Large | Flaw::LargeAndInvalid | Flaw::LargeAndWaiting)) {
+        transaction.payload = LARGE.clone();
+    }
+    if is_waiting(batch) {
+        transaction.header.dependencies.push(id(batch - 8).to_string());
+    }
+    let signer = PublicKey::Ed25519([flaw.map_or(batch % CLIENTS, |_| CLIENTS) as u8; 32]);
+    Batch { id: id(batch), signer, header_bytes: Bytes::new(), transactions: vec![transaction] }
+}
+
+fn blank() -> Transaction {
+    let header = ledger_types::proto::client::TransactionHeader {
+        signer_public_key: PublicKey::Ed25519([0; 32]).to_string(),
+        payload_sha512: BatchId(sha512(&[])).to_string(),
+        ..Default::default()
+    };
+    let header = prost::Message::encode_to_vec(&header).into();
+    let mut blank =
+        Transaction::from_parts(TransactionId::ZERO, header, Bytes::new()).expect("it is well-formed");
+    blank.header = Default::default();
+    blank
+}
+
+/// A simulated block as the pool sees it.
+pub(super) fn block(header: &BlockHeader, body: &[u8]) -> Block {
+    let entry = |batch: u64| match is_rejected(batch) {
+        true => Entry::Rejection(Rejection {
+            batch: id(batch),
+            transaction: TransactionId::ZERO,
+            reason: RejectionReason::Family,
+            message: String::new(),
+        }),
+        false => Entry::Batch(Arc::new(real(batch))),
+    };
+    let entries = execution::batches(body).unwrap_or_default().into_iter().map(entry).collect();
+    Block { header: header.clone(), entries }
+}
