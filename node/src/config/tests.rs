@@ -40,6 +40,7 @@ fn others(key: &SettingKey) -> [String; 3] {
             ["c1-2=a:1", "c1-2=10.0.0.2:8102,b1=node-3.example:8201", "Bank A=[fd00::2]:65535"]
         }
         "network.advertise" => ["node-1.example:8101", "10.0.0.1:1", "[::1]:3"],
+        "network.checkpoint" => return [1, 2, 3].map(|height| format!("{height}:{}", "ab".repeat(64))),
         "api.cors" => ["any", "https://a.example", "https://a.example,http://b.example:1"],
         "api.dashboard" | "query.enabled" => ["false", "false", "false"],
         "containers.sweep" => ["true", "true", "true"],
