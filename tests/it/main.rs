@@ -6,6 +6,7 @@
 #![allow(clippy::disallowed_methods, reason = "the list in node/clippy.toml is for the node's own code")]
 
 mod abuse;
+mod administrator;
 mod backups;
 mod balancer;
 mod boundaries;

@@ -1,0 +1,175 @@
+//! What must hold after each step:
+//!
+//! 1. No two nodes have different blocks at one height, whether they are running or not.
+//! 2. Nothing that was reported as committed is gone, unless all members went back together.
+//! 3. A node that says that it is ready votes, and commits a write. Any other node says why not, and only if the
+//!    manual allows for that. Whether its advice helps is checked by [`super::advice`].
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use ledger_types::signature::Curve;
+use serde_json::Value;
+use tests::client::{Client, Outcome};
+use tests::load::{key, set};
+use tests::testnet::wait;
+use txfamilies::sign_batch;
+
+use super::machine::{Doubt, Machine};
+use super::site::{Landmark, Site, quorum};
+use super::step::Number;
+
+/// How long after a start a node's complaint may be a passing one. If the check accepts a complaint too early, it only
+/// checks less.
+const SETTLING: Duration = Duration::from_secs(4);
+
+/// What the members that are not ready say.
+pub(super) type Complaints = BTreeMap<Number, String>;
+
+/// All that any node has shown or promised.
+#[derive(Default)]
+pub(super) struct Witness {
+    chain: Vec<Block>,
+    /// The ids of the batches that were reported as committed.
+    pub(super) committed: Vec<String>,
+}
+
+struct Block {
+    id: String,
+    batches: Vec<String>,
+    /// The node that showed it first.
+    shown_by: String,
+}
+
+impl Witness {
+    pub(super) fn height(&self) -> u64 {
+        self.chain.len() as u64 - 1
+    }
+
+    pub(super) fn block(&self, height: u64) -> &str {
+        &self.chain[height as usize].id
+    }
+
+    /// Gives up the blocks above a height, and their batches.
+    pub(super) fn go_back(&mut self, height: u64) {
+        self.chain.truncate(height as usize + 1);
+        let kept: BTreeSet<&String> = self.chain.iter().flat_map(|block| &block.batches).collect();
+        self.committed.retain(|id| kept.contains(id));
+    }
+
+    /// Compares a node's blocks with those that were shown before. A block's id covers all earlier blocks.
+    fn compare(&mut self, machine: &mut Machine) {
+        let export = format!("export blocks --from {}", machine.height.take().unwrap_or(0));
+        let blocks = match machine.is_running() {
+            true => machine.dgt(&format!("{export} --url {}", machine.client.url())).ok(),
+            // This prints nothing if the folder is empty, or if its files need a rollback or a start first.
+            false => machine.dgt_at_home(&export).stdout,
+        };
+        for line in blocks.lines() {
+            let block: Value = serde_json::from_str(line).unwrap();
+            let height: usize = block["header"]["block_num"].as_str().unwrap().parse().unwrap();
+            let id = block["header_signature"].as_str().unwrap();
+            if height == self.chain.len() {
+                let batches = serde_json::from_value(block["header"]["batch_ids"].clone()).unwrap();
+                self.chain.push(Block { id: id.to_owned(), batches, shown_by: machine.name.clone() });
+            }
+            let Block { id: known, shown_by, .. } = &self.chain[height];
+            assert!(
+                id == known,
+                "fork: {} and {shown_by} have different blocks at height {height}",
+                machine.name
+            );
+            machine.height = Some(height as u64);
+        }
+    }
+
+    /// Writes through a node. Once that is committed, the node must have all that was committed before.
+    fn write_through(&mut self, machine: &Machine) -> Result<(), String> {
+        let id = write(&machine.client).ok_or("it is ready, but commits no write")?;
+        self.committed.push(id);
+        let outcomes = machine.client.try_outcomes(&self.committed, 0).unwrap();
+        let gone = outcomes.iter().filter(|outcome| **outcome != Outcome::Committed).count();
+        assert!(gone == 0, "{} commits writes, but lacks {gone} that were committed before", machine.name);
+        Ok(())
+    }
+}
+
+/// Posts a new batch, and returns its id if the node reports it as committed in time.
+pub(super) fn write(client: &Client) -> Option<String> {
+    static WRITES: AtomicU64 = AtomicU64::new(0);
+    let name = WRITES.fetch_add(1, Ordering::Relaxed).to_string();
+    let batch = sign_batch(&key(Curve::Ed25519, "alice"), &[set(&name, 1)]);
+    let id = batch.header_signature.clone();
+    client.try_submit(&[batch]).ok().filter(|answer| answer.status == 202)?;
+    let answer = client.try_get(&format!("/batch_statuses?id={id}&wait=2")).ok()?;
+    (answer.json()["data"][0]["status"] == "COMMITTED").then_some(id)
+}
+
+pub(super) fn after_step(site: &mut Site) -> Complaints {
+    let complaints = wait("each node commits a write, or has a reason not to", || look(site));
+    compare_chains(site);
+    if site.must_commit() {
+        site.landmarks.push(Landmark { height: site.witness.height(), members: site.members.clone() });
+        site.landmarks.dedup();
+    }
+    complaints
+}
+
+pub(super) fn compare_chains(site: &mut Site) {
+    for number in &site.members {
+        site.witness.compare(site.machines.get_mut(number).unwrap());
+    }
+}
+
+/// Asks each running member once. Fails with what is still missing.
+fn look(site: &mut Site) -> Result<Complaints, String> {
+    let (mut complaints, mut missing) = (Complaints::new(), Vec::new());
+    let may_settle = site.last_start.elapsed() < SETTLING && site.running().len() >= quorum(&site.members);
+    for number in site.members.clone() {
+        let machine = site.machines.get_mut(&number).unwrap();
+        if let Some(complaint) = complaint(machine) {
+            complaints.insert(number, complaint);
+        } else if machine.is_running() {
+            match site.witness.write_through(machine).and_then(|()| votes(machine)) {
+                Ok(()) => (machine.doubt, machine.has_old_keys) = (Doubt::None, false),
+                Err(fault) => missing.push(format!("{}: {fault}", machine.name)),
+            }
+        }
+    }
+    let has_sound_quorum = site.sound().len() >= quorum(&site.members);
+    for (number, complaint) in &complaints {
+        let machine = &site.machines[number];
+        let is_excused = !site.must_commit() || has_sound_quorum && machine.doubt == Doubt::Restored;
+        if !is_excused || may_settle && machine.is_running() {
+            missing.push(format!("{}: {complaint}", machine.name));
+        }
+    }
+    if missing.is_empty() { Ok(complaints) } else { Err(missing.join("\n")) }
+}
+
+/// Why a node is not ready, or why it has ended by itself.
+fn complaint(machine: &mut Machine) -> Option<String> {
+    if machine.is_running() {
+        match machine.client.try_get("/readyz") {
+            Ok(answer) if answer.status == 200 => return None,
+            Ok(answer) => {
+                let reason = answer.json()["error"]["message"].as_str().map(str::to_owned);
+                return Some(
+                    reason.unwrap_or_else(|| panic!("{} gives no reason: {answer:?}", machine.name)),
+                );
+            }
+            Err(error) => {
+                machine.stop();
+                assert!(machine.last_words.is_some(), "{}: /readyz: {error}", machine.name);
+            }
+        }
+    }
+    machine.last_words.clone()
+}
+
+fn votes(machine: &Machine) -> Result<(), String> {
+    let status = machine.status();
+    assert!(status["offenders"][0].is_null(), "a validator has signed twice: {status}");
+    if status["duty"] == "votes" { Ok(()) } else { Err(format!("it is ready, but does not vote: {status}")) }
+}

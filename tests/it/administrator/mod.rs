@@ -1,0 +1,63 @@
+//! A careless administrator does to real nodes whatever the manual offers, in any order, while a client writes.
+//!
+//! A [`step`] is data. [`draw`] chooses steps from a seed, [`rules`] leaves out those that the manual forbids, and
+//! [`player`] performs the others on a [`site`] of [`machine`]s. After each step come the [`checks`], and a site that
+//! is in trouble is mended by following the nodes' [`advice`].
+//!
+//! To add a step, add a variant to [`step::Action`], follow the compiler, and give it a chore in [`draw`].
+
+mod advice;
+mod checks;
+mod draw;
+mod machine;
+mod player;
+mod rules;
+mod site;
+mod step;
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use tests::random::Random;
+use tests::workspace;
+
+use player::Player;
+use step::Scenario;
+
+/// After this many random steps a new network begins, so that a failure is short enough to shrink by hand.
+const STEPS_PER_NETWORK: usize = 40;
+
+#[test]
+#[ignore = "needs the LMDB tools"]
+fn stored_scenarios_do_no_harm() {
+    let stored = || workspace::root().join("tests/vectors/administrator.txt");
+    let file = std::env::var_os("DGT_ADMIN_SCENARIOS").map_or_else(stored, PathBuf::from);
+    let scenarios = Scenario::parse_all(&std::fs::read_to_string(&file).unwrap());
+    assert!(!scenarios.is_empty(), "no scenario in {}", file.display());
+    for Scenario { founders, steps } in scenarios {
+        let mut player = Player::found(founders);
+        for step in steps {
+            player.play(&step).unwrap_or_else(|rule| panic!("`{step}` is not allowed here: {rule}"));
+        }
+        player.finish();
+    }
+}
+
+#[test]
+#[ignore = "needs the LMDB tools"]
+fn random_steps_do_no_harm() {
+    let seconds = std::env::var("DGT_ADMIN_SECONDS").map_or(8, |text| text.parse().unwrap());
+    let end = Instant::now() + Duration::from_secs(seconds);
+    let mut seeds = Random::from_env();
+    while Instant::now() < end {
+        let mut random = seeds.fork();
+        let mut player = Player::found(draw::founders(&mut random));
+        while player.played() < STEPS_PER_NETWORK && Instant::now() < end {
+            for step in draw::chore(&mut random, player.site()) {
+                // The rest of a chore makes sense without a forbidden step, too.
+                let _ = player.play(&step);
+            }
+        }
+        player.finish();
+    }
+}

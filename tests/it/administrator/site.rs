@@ -1,0 +1,240 @@
+//! All machines of a network, what the administrator has saved, and the procedures that take several machines.
+
+use std::collections::BTreeMap;
+use std::time::Instant;
+
+use tests::client::Client;
+use tests::node::Home;
+use tests::testnet::{free_ports, wait};
+
+use super::checks::Witness;
+use super::machine::{Doubt, Machine, PORTS};
+use super::step::{Nodes, Number, Way};
+
+pub(super) struct Site {
+    /// Also those that have left: a rollback may need them again.
+    pub(super) machines: BTreeMap<Number, Machine>,
+    root: Home,
+    pub(super) members: Nodes,
+    pub(super) witness: Witness,
+    /// Oldest first.
+    pub(super) copies: Vec<Saved>,
+    pub(super) landmarks: Vec<Landmark>,
+    /// The text of the network file, which grows with each rollback.
+    pub(super) network_file: String,
+    pub(super) last_start: Instant,
+}
+
+/// A copy of some nodes' data or keys.
+#[derive(Clone)]
+pub(super) struct Saved {
+    pub(super) name: String,
+    pub(super) nodes: Nodes,
+    /// `None` for keys.
+    pub(super) way: Option<Way>,
+    pub(super) network_file: String,
+    /// The network's newest block at that time, if the copy has that block and all members.
+    pub(super) whole_up_to: Option<u64>,
+}
+
+/// A block at which no change of the committee was under way.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) struct Landmark {
+    pub(super) height: u64,
+    pub(super) members: Nodes,
+}
+
+pub(super) fn quorum(members: &Nodes) -> usize {
+    members.len() * 2 / 3 + 1
+}
+
+impl Site {
+    pub(super) fn create(founders: Number) -> Self {
+        let root = Home::new();
+        let base = free_ports((founders * PORTS).into());
+        let create = format!("testnet create --out net --clusters 1 --nodes {founders} --port-base {base}");
+        root.dgt(create.split(' ')).ok();
+        let machine = |number| (number, Machine::new(&root, number, true, base + (number - 1) * PORTS));
+        let members: Nodes = (1..=founders).collect();
+        Self {
+            machines: (1..=founders).map(machine).collect(),
+            network_file: std::fs::read_to_string(root.scratch("net/network.toml")).unwrap(),
+            root,
+            landmarks: vec![Landmark { height: 0, members: members.clone() }],
+            members,
+            witness: Witness::default(),
+            copies: Vec::new(),
+            last_start: Instant::now(),
+        }
+    }
+
+    pub(super) fn machine(&mut self, number: Number) -> &mut Machine {
+        self.machines.get_mut(&number).unwrap()
+    }
+
+    pub(super) fn each(&mut self, nodes: &Nodes, mut act: impl FnMut(&mut Machine)) {
+        nodes.iter().for_each(|number| act(self.machine(*number)));
+    }
+
+    pub(super) fn members_that(&self, is_so: impl Fn(&Machine) -> bool) -> Nodes {
+        self.members.iter().copied().filter(|number| is_so(&self.machines[number])).collect()
+    }
+
+    pub(super) fn running(&self) -> Nodes {
+        self.members_that(Machine::is_running)
+    }
+
+    /// The running members whose votes nobody can doubt.
+    pub(super) fn sound(&self) -> Nodes {
+        self.members_that(|machine| machine.is_running() && machine.doubt == Doubt::None)
+    }
+
+    /// The members that have the newest block.
+    pub(super) fn keepers(&self) -> Nodes {
+        self.members_that(|machine| machine.height == Some(self.witness.height()))
+    }
+
+    /// A running member that has the newest block.
+    pub(super) fn source(&self) -> Option<Client> {
+        (&self.keepers() & &self.running()).first().map(|number| self.machines[number].client.clone())
+    }
+
+    pub(super) fn copy(&self, name: &str, is_of_keys: bool) -> Option<&Saved> {
+        self.copies.iter().find(|copy| copy.name == name && copy.way.is_none() == is_of_keys)
+    }
+
+    /// Whether the manual promises that the network commits without anybody's help.
+    pub(super) fn must_commit(&self) -> bool {
+        self.sound().len() >= quorum(&self.members)
+            || self.members_that(|machine| machine.is_running() && machine.doubt <= Doubt::Moved)
+                == self.members
+    }
+
+    /// Whether a node may take itself for the whole committee, unless a running peer tells it otherwise.
+    pub(super) fn needs_a_sign(&self, number: Number) -> bool {
+        let was_alone = self.landmarks.iter().any(|landmark| landmark.members == [number].into());
+        let is_behind = !self.keepers().contains(&number);
+        was_alone && is_behind && self.members.len() > 1 && self.machines[&number].has_old_keys
+    }
+
+    /// Starts nodes at the same time.
+    pub(super) fn start(&mut self, nodes: &Nodes) {
+        // A node with saved keys and nothing else needs the flag, unless the others can do without it.
+        let is_needed = self.sound().len() < quorum(&self.members);
+        let mut starting = Vec::new();
+        self.each(nodes, |machine| {
+            if is_needed && machine.has_old_keys && machine.is_empty() {
+                machine.declare_restored();
+            }
+            starting.push(machine.spawn());
+        });
+        nodes.iter().zip(starting).for_each(|(number, process)| self.machine(*number).await_start(process));
+        self.last_start = Instant::now();
+    }
+
+    pub(super) fn note_copy(&mut self, name: &str, way: Option<Way>, nodes: &Nodes) {
+        let is_whole = *nodes == self.members && self.members_that(|it| it.height.is_some()) == self.members;
+        self.copies.push(Saved {
+            name: name.to_owned(),
+            nodes: nodes.clone(),
+            way,
+            network_file: self.network_file.clone(),
+            whole_up_to: is_whole.then(|| self.witness.height()),
+        });
+    }
+
+    pub(super) fn restore(&mut self, name: &str, nodes: &Nodes) {
+        let copy = self.copy(name, false).unwrap().clone();
+        self.each(nodes, |machine| {
+            machine.restore(name, copy.way.unwrap());
+            machine.doubt = Doubt::Restored;
+        });
+        if *nodes == self.members {
+            self.go_back(copy.whole_up_to.unwrap());
+            // Later copies have blocks that no longer count, under the same network id.
+            let at = self.copies.iter().rposition(|other| other.name == name).unwrap();
+            self.copies.truncate(at + 1);
+        }
+    }
+
+    /// Rolls the stopped members of that time back. Those that lack the block begin again with an empty folder.
+    pub(super) fn roll_back(&mut self, to: &Landmark) {
+        let (able, others) = (self.able_to_roll_back(to), &to.members);
+        let network = genesis::NetworkFile::parse(&self.network_file).unwrap().lineage().current();
+        let (height, block) = (to.height, self.witness.block(to.height));
+        let rollback = format!("rollback --to-height {height} --to-block {block} --from-network {network}");
+        let mut network_file = String::new();
+        self.each(&able, |machine| {
+            machine.dgt_at_home(&rollback).ok();
+            machine.forget_data();
+            machine.doubt = Doubt::None;
+            network_file = std::fs::read_to_string(machine.path("etc/network.toml")).unwrap();
+        });
+        self.each(&(others - &able), |machine| {
+            machine.empty();
+            machine.doubt = Doubt::Restored;
+            std::fs::write(machine.path("etc/network.toml"), &network_file).unwrap();
+        });
+        self.each(&to.members, |machine| {
+            machine.put_vote_keys_back();
+            machine.has_old_keys = false;
+            machine.flags.clear();
+        });
+        (self.members, self.network_file) = (to.members.clone(), network_file);
+        self.go_back(height);
+    }
+
+    pub(super) fn able_to_roll_back(&self, to: &Landmark) -> Nodes {
+        to.members.iter().copied().filter(|number| self.machines[number].height >= Some(to.height)).collect()
+    }
+
+    fn go_back(&mut self, height: u64) {
+        self.witness.go_back(height);
+        self.landmarks.retain(|landmark| landmark.height <= height);
+        self.machines.values_mut().for_each(|machine| machine.height = None);
+    }
+
+    pub(super) fn add(&mut self, nodes: &Nodes) {
+        let source = self.source().unwrap();
+        let mut change = "change".to_owned();
+        for &number in nodes {
+            let mut machine = Machine::new(&self.root, number, false, free_ports(PORTS.into()));
+            machine.join(&source);
+            change += &format!(" {}", machine.path("change.json").display());
+            self.machines.insert(number, machine);
+        }
+        self.start(nodes);
+        let next = &self.members | nodes;
+        if self.members.len() < quorum(&next) {
+            change += " --force";
+        }
+        self.change(&change, next);
+    }
+
+    pub(super) fn remove(&mut self, number: Number) {
+        let change = format!("remove {}", self.machines[&number].name);
+        self.change(&change, &self.members - &[number].into());
+        let machine = self.machine(number);
+        if machine.is_running() {
+            wait(&format!("{} may be switched off", machine.name), || match machine.status() {
+                status if status["leaving"]["stage"] == "done" => Ok(()),
+                status => Err(status.to_string()),
+            });
+        }
+        machine.stop();
+    }
+
+    /// Proposes a change of the committee, and waits until it has taken effect.
+    fn change(&mut self, change: &str, next: Nodes) {
+        let propose =
+            format!("topology {change} --key net/keys/admin.priv --url {}", self.source().unwrap().url());
+        self.root.dgt(propose.split(' ')).ok();
+        self.members = next;
+        for number in self.running() {
+            wait(&format!("node {number} is in the next epoch"), || match self.machines[&number].status() {
+                status if status["validators"] == self.members.len() && status["duty"] == "votes" => Ok(()),
+                status => Err(status.to_string()),
+            });
+        }
+    }
+}
