@@ -57,14 +57,15 @@ impl Readiness {
         }
         match &term.activity {
             Activity::Votes { engine, .. } => {
-                let shortage = Turnout::of(&term.committee, engine, links).shortage();
+                let turnout = Turnout::of(&term.committee, engine, links);
+                let shortage = turnout.shortage();
                 let Some(own) = engine.why_not_voting() else {
                     return shortage.map_or(Ok(WriteTarget::Pool), Err);
                 };
                 // Do not advise a rollback in a single-node network, since there are no peers to agree on one.
                 let others = shortage.filter(|it| it.kind == ObstacleKind::TooFewVote && has_peers(term));
                 let others = others.map(|it| format!(". {}", it.detail)).unwrap_or_default();
-                Err(ObstacleKind::NotVoting.because(format!("{own}{others}")))
+                Err(ObstacleKind::NotVoting.because(format!("{own}{others}{}", turnout.if_left_behind())))
             }
             Activity::Follows { handover, .. }
                 if term.committee.quorum().is_met_by(links.reachable().into_keys())

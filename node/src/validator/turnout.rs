@@ -111,11 +111,24 @@ impl<'a> Turnout<'a> {
         let lacking = lacking.map(|lacking| format!("; {lacking}")).unwrap_or_default();
         format!(
             "{} of {} validators are heard, but {needed} must vote (the quorum{lacking}): writes are refused until \
-             {until}; reads continue{}",
+             {until}; reads continue{}{}",
             heard.len(),
             self.validators.len(),
             self.missing(),
+            self.if_left_behind(),
         )
+    }
+
+    /// A sentence to append to a message if this node's committee may be a past one. The validators that joined later
+    /// are strangers to this node, so they cannot tell it.
+    pub(super) fn if_left_behind(&self) -> &'static str {
+        match self.is_quorum_heard() || self.voting().count() > 1 {
+            true => "",
+            false => {
+                ". If the committee has changed since this node's newest block, stop the node and run `dgt join` with \
+                 the URL of a running validator"
+            }
+        }
     }
 
     /// Sentences to append to a message, which name the validators that are not heard.
