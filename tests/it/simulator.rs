@@ -199,11 +199,12 @@ fn stored_scenarios_pass() {
     }
 }
 
-/// Any further message changes the course of a run, so this test tries the scenario with several seeds.
+/// Any further message changes the course of a run, so this test tries the scenario with further seeds if its own fails.
 #[test]
 fn a_stored_scenario_reaches_a_rare_event() {
     let stored: Scenario = STORED.lines().nth(RARE_LINE - 1).unwrap().parse().unwrap();
-    let mut outcomes = (0..200).map(|seed| run(&Scenario { seed, ..stored.clone() }, Verbosity::Figures));
+    let mut outcomes =
+        (stored.seed..).take(2_000).map(|seed| run(&Scenario { seed, ..stored.clone() }, Verbosity::Figures));
     let outcome = outcomes.find(|outcome| outcome.counters.contains_key(RARE)).expect(RARE);
     assert!(outcome.violation.is_none(), "seed {}: {:?}", outcome.seed, outcome.violation);
 }

@@ -40,15 +40,18 @@ pub struct Portion {
 /// every voter must fetch them.
 #[derive(Debug, Default)]
 pub struct Filling {
+    has_begun: bool,
     bytes: usize,
 }
 
 impl Filling {
-    /// Whether to take the next batch of a portion. The first batch of a block is always taken.
-    pub fn takes(&self, batch: &Batch, portion: Portion, elapsed_ms: u64) -> bool {
-        self.bytes == 0 || self.bytes + batch.encoded_len() <= portion.bytes && elapsed_ms < portion.until_ms
+    /// Whether to try the next batch of a portion. The first batch of a block is always tried.
+    pub fn takes(&mut self, batch: &Batch, portion: Portion, elapsed_ms: u64) -> bool {
+        let is_in_time = !std::mem::replace(&mut self.has_begun, true) || elapsed_ms < portion.until_ms;
+        is_in_time && (self.bytes == 0 || self.bytes + batch.encoded_len() <= portion.bytes)
     }
 
+    /// Notes that the block names a batch that was tried.
     pub fn add(&mut self, batch: &Batch) {
         self.bytes += batch.encoded_len();
     }

@@ -16,6 +16,12 @@ const STRING_BYTES: usize = 32;
 /// The memory that the pool needs to watch one dependency.
 const WATCH_BYTES: usize = 256;
 
+/// A batch counts as at most this large, so that a single one cannot close a queue.
+const LARGEST_CLAIM_BYTES: usize = limits::BLOCK_BYTES / 2 * 3;
+/// How long a batch keeps its room in the main queue if it has to wait and its side queue is full, in milliseconds. A
+/// client's pipeline may be longer than its share there, and all of it waits while its first batch is left behind.
+const GRACE_MS: u64 = 60_000;
+
 /// Numbers batches in order of arrival.
 pub(super) type Ticket = u64;
 
@@ -61,7 +67,8 @@ impl Needs {
         Ok(Self {
             home: if governor.is_some() { PoolQueue::Governance } else { PoolQueue::Main },
             signer: governor.unwrap_or(batch.signer),
-            bytes: batch.encoded_len() + strings * STRING_BYTES + open.len() * WATCH_BYTES,
+            bytes: LARGEST_CLAIM_BYTES
+                .min(batch.encoded_len() + strings * STRING_BYTES + open.len() * WATCH_BYTES),
             open,
             is_hopeless,
         })
@@ -73,7 +80,11 @@ pub(super) struct Pooled {
     pub(super) source: BatchSource,
     pub(super) claim: RoomClaim,
     needs: Needs,
-    /// The open dependencies that no batch of the main or governance queue provides.
+    /// Whether the batch can run from the main or governance queue. Then so can those that depend on it.
+    is_provider: bool,
+    /// Until when the batch may wait outside its side queue.
+    grace_ms: Option<u64>,
+    /// The open dependencies that no provider has.
     missing: BTreeSet<TransactionId>,
     /// Whether a leader found a dependency missing. From then on, only its commit counts.
     is_deferred: bool,
@@ -87,6 +98,17 @@ pub(super) struct Pooled {
     retry_ms: Option<u64>,
     /// The batch's place in line while it is a candidate.
     place: Option<Ticket>,
+}
+
+impl Pooled {
+    /// The queue that fits the batch's state.
+    fn proper_queue(&self) -> PoolQueue {
+        match (self.failures, self.missing.is_empty()) {
+            (0, true) => self.needs.home,
+            (0, false) => PoolQueue::Dependencies,
+            _ => PoolQueue::Failed,
+        }
+    }
 }
 
 /// A batch that may go into a block.
@@ -108,13 +130,14 @@ pub(super) struct PoolQueues {
     pub(super) next_ticket: Ticket,
     /// The encoded size of all batches.
     pub(super) bytes: usize,
-    /// How many batches of the main and governance queues contain each transaction.
+    /// How many providers contain each transaction.
     provided: HashMap<TransactionId, usize>,
     /// The batches that have each open dependency.
     dependents: HashMap<TransactionId, BTreeSet<Ticket>>,
     /// The batches of side queues whose time is not up yet.
     aside: BTreeSet<Ticket>,
     retries: BTreeSet<(u64, Ticket)>,
+    graces: BTreeSet<(u64, Ticket)>,
     /// The batches whose state has changed, and which [`Self::settle`] has yet to look at.
     unsettled: VecDeque<Ticket>,
     dropped: VecDeque<(BatchId, String)>,
@@ -134,6 +157,7 @@ impl PoolQueues {
             dependents: HashMap::new(),
             aside: BTreeSet::new(),
             retries: BTreeSet::new(),
+            graces: BTreeSet::new(),
             unsettled: VecDeque::new(),
             dropped: VecDeque::new(),
         }
@@ -185,6 +209,8 @@ impl PoolQueues {
             source,
             claim,
             missing: needs.open.iter().filter(|id| !self.provided.contains_key(id)).copied().collect(),
+            is_provider: false,
+            grace_ms: None,
             is_deferred: false,
             waited_enough: needs.is_hopeless,
             needs,
@@ -204,6 +230,7 @@ impl PoolQueues {
         let Some(pooled) = self.batches.remove(&ticket) else { return };
         self.bytes -= pooled.batch.encoded_len();
         self.retries.remove(&(pooled.retry_ms.unwrap_or_default(), ticket));
+        self.graces.remove(&(pooled.grace_ms.unwrap_or_default(), ticket));
         for dependency in &pooled.needs.open {
             let Some(tickets) = self.dependents.get_mut(dependency) else { continue };
             tickets.remove(&ticket);
@@ -253,6 +280,10 @@ impl PoolQueues {
             self.unsettled.push_back(ticket);
             has_changed = true;
         }
+        while let Some(&(_, ticket)) = self.graces.first().filter(|(due_ms, _)| *due_ms <= self.now_ms) {
+            self.graces.pop_first();
+            self.unsettled.push_back(ticket);
+        }
         while let Some(&ticket) = self.aside.first()
             && let Some(pooled) = self.batches.get_mut(&ticket)
             && pooled.arrived_ms.saturating_add(limits::DEPENDENCY_WAIT_MS) <= self.now_ms
@@ -273,31 +304,48 @@ impl PoolQueues {
 
     /// Moves each batch whose state has changed into its queue. That may change the state of its dependents.
     pub(super) fn settle(&mut self) {
+        // First all batches that stop running, then all that start. Neither makes a batch do the opposite, so this
+        // ends. In any other order, batches that depend on each other in a ring could wake each other for ever.
+        let mut rising = VecDeque::new();
         while let Some(ticket) = self.unsettled.pop_front() {
-            let Some(pooled) = self.batches.get(&ticket) else { continue };
-            let queue = match (pooled.failures, pooled.missing.is_empty()) {
-                (0, true) => pooled.needs.home,
-                (0, false) => PoolQueue::Dependencies,
-                _ => PoolQueue::Failed,
-            };
-            let claim = RoomClaim { queue, ..pooled.claim };
-            let id = pooled.batch.id;
-            if queue == pooled.claim.queue {
-                self.line_up(ticket);
-                continue;
+            match self.batches.get(&ticket).map(Pooled::proper_queue) {
+                Some(queue) if queue.is_side() => self.transfer(ticket),
+                _ => rising.push_back(ticket),
             }
-            match self.room.take(claim, pooled.source) {
-                Ok(()) => {
-                    self.leave(ticket);
-                    self.batches.entry(ticket).and_modify(|pooled| {
-                        pooled.claim = claim;
-                        pooled.waited_enough = pooled.needs.is_hopeless;
-                    });
-                    self.enter(ticket);
+        }
+        self.unsettled = rising;
+        while let Some(ticket) = self.unsettled.pop_front() {
+            self.transfer(ticket);
+        }
+    }
+
+    fn transfer(&mut self, ticket: Ticket) {
+        let now_ms = self.now_ms;
+        let Some(pooled) = self.batches.get_mut(&ticket) else { return };
+        let claim = RoomClaim { queue: pooled.proper_queue(), ..pooled.claim };
+        if claim.queue == pooled.claim.queue {
+            return self.enter(ticket);
+        }
+        match self.room.take(claim, pooled.source) {
+            Ok(()) => {
+                self.leave(ticket);
+                self.batches.entry(ticket).and_modify(|pooled| {
+                    pooled.claim = claim;
+                    pooled.waited_enough = pooled.needs.is_hopeless;
+                });
+                self.enter(ticket);
+            }
+            // The batch can run. It does so from its side queue.
+            Err(_) if !claim.queue.is_side() => self.line_up(ticket),
+            Err(full) => {
+                let grace_ms = *pooled.grace_ms.get_or_insert(now_ms.saturating_add(GRACE_MS));
+                if grace_ms <= now_ms {
+                    let id = pooled.batch.id;
+                    return self.discard(id, &full.to_string());
                 }
-                Err(full) if queue.is_side() => self.discard(id, &full.to_string()),
-                // The batch can run. It does so from its side queue.
-                Err(_) => self.line_up(ticket),
+                self.graces.insert((grace_ms, ticket));
+                self.provide(ticket, false);
+                self.line_up(ticket);
             }
         }
     }
@@ -332,20 +380,17 @@ impl PoolQueues {
         self.dropped.push_back((id, format!("This node dropped the batch: {cause}")));
     }
 
-    /// Enters a batch into the queue of its claim.
+    /// Enters a batch into the queue of its claim, unless it is there already.
     fn enter(&mut self, ticket: Ticket) {
         self.line_up(ticket);
-        let Some(pooled) = self.batches.get(&ticket) else { return };
-        if pooled.claim.queue.is_side() {
-            self.aside.insert(ticket);
-            return;
+        let Some(pooled) = self.batches.get_mut(&ticket) else { return };
+        if let Some(grace_ms) = pooled.grace_ms.take() {
+            self.graces.remove(&(grace_ms, ticket));
         }
-        for transaction in &pooled.batch.share().transactions {
-            let providers = self.provided.entry(transaction.id).or_default();
-            *providers += 1;
-            if *providers == 1 {
-                self.tell_dependents(&transaction.id, |missing| missing.remove(&transaction.id));
-            }
+        if !pooled.claim.queue.is_side() {
+            self.provide(ticket, true);
+        } else if !pooled.waited_enough || pooled.claim.queue != PoolQueue::Dependencies {
+            self.aside.insert(ticket);
         }
     }
 
@@ -356,14 +401,26 @@ impl PoolQueues {
         if let Some(place) = pooled.place.take() {
             self.lines.entry(pooled.claim.queue).or_default().remove(&place);
         }
-        if pooled.claim.queue.is_side() {
-            self.aside.remove(&ticket);
+        self.aside.remove(&ticket);
+        self.provide(ticket, false);
+    }
+
+    /// Sets whether a batch is a provider, and tells the batches that depend on it.
+    fn provide(&mut self, ticket: Ticket, is_provider: bool) {
+        let Some(pooled) = self.batches.get_mut(&ticket).filter(|it| it.is_provider != is_provider) else {
             return;
-        }
-        for transaction in &pooled.batch.share().transactions {
-            match self.provided.remove(&transaction.id) {
-                Some(providers @ 2..) => _ = self.provided.insert(transaction.id, providers - 1),
-                _ => self.tell_dependents(&transaction.id, |missing| missing.insert(transaction.id)),
+        };
+        pooled.is_provider = is_provider;
+        for id in pooled.batch.share().transactions.iter().map(|transaction| transaction.id) {
+            let before = self.provided.remove(&id).unwrap_or(0);
+            let after = if is_provider { before + 1 } else { before.saturating_sub(1) };
+            if after > 0 {
+                self.provided.insert(id, after);
+            }
+            match (before, after) {
+                (0, _) => self.tell_dependents(&id, |missing| missing.remove(&id)),
+                (_, 0) => self.tell_dependents(&id, |missing| missing.insert(id)),
+                _ => {}
             }
         }
     }

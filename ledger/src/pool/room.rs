@@ -123,7 +123,9 @@ impl Room {
             return Err(PoolFull::Queue(queue));
         }
         let of_signer = self.signers.entry((queue, signer)).or_default();
-        if !of_signer.is_below(left) {
+        if of_signer.batches > 0
+            && (of_signer.batches >= left.batches || of_signer.bytes + claim.bytes > left.bytes)
+        {
             return Err(PoolFull::Share { queue, signer });
         }
         *of_signer = of_signer.plus(claim.size());

@@ -3,7 +3,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
-use ledger_types::{Batch, BatchId, PublicKey, TransactionId, Verified, limits};
+use ledger_types::block::RejectionReason;
+use ledger_types::hash::sha256;
+use ledger_types::{Batch, BatchId, Block, Entry, PublicKey, Rejection, TransactionId, Verified, limits};
 
 use super::{
     AdmitError, Assembler, BatchSource, Gathered, KnownChain, LeaderTurn, NamedBatch, Pool, PoolFull,
@@ -294,11 +296,113 @@ fn a_batch_that_must_move_to_a_full_queue_is_dropped_with_the_reason() {
     let chain: Vec<Verified<Batch>> = (1..=30).map(|number| after(number, &root)).collect();
     site.post(&[&root].into_iter().chain(&chain).collect::<Vec<_>>(), 0);
     site.commit(&[&root]);
+    assert_eq!((site.main(59_999), site.pool.size().0), (vec![], 30));
+    site.pool.expire(60_000);
     assert_eq!((site.pool.size().0, site.pool.held(PoolQueue::Main)), (20, PoolSize::default()));
     let reason = site.pool.reason(&chain[29].id).unwrap();
     assert!(
         reason.starts_with("This node dropped the batch: the signer") && !site.pool.contains(&chain[29].id)
     );
+}
+
+#[test]
+fn a_long_pipeline_survives_a_failure_of_its_first_batch() {
+    let site = Site::new();
+    let chain: Vec<Verified<Batch>> =
+        std::iter::successors(Some(put(0, b"x")), |last| Some(after(1, last))).take(40).collect();
+    site.post(&chain.iter().collect::<Vec<_>>(), 0);
+    site.pool.blame(&[(chain[0].id, 200)], 4, 0);
+    assert_eq!(site.draw(1_000), (vec![chain[0].id], vec![]));
+    site.commit(&[&chain[0]]);
+    assert_eq!(site.main(100_000), chain[1..].iter().map(|batch| batch.id).collect::<Vec<_>>());
+}
+
+#[test]
+fn one_batch_with_countless_inputs_closes_no_queue() {
+    let site = Site::new();
+    let bloated = |number| {
+        let mut batch = orphan(number).into_inner();
+        batch.transactions[0].header.inputs = vec![String::new(); 1_100_000];
+        by(1, Verified::of_final_block(batch))
+    };
+    assert_eq!(site.fill(BatchSource::Peer, bloated).0, 1);
+    site.offer(&[&by(2, orphan(10)), &by(2, orphan(11))], BatchSource::Peer, 0).unwrap();
+}
+
+/// A batch with made-up transactions, each with its number and those of its dependencies.
+fn linked(template: &Batch, number: u8, transactions: &[(u8, Vec<u8>)]) -> Verified<Batch> {
+    let transaction = |(number, dependencies): &(u8, Vec<u8>)| {
+        let mut transaction = template.transactions[0].clone();
+        transaction.id = TransactionId([*number; 64]);
+        transaction.header.dependencies =
+            dependencies.iter().map(|it| TransactionId([*it; 64]).to_string()).collect();
+        transaction
+    };
+    let transactions = transactions.iter().map(transaction).collect();
+    Verified::of_final_block(Batch { id: BatchId([number; 64]), transactions, ..template.clone() })
+}
+
+/// Decides batches without executing them.
+fn decide(site: &Site, accepted: &[&Verified<Batch>], rejected: &[&Verified<Batch>]) {
+    let header = site.ledger.reader().header(0).unwrap().unwrap();
+    let rejection = |batch: &&Verified<Batch>| {
+        let (transaction, reason) = (TransactionId::ZERO, RejectionReason::Family);
+        Entry::Rejection(Rejection { batch: batch.id, transaction, reason, message: String::new() })
+    };
+    let entries =
+        accepted.iter().map(|batch| Entry::Batch(batch.share())).chain(rejected.iter().map(rejection));
+    site.pool.remove_decided(&Block { header, entries: entries.collect() });
+}
+
+#[test]
+fn batches_that_depend_on_each_other_in_a_ring_come_to_rest() {
+    let site = Site::new();
+    let template = put(0, b"x");
+    let root = linked(&template, 1, &[(30, vec![])]);
+    let a = linked(&template, 2, &[(10, vec![30])]);
+    let b = linked(&template, 3, &[(20, vec![10, 40])]);
+    let c = linked(&template, 4, &[(30, vec![]), (31, vec![20])]);
+    site.post(&[&root, &a, &b, &c], 0);
+    decide(&site, &[&linked(&template, 5, &[(40, vec![])])], &[&root]);
+    assert_eq!((site.main(0), site.pool.held(PoolQueue::Dependencies).batches), (vec![], 3));
+}
+
+#[test]
+fn random_webs_of_dependencies_leave_nothing_behind() {
+    let template = put(0, b"x");
+    let mut site = Site::new();
+    for seed in 0..200u64 {
+        site.pool = Pool::with_budget(PoolSize { batches: 24, ..PoolSize::BUDGET });
+        let mut draws = 0u64;
+        let mut below = |end: u8| {
+            draws += 1;
+            sha256(&[&seed.to_be_bytes(), &draws.to_be_bytes()]).0[0] % end
+        };
+        let mut transaction = |_| (below(10), (0..below(3)).map(|_| below(10)).collect());
+        let web: Vec<Verified<Batch>> =
+            (0..16).map(|number| linked(&template, number, &[0, 1].map(&mut transaction))).collect();
+        for now_ms in (0..80).map(|step| step * 30_000) {
+            let [one, other] = [below(16), below(16)].map(|index| &web[usize::from(index)]);
+            match below(8) {
+                0 => decide(&site, &[one], &[other]),
+                1 => site.pool.defer(&[one.id]),
+                2 => site.pool.blame(&[(one.id, 200)], 1, now_ms),
+                _ => {
+                    _ = site.pool.admit(vec![one.clone(), other.clone()], BatchSource::Client, &site, now_ms)
+                }
+            }
+            let (side, main) = site.draw(now_ms);
+            assert!(side.iter().chain(&main).all(|id| site.pool.contains(id)), "seed {seed}");
+            let held = [PoolQueue::Main, PoolQueue::Dependencies, PoolQueue::Failed]
+                .map(|it| site.pool.held(it).batches);
+            assert_eq!(held.iter().sum::<usize>(), site.pool.size().0, "seed {seed}");
+        }
+        decide(&site, &[], &web.iter().collect::<Vec<_>>());
+        assert_eq!((site.pool.size(), site.pool.pending_since_ms()), ((0, 0), None), "seed {seed}");
+        let waiting = linked(&template, 99, &[(99, vec![below(10)])]);
+        site.post(&[&waiting], 0);
+        assert_eq!(site.main(0), [], "seed {seed}: a transaction is still counted as provided");
+    }
 }
 
 #[test]
@@ -352,6 +456,10 @@ fn so_does_the_signer_of_a_batch_that_took_all_the_time_of_a_block() {
     site.post(&[&slow, &other], 0);
     site.pool.note_times(&[(slow.id, BUILD_MS + 1), (other.id, BUILD_MS)], 4, 0);
     assert_eq!(site.draw(0), (vec![], vec![other.id]));
+    let vote = by(ADMIN, put(3, b"x"));
+    site.post(&[&vote], 0);
+    site.pool.note_times(&[(vote.id, BUILD_MS + 1)], 4, 0);
+    assert_eq!(site.main(0), [other.id, vote.id], "governance never yields");
 }
 
 #[test]

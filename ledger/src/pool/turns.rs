@@ -65,7 +65,10 @@ impl Turns {
 
     /// The candidates of the governance and main queues.
     pub(super) fn main<'a>(&self, queues: &'a PoolQueues, limit: usize) -> Vec<&'a Pooled> {
-        let is_trusted = |(_, pooled): &(Ticket, &Pooled)| !self.suspects.contains_key(&pooled.claim.signer);
+        // Governance is always trusted: an admin key may also sign a slow import.
+        let is_trusted = |(_, pooled): &(Ticket, &Pooled)| {
+            pooled.claim.queue == PoolQueue::Governance || !self.suspects.contains_key(&pooled.claim.signer)
+        };
         let all = || line(queues, PoolQueue::Governance).chain(line(queues, PoolQueue::Main));
         let mut chosen: Vec<(Ticket, &Pooled)> = all().filter(is_trusted).collect();
         if chosen.is_empty() {

@@ -14,7 +14,7 @@ pub(super) const SIGNER_BYTES: usize = 4 << 20;
 
 pub(super) struct Backpressure {
     all: Arc<Semaphore>,
-    signers: Mutex<HashMap<PublicKey, Weak<Semaphore>>>,
+    signers: Mutex<HashMap<Option<PublicKey>, Weak<Semaphore>>>,
 }
 
 /// The room of one submission, until this is dropped.
@@ -27,16 +27,16 @@ impl Backpressure {
         Self { all: Arc::new(Semaphore::new(TAKEN_BYTES)), signers: Mutex::default() }
     }
 
-    /// Waits for room. A submission that is larger than a limit takes all of it. The signer is not verified yet, but a
-    /// submission in another's name holds its room only until its first signature is checked.
-    pub(super) async fn take(&self, signer: PublicKey, bytes: usize) -> Option<TakenRoom> {
+    /// Waits for room. A submission that is larger than a limit takes all of it. Submissions without a `signer`
+    /// share the room of one.
+    pub(super) async fn take(&self, signer: Option<PublicKey>, bytes: usize) -> Option<TakenRoom> {
         let permits = |limit: usize| u32::try_from(bytes.min(limit)).ok();
         let own = self.of(signer).acquire_many_owned(permits(SIGNER_BYTES)?).await.ok()?;
         let all = self.all.clone().acquire_many_owned(permits(TAKEN_BYTES)?).await.ok()?;
         Some(TakenRoom { _permits: [own, all] })
     }
 
-    fn of(&self, signer: PublicKey) -> Arc<Semaphore> {
+    fn of(&self, signer: Option<PublicKey>) -> Arc<Semaphore> {
         let mut signers = self.signers.lock();
         if let Some(known) = signers.get(&signer).and_then(Weak::upgrade) {
             return known;

@@ -13,7 +13,7 @@ use api::{BatchIntake, IntakeError, Pipeline, Stage, Submission};
 use ledger::pool::KnownChain as _;
 use ledger::reader::IdPrefix;
 use ledger::{AdmitError, BatchSource};
-use ledger_types::{Batch, BatchError, BatchId, Verified};
+use ledger_types::{Batch, BatchError, BatchId, PublicKey, Verified};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 use tokio::task::spawn_blocking;
@@ -123,12 +123,21 @@ impl ClientIntake {
         let batches = self.screen(batches).await?;
         let sizes: Vec<usize> = batches.iter().map(Batch::encoded_len).collect();
         let bytes = sizes.iter().map(|bytes| bytes + BATCH_BYTES).sum();
-        let Some(first) = batches.first() else { return Ok(()) };
         // If a client disconnects while waiting for room, its batches are simply dropped.
-        let room = self.room.take(first.signer, bytes).await.ok_or_else(stops)?;
+        let room = self.room.take(self.payer(&batches), bytes).await.ok_or_else(stops)?;
         let (answer, answered) = oneshot::channel();
         self.batches.put(batches, &sizes, answer, room);
         answered.await.unwrap_or_else(|_| Err(stops()))
+    }
+
+    /// The signer whose room a list takes until it is verified. Nobody can occupy another's room for long: a forged
+    /// first batch ends the list at once, and anybody can copy only those batches that this node already knows.
+    fn payer(&self, batches: &[Batch]) -> Option<PublicKey> {
+        let first = batches.first()?;
+        let is_own = batches.iter().all(|batch| batch.signer == first.signer)
+            && !self.admission.pool.contains(&first.id)
+            && self.admission.has_batch(&first.id).is_ok_and(|is_committed| !is_committed);
+        is_own.then_some(first.signer)
     }
 
     /// Refuses what the pool would not take, before it costs verification or delays that of other batches.

@@ -58,8 +58,8 @@ fn a_pool_at_its_byte_limit_refuses_batches() {
         });
         sign_batch(&bob, &payloads.collect::<Vec<_>>())
     };
-    // The third batch takes the signer beyond its quarter of the budget.
-    let most = 3;
+    // A third batch would take the signer beyond its quarter of the budget.
+    let most = 2;
     for number in 0..most {
         assert_eq!(victim.submit(&[large(number)]).status, 202, "{number}");
     }
