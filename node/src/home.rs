@@ -138,6 +138,11 @@ impl Home {
         self.keys().join("committee-changed")
     }
 
+    /// The file that names the epoch in which this node, as the only validator, was started from files that may be old.
+    pub(crate) fn doubted_epoch_marker(&self) -> PathBuf {
+        self.keys().join("doubted-epoch")
+    }
+
     /// The file that a running node locks to claim its vote key.
     pub(crate) fn vote_lock(&self) -> PathBuf {
         self.keys().join("vote.lock")

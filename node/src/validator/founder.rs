@@ -50,18 +50,25 @@ pub(super) fn examine(
     operator: Operator,
 ) -> Result<Launch> {
     let network_id = role.lineage.current();
+    let epoch = role.epochs.current();
+    let marker = home.doubted_epoch_marker();
+    let was_doubtful = reached::read_marker(&marker, network_id)? == Some(epoch.number);
     let is_doubtful = match vote_history(&role.ledger, home, network_id)? {
+        _ if was_doubtful => true,
         VoteHistory::Complete => operator == Operator::Restored,
         VoteHistory::Blank => !has_original_keys(role, home)?,
         VoteHistory::Doubtful => true,
     };
-    let epoch = role.epochs.current();
     let is_sole = |committee: &Topology| is_alone(committee) && committee.find_by_net_key(&net_key).is_some();
     // A node that joined the network has had `network.join` from its first day. Only for a founder is it a sign.
     let is_founder = role.epochs.get(0)?.topology.find_by_net_key(&net_key).is_some();
     let rejoins = is_doubtful && is_founder && !settings.join.is_empty();
     if !is_doubtful || !is_sole(&epoch.topology) {
         return Ok(Launch { operator, rejoins });
+    }
+    // After this start the vote history looks complete, but a sign may come only with a later one.
+    if !was_doubtful {
+        reached::write_marker(&marker, network_id, epoch.number)?;
     }
     if rejoins || reached::read(home, network_id)? > epoch.number {
         return Ok(Launch { operator: Operator::Restored, rejoins });
@@ -75,7 +82,8 @@ pub(super) fn examine(
     }
     tracing::warn!(
         "this node is the only validator that its files know of, but they may be old copies. If other validators \
-         have joined since they were saved, each write forks the chain: stop this node now and run `dgt join`"
+         have joined since they were saved, each write forks the chain: stop this node now and run `dgt join`. \
+         If none has, remove keys/doubted-epoch to end this warning"
     );
     Ok(Launch { operator, rejoins })
 }

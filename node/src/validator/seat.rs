@@ -85,9 +85,9 @@ impl Restraint {
                  node has the later blocks, run `dgt rollback`"
             ),
             Self::Rejoins => format!(
-                "this node was the only validator in epoch {number}, but it may have been restored, and network.join \
-                 suggests that others have joined, so it is catching up. If none has ever joined, remove network.join \
-                 and start it once with `dgt start --trust-vote-store`"
+                "this node was the only validator in epoch {number}, but it may have been moved or restored, and \
+                 network.join suggests that others have joined since, so it is catching up. If it is still the only \
+                 validator, remove network.join and start it once with `dgt start --trust-vote-store`"
             ),
             Self::Checkpoint { height } => {
                 format!(

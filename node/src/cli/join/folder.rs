@@ -90,9 +90,10 @@ pub(super) fn write(
     // Write the network file first. If this command is interrupted, that file keeps `dgt start` from creating a
     // single-node network.
     write_whole(&home.network_file(), &network.file.to_toml())?;
+    let had_keys = node_keys::read(home, "vote")?.is_some();
     keys.write(home)?;
-    if change.is_none() {
-        // These keys may have had a seat in earlier epochs, too, which the node must not take again.
+    if had_keys {
+        // Whether or not these keys have a seat now, they may have had one earlier, which the node must not take again.
         reached::raise(home, network.file.lineage().current(), network.epoch)?;
     }
     if values != stored {
