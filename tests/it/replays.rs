@@ -127,6 +127,8 @@ fn what_dgt_signs_on_a_trial_copy_is_invalid_on_the_original() {
     let original = Lone::of(&home, home.start());
     tried.iter().for_each(|batch| original.assert_rejects(batch, FOREIGN));
     assert_eq!(tried.len(), 12);
+    let first = ledger_types::Transaction::from_proto(tried[0].transactions[0].clone()).unwrap();
+    assert!(nonce::expiry_ms(&first.header.nonce).is_some_and(|until_ms| until_ms <= now_ms() + 900_000));
 }
 
 #[test]
@@ -157,6 +159,10 @@ fn what_a_rollback_undid_cannot_be_posted_again_even_if_protocol_2_decided_it() 
     assert!(raised.stderr.contains("anybody can post this batch to the original"), "{raised:?}");
     after.node.client().commit(&payment);
     after.node.client().commit(&after.named(&admin, propose("example.motto", "from a library", "")));
+    let until =
+        |until_ms| sign_batch(&admin, &[set("d", 1).with_nonce(nonce::expiring(after.id, until_ms, 1))]);
+    after.assert_rejects(&until(now_ms() - 60_000), "has expired");
+    after.node.client().commit(&until(now_ms() + 60_000));
     let malformed = set("c", 1).with_nonce(format!("dgt-network:{}", after.id.to_string().to_uppercase()));
     after.assert_rejects(&sign_batch(&admin, &[malformed]), FOREIGN);
     assert_eq!(after.dgt(&["proposal", "create", "example.motto=b"]).stderr, "");

@@ -1,5 +1,5 @@
-//! Keeps a transaction from being replayed on a copy of its network, on the original of a copy, or after the rollback
-//! that undid it.
+//! Keeps a transaction from being replayed on a copy of its network, on the original of a copy, after the rollback
+//! that undid it, or long after it was rejected.
 
 use ledger_types::nonce::{self, NamedNetwork};
 use ledger_types::{Protocol, Transaction, identity};
@@ -9,7 +9,7 @@ use super::view::Past;
 use crate::store::StoreError;
 
 impl BlockScope<'_> {
-    /// Returns the reason if the transaction may have been signed for another network.
+    /// Returns the reason if the transaction may have been signed for another network, or has expired.
     pub(super) fn foreign(
         &self,
         past: &Past<'_>,
@@ -36,7 +36,11 @@ impl BlockScope<'_> {
                     nonce::naming(id, "")
                 ))
             }
-            NamedNetwork::None | NamedNetwork::This => None,
+            NamedNetwork::None => None,
+            NamedNetwork::This => nonce::expiry_ms(&header.nonce).filter(|until_ms| *until_ms < self.time_ms).map(|_| {
+                "The transaction has expired: sign it again. If it is new, check the clock of the machine that signed it"
+                    .to_owned()
+            }),
         })
     }
 }

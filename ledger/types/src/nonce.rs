@@ -1,14 +1,29 @@
 //! A transaction names its network in its nonce, as `dgt-network:ID:ANYTHING`. From protocol 3 on, it is then valid on
 //! no other network, and not after a rollback, which gives a network a new id. The nonce is signed, every client library
 //! can set it, and earlier protocols ignore it.
+//!
+//! A rejected transaction is not spent, so anybody can post it again when it would succeed. If `ANYTHING` begins with
+//! `until=MILLISECONDS:`, it is valid only in blocks up to that time.
 
 use crate::ids::NetworkId;
 
 const PREFIX: &str = "dgt-network:";
+const UNTIL: &str = "until=";
 
 /// A nonce that names the network. `unique` distinguishes transactions that are otherwise identical.
 pub fn naming(network: NetworkId, unique: impl std::fmt::Display) -> String {
     format!("{PREFIX}{network}:{unique}")
+}
+
+/// Like [`naming`], for a transaction that expires at `until_ms`, in milliseconds since 1970.
+pub fn expiring(network: NetworkId, until_ms: u64, unique: impl std::fmt::Display) -> String {
+    naming(network, format_args!("{UNTIL}{until_ms}:{unique}"))
+}
+
+/// The time at which a nonce expires. A malformed time counts as 0, so that a client's mistake shows at once.
+pub fn expiry_ms(nonce: &str) -> Option<u64> {
+    let time = nonce.strip_prefix(PREFIX)?.split(':').nth(1)?.strip_prefix(UNTIL)?;
+    Some(time.parse().unwrap_or(0))
 }
 
 /// The network that a nonce names.

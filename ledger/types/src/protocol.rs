@@ -20,6 +20,7 @@ pub enum Protocol {
     /// - limits on the steps of a batch and of a block, and a limit on a batch's writes that depends on its size.
     /// - [nonces](crate::nonce) that name the only network on which a transaction is valid. After a rollback, governance
     ///   transactions must name it, and earlier declarations of readiness are void.
+    /// - nonces that let a transaction expire, and proposals that name the only key that can make them.
     /// - changed votes on settings, and withdrawn proposals. Each key has its own room for open proposals, and a
     ///   proposal closes when its setting changes or its proposer is no longer authorized.
     /// - checks that `sawtooth.identity.allowed_keys` lists public keys, and that no key below `dgt.protocol` or

@@ -1,4 +1,4 @@
-//! Signs governance transactions, so that they are valid on one network only.
+//! Signs governance transactions, so that they are valid on one network only, and not for long.
 
 use anyhow::Result;
 use ledger_types::proto::client as proto;
@@ -8,13 +8,17 @@ use txfamilies::{UnsignedTransaction, sign_batch};
 use super::client::Connection;
 use super::item::text_at;
 use super::submit;
+use crate::clock::wall_ms;
+
+/// How long a transaction is valid. Until then, anybody can post it again if it was rejected.
+const LIFETIME_MS: u64 = 15 * 60 * 1000;
 
 /// The network id that a node reports.
 pub(super) fn reported_network_id(connection: &Connection) -> Result<NetworkId> {
     Ok(text_at(&connection.get("/status", &[])?, "/data/node/network_id")?.parse()?)
 }
 
-/// Signs a batch in which each transaction names the network of the node.
+/// Signs a batch in which each transaction names the network of the node. A nonce that it has becomes the end of the new one.
 pub(super) fn sign(
     connection: &Connection,
     key: &PrivateKey,
@@ -27,7 +31,11 @@ pub(super) fn sign(
              with dgt.protocol 3 rejects the batches of another"
         );
     }
-    let named = |it: UnsignedTransaction| Ok(it.with_nonce(nonce::naming(network, submit::nonce()?)));
+    let until_ms = wall_ms() + LIFETIME_MS;
+    let named = |it: UnsignedTransaction| {
+        let unique = submit::nonce()? + &it.nonce;
+        Ok(it.with_nonce(nonce::expiring(network, until_ms, unique)))
+    };
     Ok(sign_batch(key, &transactions.into_iter().map(named).collect::<Result<Vec<_>>>()?))
 }
 

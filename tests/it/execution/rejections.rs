@@ -88,8 +88,12 @@ const NO_REJECTION_2: &[&str] = &[
 
 /// Rejection messages that no protocol before version 3 can produce. An entry is a part of a string literal, or the
 /// path of a source file or folder, such as `txfamilies/src/weather`, whose code runs only under the later versions.
-const AFTER_PROTOCOL_2: &[&str] =
-    &[" bytes that its size allows", " steps to execute", "The open proposals of one key "];
+const AFTER_PROTOCOL_2: &[&str] = &[
+    " bytes that its size allows",
+    " steps to execute",
+    "The open proposals of one key ",
+    "The proposal names another key ",
+];
 
 /// Steps that trigger the hard-to-reach rejections, which need a buggy family, invalid state or a very long wait.
 pub(super) fn more_steps() -> Vec<Step> {

@@ -5,10 +5,10 @@ use ledger_types::family::{ApplyError, Context, ContextError, FamilyDescription,
 use ledger_types::proto::families::SettingProposal;
 use ledger_types::{Protocol, Transaction, setting};
 
-use super::ballot::{OpenProposals, Outcome};
+use super::ballot::{Choice, OpenProposals, Outcome};
 use super::electorate::Electorate;
 use super::entries;
-use super::payload::Payload;
+use super::payload::{CHANGED_VOTE, Payload, named_proposer};
 use super::values::is_topology_change;
 use crate::topology;
 
@@ -36,7 +36,10 @@ impl TransactionFamily for SettingsFamily {
         }
         match Payload::decode(&transaction.payload)? {
             Payload::Propose { proposal, id } => propose(context, &electorate, signer, proposal, id),
-            Payload::Vote { proposal_id, accept } => vote(context, &electorate, signer, &proposal_id, accept),
+            Payload::Vote { proposal_id, accept } => {
+                let is_change = transaction.header.nonce.ends_with(CHANGED_VOTE);
+                vote(context, &electorate, signer, &proposal_id, Choice { accept, is_change })
+            }
         }
     }
 }
@@ -48,6 +51,10 @@ fn propose(
     proposal: SettingProposal,
     id: String,
 ) -> Result<(), ApplyError> {
+    if context.protocol() >= Protocol::V3 && named_proposer(&proposal).is_some_and(|named| named != proposer)
+    {
+        return Err(ApplyError::invalid("The proposal names another key as its proposer"));
+    }
     electorate.check_change(context, &proposal.setting, &proposal.value)?;
     if electorate.threshold > 1 {
         let mut ballot = OpenProposals::read(context)?;
@@ -77,10 +84,10 @@ fn vote(
     electorate: &Electorate,
     voter: &str,
     proposal_id: &str,
-    accept: bool,
+    choice: Choice,
 ) -> Result<(), ApplyError> {
     let mut ballot = OpenProposals::read(context)?;
-    let (outcome, proposal) = ballot.vote(proposal_id, voter, accept, electorate)?;
+    let (outcome, proposal) = ballot.vote(proposal_id, voter, choice, electorate)?;
     if outcome == Outcome::Accepted {
         // Check again: the keys, the threshold and the settings may have changed since the proposal was made.
         electorate.check_change(context, &proposal.setting, &proposal.value)?;

@@ -15,6 +15,13 @@ use super::electorate::Electorate;
 use super::entries;
 use super::room::{self, Shares};
 
+#[derive(Clone, Copy)]
+pub(super) struct Choice {
+    pub(super) accept: bool,
+    /// Whether the voter means to replace an earlier vote.
+    pub(super) is_change: bool,
+}
+
 /// The result of a vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
@@ -81,7 +88,7 @@ impl OpenProposals {
         &mut self,
         id: &str,
         voter: &str,
-        accept: bool,
+        Choice { accept, is_change }: Choice,
         electorate: &Electorate,
     ) -> Result<(Outcome, SettingProposal), ApplyError> {
         let can_change = self.protocol >= Protocol::V3;
@@ -95,7 +102,7 @@ impl OpenProposals {
         let vote = record(voter, accept);
         match candidate.votes.iter_mut().find(|earlier| earlier.public_key == voter) {
             None => candidate.votes.push(vote),
-            Some(earlier) if is_withdrawn || (can_change && *earlier != vote) => *earlier = vote,
+            Some(earlier) if is_withdrawn || (can_change && is_change && *earlier != vote) => *earlier = vote,
             Some(_) => return Err(ApplyError::invalid(format!("\"{voter}\" already has voted"))),
         }
         let outcome = if is_withdrawn { Outcome::Closed } else { tally(&candidate.votes, electorate) };
@@ -165,9 +172,11 @@ mod tests {
     use ledger_types::{Protocol, limits, setting};
     use prost::Message as _;
 
-    use super::{OpenProposals, Outcome, SettingCandidates};
+    use super::{Choice, OpenProposals, Outcome, SettingCandidates};
     use crate::settings::electorate::Electorate;
     use crate::settings::{AUTHORIZED_KEYS_MAX, OPEN_PROPOSALS, OPEN_PROPOSALS_BYTES};
+
+    const ACCEPT: Choice = Choice { accept: true, is_change: false };
 
     fn keys(count: usize) -> Vec<String> {
         (0..count).map(|n| format!("{n:066}")).collect()
@@ -188,7 +197,7 @@ mod tests {
         }
         for n in 0..OPEN_PROPOSALS {
             for voter in &electorate.keys[1..AUTHORIZED_KEYS_MAX - 1] {
-                let (outcome, _) = ballot.vote(&format!("{n:064}"), voter, true, &electorate).unwrap();
+                let (outcome, _) = ballot.vote(&format!("{n:064}"), voter, ACCEPT, &electorate).unwrap();
                 assert_eq!(outcome, Outcome::Open);
             }
         }
@@ -212,7 +221,7 @@ mod tests {
                         continue;
                     }
                     for voter in minority.iter().filter(|voter| *voter != proposer) {
-                        ballot.vote(&id, voter, true, &electorate).unwrap();
+                        ballot.vote(&id, voter, ACCEPT, &electorate).unwrap();
                     }
                 }
             }
@@ -224,7 +233,7 @@ mod tests {
             let mut outcome = Outcome::Open;
             for voter in &majority[1..] {
                 assert!(stored_bytes(&ballot) < limits::STATE_VALUE_BYTES / 10 * 9, "{count} keys");
-                (outcome, _) = ballot.vote(&id, voter, true, &electorate).unwrap();
+                (outcome, _) = ballot.vote(&id, voter, ACCEPT, &electorate).unwrap();
             }
             assert_eq!(outcome, Outcome::Accepted, "{count} keys");
         }

@@ -7,8 +7,8 @@
 //!   effect when the votes to reject reach the threshold, or when every key has voted.
 //! - A key that is no longer authorized loses its votes. A proposal on which every remaining key has voted is then
 //!   closed.
-//! - From protocol 3 on, a key can change its vote, and a proposer's vote to reject withdraws the proposal. A proposal
-//!   is also closed when its setting changes, and when its proposer is no longer authorized.
+//! - From protocol 3 on, a key can [change its vote](CHANGED_VOTE), and a proposer's vote to reject withdraws the
+//!   proposal. A proposal is also closed when its setting changes, and when its proposer is no longer authorized.
 //! - A value is rejected if it would halt the chain or leave nobody able to change settings. This is checked both when
 //!   the value is proposed and when it is about to take effect.
 
@@ -25,7 +25,7 @@ pub use ledger_types::setting::{NAMESPACE, address};
 
 pub use apply::{CLOSED_EVENT, SettingsFamily};
 pub use ballot::{decode_candidates, proposer_of};
-pub use payload::{Payload, proposal_id, propose, vote};
+pub use payload::{CHANGED_VOTE, Payload, proposal_id, propose, proposer_nonce, vote};
 pub use room::{OPEN_PROPOSALS, OPEN_PROPOSALS_BYTES};
 pub use values::{
     ALGORITHM_NAME, ALGORITHM_VERSION, AUTHORIZED_KEYS_MAX, KEY_BYTES, authorized_keys, check_value,

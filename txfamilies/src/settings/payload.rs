@@ -11,6 +11,22 @@ use prost::Message as _;
 
 use crate::client::UnsignedTransaction;
 
+/// Ends the transaction's nonce if a vote is meant to replace the key's earlier one. Without that, a repeated vote that
+/// was rejected could be posted again to undo a later change.
+pub const CHANGED_VOTE: &str = ":changed-vote";
+const PROPOSER: &str = "dgt-proposer:";
+
+/// A nonce for a proposal that only `proposer` can make, from protocol 3 on. Another key could otherwise send a copy
+/// first, and then withdraw it.
+pub fn proposer_nonce(proposer: &str, unique: &str) -> String {
+    format!("{PROPOSER}{proposer}:{unique}")
+}
+
+/// The key that a proposal's nonce names.
+pub(super) fn named_proposer(proposal: &SettingProposal) -> Option<&str> {
+    proposal.nonce.strip_prefix(PROPOSER)?.split(':').next()
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Payload {
     Propose {

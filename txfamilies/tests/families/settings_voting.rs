@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, PROPOSALS, PROTOCOL, address, value_of};
 use proptest::prelude::*;
 use txfamilies::MemoryContext;
-use txfamilies::settings::{decode_candidates, proposal_id, propose, vote};
+use txfamilies::settings::{CHANGED_VOTE, decode_candidates, proposal_id, propose, proposer_nonce, vote};
 
 use crate::{apply, public};
 
@@ -216,6 +216,29 @@ fn start(keys: BTreeSet<u8>, threshold: usize, protocol: u8) -> (MemoryContext, 
     (context, Model { keys, threshold, has_protocol_3: protocol == 3, ..Model::default() })
 }
 
+#[test]
+fn a_repeated_vote_cannot_undo_a_later_change() {
+    let (mut context, _) = start((0..5).collect(), 3, 3);
+    apply(&mut context, 0, &propose("a", "1", "")).unwrap();
+    let id = proposal_id("a", "1", "");
+    let repeated = vote("a", &id, true).with_nonce("again");
+    apply(&mut context, 1, &vote("a", &id, true)).unwrap();
+    let rejection = apply(&mut context, 1, &repeated).unwrap_err();
+    apply(&mut context, 1, &vote("a", &id, false).with_nonce(CHANGED_VOTE)).unwrap();
+    assert_eq!(apply(&mut context, 1, &repeated), Err(rejection));
+    assert!(!stored(&context)[&id][&public(1)]);
+}
+
+#[test]
+fn from_protocol_3_on_only_the_named_key_can_make_a_proposal() {
+    let proposal = propose("a", "1", &proposer_nonce(&public(0), "n"));
+    for protocol in 1..=3 {
+        let (mut context, _) = start((0..3).collect(), 2, protocol);
+        assert_eq!(apply(&mut context, 1, &proposal).is_err(), protocol == 3);
+        assert_eq!(apply(&mut context, 0, &proposal).is_ok(), protocol == 3);
+    }
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
 
@@ -242,7 +265,7 @@ proptest! {
                     let by = actor.key(&model);
                     let (change, nonce) = proposal;
                     let id = proposal_id(change.key(), &change.value(), &nonce.to_string());
-                    let transaction = vote(change.key(), &id, *accept);
+                    let transaction = vote(change.key(), &id, *accept).with_nonce(CHANGED_VOTE);
                     (apply(&mut context, by, &transaction), model.vote(by, proposal, *accept))
                 }
             };

@@ -38,6 +38,10 @@ impl OpenProposal {
         records.map(|record| record.public_key.as_str()).collect()
     }
 
+    pub(super) fn has_voted(&self, key: &str, accept: bool) -> bool {
+        self.voters(if accept { Vote::Accept } else { Vote::Reject }).contains(&key)
+    }
+
     /// The tally as text, for example `1 of 2 required votes`.
     pub(super) fn tally(&self, threshold: u64) -> String {
         let against = match self.voters(Vote::Reject).len() {

@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use anyhow::{Error, Result, anyhow, ensure};
 use clap::Args;
-use ledger_types::proto::families::setting_vote::Vote;
 use ledger_types::{PrivateKey, Protocol, setting};
-use txfamilies::settings::{proposal_id, propose, vote};
+use txfamilies::settings::{CHANGED_VOTE, proposal_id, propose, proposer_nonce, vote};
 
 use super::checks::check_room;
 use super::decided::{Decided, decide};
@@ -56,7 +55,9 @@ impl Voting {
         let signer = self.by.among(&voters.keys, "change settings")?;
         check_room(connection, &voters, settings.len())?;
         // The nonce makes the proposal's id unique. Without it, a rejected value could not be proposed again.
-        let nonces = settings.iter().map(|_| nonce()).collect::<Result<Vec<_>>>()?;
+        let proposer = signer.public_key().to_string();
+        let nonces =
+            settings.iter().map(|_| Ok(proposer_nonce(&proposer, &nonce()?))).collect::<Result<Vec<_>>>()?;
         let transactions =
             settings.iter().zip(&nonces).map(|((key, value), nonce)| propose(key, value, nonce));
         let decided = decide(connection, &signer, transactions, Duration::from_secs(self.wait));
@@ -85,7 +86,7 @@ impl Voting {
         let voters = Voters::read(connection)?;
         let signer = self.by.among(&voters.keys, "change settings")?;
         let public = signer.public_key().to_string();
-        if proposal.voters(if accept { Vote::Reject } else { Vote::Accept }).contains(&public.as_str()) {
+        if proposal.has_voted(&public, !accept) {
             require_protocol_3(connection, "this key has already voted, and changing a vote", &voters)?;
         }
         let act = match accept {
@@ -119,7 +120,10 @@ impl Voting {
     ) -> Result<()> {
         let matter = Matter { id: proposal.id(), key: proposal.key(), value: proposal.value() };
         // A withdrawal is the proposer's vote to reject, so that Sawtooth's clients can send it, too.
-        let transaction = vote(matter.key, matter.id, act == Act::Accept);
+        let accept = act == Act::Accept;
+        let is_change = proposal.has_voted(&signer.public_key().to_string(), !accept);
+        let transaction =
+            vote(matter.key, matter.id, accept).with_nonce(if is_change { CHANGED_VOTE } else { "" });
         let decided = decide(connection, signer, [transaction], Duration::from_secs(self.wait));
         let protocol = (act == Act::Accept && matter.key == setting::PROTOCOL).then_some(matter.value);
         match decided.map_err(|error| explain_stop(error, protocol))? {
