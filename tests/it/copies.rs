@@ -93,8 +93,10 @@ fn a_founder_that_is_restored_from_before_its_network_grew_does_not_continue_alo
         network.stop(0);
     }
 
-    // `network.join` is a sign even if no source answers.
+    // A start without a sign does not keep later signs from counting. `network.join` is one even if no source answers.
     restore(network.home(0), &saved);
+    network.start_with(0, &["--set", &format!("network.address=127.0.0.1:{}", free_ports(1))]);
+    assert_says(&network.stop(0), "stop this node now");
     network.start_with(0, &["--set", &format!("network.join=http://127.0.0.1:{}", free_ports(1))]);
     assert_eq!(network.client(0).try_submit(&[batch("fork")]).unwrap().status, 503);
     assert_says(&joining(&network), "network.join suggests that others have joined");
@@ -107,6 +109,11 @@ fn a_founder_that_is_restored_from_before_its_network_grew_does_not_continue_alo
     let address = second.get("/network")["data"]["addresses"]["c1-1"].as_str().unwrap().to_owned();
     let join = format!("join {} --network-id {id} --name c1-1 --address {address} --home", second.url());
     home.dgt(join.split(' ').chain([home.path().to_str().unwrap()])).ok();
+    // Keys that have no seat now may have had one.
+    home.dgt(["keygen", "vote", "--key-dir", "former/keys"]).ok();
+    home.dgt(join.split(' ').chain(["former"])).ok();
+    let reached = std::fs::read_to_string(home.scratch("former/keys/committee-changed")).unwrap();
+    assert_eq!(reached.trim(), format!("1 {id}"));
     network.start_node(0);
     wait_votes_in(network.client(0), 1);
     network.commit(0, &batch("back"));
@@ -155,6 +162,12 @@ fn a_checkpoint_keeps_followers_off_another_branch() {
         &archive("copy", &format!("--from forked --checkpoint {checkpoint}")).failed(1),
         "another history",
     );
+    assert_says(
+        &archive("forked", &format!("--from forked --checkpoint {checkpoint}")).failed(1),
+        "this copy has another history",
+    );
+    let beyond = format!("--from forked --checkpoint 9:{}", head.id);
+    assert_says(&archive("copy", &beyond).failed(1), "the archive ends at block 0");
     let both = format!("--from {fork_url},{honest_url} --checkpoint {checkpoint}");
     assert_says(&archive("copy", &both).ok(), "ends at block 1");
 

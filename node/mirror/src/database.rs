@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use ledger_types::{BlockId, Epoch, NetworkId, PublicKey};
 use tokio::sync::Notify;
+use tokio_postgres::types::Type;
 use tokio_postgres::{Row, Transaction};
 
 use crate::connect::DatabaseSession;
@@ -82,6 +83,17 @@ impl Mirror {
 
     pub fn cursor(&self) -> MirrorCursor {
         self.cursor
+    }
+
+    /// The id of the block at `height`. A mirror without history knows only its newest block.
+    pub async fn block_at(&self, height: u64) -> Result<Option<BlockId>> {
+        if height == self.cursor.height {
+            return Ok(Some(self.cursor.block));
+        }
+        let query = "SELECT id FROM ledger.blocks WHERE height = $1";
+        let row = self.session.client.query_typed_opt(query, &[(&height.cast_signed(), Type::INT8)]).await?;
+        let Some(row) = row else { return Ok(None) };
+        row.try_get::<_, &str>(0)?.parse().map(Some).map_err(|error| undecodable("ledger.blocks", error))
     }
 
     /// The epoch of the next block, or `None` during the first epoch.

@@ -9,7 +9,7 @@ use clap::Args;
 use ledger_types::Epoch;
 
 use super::genesis::execute_block_0;
-use super::sources::{NetworkChoice, SourceTracker};
+use super::sources::{NetworkChoice, SourceTracker, check_copied};
 use crate::runs::{self, ChainSource, RunReader, RunVerifier};
 
 /// The long-poll timeout: how long a request waits for a new block. A waiting request can delay the completion of an
@@ -39,6 +39,9 @@ impl Archive {
         let checkpoint = self.network.checkpoint(&genesis)?;
         let block_0 = execute_block_0(&genesis)?.id;
         let mut archive = runs::Archive::open(&self.folder, genesis.lineage.clone(), block_0)?;
+        if let Some(passed) = checkpoint.filter(|it| it.height <= archive.cursor().height) {
+            check_copied(passed, archive.block_at(passed.height)?)?;
+        }
         let first = Epoch::first(genesis.topology, block_0);
         let verifier = RunVerifier::new(&genesis.lineage, archive.epoch().unwrap_or(&first));
         let mut reader = RunReader::new(&self.from, verifier, archive.cursor())?.through(checkpoint);

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Result, ensure};
 use clap::Args;
 use genesis::Genesis;
+use ledger_types::BlockId;
 
 use super::place::read_network;
 use crate::clock::wall_ms;
@@ -91,4 +92,18 @@ impl SourceTracker {
     pub(super) fn working(&self) -> Vec<usize> {
         (0..self.results.len()).filter(|index| self.results[*index] == Some(Ok(()))).collect()
     }
+}
+
+/// Compares the checkpoint with `own`, the block that an archive or a mirror has already copied at its height.
+pub(super) fn check_copied(Cursor { height, block }: Cursor, own: Option<BlockId>) -> Result<()> {
+    match own {
+        Some(own) => ensure!(
+            own == block,
+            "this copy has another history: block {height} is {own} here, but the checkpoint is {block}"
+        ),
+        None => eprintln!(
+            "warning: this copy no longer has block {height}, so it cannot be compared with the checkpoint"
+        ),
+    }
+    Ok(())
 }

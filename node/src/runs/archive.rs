@@ -10,6 +10,7 @@ use ledger_types::{BlockId, Epoch, Lineage, NetworkId};
 use serde::{Deserialize, Serialize};
 
 use super::file::RunFileName;
+use super::folder::RunFolder;
 use super::verify::{Cursor, VerifiedRun};
 use crate::network_file::write_whole;
 use crate::text_file::read_text_file;
@@ -64,6 +65,15 @@ impl Archive {
 
     pub(crate) fn cursor(&self) -> Cursor {
         self.cursor
+    }
+
+    /// The id of the block at `height`, unless its file has been moved away.
+    pub(crate) fn block_at(&self, height: u64) -> Result<Option<BlockId>> {
+        if height == self.cursor.height {
+            return Ok(Some(self.cursor.block));
+        }
+        let run = RunFolder::new(self.folder.clone()).peek(&self.lineage, height)?;
+        run.map_or(Ok(None), |run| run.claimed_id(height))
     }
 
     /// The epoch of the next block, or `None` if that block is in the first epoch.

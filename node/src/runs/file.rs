@@ -105,6 +105,14 @@ impl RunFile {
         }
     }
 
+    /// Like [`Self::read`], but does not move on, so that earlier blocks can still be read.
+    pub(super) fn peek(&mut self, height: u64) -> Result<EncodedRun> {
+        let offset = self.offset;
+        let run = self.read(height);
+        self.offset = offset;
+        run
+    }
+
     /// Ignores the blocks at or above height `end`, and any damage among them.
     pub(super) fn cut_at(&mut self, end: u64) {
         self.damage.take_if(|_| self.readable_end >= end);

@@ -9,6 +9,7 @@ use anyhow::{Context as _, Result, bail};
 use ledger_types::Lineage;
 
 use super::file::{RunFile, RunFileName};
+use super::format::EncodedRun;
 use super::verify::{Cursor, RunVerifier, VerifiedRun};
 use crate::reason::reason;
 
@@ -53,6 +54,13 @@ impl RunFolder {
             1..=PROBLEMS => bail!(problems.join("; ")),
             count => bail!("{}; and {} more", problems[..PROBLEMS].join("; "), count - PROBLEMS),
         }
+    }
+
+    /// The unverified run with the block at `height`, if a file has it. Only for heights that [`Self::next`] has not
+    /// passed.
+    pub(super) fn peek(&mut self, lineage: &Lineage, height: u64) -> Result<Option<EncodedRun>> {
+        self.list(lineage).context("cannot read the folder")?;
+        self.files.values_mut().rev().find(|file| file.has(height)).map(|file| file.peek(height)).transpose()
     }
 
     /// The height of the highest block that any file claims to contain.

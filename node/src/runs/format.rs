@@ -4,8 +4,9 @@ use std::io::{self, BufReader, ErrorKind, Read, Seek, Write};
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
+use consensus::Message;
 use consensus::message::MESSAGE_BYTES;
-use ledger_types::BlockHeader;
+use ledger_types::{BlockHeader, BlockId};
 
 /// Size limit for a run's receipts. Only single-block runs can come close to this limit.
 pub(super) const RECEIPTS_BYTES: usize = 256 << 20;
@@ -22,6 +23,12 @@ pub(super) struct EncodedRun {
 }
 
 impl EncodedRun {
+    /// The id that the run claims for the block at `height`. Nothing is verified.
+    pub(super) fn claimed_id(self, height: u64) -> anyhow::Result<Option<BlockId>> {
+        let Message::Run(run) = Message::decode(self.message)? else { return Ok(None) };
+        Ok(run.headers.iter().find(|header| header.height == height).map(BlockHeader::id))
+    }
+
     pub(super) fn read(input: &mut impl Read) -> io::Result<Self> {
         Ok(Self { message: read_frame(input, MESSAGE_BYTES)?, receipts: read_frame(input, RECEIPTS_BYTES)? })
     }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
-use consensus::Message;
-use ledger_types::BlockHeader;
+use ledger_types::BlockId;
 
 use super::folder::RunFolder;
+use super::format::EncodedRun;
 use super::linked::{LinkAnswer, LinkedSource};
 use super::remote::{RemoteNode, RunAnswer};
 use super::source::ChainSource;
@@ -105,9 +105,13 @@ impl RunReader {
         Self { checkpoint, ..self }
     }
 
+    fn lacked_checkpoint(&self) -> Option<Cursor> {
+        self.checkpoint.filter(|checkpoint| checkpoint.height > self.cursor.height)
+    }
+
     /// Fails while the reader is below its checkpoint.
     pub(crate) fn ensure_checkpoint(&self) -> Result<()> {
-        match self.checkpoint.filter(|checkpoint| checkpoint.height > self.cursor.height) {
+        match self.lacked_checkpoint() {
             Some(Cursor { height, .. }) => bail!("no source has led to the checkpoint, block {height}"),
             None => Ok(()),
         }
@@ -140,7 +144,8 @@ impl RunReader {
 
     fn check(&self, delivery: Delivery) -> Result<Delivery> {
         if let Some((checkpoint, run)) = self.checkpoint.zip(delivery.run.as_ref()) {
-            has_block(run.blocks().iter().map(|block| &block.header), checkpoint)?;
+            let found = run.blocks().iter().find(|block| block.header.height == checkpoint.height);
+            found.map_or(Ok(()), |block| check_id(block.header.id(), checkpoint))?;
         }
         Ok(delivery)
     }
@@ -148,17 +153,22 @@ impl RunReader {
     fn ask(&mut self, wait: Duration) -> Result<Delivery> {
         let has_node = self.sources.iter().any(|source| matches!(source.open, OpenSource::Node(_)));
         let limit = self.has_other_node(self.current).then_some(TURN);
+        let lacked = self.lacked_checkpoint();
         let TrackedSource { open, health, has_checkpoint, .. } = &mut self.sources[self.current];
         match open {
             OpenSource::Node(node) => {
                 if let Some(checkpoint) = self.checkpoint.filter(|_| !*has_checkpoint) {
-                    ask_for_checkpoint(node, checkpoint, limit)?;
+                    check_claim(node.run(checkpoint.height, Duration::ZERO, limit)?.run, checkpoint)?;
                     *has_checkpoint = true;
                 }
                 // Long-poll only if the source is known to work. Batches are forwarded only to working sources, so a
                 // slow first response would delay the batches.
                 let wait = if *health == SourceHealth::Working { wait } else { Duration::ZERO };
                 check_answer(node.run(self.cursor.height + 1, wait, limit)?, &self.verifier, self.cursor)
+            }
+            // Each request over links may go to another peer, so the claim of one says nothing about the next.
+            OpenSource::Links(links) if has_node && lacked.is_some() && links.has_link() => {
+                bail!("below the checkpoint, only the sources in network.join are used")
             }
             OpenSource::Links(links) => Ok(match links.ask(self.cursor.height + 1)? {
                 Some(LinkAnswer::Run(range)) => Delivery {
@@ -172,6 +182,13 @@ impl RunReader {
                 Some(LinkAnswer::NoRun { .. }) | None => Delivery { run: None, height: None, behind: None },
             }),
             OpenSource::Folder(folder) => {
+                if let Some(checkpoint) = lacked.filter(|_| !*has_checkpoint) {
+                    check_claim(
+                        folder.peek(self.verifier.committee().lineage(), checkpoint.height)?,
+                        checkpoint,
+                    )?;
+                    *has_checkpoint = true;
+                }
                 let run = folder.next(&self.verifier, self.cursor)?;
                 let height = folder.height().max(Some(self.cursor.height));
                 // A folder does not know the network's height, so it counts as up to date only if none of the sources
@@ -207,27 +224,20 @@ impl RunReader {
     }
 }
 
-/// Fails unless the node claims to have the checkpoint. The claim cannot be verified yet, but it keeps the reader from
-/// copying the beginning of another branch, from which there would be no way back.
-fn ask_for_checkpoint(node: &RemoteNode, checkpoint: Cursor, limit: Option<Duration>) -> Result<()> {
-    let run = node.run(checkpoint.height, Duration::ZERO, limit)?.run;
-    let message = run.map(|run| Message::decode(run.message)).transpose().context("invalid run")?;
-    let headers = if let Some(Message::Run(run)) = message { run.headers } else { Vec::new() };
-    ensure!(has_block(headers.iter(), checkpoint)?, "it lacks the checkpoint, block {}", checkpoint.height);
-    Ok(())
+/// Fails unless a source's run claims to have the checkpoint. The claim cannot be verified yet, but it keeps the reader
+/// from copying the beginning of another branch, from which there would be no way back.
+fn check_claim(run: Option<EncodedRun>, checkpoint: Cursor) -> Result<()> {
+    let height = checkpoint.height;
+    let found = run.map_or(Ok(None), |run| run.claimed_id(height)).context("invalid run")?;
+    check_id(found.with_context(|| format!("it lacks the checkpoint, block {height}"))?, checkpoint)
 }
 
-/// Whether the headers include the checkpoint. Fails if they have another block at its height.
-fn has_block<'a>(mut headers: impl Iterator<Item = &'a BlockHeader>, checkpoint: Cursor) -> Result<bool> {
-    let Cursor { height, block } = checkpoint;
-    let Some(found) = headers.find(|header| header.height == height).map(BlockHeader::id) else {
-        return Ok(false);
-    };
+fn check_id(found: BlockId, Cursor { height, block }: Cursor) -> Result<()> {
     ensure!(
         found == block,
         "another history: block {height} is {found} there, but the checkpoint is {block}"
     );
-    Ok(true)
+    Ok(())
 }
 
 fn check_answer(answer: RunAnswer, verifier: &RunVerifier, cursor: Cursor) -> Result<Delivery> {

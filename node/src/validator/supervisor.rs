@@ -239,10 +239,13 @@ impl EpochState {
     fn begin(&self, context: &ValidatorContext, occasion: Occasion) -> Result<(EpochWorker, Arc<Term>)> {
         let ValidatorContext { role, home, .. } = context;
         let Epoch { number, topology, .. } = &*self.epoch;
-        // Record the epoch before renaming the keys. After the rename, the network file no longer lists this node's
-        // key, and the node would refuse to start without the record.
-        reached::raise(home, role.lineage.current(), *number)?;
-        self.keys.finish_rotation(*number, topology)?;
+        // An epoch below the checkpoint may be forged, so it must leave no trace in `keys`.
+        if lacked_checkpoint(context).is_none() {
+            // Record the epoch before renaming the keys. After the rename, the network file no longer lists this node's
+            // key, and the node would refuse to start without the record.
+            reached::raise(home, role.lineage.current(), *number)?;
+            self.keys.finish_rotation(*number, topology)?;
+        }
         self.set_roster(context)?;
         role.pipeline.set_validators(topology);
         let committee = Arc::new(Committee::of(role.lineage.clone(), &self.epoch));
@@ -284,8 +287,7 @@ impl EpochState {
         } else if self.rejoins && is_alone(&self.epoch.topology) {
             Some(Restraint::Rejoins)
         } else {
-            let lacked = context.role.checkpoint.filter(|it| it.height > context.role.ledger.head().height);
-            lacked.map(|it| Restraint::Checkpoint { height: it.height })
+            lacked_checkpoint(context).map(|height| Restraint::Checkpoint { height })
         }
     }
 
@@ -358,4 +360,9 @@ impl EpochState {
             Term::new(committee, Activity::Follows { services, source, handover, is_restrained }),
         ))
     }
+}
+
+/// The height of `network.checkpoint`, while the ledger ends below it.
+fn lacked_checkpoint(context: &ValidatorContext) -> Option<u64> {
+    context.role.checkpoint.map(|it| it.height).filter(|height| *height > context.role.ledger.head().height)
 }

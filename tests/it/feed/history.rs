@@ -42,6 +42,9 @@ fn the_history_matches_the_node_and_is_append_only() {
     );
     assert_eq!(serde_json::from_str::<serde_json::Value>(&state).unwrap(), site.client.get("/state")["data"]);
 
+    let other = run(site.feed(MIRROR).args(["--once", "--checkpoint", &format!("1:{}", head.id)]));
+    assert_contains(&other.failed(1), "this copy has another history");
+
     site.assert_refuses("UPDATE ledger.blocks SET id = ''", "ledger.blocks is append-only");
     site.assert_refuses("DELETE FROM ledger.transactions", "append-only");
     site.assert_refuses("TRUNCATE ledger.journal", "append-only");

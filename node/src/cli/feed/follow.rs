@@ -15,6 +15,7 @@ use super::plan::FeedPlan;
 use super::post::PostResult;
 use super::publish::Publisher;
 use super::report::FeedReport;
+use crate::cli::sources::check_copied;
 use crate::runs::Cursor;
 
 const RECONNECT: Duration = Duration::from_millis(500);
@@ -84,6 +85,9 @@ impl<'a, 'out> Following<'a, 'out> {
 
     async fn run(mut self) -> Result<()> {
         let cursor = self.follow_rollbacks().await?;
+        if let Some(passed) = self.plan.checkpoint.filter(|it| it.height <= cursor.height) {
+            check_copied(passed, self.mirror.block_at(passed.height).await?)?;
+        }
         if let Some(key) = &self.plan.key {
             self.mirror.outbox().sign_all(key).await?;
         }
