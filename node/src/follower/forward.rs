@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use api::{BatchIntake, ForwardMark, IntakeError, Submission};
 use ledger::reader::IdPrefix;
+use ledger_types::limits::REST_BODY_BYTES;
 use ledger_types::proto::client::BatchList;
 use ledger_types::{Batch, BatchId};
 use parking_lot::Mutex;
@@ -24,6 +25,9 @@ use crate::thread;
 
 /// Maximum number of submissions with the same number of hops that are forwarded concurrently. Further ones wait.
 const CONCURRENT: usize = 16;
+/// Maximum size of all submissions that are being forwarded. The slots do not bound it, since a client can claim any
+/// number of hops, and a submission outlasts a client that hangs up.
+const BYTES: usize = 4 * REST_BODY_BYTES;
 /// How often a submission may be forwarded.
 const HOPS: usize = 16;
 /// How many of the latest submissions a node recognizes.
@@ -45,6 +49,7 @@ pub(super) struct Forwarder {
     targets: Vec<ForwardTarget>,
     /// By the number of hops. With shared slots, two busy replicas that list each other would wait for each other.
     slots: [Arc<Semaphore>; HOPS],
+    bytes: Arc<Semaphore>,
     seen: Mutex<VecDeque<u64>>,
     pending: Arc<ForwardedBatches>,
     status: Arc<FollowerStatus>,
@@ -66,7 +71,8 @@ impl Forwarder {
             ChainSource::Folder(_) => None,
         });
         let slots = std::array::from_fn(|_| Arc::new(Semaphore::new(CONCURRENT)));
-        Self { targets: targets.collect(), slots, seen: Mutex::default(), pending, status }
+        let bytes = Arc::new(Semaphore::new(BYTES));
+        Self { targets: targets.collect(), slots, bytes, seen: Mutex::default(), pending, status }
     }
 
     /// Remembers a submission, or fails if it was here before.
@@ -96,6 +102,8 @@ impl Forwarder {
         let slots =
             self.slots.get(mark.hops).ok_or_else(|| failed(format!("they have passed {HOPS} nodes")))?;
         let slot = slots.clone().acquire_owned().await.map_err(failed)?;
+        let size = u32::try_from(batches.iter().map(Batch::encoded_len).sum::<usize>()).map_err(failed)?;
+        let room = self.bytes.clone().try_acquire_many_owned(size).map_err(|_| IntakeError::QueueFull)?;
         self.remember(mark)?;
         let since_height = self.pending.begin().ok_or(IntakeError::QueueFull)?;
         // A client's signature is valid in any network, so another network could execute these batches. Forward them
@@ -107,7 +115,7 @@ impl Forwarder {
         let (answer, answered) = oneshot::channel();
         // Use a detached thread instead of one of tokio's blocking threads, which would delay a shutdown.
         let posting = thread::detach("forward", move || {
-            let _slot = slot;
+            let _held = (slot, room);
             // Fails only if the client is no longer waiting.
             let _ = answer.send(post(&targets, &batches, ForwardMark { hops: mark.hops + 1, ..mark }));
         });

@@ -1,11 +1,15 @@
-//! Replicas that list each other as sources.
+//! Replicas that list each other as sources, and the limits on what they forward.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use ledger_types::signature::Curve;
 use tests::client::Outcome;
+use tests::load::key;
 use tests::node::Home;
 use tests::testnet::wait;
+use txfamilies::settings::propose;
+use txfamilies::sign_batch;
 
 use crate::front::serve;
 use crate::replicas::common::{batch, follow};
@@ -46,4 +50,43 @@ fn a_write_does_not_go_round_in_a_circle() {
         if has_come_back && answer.status == 202 { Ok(()) } else { Err(answer.text) }
     });
     assert_eq!(validator.client().outcome(&write.header_signature), Outcome::Committed);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_replica_holds_only_so_many_bytes_for_a_slow_source() {
+    let [home, replica_home] = std::array::from_fn(|_| Home::new());
+    let validator = home.start();
+    let url = validator.client().url().to_owned();
+    let slow: Arc<Counted> = Arc::default();
+    let source = slow.clone();
+    let source = serve(move |request| {
+        let is_post = request.posts_batches();
+        source.posts.fetch_add(is_post.into(), Ordering::Relaxed);
+        request.pass_to(if is_post { source.url.wait() } else { &url })
+    });
+    let replica = follow(&replica_home, &home, &source).serve();
+    wait("the replica is ready", || match replica.client().try_get("/readyz").unwrap() {
+        answer if answer.status == 200 => Ok(()),
+        answer => Err(answer.text),
+    });
+    let large = |n: u8| {
+        let transaction = propose("a", &"v".repeat(900_000), &n.to_string());
+        sign_batch(&key(Curve::Ed25519, "alice"), &[transaction])
+    };
+    let list: Vec<_> = (0..10).map(large).collect();
+    let client = replica.client();
+    let status = std::thread::scope(|scope| {
+        for held in 1..=4 {
+            scope.spawn(|| client.try_submit(&list).is_ok());
+            wait("the source holds the post", || match slow.posts.load(Ordering::Relaxed) {
+                posts if posts == held => Ok(()),
+                posts => Err(posts.to_string()),
+            });
+        }
+        let status = client.try_submit(&list).map(|answer| answer.status);
+        slow.url.set(validator.client().url().to_owned()).unwrap();
+        status
+    });
+    assert_eq!(status.unwrap(), 429);
 }
