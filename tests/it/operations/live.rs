@@ -243,3 +243,24 @@ fn a_backup_does_not_fill_the_disk_of_its_node() {
     site.node.stop();
     drop(disk);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_network_of_one_continues_from_a_set_that_ends_below_a_rollback() {
+    let batch = |name| sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)]);
+    let site = Site::start();
+    site.node.client().commit(&batch("saved"));
+    site.dgt("", "backup create below").ok();
+    site.node.client().commit(&batch("lost"));
+    let agreed = site.node.client().head();
+    site.node.stop();
+    let home = site.home;
+    on_folder(&home, &format!("rollback --to-height {} --to-block {}", agreed.height, agreed.id)).ok();
+    let printed = restore(&set_in(&home, "below"), &home).ok();
+    let node = home.start();
+    assert_says(&node.client().try_get("/readyz").unwrap().text, "run `dgt rollback` with its newest block");
+    node.stop();
+    let advice = printed.split('`').find(|part| part.starts_with("dgt rollback --to-height")).unwrap();
+    on_folder(&home, advice.strip_prefix("dgt ").unwrap()).ok();
+    home.start().client().commit(&batch("after"));
+}

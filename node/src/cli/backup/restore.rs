@@ -100,9 +100,14 @@ fn adopt_rollbacks(folder: &Path, then: &Lineage, now: &Lineage) -> Result<Vec<S
     let adopt = |(rollback, network_id): &(Rollback, NetworkId)| {
         let Rollback { height, .. } = *rollback;
         let files = Rollbacks::open(folder, 0, now)?;
-        let effect = match files.head().height.checked_sub(height) {
+        let head = files.head();
+        let effect = match head.height.checked_sub(height) {
             Some(undone) => format!("{undone} of its blocks are undone"),
-            None => "the node must fetch the blocks up to there from its peers".to_owned(),
+            None => format!(
+                "the node must fetch the blocks up to there from its peers. If no other node has them, as in a \
+                 network of one, restore a later set, or give them up with `dgt rollback --to-height {} --to-block {}`",
+                head.height, head.id
+            ),
         };
         files
             .adopt(rollback, &RestoredVotes)
