@@ -20,6 +20,8 @@ use crate::submission::{self, PublishedRows};
 
 /// The size limit of a batch with several submissions. It is what nginx lets pass by default.
 const SHARED_BYTES: usize = 1_000_000;
+/// How many submissions [`PublishQueue::sign_all`] locks and rewrites in one database transaction.
+const SIGNED_AT_ONCE: usize = 100;
 
 /// A batch with consecutive submissions.
 pub struct OutboxBatch {
@@ -43,14 +45,21 @@ impl PublishQueue<'_> {
     /// Signs the pending submissions, stores their batch ids, and looks for their verdicts in the history. Call this
     /// before applying blocks: a restored dump can contain rows whose batch already has a verdict on the ledger.
     pub async fn sign_all(self, key: &PrivateKey) -> Result<()> {
-        let database = begin(self.0).await?;
-        for row in database.query(include_str!("../sql/queries/reset_submissions.sql"), &[]).await? {
-            let submission = row.try_get(0)?;
-            if let Some(batch) = sign(&database, key, submission).await? {
-                record_batch(&database, submission, &batch).await?;
+        let query = "SELECT submission FROM ledger.outbox WHERE height IS NULL AND refusal IS NULL AND rows_so_far = 1";
+        let rows = self.0.query_typed(query, &[]).await?;
+        for chunk in rows.chunks(SIGNED_AT_ONCE) {
+            let chunk: Vec<&str> = chunk.iter().map(|row| Ok(row.try_get(0)?)).collect::<Result<_>>()?;
+            let database = begin(self.0).await?;
+            for row in database.query(include_str!("../sql/queries/reset_submissions.sql"), &[&chunk]).await?
+            {
+                let submission = row.try_get(0)?;
+                if let Some(batch) = sign(&database, key, submission).await? {
+                    record_batch(&database, submission, &batch).await?;
+                }
             }
+            database.commit().await?;
         }
-        Ok(database.commit().await?)
+        Ok(())
     }
 
     /// The next batch to post, with at most `limit` submissions.
