@@ -31,7 +31,7 @@ enum kind { WRITE = 1, WRITE_THROUGH, SYNC, RENAME, ANSWER };
 /* The order must match `Place::of` in recording.rs. A file is identified by its index here, plus NAME_COUNT times its
  * number if it is an LMDB file. The temporary name of an LMDB file stands for the file. */
 static const char *const NAMES[] = {
-    "block-", "merkle-", "txn-receipts-", "pbft_consensus-", "vote-generation.new", "keys", "data",
+    "block-", "merkle-", "txn-receipts-", "pbft_consensus-", "vote-generation.tmp", "keys", "data",
 };
 enum { NAME_COUNT = 7, GENERATION = 4, FOLDERS = 5, NO_NAME = -1, ANY = 255 };
 
