@@ -111,7 +111,9 @@ fn all_nodes_refuse_a_node_of_another_network() {
     // nodes.
     docker(&["network", "connect", &ours.full_name("c1"), &theirs.container("c1-1")]);
     wait("the foreign node reports why it is refused", || {
-        let status = other.status(0);
+        // Docker's proxy closes connections until the node listens.
+        let answer = other.client(0).try_get("/status").map_err(|error| error.to_string())?;
+        let status = answer.json()["data"]["node"].take();
         let links = status["links"].as_array().cloned().unwrap_or_default();
         assert!(links.iter().all(|link| link["is_up"] == false), "{status}");
         let has_reason = links.iter().any(|link| link["trouble"].to_string().contains("another network id"));
