@@ -177,7 +177,7 @@ impl Node {
             checkpoint: self
                 .settings
                 .checkpoint
-                .map(|it| it.above(&ledger, &self.genesis.lineage))
+                .map(|it| it.above(&ledger.reader(), &self.genesis.lineage))
                 .transpose()?
                 .flatten(),
         };

@@ -256,6 +256,18 @@ fn missing_damaged_and_foreign_files_are_found() {
     examine(&home).only("files", "error", &[MERKLE]);
     std::fs::copy(saved.join(MERKLE), home.file(MERKLE)).unwrap();
     examine(&home).assert_no_findings();
+
+    let other_block = "ab".repeat(64);
+    let checkpoint = format!("network.checkpoint=1:{other_block}");
+    let found = doctor(&home, &[&ANY_PORTS[..], &["--set", &checkpoint]].concat());
+    found.only("files", "error", &["network.checkpoint names"]);
+    let network = std::fs::read_to_string(&own_file).unwrap();
+    std::fs::write(&own_file, format!("{network}\n[[rollback]]\nheight = 1\nblock = \"{other_block}\"\n"))
+        .unwrap();
+    examine(&home).one("files", "error", &["dgt rollback --to-height 1"]);
+    std::fs::write(&own_file, network).unwrap();
+    std::fs::remove_dir_all(home.data()).unwrap();
+    examine(&home).assert_no_findings();
 }
 
 #[test]

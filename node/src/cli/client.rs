@@ -208,7 +208,11 @@ impl Answer {
         if let Err(ureq::Error::Other(obstacle)) = &response {
             bail!("{url}: {obstacle}");
         }
+        let is_not_http = matches!(response, Err(ureq::Error::Protocol(_)));
         let mut response = response.with_context(|| match url.starts_with("https:") {
+            false if is_not_http => {
+                format!("no answer from {url} (is this the node's REST port, and does it need https?)")
+            }
             true => format!("no answer from {url} (is the node running, and is its certificate trusted?)"),
             false => format!("no answer from {url} (is the node running?)"),
         })?;

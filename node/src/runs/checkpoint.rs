@@ -5,7 +5,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use anyhow::{Context as _, Result, ensure};
-use ledger::Ledger;
+use ledger::Reader;
 use ledger_types::{Lineage, NetworkId};
 
 use super::verify::Cursor;
@@ -30,9 +30,9 @@ impl Checkpoint {
     ///
     /// # Errors
     /// If the ledger has another block at that height.
-    pub(crate) fn above(self, ledger: &Ledger, lineage: &Lineage) -> Result<Option<Cursor>> {
+    pub(crate) fn above(self, reader: &Reader, lineage: &Lineage) -> Result<Option<Cursor>> {
         let Some(Cursor { height, block }) = self.in_force(lineage)? else { return Ok(None) };
-        let Some(own) = ledger.reader().header(height)? else { return Ok(Some(Cursor { height, block })) };
+        let Some(own) = reader.header(height)? else { return Ok(Some(Cursor { height, block })) };
         ensure!(
             own.id() == block,
             "block {height} is {} here, but network.checkpoint names {block}. Check the setting with a member whom you \
@@ -53,7 +53,7 @@ impl FromStr for Checkpoint {
             Some(Self { block, network: fields.next().map(str::parse).transpose().ok()? })
         };
         parse().ok_or_else(|| {
-            "expected HEIGHT:BLOCK_ID or HEIGHT:BLOCK_ID:NETWORK_ID, with whole ids".to_owned()
+            "expected HEIGHT:BLOCK_ID or HEIGHT:BLOCK_ID:NETWORK_ID, with whole ids in lower case".to_owned()
         })
     }
 }

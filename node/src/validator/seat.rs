@@ -82,7 +82,8 @@ impl Restraint {
             Self::Past { reached } => format!(
                 "the network has reached epoch {reached}, but this node's blocks end in epoch {number}, so it is \
                  catching up. If it has no links, run `dgt join` or set network.join to the URL of a validator. If no \
-                 node has the later blocks, run `dgt rollback`"
+                 node has the later blocks, run `dgt rollback`. If `dgt status` says that its sources have another \
+                 history, it has written blocks alone: back it up, then empty its data folder"
             ),
             Self::Rejoins => format!(
                 "this node was the only validator in epoch {number}, but it may have been moved or restored, and \

@@ -86,9 +86,10 @@ impl<'a> Turnout<'a> {
 
     fn too_few_vote(&self) -> String {
         format!(
-            "Of {} validators, {} must vote (the quorum), but {} lost their vote history, so no block can become \
-             final{}. Start any nodes that are down. If this persists, too many nodes were restored at once: stop all \
-             nodes and run `dgt rollback` on each, to a block that all of them have",
+            "Of {} validators, {} must vote (the quorum), but {} may have lost their vote history or wait for \
+             nodes that did, so no block can become final{}. Start any nodes that are down. If this persists, too many \
+             nodes were restored at once: stop all nodes, back up the one with the newest block, and run `dgt rollback` \
+             on each, to a block that all of them have",
             self.validators.len(),
             self.committee.quorum().flat_quorum(),
             names::list(self.committee.topology(), self.those(&[Presence::Abstains])),
@@ -126,7 +127,7 @@ impl<'a> Turnout<'a> {
             true => "",
             false => {
                 ". If the committee has changed since this node's newest block, stop the node and run `dgt join` with \
-                 the URL of a running validator"
+                 the URL of a running validator. If the network was rolled back meanwhile, run `dgt rollback` here too"
             }
         }
     }
@@ -179,7 +180,10 @@ mod tests {
         assert!(alone.detail.contains("until 2 more are back"), "{alone:?}");
         let Obstacle { detail, kind } = shortage([Votes, Abstains, Mute, Votes], 0).unwrap();
         assert_eq!(kind, ObstacleKind::TooFewVote);
-        assert!(detail.contains("but c1-2 lost their") && detail.contains("not voting: c1-3"), "{detail}");
+        assert!(
+            detail.contains("but c1-2 may have lost their") && detail.contains("not voting: c1-3"),
+            "{detail}"
+        );
     }
 
     #[test]

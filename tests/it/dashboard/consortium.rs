@@ -186,7 +186,10 @@ fn lose_the_quorum(browser: &mut Browser, network: &mut Testnet) {
     browser.see("UNSTABLE The network has a quorum, but the next failure can stop it. 7 of 8");
     browser.see("No link to omega.");
     // Commit enough blocks for the stopped node's turn as leader to come up.
+    let view: u64 = network.status(0)["view"].as_str().unwrap().parse().unwrap();
     (0..16).for_each(|n| network.commit(0, &signed(&[set(&format!("unstable-{n}"), n)])));
+    // The story in slow motion lags behind, and must have passed that turn.
+    browser.until(&format!(r"Number(/View (\d+) in slow/.exec(probe.text())[1]) > {}", view + 8));
     browser.until(r"/ down .*– – [1-9]/.test(probe.text())");
     browser.screenshots("network-unstable");
     browser.click("Pause");

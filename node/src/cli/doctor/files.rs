@@ -6,21 +6,27 @@ use genesis::Genesis;
 use ledger::state_file::StateView;
 use ledger::store::{File, FileKind, FileName, FileOptions, LockError, StoreError};
 use ledger::{LedgerError, Reader};
-use ledger_types::{Protocol, setting};
+use ledger_types::{Lineage, Protocol, Rollback, setting};
 use txfamilies::topology::Membership;
 
 use super::machine::is_past;
 use super::report::Finding;
 use crate::cli::place::next_start;
+use crate::config::Settings;
 use crate::home::Home;
 use crate::reason::reason;
 
 /// After a crash, the state store is at most this many blocks behind the block store.
 const BEHIND: u64 = 128;
+const FOLLOW_THE_MESSAGE: &str = "do what the message says, then run `dgt doctor` again";
 
 /// Checks that a stopped node's files are complete and readable, and that they belong to its network. Also returns the
 /// committee recorded in the node's newest state, if it can be read.
-pub(super) fn files(home: &Home, genesis: &Genesis) -> (Vec<Finding>, Option<Membership>) {
+pub(super) fn files(
+    home: &Home,
+    settings: &Settings,
+    genesis: &Genesis,
+) -> (Vec<Finding>, Option<Membership>) {
     let data = home.data();
     if FileName::any_in(&data).is_none() {
         return (Vec::new(), None);
@@ -43,17 +49,31 @@ pub(super) fn files(home: &Home, genesis: &Genesis) -> (Vec<Finding>, Option<Mem
             let head = reader.head().height;
             let time_ms = reader.header(head).ok().flatten().map_or(0, |header| header.time_ms);
             let value = reader.state(&setting::address(setting::TOPOLOGY), head).ok().flatten();
+            let other_block = settings.checkpoint.and_then(|it| it.above(&reader, &genesis.lineage).err());
+            let other_block = other_block.map(|error| Finding::error(reason(&error), FOLLOW_THE_MESSAGE));
             drop(reader);
             let clock = is_past(time_ms, &format!("block {head}"));
             let findings = clock.into_iter().chain(rules(&data, head)).chain(votes(&data, genesis));
-            (findings.collect(), value.and_then(|value| Membership::decode(&value)))
+            (findings.chain(other_block).collect(), value.and_then(|value| Membership::decode(&value)))
         }
         // Not a problem: the next start completes the commit that a crash interrupted.
         Err(LedgerError::Behind { blocks, .. }) => (rules(&data, blocks).into_iter().collect(), None),
         // Missing permissions are already reported by `folder::folder`.
         Err(LedgerError::Lock(LockError::Io { .. })) => (Vec::new(), None),
-        Err(error) => (vec![Finding::error(error.to_string(), fix_of(&error))], None),
+        Err(error) => {
+            let missed = missed_rollback(&error, &genesis.lineage)
+                .map(|rollback| LedgerError::NotRolledBack { rollback });
+            let error = missed.unwrap_or(error);
+            (vec![Finding::error(error.to_string(), fix_of(&error))], None)
+        }
     }
+}
+
+/// If a file has an earlier id of this network: the rollback that ended that id.
+fn missed_rollback(error: &LedgerError, lineage: &Lineage) -> Option<Box<Rollback>> {
+    let LedgerError::Store(StoreError::OtherNetwork { found, .. }) = error else { return None };
+    let (rollback, _) = lineage.rollbacks().get(lineage.as_of(*found)?.rollbacks().len())?;
+    Some(Box::new(*rollback))
 }
 
 /// Checks whether the vote store will make the next start fail, or will delay the node's voting after that start.
@@ -63,9 +83,7 @@ fn votes(data: &Path, genesis: &Genesis) -> Option<Finding> {
         Ok(Some(advice)) => {
             Some(Finding::warning("after the next start, the node will not vote immediately", advice))
         }
-        Err(error) => {
-            Some(Finding::error(reason(&error), "do what the message says, then run `dgt doctor` again"))
-        }
+        Err(error) => Some(Finding::error(reason(&error), FOLLOW_THE_MESSAGE)),
     }
 }
 
@@ -76,7 +94,8 @@ fn fix_of(error: &LedgerError) -> &'static str {
             "run the command that the error suggests"
         }
         LedgerError::Store(StoreError::OtherNetwork { .. }) => {
-            "either the data or etc/network.toml is from another network: restore whichever is wrong"
+            "if `dgt rollback` was interrupted, run it again. Otherwise the data or etc/network.toml is from another \
+             network: restore whichever is wrong"
         }
         LedgerError::Store(StoreError::MissingFile { .. } | StoreError::Mismatch { .. }) => {
             "put back this node's own file, or restore a backup (docs/large-ledgers.md)"

@@ -80,7 +80,8 @@ pub(super) fn disk(home: &Home, settings: &Settings, least_gib: u64) -> Vec<Find
     let data = home.data();
     let mut findings = Vec::new();
     let fix = "free some space, or stop the node and move its data folder to a larger disk";
-    match free_bytes(&data) {
+    // The start creates a missing data folder.
+    match free_bytes(if data.symlink_metadata().is_ok() { &data } else { home.path() }) {
         Err(error) => {
             let what = format!("{}: {error}", data.display());
             findings.push(Finding::error(

@@ -35,6 +35,7 @@ use crate::http;
 use crate::identity::{Beginning, Identity, Seat};
 use crate::names;
 use crate::node_keys::{ed25519, unreadable};
+use crate::peers;
 use crate::reason::reason;
 use crate::refusal::Subject;
 use crate::tls::{DateConcern, PortTls, PortsTls};
@@ -179,7 +180,7 @@ fn examine_stopped(
     seat: Option<&Seat>,
 ) {
     let has_begun = home.data().join(FileKind::Block.file_name()).exists();
-    let (findings, membership) = files::files(home, genesis);
+    let (findings, membership) = files::files(home, settings, genesis);
     report.add("files", home.data().display().to_string(), findings);
     let Some(seat) = seat else { return };
     let (committee, declared) = match (membership, seat.own) {
@@ -187,6 +188,13 @@ fn examine_stopped(
         (None, Some(_)) => (genesis.topology.clone(), BTreeMap::new()),
         (None, None) => return,
     };
+    // `Identity` has checked this against the committee of the network file.
+    if committee != genesis.topology
+        && let Err(error) = peers::listen_address(settings, &committee)
+    {
+        let fix = "set it in etc/dgt.toml, or pass what you pass to `dgt start`";
+        return report.add("peers", "network.address", vec![Finding::error(reason(&error), fix)]);
+    }
     let findings = match VoteKeys::read(home).map(|keys| Some(keys.seat_in(&committee)?.0)) {
         Ok(Some(own)) => network::reach(&committee, &declared, settings, own, has_begun),
         Ok(None) => vec![outside(&committee, seat)],

@@ -76,7 +76,7 @@ fn obstacle(obstacle: &Value) -> Option<Finding> {
         }
         Some(ObstacleKind::NoQuorum) => Finding::error(
             format!("no block can become final: {detail}"),
-            "start the validators whose links are down",
+            "start the validators whose links are down; if they run, see the warnings about their links",
         ),
         Some(ObstacleKind::TooFewVote | ObstacleKind::Stalled) => Finding::error(detail, fix),
         Some(ObstacleKind::CutOff | ObstacleKind::Starting | ObstacleKind::Behind) => {
@@ -130,7 +130,9 @@ fn sources(following: &Value) -> Vec<Finding> {
     let finding = |source: &Value| {
         let what = format!("cannot follow {}: {}", text(source, "source"), source["trouble"].as_str()?);
         let fix = "see docs/replicas.md, Messages";
-        Some(if any_works { Finding::warning(what, fix) } else { Finding::error(what, fix) })
+        // One of the two is on a fork, whether or not other sources work.
+        let is_harmless = any_works && !what.contains("another history");
+        Some(if is_harmless { Finding::warning(what, fix) } else { Finding::error(what, fix) })
     };
     sources.iter().filter_map(finding).collect()
 }
