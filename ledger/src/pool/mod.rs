@@ -219,10 +219,10 @@ impl Pool {
         self.change(now_ms, |Inner { queues, turns }| turns.blame(queues, took_ms, validators));
     }
 
-    /// Notes how long the batches of a block took that this node has built. If one took very long, the batches of
+    /// Notes how long the batches of a block took to build or check. If one took very long, the batches of
     /// other signers need not share their blocks with the next ones like it.
-    pub fn note_times(&self, took_ms: &[(BatchId, u64)], validators: usize, now_ms: u64) {
-        self.change(now_ms, |Inner { queues, turns }| turns.suspect(queues, took_ms, validators));
+    pub fn note_times(&self, took_ms: &[(BatchId, u64)], now_ms: u64) {
+        self.change(now_ms, |Inner { queues, turns }| turns.suspect(queues, took_ms));
     }
 
     /// Notes that a block was built or executed, so that other signers have the next turn.

@@ -388,7 +388,7 @@ fn random_webs_of_dependencies_leave_nothing_behind() {
                 1 => site.pool.defer(&[one.id]),
                 2 => site.pool.blame(&[(one.id, 200)], 1, now_ms),
                 _ => {
-                    _ = site.pool.admit(vec![one.clone(), other.clone()], BatchSource::Client, &site, now_ms)
+                    _ = site.pool.admit(vec![one.clone(), other.clone()], BatchSource::Client, &site, now_ms);
                 }
             }
             let (side, main) = site.draw(now_ms);
@@ -454,12 +454,13 @@ fn so_does_the_signer_of_a_batch_that_took_all_the_time_of_a_block() {
     let site = Site::new();
     let [slow, other] = [1, 2].map(|number| by(number as u8, put(number, b"x")));
     site.post(&[&slow, &other], 0);
-    site.pool.note_times(&[(slow.id, BUILD_MS + 1), (other.id, BUILD_MS)], 4, 0);
+    site.pool.note_times(&[(slow.id, BUILD_MS + 1), (other.id, BUILD_MS)], 0);
     assert_eq!(site.draw(0), (vec![], vec![other.id]));
     let vote = by(ADMIN, put(3, b"x"));
     site.post(&[&vote], 0);
-    site.pool.note_times(&[(vote.id, BUILD_MS + 1)], 4, 0);
+    site.pool.note_times(&[(vote.id, BUILD_MS + 1)], 0);
     assert_eq!(site.main(0), [other.id, vote.id], "governance never yields");
+    assert_eq!(site.main(10 * (BUILD_MS + 1)), [vote.id, slow.id, other.id]);
 }
 
 #[test]

@@ -33,7 +33,7 @@ pub struct LeaderTurn {
 pub(super) struct Turns {
     /// The signers that were served out of a backlog. Their batches count as if they had arrived with this ticket.
     sent_back: HashMap<PublicKey, Ticket>,
-    /// The signers of batches that made this leader late, and until when their other batches yield to everybody else's.
+    /// The signers of batches that made a block late, and until when their other batches yield to everybody else's.
     suspects: HashMap<PublicKey, u64>,
     /// Until when each side queue is left alone.
     rests: BTreeMap<PoolQueue, u64>,
@@ -125,11 +125,13 @@ impl Turns {
         }
     }
 
-    /// Suspects the signers of batches that took all the time of a block by themselves.
-    pub(super) fn suspect(&mut self, queues: &PoolQueues, took_ms: &[(BatchId, u64)], validators: usize) {
+    /// Suspects the signers of batches that took all the time of a block by themselves. Every node executes the block
+    /// and does the same, so the rest need not grow with their number.
+    pub(super) fn suspect(&mut self, queues: &PoolQueues, took_ms: &[(BatchId, u64)]) {
         for (id, took_ms) in took_ms.iter().filter(|(_, took_ms)| *took_ms > BUILD_MS) {
-            let until_ms = end_of_rest(queues, *took_ms, validators);
-            self.suspects.extend(queues.get(id).map(|pooled| (pooled.claim.signer, until_ms)));
+            let Some(pooled) = queues.get(id) else { continue };
+            let until_ms = self.suspects.entry(pooled.claim.signer).or_default();
+            *until_ms = end_of_rest(queues, *took_ms, 1).max(*until_ms);
         }
     }
 

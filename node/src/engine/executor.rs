@@ -87,7 +87,8 @@ impl ExecutionThread {
             }
             Task::Blame { view } => {
                 if let Some((_, took_ms)) = self.built.take_if(|(built, _)| *built == view) {
-                    self.pool.blame(&took_ms, self.validators(), self.clock.now().monotonic_ms);
+                    let validators = self.committee.topology().validators().count();
+                    self.pool.blame(&took_ms, validators, self.clock.now().monotonic_ms);
                     self.tell(EngineEvent::PoolChanged);
                 }
             }
@@ -122,7 +123,7 @@ impl ExecutionThread {
         let pace = ViewPace::begin(view, &self.failed_view);
         let built = self.ledger.propose(&parent, &slot, &selection, self.sizer.transactions(), &pace);
         let took_ms = pace.into_times();
-        self.pool.note_times(&took_ms, self.validators(), self.clock.now().monotonic_ms);
+        self.pool.note_times(&took_ms, self.clock.now().monotonic_ms);
         self.built = Some((view, took_ms));
         if let Err(LedgerError::UnknownParent { .. } | LedgerError::Store(StoreError::Abandoned)) = built {
             // The other validators gave up this view meanwhile. The core may have dropped the parent.
@@ -218,7 +219,10 @@ impl ExecutionThread {
             let entry =
                 |it: EntryRef| Ok(ProposedEntry { batch: batch(it.batch)?.clone(), rejection: it.rejection });
             let entries = refs.into_iter().map(entry).collect::<Result<Vec<_>, LedgerError>>()?;
-            return self.ledger.check(header, &entries, &ViewPace::begin(header.view, &self.failed_view));
+            let pace = ViewPace::begin(header.view, &self.failed_view);
+            let checked = self.ledger.check(header, &entries, &pace);
+            self.pool.note_times(&pace.into_times(), self.clock.now().monotonic_ms);
+            return checked;
         }
         let entry = |it: EntryRef| match it.rejection {
             Some(rejection) => Ok(Entry::Rejection(rejection)),
@@ -264,10 +268,6 @@ impl ExecutionThread {
         for waited_ms in self.pool.waited_ms(block, now_ms) {
             self.pipeline.stage(Stage::Pool, Duration::from_millis(waited_ms).saturating_sub(took));
         }
-    }
-
-    fn validators(&self) -> usize {
-        self.committee.topology().validators().count()
     }
 
     /// Answers a task. If it took longer than the timers allow, says so first.

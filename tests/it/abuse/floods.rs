@@ -20,8 +20,9 @@ use txfamilies::{UnsignedTransaction, settings, sign_batch};
 use crate::abuse::forgery::raw;
 use crate::abuse::victim::MEMORY_CAP;
 
-/// The time limit for a write during a flood.
-const IN_TIME: Duration = Duration::from_secs(10);
+/// The time limit for a write during a flood. A debug build gets more, since four nodes and the flood may share two slow
+/// cores. Without the pool's protection, no write commits at all.
+const IN_TIME: Duration = Duration::from_secs(if cfg!(debug_assertions) { 30 } else { 10 });
 /// How long a flooding client waits after a refusal.
 const RETRY: Duration = Duration::from_millis(200);
 

@@ -136,12 +136,9 @@ impl Shell {
             return None;
         }
         common.recorder.count("rule: slow batch left behind");
-        self.pool.pending.blame(took_ms, self.validators(common), common.clocks(self.node).monotonic_ms);
+        let validators = common.roster(self.epoch).nodes().count_ones() as usize;
+        self.pool.pending.blame(took_ms, validators, common.clocks(self.node).monotonic_ms);
         Some(Input::Pending { since_ms: self.pool.pending.pending_since_ms() })
-    }
-
-    fn validators(&self, common: &Common) -> usize {
-        common.roster(self.epoch).nodes().count_ones() as usize
     }
 
     fn build(&mut self, common: &mut Common, order: Order, allow_empty: bool) -> Option<Input> {
@@ -172,9 +169,8 @@ impl Shell {
         let header = block.header.clone();
         let body = block.body.clone();
         self.pool.pending.serve(&batches::block(&header, &body), now_ms);
-        let took_ms = batches.iter().map(|batch| (batches::id(*batch), batches::execution_ms(*batch)));
-        self.executor.built = (view, took_ms.filter(|(_, ms)| *ms > 0).collect());
-        self.pool.pending.note_times(&self.executor.built.1, self.validators(common), now_ms);
+        self.executor.built = (view, times_ms(&body));
+        self.pool.pending.note_times(&self.executor.built.1, now_ms);
         let due_ms = due_ms(common, &body);
         let answer = Input::ProposalBuilt { view, header, refs: execution::refs(&batches), body };
         self.finish(
@@ -217,6 +213,9 @@ impl Shell {
             return Some(failed);
         }
         self.pool.pending.serve(&real, now_ms);
+        if !is_certified {
+            self.pool.pending.note_times(&times_ms(&body), now_ms);
+        }
         let due_ms = due_ms(common, &body);
         let answer = Input::ProposalExecuted { block, body };
         let otherwise = (!is_certified).then_some(failed);
@@ -257,8 +256,16 @@ impl Shell {
     }
 }
 
+/// How long the slow batches of a block take.
+fn times_ms(body: &[u8]) -> Vec<(BatchId, u64)> {
+    let batches = execution::batches(body).unwrap_or_default().into_iter();
+    batches
+        .map(|batch| (batches::id(batch), batches::execution_ms(batch)))
+        .filter(|(_, ms)| *ms > 0)
+        .collect()
+}
+
 /// When the slow batches of a block are executed, if they begin now.
 fn due_ms(common: &Common, body: &[u8]) -> u64 {
-    common.now_ms
-        + execution::batches(body).unwrap_or_default().into_iter().map(batches::execution_ms).sum::<u64>()
+    common.now_ms + times_ms(body).iter().map(|(_, ms)| ms).sum::<u64>()
 }
