@@ -186,8 +186,10 @@ impl Pool {
         let Inner { queues, turns } = &*self.inner.lock();
         let sides = turns.awake(queues).filter(|queue| queue.is_side());
         let aside = sides.flat_map(|queue| turns::line(queues, queue)).map(|(_, pooled)| pooled);
-        let all =
-            turns.main(queues, limit).into_iter().chain(aside.filter(|it| it.source == BatchSource::Client));
+        let all = turns
+            .main(queues, limit, 0)
+            .into_iter()
+            .chain(aside.filter(|it| it.source == BatchSource::Client));
         all.take(limit).map(|pooled| pooled.batch.clone()).collect()
     }
 

@@ -464,6 +464,17 @@ fn so_does_the_signer_of_a_batch_that_took_all_the_time_of_a_block() {
 }
 
 #[test]
+fn while_views_keep_failing_one_signer_after_the_other_is_left_out() {
+    let site = Site::new();
+    let [few, many, more] = [1, 2, 3].map(|number| by(number as u8 / 2, put(number, b"x")));
+    let count = |open_views| site.pool.draw(LeaderTurn { open_views, ..TURN }, 0).main.len();
+    site.post(&[&few], 0);
+    assert_eq!(count(3), 1);
+    site.post(&[&many, &more], 0);
+    assert_eq!([2, 3, 4, 5].map(count), [3, 1, 2, 1]);
+}
+
+#[test]
 fn side_queues_take_turns_with_each_other_and_with_the_main_queue() {
     let site = Site::new();
     let waiting = orphan(0);

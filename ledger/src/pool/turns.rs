@@ -1,5 +1,6 @@
 //! Decides which candidates a leader takes, and in which order.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 
 use ledger_types::{BatchId, PublicKey};
@@ -16,7 +17,8 @@ const SLOW_MS: u64 = 100;
 const REST_FACTOR: u64 = 10;
 /// At most this much lost time counts towards a rest, in milliseconds.
 const LOST_MS: u64 = 2_500;
-/// After this many views in a row without finality, side queues get no turn while there is other work.
+/// After this many views in a row without finality, side queues get no turn while there is other work, and one signer
+/// after the other is left out.
 const STALLED_VIEWS: u64 = 3;
 
 /// The situation in which a leader builds a block.
@@ -45,7 +47,7 @@ pub(super) struct Turns {
 impl Turns {
     pub(super) fn draw(&mut self, queues: &PoolQueues, turn: LeaderTurn) -> Selection {
         self.draws += 1;
-        let main = self.main(queues, turn.limit);
+        let main = self.main(queues, turn.limit, turn.open_views);
         let is_idle = main.is_empty() && turn.is_parent_final;
         // One batch can fill a block, so the main queue gets at least every other block for itself.
         let had_last_turn = self.served.values().any(|draw| draw + 1 == self.draws);
@@ -64,7 +66,7 @@ impl Turns {
     }
 
     /// The candidates of the governance and main queues.
-    pub(super) fn main<'a>(&self, queues: &'a PoolQueues, limit: usize) -> Vec<&'a Pooled> {
+    pub(super) fn main<'a>(&self, queues: &'a PoolQueues, limit: usize, open_views: u64) -> Vec<&'a Pooled> {
         // Governance is always trusted: an admin key may also sign a slow import.
         let is_trusted = |(_, pooled): &(Ticket, &Pooled)| {
             pooled.claim.queue == PoolQueue::Governance || !self.suspects.contains_key(&pooled.claim.signer)
@@ -73,6 +75,9 @@ impl Turns {
         let mut chosen: Vec<(Ticket, &Pooled)> = all().filter(is_trusted).collect();
         if chosen.is_empty() {
             chosen = all().collect();
+        }
+        if let Some(tries) = open_views.checked_sub(STALLED_VIEWS) {
+            leave_one_out(&mut chosen, tries);
         }
         let oldest_ms = [PoolQueue::Governance, PoolQueue::Main].map(|queue| since_ms(queues, queue));
         if oldest_ms.into_iter().flatten().all(|since_ms| queues.now_ms < since_ms + BACKLOG_MS) {
@@ -147,6 +152,21 @@ impl Turns {
         let rests = self.rests.len();
         self.rests.retain(|_, until_ms| queues.now_ms < *until_ms);
         self.rests.len() < rests
+    }
+}
+
+/// Leaves out the batches of one signer, unless there is no other: first the one with the most, then each in turn. A
+/// batch that no leader finishes is never proposed, so otherwise every leader would have to lose a view to it.
+fn leave_one_out(chosen: &mut Vec<(Ticket, &Pooled)>, tries: u64) {
+    let mut counts: BTreeMap<(PoolQueue, PublicKey), usize> = BTreeMap::new();
+    chosen
+        .iter()
+        .for_each(|(_, pooled)| *counts.entry((pooled.claim.queue, pooled.claim.signer)).or_default() += 1);
+    let mut signers = Vec::from_iter(counts);
+    if signers.len() > 1 {
+        signers.sort_by_key(|((queue, _), count)| (*queue == PoolQueue::Governance, Reverse(*count)));
+        let (left_out, _) = signers[(tries % signers.len() as u64) as usize];
+        chosen.retain(|(_, pooled)| (pooled.claim.queue, pooled.claim.signer) != left_out);
     }
 }
 
