@@ -21,6 +21,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
                 find: "&& !self.safety.has_proposed(self.view)",
                 replace: "&& (MUTANT || !self.safety.has_proposed(self.view))",
             },
+            Patch {
+                file: "core/propose.rs",
+                find: "matches!(self.building, Building::Asked { .. })",
+                replace: "matches!(self.building, Building::Asked { allow_empty: asked, .. }
+                if !MUTANT || asked || !allow_empty)",
+            },
         ],
     },
     Mutant {
