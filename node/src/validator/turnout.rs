@@ -127,7 +127,7 @@ impl<'a> Turnout<'a> {
             true => "",
             false => {
                 ". If the committee has changed since this node's newest block, stop the node and run `dgt join` with \
-                 the URL of a running validator. If the network was rolled back meanwhile, run `dgt rollback` here too"
+                 the URL of a running validator. If the network was rolled back meanwhile, this node must be, too"
             }
         }
     }
