@@ -1,6 +1,7 @@
-//! Runs the examples in docs/containers.md. Each `sh` block is a script. If a `text` block follows, the script's output
-//! must end with that text.
+//! Runs the examples in docs/containers.md and docs/import.md. Each `sh` block is a script. If a `text` block follows,
+//! the script's output must end with that text.
 
+use tests::node::Home;
 use tests::{tools, workspace};
 
 use crate::containers::common::{User, assert_says, four_nodes};
@@ -21,7 +22,6 @@ fn every_recipe_prints_what_the_page_says() {
     );
     let mut network = four_nodes();
     let user = User::of(&network, 0);
-    user.save_griddb_export();
     let mut script = "";
     let mut outputs = Vec::<String>::new();
     for (language, block) in blocks {
@@ -43,4 +43,21 @@ fn every_recipe_prints_what_the_page_says() {
     network.stop_all();
     assert_says(&user.run("dgt verify-proof row.json --network net/network.toml").ok(), "20.5");
     user.run(r"sed 's/20\.5/30.5/' row.json | dgt verify-proof --network net/network.toml").failed(1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn every_import_prints_what_the_page_says() {
+    let page = std::fs::read_to_string(workspace::root().join("docs/import.md")).unwrap();
+    let home = Home::new();
+    let node = home.start();
+    let user = User::new(&home, node.client());
+    user.save_griddb_export();
+    let mut output = String::new();
+    for block in page.split("```").skip(1).step_by(2) {
+        match block.split_once('\n').unwrap() {
+            ("text", text) => assert!(output.ends_with(text), "expected {text}printed {output}"),
+            (_, script) => output = user.run(script).ok(),
+        }
+    }
 }
