@@ -63,6 +63,15 @@ impl PublicKey {
         }
     }
 
+    /// Whether some private key has this public key. Keys have no checksum, but of mistyped ones, 15 in 16 (ed25519) or
+    /// 1 in 2 (secp256k1) fail this test.
+    pub fn has_private_key(&self) -> bool {
+        match self {
+            Self::Ed25519(bytes) => verifying::ed25519_key(bytes).is_some_and(|key| key.has_prime_order()),
+            Self::Secp256k1(_) => self.is_usable(),
+        }
+    }
+
     pub fn curve(&self) -> Curve {
         match self {
             Self::Secp256k1(_) => Curve::Secp256k1,

@@ -71,6 +71,10 @@ impl Ed25519Key {
         let key = VerifyingKey::from_bytes(bytes).ok()?;
         Some(Self { bytes: *bytes, minus_a: -key.to_edwards(), has_small_order: key.is_weak() })
     }
+
+    pub(crate) fn has_prime_order(&self) -> bool {
+        !self.has_small_order && self.minus_a.is_torsion_free()
+    }
 }
 
 /// Parses a public key, or takes it from the cache.
