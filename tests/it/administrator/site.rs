@@ -180,12 +180,21 @@ impl Site {
             machine.has_old_keys = false;
             machine.flags.clear();
         });
-        (self.members, self.network_file) = (to.members.clone(), network_file);
+        self.network_file = network_file;
+        self.set_members(to.members.clone());
         self.go_back(height);
     }
 
     pub(super) fn able_to_roll_back(&self, to: &Landmark) -> Nodes {
         to.members.iter().copied().filter(|number| self.machines[number].height >= Some(to.height)).collect()
+    }
+
+    /// The manual says to remove `network.join` from a node that is left alone.
+    fn set_members(&mut self, members: Nodes) {
+        if members.len() == 1 {
+            self.each(&members, |machine| machine.sources = Some(String::new()));
+        }
+        self.members = members;
     }
 
     fn go_back(&mut self, height: u64) {
@@ -229,7 +238,7 @@ impl Site {
         let propose =
             format!("topology {change} --key net/keys/admin.priv --url {}", self.source().unwrap().url());
         self.root.dgt(propose.split(' ')).ok();
-        self.members = next;
+        self.set_members(next);
         for number in self.running() {
             wait(&format!("node {number} is in the next epoch"), || match self.machines[&number].status() {
                 status if status["validators"] == self.members.len() && status["duty"] == "votes" => Ok(()),
