@@ -28,7 +28,7 @@ pub(crate) fn declared_type(kind: ColumnType) -> &'static str {
         ColumnType::Bool => BOOL,
         ColumnType::Byte | ColumnType::Short | ColumnType::Integer | ColumnType::Long => "INTEGER",
         ColumnType::Float | ColumnType::Double => "REAL",
-        ColumnType::String => "TEXT",
+        ColumnType::String | ColumnType::Decimal(_) => "TEXT",
         ColumnType::Blob => "BLOB",
         ColumnType::Timestamp => "TEXT COLLATE instant",
     }

@@ -25,6 +25,7 @@ pub enum Protocol {
     ///   proposal closes when its setting changes or its proposer is no longer authorized.
     /// - checks that `sawtooth.identity.allowed_keys` lists public keys, and that no key below `dgt.protocol` or
     ///   `dgt.topology` is set.
+    /// - the column type `DECIMAL(p,s)`.
     V3,
 }
 

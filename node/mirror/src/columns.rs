@@ -12,6 +12,7 @@ pub(crate) fn sql_type(kind: ColumnType) -> &'static str {
         ColumnType::Long => "bigint",
         ColumnType::Float => "real",
         ColumnType::Double => "double precision",
+        ColumnType::Decimal(_) => "numeric",
         ColumnType::String => "text",
         ColumnType::Blob => "bytea",
         ColumnType::Timestamp => "timestamptz(3)",

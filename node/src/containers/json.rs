@@ -7,7 +7,7 @@ use txfamilies::container::{Column, Definition, Identifier, Row, TableSchema, Va
 
 pub(super) fn definition(definition: &Definition) -> Json {
     let Definition { name, schema, options, .. } = definition;
-    let column = |Column { name, kind, not_null, indexed }: &Column| json!({"indexed": indexed, "name": name.as_str(), "not_null": not_null, "type": kind.name()});
+    let column = |Column { name, kind, not_null, indexed }: &Column| json!({"indexed": indexed, "name": name.as_str(), "not_null": not_null, "type": kind.to_string()});
     json!({
         "address": name.address(),
         "columns": Json::from_iter(schema.columns().iter().map(column)),

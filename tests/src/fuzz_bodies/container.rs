@@ -15,11 +15,11 @@ use super::families::transaction;
 /// A state in which container `t` has one row and container `u` has been dropped.
 static STATE: LazyLock<MemoryContext> = LazyLock::new(|| {
     let mut state = MemoryContext::new(1_000);
-    for (key, value) in [(AUTHORIZED_KEYS, signer().to_string().as_str()), (PROTOCOL, "2")] {
+    for (key, value) in [(AUTHORIZED_KEYS, signer().to_string().as_str()), (PROTOCOL, "2"), (PROTOCOL, "3")] {
         let proposal = transaction("sawtooth_settings", &settings::propose(key, value, "").payload);
         state.apply(&registry(), &proposal).expect("the settings proposal should be valid");
+        state.begin_block().expect("the protocol is known");
     }
-    state.begin_block().expect("protocol 2 is known");
     for (container, verb) in
         [("t", create()), ("t", Verb::Put(vec![row()])), ("u", create()), ("u", Verb::Drop)]
     {
@@ -106,9 +106,9 @@ pub(super) fn valid_values() -> Vec<Vec<u8>> {
 
 /// Creates a container with one column of each type. Each column is named after its type.
 fn create() -> Verb {
-    let columns = ColumnType::ALL.map(|kind| Column::new(name(kind.name()), kind));
-    let schema =
-        TableSchema::new(columns.into(), &[name("TIMESTAMP"), name("STRING")]).expect("invalid schema");
+    let kinds = ColumnType::ALL.into_iter().chain(["DECIMAL(18,2)".parse().expect("invalid type")]);
+    let columns = kinds.map(|kind| Column::new(name(kind.name()), kind)).collect();
+    let schema = TableSchema::new(columns, &[name("TIMESTAMP"), name("STRING")]).expect("invalid schema");
     Verb::Create(schema, TableOptions { keep_ms: Some(500), ..TableOptions::default() })
 }
 
@@ -125,6 +125,7 @@ fn row() -> Row {
         Text("é".to_owned()),
         Blob(vec![0, 255]),
         Integer(900),
+        Text("-12.50".to_owned()),
     ]
 }
 

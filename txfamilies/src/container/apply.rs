@@ -41,8 +41,9 @@ impl TransactionFamily for ContainerFamily {
     }
 
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
-        let Payload { name, verb, of, until_ms } = Payload::decode(&transaction.payload)
-            .map_err(|reason| ApplyError::Invalid(format!("invalid payload: {reason}")))?;
+        let Payload { name, verb, of, until_ms } =
+            Payload::decode_under(context.protocol(), &transaction.payload)
+                .map_err(|reason| ApplyError::Invalid(format!("invalid payload: {reason}")))?;
         context.count_steps(steps::of_verb(&verb))?;
         let now_ms = context.block_time_ms();
         if let Some(until_ms) = until_ms.filter(|until_ms| *until_ms < now_ms) {

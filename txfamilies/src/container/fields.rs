@@ -1,13 +1,13 @@
 //! The CBOR fields that describe a table. They appear both in the payload of `create` and in the stored definition.
 
-use ledger_types::TransactionId;
+use ledger_types::{Protocol, TransactionId};
 
 use super::codec::TypedReader;
 use super::definition::{TableOptions, Writers};
 use super::identifier::Identifier;
 use super::limits::{COLUMNS, KEY_COLUMNS, WRITERS};
 use super::schema::{Column, TableSchema};
-use super::value::Value;
+use super::value::{ColumnType, Value};
 use crate::cbor::Item;
 use crate::cbor_writer::map;
 
@@ -22,9 +22,14 @@ pub(super) struct TableFields {
 }
 
 impl TableFields {
-    pub(super) fn read(&mut self, reader: &mut TypedReader<'_>, key: &str) -> Result<(), String> {
+    pub(super) fn read(
+        &mut self,
+        reader: &mut TypedReader<'_>,
+        key: &str,
+        protocol: Protocol,
+    ) -> Result<(), String> {
         match key {
-            "Columns" => self.columns = Some(reader.list(COLUMNS, column)?),
+            "Columns" => self.columns = Some(columns(reader, protocol)?),
             "Key" => self.key = Some(reader.list(KEY_COLUMNS, identifier)?),
             "InsertOnly" => self.insert_only = reader.bool()?,
             "Keep" => self.keep_ms = Some(reader.nullable(TypedReader::unsigned)?),
@@ -66,14 +71,23 @@ pub(super) fn transaction_id(reader: &mut TypedReader<'_>) -> Result<Transaction
     reader.text()?.parse().map_err(|_| "expected a transaction id".to_owned())
 }
 
-pub(super) fn column(reader: &mut TypedReader<'_>) -> Result<Column, String> {
+pub(super) fn columns(reader: &mut TypedReader<'_>, protocol: Protocol) -> Result<Vec<Column>, String> {
+    reader.list(COLUMNS, |reader| column(reader, protocol))
+}
+
+fn column(reader: &mut TypedReader<'_>, protocol: Protocol) -> Result<Column, String> {
     let mut parts = reader.list(4, TypedReader::value)?;
     parts.resize(4, Value::Bool(false));
     let [Value::Text(name), Value::Text(kind), Value::Bool(not_null), Value::Bool(indexed)] = &parts[..]
     else {
         return Err("expected [name, type, not null, indexed]".to_owned());
     };
-    Ok(Column { name: name.parse()?, kind: kind.parse()?, not_null: *not_null, indexed: *indexed })
+    Ok(Column {
+        name: name.parse()?,
+        kind: ColumnType::under(protocol, kind)?,
+        not_null: *not_null,
+        indexed: *indexed,
+    })
 }
 
 impl<'a> From<&'a Identifier> for Item<'a> {
@@ -84,7 +98,7 @@ impl<'a> From<&'a Identifier> for Item<'a> {
 
 impl<'a> From<&'a Column> for Item<'a> {
     fn from(Column { name, kind, not_null, indexed }: &'a Column) -> Self {
-        Self::Array(vec![name.into(), kind.name().into(), Self::Bool(*not_null), Self::Bool(*indexed)])
+        Self::Array(vec![name.into(), kind.to_string().into(), Self::Bool(*not_null), Self::Bool(*indexed)])
     }
 }
 

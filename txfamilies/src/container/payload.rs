@@ -1,13 +1,13 @@
 //! The payload: a CBOR map with the keys `Verb` and `Name`, plus keys specific to the verb.
 
-use ledger_types::{PublicKey, TransactionId};
+use ledger_types::{Protocol, PublicKey, TransactionId};
 
 use super::address::RowSuffix;
 use super::codec::TypedReader;
 use super::definition::{TableOptions, Writers, public_key};
-use super::fields::{TableFields, column, identifier, required, table_item, transaction_id};
+use super::fields::{TableFields, columns, identifier, required, table_item, transaction_id};
 use super::identifier::Identifier;
-use super::limits::{COLUMNS, INDEXED_COLUMNS, RENAMES, ROWS_PER_TRANSACTION};
+use super::limits::{INDEXED_COLUMNS, RENAMES, ROWS_PER_TRANSACTION};
 use super::schema::{Column, TableSchema};
 use super::value::{Row, quoted};
 use crate::cbor::{Item, Map};
@@ -110,9 +110,15 @@ impl Payload {
         encode(&merged(common, own))
     }
 
+    /// Decodes a payload by the newest rules, which accept all that older ones did.
     pub fn decode(bytes: &[u8]) -> Result<Self, String> {
+        Self::decode_under(Protocol::NEWEST, bytes)
+    }
+
+    pub(super) fn decode_under(protocol: Protocol, bytes: &[u8]) -> Result<Self, String> {
         let mut fields = PayloadFields::default();
-        let keys = TypedReader::whole(bytes, |reader| reader.map(|reader, key| fields.read(reader, key)))?;
+        let keys =
+            TypedReader::whole(bytes, |reader| reader.map(|reader, key| fields.read(reader, key, protocol)))?;
         let payload = fields.finish()?;
         match keys.iter().find(|key| !payload.verb.takes(key)) {
             Some(key) => Err(format!("{} does not take {}", payload.verb.name(), quoted(key))),
@@ -151,7 +157,7 @@ struct PayloadFields {
 }
 
 impl PayloadFields {
-    fn read(&mut self, reader: &mut TypedReader<'_>, key: &str) -> Result<(), String> {
+    fn read(&mut self, reader: &mut TypedReader<'_>, key: &str, protocol: Protocol) -> Result<(), String> {
         match key {
             "Verb" => self.verb = Some(reader.text()?),
             "Name" => self.name = Some(identifier(reader)?),
@@ -160,10 +166,10 @@ impl PayloadFields {
             "Rows" => self.rows = Some(reader.list(ROWS_PER_TRANSACTION, RowsItem::read)?),
             "Keys" => self.keys = Some(reader.list(ROWS_PER_TRANSACTION, TypedReader::row)?),
             "Rename" => self.alteration.rename = reader.list(RENAMES, old_and_new_name)?,
-            "Add" => self.alteration.add = reader.list(COLUMNS, column)?,
+            "Add" => self.alteration.add = columns(reader, protocol)?,
             "Index" => self.alteration.index = Some(reader.list(INDEXED_COLUMNS, identifier)?),
             "Owner" => self.alteration.owner = Some(public_key(&reader.text()?)?),
-            _ => self.table.read(reader, key)?,
+            _ => self.table.read(reader, key, protocol)?,
         }
         Ok(())
     }

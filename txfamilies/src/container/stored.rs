@@ -2,6 +2,8 @@
 //! count: how many times a container with this name has been dropped. If a row's count differs from the definition's,
 //! the row belongs to a dropped container and is treated as absent, even before a sweep deletes it.
 
+use ledger_types::Protocol;
+
 use super::codec::{TypedReader, encode_row, signed};
 use super::definition::{Definition, public_key};
 use super::fields::{TableFields, identifier, required, table_item, transaction_id};
@@ -64,7 +66,7 @@ impl DefinitionSlot {
                 "Created" => created_ms = Some(reader.unsigned()?),
                 "Owner" => owner = Some(public_key(&reader.text()?)?),
                 "ExpiredUntil" => expired_until = Some(reader.integer()?),
-                _ => table.read(reader, key)?,
+                _ => table.read(reader, key, Protocol::NEWEST)?,
             }
             Ok(())
         };

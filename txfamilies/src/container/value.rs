@@ -8,7 +8,10 @@ use std::fmt;
 use std::str::FromStr;
 
 use data_encoding::{HEXLOWER, HEXLOWER_PERMISSIVE};
+use ledger_types::Protocol;
 
+use super::decimal::DecimalType;
+use super::rounding::loses_digits;
 use super::timestamp;
 
 /// The values of a row in column order, or the values of a key in key-column order. Missing trailing values are NULL.
@@ -22,6 +25,7 @@ pub enum Value {
     Integer(i64),
     Float(f32),
     Double(f64),
+    /// A STRING, or a [DECIMAL](DecimalType).
     Text(String),
     Blob(Vec<u8>),
 }
@@ -83,9 +87,11 @@ pub enum ColumnType {
     String,
     Blob,
     Timestamp,
+    Decimal(DecimalType),
 }
 
 impl ColumnType {
+    /// The types that take no parameters.
     pub const ALL: [Self; 10] = [
         Self::Bool,
         Self::Byte,
@@ -111,16 +117,31 @@ impl ColumnType {
             Self::String => "STRING",
             Self::Blob => "BLOB",
             Self::Timestamp => "TIMESTAMP",
+            Self::Decimal(_) => "DECIMAL",
         }
     }
 
+    /// Parses the name of a type that `protocol` has.
+    pub(super) fn under(protocol: Protocol, text: &str) -> Result<Self, String> {
+        let has_decimals = protocol >= Protocol::V3;
+        if has_decimals && let Some(decimal) = DecimalType::of_name(text) {
+            return decimal.map(Self::Decimal);
+        }
+        Self::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(text)).ok_or_else(|| {
+            let mut names = Self::ALL.map(Self::name).to_vec();
+            names.extend(has_decimals.then_some("DECIMAL(p,s)"));
+            format!("unknown type {}: use one of {}", quoted(text), names.join(", "))
+        })
+    }
+
     pub fn can_be_key(self) -> bool {
-        !matches!(self, Self::Bool | Self::Float | Self::Double | Self::Blob)
+        !matches!(self, Self::Bool | Self::Float | Self::Double | Self::Blob | Self::Decimal(_))
     }
 
     /// Converts a value to this type's stored form, or fails if it does not fit exactly. Every type accepts NULL.
     pub fn accept(self, value: Value) -> Result<Value, String> {
         let fits = match (self, &value) {
+            (Self::Decimal(decimal), _) => return decimal.accept(&value),
             (_, Value::Null)
             | (Self::Bool, Value::Bool(_))
             | (Self::Long, Value::Integer(_))
@@ -154,18 +175,24 @@ impl ColumnType {
     }
 
     /// Parses text in the format that [`Self::to_text`] writes. A timestamp may have any format that [`timestamp`]
-    /// accepts.
+    /// accepts. A number is refused if a float would lose digits that count.
     pub fn parse(self, text: &str) -> Result<Value, String> {
         let value = match self {
             Self::Bool => text.to_ascii_lowercase().parse().ok().map(Value::Bool),
             Self::Byte | Self::Short | Self::Integer | Self::Long => text.parse().ok().map(Value::Integer),
             Self::Float => text.parse().ok().map(Value::Float),
             Self::Double => text.parse().ok().map(Value::Double),
-            Self::String => return self.accept(Value::Text(text.to_owned())),
+            Self::String | Self::Decimal(_) => return self.accept(Value::Text(text.to_owned())),
             Self::Blob => HEXLOWER_PERMISSIVE.decode(text.as_bytes()).ok().map(Value::Blob),
             Self::Timestamp => timestamp::parse(text).map(Value::Integer),
         };
-        value.and_then(|value| self.accept(value).ok()).ok_or_else(|| self.mismatch(&quoted(text)))
+        match value.and_then(|value| self.accept(value).ok()) {
+            Some(value) if loses_digits(text, &value) => {
+                Err(format!("{} would lose digits as a {self}; a DECIMAL column is exact", quoted(text)))
+            }
+            Some(value) => Ok(value),
+            None => Err(self.mismatch(&quoted(text))),
+        }
     }
 
     /// Formats a value of this type as text. Returns `None` for NULL. Blobs are written in hex.
@@ -202,14 +229,15 @@ impl FromStr for ColumnType {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        Self::ALL.into_iter().find(|known| known.name().eq_ignore_ascii_case(text)).ok_or_else(|| {
-            format!("unknown type {}: use one of {}", quoted(text), Self::ALL.map(Self::name).join(", "))
-        })
+        Self::under(Protocol::NEWEST, text)
     }
 }
 
 impl fmt::Display for ColumnType {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.name())
+        match self {
+            Self::Decimal(decimal) => decimal.fmt(f),
+            _ => f.pad(self.name()),
+        }
     }
 }

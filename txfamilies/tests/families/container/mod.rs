@@ -3,6 +3,7 @@
 #![allow(clippy::disallowed_types, reason = "containers store floats")]
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod decimals;
 mod encoding;
 mod expiry;
 mod limits;
