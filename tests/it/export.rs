@@ -95,7 +95,7 @@ fn files_and_rest_export_the_same_lines_in_the_format_of_rest() {
     }
     let csv = &stopped.iter().find(|(name, _)| name == "transactions csv []").unwrap().1;
     let mut rows = csv.lines().map(|line| line.split(',').collect::<Vec<_>>());
-    assert!(rows.next().unwrap().ends_with(&["payload", "time", "summary"]));
+    assert!(rows.next().unwrap().ends_with(&["payload", "time", "summary", "outcome"]));
     assert!(rows.any(|row| row[7] == times[1] && row[8] == "intkey: set 0-0 to 1"), "{csv}");
     assert_eq!(documents(of("receipts")).len(), documents(of("transactions")).len());
     node.stop();

@@ -7,6 +7,7 @@ use std::fmt::Display;
 use ledger_types::identity::{ANY_KEY, POLICY_PREFIX};
 use ledger_types::proto::families::policy::EntryType;
 use ledger_types::proto::families::{Policy, PolicyList, Role, RoleList, Setting};
+use ledger_types::receipt::Receipt;
 use ledger_types::{Address, Protocol, setting};
 use prost::Message as _;
 
@@ -17,7 +18,20 @@ use crate::{bgt, container, dec, identity, intkey, settings, xcert, xo};
 /// The maximum number of entries listed in a policy's description.
 const POLICY_ENTRIES: usize = 5;
 
-/// Describes a transaction's payload, or returns `None` if the family is unknown or the payload invalid.
+/// Describes what a committed transaction did, or returns `None` if the family is unknown.
+pub fn outcome(family: &str, version: &str, payload: &[u8], receipt: &Receipt) -> Option<String> {
+    match dec_command(family, version, payload) {
+        Some(command) => Some(command.summary(dec::Tally::of(receipt))),
+        None => transaction(family, version, payload),
+    }
+}
+
+/// Decodes the payload if it belongs to the only family whose committed transactions may do less than they ask for.
+pub fn dec_command(family: &str, version: &str, payload: &[u8]) -> Option<dec::Payload> {
+    ((family, version) == ("dec", "1.0")).then(|| dec::Payload::decode(payload).ok())?
+}
+
+/// Describes what a transaction asks for, or returns `None` if the family is unknown or the payload invalid.
 pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String> {
     let text = match (family, version) {
         ("bgt", "1.0") => of_bgt(&bgt::Payload::decode(payload, Protocol::NEWEST).ok()?),

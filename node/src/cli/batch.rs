@@ -89,7 +89,7 @@ impl Batch {
             Command::Show { batch_id, key, style } => {
                 let id = whole_id(connection, Kind::Batch, &batch_id)?;
                 let mut found = connection.get(&path_of("batches", &id)?, &[])?["data"].take();
-                annotate(&mut found);
+                annotate(std::slice::from_mut(&mut found), connection)?;
                 print_document(out, style.format, &part(&found, key.as_deref())?)
             }
             Command::Status { batch_ids, wait, style } => {

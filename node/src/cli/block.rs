@@ -82,7 +82,7 @@ impl Block {
             }
             Command::Show { block, key, style } => {
                 let mut found = find(&self.connection, &block)?;
-                annotate(&mut found);
+                annotate(std::slice::from_mut(&mut found), &self.connection)?;
                 print_document(out, style.format, &part(&found, key.as_deref())?)
             }
             Command::Votes { block, style } => {

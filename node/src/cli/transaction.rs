@@ -12,7 +12,7 @@ use super::item::{bytes_at, cell_at, id_at, part};
 use super::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
 use super::pages::{Window, path_of, read_list};
 use super::proof::fetch_proof;
-use super::readable::{annotate, summary_of};
+use super::readable::{SUMMARY, annotate};
 use super::short_ids::{Kind, whole_id};
 
 const COLUMNS: &[Column] = &[
@@ -78,6 +78,8 @@ impl Transaction {
                 let mut list = List::new(out, style.format, COLUMNS);
                 let end =
                     read_list(&self.connection, "/transactions", &query, &window, &mut |transactions| {
+                        let mut transactions = transactions.to_vec();
+                        annotate(&mut transactions, &self.connection)?;
                         list.print(&transactions.iter().map(row).collect::<Result<Vec<_>>>()?)
                     })?;
                 list.finish(None)?;
@@ -87,7 +89,7 @@ impl Transaction {
             Command::Show { transaction_id, key, style } => {
                 let id = whole_id(&self.connection, Kind::Transaction, &transaction_id)?;
                 let mut found = self.connection.get(&path_of("transactions", &id)?, &[])?["data"].take();
-                annotate(&mut found);
+                annotate(std::slice::from_mut(&mut found), &self.connection)?;
                 print_document(out, style.format, &part(&found, key.as_deref())?)
             }
             Command::Proof { transaction_id, network } => {
@@ -109,6 +111,6 @@ fn row(transaction: &Value) -> Result<Row> {
         cell_at(transaction, "/header/family_name")?,
         cell_at(transaction, "/header/family_version")?,
         Cell::Number(payload.len() as u64),
-        Cell::Bytes { bytes: payload, summary: summary_of(transaction) },
+        Cell::Bytes { bytes: payload, summary: transaction[SUMMARY].as_str().map(str::to_owned) },
     ])
 }

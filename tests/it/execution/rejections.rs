@@ -61,8 +61,14 @@ const NO_REJECTION: [&str; 9] = [
 ];
 
 /// Source files of the later families whose texts are only displayed, or are errors of a client or a mirror.
-const NO_RULES_2: [&str; 4] =
-    ["container/change.rs", "container/words.rs", "dec/words.rs", "dec/exchange.rs"];
+const NO_RULES_2: [&str; 6] = [
+    "container/change.rs",
+    "container/words.rs",
+    "container/rounding.rs",
+    "dec/words.rs",
+    "dec/outcome.rs",
+    "dec/exchange.rs",
+];
 
 /// The entries of [`NO_REJECTION`] that do appear under protocol version 2.
 const SINCE_PROTOCOL_2: [&str; 2] = [" public keys, separated by commas", " and can only be raised to "];
@@ -93,6 +99,8 @@ const AFTER_PROTOCOL_2: &[&str] = &[
     " steps to execute",
     "The open proposals of one key ",
     "The proposal names another key ",
+    " would lose digits as a ",
+    "txfamilies/src/container/decimal.rs",
 ];
 
 /// Steps that trigger the hard-to-reach rejections, which need a buggy family, invalid state or a very long wait.

@@ -3,6 +3,7 @@
 
 mod blocks;
 mod network;
+mod outcomes;
 mod rest;
 #[path = "../../../txfamilies/tests/families/dec/vectors.rs"]
 mod vectors;

@@ -189,6 +189,11 @@ impl Approvals {
         self.used.get(&short_hash(tid)).is_some_and(|free_ms| time_ms < *free_ms)
     }
 
+    /// How many more transfer ids the payer can use at this time.
+    pub fn tids_left(&self, now_ms: u64) -> usize {
+        TIDS_PER_WEEK.saturating_sub(self.used.values().filter(|free_ms| now_ms < **free_ms).count())
+    }
+
     /// Prunes stale entries, checks that the signer is on the board, and returns the signer's term of office.
     fn admit(&mut self, board: &Board, by: &Approver) -> Result<u64, Violation> {
         self.prune(board, by.now_ms);
@@ -203,10 +208,7 @@ impl Approvals {
     }
 
     fn use_up(&mut self, tid: &Label, now_ms: u64) -> Result<(), Violation> {
-        require!(
-            self.used.values().filter(|free_ms| now_ms < **free_ms).count() < TIDS_PER_WEEK,
-            TooManyTids
-        );
+        require!(self.tids_left(now_ms) > 0, TooManyTids);
         self.pending.remove(tid);
         self.used.insert(short_hash(tid), now_ms.saturating_add(WEEK_MS));
         Ok(())

@@ -64,6 +64,17 @@ impl BalanceChange {
 }
 
 impl Tally {
+    /// The approvals so far, if the transaction only recorded one. Its command was then not executed.
+    pub fn of(receipt: &Receipt) -> Option<Self> {
+        receipt.events.iter().find_map(Self::of_event)
+    }
+
+    pub fn of_event(event: &Event) -> Option<Self> {
+        let get = |name| event.attributes.iter().find(|(key, _)| key == name)?.1.parse().ok();
+        let tally = Self { approvals: get("approvals")?, needed: get("needed")? };
+        (event.event_type == APPROVAL_EVENT).then_some(tally)
+    }
+
     pub(super) fn event(self) -> Event {
         event(
             APPROVAL_EVENT,

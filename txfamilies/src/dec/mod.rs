@@ -17,6 +17,7 @@ mod events;
 mod exchange;
 mod legacy;
 mod names;
+mod outcome;
 mod payload;
 mod records;
 mod rules;

@@ -18,7 +18,7 @@ use crate::cli::dumps::write_output;
 use crate::cli::item::text_at;
 use crate::cli::place::Place;
 use crate::cli::progress::Progress;
-use crate::cli::readable::{SUMMARY, TIME, annotate, summary_of_value};
+use crate::cli::readable::{SUMMARY, TIME, annotate, summary_of_value, time_of};
 
 /// The name of the field that contains an item's block number.
 const BLOCK_NUM: &str = "block_num";
@@ -141,7 +141,11 @@ impl Position {
 }
 
 fn put_block(source: &dyn Source, what: What, mut block: Value, sink: &mut Sink<'_>) -> Result<()> {
-    annotate(&mut block);
+    if what == What::Receipts {
+        block[TIME] = time_of(&block).into();
+    } else {
+        annotate(std::slice::from_mut(&mut block), source)?;
+    }
     if what == What::Blocks {
         return sink.put(&block, || rows::block(&block));
     }

@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::{What, list};
 use crate::cli::item::{cell_at, count_of};
 use crate::cli::output::{Cell, Column, Row};
-use crate::cli::readable::{SUMMARY, TIME};
+use crate::cli::readable::{OUTCOME, SUMMARY, TIME};
 
 macro_rules! columns {
     ($($name:literal),+) => { &[$(Column { key: $name, heading: $name }),+] };
@@ -34,7 +34,8 @@ pub(super) fn columns(what: What) -> &'static [Column] {
             "signer_public_key",
             "payload",
             "time",
-            "summary"
+            "summary",
+            "outcome"
         ],
         What::State => columns!["address", "data", "summary"],
         What::Receipts => columns!["block_num", "transaction_id", "state_changes", "events", "data", "time"],
@@ -82,6 +83,7 @@ pub(super) fn transaction(batch: &Value, transaction: &Value) -> Result<Row> {
         cell_at(transaction, "/payload")?,
         text_of(transaction, TIME),
         text_of(transaction, SUMMARY),
+        text_of(transaction, OUTCOME),
     ])
 }
 

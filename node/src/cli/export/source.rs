@@ -10,21 +10,18 @@ use crate::cli::client::Connection;
 use crate::cli::item::text_at;
 use crate::cli::pages::{Window, read_list};
 use crate::cli::place::{Place, read_network};
+use crate::cli::receipt::ReceiptSource;
 
 /// How many state values are read from the files at a time.
 const VALUES: usize = 100;
-/// Receipts per request.
-const RECEIPTS: usize = 20;
 
 type Take<'a> = &'a mut dyn FnMut(Value) -> Result<()>;
 
-pub(super) trait Source {
+pub(super) trait Source: ReceiptSource {
     /// The height of the block that was the head when the export began.
     fn newest(&self) -> u64;
     /// Reads the blocks in an inclusive range of heights.
     fn blocks(&self, from: u64, to: u64, take: Take<'_>) -> Result<()>;
-    /// The receipts of committed transactions, in the order of `ids`.
-    fn receipts(&self, ids: &[String]) -> Result<Vec<Value>>;
     /// Reads all state values as of the block at `height`.
     fn state(&self, height: u64, take: Take<'_>) -> Result<()>;
 }
@@ -51,6 +48,18 @@ impl Stopped {
     }
 }
 
+impl ReceiptSource for Stopped {
+    fn receipts(&self, ids: &[String]) -> Result<Vec<Value>> {
+        let receipt = |id: &String| {
+            let receipt = self.reader.receipt(&id.parse()?)?;
+            receipt
+                .map(|receipt| api::render::receipt(&receipt))
+                .with_context(|| format!("no receipt for transaction {id}"))
+        };
+        ids.iter().map(receipt).collect()
+    }
+}
+
 impl Source for Stopped {
     fn newest(&self) -> u64 {
         self.reader.head().height
@@ -63,16 +72,6 @@ impl Source for Stopped {
             take(block.with_context(|| format!("the leader of block {height} is not in its committee"))?)?;
         }
         Ok(())
-    }
-
-    fn receipts(&self, ids: &[String]) -> Result<Vec<Value>> {
-        let receipt = |id: &String| {
-            let receipt = self.reader.receipt(&id.parse()?)?;
-            receipt
-                .map(|receipt| api::render::receipt(&receipt))
-                .with_context(|| format!("no receipt for transaction {id}"))
-        };
-        ids.iter().map(receipt).collect()
     }
 
     fn state(&self, height: u64, take: Take<'_>) -> Result<()> {
@@ -120,6 +119,12 @@ fn height_of(block: &Value) -> Result<u64> {
     text_at(block, "/header/block_num")?.parse().context("block_num is not a number")
 }
 
+impl ReceiptSource for Running {
+    fn receipts(&self, ids: &[String]) -> Result<Vec<Value>> {
+        self.connection.receipts(ids)
+    }
+}
+
 impl Source for Running {
     fn newest(&self) -> u64 {
         self.newest
@@ -132,26 +137,6 @@ impl Source for Running {
         let mut take_all = |blocks: Vec<Value>| blocks.into_iter().try_for_each(&mut *take);
         read_list(&self.connection, "/blocks", &[], &window, &mut |blocks| take_all(blocks.to_vec()))?;
         Ok(())
-    }
-
-    fn receipts(&self, ids: &[String]) -> Result<Vec<Value>> {
-        let mut receipts = Vec::new();
-        for some in ids.chunks(RECEIPTS) {
-            match self.connection.get("/receipts", &[("id", &some.join(","))]) {
-                Ok(mut found) => match found["data"].take() {
-                    Value::Array(found) => receipts.extend(found),
-                    _ => bail!("/receipts: the response contains no list"),
-                },
-                // Together, several large receipts may exceed the response size limit, so request them one at a time.
-                Err(_) if some.len() > 1 => {
-                    for id in some {
-                        receipts.extend(self.receipts(std::slice::from_ref(id))?);
-                    }
-                }
-                Err(error) => return Err(error),
-            }
-        }
-        Ok(receipts)
     }
 
     fn state(&self, height: u64, take: Take<'_>) -> Result<()> {

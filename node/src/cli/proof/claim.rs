@@ -19,7 +19,12 @@ use super::anchor::Anchor;
 use super::check::{Digest, Place, check_inclusion, check_state};
 use super::row::check_row;
 use super::source::{Kind, RECEIPT, Source};
+use crate::cli::readable::{OUTCOME, SUMMARY, add_outcome, dec_command, tally_of};
 use crate::clock::utc;
+
+/// The field for scripts that says whether a command of the family dec was executed. It is null if that is not proven.
+const EXECUTED: &str = "executed";
+const UNPROVEN: &str = "outcome not proven";
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct VerifyProof {
@@ -32,7 +37,9 @@ pub(in crate::cli) struct VerifyProof {
 impl VerifyProof {
     pub(in crate::cli) fn run(self, out: &mut dyn Write) -> Result<()> {
         let (document, mut anchor) = self.source.read(Kind::Proof)?;
-        print_document(out, self.style.format, &proven_document(&mut anchor, &document)?)
+        let claim = proven_document(&mut anchor, &document)?;
+        warn_unless_executed(&claim);
+        print_document(out, self.style.format, &claim)
     }
 }
 
@@ -48,7 +55,33 @@ pub(super) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<V
         claim["changes"] = receipt["summary"].clone();
         claim["receipt"] = receipt["receipt"].clone();
     }
+    if let Some(command) = dec_command(&claim, &claim) {
+        if command.may_be_approval() && claim["receipt"].is_null() {
+            // Whoever hands out the proof of an approval could simply remove its receipt.
+            claim[SUMMARY] = format!("dec: {UNPROVEN}: {command}").into();
+            claim[OUTCOME] = UNPROVEN.into();
+            claim[EXECUTED] = Value::Null;
+        } else {
+            let tally = tally_of(&claim["receipt"]);
+            add_outcome(&mut claim, &command, tally);
+            claim[EXECUTED] = tally.is_none().into();
+        }
+    }
     Ok(claim)
+}
+
+/// A valid proof is easily taken for a proof of payment.
+pub(super) fn warn_unless_executed(claim: &Value) {
+    match (claim[OUTCOME].as_str(), claim[EXECUTED].as_bool()) {
+        (Some(outcome), Some(false)) => eprintln!(
+            "warning: this proves only {outcome}. The last approval executes the command: prove that transaction"
+        ),
+        (Some(_), None) => eprintln!(
+            "warning: this may be only an approval that executed nothing. `dgt transaction proof` also proves the \
+             receipt, which tells"
+        ),
+        _ => {}
+    }
 }
 
 /// Verifies a node's response and returns the statement that it proves.

@@ -10,7 +10,7 @@ use super::super::client::Connection;
 use super::super::item::text_at;
 use super::super::pages::path_of;
 use super::anchor::Anchor;
-use super::claim::proven_document;
+use super::claim::{proven_document, warn_unless_executed};
 use super::history::NetworkHistory;
 use super::source::{NETWORK, RECEIPT};
 use crate::text_file::read_text_file;
@@ -37,10 +37,11 @@ pub(in crate::cli) fn fetch_proof(node: &Connection, id: &str, network: Option<&
         *epochs = NetworkHistory::fetch(node, genesis.lineage.current())?.answer["epochs"].take();
     }
     let proof = json!({"data": transaction, NETWORK: text, RECEIPT: fetch("receipts", &id)?});
-    proven_document(&mut Anchor::of(genesis), &proof).with_context(|| {
+    let claim = proven_document(&mut Anchor::of(genesis), &proof).with_context(|| {
         let advice = network.map_or("", |_| " (omit --network to use the node's current file)");
         format!("an auditor would refuse this proof with {source}{advice}")
     })?;
+    warn_unless_executed(&claim);
     Ok(proof)
 }
 

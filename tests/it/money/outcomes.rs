@@ -1,0 +1,103 @@
+//! An approval is committed like a payment. Nothing that describes transactions may take it for one.
+
+use serde_json::{Value, json};
+use tests::binary::Ran;
+use tests::money::{Payer, emission, now_ms, payout};
+use tests::testnet::Testnet;
+use txfamilies::dec::{Command, Payload, Signers};
+use txfamilies::sign_batch;
+
+const NOTHING_PAID: &str = "approval 1 of 2, nothing paid";
+
+struct Approved {
+    net: Testnet,
+    /// The transaction and its batch, for the first and the last approval of a payout.
+    ids: [(String, String); 2],
+}
+
+impl Approved {
+    fn new() -> Self {
+        let net = Testnet::start(1, 1);
+        let commit = |payer: &Payer, payload: Payload| {
+            let batch = sign_batch(&payer.key, &[payload.transaction(payer.account)]);
+            net.commit(0, &batch);
+            (batch.transactions[0].header_signature.clone(), batch.header_signature)
+        };
+        let issuers = [1, 2].map(Payer::numbered);
+        let Command::Emission(mut charter) = emission(issuers[0].account) else { unreachable!() };
+        charter.issuers = Signers { needed: 2, members: issuers.iter().map(|it| it.account).collect() };
+        commit(&Payer::voter_of(&net), Payload::new(Command::Emission(charter), now_ms()));
+        let command = payout(Payer::numbered(3).account, 300);
+        let approval = Payload { tid: "S1".parse().ok(), ..Payload::new(command, now_ms()) };
+        let ids = issuers.map(|issuer| commit(&issuer, approval.clone()));
+        Self { net, ids }
+    }
+
+    fn ask(&self, line: &str) -> Ran {
+        self.net.home(0).dgt(line.split(' ').chain(["--url", self.net.client(0).url()]))
+    }
+
+    /// What `dgt verify-proof` prints, and its warnings.
+    fn verify(&self, proof: &Value) -> (Value, String) {
+        let (home, network) = (self.net.home(0), self.net.status(0)["network_id"].take());
+        let file = home.scratch("proof.json");
+        std::fs::write(&file, proof.to_string()).unwrap();
+        let line =
+            format!("verify-proof {} -F json --network-id {}", file.display(), network.as_str().unwrap());
+        let ran = home.dgt(line.split(' '));
+        (serde_json::from_str(&ran.clone().ok()).unwrap(), ran.stderr)
+    }
+}
+
+#[test]
+fn a_proof_says_whether_anybody_was_paid() {
+    let approved = Approved::new();
+    let [first, last] = approved.ids.clone().map(|(id, _)| approved.ask(&format!("transaction proof {id}")));
+    assert!(first.stderr.contains(NOTHING_PAID) && last.stderr.is_empty(), "{first:?} {last:?}");
+    let [mut first, last] = [first, last].map(|ran| serde_json::from_str::<Value>(&ran.ok()).unwrap());
+
+    let (claim, warning) = approved.verify(&first);
+    assert_eq!((&claim["outcome"], &claim["executed"]), (&json!(NOTHING_PAID), &json!(false)));
+    assert!(claim["summary"].as_str().unwrap().starts_with(&format!("dec: {NOTHING_PAID}: pay 300 ")));
+    assert!(warning.contains(NOTHING_PAID), "{warning}");
+
+    let (claim, warning) = approved.verify(&last);
+    assert_eq!((&claim["outcome"], &claim["executed"], &*warning), (&json!("paid"), &json!(true), ""));
+    assert!(claim["summary"].as_str().unwrap().starts_with("dec: pay 300 "), "{claim}");
+
+    first.as_object_mut().unwrap().remove("receipt").unwrap();
+    let (claim, warning) = approved.verify(&first);
+    assert_eq!((&claim["outcome"], &claim["executed"]), (&json!("outcome not proven"), &Value::Null));
+    assert!(claim["summary"].as_str().unwrap().starts_with("dec: outcome not proven: "), "{claim}");
+    assert!(warning.contains("only an approval"), "{warning}");
+}
+
+#[test]
+fn exports_and_lists_tell_an_approval_from_the_payment() {
+    let mut approved = Approved::new();
+    let [(first, first_batch), (last, last_batch)] = &approved.ids;
+    for (line, count) in [
+        (format!("transaction show {first} -k summary"), 1),
+        (format!("transaction show {last}"), 0),
+        (format!("batch show {first_batch}"), 2),
+        (format!("batch show {last_batch}"), 0),
+        ("block show 2".to_owned(), 2),
+        ("export blocks".to_owned(), 2),
+        ("export batches".to_owned(), 2),
+        ("export transactions".to_owned(), 2),
+    ] {
+        let printed = approved.ask(&line).ok();
+        assert_eq!(printed.matches(NOTHING_PAID).count(), count, "{line}: {printed}");
+    }
+    let csv = approved.ask("export transactions --format csv").ok();
+    let line_of = |id: &str| csv.lines().find(|line| line.contains(id)).unwrap();
+    assert!(
+        line_of(first).ends_with(&format!(",\"{NOTHING_PAID}\"")) && line_of(last).ends_with(",paid"),
+        "{csv}"
+    );
+
+    approved.net.stop(0);
+    let home = approved.net.home(0);
+    let export = format!("export transactions --format csv --home {}", home.path().display());
+    assert_eq!(home.dgt(export.split(' ')).ok(), csv);
+}
