@@ -4,6 +4,7 @@ declare namespace Rest {
   type AccountAnswer = { data: Account; head: string; link: string };
   type AccountList = { data: Array<AccountSummary>; head: string; link: string; paging: Paging };
   type AccountSummary = { account: string; address: string; balance: string; frozen: boolean; limit: string; on: boolean; spend_period: number };
+  type Aliases = { data: Array<{ account: string; id: string; name: string | null }>; head: string; link: string };
   type Any = Record<string, unknown>;
   type BalanceChange = { balance: string; block_num: string; change: string; tid: string | null; time_ms: string; transaction_id: string; verb: string; with: string };
   type BalanceChangeList = { data: Array<BalanceChange>; head: string; link: string; paging: Paging };
@@ -22,7 +23,7 @@ declare namespace Rest {
   type Cluster = { children: Record<string, Validator>; maxpeer: number; name: string; segment: string; type: "cluster" };
   type Coin = { admin: string; burns_left: number; burnt: string; circulating: string; consortium: string; decimals: number; issued_ms: string; issuers: Signers; limit: string; name: string; pools: { foundation: string; minting: string; sale: string }; signers: Signers; spend_period: number; supply: string; symbol: string | null; total: string };
   type CoinAnswer = { data: Coin; head: string; link: string };
-  type Column = { indexed: boolean; name: string; not_null: boolean; type: "BOOL" | "BYTE" | "SHORT" | "INTEGER" | "LONG" | "FLOAT" | "DOUBLE" | "STRING" | "BLOB" | "TIMESTAMP" };
+  type Column = { indexed: boolean; name: string; not_null: boolean; type: string };
   type Committee = { clusters: Array<{ name: string; validators: Array<{ delegate: boolean; name: string; net_key: string; vote_key: string }> }>; quorum?: "nodes" };
   type Container = { address: string; columns: Array<Column>; id: string; insert_only: boolean; keep_ms: number | null; key: Array<string>; kind: "COLLECTION" | "TIME_SERIES"; name: string; owner: string; writers: Array<string> };
   type ContainerAnswer = { data: Container; head: string; link: string };
@@ -44,7 +45,9 @@ declare namespace Rest {
   type LiveEvent = Node | LiveBlocks | View;
   type Matches = { data: Array<{ block_id: string | null; block_num: string | null; id: string; kind: "block" | "batch" | "transaction" | "rejected" | "pending" }>; link: string };
   type Network = { cfg_hash: string; children: Record<string, Cluster>; type: "network" };
-  type Node = { endpoint: string; node: { catching_up: null | { blocks_per_second: number; remaining_seconds: number | null }; change?: string; duty: "votes" | "asks" | "forgot" | "silent" | "follows" | "observes"; epoch: string; fault: string | null; final_height: string; following?: { behind_ms: number; sources: Array<{ source: string; trouble: string | null }> }; head: string; heard: number; height: string; is_quorum_heard: boolean; is_ready: boolean; joining?: { detail: string; stage: "waits" | "follows" | "ready" }; lag: string; leader: string; leader_name: string | null; leaving?: { detail: string; stage: "serves" | "done" }; links: Array<{ clock_offset_ms: number | null; endpoint: string; final_height: string | null; is_up: boolean; is_voting: boolean | null; name: string | null; trouble: string | null; validator: string }>; may_fail: number | null; name: string; network_id: string; network_state: "INIT_WAIT" | "STABLE" | "UNSTABLE" | "WAIT" | null; obstacle: null | { detail: string; kind: "fault" | "not_voting" | "no_vote_key" | "cut_off" | "no_quorum" | "too_few_vote" | "stalled" | "starting" | "behind" | "pool_full" }; offenders: Array<{ epoch: string; evidence: string; name: string; validator: string; view: string }>; pool_batches: number; quorum: number; role: "leader" | "validator" | "observer"; time_ms: string; validator_name: string | null; validators: number; version: string; view: string; voting: number }; peers: Array<{ endpoint: string }> };
+  type Node = { endpoint: string; node: { catching_up: null | { blocks_per_second: number; remaining_seconds: number | null }; change?: string; disk_free_bytes: string | null; duty: "votes" | "asks" | "forgot" | "silent" | "follows" | "observes"; epoch: string; fault: string | null; final_height: string; following?: { behind_ms: number; sources: Array<{ source: string; trouble: string | null }> }; head: string; heard: number; height: string; is_quorum_heard: boolean; is_ready: boolean; joining?: { detail: string; stage: "waits" | "follows" | "ready" }; lag: string; leader: string; leader_name: string | null; leaving?: { detail: string; stage: "serves" | "done" }; links: Array<{ clock_offset_ms: number | null; disk_free_bytes: string | null; endpoint: string; final_height: string | null; is_up: boolean; is_voting: boolean | null; name: string | null; trouble: string | null; uptime_seconds: number | null; validator: string; version: string | null }>; may_fail: number | null; name: string; network_id: string; network_state: "INIT_WAIT" | "STABLE" | "UNSTABLE" | "WAIT" | null; obstacle: null | { detail: string; kind: "fault" | "not_voting" | "no_vote_key" | "cut_off" | "no_quorum" | "too_few_vote" | "stalled" | "starting" | "behind" | "pool_full" }; offenders: Array<{ epoch: string; evidence: string; name: string; validator: string; view: string }>; pool_batches: number; quorum: number; role: "leader" | "validator" | "observer"; time_ms: string; uptime_seconds: number; validator_name: string | null; validators: number; version: string; view: string; voting: number }; peers: Array<{ endpoint: string }> };
+  type Outcome = { block_num: string; events: Array<{ attributes: Array<{ key?: string; value?: string }>; data?: string; event_type?: string }>; id: string; time_ms: string };
+  type Outcomes = { data: Array<Outcome>; link: string };
   type Paging = { limit: number | null; next?: string; next_position?: string; start: string | null };
   type Peers = { data: Array<string>; link: string };
   type Receipt = { data: Array<string>; events: Array<{ attributes: Array<{ key?: string; value?: string }>; data?: string; event_type?: string }>; id: string; state_changes: Array<{ address: string; type: "SET" | "DELETE"; value?: string }> };
@@ -58,6 +61,7 @@ declare namespace Rest {
   type RowProof = { block: FinalBlock; columns: Array<string>; container: string; key: string; state: Array<{ address: string; proof: string; value: string | null }>; status: "PRESENT" | "ABSENT" | "EXPIRED" | "NO_CONTAINER"; values: Array<Cell> | null };
   type RowsAnswer = RowList | { data: RowProof; head: string; link: string };
   type Signers = { members: Array<string>; needed: number };
+  type Speed = { data: { interval_seconds: number; intervals: Array<{ longest_ms: number | null; mean_ms: number | null; transactions: number }> }; link: string };
   type StateList = { data: Array<Value>; head: string; link: string; paging: Paging };
   type StateProof = { address: string; block: FinalBlock; proof: string; value: string | null };
   type Status = { data: Node; link: string };

@@ -62,7 +62,8 @@ pub use limits::{ApiLimits, Cors};
 pub use metrics::{CommitContents, Metrics, Pipeline, Stage, ViewEnd, ViewLog, ViewRecord};
 pub use node::{
     CatchingUp, FinalitySource, FollowedSource, Following, Link, LinkTraffic, NodeDescription, NodeRole,
-    NodeStatus, Offender, PeerReport, SeatStatus, StatusSource, Transition, TransitionStage, VotingState,
+    NodeStatus, Offender, PeerReport, SeatStatus, StatusSource, Transition, TransitionStage, Vitals,
+    VotingState,
 };
 pub use obstacle::{Obstacle, ObstacleKind};
 pub use router::router;

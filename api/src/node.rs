@@ -7,6 +7,7 @@ use ledger_types::family::FamilyDescription;
 use ledger_types::{Lineage, ValidatorId};
 use serde::Serialize;
 
+use crate::metrics::Pipeline;
 use crate::obstacle::Obstacle;
 
 /// The properties of a node that do not change while it runs, and a handle for reading its epochs.
@@ -188,6 +189,23 @@ pub struct Link {
     pub trouble: Option<String>,
     /// The validator's last report. `None` while the link is down.
     pub heartbeat: Option<PeerReport>,
+    /// `None` while the link is down, or if the validator does not report them.
+    pub vitals: Option<Vitals>,
+}
+
+/// What a node says about its process and its machine. No decision depends on it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Vitals {
+    pub version: String,
+    pub uptime_seconds: u32,
+    pub disk_free_bytes: Option<u64>,
+}
+
+impl Vitals {
+    pub fn own(pipeline: &Pipeline, disk_free_bytes: Option<u64>) -> Self {
+        let uptime_seconds = pipeline.uptime().as_secs().try_into().unwrap_or(u32::MAX);
+        Self { version: env!("CARGO_PKG_VERSION").to_owned(), uptime_seconds, disk_free_bytes }
+    }
 }
 
 /// A validator's report about itself, sent every second.

@@ -12,8 +12,8 @@ use tower_http::compression::CompressionLayer;
 use crate::limits::ApiLimits;
 use crate::routes::{
     batches, blocks, certificates, containers, dag, dec, docs, events, find, health, history, legacy, live,
-    metrics, network, pages, proofs, receipts, rejections, revisions, runs, sql, state, status, statuses,
-    subscriptions, transactions, views,
+    metrics, network, pages, proofs, receipts, rejections, revisions, runs, speed, sql, state, status,
+    statuses, subscriptions, transactions, views,
 };
 use crate::shared::{ApiContext, ApiState};
 use crate::{after, answers, error};
@@ -75,6 +75,8 @@ fn own_routes() -> Router<Arc<ApiContext>> {
         .route("/dec/accounts", get(dec::accounts))
         .route("/dec/accounts/{account}", get(dec::account))
         .route("/dec/accounts/{account}/history", get(dec::history))
+        .route("/dec/aliases", get(dec::aliases))
+        .route("/outcomes", get(receipts::outcomes))
         .route("/blocks/{id}/certificate", get(certificates::of_block))
         .route("/votes", get(certificates::by_height))
         .route("/transactions/{id}/proof", get(proofs::of_transaction))
@@ -84,6 +86,7 @@ fn own_routes() -> Router<Arc<ApiContext>> {
         .route("/state/{address}/history", get(revisions::list))
         .route("/query", post(sql::select))
         .route("/find", get(find::by_prefix))
+        .route("/speed", get(speed::recent))
         .route("/views", get(views::list))
         .route("/live", get(live::stream).layer(Extension(live::LiveChannel::default())))
         .route("/events", get(events::stream))

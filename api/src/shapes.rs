@@ -165,6 +165,26 @@ pub(crate) struct ReceiptShape<'a> {
     state_changes: Vec<StateChangeShape<'a>>,
 }
 
+/// When a transaction was committed, and the events of its receipt.
+#[derive(Serialize)]
+pub(crate) struct OutcomeShape<'a> {
+    block_num: String,
+    events: Vec<EventShape<'a>>,
+    id: TransactionId,
+    time_ms: String,
+}
+
+impl<'a> OutcomeShape<'a> {
+    pub(crate) fn of(receipt: &'a Receipt, height: u64, time_ms: u64) -> Self {
+        Self {
+            block_num: height.to_string(),
+            events: receipt.events.iter().map(EventShape::of).collect(),
+            id: receipt.transaction,
+            time_ms: time_ms.to_string(),
+        }
+    }
+}
+
 #[derive(Serialize)]
 struct EventShape<'a> {
     attributes: Vec<AttributeShape<'a>>,

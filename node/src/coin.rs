@@ -11,6 +11,8 @@ use txfamilies::dec::{
     RecordKind, RecordName,
 };
 
+use crate::aliases;
+
 /// The response for an account lists at most this many holds and this many tokens. A limit is needed because anyone can
 /// send an account any number of different tokens.
 const LISTED: usize = 1_000;
@@ -57,6 +59,18 @@ impl CoinSource for DecRecords {
         shown["tokens"] = own_holdings.map(holding).collect();
         shown["truncated"] = (holds.len().max(holdings.len()) > LISTED).into();
         Ok(shown)
+    }
+
+    fn aliases(&self, state: StateAtHeight<'_>, accounts: &[&str]) -> Result<Value, CoinError> {
+        let accounts = accounts.iter().map(|name| name.parse().map_err(|_| CoinError::InvalidAccount));
+        let found = aliases::of_accounts(state, &accounts.collect::<Result<_, _>>()?)?;
+        Ok(Value::from_iter(found.iter().map(|(alias, name)| {
+            json!({
+                "account": alias.account.map(|account| account.to_string()),
+                "id": alias.id.to_string(),
+                "name": name.as_ref().map(Label::as_str),
+            })
+        })))
     }
 
     fn accounts_prefix(&self) -> AddressPrefix {

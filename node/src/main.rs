@@ -6,6 +6,7 @@
 )]
 
 mod admin;
+mod aliases;
 mod backup;
 mod batches;
 mod cli;

@@ -132,6 +132,16 @@ fn the_previous_release_is_upgraded_under_load_and_adopts_protocol_3() {
         let admin = upgrade.network.admin_key();
         upgrade.submit(&protocol_2::steps(&admin));
 
+        // The release refuses the stream of vitals, and its links stay up.
+        upgrade.network.wait("the new node's vitals", || {
+            let status = upgrade.network.status(0);
+            let seen = [0, 1, 2]
+                .map(|at| &status["links"][at])
+                .map(|it| (it["is_up"] == true, it["version"].as_str()));
+            let expected = [(true, status["version"].as_str()), (true, None), (true, None)];
+            (seen == expected).then_some(()).ok_or_else(|| status.to_string())
+        });
+
         let home = upgrade.network.home(0);
         let old = upgrade.writing.nodes[3].url();
         let found = run(home.command().args(["doctor", "--other", old, "--home"]).arg(home.path())).stdout;

@@ -3,6 +3,7 @@
 
 mod common;
 mod pipeline;
+mod speed;
 mod standing;
 mod tls;
 mod views;
@@ -20,6 +21,7 @@ use prometheus_client::registry::{Registry, Unit};
 use crate::node::{NodeDescription, StatusSource};
 use common::{PREFIX, durations};
 pub use pipeline::{CommitContents, Pipeline, Stage, ViewEnd};
+pub(crate) use speed::{INTERVAL_SECONDS, SpeedSample};
 use tls::TlsMetrics;
 pub use views::{ViewLog, ViewRecord};
 

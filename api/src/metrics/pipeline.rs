@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use ledger_types::{Block, Topology, ValidatorId};
 use parking_lot::Mutex;
@@ -14,6 +14,7 @@ use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::{Registry, Unit};
 
 use super::common::{ValidatorLabels, durations};
+use super::speed::{SpeedLog, SpeedSample};
 use super::views::ViewLog;
 
 /// A processing stage on the way from a client's request to a readable block.
@@ -89,6 +90,8 @@ pub struct Pipeline {
     finality: Histogram,
     decision: Histogram,
     views: ViewLog,
+    started: Instant,
+    speed: Mutex<SpeedLog>,
     has_heard_quorum: AtomicBool,
     blocks: Counter,
     batches: Counter,
@@ -112,6 +115,8 @@ impl Pipeline {
             finality: durations(),
             decision: durations(),
             views: ViewLog::default(),
+            started: Instant::now(),
+            speed: Mutex::default(),
             has_heard_quorum: AtomicBool::new(false),
             blocks: Counter::default(),
             batches: Counter::default(),
@@ -173,6 +178,11 @@ impl Pipeline {
     /// Records the time from a block's proposal to its finality.
     pub fn finality(&self, took: Duration) {
         self.finality.observe(took.as_secs_f64());
+        let mut speed = self.speed.lock();
+        let sample = speed.at(self.uptime());
+        sample.timed_blocks += 1;
+        sample.total += took;
+        sample.longest = sample.longest.max(took);
     }
 
     /// Records the time from a batch's admission to its decision.
@@ -182,6 +192,14 @@ impl Pipeline {
 
     pub fn views(&self) -> &ViewLog {
         &self.views
+    }
+
+    pub(crate) fn uptime(&self) -> Duration {
+        self.started.elapsed()
+    }
+
+    pub(crate) fn speed(&self) -> Vec<SpeedSample> {
+        self.speed.lock().before(self.uptime())
     }
 
     /// Records that a quorum is reachable.
@@ -205,6 +223,7 @@ impl Pipeline {
         self.batches.inc_by(committed.batches);
         self.transactions.inc_by(committed.transactions);
         self.rejected.inc_by(committed.rejected);
+        self.speed.lock().at(self.uptime()).transactions += committed.transactions;
     }
 
     pub fn view_ended(&self, outcome: ViewEnd) {

@@ -315,6 +315,11 @@ pub(super) const OPERATIONS: &[Operation] = &[
         json("BalanceChangeList", "A page of changes. `with` is the other account, or the name of a pool."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept,
             AccountInvalid, AccountNotFound]),
+    get("/dec/aliases", "getAliases", "The aliases of accounts, oldest first",
+        &[Text("account", "The accounts, separated by commas."), Head, After],
+        json("Aliases", "At most 200 aliases in use, found among the ledger's first 10,000. `id` is the hash of the \
+                         name. `name` is null unless the nonce that made the alias ends with `:alias=NAME`."),
+        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, AccountInvalid]),
     get("/docs", "getDocs", "The API reference as a web page", &[],
         text("text/html", "A self-contained web page."), &[]),
     get("/events", "getEvents", "A live stream of block commits and state deltas", &[Prefixes, LastEventId],
@@ -343,6 +348,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/network", "getNetwork", "The network file, later committees' proofs, and validator addresses", &[FromEpoch],
         json("HistoryAnswer", "Bootstrap data for light clients and new nodes."), &[EpochInvalid, CertificateNotFound]),
     get("/openapi.json", "getOpenApi", "This description", &[], json("Any", "An OpenAPI document."), &[]),
+    get("/outcomes", "getOutcomes", "The blocks, times and events of transactions", &[IdsRequired, After],
+        json("Outcomes", "The outcomes in the order of the request. The events are those of the receipts."),
+        &[ReceiptIdQueryInvalid, InvalidResourceId, TooManyIds, AnswerTooLarge, ReceiptNotFound, BatchNotFound]),
     get("/peers", "getPeers", "The endpoints of the connected peers", &[], json("Peers", "The endpoints."), &[]),
     Operation {
         method: "post", path: "/query", id: "postQuery", summary: "Runs a SELECT on containers", parameters: &[After],
@@ -366,6 +374,9 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/runs/{height}", "getRun", "Final blocks with their receipts and proof, for replicas", &[PathHeight, WaitForBlock],
         text("application/octet-stream", "A run of 1 to 64 blocks, encoded as in ledger/FORMAT.md."),
         &[HeightInvalid, Busy, RunTooLarge]),
+    get("/speed", "getSpeed", "Throughput and latency in the last 10 minutes, as this node observed them", &[],
+        json("Speed", "The complete intervals since the node started, oldest first: the transactions committed, and \
+                       the time from a block's proposal to its finality (null if the node saw none)."), &[]),
     get("/state", "getState", "State values under an address prefix, sorted by address",
         &[Head, Prefix, Text("from", "The address to list from. Unlike `start`, it may be an address with no value."),
             Start, Limit, Reverse("default"), After],

@@ -43,6 +43,7 @@ fn envelopes() -> Vec<(&'static str, Value)> {
         ("HistoryAnswer", answer(reference("History"))),
         ("InclusionAnswer", answer(reference("Inclusion"))),
         ("Link", object(json!({"link": text()}))),
+        ("Outcomes", answer(array(reference("Outcome")))),
         ("Paging", with_optional(
             json!({"limit": nullable("integer"), "next": text(), "next_position": text(), "start": nullable("string")}),
             &["next", "next_position"],
@@ -93,6 +94,10 @@ fn money() -> Vec<(&'static str, Value)> {
         ("AccountAnswer", pinned("Account")),
         ("AccountList", list("AccountSummary")),
         ("AccountSummary", object(summary)),
+        ("Aliases", object(json!({
+            "data": array(object(json!({"account": account, "id": account, "name": nullable("string")}))),
+            "head": id(), "link": text(),
+        }))),
         ("BalanceChange", object(json!({
             "balance": amount, "block_num": number(), "change": amount, "tid": nullable("string"), "time_ms": number(),
             "transaction_id": id(), "verb": text(), "with": text(),
@@ -115,13 +120,13 @@ fn money() -> Vec<(&'static str, Value)> {
 fn containers() -> Vec<(&'static str, Value)> {
     let flag = json!({"type": "boolean"});
     let one_of = |texts: &[&str]| json!({"type": "string", "enum": texts});
-    let types = ["BOOL", "BYTE", "SHORT", "INTEGER", "LONG", "FLOAT", "DOUBLE", "STRING", "BLOB", "TIMESTAMP"];
+    let types = r"^(BOOL|BYTE|SHORT|INTEGER|LONG|FLOAT|DOUBLE|DECIMAL\([0-9]+,[0-9]+\)|STRING|BLOB|TIMESTAMP)$";
     vec![
         ("Cell", json!({
             "type": ["boolean", "number", "string", "null"],
-            "description": "A TIMESTAMP is ISO 8601 text, a BLOB is hex, and an integer beyond 2^53 is decimal text.",
+            "description": "A TIMESTAMP is ISO 8601 text, a BLOB is hex, and a DECIMAL or an integer beyond 2^53 is decimal text.",
         })),
-        ("Column", object(json!({"indexed": flag, "name": text(), "not_null": flag, "type": one_of(&types)}))),
+        ("Column", object(json!({"indexed": flag, "name": text(), "not_null": flag, "type": {"type": "string", "pattern": types}}))),
         ("Container", object(json!({
             "address": address(), "columns": array(reference("Column")), "id": id(), "insert_only": flag,
             "keep_ms": nullable("integer"), "key": array(text()), "kind": one_of(&["COLLECTION", "TIME_SERIES"]),
@@ -171,6 +176,9 @@ fn chain() -> Vec<(&'static str, Value)> {
                 "signer_public_key": text(), "state_root_hash": hash(),
             })),
             "header_signature": id(), "time_ms": number(),
+        }))),
+        ("Outcome", object(json!({
+            "block_num": number(), "events": array(event.clone()), "id": id(), "time_ms": number(),
         }))),
         ("Receipt", object(json!({
             "data": array(base64()), "events": array(event), "id": id(), "state_changes": array(state_change),
@@ -224,6 +232,12 @@ fn activity() -> Vec<(&'static str, Value)> {
             "data": array(reference("Revision")), "head": id(), "link": text(), "oldest_state": number(),
             "paging": reference("Paging"),
         }))),
+        ("Speed", answer(object(json!({
+            "interval_seconds": {"type": "integer"},
+            "intervals": array(object(json!({
+                "longest_ms": time(), "mean_ms": time(), "transactions": {"type": "integer"},
+            }))),
+        })))),
         ("View", object(json!({
             "block_id": nullable("string"), "block_num": nullable("string"), "certified_ms": time(), "epoch": number(),
             "final_ms": time(), "leader": text(), "notarized_ms": time(), "nullified_ms": time(),
@@ -306,7 +320,7 @@ fn node() -> Vec<(&'static str, Value)> {
                 "catching_up": json!({"oneOf": [{"type": "null"}, object(json!({
                     "blocks_per_second": {"type": "integer"}, "remaining_seconds": nullable("integer"),
                 }))]}),
-                "change": text(), "epoch": number(),
+                "change": text(), "disk_free_bytes": nullable("string"), "epoch": number(),
                 "joining": transition(&["waits", "follows", "ready"]), "leaving": transition(&["serves", "done"]),
                 "duty": {"type": "string", "enum": ["votes", "asks", "forgot", "silent", "follows", "observes"]},
                 "fault": nullable("string"), "final_height": number(), "head": id(), "heard": {"type": "integer"}, "height": number(),
@@ -319,14 +333,15 @@ fn node() -> Vec<(&'static str, Value)> {
                 "links": array(object(json!({
                     "clock_offset_ms": nullable("integer"), "endpoint": text(), "is_up": {"type": "boolean"},
                     "final_height": nullable("string"), "trouble": nullable("string"), "validator": text(),
-                    "is_voting": nullable("boolean"), "name": nullable("string"),
+                    "is_voting": nullable("boolean"), "name": nullable("string"), "version": nullable("string"),
+                    "disk_free_bytes": nullable("string"), "uptime_seconds": nullable("integer"),
                 }))),
                 "may_fail": nullable("integer"), "name": text(), "network_id": hash(),
                 "network_state": {"type": ["string", "null"], "enum": ["INIT_WAIT", "STABLE", "UNSTABLE", "WAIT", null]},
                 "obstacle": json!({"oneOf": [{"type": "null"}, object(json!({
                     "detail": text(), "kind": {"type": "string", "enum": ObstacleKind::ALL},
                 }))]}),
-                "validator_name": nullable("string"), "voting": {"type": "integer"},
+                "uptime_seconds": {"type": "integer"}, "validator_name": nullable("string"), "voting": {"type": "integer"},
                 "offenders": array(object(json!({
                     "epoch": number(), "evidence": text(), "name": text(), "validator": text(), "view": number(),
                 }))),

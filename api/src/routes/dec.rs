@@ -32,6 +32,16 @@ pub(crate) async fn account(State(shared): State<Arc<ApiContext>>, call: Call) -
         .await
 }
 
+/// `GET /dec/aliases?account=`.
+pub(crate) async fn aliases(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
+    shared
+        .heavy(move |shared| {
+            let accounts = Vec::from_iter(call.query.get("account").into_iter().flat_map(|it| it.split(',')));
+            document(shared, &call, |coin, state| coin.aliases(state, &accounts))
+        })
+        .await
+}
+
 /// `GET /dec/accounts`.
 pub(crate) async fn accounts(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     shared

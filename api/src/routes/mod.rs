@@ -21,6 +21,7 @@ pub(crate) mod receipts;
 pub(crate) mod rejections;
 pub(crate) mod revisions;
 pub(crate) mod runs;
+pub(crate) mod speed;
 pub(crate) mod sql;
 pub(crate) mod state;
 pub(crate) mod status;

@@ -1,4 +1,4 @@
-//! `/receipts`: the receipts of committed transactions.
+//! `/receipts` and `/outcomes`: the receipts of committed transactions, whole or without their state changes.
 
 use std::sync::Arc;
 
@@ -10,9 +10,10 @@ use ledger_types::receipt::Receipt;
 
 use crate::body;
 use crate::call::Call;
+use crate::committed::{header_at, missing};
 use crate::envelope::Envelope;
 use crate::error::{ApiResult, ErrorKind};
-use crate::shapes::ReceiptShape;
+use crate::shapes::{OutcomeShape, ReceiptShape};
 use crate::shared::ApiContext;
 
 /// `GET /receipts?id=`.
@@ -29,6 +30,28 @@ pub(crate) async fn by_body(State(shared): State<Arc<ApiContext>>, request: Requ
     answer(shared, ids, None).await
 }
 
+/// `GET /outcomes?id=`. State changes can take megabytes, so a list of transactions cannot ask for whole receipts.
+pub(crate) async fn outcomes(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
+    let ids = call.query.ids(&shared.limits)?.ok_or(ErrorKind::ReceiptIdQueryInvalid)?;
+    shared
+        .heavy(move |shared| {
+            let reader = &shared.api.reader;
+            let brief = |receipt| Receipt { state_changes: Vec::new(), data: Vec::new(), ..receipt };
+            let receipts = receipts(shared, &ids, brief)?;
+            let shapes = receipts.iter().map(|receipt| {
+                let id = &receipt.transaction;
+                let place = reader.transaction_place(id)?.ok_or_else(|| missing(id))?;
+                Ok(OutcomeShape::of(
+                    receipt,
+                    place.batch.height,
+                    header_at(reader, place.batch.height)?.time_ms,
+                ))
+            });
+            Ok(Envelope::data(shapes.collect::<ApiResult<Vec<_>>>()?).link(call.link(&[])).ok())
+        })
+        .await
+}
+
 async fn answer(
     shared: Arc<ApiContext>,
     ids: Vec<TransactionId>,
@@ -36,22 +59,26 @@ async fn answer(
 ) -> ApiResult<Response> {
     shared
         .heavy(move |shared| {
-            let receipts = receipts(shared, &ids)?;
+            let receipts = receipts(shared, &ids, |receipt| receipt)?;
             let envelope = Envelope::data(receipts.iter().map(ReceiptShape::of).collect::<Vec<_>>());
             Ok(envelope.optional_link(link).ok())
         })
         .await
 }
 
-/// The receipts of these transactions, in the order requested.
+/// What `keep` leaves of the receipts of these transactions, in the order requested.
 ///
 /// # Errors
 /// `ReceiptNotFound` if any receipt is missing, `AnswerTooLarge` if their total size exceeds the page size.
-fn receipts(shared: &ApiContext, ids: &[TransactionId]) -> ApiResult<Vec<Receipt>> {
+fn receipts(
+    shared: &ApiContext,
+    ids: &[TransactionId],
+    keep: impl Fn(Receipt) -> Receipt,
+) -> ApiResult<Vec<Receipt>> {
     let mut receipts = Vec::with_capacity(ids.len());
     let mut bytes = 0_usize;
     for id in ids {
-        let receipt = shared.api.reader.receipt(id)?.ok_or(ErrorKind::ReceiptNotFound)?;
+        let receipt = keep(shared.api.reader.receipt(id)?.ok_or(ErrorKind::ReceiptNotFound)?);
         bytes = bytes.saturating_add(receipt_bytes(&receipt));
         if bytes > shared.limits.page_bytes && !receipts.is_empty() {
             return Err(ErrorKind::AnswerTooLarge.into());

@@ -9,7 +9,9 @@ use serde::Serialize;
 use crate::call::Call;
 use crate::envelope::Envelope;
 use crate::error::ApiResult;
-use crate::node::{CatchingUp, Following, Link, NodeRole, NodeStatus, Offender, Transition, VotingState};
+use crate::node::{
+    CatchingUp, Following, Link, NodeRole, NodeStatus, Offender, Transition, Vitals, VotingState,
+};
 use crate::obstacle::{Obstacle, ObstacleKind};
 use crate::shared::{ApiContext, ApiState};
 
@@ -74,6 +76,7 @@ struct NodeShape<'a> {
     catching_up: Option<CatchingUp>,
     #[serde(skip_serializing_if = "Option::is_none")]
     change: Option<&'a str>,
+    disk_free_bytes: Option<String>,
     duty: VotingState,
     epoch: String,
     /// The fault that prevents the node from participating, if any.
@@ -105,9 +108,10 @@ struct NodeShape<'a> {
     quorum: u32,
     role: NodeRole,
     time_ms: String,
+    uptime_seconds: u32,
     validator_name: Option<String>,
     validators: usize,
-    version: &'static str,
+    version: String,
     view: String,
     voting: usize,
 }
@@ -118,12 +122,14 @@ impl<'a> NodeShape<'a> {
         let description = &api.description;
         let epoch = description.epochs.current();
         let validators = epoch.topology.validators().count();
+        let vitals = Vitals::own(&api.metrics.pipeline(), api.status.disk_free_bytes());
         Self {
             catching_up: status.catching_up,
             change: status.seat.change.as_deref(),
             epoch: epoch.number.to_string(),
             joining: status.seat.joining.as_ref(),
             leaving: status.seat.leaving.as_ref(),
+            disk_free_bytes: vitals.disk_free_bytes.map(|bytes| bytes.to_string()),
             duty: status.duty,
             fault: status.fault(),
             final_height: status.final_height.max(head.height).to_string(),
@@ -147,9 +153,10 @@ impl<'a> NodeShape<'a> {
             quorum: status.quorum,
             role: status.role,
             time_ms: status.time_ms.to_string(),
+            uptime_seconds: vitals.uptime_seconds,
             validator_name: status.seat.place.and_then(|place| name_of(&epoch.topology, place)),
             validators,
-            version: env!("CARGO_PKG_VERSION"),
+            version: vitals.version,
             view: status.view.to_string(),
             voting: status.voting,
         }
@@ -165,6 +172,7 @@ fn name_of(topology: &Topology, place: ValidatorId) -> Option<String> {
 struct LinkShape<'a> {
     /// How far the validator's clock is ahead of this node's. `None` while the link is down.
     clock_offset_ms: Option<i64>,
+    disk_free_bytes: Option<String>,
     endpoint: &'a str,
     /// The height of the validator's newest final block. `None` while the link is down.
     final_height: Option<String>,
@@ -172,20 +180,26 @@ struct LinkShape<'a> {
     is_voting: Option<bool>,
     name: Option<String>,
     trouble: Option<&'a str>,
+    uptime_seconds: Option<u32>,
     validator: String,
+    version: Option<&'a str>,
 }
 
 impl<'a> LinkShape<'a> {
     fn of(link: &'a Link, topology: &Topology) -> Self {
+        let vitals = link.vitals.as_ref();
         Self {
             clock_offset_ms: link.heartbeat.map(|heartbeat| heartbeat.clock_offset_ms),
+            disk_free_bytes: vitals.and_then(|it| it.disk_free_bytes).map(|bytes| bytes.to_string()),
             endpoint: &link.endpoint,
             final_height: link.heartbeat.map(|heartbeat| heartbeat.final_height.to_string()),
             is_up: link.is_up,
             is_voting: link.is_voting,
             name: name_of(topology, link.validator),
             trouble: link.trouble.as_deref(),
+            uptime_seconds: vitals.map(|it| it.uptime_seconds),
             validator: link.validator.to_string(),
+            version: vitals.map(|it| it.version.as_str()),
         }
     }
 }

@@ -19,6 +19,10 @@ impl CoinSource for NotIssued {
         Err(CoinError::NoAccount)
     }
 
+    fn aliases(&self, _: StateAtHeight<'_>, _: &[&str]) -> Result<Value, CoinError> {
+        Ok(json!([]))
+    }
+
     fn accounts_prefix(&self) -> AddressPrefix {
         "c2939ebc".parse().unwrap()
     }

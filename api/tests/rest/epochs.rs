@@ -72,6 +72,7 @@ async fn the_address_on_the_ledger_precedes_that_of_a_link() {
         is_voting: None,
         trouble: None,
         heartbeat: None,
+        vitals: None,
     };
     node.engine.status.lock().links =
         vec![link(1, "tcp://link.example:2"), link(2, "tcp://[::1]:3"), link(3, "")];

@@ -1,6 +1,6 @@
 //! The topology, the graph of blocks, and the node's status and health.
 
-use api::{Link, PeerReport};
+use api::{Link, PeerReport, Vitals};
 use ledger_types::ValidatorId;
 use serde_json::json;
 
@@ -41,6 +41,11 @@ async fn linked_node() -> Node {
         is_voting: is_up.then_some(true),
         trouble: (!is_up).then(|| "it hangs up".to_owned()),
         heartbeat: is_up.then_some(PeerReport { final_height: 4, clock_offset_ms: -1_500 }),
+        vitals: is_up.then(|| Vitals {
+            version: "9.1.0".to_owned(),
+            uptime_seconds: 61,
+            disk_free_bytes: Some(7),
+        }),
     };
     {
         let mut status = node.engine.status.lock();
@@ -62,6 +67,7 @@ async fn the_status_has_the_links_the_leader_and_the_lag() {
         json!({
             "clock_offset_ms": offset, "endpoint": endpoint, "final_height": is_up.then_some("4"),
             "is_up": is_up, "is_voting": is_up.then_some(true), "name": name, "trouble": trouble, "validator": validator,
+            "version": is_up.then_some("9.1.0"), "uptime_seconds": is_up.then_some(61), "disk_free_bytes": is_up.then_some("7"),
         })
     };
     let links = [
@@ -71,6 +77,7 @@ async fn the_status_has_the_links_the_leader_and_the_lag() {
     ];
     assert_eq!(data["node"]["links"], json!(links));
     for (name, expected) in [
+        ("disk_free_bytes", json!("1073741824")),
         ("final_height", json!("5")),
         ("height", json!("1")),
         ("is_quorum_heard", json!(true)),

@@ -47,7 +47,7 @@ async fn every_get_response_matches_its_schema() {
             "batches" | "batch_statuses" => batch.id.to_string(),
             _ => transaction.to_string(),
         };
-        let query = if ["/batch_statuses", "/find", "/receipts"].contains(&path.as_str()) {
+        let query = if ["/batch_statuses", "/find", "/outcomes", "/receipts"].contains(&path.as_str()) {
             format!("?id={id}")
         } else {
             String::new()

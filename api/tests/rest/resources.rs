@@ -137,6 +137,8 @@ async fn receipts_omit_empty_properties() {
 async fn a_lone_node_has_a_status_and_no_peers() {
     let node = Node::start().await;
     let head = node.ledger.head().id;
+    let status = node.get("/status").await.json();
+    let uptime = status["data"]["node"]["uptime_seconds"].as_u64().filter(|seconds| *seconds < 60).unwrap();
     let expected = json!({
         "endpoint": "tcp://127.0.0.1:8101",
         "node": {
@@ -144,14 +146,11 @@ async fn a_lone_node_has_a_status_and_no_peers() {
             "leader": "c1-1", "links": [], "name": "c1-1", "network_id": "09".repeat(32), "offenders": [], "pool_batches": 0,
             "quorum": 1, "role": "leader", "time_ms": "1500", "validators": 1, "version": env!("CARGO_PKG_VERSION"), "view": "7",
             "may_fail": 0, "network_state": "STABLE", "is_ready": true, "obstacle": null, "voting": 1,
-            "leader_name": "n1", "validator_name": "n1",
+            "leader_name": "n1", "validator_name": "n1", "disk_free_bytes": "1073741824", "uptime_seconds": uptime,
         },
         "peers": [],
     });
-    assert_eq!(
-        node.get("/status").await.json(),
-        json!({"data": expected, "link": "http://node:8108/status"})
-    );
+    assert_eq!(status, json!({"data": expected, "link": "http://node:8108/status"}));
     let peers = node.get("/peers").await;
     assert_eq!(peers.body, "{\n  \"data\": [],\n  \"link\": \"http://node:8108/peers\"\n}");
 }

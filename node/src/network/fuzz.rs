@@ -18,6 +18,7 @@ use super::frames::{FrameReader, StreamError, send_all};
 use super::lane::{Lane, Overflow};
 use super::streams::StreamKind;
 use super::traffic::{RateLimiter, Traffic};
+use super::vitals;
 
 /// How many bytes a reader may allocate in excess of the bytes sent to it.
 const SLACK: usize = 256 << 10;
@@ -143,6 +144,13 @@ proptest! {
             }
             error => prop_assert!(false, "{error}"),
         }
+    }
+
+    #[test]
+    fn arbitrary_bytes_are_vitals_with_a_plain_version(bytes in prop::collection::vec(any::<u8>(), 48)) {
+        let read = vitals::decode(&bytes.try_into().unwrap());
+        prop_assert!(read.version.bytes().all(|byte| byte.is_ascii_graphic() && !b"<>&\"".contains(&byte)));
+        prop_assert_eq!(vitals::decode(&vitals::encode(&read)), read);
     }
 
     #[test]

@@ -17,7 +17,7 @@ use thiserror::Error;
 use tokio::time::Instant;
 
 use super::budget::Budget;
-use super::streams::{Names, Open, StreamKind, StreamOutcome, Streams};
+use super::streams::{Names, Open, StreamOutcome, StreamUse, Streams};
 
 /// Limits on concurrent handshakes with unknown addresses, in total and for each address.
 const STRANGERS: usize = 16;
@@ -58,7 +58,7 @@ pub(super) enum Brought {
 #[derive(Debug)]
 pub(super) struct OpenStream {
     pub(super) connection: ConnectionId,
-    pub(super) way: StreamKind,
+    pub(super) way: StreamUse,
     /// Whether the peer opened the stream. Only the side that opens a stream sends frames on it.
     pub(super) is_inbound: bool,
     pub(super) stream: Stream,

@@ -18,6 +18,7 @@ use super::frames::{FrameReader, SILENCE, StreamError, send_all};
 use super::hello::{self, Answer};
 use super::links::Links;
 use super::streams::StreamKind;
+use super::vitals;
 
 /// Receives frames from peers. If `take` stalls, it holds up only frames of the same kind from the same peer.
 pub(crate) trait Inbox: Send + Sync + 'static {
@@ -175,4 +176,23 @@ pub(super) async fn write<I: Inbox>(shared: Arc<LinkContext<I>>, place: StreamId
     let track = end.track(way);
     let error = send_all(&track.lane, &track.sent, stream).await;
     shared.ended(place, error).await;
+}
+
+/// Keeps the vitals that a peer reports, once its process is accepted.
+pub(super) async fn read_vitals(
+    links: Links,
+    peer: NetKey,
+    stream: Stream,
+    mut welcome: watch::Receiver<bool>,
+) {
+    let is_welcome = welcome.wait_for(|is_welcome| *is_welcome).await.is_ok();
+    if let Some(end) = links.peer(&peer).filter(|_| is_welcome) {
+        vitals::hear(stream.compat(), |vitals| end.set_vitals(vitals)).await;
+    }
+}
+
+pub(super) async fn write_vitals(links: Links, stream: Stream) {
+    if let Err(error) = vitals::tell(stream.compat(), links.own_vitals.subscribe()).await {
+        tracing::debug!(%error, "the stream of vitals ended");
+    }
 }

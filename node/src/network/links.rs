@@ -4,18 +4,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use api::Vitals;
 use bytes::Bytes;
 use consensus::{Message, Recipients};
 use ledger_types::ValidatorId;
 use ledger_types::topology::NetKey;
 use parking_lot::RwLock;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, watch};
 
 use super::peer::Peer;
 use super::roster::{Handover, PeerConfig, Roster};
 use super::streams::StreamKind;
 use super::transport::Transport;
 use super::trouble::LinkProblem;
+use super::vitals::VitalsReport;
 use crate::clock::wall_ms;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,6 +29,7 @@ pub(crate) struct LinkState {
     pub(crate) is_up: bool,
     /// What is wrong with the link, if known.
     pub(crate) trouble: Option<LinkProblem>,
+    pub(crate) vitals: Option<Vitals>,
 }
 
 /// The total traffic on all links since startup.
@@ -59,6 +62,8 @@ pub(crate) struct Links {
     table: Arc<RwLock<LinkTable>>,
     /// Wakes the connection manager when the roster changes.
     pub(super) changed: Arc<Notify>,
+    /// What this node tells its peers about itself.
+    pub(super) own_vitals: watch::Sender<Option<VitalsReport>>,
     transport: Transport,
 }
 
@@ -79,7 +84,12 @@ pub(super) struct LinkEntry {
 
 impl Links {
     pub(super) fn new(transport: Transport) -> Self {
-        Self { table: Arc::default(), changed: Arc::default(), transport }
+        Self {
+            table: Arc::default(),
+            changed: Arc::default(),
+            own_vitals: watch::Sender::new(None),
+            transport,
+        }
     }
 
     /// Creates the links for a node without a network port. They never come up.
@@ -223,6 +233,7 @@ impl Links {
                     .unwrap_or_default(),
                 is_up: peer.is_up(),
                 trouble: peer.trouble(),
+                vitals: peer.vitals(),
             })
         };
         let mut states: Vec<LinkState> = self.table.read().entries.values().filter_map(state).collect();

@@ -23,7 +23,7 @@ use super::gate::{Brought, ConnectionGate, OpenStream, ip_of};
 use super::link::{self, Inbox, LinkContext, News};
 use super::links::{LinkEntry, Links};
 use super::remote::Remote;
-use super::streams::StreamKind;
+use super::streams::StreamUse;
 use super::transport::Transport;
 use super::trouble::LinkProblem;
 use crate::thread;
@@ -35,7 +35,7 @@ const STRANGERS: usize = 8;
 struct Connection {
     peer: NetKey,
     is_inbound: bool,
-    read: BTreeSet<StreamKind>,
+    read: BTreeSet<StreamUse>,
     welcomed: watch::Sender<bool>,
     tasks: JoinSet<()>,
 }
@@ -322,19 +322,31 @@ impl<I: Inbox> ConnectionManager<I> {
         let Some(connection) = self.connections.get_mut(&ready.connection) else { return };
         let is_sending =
             self.remotes.get(&connection.peer).is_some_and(|it| it.sending == Some(ready.connection));
-        let place = link::StreamId { peer: connection.peer, connection: ready.connection, way: ready.way };
-        let shared = self.shared.clone();
-        if ready.is_inbound {
-            // A second stream of the same kind is dropped.
-            if connection.read.insert(ready.way) {
-                let welcomed = connection.welcomed.clone();
-                let read = link::read(shared.clone(), place, ready.stream, welcomed);
-                connection.tasks.spawn(link::guard(shared, place, read));
-            }
-        } else if is_sending {
-            let write = link::write(shared.clone(), place, ready.stream);
-            connection.tasks.spawn(link::guard(shared, place, write));
+        // A second inbound stream of the same kind is dropped.
+        let is_wanted = if ready.is_inbound { connection.read.insert(ready.way) } else { is_sending };
+        if !is_wanted {
+            return;
         }
+        let Connection { peer, welcomed, tasks, .. } = connection;
+        let place = |way| link::StreamId { peer: *peer, connection: ready.connection, way };
+        let shared = self.shared.clone();
+        match (ready.way, ready.is_inbound) {
+            (StreamUse::Frames(way), true) => {
+                let read = link::read(shared.clone(), place(way), ready.stream, welcomed.clone());
+                tasks.spawn(link::guard(shared, place(way), read))
+            }
+            (StreamUse::Frames(way), false) => {
+                let write = link::write(shared.clone(), place(way), ready.stream);
+                tasks.spawn(link::guard(shared, place(way), write))
+            }
+            (StreamUse::Vitals, true) => tasks.spawn(link::read_vitals(
+                shared.links.clone(),
+                *peer,
+                ready.stream,
+                welcomed.subscribe(),
+            )),
+            (StreamUse::Vitals, false) => tasks.spawn(link::write_vitals(shared.links.clone(), ready.stream)),
+        };
     }
 
     fn on_news(&mut self, news: News) {

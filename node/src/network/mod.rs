@@ -26,6 +26,7 @@ mod tests;
 mod traffic;
 mod transport;
 mod trouble;
+mod vitals;
 
 pub(crate) use link::Inbox;
 pub(crate) use links::{LinkState, Links};
@@ -33,3 +34,4 @@ pub(crate) use open::{Config, open};
 pub(crate) use roster::{Handover, PeerConfig, Roster};
 pub(crate) use streams::StreamKind;
 pub(crate) use transport::Transport;
+pub(crate) use vitals::measure_vitals;

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use api::Vitals;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -10,6 +11,7 @@ use super::lane::{Lane, Overflow};
 use super::streams::StreamKind;
 use super::traffic::{RateLimiter, Traffic};
 use super::trouble::LinkProblem;
+use super::vitals::VALID;
 
 /// Limits on the bytes queued for one peer, by kind of frame.
 const CONSENSUS_BYTES: usize = 16 << 20;
@@ -23,6 +25,8 @@ pub(super) struct Peer {
     /// Why the link is down, if known. A wrong address is reported even while the link is up, because this
     /// node still cannot dial the peer.
     trouble: Mutex<Option<LinkProblem>>,
+    /// The peer's last report, and when it arrived.
+    vitals: Mutex<Option<(Vitals, Instant)>>,
     consensus: Track,
     blocks: Track,
     batches: Track,
@@ -61,6 +65,7 @@ impl Peer {
             is_up: watch::Sender::new(false),
             came_up_at: Mutex::new(Instant::now()),
             trouble: Mutex::default(),
+            vitals: Mutex::default(),
             consensus: Track::new(StreamKind::Consensus),
             blocks: Track::new(StreamKind::Blocks),
             batches: Track::new(StreamKind::Batches),
@@ -103,7 +108,17 @@ impl Peer {
     /// Marks the link as down and drops its queued frames.
     pub(super) fn set_down(&self) {
         self.is_up.send_replace(false);
+        self.vitals.lock().take();
         self.tracks().into_iter().for_each(|track| track.lane.clear());
+    }
+
+    pub(super) fn vitals(&self) -> Option<Vitals> {
+        let (vitals, arrived) = self.vitals.lock().clone()?;
+        (self.is_up() && arrived.elapsed() < VALID).then_some(vitals)
+    }
+
+    pub(super) fn set_vitals(&self, vitals: Vitals) {
+        *self.vitals.lock() = Some((vitals, Instant::now()));
     }
 
     pub(super) fn trouble(&self) -> Option<LinkProblem> {

@@ -1,4 +1,4 @@
-//! The streams of one connection: one for each kind of frame, opened by the side that sends on it.
+//! The streams of one connection: one for each kind of frame and one for vitals, opened by the side that sends on it.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -38,18 +38,27 @@ impl StreamKind {
     }
 }
 
+/// What a stream carries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum StreamUse {
+    Frames(StreamKind),
+    /// A link works without this stream.
+    Vitals,
+}
+
 /// The protocol name of each kind of stream. Each name ends with the protocol's version number.
-const NAMES: [(StreamKind, &str); 3] = [
-    (StreamKind::Consensus, "/dgt/consensus/1"),
-    (StreamKind::Blocks, "/dgt/blocks/1"),
-    (StreamKind::Batches, "/dgt/batches/1"),
+const NAMES: [(StreamUse, &str); 4] = [
+    (StreamUse::Frames(StreamKind::Consensus), "/dgt/consensus/1"),
+    (StreamUse::Frames(StreamKind::Blocks), "/dgt/blocks/1"),
+    (StreamUse::Frames(StreamKind::Batches), "/dgt/batches/1"),
+    (StreamUse::Vitals, "/dgt/vitals/1"),
 ];
 /// Maximum number of streams waiting to be handled. An honest peer never exceeds it, so any excess streams are closed.
-const MOST_WAITING: usize = 8;
+const MOST_WAITING: usize = 2 * NAMES.len();
 
 /// The protocol names of the streams in a network. Cheap to clone.
 #[derive(Clone, Debug)]
-pub(super) struct Names(Arc<[(StreamKind, StreamProtocol)]>);
+pub(super) struct Names(Arc<[(StreamUse, StreamProtocol)]>);
 
 impl Names {
     /// If `bound_to` is set, that network id is appended to the names. This is for transports whose handshake does not
@@ -66,7 +75,7 @@ impl Names {
 /// The result of opening a stream. A peer refuses a stream whose protocol name it does not know.
 #[derive(Debug)]
 pub(super) enum StreamOutcome {
-    Opened { way: StreamKind, is_inbound: bool, stream: Stream },
+    Opened { way: StreamUse, is_inbound: bool, stream: Stream },
     Refused,
 }
 
@@ -78,7 +87,7 @@ pub(super) struct Open;
 #[derive(Debug)]
 pub(super) struct Streams {
     names: Names,
-    wanted: VecDeque<StreamKind>,
+    wanted: VecDeque<StreamUse>,
     outcomes: VecDeque<StreamOutcome>,
 }
 
@@ -86,7 +95,7 @@ pub(super) struct Streams {
 #[derive(Clone, Debug)]
 pub(super) struct Agree {
     names: Names,
-    way: Option<StreamKind>,
+    way: Option<StreamUse>,
 }
 
 impl UpgradeInfo for Agree {
@@ -94,7 +103,7 @@ impl UpgradeInfo for Agree {
     type InfoIter = Vec<StreamProtocol>;
 
     fn protocol_info(&self) -> Vec<StreamProtocol> {
-        let is_meant = |way: &StreamKind| self.way.is_none_or(|meant| meant == *way);
+        let is_meant = |way: &StreamUse| self.way.is_none_or(|meant| meant == *way);
         self.names.0.iter().filter(|(way, _)| is_meant(way)).map(|(_, name)| name.clone()).collect()
     }
 }
@@ -104,14 +113,14 @@ impl Agree {
         self,
         stream: Stream,
         name: &StreamProtocol,
-    ) -> Ready<Result<(Option<StreamKind>, Stream), Infallible>> {
+    ) -> Ready<Result<(Option<StreamUse>, Stream), Infallible>> {
         let way = self.names.0.iter().find(|(_, known)| known == name).map(|(way, _)| *way);
         ready(Ok((way, stream)))
     }
 }
 
 impl InboundUpgrade<Stream> for Agree {
-    type Output = (Option<StreamKind>, Stream);
+    type Output = (Option<StreamUse>, Stream);
     type Error = Infallible;
     type Future = Ready<Result<Self::Output, Infallible>>;
 
@@ -121,7 +130,7 @@ impl InboundUpgrade<Stream> for Agree {
 }
 
 impl OutboundUpgrade<Stream> for Agree {
-    type Output = (Option<StreamKind>, Stream);
+    type Output = (Option<StreamUse>, Stream);
     type Error = Infallible;
     type Future = Ready<Result<Self::Output, Infallible>>;
 
@@ -136,7 +145,7 @@ impl Streams {
         Self { names, wanted: VecDeque::new(), outcomes: VecDeque::new() }
     }
 
-    fn take(&mut self, is_inbound: bool, (way, stream): (Option<StreamKind>, Stream)) {
+    fn take(&mut self, is_inbound: bool, (way, stream): (Option<StreamUse>, Stream)) {
         if let Some(way) = way {
             self.tell(StreamOutcome::Opened { way, is_inbound, stream });
         }
@@ -155,7 +164,7 @@ impl ConnectionHandler for Streams {
     type InboundProtocol = Agree;
     type OutboundProtocol = Agree;
     type InboundOpenInfo = ();
-    type OutboundOpenInfo = ();
+    type OutboundOpenInfo = StreamUse;
 
     fn listen_protocol(&self) -> SubstreamProtocol<Agree> {
         SubstreamProtocol::new(Agree { names: self.names.clone(), way: None }, ())
@@ -166,14 +175,14 @@ impl ConnectionHandler for Streams {
         true
     }
 
-    fn poll(&mut self, _: &mut Context<'_>) -> Poll<ConnectionHandlerEvent<Agree, (), StreamOutcome>> {
+    fn poll(&mut self, _: &mut Context<'_>) -> Poll<ConnectionHandlerEvent<Agree, StreamUse, StreamOutcome>> {
         if let Some(outcome) = self.outcomes.pop_front() {
             return Poll::Ready(ConnectionHandlerEvent::NotifyBehaviour(outcome));
         }
         match self.wanted.pop_front() {
             Some(way) => {
                 let agree = Agree { names: self.names.clone(), way: Some(way) };
-                let protocol = SubstreamProtocol::new(agree, ());
+                let protocol = SubstreamProtocol::new(agree, way);
                 Poll::Ready(ConnectionHandlerEvent::OutboundSubstreamRequest { protocol })
             }
             None => Poll::Pending,
@@ -184,7 +193,7 @@ impl ConnectionHandler for Streams {
         self.wanted.extend(NAMES.map(|(way, _)| way));
     }
 
-    fn on_connection_event(&mut self, event: ConnectionEvent<'_, Agree, Agree>) {
+    fn on_connection_event(&mut self, event: ConnectionEvent<'_, Agree, Agree, (), StreamUse>) {
         match event {
             ConnectionEvent::FullyNegotiatedInbound(FullyNegotiatedInbound { protocol, .. }) => {
                 self.take(true, protocol);
@@ -194,7 +203,7 @@ impl ConnectionHandler for Streams {
             }
             ConnectionEvent::DialUpgradeError(DialUpgradeError {
                 error: StreamUpgradeError::NegotiationFailed,
-                ..
+                info: StreamUse::Frames(_),
             }) => self.tell(StreamOutcome::Refused),
             // If opening a stream fails for another reason, the link stays down until the peer drops the
             // silent connection.

@@ -93,6 +93,12 @@ impl RunningValidator {
                 let batches = PeerIntake::start(verifiers.clone(), context.admission.clone(), term.hooks())?;
                 let inbox =
                     PeerInbox::new(term.clone(), batches, context.role.clone(), context.links.clone());
+                let vitals = network::measure_vitals(
+                    context.links.clone(),
+                    context.role.pipeline.clone(),
+                    home.data(),
+                );
+                thread::spawn_task("vitals", vitals, on_panic.clone());
                 Some(network.start(inbox, on_panic.clone()))
             }
         };

@@ -91,6 +91,7 @@ impl ValidatorStatus {
             is_up: link.is_up,
             is_voting: turnout.and_then(|turnout| turnout.is_voting(link.peer)),
             trouble: link.trouble.map(|trouble| trouble.to_string()),
+            vitals: link.vitals,
         };
         self.context.links.states().into_iter().map(link).collect()
     }

@@ -84,6 +84,9 @@ fn without_clocks(mut status: NodeStatus) -> NodeStatus {
     for report in status.links.iter_mut().filter_map(|link| link.heartbeat.as_mut()) {
         report.clock_offset_ms /= CLOCK_STEP_MS;
     }
+    for vitals in status.links.iter_mut().filter_map(|link| link.vitals.as_mut()) {
+        (vitals.uptime_seconds, vitals.disk_free_bytes) = (0, None);
+    }
     NodeStatus { time_ms: 0, pool_oldest_ms: None, ..status }
 }
 

@@ -1,0 +1,78 @@
+//! The stream on which a node tells a peer its version, uptime and free disk space, for people to read.
+//!
+//! Nothing depends on it. A link stays up if the stream fails, or if the peer refuses it, as version 0.1.0 does. A
+//! report has a fixed size and any bytes are a report, so the stream knows no protocol violation.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::{Pipeline, Vitals};
+use bytes::{Buf as _, BufMut as _};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
+use tokio::sync::watch;
+use tokio::task::spawn_blocking;
+use tokio::time::sleep;
+
+use super::links::Links;
+
+const EVERY: Duration = Duration::from_secs(2);
+/// After this time, a report no longer says how the peer is.
+pub(super) const VALID: Duration = Duration::from_secs(15);
+const VERSION_BYTES: usize = 36;
+const UNKNOWN: u64 = u64::MAX;
+
+/// The uptime in seconds (4 bytes) and the free bytes (8), big-endian, then the version, padded with zeros.
+pub(super) type VitalsReport = [u8; 12 + VERSION_BYTES];
+
+pub(super) fn encode(vitals: &Vitals) -> VitalsReport {
+    let mut report = [0; _];
+    let mut rest = &mut report[..];
+    rest.put_u32(vitals.uptime_seconds);
+    rest.put_u64(vitals.disk_free_bytes.unwrap_or(UNKNOWN));
+    vitals.version.bytes().take(VERSION_BYTES).for_each(|byte| rest.put_u8(byte));
+    report
+}
+
+/// The version ends before the first byte that cannot be part of a version number.
+pub(super) fn decode(report: &VitalsReport) -> Vitals {
+    let mut rest = &report[..];
+    let uptime_seconds = rest.get_u32();
+    let disk_free_bytes = Some(rest.get_u64()).filter(|bytes| *bytes != UNKNOWN);
+    let version = rest.iter().take_while(|byte| byte.is_ascii_alphanumeric() || b".+-".contains(byte));
+    Vitals { version: version.copied().map(char::from).collect(), uptime_seconds, disk_free_bytes }
+}
+
+/// Keeps this node's report up to date. `data` is the folder of the ledger's files.
+pub(crate) async fn measure_vitals(links: Links, pipeline: Arc<Pipeline>, data: PathBuf) {
+    loop {
+        let data = data.clone();
+        let free = spawn_blocking(move || ledger::store::free_bytes(&data).ok()).await.ok().flatten();
+        links.own_vitals.send_replace(Some(encode(&Vitals::own(&pipeline, free))));
+        sleep(EVERY).await;
+    }
+}
+
+/// Sends each new report of this node.
+pub(super) async fn tell(
+    mut stream: impl AsyncWrite + Unpin,
+    mut own: watch::Receiver<Option<VitalsReport>>,
+) -> io::Result<()> {
+    own.mark_changed();
+    while own.changed().await.is_ok() {
+        let Some(report) = *own.borrow_and_update() else { continue };
+        stream.write_all(&report).await?;
+        stream.flush().await?;
+    }
+    Ok(())
+}
+
+/// Reads a peer's reports, at most twice as fast as an honest peer sends them.
+pub(super) async fn hear(mut stream: impl AsyncRead + Unpin, take: impl Fn(Vitals)) {
+    let mut report = [0; _];
+    while stream.read_exact(&mut report).await.is_ok() {
+        take(decode(&report));
+        sleep(EVERY / 2).await;
+    }
+}
