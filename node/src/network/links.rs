@@ -63,7 +63,7 @@ pub(crate) struct Links {
     /// Wakes the connection manager when the roster changes.
     pub(super) changed: Arc<Notify>,
     /// What this node tells its peers about itself.
-    pub(super) own_vitals: watch::Sender<Option<VitalsReport>>,
+    pub(crate) own_vitals: watch::Sender<Option<VitalsReport>>,
     transport: Transport,
 }
 

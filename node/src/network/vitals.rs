@@ -15,8 +15,6 @@ use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
-use super::links::Links;
-
 const EVERY: Duration = Duration::from_secs(2);
 /// After this time, a report no longer says how the peer is.
 pub(super) const VALID: Duration = Duration::from_secs(15);
@@ -45,11 +43,15 @@ pub(super) fn decode(report: &VitalsReport) -> Vitals {
 }
 
 /// Keeps this node's report up to date. `data` is the folder of the ledger's files.
-pub(crate) async fn measure_vitals(links: Links, pipeline: Arc<Pipeline>, data: PathBuf) {
+pub(crate) async fn measure_vitals(
+    own: watch::Sender<Option<VitalsReport>>,
+    pipeline: Arc<Pipeline>,
+    data: PathBuf,
+) {
     loop {
         let data = data.clone();
         let free = spawn_blocking(move || ledger::store::free_bytes(&data).ok()).await.ok().flatten();
-        links.own_vitals.send_replace(Some(encode(&Vitals::own(&pipeline, free))));
+        own.send_replace(Some(encode(&Vitals::own(&pipeline, free))));
         sleep(EVERY).await;
     }
 }

@@ -94,7 +94,7 @@ impl RunningValidator {
                 let inbox =
                     PeerInbox::new(term.clone(), batches, context.role.clone(), context.links.clone());
                 let vitals = network::measure_vitals(
-                    context.links.clone(),
+                    context.links.own_vitals.clone(),
                     context.role.pipeline.clone(),
                     home.data(),
                 );
