@@ -4,7 +4,7 @@ declare namespace Rest {
   type AccountAnswer = { data: Account; head: string; link: string };
   type AccountList = { data: Array<AccountSummary>; head: string; link: string; paging: Paging };
   type AccountSummary = { account: string; address: string; balance: string; frozen: boolean; limit: string; on: boolean; spend_period: number };
-  type Aliases = { data: Array<{ account: string; id: string; name: string | null }>; head: string; link: string };
+  type Aliases = { data: Array<{ account: string; id: string; name: string | null }>; head: string; link: string; truncated: boolean };
   type Any = Record<string, unknown>;
   type BalanceChange = { balance: string; block_num: string; change: string; tid: string | null; time_ms: string; transaction_id: string; verb: string; with: string };
   type BalanceChangeList = { data: Array<BalanceChange>; head: string; link: string; paging: Paging };

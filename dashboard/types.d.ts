@@ -33,11 +33,31 @@ interface LiveEvents {
   outage: Outage | null;
 }
 
+type ReceiptEvent = { type: string; values: Record<string, string> };
+/** An account, one of the coin's pools, a public key, or a name with its address in the state. */
+type Party = { account?: string; pool?: string; key?: string; name?: string; address?: string };
+/** The word for a transaction that was executed. */
+type Done = 'paid' | 'held' | 'refunded' | 'done';
+/** What a transaction asks for. `brief` adds what the other fields do not say. The coin has no `unit`. */
+type Movement = { from?: Party; to?: Party; amount?: string; unit?: string; done?: Done; brief?: string };
+/** The tone is `warn` if what was asked for has not happened, or is not known to have. */
+type Outcome = { tone: Tone; label: string };
+/** A committed transaction and what it did. `record` has further fields for downloads. */
+type Deed = Movement & { id: string; time_ms: string; outcome: Outcome; record: Record<string, any> };
+/** The names of accounts. If `truncated`, the node did not look at all aliases. */
+type Aliases = Map<string, string[]> & { truncated: boolean };
+
 /** The decoders of a transaction family. They may throw on invalid input. */
 interface Family {
   names: string[];
   /** Describes in one sentence what a transaction does. */
   payload(bytes: Bytes): string;
+  /** The payload's fields by name. */
+  fields(bytes: Bytes): object;
+  /** The parties and the amount. By default, a transaction is from its signer. */
+  movement?(bytes: Bytes, signer: string, events: ReceiptEvent[]): Movement;
+  /** Whether a committed transaction may have been a mere approval or vote. */
+  collectsVotes?: boolean;
   state?: {
     namespace: string;
     title: string;
@@ -64,6 +84,7 @@ interface Claim {
   header: Header;
   signers: string[];
   values?: StateValue[];
+  events?: ReceiptEvent[];
   transactionId?: string;
   transaction?: ProvenTransaction;
 }

@@ -26,3 +26,20 @@ export function notation(value) {
 /** @type {(bytes: Bytes) => string} */
 export const guess = bytes =>
   attempt(() => toText(bytes)) ?? attempt(() => notation(decodeCbor(bytes))) ?? toHex(bytes);
+
+/** @type {(value: any) => boolean} */
+export const isMap = value =>
+  !!value && typeof value === 'object' && !Array.isArray(value) && !(value instanceof Uint8Array);
+
+/**
+ * Lists the fields of nested maps under dotted names. Each row of a list of rows is a field, too.
+ * @type {(map: object, prefix?: string) => { field: string, value: string }[]}
+ */
+export const flatten = (map, prefix = '') =>
+  Object.entries(map).flatMap(([key, item]) => {
+    const field = prefix + (Array.isArray(map) ? Number(key) + 1 : /^\w+$/.test(key) ? key : JSON.stringify(key));
+    const isNested = isMap(item) || (Array.isArray(item) && !Array.isArray(map) && Array.isArray(item[0]));
+    if (isNested && Object.keys(item).length) return flatten(item, `${field}.`);
+    const value = item instanceof Uint8Array ? (attempt(() => toText(item)) ?? item) : item;
+    return item === undefined ? [] : { field, value: notation(value) };
+  });

@@ -1,7 +1,7 @@
 // Decodes payloads and state with their family's decoder. If the decoder is missing or fails, the format is guessed.
 
 import { fromBase64 } from '../codec/bytes.js';
-import { attempt, guess } from '../codec/guess.js';
+import { attempt, flatten, guess } from '../codec/guess.js';
 import { bgt } from './bgt.js';
 import { container } from './container.js';
 import { dec } from './dec.js';
@@ -14,6 +14,9 @@ import { xo } from './xo.js';
 
 const FAMILIES = [settings, dec, container, bgt, intkey, xo, identity, xcert, topology];
 
+/** @param {string} name */
+export const familyOf = name => FAMILIES.find(it => it.names.includes(name));
+
 /** @param {string} address */
 export const stateOf = address => FAMILIES.find(it => it.state?.namespace === address.slice(0, 6))?.state;
 
@@ -23,8 +26,18 @@ export const addressesOf = name => FAMILIES.flatMap(family => family.state?.addr
 /** @type {(family: string, base64: string) => string} */
 export function describePayload(family, base64) {
   const bytes = fromBase64(base64);
-  return attempt(() => FAMILIES.find(it => it.names.includes(family))?.payload(bytes)) ?? guess(bytes);
+  return attempt(() => familyOf(family)?.payload(bytes)) ?? guess(bytes);
 }
+
+/** @type {(family: string, base64: string) => { field: string, value: string }[] | undefined} */
+export function payloadFields(family, base64) {
+  const fields = attempt(() => familyOf(family)?.fields(fromBase64(base64)));
+  return fields && flatten(fields);
+}
+
+/** @type {(transaction: Omit<ProvenTransaction, 'batch'>, events: ReceiptEvent[]) => Movement} */
+export const movementOf = ({ family, signer, payload }, events) =>
+  attempt(() => familyOf(family)?.movement?.(fromBase64(payload), signer, events)) ?? { from: { key: signer } };
 
 /** @type {(value: StateValue) => { name: string, value: string | null }} */
 export function describeState({ address, data }) {

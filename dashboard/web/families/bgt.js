@@ -15,6 +15,14 @@ export const bgt = {
     const { Verb, Name, Value, To } = decodeCbor(bytes);
     return sentence(words.bgt[Verb], Name, Value, To);
   },
+  fields: decodeCbor,
+  movement(bytes, signer) {
+    const { Verb, Name, Value, To } = decodeCbor(bytes);
+    const wallet = (/** @type {string} */ name) => ({ name, address: byName(namespace)(name)[0] });
+    const sum = { amount: `${Value}`, unit: 'bgt' };
+    if (Verb === 'trans') return { ...sum, from: wallet(Name), to: wallet(To), done: 'paid' };
+    return Verb === 'dec' ? { ...sum, from: wallet(Name) } : { ...sum, from: { key: signer }, to: wallet(Name) };
+  },
   state: {
     namespace,
     title: words.bgt.title,

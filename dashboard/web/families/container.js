@@ -20,6 +20,7 @@ export const container = {
     const count = fill(rows?.length === 1 ? words.oneRow : words.manyRows, rows?.length ?? 0);
     return fill(words.verbs[Verb], sentence('{0}', Name), count, notation(rows ?? fields));
   },
+  fields: decodeCbor,
   state: {
     namespace,
     title: labels.containers,

@@ -1,21 +1,23 @@
 // The dec family: the coin, accounts and tokens.
 
-import { Reader, toInteger, toText } from '../codec/bytes.js';
+import { Reader, toHex, toInteger, toText } from '../codec/bytes.js';
 import { decodeCbor } from '../codec/cbor.js';
 import { notation } from '../codec/guess.js';
 import { Message } from '../codec/protobuf.js';
+import { keccak256 } from '../proof/keccak.js';
+import { sha256 } from '../proof/sha2.js';
 import { families as words } from '../words/en.js';
 import { amount, fill } from '../words/format.js';
-import { sentence, shortHash } from './common.js';
+import { shortHash } from './common.js';
+import { COIN, commandFields, commandMovement, describeCommand } from './dec-command.js';
 
 const namespace = 'c2939e';
 const SCOPE = 'did:notary:30563010:000000000';
-const COIN = '_DEC_EMISSION_KEY_';
 /**
  * The tags of the record types that are decoded from protobuf field 6. The legacy client reads field 5 instead, where
  * their values are rounded or omitted.
  */
-const [ACCOUNT, HOLD, TOKEN, HOLDING, ITEM] = [3, 6, 7, 8, 9];
+const [ACCOUNT, ALIAS, HOLD, TOKEN, HOLDING, ITEM] = [3, 4, 6, 7, 8, 9];
 
 /** @type {(group: string, name: string) => string} */
 const address = (group, name) => namespace + shortHash(group, 2) + shortHash(SCOPE, 22) + shortHash(name, 40);
@@ -25,17 +27,20 @@ export const COIN_ADDRESS = address('emissions', COIN);
 /** @type {(account: string) => string} */
 export const accountAddress = account => address('accounts', account);
 
-/** @type {(text: string) => boolean} */
-export const isAccount = text => /^0x[0-9a-f]{44}$/.test(text);
-
-/** @type {(item: any) => any} */
-const asMap = item => (item instanceof Uint8Array ? decodeCbor(item) : item);
+/** @type {(id: string) => string} */
+export const aliasAddress = id => address('aliases', id);
 
 /**
- * The legacy client nests some fields under a `payload` key, up to two levels deep. This flattens one level.
- * @type {(map: any) => any}
+ * The id of a public key's account, or of an alias.
+ * @type {(text: string) => string}
  */
-const unwrap = ({ payload, ...rest }) => ({ ...rest, ...asMap(payload) });
+export function accountOf(text) {
+  const hash = toHex(keccak256(text)).slice(24);
+  return `0x${hash}${toHex(sha256(hash, sha256(hash))).slice(0, 4)}`;
+}
+
+/** @type {(text: string) => boolean} */
+export const isAccount = text => /^0x[0-9a-f]{44}$/.test(text);
 
 /** @type {(units: bigint, decimals: number) => string} */
 function fromUnits(units, decimals) {
@@ -56,6 +61,9 @@ function describeRecord(reader) {
     case ACCOUNT:
       account();
       return fromUnits(integer(), reader.number(1));
+    case ALIAS:
+      account();
+      return reader.flag() ? fill(words.dec.alias, account()) : words.dec.disabled;
     case HOLD:
       label();
       return fill(words.dec.hold, account(), account());
@@ -77,26 +85,10 @@ function describeRecord(reader) {
 /** @type {Family} */
 export const dec = {
   names: ['dec'],
-  payload(bytes) {
-    const {
-      Verb,
-      Name: [name],
-      To,
-      Value,
-    } = asMap(decodeCbor(bytes).val);
-    const value = unwrap(unwrap(asMap(Value)));
-    const fields = Verb === 'faucet' ? value : asMap(value[Verb] ?? value[Verb.replace('token_', '')]);
-    const { val, ...rest } = fields;
-    const subject = name !== COIN && sentence('{0}', name);
-    const action = [
-      Verb.replace('_', ' '),
-      val !== undefined && sentence('{0}', `${val}`),
-      ['send', 'pay'].includes(Verb) ? fill(words.dec.from, subject || words.dec.pool) : subject,
-      To?.[0] && sentence(words.dec.to, To[0][0]),
-    ];
-    const details = Object.entries(rest).map(([key, it]) => `${sentence('{0}', key)} ${notation(it)}`);
-    return [action.filter(Boolean).join(' '), ...details].join(', ');
-  },
+  payload: describeCommand,
+  fields: commandFields,
+  movement: (bytes, signer, events) => commandMovement(bytes, () => accountOf(signer.toLowerCase()), events),
+  collectsVotes: true,
   state: {
     namespace,
     title: words.dec.title,

@@ -23,6 +23,13 @@ export const identity = {
     const payload = new Message(bytes);
     return describe(payload.choice(1) === POLICY, payload.message(2)).join(': ');
   },
+  fields(bytes) {
+    const payload = new Message(bytes);
+    const item = payload.message(2);
+    if (payload.choice(1) !== POLICY) return { type: 'ROLE', name: item.text(1), policy_name: item.text(2) };
+    const entries = item.messages(2).map(it => [it.choice(1) === PERMIT ? 'PERMIT_KEY' : 'DENY_KEY', it.text(2)]);
+    return { type: 'POLICY', name: item.text(1), entries };
+  },
   state: {
     namespace,
     title: words.identity.title,

@@ -14,6 +14,7 @@ export const intkey = {
     const { Verb, Name, Value } = decodeCbor(bytes);
     return sentence(words.intkey[Verb], Name, Value);
   },
+  fields: decodeCbor,
   state: {
     namespace,
     title: words.intkey.title,

@@ -33,6 +33,14 @@ export const settings = {
     if (payload.choice(1) === PROPOSE) return describeProposal(data);
     return sentence(data.choice(2) === ACCEPT ? words.settings.accept : words.settings.reject, data.text(1));
   },
+  fields(bytes) {
+    const payload = new Message(bytes);
+    const data = payload.message(2);
+    return payload.choice(1) === PROPOSE
+      ? { action: 'PROPOSE', setting: data.text(1), value: data.text(2), nonce: data.text(3) }
+      : { action: 'VOTE', proposal_id: data.text(1), vote: data.choice(2) === ACCEPT ? 'ACCEPT' : 'REJECT' };
+  },
+  collectsVotes: true,
   state: {
     namespace: SETTINGS,
     title: words.settings.title,

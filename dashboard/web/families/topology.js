@@ -13,4 +13,11 @@ export const topology = {
     const payload = new Message(bytes);
     return sentence(words.topology[ACTS[payload.choice(1)]], payload.text(2), payload.text(3), payload.text(5));
   },
+  fields(bytes) {
+    const payload = new Message(bytes);
+    const act = ACTS[payload.choice(1)];
+    if (act === 'ready') return { act, change: payload.text(2), until_ms: payload.integer(6) };
+    if (act === 'rotate') return { act, vote_key: payload.text(3), proof: payload.bytes(7) };
+    return { act, address: payload.text(5) };
+  },
 };

@@ -15,6 +15,7 @@ export const xcert = {
     const { Verb, Owner } = decodeCbor(bytes);
     return sentence(words.xcert[Verb], Owner);
   },
+  fields: decodeCbor,
   state: {
     namespace,
     title: words.xcert.title,

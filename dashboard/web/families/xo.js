@@ -14,6 +14,10 @@ export const xo = {
     const [name, action, space] = toText(bytes).split(',');
     return sentence(words.xo[action], name, space);
   },
+  fields(bytes) {
+    const [name, action, space] = toText(bytes).split(',');
+    return { name, action, space: space || undefined };
+  },
   state: {
     namespace,
     title: words.xo.title,

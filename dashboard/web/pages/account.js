@@ -2,8 +2,13 @@
 
 import { describeState } from '../families/all.js';
 import { accountAddress, isAccount } from '../families/dec.js';
+import { briefly, doneBy } from '../families/dec-command.js';
+import { completed } from '../families/outcome.js';
+import { readAliases } from '../node/deeds.js';
+import { deedList } from '../parts/deeds.js';
 import { badge, href, id, idLink, link, text, time } from '../parts/inline.js';
 import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
+import { accountLink, aliasTag } from '../parts/parties.js';
 import { ROWS, list, pager, records } from '../parts/table.js';
 import { checks, labels, money as words } from '../words/en.js';
 import { amount, fill } from '../words/format.js';
@@ -27,9 +32,11 @@ async function content(visit) {
   const [path, address] = [`dec/accounts/${encodeURIComponent(visit.item)}`, accountAddress(visit.item)];
   /** @type {Rest.AccountAnswer} */
   const { data, head } = await visit.get(path);
+  const aliases = await readAliases(visit, [visit.item, ...data.holds.slice(0, ROWS).map(it => it.payee)]);
   const details = facts(
     [words.balance, amount(data.balance)],
     [labels.account, id(visit.item)],
+    [words.aliases, aliases.get(visit.item)?.map(name => [aliasTag(name), ' '])],
     [labels.status, accountState(data)],
     [words.owners, signers(data.owners)],
     [words.limit, data.limit !== '0' && amount(data.limit)],
@@ -50,7 +57,7 @@ async function content(visit) {
     }),
     card(labels.details, details),
     card(words.payments, history),
-    data.holds.length > 0 && card(words.holds, holds(data)),
+    data.holds.length > 0 && card(words.holds, holds(data, aliases)),
     data.tokens.length > 0 && card(words.tokens, tokens(data)),
     data.truncated && note(words.truncated),
     commands(curl(path), dgt('dec account show', visit.item), dgt('dec history -F csv', visit.item)),
@@ -61,26 +68,23 @@ async function content(visit) {
 async function payments(visit, path, head) {
   /** @type {Rest.BalanceChangeList} */
   const { data, paging } = await visit.get(`${path}/history`, { head, start: visit.query.start, limit: ROWS });
-  return records(
-    data,
-    [
-      [labels.time, it => time(it.time_ms)],
-      [labels.transaction, it => link(href('transaction', it.transaction_id), it.verb)],
-      [words.amount, it => amount(it.change), 'number'],
-      [words.balance, it => amount(it.balance), 'number'],
-      [words.party, it => (isAccount(it.with) ? idLink('account', it.with) : text(it.with))],
-      [words.tid, it => text(it.tid ?? '')],
-    ],
-    pager(visit, paging.next_position),
-  );
+  const deeds = data.map(it => {
+    const [own, other] = [{ account: visit.item }, isAccount(it.with) ? { account: it.with } : { pool: it.with }];
+    const [from, to] = it.change.startsWith('-') ? [own, other] : [other, own];
+    const [outcome, brief] = [completed(doneBy(it.verb)), briefly(it.verb, it.tid)];
+    return { id: it.transaction_id, time_ms: it.time_ms, from, to, amount: it.change, outcome, brief, record: it };
+  });
+  return deedList(visit, deeds, pager(visit, paging.next_position), [
+    [words.balance, it => amount(it.record.balance), 'number.side'],
+  ]);
 }
 
-/** @type {(account: Rest.Account) => Content} */
-const holds = account =>
+/** @type {(account: Rest.Account, aliases: Aliases) => Content} */
+const holds = (account, aliases) =>
   records(account.holds, [
     [labels.name, it => text(it.name)],
-    [words.amount, it => amount(it.amount), 'number'],
-    [words.party, it => id(it.payee)],
+    [labels.amount, it => amount(it.amount), 'number'],
+    [labels.to, it => accountLink(it.payee, aliases)],
     [words.until, it => time(it.until_ms)],
   ]);
 
@@ -88,5 +92,5 @@ const holds = account =>
 const tokens = account =>
   list(account.tokens, [
     [labels.name, it => link(href('search', it.token), it.token)],
-    [words.amount, it => amount(it.amount), 'number'],
+    [labels.amount, it => amount(it.amount), 'number'],
   ]);

@@ -1,13 +1,17 @@
 // The Batch page: the batch's status, rejection reason (if any) and transactions.
 
+import { REJECTED } from '../families/outcome.js';
+import { outcomeBadge, transactionList } from '../parts/deeds.js';
+import { el } from '../parts/dom.js';
 import { badge, blockLink, id, longText, signerLink } from '../parts/inline.js';
-import { transactionList } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, heading, loading } from '../parts/layout.js';
-import { checks, labels, ledger as words } from '../words/en.js';
+import { ROWS, pager } from '../parts/table.js';
+import { checks, frame, labels, ledger as words } from '../words/en.js';
+import { fill } from '../words/format.js';
 import { checkBar } from './check-bar.js';
 
 /** @type {Record<Rest.BatchStatus['status'], Tone>} */
-const TONES = { COMMITTED: 'good', INVALID: 'bad', PENDING: 'warn', UNKNOWN: 'plain' };
+const TONES = { COMMITTED: 'plain', INVALID: 'bad', PENDING: 'warn', UNKNOWN: 'plain' };
 
 /** @type {Page} */
 export const batch = visit => [heading(labels.batch), loading(visit, content)];
@@ -35,12 +39,14 @@ async function content(visit) {
     batch &&
       checkBar(visit, checks.batch, {
         path: `transactions/${batch.data.transactions[0].header_signature}/proof`,
+        receipt: `receipts/${batch.data.transactions[0].header_signature}/proof`,
         shown: [item, height],
         proven: claim => [claim.transaction?.batch, claim.header.height],
       }),
     card(
       labels.details,
       facts(
+        [labels.outcome, status === 'INVALID' && outcomeBadge(REJECTED)],
         [labels.status, [badge(TONES[status], status), ' ', words.statuses[status]]],
         [labels.reason, why && longText(why)],
         [words.invalidTransaction, invalid && id(invalid.id)],
@@ -49,7 +55,19 @@ async function content(visit) {
         [labels.signer, batch && signerLink(batch.data.header.signer_public_key)],
       ),
     ),
-    batch && card(labels.transactions, transactionList(batch.data.transactions)),
+    batch &&
+      card(
+        labels.transactions,
+        loading(visit, () => transactions(visit, batch.data)),
+      ),
     commands(curl('batch_statuses', { id: item }), dgt('batch status', item)),
   ];
+}
+
+/** @type {(visit: Visit, batch: Rest.Batch) => Promise<Content>} */
+function transactions(visit, { transactions: all }) {
+  const first = Number(visit.query.start) in all ? Number(visit.query.start) : 0;
+  const end = Math.min(first + ROWS, all.length);
+  const range = all.length > ROWS && el('span', {}, fill(frame.range, first + 1, end, all.length));
+  return transactionList(visit, all.slice(first, end), [range, pager(visit, end < all.length ? `${end}` : undefined)]);
 }

@@ -1,13 +1,14 @@
 // The Block page: the block's details, signers, transactions and rejected batches.
 
+import { REJECTED } from '../families/outcome.js';
 import { SETTINGS } from '../families/settings.js';
 import { findBlock } from '../node/ledger.js';
+import { outcomeBadge, transactionList } from '../parts/deeds.js';
 import { el } from '../parts/dom.js';
 import { badge, href, id, idLink, leaderOf, text, time } from '../parts/inline.js';
-import { transactionList } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
 import { signerTable } from '../parts/signers.js';
-import { ROWS, list, pageLink, pager } from '../parts/table.js';
+import { ROWS, pageLink, pager, records } from '../parts/table.js';
 import { checks, labels, ledger as words } from '../words/en.js';
 import { fill, number, parseHeight } from '../words/format.js';
 import { checkBar } from './check-bar.js';
@@ -104,7 +105,11 @@ async function transactions(visit, block) {
     start: visit.query.start,
     limit: Math.min(left, ROWS),
   });
-  return transactionList(data, pager(visit, data.length < left && paging.next_position, { seen: seen + data.length }));
+  return transactionList(
+    visit,
+    data,
+    pager(visit, data.length < left && paging.next_position, { seen: seen + data.length }),
+  );
 }
 
 /** @type {(visit: Visit, block: Rest.Vertex) => Promise<Content>} */
@@ -115,8 +120,9 @@ async function rejections({ get }, block) {
     data.length > 0 &&
     card(
       words.rejections,
-      list(data, [
+      records(data, [
         [labels.batch, it => idLink('batch', it.batch_id)],
+        [labels.outcome, () => outcomeBadge(REJECTED)],
         [labels.reason, it => text(it.message), 'wide'],
         [words.invalidTransaction, it => id(it.transaction_id)],
       ]),

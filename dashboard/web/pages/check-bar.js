@@ -1,7 +1,9 @@
 // A bar that lets the user verify the proof for the displayed item, and shows the verdict.
 
 import { attempt } from '../codec/guess.js';
-import { describePayload } from '../families/all.js';
+import { describePayload, familyOf, movementOf } from '../families/all.js';
+import { UNPROVEN, outcomeOf } from '../families/outcome.js';
+import { deedFacts } from '../parts/deeds.js';
 import { el, replace } from '../parts/dom.js';
 import { button, href, id, link, longText, text, time } from '../parts/inline.js';
 import { valueList } from '../parts/items.js';
@@ -32,15 +34,17 @@ export const verifyCommand = proof =>
 
 /**
  * Each check also compares the `proven` values with the `shown` values, because a valid proof may be for another item.
+ * `receipt` is the path of a second proof, without which a transaction's proof does not show its outcome.
  * @param {Visit} visit
  * @param {string} question
- * @param {{ label?: string, path: string, shown: unknown[], proven: (claim: Claim) => unknown[] }[]} checks
+ * @param {{ label?: string, path: string, receipt?: string, shown: unknown[], proven: (claim: Claim) => unknown[] }[]} checks
  */
 export function checkBar(visit, question, ...checks) {
   const result = el('div.result', { tabindex: -1 });
-  const buttons = checks.map(({ label, path, shown, proven }) => {
+  const buttons = checks.map(({ label, path, receipt, shown, proven }) => {
     const run = async () => {
       const proof = await visit.get(path);
+      if (receipt) proof.receipt = (await visit.get(receipt)).data;
       const verdict = await verdictOn(visit, proof);
       const differs = 'claim' in verdict && proven(verdict.claim).some((value, at) => `${value}` !== `${shown[at]}`);
       return [
@@ -74,6 +78,13 @@ export function checkBar(visit, question, ...checks) {
   );
 }
 
+/** @type {(claim: Claim) => Movement & { outcome: Outcome }} */
+function provenDeed({ transaction, events }) {
+  const movement = transaction ? movementOf(transaction, events ?? []) : {};
+  const isOpen = !events && familyOf(transaction?.family ?? '')?.collectsVotes;
+  return { ...movement, outcome: isOpen ? UNPROVEN : outcomeOf(events ?? [], movement.done) };
+}
+
 /** @type {(verdict: Verdict) => Content} */
 export function showVerdict(verdict) {
   if (verdict.result === 'invalid')
@@ -84,6 +95,7 @@ export function showVerdict(verdict) {
       ? notice('good', words.proven)
       : notice('warn', words.consistent, link(href('check'), words.addTrust)),
     facts(
+      ...(transactionId ? deedFacts(provenDeed(verdict.claim)) : []),
       [labels.block, [number(header.height), ' · ', time(header.time)]],
       [words.signedBy, signers.length > 0 && text(signers.join(', '), Infinity)],
       [labels.transaction, transactionId && id(transactionId)],

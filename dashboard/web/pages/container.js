@@ -11,7 +11,7 @@ import { fill, period } from '../words/format.js';
 // These limits keep the page small; a container can have 1,000 columns.
 const SHOWN_ROWS = 25;
 const SHOWN_COLUMNS = 16;
-const NUMERIC = ['BYTE', 'SHORT', 'INTEGER', 'LONG', 'FLOAT', 'DOUBLE'];
+const NUMERIC = /^(BYTE|SHORT|INTEGER|LONG|FLOAT|DOUBLE|DECIMAL)/;
 
 /** @type {(it: Rest.Container) => string} */
 export const kindOf = it => words.kinds[it.kind] + (it.insert_only ? `, ${words.insertOnly}` : '');
@@ -113,7 +113,7 @@ function rowList(visit, { columns }, { data, paging }, block) {
     .map(({ name, type }) => [
       name,
       row => (row[name] === null ? el('em', {}, 'NULL') : text(`${row[name]}`, 60)),
-      NUMERIC.includes(type) ? 'number' : '',
+      NUMERIC.test(type) ? 'number' : '',
     ]);
   shown.push([labels.details, row => link(href('value', addresses.get(row), { at: visit.query.at }), labels.history)]);
   return [

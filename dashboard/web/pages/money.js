@@ -1,11 +1,13 @@
 // The Money page: the coin, its accounts, and its newest transactions.
 
 import { COIN_ADDRESS } from '../families/dec.js';
+import { readAliases } from '../node/deeds.js';
 import { valueAt } from '../node/ledger.js';
+import { transactionList } from '../parts/deeds.js';
 import { el } from '../parts/dom.js';
-import { href, id, idLink, link, text, time, visible } from '../parts/inline.js';
-import { transactionList } from '../parts/items.js';
+import { href, id, link, text, time, visible } from '../parts/inline.js';
 import { card, commands, curl, dgt, facts, heading, loading, note, strip } from '../parts/layout.js';
+import { accountLink } from '../parts/parties.js';
 import { ROWS, list, pageLink, pager } from '../parts/table.js';
 import { labels, ledger, money as words } from '../words/en.js';
 import { amount } from '../words/format.js';
@@ -36,8 +38,8 @@ async function content(visit) {
   );
   return [
     strip(...figures.map(([name, value]) => [name, amount(value), visible(coin.symbol ?? coin.name)])),
-    el('div.columns', {}, card(words.accounts, loading(visit, accounts)), card(words.coin, terms)),
     card(words.newest, loading(visit, transactions)),
+    el('div.columns', {}, card(words.accounts, loading(visit, accounts)), card(words.coin, terms)),
     commands(curl('dec'), curl('dec/accounts'), dgt('dec supply --check'), dgt('dec account list')),
   ];
 }
@@ -46,10 +48,14 @@ async function content(visit) {
 async function accounts(visit) {
   /** @type {Rest.AccountList} */
   const { data, paging } = await visit.get('dec/accounts', { start: visit.query.start, limit: ROWS });
+  const aliases = await readAliases(
+    visit,
+    data.map(it => it.account),
+  );
   return list(
     data,
     [
-      [labels.account, it => idLink('account', it.account)],
+      [labels.account, it => accountLink(it.account, aliases)],
       [words.balance, it => amount(it.balance), 'number'],
       [labels.status, accountState],
     ],
@@ -58,8 +64,12 @@ async function accounts(visit) {
 }
 
 /** @type {(visit: Visit) => Promise<Content>} */
-async function transactions({ get }) {
-  const { data, paging } = await get('transactions', { family: 'dec', limit: 10 });
+async function transactions(visit) {
+  const { data, paging } = await visit.get('transactions', { family: 'dec', limit: 10 });
   const start = paging.next_position;
-  return transactionList(data, pageLink(ledger.older, start && href('transactions', '', { family: 'dec', start })));
+  return transactionList(
+    visit,
+    data,
+    pageLink(ledger.older, start && href('transactions', '', { family: 'dec', start })),
+  );
 }

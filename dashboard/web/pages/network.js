@@ -2,7 +2,7 @@
 
 import { readValidators } from '../node/ledger.js';
 import { nodeTime, watch } from '../node/live.js';
-import { RateMeter, figures, newestBlocks } from '../parts/chain.js';
+import { figures, newestBlocks } from '../parts/chain.js';
 import { el, patch, replace } from '../parts/dom.js';
 import { health } from '../parts/health.js';
 import { button } from '../parts/inline.js';
@@ -14,6 +14,7 @@ import { labels, network as words } from '../words/en.js';
 
 /** The minimum interval between reloads of the validators and their missed votes. */
 const REREAD_MS = 5000;
+const SPEED_REREAD_MS = 2000;
 const KEPT_VIEWS = 256;
 
 /** @type {Page} */
@@ -22,7 +23,7 @@ export function network(visit) {
   return [
     heading(labels.network, el('div.tools', {}, page.pauseButton)),
     loading(visit, () => page.load()),
-    commands(dgt('status'), dgt('topology show'), curl('status'), curl('views'), curl('live')),
+    commands(dgt('status'), dgt('topology show'), curl('status'), curl('speed'), curl('views'), curl('live')),
   ];
 }
 
@@ -32,7 +33,9 @@ class NetworkPage {
   boxes = { health: el('div.stack'), strip: el('div'), hint: el('div'), validators: el('div'), blocks: el('div') };
   /** @type {{ validators: Validator[], views: Rest.View[], at: number, view?: string }} */
   committee = { validators: [], views: [], at: 0 };
-  meter = new RateMeter();
+  /** @type {Rest.Speed['data']} */
+  speed = { interval_seconds: 0, intervals: [] };
+  speedReadAt = 0;
   /** @type {Rest.View[] | undefined} */
   pastViews;
 
@@ -47,24 +50,17 @@ class NetworkPage {
       boxes,
       visit: { signal },
     } = this;
-    await this.readCommittee();
+    await Promise.all([this.readCommittee(), this.readSpeed()]);
     watch('view', view => this.player.offer(view), signal);
-    watch('blocks', blocks => this.takeBlocks(blocks), signal);
+    watch('blocks', chain => this.drawChain(chain), signal);
     watch('status', ({ node }) => this.takeStatus(node), signal);
+    const download = footer(() => this.committee.validators);
     return [
       boxes.health,
       boxes.strip,
+      card(labels.validators, boxes.validators, download),
+      card(words.newestBlocks, boxes.blocks),
       card(words.agreement, boxes.hint, this.player.element),
-      el(
-        'div.columns',
-        {},
-        card(
-          labels.validators,
-          boxes.validators,
-          footer(() => this.committee.validators),
-        ),
-        card(words.newestBlocks, boxes.blocks),
-      ),
     ];
   }
 
@@ -75,6 +71,12 @@ class NetworkPage {
     this.drawStatus();
   }
 
+  async readSpeed() {
+    this.speedReadAt = performance.now();
+    this.speed = (await this.visit.get('speed')).data;
+    this.drawChain();
+  }
+
   /** @param {NodeStatus} node */
   takeStatus(node) {
     const isNewEpoch = this.node && this.node.epoch !== node.epoch;
@@ -82,14 +84,9 @@ class NetworkPage {
     this.drawStatus();
     const { view, at } = this.committee;
     const isOutdated = isNewEpoch || (node.view !== view && performance.now() - at > REREAD_MS);
-    // If the request fails, the table stays as it is, and a later status event triggers a retry.
+    // If a request fails, the page stays as it is, and a later status event triggers a retry.
+    if (performance.now() - this.speedReadAt > SPEED_REREAD_MS) this.readSpeed().catch(() => {});
     if (isOutdated) this.readCommittee().catch(() => (this.committee.view = undefined));
-  }
-
-  /** @param {Rest.LiveBlocks} chain */
-  takeBlocks(chain) {
-    this.chain = chain;
-    this.drawChain();
   }
 
   drawStatus() {
@@ -109,9 +106,11 @@ class NetworkPage {
     this.drawChain();
   }
 
-  drawChain() {
+  /** @param {Rest.LiveBlocks} [chain] */
+  drawChain(chain) {
+    if (chain) this.chain = chain;
     if (!this.node || !this.chain || this.isPaused) return;
-    patch(this.boxes.strip, figures(this.node, this.chain, this.meter));
+    patch(this.boxes.strip, figures(this.node, this.chain, this.speed));
     patch(this.boxes.blocks, newestBlocks(this.chain, nodeTime()));
   }
 

@@ -2,12 +2,14 @@
 
 import { addressesOf, describeState, stateOf } from '../families/all.js';
 import { containerAddress } from '../families/container.js';
-import { accountAddress } from '../families/dec.js';
+import { accountAddress, accountOf, aliasAddress, isAccount } from '../families/dec.js';
+import { rememberAlias } from '../node/deeds.js';
 import { blockAt, readValidators, valueAt } from '../node/ledger.js';
 import { href, id, link, text } from '../parts/inline.js';
 import { card, heading, loading, note, redirect } from '../parts/layout.js';
+import { guarded } from '../parts/parties.js';
 import { list, table } from '../parts/table.js';
-import { containers, frame, labels, ledger as words } from '../words/en.js';
+import { containers, frame, labels, ledger as words, money } from '../words/en.js';
 import { number, parseHeight } from '../words/format.js';
 
 /** @typedef {(visit: Visit, hex: string) => Promise<{ kind: string, label: string, to: string }[]>} Finder */
@@ -19,7 +21,7 @@ export const search = visit => [heading(labels.search, text(visit.item, 70)), lo
 async function content(visit) {
   const wanted = visit.item.toLowerCase();
   const hex = /^[0-9a-f]+$/.test(wanted) ? wanted : '';
-  const finders = [byHeight, byId, byAddress, bySigner, byName];
+  const finders = [byHeight, byId, byAddress, bySigner, byAlias, byName];
   const [all, ...found] = await Promise.all([readValidators(visit), ...finders.map(find => find(visit, hex))]);
   const matches = found.flat();
   const validators = all.filter(it =>
@@ -84,10 +86,27 @@ async function byAddress({ get }, hex) {
 }
 
 /** @type {Finder} */
-const bySigner = async (_, hex) =>
-  [64, 66].includes(hex.length)
-    ? [{ kind: labels.signer, label: hex, to: href('transactions', '', { signer: hex }) }]
-    : [];
+async function bySigner(visit, hex) {
+  if (![64, 66].includes(hex.length)) return [];
+  const signer = { kind: labels.signer, label: hex, to: href('transactions', '', { signer: hex }) };
+  const account = accountOf(hex);
+  const { data } = await valueAt(visit, accountAddress(account));
+  return data ? [signer, { kind: labels.account, label: account, to: href('account', account) }] : [signer];
+}
+
+/** @type {Finder} */
+async function byAlias(visit) {
+  // Only other clients than dgt can make an alias whose name is an account's id. It must not lead away from the account.
+  if (isAccount(visit.item)) return [];
+  const id = accountOf(visit.item);
+  const stored = await valueAt(visit, aliasAddress(id));
+  const { value } = describeState(stored);
+  if (value === null) return [];
+  rememberAlias(id, visit.item);
+  const account = value.split(' ').find(isAccount);
+  const to = account ? href('account', account) : href('value', stored.address);
+  return [{ kind: money.alias, label: `${guarded(visit.item)}: ${value}`, to }];
+}
 
 /**
  * Addresses are derived by hashing names, so a search by name needs no index.

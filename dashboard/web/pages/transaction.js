@@ -1,12 +1,14 @@
 // The Transaction page: what a transaction does, who signed it, and what it changed.
 
-import { fromBase64 } from '../codec/bytes.js';
-import { guess } from '../codec/guess.js';
-import { describeState } from '../families/all.js';
+import { describePayload, describeState } from '../families/all.js';
+import { eventsOf } from '../families/outcome.js';
+import { accountsOf, deedOf, readAliases } from '../node/deeds.js';
 import { findBlock, valueAt } from '../node/ledger.js';
+import { deedFacts } from '../parts/deeds.js';
 import { badge, blockLink, href, id, idLink, link, longText, signerLink, text, time } from '../parts/inline.js';
-import { familyLink, summarize, valueText } from '../parts/items.js';
+import { familyLink, valueText } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
+import { payloadView } from '../parts/payload.js';
 import { list } from '../parts/table.js';
 import { checks, labels, ledger as words } from '../words/en.js';
 import { checkBar } from './check-bar.js';
@@ -27,14 +29,16 @@ async function content(visit) {
     found,
   ] = await Promise.all([get('receipts', { id: item }), get('find', { id: item })]);
   const block = await findBlock(visit, `${found.data.find(it => it.kind === 'transaction')?.block_id}`);
-  const { family, signer, summary, payload } = summarize(data);
+  const deed = deedOf(data, { time_ms: block.time_ms, events: receipt.events });
+  const { family, signer, payload } = deed.record;
+  const aliases = await readAliases(visit, accountsOf([deed]));
   const changes = receipt.state_changes.map(it => ({
     address: it.address,
     data: it.type === 'SET' ? (it.value ?? '') : null,
   }));
-  const place = [item, block.block_num, block.time_ms];
+  const place = [item, block.block_num, block.time_ms, JSON.stringify(eventsOf(receipt.events))];
   /** @type {(claim: Claim) => unknown[]} */
-  const provenPlace = ({ transactionId, header }) => [transactionId, header.height, header.time];
+  const provenPlace = it => [it.transactionId, it.header.height, it.header.time, JSON.stringify(it.events)];
   return [
     checkBar(
       visit,
@@ -47,6 +51,7 @@ async function content(visit) {
       {
         label: checks.payload,
         path: `transactions/${item}/proof`,
+        receipt: `receipts/${item}/proof`,
         shown: [...place, family, signer, payload],
         proven: ({ transaction: it, ...claim }) => [...provenPlace(claim), it?.family, it?.signer, it?.payload],
       },
@@ -54,17 +59,18 @@ async function content(visit) {
     card(
       labels.details,
       facts(
-        [labels.action, longText(summary)],
-        [labels.status, [badge('good', words.final), words.inBlock, blockLink(block.block_num)]],
+        ...deedFacts(deed, aliases),
+        [labels.action, longText(describePayload(family, payload))],
+        [labels.status, [badge('plain', words.final), words.inBlock, blockLink(block.block_num)]],
         [labels.time, time(block.time_ms)],
         [labels.id, id(item)],
         [labels.signer, signerLink(signer)],
         [labels.family, [familyLink(family), ' ', text(data.header.family_version)]],
         [labels.nonce, data.header.nonce && text(data.header.nonce, 256)],
-        [labels.payload, longText(guess(fromBase64(payload)), 300)],
       ),
     ),
     card(words.changes, changes.length ? changeList(visit, changes, block) : note(words.noChanges)),
+    card(labels.payload, payloadView(family, payload)),
     related(data, receipt),
     commands(curl(`transactions/${item}`), dgt('transaction show', item), dgt('transaction proof', item)),
   ];

@@ -1,7 +1,7 @@
 // The Transactions page: the newest transactions, optionally filtered by signer or family.
 
+import { transactionList } from '../parts/deeds.js';
 import { id, link, text } from '../parts/inline.js';
-import { transactionList } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
 import { ROWS, pager } from '../parts/table.js';
 import { labels, ledger as words } from '../words/en.js';
@@ -22,7 +22,7 @@ export function transactions(visit) {
           data,
           paging: { next_position },
         } = await visit.get('transactions', query);
-        if (data.length) return transactionList(data, pager(visit, next_position));
+        if (data.length) return transactionList(visit, data, pager(visit, next_position));
         return note(next_position ? link(visit.with({ start: next_position }), words.searchOlder) : words.noMatches);
       }),
     ),

@@ -1,10 +1,11 @@
 // The Value page: the value at an address as of a given height or date, and who changed it.
 
 import { describeState, stateOf } from '../families/all.js';
+import { readDeeds } from '../node/deeds.js';
 import { findBlock, position, valueAt } from '../node/ledger.js';
 import { el } from '../parts/dom.js';
 import { blockLink, href, id, link, longText, signerLink, text, time } from '../parts/inline.js';
-import { summarize, valueText } from '../parts/items.js';
+import { valueText } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, heading, loading, momentForm, note, redirect } from '../parts/layout.js';
 import { list, pager } from '../parts/table.js';
 import { checks, labels, ledger as words } from '../words/en.js';
@@ -82,12 +83,13 @@ async function history(visit, block) {
   if (!data.length) return end || note(words.noHistory);
   /** @type {Rest.TransactionList} */
   const writers = await get('transactions', { id: data.flatMap(it => it.transactions.slice(-WRITERS)).join() });
+  const deeds = await readDeeds(visit, writers.data);
   const rows = data.map(it => ({
     ...it,
     ...describeState({ address, data: it.value }),
-    writers: writers.data
-      .filter(writer => it.transactions.includes(writer.header_signature))
-      .map(summarize)
+    writers: deeds
+      .filter(deed => it.transactions.includes(deed.id))
+      .map(deed => deed.record)
       .reverse(),
   }));
   return [
@@ -100,7 +102,7 @@ async function history(visit, block) {
         [
           words.changedBy,
           ({ writers, transactions: { length } }) => [
-            writers.map(it => el('div', {}, link(href('transaction', it.id), text(it.summary, 60)))),
+            writers.map(it => el('div', {}, link(href('transaction', it.id), text(it.summary, 80)))),
             length > writers.length && el('small', {}, fill(words.moreWriters, length - writers.length)),
           ],
           'wide',

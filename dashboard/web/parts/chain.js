@@ -1,37 +1,36 @@
-// The statistics and the newest blocks on the Network page.
+// The figures with their charts, and the newest blocks on the Network page.
 
 import { labels, network as words } from '../words/en.js';
 import { duration, fill, number } from '../words/format.js';
+import { chart } from './chart.js';
+import { el } from './dom.js';
 import { blockLink, leaderOf } from './inline.js';
 import { strip } from './layout.js';
 import { table } from './table.js';
 
-/** The window over which throughput is averaged. */
-const WINDOW_MS = 5000;
+/** @type {(rate: number) => string} */
+const rounded = rate => number(Number(rate.toFixed(rate < 10 ? 1 : 0)));
 
-export class RateMeter {
-  /** @type {{ at: number, total: number }[]} */
-  samples = [];
-
-  /** @param {number} total The node's transaction count, which resets to 0 when the node restarts. */
-  rate(total) {
-    const at = performance.now();
-    this.samples = [...this.samples.filter(sample => sample.total <= total), { at, total }];
-    while (this.samples[1]?.at < at - WINDOW_MS) this.samples.shift();
-    const rate = (1000 * (total - this.samples[0].total)) / Math.max(at - this.samples[0].at, 250);
-    return Number(rate.toFixed(rate < 10 ? 1 : 0));
-  }
-}
-
-/** @type {(node: NodeStatus, chain: Rest.LiveBlocks, meter: RateMeter) => Content} */
-export const figures = (node, { blocks, finality_ms: { p50, p99 }, transactions_total }, meter) =>
-  strip(
-    [words.throughput, number(meter.rate(Number(transactions_total))), words.perSecond],
-    [labels.finalAfter, duration(p50), p99 === null ? '' : fill(words.p99, duration(p99))],
+/** @type {(node: NodeStatus, chain: Rest.LiveBlocks, speed: Rest.Speed['data']) => Content} */
+export function figures(node, { blocks, finality_ms }, { interval_seconds: seconds, intervals }) {
+  const { p50, p99 } = finality_ms;
+  const rates = intervals.map(it => it.transactions / seconds);
+  const [means, longest] = [intervals.map(it => it.mean_ms ?? 0), intervals.map(it => it.longest_ms ?? 0)];
+  const perSecond = (/** @type {number} */ rate) => `${rounded(rate)} ${words.perSecond}`;
+  const all = strip(
+    [words.throughput, rounded(rates.at(-1) ?? 0), words.perSecond, chart(words.throughput, seconds, perSecond, rates)],
+    [
+      labels.finalAfter,
+      duration(p50),
+      p99 !== null && fill(words.p99, duration(p99)),
+      chart(words.latency, seconds, duration, means, longest),
+    ],
     [labels.height, number(blocks[0].block_num)],
     [words.pool, number(node.pool_batches), words.batches],
     [words.lag, number(node.lag), words.blocks],
   );
+  return el('div.speed', {}, all);
+}
 
 /** @type {(chain: Rest.LiveBlocks, now: number) => Content} */
 export const newestBlocks = ({ blocks }, now) =>

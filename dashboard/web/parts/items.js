@@ -1,36 +1,14 @@
-// Renders transactions and state values for all pages.
+// Renders families and state values for all pages.
 
-import { describePayload, describeState } from '../families/all.js';
+import { describeState } from '../families/all.js';
 import { SETTINGS } from '../families/settings.js';
 import { labels, settingMeanings } from '../words/en.js';
 import { el } from './dom.js';
-import { href, id, idLink, link, signerLink, text } from './inline.js';
-import { list, records } from './table.js';
-
-/** @param {Rest.Transaction} transaction */
-export const summarize = ({ header, header_signature, payload }) => ({
-  id: header_signature,
-  family: header.family_name,
-  summary: describePayload(header.family_name, payload),
-  signer: header.signer_public_key,
-  payload,
-});
+import { href, id, link, text } from './inline.js';
+import { records } from './table.js';
 
 /** @type {(family: string) => Content} */
 export const familyLink = family => link(href('transactions', '', { family }), text(family));
-
-/** @type {(transactions: Rest.Transaction[], pager?: Content) => Content} */
-export const transactionList = (transactions, pager) =>
-  list(
-    transactions.map(summarize),
-    [
-      [labels.transaction, it => idLink('transaction', it.id)],
-      [labels.action, it => text(it.summary), 'wide'],
-      [labels.family, it => familyLink(it.family)],
-      [labels.signer, it => signerLink(it.signer)],
-    ],
-    pager,
-  );
 
 /** @type {(value: string | null, show?: typeof text) => Content} */
 export const valueText = (value, show = text) => (value === null ? el('em', {}, labels.noValue) : show(value));

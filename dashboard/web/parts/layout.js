@@ -31,13 +31,13 @@ export const facts = (...pairs) =>
     pairs.map(([name, value]) => value && [el('dt', {}, name), el('dd', {}, value)]),
   );
 
-/** @type {(...figures: string[][]) => HTMLElement} */
+/** @type {(...figures: Content[][]) => HTMLElement} */
 export const strip = (...figures) =>
   el(
     'dl.strip',
     {},
-    figures.map(([name, value, detail]) =>
-      el('div', {}, el('dt', {}, name), el('dd', {}, value, ' ', el('small', {}, detail))),
+    figures.map(([name, value, detail, picture]) =>
+      el('div', {}, el('dt', {}, name), el('dd', {}, value, ' ', el('small', {}, detail), picture)),
     ),
   );
 

@@ -1,18 +1,23 @@
 // The table of validators. It marks those that are down, behind or Byzantine, and those whose clock is wrong.
 
 import { labels, network as words } from '../words/en.js';
-import { duration, fill, number } from '../words/format.js';
+import { byteSize, duration, fill, number } from '../words/format.js';
 import { el } from './dom.js';
 import { CLOCK_TOLERANCE_MS, LAG_TOLERANCE_BLOCKS, blocksBehind, hasWrongClock, isLagging } from './health.js';
 import { badge, href, link, visible } from './inline.js';
 import { note } from './layout.js';
 import { table } from './table.js';
 
+const LOW_DISK_BYTES = 2 ** 30;
+
 /** @type {(node: NodeStatus, validators: Validator[], views: Rest.View[]) => Content} */
 export function validatorTable(node, validators, views) {
   // Skip the newest view, whose votes may still be on their way.
   const ended = views.slice(1).filter(view => view.outcome !== 'OPEN' && view.epoch === node.epoch);
-  const rows = validators.map(it => ({ ...it, peer: node.links.find(link => link.validator === it.validator) }));
+  const rows = validators.map(it => {
+    const peer = node.links.find(link => link.validator === it.validator);
+    return { ...it, peer, vitals: it.validator === node.name ? node : peer };
+  });
   return [
     table(rows, [
       [
@@ -22,6 +27,9 @@ export function validatorTable(node, validators, views) {
           name !== validator && fill(words.atPlace, validator),
         ],
       ],
+      [labels.version, ({ vitals }) => (vitals?.version ? visible(vitals.version) : words.unknown)],
+      [labels.uptime, ({ vitals }) => uptime(vitals?.uptime_seconds), 'number'],
+      [labels.freeDisk, ({ vitals }) => freeDisk(vitals?.disk_free_bytes), 'number'],
       [labels.cluster, it => visible(it.cluster)],
       [labels.role, it => roleOf(node, it)],
       [labels.link, ({ peer, validator }) => (peer ? linkState(peer) : validator === node.name ? words.self : '–')],
@@ -46,6 +54,15 @@ export function validatorTable(node, validators, views) {
     ),
     !node.following && node.offenders.length === 0 && el('p', {}, words.noOffenders),
   ];
+}
+
+/** @type {(seconds: number | null | undefined) => string} */
+const uptime = seconds => (typeof seconds === 'number' ? duration(1000 * Math.max(seconds, 1)) : words.unknown);
+
+/** @type {(bytes: string | null | undefined) => Content} */
+function freeDisk(bytes) {
+  if (!bytes) return words.unknown;
+  return Number(bytes) < LOW_DISK_BYTES ? badge('warn', byteSize(Number(bytes))) : byteSize(Number(bytes));
 }
 
 /** @type {(node: NodeStatus, validator: Validator) => Content} */

@@ -1,6 +1,6 @@
 // Checks that a transaction or its receipt is in a block (RFC 9162, 2.1.3.2).
 
-import { Reader, framed, fromBase64, fromHex, toBase64, toHex } from '../codec/bytes.js';
+import { Reader, framed, fromBase64, fromHex, toBase64, toHex, toText } from '../codec/bytes.js';
 import { Message } from '../codec/protobuf.js';
 import { ensure } from './ensure.js';
 import { sha256 } from './sha2.js';
@@ -34,7 +34,12 @@ function rootOf(node, index, last, path) {
 function readReceipt(reader, id) {
   ensure(reader.hex(64) === id, 'transaction');
   const change = () => ({ address: reader.hex(35), data: reader.flag() ? toBase64(reader.framed()) : null });
-  return { values: reader.list(reader.number(4), change) };
+  const text = () => toText(reader.framed());
+  const event = () => {
+    const [type, pairs] = [text(), reader.list(reader.number(4), () => [text(), text()]), reader.framed()];
+    return { type, values: Object.fromEntries(pairs) };
+  };
+  return { values: reader.list(reader.number(4), change), events: reader.list(reader.number(4), event) };
 }
 
 /** @type {(reader: Reader, id: string) => Partial<Claim>} */

@@ -17,9 +17,9 @@ export async function verify(document, network, trust) {
     const anchor = anchorOf(network, trust);
     const claim = await ('certificate' in document.data ? checkFinal : checkProof)(anchor, document.data);
     if (document.receipt) {
-      const { transactionId, values } = await checkProof(anchor, document.receipt);
-      ensure(transactionId && transactionId === claim.transactionId, 'transaction');
-      claim.values = values;
+      const { transactionId, values, events } = await checkProof(anchor, document.receipt);
+      ensure(claim.transaction && events && transactionId === claim.transactionId, 'transaction');
+      Object.assign(claim, { values, events });
     }
     return { result: trust ? 'proven' : 'consistent', claim };
   } catch (error) {

@@ -3,6 +3,7 @@
 const NUMBER = new Intl.NumberFormat();
 const AMOUNT = new Intl.NumberFormat(undefined, { maximumFractionDigits: 20 });
 const LOCAL_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'long' });
+const SHORT_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'short', timeStyle: 'medium' });
 /** @type {[number, string][]} */
 const UNITS = [
   [864e5, 'day'],
@@ -45,6 +46,16 @@ export const TIME_ZONE = LOCAL_TIME.resolvedOptions().timeZone;
 
 /** @type {(date: Date) => string} */
 export const localTime = date => LOCAL_TIME.format(date);
+
+/** @type {(date: Date) => string} */
+export const shortTime = date => SHORT_TIME.format(date);
+
+/** @type {(bytes: number) => string} */
+export function byteSize(bytes) {
+  const power = bytes >= 2 ** 40 ? 4 : bytes >= 2 ** 30 ? 3 : 2;
+  const size = bytes / 1024 ** power;
+  return `${number(Number(size.toFixed(size < 10 ? 1 : 0)))} ${'MGT'[power - 2]}iB`;
+}
 
 /**
  * Replaces {0}, {1} and so on with `values`.

@@ -199,13 +199,19 @@ impl Browser {
             {
                 continue;
             }
-            let clip = json!({"x": 0, "y": 0, "width": width, "height": self.eval("document.body.scrollHeight"), "scale": 1});
-            let params = json!({"clip": clip, "captureBeyondViewport": true, "optimizeForSpeed": true});
-            let picture = self.chromium.call("Page.captureScreenshot", &params);
-            let png = BASE64_STANDARD.decode(picture["data"].as_str().unwrap()).unwrap();
+            let height = self.eval("document.body.scrollHeight").as_u64().unwrap();
+            let png = self.picture(width, height);
             std::fs::write(folder.join(format!("{name}-{variant}.png")), png).unwrap();
         }
         self.check_names(name);
+    }
+
+    /// The top of the page as a PNG file.
+    pub(crate) fn picture(&mut self, width: u64, height: u64) -> Vec<u8> {
+        let clip = json!({"x": 0, "y": 0, "width": width, "height": height, "scale": 1});
+        let params = json!({"clip": clip, "captureBeyondViewport": true});
+        let picture = self.chromium.call("Page.captureScreenshot", &params);
+        BASE64_STANDARD.decode(picture["data"].as_str().unwrap()).unwrap()
     }
 
     fn check_names(&mut self, page: &str) {

@@ -23,7 +23,7 @@ fn with_64_validators_the_page_stays_small() {
     );
     assert!(elements <= 1_500 && after < 20.0 && after < before + 0.3);
     assert!(nodes(&mut browser) < 2 * nodes_before, "the page must not leak removed DOM nodes");
-    browser.see("c4-16 <i>bank 4");
+    browser.see("c4-16 unknown unknown unknown <i>bank 4");
     browser.requests_may_fail = true;
     browser.screenshots("network-64");
 

@@ -106,7 +106,7 @@ fn ten_questions(browser: &mut Browser, client: &Client, sample: &Sample) {
     });
     ask("  Why was my batch rejected?", "", &|it| it.search(&sample.rejected.0).see(&sample.rejected.1));
     ask("How fast is it now?", "check", &|it| {
-        it.click("Network").until(r"/\d tx.s Final after \d/.test(probe.text())");
+        it.click("Network").until(r"/\d tx.s .*Final after \d/.test(probe.text())");
     });
     ask("What was this value at that time, and who changed it?", &alice, &|it| {
         it.fill("[name=at]", date.as_str().unwrap()).see("alice Value 70 ");
@@ -115,7 +115,10 @@ fn ten_questions(browser: &mut Browser, client: &Client, sample: &Sample) {
     ask("Who decided this block?", "", &|it| {
         it.search(&sample.payment_height.to_string()).see("of 8 validators signed");
         let names: Value = votes.as_array().unwrap().iter().map(|vote| vote["name"].clone()).collect();
-        assert_eq!(it.eval("[...document.querySelectorAll('td .good')].map(it => it.textContent)"), names);
+        assert_eq!(
+            it.eval("[...document.querySelectorAll('.columns td .good')].map(it => it.textContent)"),
+            names
+        );
     });
     ask("Can I prove it without trusting this node?", &alice, &|it| {
         it.click("Check").see("Proven by your network file.");

@@ -1,7 +1,9 @@
 //! Tests how the dashboard shows containers and their rows.
 
 use txfamilies::container::ColumnType::{self, Double, Long, Timestamp};
-use txfamilies::container::{Column, Identifier, Payload, Row, TableOptions, TableSchema, Value, Verb};
+use txfamilies::container::{
+    Column, DecimalType, Identifier, Payload, Row, TableOptions, TableSchema, Value, Verb,
+};
 
 use crate::dashboard::browser::Browser;
 use crate::dashboard::lone::Lone;
@@ -54,6 +56,16 @@ fn containers_and_rows_are_browsed_and_hostile_text_stays_text() {
     browser.fill("[name=first]", "2024-01-01 01:37+01:00").see("Details 2024-01-01T00:37");
     browser.click("History").see("put 30 rows into readings");
     browser.click("Check").see("Consistent");
+
+    let exact = ColumnType::Decimal(DecimalType::new(18, 2).unwrap());
+    let rows = [(1, "9999999999999999.99"), (2, "-0.10")];
+    let rows = rows.map(|(id, sum)| vec![Value::Integer(id), Value::Text(sum.into())]);
+    commit(&lone, "sums", [create([("id", Long), ("sum", exact)], None), Verb::Put(rows.into())]);
+    browser
+        .go("container/sums")
+        .until(r"/sum DECIMAL\(18,2\).*1 9{16}\.99 History 2 -0\.10 /.test(probe.text())");
+    assert_eq!(browser.count("td.number[data-label=sum]"), 2);
+    browser.screenshots("container-decimal");
 
     let proof = lone.node.client().get("/containers/readings/rows?key=2024-01-01&proof=true");
     browser.go("check").choose_file(proof.to_string().as_bytes()).see("Not checked");

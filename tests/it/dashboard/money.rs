@@ -32,6 +32,7 @@ fn the_coin_accounts_and_payments_are_shown_with_exact_amounts() {
         &format!("emission coin.toml --key {}/keys/admin.priv", lone.home.path().display()),
         // A double cannot represent this amount exactly.
         "payout sale 123456789.000000001 --to alice.pub --tid P1 --key bank.priv",
+        "alias bob@example.org bob.pub --key bank.priv",
         "send bob.pub 100.25 --tid rent-may --key alice.priv",
         "hold order-17 bob.pub 40 --until 14d --arbiter bank.pub --key alice.priv",
         "token define GOLD --decimals 3 --cap 1000 --key bank.priv",
@@ -44,16 +45,17 @@ fn the_coin_accounts_and_payments_are_shown_with_exact_amounts() {
     let balance = "123,456,648.750000001";
 
     browser.go("").click("Money").see("Supply 9,000,000,000 CHF");
-    for text in ["<i>Franc", balance, &format!("send 100.25 from {alice} to {bob}")] {
+    for text in ["<i>Franc", balance, "100.25 paid send, transfer id rent-may", "2.5 GOLD done"] {
         browser.see(text);
     }
+    browser.see(&format!("bob@example.org {}", &bob[..8]));
     browser.screenshots("money");
     browser.search(&alice).see(&format!("Balance {balance}"));
     browser
-        .until("/send -100.25 123,456,688.750000001 .* rent-may.*order-17 40 .*GOLD 2.5/.test(probe.text())");
+        .until("/-40 held .*-100.25 paid 123,456,688.750000001 send, transfer id rent-may.*order-17 40 .*GOLD 2.5/.test(probe.text())");
     browser.click("Check").see("Consistent");
     browser.screenshots("account");
-    browser.click("send").see("123,456,789.000000001 123,456,688.750000001");
+    browser.click("send, transfer id rent").see("123,456,789.000000001 123,456,688.750000001");
     browser.go("state/c2939e").see(&format!("GOLD {alice} has 2.5"));
     browser.see("GOLD supply 2.5");
 

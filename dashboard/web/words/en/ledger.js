@@ -22,12 +22,14 @@ export const ledger = {
   invalidTransaction: 'Invalid transaction',
   noMatches: 'No transactions match.',
   searchOlder: 'No match so far. Search older blocks',
+  field: 'Field',
+  rawBytes: 'The {0} raw bytes, in hex',
   changes: 'What it changed',
   noChanges: 'Nothing.',
   before: 'Before the block',
   after: 'After the transaction',
   statuses: {
-    COMMITTED: 'The batch is final.',
+    COMMITTED: 'The batch is final. Each transaction’s outcome is below.',
     INVALID: 'The batch was rejected. None of its transactions took effect.',
     PENDING: 'The batch is waiting for a block.',
     UNKNOWN: 'This node does not know the batch. It is safe to submit it again.',
@@ -49,9 +51,21 @@ export const ledger = {
   pruned: 'The history ends here: the state before block {0} is no longer kept.',
   match: 'Match',
   searchHelp: [
-    'Search for a height, an id (8 characters suffice), an address, a public key, a validator, or an exact name.',
+    'Search for a height, an id (8 characters suffice), an address, a public key, a validator, an alias, or an exact name.',
     'A transaction that is pending or was rejected is found only by the id of its batch.',
   ],
+};
+
+export const outcomes = {
+  paid: 'paid',
+  held: 'held',
+  refunded: 'refunded',
+  done: 'done',
+  approval: 'approval {0} of {1}, nothing {2}',
+  counted: 'vote counted, nothing changed',
+  agreed: 'change agreed',
+  rejected: 'rejected, nothing done',
+  unproven: 'outcome not proven',
 };
 
 /** @type {Record<string, Record<string, string>>} */
@@ -83,6 +97,9 @@ export const families = {
     pool: 'a pool',
     from: 'from {0}',
     to: 'to {0}',
+    tid: ', transfer id {0}',
+    alias: 'alias for {0}',
+    disabled: 'disabled alias',
     hold: 'set aside by {0} for {1}',
     token: 'supply {0}, issued by {1}',
     holding: '{0} has {1}',

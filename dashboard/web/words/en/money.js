@@ -25,11 +25,28 @@ export const money = {
   period: 'Between payments',
   seconds: '{0} seconds',
   payments: 'Payments',
-  amount: 'Amount',
-  party: 'Other party',
-  tid: 'Transfer id',
+  aliases: 'Aliases',
+  alias: 'Alias',
+  aliasTitle: 'The alias {0}',
+  someAliases: 'The ledger has too many aliases to look at all. An account may have one that is not shown.',
+  pool: '{0} pool',
+  key: 'key',
   holds: 'Holds',
   until: 'Until',
   tokens: 'Tokens',
   truncated: 'The account has more holds or tokens than are shown.',
+};
+
+/**
+ * The verbs of the dec family that do not explain themselves.
+ * @type {Record<string, string>}
+ */
+export const decVerbs = {
+  emission: 'issue the coin',
+  account: 'open the account',
+  opts: 'set options',
+  alias: 'make an alias',
+  disable: 'disable an alias',
+  pay: 'buy',
+  target: 'create a target',
 };

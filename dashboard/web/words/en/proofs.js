@@ -2,7 +2,7 @@
 
 export const checks = {
   block: 'Let your browser verify that this block is final.',
-  transaction: 'Let your browser verify this transaction’s finality and state changes.',
+  transaction: 'Let your browser verify this transaction’s finality, outcome and state changes.',
   batch: 'Let your browser verify that this batch is final.',
   value: 'Let your browser verify this value.',
   balance: 'Let your browser verify this balance.',

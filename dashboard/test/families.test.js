@@ -1,0 +1,54 @@
+// Tests what the page makes of transactions: with the legacy client's recorded payloads, and with hostile names.
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import test from 'node:test';
+import { toHex } from '../web/codec/bytes.js';
+import { movementOf, payloadFields } from '../web/families/all.js';
+import { accountOf } from '../web/families/dec.js';
+import { outcomeOf } from '../web/families/outcome.js';
+import { guarded } from '../web/parts/parties.js';
+import { keccak256 } from '../web/proof/keccak.js';
+
+const { keys, scenarios } = JSON.parse(readFileSync(new URL('../../tests/vectors/dec.json', import.meta.url)));
+
+test('accounts are derived as by the legacy client', () => {
+  assert.equal(toHex(keccak256('')), 'c5d2460186f7233c927e7db2dcc703c0e500b653ca82273b7bfad8045d85a470');
+  for (const key of keys) assert.equal(accountOf(key.public), key.account);
+});
+
+test('every committed payload of the legacy client is decoded, with its parties', () => {
+  const steps = scenarios.flatMap(it => it.steps).filter(it => it.payload_hex && it.ours.status === 'COMMITTED');
+  assert.ok(steps.length > 20);
+  for (const { command, signer, payload_hex } of steps) {
+    const payload = Buffer.from(payload_hex, 'hex').toString('base64');
+    const key = keys.find(it => it.name === signer);
+    const nested = payloadFields('dec', payload).filter(it => /^h'[ab]/.test(it.value));
+    assert.deepEqual(nested, [], command);
+    const { from, to, amount } = movementOf({ family: 'dec', signer: key.public, payload }, []);
+    assert.ok(from.account ?? from.pool, command);
+    const [, asked] = /^dec send \S+ \S+ ([\d.]+)/.exec(command) ?? [];
+    if (asked) assert.deepEqual([Number(amount), to.account.length], [Number(asked), 46], command);
+  }
+});
+
+test('a vote that changes no setting is not shown as done', () => {
+  const updates = (...keys) => keys.map(updated => ({ type: 'settings/update', values: { updated } }));
+  const proposals = 'sawtooth.settings.vote.proposals';
+  assert.equal(outcomeOf(updates(proposals)).label, 'vote counted, nothing changed');
+  assert.equal(outcomeOf(updates('example.fee', proposals)).label, 'done');
+});
+
+test('a name cannot pose as an account, a pool or another name', () => {
+  for (const [name, shown] of [
+    ['alice@example.org', 'alice@example.org'],
+    ['Müller AG', '"Müller AG"'],
+    ['Иван', '"Иван"'],
+    ['0x2a3d', '"0x2a3d"'],
+    ['sale pool', '"sale pool"'],
+    ['a" paid "', '"a\\" paid \\""'],
+    ['\u0430lice', '"\\u{430}lice"'],
+    ['alice\u3164\u00a0\u202e\n', '"alice\\u{3164}\\u{a0}\\u{202e}\\n"'],
+  ])
+    assert.equal(guarded(name), shown);
+});

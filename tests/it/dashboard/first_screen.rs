@@ -1,0 +1,64 @@
+//! Tests what the first screen says about a network of four. With `DGT_BLESS=1`, the test makes payments for a few
+//! minutes, and saves the picture for the README.
+
+use std::time::{Duration, Instant};
+
+use serde_json::json;
+use tests::money::{Payer, batches, emission, pay, payout};
+use tests::random::Random;
+use tests::testnet::Testnet;
+use tests::workspace;
+
+use crate::dashboard::browser::Browser;
+
+const NAMES: [&str; 4] = ["north", "east", "south", "west"];
+
+#[test]
+#[ignore = "needs Chromium"]
+fn the_first_screen_has_the_state_the_validators_and_the_chart() {
+    let mut browser = Browser::start();
+    let mut network = Testnet::create(1, 4);
+    NAMES.iter().zip(1..).for_each(|(name, place)| network.rename(&format!("c1-{place}"), name));
+    network.start_all();
+    network.wait_ready();
+    let (voter, [alice, bob]) = (Payer::voter_of(&network), [1, 2].map(Payer::numbered));
+    let issue = [emission(voter.account), payout(alice.account, 1_000_000)];
+    network.commit(0, &batches(issue.map(|command| voter.gives(command)))[0]);
+    let mut random = Random::new(1);
+    let mut pay_some = |count| {
+        let payments = (0..count).map(|_| alice.gives(pay(bob.account, 1 + random.index(9_999) as u64)));
+        network.commit(0, &batches(payments)[0]);
+    };
+    pay_some(5);
+
+    browser.open(network.client(0).url());
+    let version = network.status(0)["version"].as_str().unwrap().to_owned();
+    for name in NAMES {
+        browser.until(&format!(
+            r"/{name} \S+ \S+ {version} [\d.]+ (sec|min) [\d.,]+ [MGT]iB c1/.test(probe.text())"
+        ));
+    }
+    browser.until(
+        "[...document.querySelectorAll('.chart .values')].filter(it => it.getBBox().height).length === 2",
+    );
+    let speed = network.client(0).get("/speed")["data"]["intervals"].take();
+    let counted: u64 = speed.as_array().unwrap().iter().map(|it| it["transactions"].as_u64().unwrap()).sum();
+    assert!((2..=7).contains(&counted), "{speed}");
+    let is_in_sight = "['.health', '.chart', 'table', '.card:has(.player)'].map(it => \
+                       document.querySelector(it).getBoundingClientRect().bottom <= innerHeight)";
+    assert_eq!(browser.eval(is_in_sight), json!([true, true, true, false]));
+    browser.screenshots("first-screen");
+
+    if std::env::var_os("DGT_BLESS").is_some() {
+        let began = Instant::now();
+        while began.elapsed() < Duration::from_secs(170) {
+            pay_some([4, 6, 12, 20, 14, 9, 16][began.elapsed().as_secs() as usize / 13 % 7]);
+            std::thread::sleep(Duration::from_millis(400));
+        }
+        std::fs::write(workspace::root().join("docs/dashboard.png"), browser.picture(1280, 800)).unwrap();
+    }
+
+    network.stop(3);
+    browser.see("west (place c1-4) unknown unknown unknown c1");
+    browser.screenshots("first-screen-down");
+}
