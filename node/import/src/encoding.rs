@@ -4,16 +4,34 @@ use std::fmt;
 use std::io::{self, BufRead, BufReader, Read, Seek};
 use std::str::FromStr;
 
-use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
+use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
+use encoding_rs::{
+    Encoding, ISO_2022_JP, MACINTOSH, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1250, WINDOWS_1252, WINDOWS_1254,
+};
 use encoding_rs_io::DecodeReaderBytesBuilder;
 
+use crate::dos::{DOS_PAGES, DosPage};
 use crate::source::ImportError;
+use crate::western::Spelling;
+
+/// How many bytes of lines with other characters than ASCII are used to guess a code page.
+const SAMPLE_BYTES: usize = 256 << 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TextEncoding(&'static Encoding);
+pub struct TextEncoding(Charset);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Charset {
+    Web(&'static Encoding),
+    Dos(&'static DosPage),
+}
 
 impl TextEncoding {
-    pub(crate) const UTF_8: Self = Self(UTF_8);
+    pub(crate) const UTF_8: Self = Self::web(UTF_8);
+
+    const fn web(encoding: &'static Encoding) -> Self {
+        Self(Charset::Web(encoding))
+    }
 
     /// Detects the file's encoding. A byte-order mark takes precedence over `given`.
     pub(crate) fn detect(file: &mut (impl Read + Seek), given: Option<Self>) -> Result<Self, ImportError> {
@@ -21,52 +39,127 @@ impl TextEncoding {
         file.rewind()?;
         file.take(4).read_to_end(&mut start)?;
         file.rewind()?;
-        let known = Encoding::for_bom(&start).map(|(encoding, _)| Self(encoding)).or(given);
-        let refuse = |reason: &str| Err(reason.to_owned().into());
+        let known = Encoding::for_bom(&start).map(|(encoding, _)| Self::web(encoding)).or(given);
         match (&start[..], known) {
-            (b"PK\x03\x04" | b"\xd0\xcf\x11\xe0", _) => {
-                refuse("this is a workbook or an archive; save the sheet as CSV")
-            }
-            ([0x1f, 0x8b, ..], _) => refuse("this file is compressed; unpack it with gunzip"),
-            (b"\xff\xfe\0\0" | b"\0\0\xfe\xff", _) => refuse("this file is in UTF-32; save it as UTF-8"),
             (_, Some(known)) => Ok(known),
-            ([_, 0, ..], _) => Ok(Self(UTF_16LE)),
-            ([0, ..], _) => Ok(Self(UTF_16BE)),
-            _ => Self::by_content(BufReader::new(file)),
+            ([_, 0, ..], _) => Ok(Self::web(UTF_16LE)),
+            ([0, ..], _) => Ok(Self::web(UTF_16BE)),
+            _ => Ok(ByteSurvey::of(BufReader::new(file))?.encoding()?),
         }
-    }
-
-    /// Detects the encoding from the content. Reads the whole file, because the first non-ASCII character may be on the
-    /// last line.
-    fn by_content(mut file: impl BufRead) -> Result<Self, ImportError> {
-        let mut has_utf8 = false;
-        let mut has_other = false;
-        let mut part = Vec::new();
-        while read_whole_characters(&mut file, &mut part)? {
-            for chunk in part.utf8_chunks() {
-                has_utf8 |= !chunk.valid().is_ascii();
-                has_other |= !chunk.invalid().is_empty();
-            }
-        }
-        if has_utf8 && has_other {
-            let flags = "--encoding utf-8 to find the damaged lines, or name another encoding, e.g. --encoding windows-1252";
-            return Err(format!("only part of this file is valid UTF-8; add {flags}").into());
-        }
-        Ok(Self(if has_other { WINDOWS_1252 } else { UTF_8 }))
     }
 
     /// Returns a reader that yields the content as UTF-8, without a byte-order mark. UTF-8 input is passed through
     /// unchecked. In other encodings, invalid bytes are replaced with U+FFFD.
     pub(crate) fn decode<'a>(self, file: impl Read + 'a) -> Box<dyn Read + 'a> {
-        let mut builder = DecodeReaderBytesBuilder::new();
-        builder.encoding((self != Self::UTF_8).then_some(self.0)).utf8_passthru(true).strip_bom(true);
-        Box::new(builder.build(file))
+        match self.0 {
+            Charset::Dos(page) => Box::new(page.decode(file)),
+            Charset::Web(encoding) => {
+                let mut builder = DecodeReaderBytesBuilder::new();
+                builder.encoding((encoding != UTF_8).then_some(encoding)).utf8_passthru(true).strip_bom(true);
+                Box::new(builder.build(file))
+            }
+        }
+    }
+
+    fn text(self, bytes: &[u8]) -> String {
+        io::read_to_string(self.decode(bytes)).unwrap_or_default()
     }
 
     /// Whether `decoded`, a piece of output from [`Self::decode`], came from input that was valid in this encoding.
     pub(crate) fn was_valid(self, decoded: &[u8]) -> bool {
         str::from_utf8(decoded).is_ok_and(|text| self == Self::UTF_8 || !text.contains('\u{fffd}'))
     }
+}
+
+/// What the bytes of a whole file say about its encoding. The first character beyond ASCII may be on the last line.
+#[derive(Default)]
+struct ByteSurvey {
+    /// How many bytes beyond ASCII are valid UTF-8, and how many are not.
+    utf8: usize,
+    other: usize,
+    sample: Vec<u8>,
+}
+
+impl ByteSurvey {
+    fn of(mut file: impl BufRead) -> io::Result<Self> {
+        let mut survey = Self::default();
+        let mut part = Vec::new();
+        while read_whole_characters(&mut file, &mut part)? {
+            for chunk in part.utf8_chunks() {
+                survey.utf8 += chunk.valid().bytes().filter(|byte| !byte.is_ascii()).count();
+                survey.other += chunk.invalid().len();
+            }
+            if survey.sample.len() < SAMPLE_BYTES {
+                let lines = part.split_inclusive(|byte| matches!(byte, b'\r' | b'\n'));
+                survey.sample.extend(lines.filter(|line| !line.is_ascii() || line.contains(&0x1b)).flatten());
+            }
+        }
+        Ok(survey)
+    }
+
+    fn encoding(&self) -> Result<TextEncoding, String> {
+        if self.other == 0 && !self.sample.is_ascii() || self.sample.is_empty() {
+            return Ok(TextEncoding::UTF_8);
+        }
+        let mut detector = EncodingDetector::new(Iso2022JpDetection::Allow);
+        detector.feed(&self.sample, false);
+        let guess = detector.guess(None, Utf8Detection::Deny);
+        if self.other == 0 && guess != ISO_2022_JP {
+            return Ok(TextEncoding::UTF_8);
+        }
+        if self.sample.contains(&0) {
+            return Err("this is not a text file; import reads CSV, .xlsx and JSON".to_owned());
+        }
+        // Asian and Cyrillic text has pairs of bytes that happen to be valid UTF-8.
+        let is_mixed = self.utf8 > 0 && (guess == WINDOWS_1252 || self.utf8 > 2 * self.other);
+        let western = Spelling::of(&TextEncoding::web(WINDOWS_1252).text(&self.sample));
+        if is_mixed {
+            let flags = "--encoding utf-8 to find the damaged lines, or name another encoding, e.g. --encoding windows-1252";
+            Err(format!("only part of this file is valid UTF-8; add {flags}"))
+        } else if self.utf8 == 0 && self.other > 0 && western.is_plausible(guess == WINDOWS_1252) {
+            Ok(TextEncoding::web(WINDOWS_1252))
+        } else {
+            Err(self.question(guess, western.first_odd_line))
+        }
+    }
+
+    /// Shows a line in the likely encodings, the most likely first, so that the user can recognize the right one.
+    fn question(&self, guess: &'static Encoding, line: usize) -> String {
+        let [western_dos, _, eastern_dos] = DOS_PAGES.each_ref().map(|page| TextEncoding(Charset::Dos(page)));
+        // The detector knows neither DOS nor the Mac.
+        let mut likely = vec![western_dos, TextEncoding::web(MACINTOSH)];
+        likely.retain(|encoding| Spelling::of(&encoding.text(&self.sample)).is_plausible(true));
+        likely.extend((guess != WINDOWS_1252).then_some(TextEncoding::web(guess)));
+        if guess.is_single_byte() {
+            likely.extend([TextEncoding::web(WINDOWS_1250), TextEncoding::web(WINDOWS_1254), eastern_dos]);
+        }
+        let line =
+            self.sample.split_inclusive(|byte| matches!(byte, b'\r' | b'\n')).nth(line).unwrap_or_default();
+        let western = TextEncoding::web(WINDOWS_1252);
+        let mut readings = vec![western.text(line)];
+        let mut question =
+            "the file is not UTF-8, and does not look like Western European text; add the flag \
+                            with which this line is right, or name another encoding:"
+                .to_owned();
+        for encoding in likely.into_iter().chain([western]) {
+            let reading = encoding.text(line);
+            if encoding == western || !readings.contains(&reading) {
+                question += &format!(
+                    "\n  --encoding {:<13} {}",
+                    encoding.to_string().to_lowercase(),
+                    excerpt(&reading)
+                );
+                readings.push(reading);
+            }
+        }
+        question
+    }
+}
+
+/// The part of a line around its first character beyond ASCII, safe to print.
+fn excerpt(line: &str) -> String {
+    let start = line.chars().position(|it| !it.is_ascii()).unwrap_or(0).saturating_sub(20);
+    format!("{:?}", line.trim_end_matches(['\r', '\n']).chars().skip(start).take(60).collect::<String>())
 }
 
 /// Reads the next part of a file without splitting a UTF-8 character. Returns `false` at the end of the file.
@@ -86,13 +179,27 @@ impl FromStr for TextEncoding {
     type Err = &'static str;
 
     fn from_str(label: &str) -> Result<Self, Self::Err> {
+        // The names that Windows and Python use.
+        let label = match label.to_ascii_lowercase().as_str() {
+            "cp932" => "shift_jis",
+            "cp936" => "gbk",
+            "cp949" => "euc-kr",
+            "cp950" => "big5",
+            _ => label,
+        };
         let encoding = Encoding::for_label_no_replacement(label.as_bytes());
-        encoding.map(Self).ok_or("expected a name such as utf-8, windows-1250, macintosh or shift_jis")
+        encoding.map(Charset::Web).or_else(|| DosPage::named(label).map(Charset::Dos)).map(Self).ok_or(
+            "expected a name such as utf-8, windows-1250, shift_jis, macintosh, or for DOS cp437, cp850, cp852 or \
+             cp866; convert other encodings to UTF-8 with iconv",
+        )
     }
 }
 
 impl fmt::Display for TextEncoding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.0.name())
+        f.write_str(match self.0 {
+            Charset::Web(encoding) => encoding.name(),
+            Charset::Dos(page) => page.name,
+        })
     }
 }

@@ -1,16 +1,14 @@
 //! Finds the separator and the header of a CSV file, and matches its headings with columns.
 
 use std::cmp::Reverse;
-use std::io::{Read, Seek};
 
 use txfamilies::container::TableSchema;
 
-use crate::encoding::TextEncoding;
+use crate::file::TableFile;
 use crate::options::CsvOptions;
-use crate::records::{CsvRecord, CsvRecords, Dialect};
+use crate::records::CsvRecord;
 use crate::source::{ImportError, quoted};
 
-const SEPARATORS: [u8; 4] = *b",;\t|";
 /// How many records at the start of the file are searched for the header. The header need not be the first record,
 /// because a title may precede it.
 const SEARCHED: usize = 20;
@@ -25,7 +23,7 @@ pub(crate) enum CellUse {
 }
 
 pub(crate) struct CsvHeader {
-    pub(crate) dialect: Dialect,
+    pub(crate) separator: u8,
     /// `None` if the user has supplied the headings.
     pub(crate) record: Option<CsvRecord>,
     /// How the cells of a line are used: one entry per column, up to the last non-empty heading.
@@ -36,16 +34,15 @@ pub(crate) struct CsvHeader {
 
 impl CsvHeader {
     pub(crate) fn find(
-        file: &mut (impl Read + Seek),
+        file: &mut TableFile<'_>,
         schema: &TableSchema,
         options: &CsvOptions,
     ) -> Result<Self, ImportError> {
-        let encoding = TextEncoding::detect(file, options.encoding)?;
         if !options.headings.is_empty() {
             let fits = |record: &CsvRecord| usize::from(record.cells.len() == options.headings.len());
-            let (dialect, _) = best_record(file, encoding, fits)?;
+            let (separator, _) = best_record(file, fits)?;
             let uses = uses(options.headings.iter(), schema, options)?;
-            return Ok(Self { dialect, record: None, uses, is_padded: false });
+            return Ok(Self { separator, record: None, uses, is_padded: false });
         }
         let known = |record: &CsvRecord| {
             let uses = record.cells.iter().map(|cell| use_of(&cell.text, schema, options));
@@ -56,7 +53,7 @@ impl CsvHeader {
             count @ 2.. if count == record.cells.len() => usize::MAX,
             count => count,
         };
-        let (dialect, record) = best_record(file, encoding, score)?;
+        let (separator, record) = best_record(file, score)?;
         if known(&record) == 0 {
             let flags = "add --map HEADING=COLUMN, or --columns if the file has no header";
             return Err(format!("found no header with any of the columns {}; {flags}", names(schema)).into());
@@ -64,17 +61,16 @@ impl CsvHeader {
         let uses = uses(record.cells.iter().map(|cell| &cell.text), schema, options)?;
         let is_padded =
             uses.len() > 1 && record.cells[1..uses.len()].iter().all(|cell| cell.text.starts_with(' '));
-        Ok(Self { dialect, record: Some(record), uses, is_padded })
+        Ok(Self { separator, record: Some(record), uses, is_padded })
     }
 
     /// The records below the header.
-    pub(crate) fn records<'a, F: Read + Seek>(
+    pub(crate) fn records<'a>(
         &self,
-        file: &'a mut F,
-    ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>> + use<'a, F>, ImportError> {
-        file.rewind()?;
+        file: &'a mut TableFile<'_>,
+    ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>> + use<'a>, ImportError> {
         let header_line = self.record.as_ref().map_or(0, |record| record.line);
-        let records = CsvRecords::new(file, self.dialect);
+        let records = file.records(self.separator)?;
         Ok(records.skip_while(move |record| record.as_ref().is_ok_and(|record| record.line <= header_line)))
     }
 }
@@ -82,16 +78,14 @@ impl CsvHeader {
 /// Parses the start of the file once with each candidate separator, and returns the highest-scoring record. On a tie,
 /// the earliest record wins.
 fn best_record(
-    file: &mut (impl Read + Seek),
-    encoding: TextEncoding,
+    file: &mut TableFile<'_>,
     score: impl Fn(&CsvRecord) -> usize,
-) -> Result<(Dialect, CsvRecord), ImportError> {
+) -> Result<(u8, CsvRecord), ImportError> {
     let mut best = Err("the file is empty".to_owned().into());
     let mut best_rank = None;
-    for separator in SEPARATORS {
-        let dialect = Dialect { encoding, separator, has_escapes: false };
-        file.rewind()?;
-        for record in CsvRecords::new(&mut *file, dialect).take(SEARCHED) {
+    let searched = if file.has_keys() { 1 } else { SEARCHED };
+    for &separator in file.separators() {
+        for record in file.records(separator)?.take(searched) {
             let record = match record {
                 Ok(record) => record,
                 // The error may be due to a wrong separator, so try the next one. Report the error only if no record is
@@ -103,7 +97,7 @@ fn best_record(
             };
             let rank = Some((score(&record), Reverse(record.line), record.flaw.is_none()));
             if rank > best_rank {
-                (best, best_rank) = (Ok((dialect, record)), rank);
+                (best, best_rank) = (Ok((separator, record)), rank);
             }
         }
     }

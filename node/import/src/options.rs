@@ -5,11 +5,13 @@ use txfamilies::container::Identifier;
 use crate::encoding::TextEncoding;
 use crate::number::DecimalSign;
 use crate::time::TimeOptions;
+use crate::xlsx::WorkbookOptions;
 
 /// Options for reading a CSV file. Any option that is not set is detected from the file.
 #[derive(Clone, Debug, Default)]
 pub struct CsvOptions {
     pub encoding: Option<TextEncoding>,
+    pub workbook: WorkbookOptions,
     pub decimal: Option<DecimalSign>,
     pub times: TimeOptions,
     /// Strings that are read as NULL, in addition to the empty cell.

@@ -6,11 +6,14 @@
 use std::io::{BufReader, Bytes, Read};
 use std::mem;
 
+use serde::{Deserialize, Serialize};
+use txfamilies::container::ColumnType;
+
 use crate::encoding::TextEncoding;
 use crate::source::ImportError;
 
 /// The size limit of a record. It is several times the size of the largest valid row written as text.
-const RECORD_BYTES: usize = 1 << 20;
+pub(crate) const RECORD_BYTES: usize = 1 << 20;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Dialect {
@@ -20,15 +23,59 @@ pub(crate) struct Dialect {
     pub(crate) has_escapes: bool,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct CsvCell {
     pub(crate) text: String,
     pub(crate) is_quoted: bool,
+    pub(crate) kind: CellKind,
+}
+
+/// What a sheet or JSON says about a cell. Times and booleans need no kind, because their text is unambiguous.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+pub(crate) enum CellKind {
+    #[default]
+    Text,
+    /// The text is in Rust's syntax, whatever the notation of the column.
+    Number,
+    /// A number with more digits than a spreadsheet keeps.
+    Approximate,
+    /// The cell has no value, for this reason.
+    Invalid(String),
 }
 
 impl CsvCell {
+    pub(crate) fn plain(text: &str) -> Self {
+        Self { text: text.to_owned(), ..Self::default() }
+    }
+
+    pub(crate) fn invalid(text: &str, reason: String) -> Self {
+        Self { kind: CellKind::Invalid(reason), ..Self::plain(text) }
+    }
+
     pub(crate) fn is_null(&self) -> bool {
-        self.text.is_empty() && !self.is_quoted
+        self.text.is_empty() && !self.is_quoted && !self.is_invalid()
+    }
+
+    pub(crate) fn is_number(&self) -> bool {
+        matches!(self.kind, CellKind::Number | CellKind::Approximate)
+    }
+
+    pub(crate) fn is_invalid(&self) -> bool {
+        matches!(self.kind, CellKind::Invalid(_))
+    }
+
+    /// Fails if the text must not be taken as a value of this type.
+    pub(crate) fn check(&self, column: ColumnType) -> Result<(), String> {
+        match &self.kind {
+            CellKind::Invalid(reason) => Err(reason.clone()),
+            CellKind::Approximate if !matches!(column, ColumnType::Float | ColumnType::Double) => {
+                Err(format!(
+                    "{} may have lost digits, because a spreadsheet keeps only 15; enter it as text",
+                    self.text
+                ))
+            }
+            _ => Ok(()),
+        }
     }
 }
 
@@ -145,7 +192,7 @@ impl PartialRecord {
 
     fn end_cell(&mut self) {
         let is_quoted = matches!(mem::take(&mut self.quoting), Quoting::AfterQuote | Quoting::Closed);
-        self.cells.push(CsvCell { text: String::from_utf8_lossy(&self.cell).into_owned(), is_quoted });
+        self.cells.push(CsvCell { is_quoted, ..CsvCell::plain(&String::from_utf8_lossy(&self.cell)) });
         self.cell.clear();
     }
 
@@ -157,4 +204,13 @@ impl PartialRecord {
         };
         CsvRecord { line, text: String::from_utf8_lossy(&self.text).into_owned(), cells: self.cells, flaw }
     }
+}
+
+/// Whether an exported row could be taken for a repeated header. If so, its first cell must be quoted.
+pub fn resembles_header(headings: &[String], cells: &[impl AsRef<str>]) -> bool {
+    fn letters(text: &str) -> impl Iterator<Item = char> {
+        text.chars().filter(|it| it.is_alphanumeric()).flat_map(char::to_lowercase)
+    }
+    let is_heading = |cell: &str| headings.iter().any(|heading| letters(heading).eq(letters(cell)));
+    cells.iter().all(|cell| is_heading(cell.as_ref()))
 }

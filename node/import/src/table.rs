@@ -1,10 +1,8 @@
 //! Reads a CSV file as rows of a container.
 
-use std::io::{Read, Seek};
-
 use txfamilies::container::{Column, ColumnType, Row, RowError, TableSchema, Value};
 
-use crate::encoding::TextEncoding;
+use crate::file::TableFile;
 use crate::header::{CellUse, CsvHeader};
 use crate::notation::{Clues, Notation};
 use crate::options::CsvOptions;
@@ -27,7 +25,7 @@ pub struct CsvTable<'a> {
 impl<'a> CsvTable<'a> {
     /// Scans the whole file to detect its encoding, separator, header, and date and number formats.
     pub fn survey(
-        file: &mut (impl Read + Seek),
+        file: &mut TableFile<'_>,
         schema: &'a TableSchema,
         options: &'a CsvOptions,
     ) -> Result<Self, ImportError> {
@@ -46,9 +44,6 @@ impl<'a> CsvTable<'a> {
 
     /// Describes the assumptions that were made about the file, for display to the user.
     pub fn notes(&self) -> Vec<String> {
-        let encoding = self.header.dialect.encoding;
-        let is_detected = encoding != TextEncoding::UTF_8 && self.options.encoding != Some(encoding);
-        let encoding = is_detected.then(|| format!("reading the file as {encoding}"));
         let below_title = self.header.record.iter().filter(|header| header.line > 1);
         let title = below_title
             .map(|header| format!("the header is on line {}; skipping the text above it", header.line));
@@ -57,13 +52,13 @@ impl<'a> CsvTable<'a> {
             .map(|it| format!("the file has no column {}, so that column will be NULL", it.name));
         let multiline =
             self.first_multiline.map(|line| format!("a quoted cell in line {line} spans several lines"));
-        encoding.into_iter().chain(title).chain(multiline).chain(missing).collect()
+        title.chain(multiline).chain(missing).collect()
     }
 
     /// Reads the rows. `file` must be the one that was passed to [`Self::survey`], and is read again from the start.
     pub fn rows(
         &self,
-        file: &mut (impl Read + Seek),
+        file: &mut TableFile<'_>,
     ) -> Result<impl Iterator<Item = Result<SourceRow, ImportError>>, ImportError> {
         let row = |record: CsvRecord| SourceRow {
             values: self.values(&record),
@@ -77,7 +72,7 @@ impl<'a> CsvTable<'a> {
     /// lines that contain only spaces, unless the file has a single column, in which case the spaces could be a value.
     fn records(
         &self,
-        file: &mut (impl Read + Seek),
+        file: &mut TableFile<'_>,
     ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>>, ImportError> {
         let is_blank = |record: &CsvRecord| {
             record.cells.iter().all(CsvCell::is_null)
@@ -96,15 +91,17 @@ impl<'a> CsvTable<'a> {
             .filter_map(move |(at, column)| is_missing(at).then_some(column))
     }
 
-    fn survey_records(self, file: &mut (impl Read + Seek)) -> Result<Self, ImportError> {
-        let mut first_multiline = None;
+    fn survey_records(self, file: &mut TableFile<'_>) -> Result<Self, ImportError> {
+        let (mut first_multiline, has_keys) = (None, file.has_keys());
         let columns = self.schema.columns();
-        let point_is_decimal = self.header.dialect.separator == b',' && self.header.uses.len() > 1;
+        let point_is_decimal = self.header.separator == b',' && self.header.uses.len() > 1;
         let mut clues = vec![Clues::default(); columns.len()];
         for record in self.records(file)? {
             let record = record?;
-            first_multiline = first_multiline.or(record.text.contains(['\r', '\n']).then_some(record.line));
-            for (at, text) in self.cells(&record).unwrap_or_default() {
+            first_multiline =
+                first_multiline.or((!has_keys && record.text.contains(['\r', '\n'])).then_some(record.line));
+            let cells = self.cells(&record).unwrap_or_default();
+            for (at, _, text) in cells.into_iter().filter(|(_, cell, _)| !cell.is_number()) {
                 clues[at].add(
                     columns[at].kind,
                     text.trim(),
@@ -124,7 +121,7 @@ impl<'a> CsvTable<'a> {
     }
 
     /// The cells that are not NULL, each with the position of its column.
-    fn cells<'r>(&self, record: &'r CsvRecord) -> Result<Vec<(usize, &'r str)>, String> {
+    fn cells<'r>(&self, record: &'r CsvRecord) -> Result<Vec<(usize, &'r CsvCell, &'r str)>, String> {
         let uses = &self.header.uses;
         if let Some(flaw) = &record.flaw {
             return Err(flaw.clone());
@@ -138,10 +135,10 @@ impl<'a> CsvTable<'a> {
         let mut cells = Vec::with_capacity(uses.len());
         for (index, cell) in record.cells.iter().enumerate() {
             let text = if self.header.is_padded && !cell.is_quoted { cell.text.trim() } else { &cell.text };
-            let is_null =
-                (text.is_empty() && !cell.is_quoted) || self.is_null_marker(index, cell.is_quoted, text);
+            let is_null = (text.is_empty() && !cell.is_quoted && !cell.is_invalid())
+                || self.is_null_marker(index, cell.is_quoted, text);
             match uses.get(index).unwrap_or(&CellUse::Unnamed) {
-                CellUse::Column(position) if !is_null => cells.push((*position, text)),
+                CellUse::Column(position) if !is_null => cells.push((*position, cell, text)),
                 CellUse::Unnamed if !text.trim().is_empty() => {
                     return Err(format!("cell {} has no heading, but contains {}", index + 1, quoted(text)));
                 }
@@ -165,9 +162,12 @@ impl<'a> CsvTable<'a> {
 
     fn values(&self, record: &CsvRecord) -> Result<Row, RowError> {
         let mut row = self.template.clone();
-        for (at, text) in self.cells(record)? {
+        for (at, cell, text) in self.cells(record)? {
             let column = &self.schema.columns()[at];
-            let value = self.notations[at].parse(column.kind, text, self.options);
+            let value = cell.check(column.kind).and_then(|()| match cell.is_number() {
+                true => Notation::American.parse(column.kind, text, &CsvOptions::default()),
+                false => self.notations[at].parse(column.kind, text, self.options),
+            });
             row[at] = value.map_err(|reason| RowError { column: Some(column.name.clone()), reason })?;
         }
         self.schema.check_row(row)

@@ -3,6 +3,7 @@
 mod common;
 mod expiry;
 mod files;
+mod formats;
 mod kills;
 mod page;
 mod rows;

@@ -1,8 +1,8 @@
 //! The bodies of the fuzz targets for the files that `dgt container import` reads.
 
-use std::io::Cursor;
+use std::io::{Cursor, Write as _};
 
-use import::{CsvOptions, CsvTable, GridDbTable, TimeOptions};
+use import::{CsvOptions, CsvTable, GridDbTable, TableFile, TimeOptions};
 use txfamilies::container::{Column, ColumnType, Row, TableSchema, Value};
 
 /// Parses the input as CSV. Writing the parsed rows back as CSV and parsing them again must yield the same rows.
@@ -26,7 +26,7 @@ pub fn csv_file(input: &[u8]) -> bool {
 fn good_rows(input: &[u8], schema: &TableSchema) -> Option<Vec<Row>> {
     let times = TimeOptions { zone: "Europe/Berlin".parse().ok(), ..TimeOptions::default() };
     let options = CsvOptions { times, ..CsvOptions::default() };
-    let mut file = Cursor::new(input);
+    let mut file = TableFile::open(Cursor::new(input), &options).ok()?;
     let table = CsvTable::survey(&mut file, schema, &options).ok()?;
     let rows = table.rows(&mut file).ok()?.map(|row| row.expect("rereading a surveyed record"));
     Some(rows.filter_map(|row| row.values.ok()).collect())
@@ -51,4 +51,53 @@ pub(super) fn valid_griddb_properties() -> Vec<Vec<u8>> {
         include_bytes!("../../vectors/griddb/public.t001_properties.json").into(),
         br#"[{"container": "c", "columnSet": [{"columnName": "a", "type": "geometry"}]}]"#.into(),
     ]
+}
+
+/// The format is recognized by content, so only the seeds differ from those of [`csv_file`].
+pub fn json_file(input: &[u8]) -> bool {
+    csv_file(input)
+}
+
+pub(super) fn valid_json_files() -> Vec<Vec<u8>> {
+    vec![
+        b"{\"long\":1,\"string\":\"K\\u00f6ln \\\"\",\"bool\":true}\r\n{\"double\":-1.5e3,\"long\":2,\"blob\":null}\n".into(),
+        b"[\n  {\n    \"long\": 1,\n    \"timestamp\": \"2024-01-01T00:00:00Z\"\n  },{\"long\": [{}]}\n]".into(),
+    ]
+}
+
+/// The input is a number format and, after a line break, the XML of a sheet. It is packed here, because a mutated
+/// archive would hardly ever pass its checksums.
+pub fn xlsx_sheet(input: &[u8]) -> bool {
+    let (format, sheet) = input.split_at(input.iter().position(|byte| *byte == b'\n').unwrap_or(0));
+    let link = |kind: &str, target: &str| {
+        format!(
+            r#"<Relationships><Relationship Id="r" Type="x/relationships/{kind}" Target="{target}"/></Relationships>"#
+        )
+    };
+    let styles = [
+        br#"<styleSheet><numFmts><numFmt numFmtId="164" formatCode=""#,
+        format,
+        br#""/></numFmts><cellXfs><xf numFmtId="0"/><xf numFmtId="164"/></cellXfs></styleSheet>"#,
+    ];
+    let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
+    for (name, content) in [
+        ("_rels/.rels", link("officeDocument", "workbook.xml").as_bytes()),
+        ("_rels/workbook.xml.rels", link("worksheet", "sheet.xml").as_bytes()),
+        ("workbook.xml", br#"<workbook><sheet name="s" id="r"/></workbook>"#),
+        ("styles.xml", &styles.concat()),
+        ("sheet.xml", sheet),
+    ] {
+        let stored =
+            zip::write::SimpleFileOptions::default().compression_method(zip::CompressionMethod::Stored);
+        zip.start_file(name, stored).expect("packing");
+        zip.write_all(content).expect("packing");
+    }
+    csv_file(zip.finish().expect("packing").get_ref())
+}
+
+pub(super) fn valid_xlsx_sheets() -> Vec<Vec<u8>> {
+    let sheet = r#"<worksheet><sheetData><row r="1"><c t="str"><v>long</v></c><c t="str"><v>string</v></c></row>
+<row r="2" hidden="0"><c r="A2"><f>1+1</f><v>2</v></c><c r="B2" s="1"><v>45352</v></c></row>
+<row><c><v>3</v></c></row></sheetData><mergeCells><mergeCell ref="B2:B3"/></mergeCells></worksheet>"#;
+    ["yyyy-mm-dd", "[h]:mm", "0.00%", r"\A000-0"].map(|format| format!("{format}\n{sheet}").into()).into()
 }

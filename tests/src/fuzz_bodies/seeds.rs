@@ -28,7 +28,10 @@ use prost::Message as _;
 use txfamilies::{MemoryContext, UnsignedTransaction, bgt, intkey, registry, settings, sign_batch};
 
 pub(super) use super::container::{valid_payloads as container_payload, valid_values as container_state};
-pub(super) use super::imports::{valid_csv_files as csv_file, valid_griddb_properties as griddb_properties};
+pub(super) use super::imports::{
+    valid_csv_files as csv_file, valid_griddb_properties as griddb_properties, valid_json_files as json_file,
+    valid_xlsx_sheets as xlsx_sheet,
+};
 pub(super) use super::topology::{valid_changes as topology_change, valid_payloads as topology_payload};
 use crate::load::{inc, key, set};
 

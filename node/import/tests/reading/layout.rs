@@ -45,7 +45,7 @@ fn the_whole_file_decides_the_encoding() {
 fn errors_name_their_cause() {
     for (file, words) in [
         (&b""[..], "the file is empty"),
-        (b"PK\x03\x04", "save the sheet as CSV"),
+        (b"PK\x03\x04", "the workbook is damaged"),
         (b"1,a\n", "--columns"),
         (b"id,\x1b[2J\n", r#"the heading "\u{1b}[2J" is not one of the columns id, the_value; add --map"#),
         (b"id,the_value\nid,the_value\n", "line 2: the header is repeated"),

@@ -1,13 +1,16 @@
 //! Each test reads a file and checks the resulting values or errors.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod encodings;
 mod griddb;
+mod json;
 mod layout;
 mod values;
+mod workbooks;
 
 use std::io::Cursor;
 
-use import::{CsvOptions, CsvTable, ImportError, SourceRow};
+use import::{CsvOptions, CsvTable, ImportError, SourceRow, TableFile};
 use txfamilies::container::{Column, ColumnType, TableSchema};
 
 /// A schema with the key `id` and a column `the_value` of the given type.
@@ -32,8 +35,8 @@ fn describe(schema: &TableSchema, row: SourceRow) -> String {
 /// Reads a CSV file. Returns one line per row, or the error that aborted the import.
 fn read(kind: ColumnType, file: impl AsRef<[u8]>, options: &CsvOptions) -> String {
     let schema = schema(kind);
-    let mut file = Cursor::new(file);
-    let lines = CsvTable::survey(&mut file, &schema, options).and_then(|table| {
+    let lines = TableFile::open(Cursor::new(file), options).and_then(|mut file| {
+        let table = CsvTable::survey(&mut file, &schema, options)?;
         table.rows(&mut file)?.map(|row| Ok(describe(&schema, row?))).collect::<Result<Vec<_>, ImportError>>()
     });
     lines.map_or_else(|error| error.to_string(), |lines| lines.join("\n"))

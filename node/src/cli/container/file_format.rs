@@ -1,7 +1,10 @@
 //! The flags that describe the format of an import file.
 
 use clap::Args;
-use import::{CsvOptions, DateOrder, DecimalSign, LocalZone, TextEncoding, TimeOptions};
+use import::{
+    CsvOptions, DateOrder, DecimalSign, HiddenRows, LocalZone, MergedCells, TextEncoding, TimeOptions,
+    WorkbookOptions,
+};
 use txfamilies::container::Identifier;
 
 use super::edit::pair;
@@ -32,7 +35,7 @@ pub(super) struct CsvFlags {
     /// The decimal separator: comma or point [default: detected for each column].
     #[arg(long, value_name = "SIGN")]
     decimal: Option<DecimalSign>,
-    /// The character encoding, such as windows-1250 [default: UTF-8, UTF-16 or Windows-1252, as detected].
+    /// The character encoding, such as windows-1250, shift_jis or cp850 [default: UTF-8, UTF-16 or Windows-1252, as detected].
     #[arg(long, value_name = "NAME")]
     encoding: Option<TextEncoding>,
     /// Treat this text, such as N/A, as NULL; may be repeated.
@@ -50,13 +53,36 @@ pub(super) struct CsvFlags {
     /// Comma-separated column names for a file without a header.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     columns: Vec<String>,
+    #[command(flatten)]
+    workbook: WorkbookFlags,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Args)]
+#[command(next_help_heading = "Workbooks")]
+struct WorkbookFlags {
+    /// The sheet to import [default: the only visible one with data].
+    #[arg(long, value_name = "NAME")]
+    sheet: Option<String>,
+    /// What to do with rows that are hidden or filtered out: include or skip [default: stop].
+    #[arg(long, value_name = "ACTION")]
+    hidden_rows: Option<HiddenRows>,
+    /// Where the value of merged cells belongs: every-row or first-row [default: stop].
+    #[arg(long, value_name = "ROWS")]
+    merged_cells: Option<MergedCells>,
+}
+
+impl From<WorkbookFlags> for WorkbookOptions {
+    fn from(WorkbookFlags { sheet, hidden_rows, merged_cells }: WorkbookFlags) -> Self {
+        Self { sheet, hidden_rows, merged_cells }
+    }
 }
 
 impl CsvFlags {
     pub(super) fn into_options(self, times: TimeOptions) -> CsvOptions {
-        let Self { decimal, encoding, null, set, map, ignore, columns } = self;
+        let Self { decimal, encoding, null, set, map, ignore, columns, workbook } = self;
         CsvOptions {
             encoding,
+            workbook: workbook.into(),
             decimal,
             times,
             nulls: null,

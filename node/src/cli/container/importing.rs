@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Error, Result, anyhow, bail, ensure};
 use clap::Args;
-use import::{CsvTable, GridDbTable};
+use import::{CsvTable, GridDbTable, TableFile};
 use ledger_types::TransactionId;
 use txfamilies::container::{Column, Definition, DefinitionSlot, Identifier, TableSchema, Verb};
 
@@ -69,8 +69,10 @@ impl ImportRows {
             true => ("standard input".to_owned(), spool(io::stdin())),
             false => (path.display().to_string(), open_seekable(path)),
         };
-        let mut file = file.with_context(|| format!("reading {label}"))?;
+        let file = file.with_context(|| format!("reading {label}"))?;
         let options = self.csv.clone().into_options(self.times.clone().into());
+        let mut file = TableFile::open(file, &options).context(label.clone())?;
+        file.notes().iter().for_each(|note| eprintln!("note: {note}"));
         let table = CsvTable::survey(&mut file, &definition.schema, &options).context(label.clone())?;
         table.notes().iter().for_each(|note| eprintln!("note: {note}"));
         let mut rejects = self.rejects.clone().map(|path| RejectsFile::new(path, table.header_text()));

@@ -3,6 +3,7 @@
 mod checking;
 mod define;
 mod edit;
+mod exporting;
 mod failover;
 mod file_format;
 mod importing;
@@ -39,10 +40,10 @@ pub(super) enum ContainerCommand {
     Drop(define::DropContainer),
     /// Remove expired rows, and the rows of dropped containers, from the state.
     Sweep(sweep::SweepRows),
-    /// Check a CSV file or a GridDB export, then write its rows to the container. An import can be repeated safely.
+    /// Check a CSV, .xlsx or JSON file or a GridDB export, then write its rows to the container. An import can be repeated safely.
     Import(importing::ImportRows),
-    /// Print the rows as CSV that `import` reads back unchanged.
-    Export(read::ExportRows),
+    /// Print or save the rows as CSV or .xlsx that `import` reads back unchanged.
+    Export(exporting::ExportRows),
 }
 
 impl ContainerCommand {

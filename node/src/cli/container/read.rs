@@ -1,4 +1,4 @@
-//! `dgt container list`, `show`, `rows` and `export`.
+//! `dgt container list`, `show` and `rows`.
 
 use std::io::Write;
 
@@ -14,7 +14,7 @@ use crate::cli::item::text_at;
 use crate::cli::output::{
     Cell, Column, DocumentFormat, DocumentStyle, Format, List, ListStyle, Row, print_document, printable,
 };
-use crate::cli::pages::{Window, read_list};
+use crate::cli::pages::{End, Window, read_list};
 
 const CONTAINERS: &[Column] = &[
     Column { key: "name", heading: "NAME" },
@@ -26,21 +26,21 @@ const CONTAINERS: &[Column] = &[
 
 /// A container's description, as returned by the REST interface.
 #[derive(Deserialize)]
-struct ListedContainer {
-    name: String,
+pub(super) struct ListedContainer {
+    pub(super) name: String,
     kind: String,
     owner: String,
     writers: Vec<String>,
-    columns: Vec<ListedColumn>,
+    pub(super) columns: Vec<ListedColumn>,
     key: Vec<String>,
     keep_ms: Option<u64>,
     insert_only: bool,
 }
 
 #[derive(Deserialize)]
-struct ListedColumn {
-    name: String,
-    r#type: String,
+pub(super) struct ListedColumn {
+    pub(super) name: String,
+    pub(super) r#type: String,
     not_null: bool,
     indexed: bool,
 }
@@ -127,7 +127,7 @@ impl ShowContainer {
 }
 
 #[derive(Debug, Args)]
-struct ChosenRows {
+pub(super) struct ChosenRows {
     /// The container's name.
     name: Identifier,
     /// Only rows whose first key column is at least this value.
@@ -142,7 +142,7 @@ struct ChosenRows {
 
 impl ChosenRows {
     /// Fetches the container's description. Also returns the id of the block whose state was read.
-    fn container(&self, head: Option<&str>) -> Result<(ListedContainer, String)> {
+    pub(super) fn container(&self, head: Option<&str>) -> Result<(ListedContainer, String)> {
         let query = Vec::from_iter(head.map(|head| ("head", head)));
         let answer = self.connection.get(&format!("/containers/{}", self.name), &query)?;
         Ok((ListedContainer::of(&answer["data"])?, text_at(&answer, "/head")?.to_owned()))
@@ -152,20 +152,25 @@ impl ChosenRows {
         format!("/containers/{}/rows", self.name)
     }
 
-    fn print(&self, mut list: List<'_>, window: &Window) -> Result<()> {
+    /// Passes the rows to `each`, page by page.
+    pub(super) fn read(&self, window: &Window, mut each: impl FnMut(&[Row]) -> Result<()>) -> Result<End> {
         let bounds = [("from", &self.from), ("to", &self.to)];
         let query: Vec<_> =
             bounds.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?))).collect();
-        let end = read_list(&self.connection, &self.path(), &query, window, &mut |items| {
-            list.print(&items.iter().map(cells).collect::<Result<Vec<_>>>()?)
-        })?;
+        read_list(&self.connection, &self.path(), &query, window, &mut |items| {
+            each(&items.iter().map(cells).collect::<Result<Vec<_>>>()?)
+        })
+    }
+
+    pub(super) fn print(&self, mut list: List<'_>, window: &Window) -> Result<()> {
+        let end = self.read(window, |rows| list.print(rows))?;
         list.finish(None)?;
         end.hint();
         Ok(())
     }
 }
 
-fn list_for(out: &mut dyn Write, format: Format, container: ListedContainer) -> List<'_> {
+pub(super) fn list_for(out: &mut dyn Write, format: Format, container: ListedContainer) -> List<'_> {
     List::named(out, format, container.columns.into_iter().map(|column| column.name).collect())
 }
 
@@ -214,21 +219,5 @@ impl ListRows {
         let mut list = list_for(out, format, container);
         list.print(&[cells(answer["data"].get(0).with_context(|| no_row(&chosen.name, &row))?)?])?;
         list.finish(None)
-    }
-}
-
-#[derive(Debug, Args)]
-pub(in crate::cli) struct ExportRows {
-    #[command(flatten)]
-    chosen: ChosenRows,
-    /// Export the rows as of this block instead of the newest one.
-    #[arg(long, value_name = "BLOCK_ID")]
-    head: Option<String>,
-}
-
-impl ExportRows {
-    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let (container, head) = self.chosen.container(self.head.as_deref())?;
-        self.chosen.print(list_for(out, Format::Csv, container), &Window::at(head))
     }
 }

@@ -16,7 +16,8 @@ pub(super) struct RejectsFile {
 
 impl RejectsFile {
     pub(super) fn new(path: PathBuf, header: Option<&str>) -> Self {
-        Self { path, header: header.map(str::to_owned), file: None }
+        // JSON has no header.
+        Self { path, header: header.filter(|text| !text.is_empty()).map(str::to_owned), file: None }
     }
 
     pub(super) fn add(&mut self, line: &str) -> Result<()> {

@@ -62,6 +62,20 @@ impl Cell {
         }
     }
 
+    /// The cell's text, or `None` for null.
+    pub(in crate::cli) fn nullable_text(&self) -> Option<String> {
+        (*self != Self::Json(Value::Null)).then(|| self.text())
+    }
+
+    /// Whether this is null or a number of a row. JSON has a DECIMAL, and a large LONG, as text.
+    pub(super) fn suits_numbers(&self) -> bool {
+        match self {
+            Self::Json(Value::String(text)) => text.parse::<serde_json::Number>().is_ok(),
+            Self::Json(value) => value.is_number() || value.is_null(),
+            _ => false,
+        }
+    }
+
     /// The cell's value in JSON and YAML output.
     pub(super) fn value(&self) -> Value {
         match self {

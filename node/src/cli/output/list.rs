@@ -100,11 +100,14 @@ impl<'a> List<'a> {
 
     fn print_table(&mut self, rows: &[Row]) -> Result<()> {
         let text = if self.terminal.is_some() { Cell::short_text } else { Cell::text };
+        // Scripts may rely on the alignment, so only a terminal gets numbers on the right.
+        let is_numeric = |at: usize| rows.iter().all(|row| row.get(at).is_some_and(Cell::suits_numbers));
+        let on_right = (0..self.headings.len()).map(|at| self.terminal.is_some() && is_numeric(at)).collect();
         let rows: Vec<Vec<String>> =
             rows.iter().map(|row| row.iter().map(|cell| printable(&text(cell))).collect()).collect();
         if self.table.is_none() {
             let headings: Vec<String> = self.headings.iter().map(|heading| printable(heading)).collect();
-            let table = Table::fitting(&headings, &rows, self.terminal);
+            let table = Table::fitting(&headings, &rows, self.terminal).aligned(on_right);
             table.print(self.out, &headings)?;
             self.table = Some(table);
         }
@@ -119,7 +122,13 @@ impl<'a> List<'a> {
             self.count = 1;
         }
         for row in rows {
-            let cells: Vec<String> = row.iter().map(csv_cell).collect();
+            let mut cells: Vec<String> = row.iter().map(csv_cell).collect();
+            if import::resembles_header(&self.headings, &cells)
+                && let Some(first) =
+                    cells.first_mut().filter(|first| !first.starts_with('"') && !first.is_empty())
+            {
+                *first = format!("\"{first}\"");
+            }
             writeln!(self.out, "{}", cells.join(","))?;
         }
         Ok(())

@@ -12,6 +12,8 @@ const WIDEST: usize = 1_000;
 /// A table whose column widths come from its first rows. Wider cells in later rows are not truncated.
 pub(super) struct Table {
     widths: Vec<usize>,
+    /// For each column, whether its cells are aligned on the right.
+    on_right: Vec<bool>,
     /// The number of spaces between columns.
     gutter: usize,
     /// The width of the terminal. `None` if the output is not a terminal, in which case values are never truncated.
@@ -30,10 +32,19 @@ impl Table {
         let last = heading.last().map_or(0, |last| last.chars().count());
         let narrowest = widths.iter().rev().skip(1).map(|width| width + 2).sum::<usize>() + last;
         let gutter = if terminal.is_some_and(|columns| narrowest > columns) { 1 } else { 2 };
-        Self { widths, gutter, terminal }
+        Self { widths, on_right: Vec::new(), gutter, terminal }
+    }
+
+    pub(super) fn aligned(self, on_right: Vec<bool>) -> Self {
+        Self { on_right, ..self }
     }
 
     pub(super) fn print(&self, out: &mut dyn Write, row: &[String]) -> Result<()> {
+        let mut row = row.to_vec();
+        for ((cell, width), _) in row.iter_mut().zip(&self.widths).zip(&self.on_right).filter(|(_, is)| **is)
+        {
+            *cell = format!("{cell:>width$}");
+        }
         let Some((last, cells)) = row.split_last() else { return Ok(()) };
         let mut line = String::new();
         let gutter = self.gutter;
@@ -83,6 +94,15 @@ mod tests {
     fn columns_are_aligned_with_their_headings() {
         assert_eq!(printed(None), "NUM  ID    SIGNER\n0    abcd  0123456789\n10   e\n");
         assert_eq!(printed(Some(21)), printed(None));
+    }
+
+    #[test]
+    fn amounts_can_be_aligned_on_the_right() {
+        let rows = [["a", "0.10"], ["b", "-1200.00"]].map(|row| row.map(str::to_owned).to_vec());
+        let table = Table::fitting(&rows[0], &rows, Some(80)).aligned(vec![false, true]);
+        let mut out = Vec::new();
+        rows.iter().for_each(|row| table.print(&mut out, row).unwrap());
+        assert_eq!(String::from_utf8(out).unwrap(), "a      0.10\nb  -1200.00\n");
     }
 
     #[test]

@@ -1,0 +1,124 @@
+//! Recognizes a file's format by its content, and reads any format as records.
+
+use std::io::{Read, Seek};
+
+use crate::encoding::TextEncoding;
+use crate::options::CsvOptions;
+use crate::records::{CsvRecord, CsvRecords, Dialect};
+use crate::source::ImportError;
+use crate::spool::RecordSpool;
+use crate::{json, xlsx};
+
+pub(crate) type FileRecords<'a> = Box<dyn Iterator<Item = Result<CsvRecord, ImportError>> + 'a>;
+
+trait Rereadable: Read + Seek {}
+
+impl<T: Read + Seek> Rereadable for T {}
+
+/// A CSV file, a sheet of a workbook, or JSON objects. Its records can be read any number of times.
+pub struct TableFile<'a> {
+    content: TableContent<'a>,
+    notes: Vec<String>,
+}
+
+enum TableContent<'a> {
+    Csv(Box<dyn Rereadable + 'a>, TextEncoding),
+    Sheet(RecordSpool),
+    Json(RecordSpool),
+}
+
+impl<'a> TableFile<'a> {
+    pub fn open(mut file: impl Read + Seek + 'a, options: &CsvOptions) -> Result<Self, ImportError> {
+        let mut notes = Vec::new();
+        let start = start_of(&mut file)?;
+        if start.starts_with(b"PK\x03\x04") {
+            let sheet = xlsx::read(&mut file, &options.workbook, &mut notes)?;
+            return Ok(Self { content: TableContent::Sheet(sheet), notes });
+        }
+        if let Some(what) = unreadable_format(&start) {
+            return Err(format!("this is {what}").into());
+        }
+        if options.workbook.sheet.is_some() {
+            return Err("--sheet: this file is not a workbook".to_owned().into());
+        }
+        let encoding = TextEncoding::detect(&mut file, options.encoding)?;
+        if encoding != TextEncoding::UTF_8 && options.encoding != Some(encoding) {
+            notes.push(format!("reading the file as {encoding}"));
+        }
+        file.rewind()?;
+        let content = match json::is_json(encoding.decode(&start[..]))? {
+            false => TableContent::Csv(Box::new(file), encoding),
+            true if options.headings.is_empty() => {
+                TableContent::Json(json::read(file, encoding, &mut notes)?)
+            }
+            true => return Err("--columns: JSON names its values; use --map KEY=COLUMN".to_owned().into()),
+        };
+        Ok(Self { content, notes })
+    }
+
+    /// The assumptions that were made about the file, for display to the user.
+    pub fn notes(&self) -> &[String] {
+        &self.notes
+    }
+
+    /// The separators that the file may have. JSON counts as separated by commas, which suggests decimal points. A
+    /// sheet suggests nothing.
+    pub(crate) fn separators(&self) -> &'static [u8] {
+        match self.content {
+            TableContent::Csv(..) => b",;\t|",
+            TableContent::Sheet(_) => b"\0",
+            TableContent::Json(_) => b",",
+        }
+    }
+
+    /// Whether the first record is known to be the header, and all others to be rows.
+    pub(crate) fn has_keys(&self) -> bool {
+        matches!(self.content, TableContent::Json(_))
+    }
+
+    /// Reads the records from the start.
+    pub(crate) fn records(&mut self, separator: u8) -> Result<FileRecords<'_>, ImportError> {
+        Ok(match &mut self.content {
+            TableContent::Csv(file, encoding) => {
+                file.rewind()?;
+                Box::new(CsvRecords::new(
+                    file,
+                    Dialect { encoding: *encoding, separator, has_escapes: false },
+                ))
+            }
+            TableContent::Sheet(spool) | TableContent::Json(spool) => Box::new(spool.records()?),
+        })
+    }
+}
+
+fn start_of(file: &mut (impl Read + Seek)) -> Result<Vec<u8>, ImportError> {
+    let mut start = Vec::new();
+    file.rewind()?;
+    file.take(4096).read_to_end(&mut start)?;
+    Ok(start)
+}
+
+/// Names a format that cannot be imported, and the next step.
+fn unreadable_format(start: &[u8]) -> Option<&'static str> {
+    let markup = start.strip_prefix(b"\xef\xbb\xbf").unwrap_or(start).trim_ascii_start().to_ascii_lowercase();
+    let is_markup =
+        ["<?xml", "<!doctype", "<html", "<table"].iter().any(|tag| markup.starts_with(tag.as_bytes()));
+    Some(match start {
+        [0xd0, 0xcf, 0x11, 0xe0, ..] => {
+            "an .xls workbook, or a workbook with a password; save it as .xlsx without a password"
+        }
+        [b'P', b'A', b'R', b'1', ..0x09 | 0x15, ..] => "a Parquet file; convert it to CSV or JSON Lines",
+        [b'O', b'b', b'j', 1, ..] => "an Avro file; convert it to CSV or JSON Lines",
+        [0x1f, 0x8b, ..] => "a compressed file (gzip); unpack it with gunzip",
+        [b'B', b'Z', b'h', _, b'1', b'A', b'Y', ..] => "a compressed file (bzip2); unpack it with bunzip2",
+        [0xfd, b'7', b'z', b'X', b'Z', ..] => "a compressed file (xz); unpack it with unxz",
+        [0x28, 0xb5, 0x2f, 0xfd, ..] => "a compressed file (zstd); unpack it with unzstd",
+        [b'7', b'z', 0xbc, 0xaf, ..] | [b'R', b'a', b'r', b'!', 0x1a, ..] => "an archive; unpack it",
+        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => "text in UTF-32; save it as UTF-8",
+        _ if start.starts_with(b"ARROW1\0") => "an Arrow file; convert it to CSV or JSON Lines",
+        _ if start.starts_with(b"SQLite format 3\0") => "an SQLite database; export the table as CSV",
+        _ if start.starts_with(b"%PDF-") => "a PDF document; ask for the table as .xlsx or CSV",
+        _ if is_markup => "HTML or XML; open it in a spreadsheet and save it as .xlsx",
+        _ => return None,
+    })
+}

@@ -1,0 +1,266 @@
+//! Chooses a sheet of a workbook, and reads its rows as records.
+
+use std::cell::RefCell;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, Read, Seek, SeekFrom};
+use std::mem;
+use std::str::FromStr;
+
+use calamine::{DataRef, Dimensions, Reader as _, Sheet, SheetType, SheetVisible, Xlsx};
+
+use super::cells::NumberPattern;
+use super::package::{SheetLayout, WorkbookPackage, damaged};
+use crate::records::{CsvCell, RECORD_BYTES};
+use crate::source::{ImportError, quoted};
+use crate::spool::{RecordSpool, WIDEST};
+
+/// The user's answers to what a workbook leaves open. Without an answer, reading stops at the question.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct WorkbookOptions {
+    pub sheet: Option<String>,
+    pub hidden_rows: Option<HiddenRows>,
+    pub merged_cells: Option<MergedCells>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HiddenRows {
+    Include,
+    Skip,
+}
+
+/// Where the value of merged cells belongs. It is always in the first of their columns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MergedCells {
+    EveryRow,
+    FirstRow,
+}
+
+pub(crate) fn read(
+    file: impl Read + Seek,
+    options: &WorkbookOptions,
+    notes: &mut Vec<String>,
+) -> Result<RecordSpool, ImportError> {
+    let file = RefCell::new(file);
+    let mut package = WorkbookPackage::open(SharedFile(&file))?;
+    let mut workbook = Xlsx::new(SharedFile(&file)).map_err(damaged)?;
+    let name = choose(&mut workbook, options.sheet.as_deref(), notes)?;
+    let SheetLayout { hidden_rows, formulas } = package.layout(&name)?;
+    let mut merged = workbook.merge_cells_by_sheet_name(&name).map_err(damaged)?;
+    merged.sort_by_key(|range| Reverse(range.start));
+    // Many cells can refer to one long text, so the records can be larger than the workbook.
+    let room = package.allowance * 2;
+    let mut rows = SheetRows {
+        options,
+        hidden_rows,
+        merged,
+        covered: BTreeMap::new(),
+        spool: RecordSpool::new()?,
+        room,
+    };
+
+    let is_1904 = workbook.has_1904_epoch();
+    let mut cells = workbook.worksheet_cells_reader(&name).map_err(damaged)?;
+    let formats = cells.styles().iter().map(|style| style.number_format.as_ref());
+    let patterns: Vec<_> =
+        formats.map(|it| NumberPattern::new(it.map_or("", |it| &it.format_code))).collect();
+    let (general, mut formulas) = (NumberPattern::default(), formulas.into_iter());
+    let (mut current, mut row, mut row_bytes) = (0, BTreeMap::new(), 0);
+    let mut percentage = None;
+    while let Some((found, style)) = cells.next_cell_with_style_id().map_err(damaged)? {
+        let (position, value) = (found.get_position(), found.get_value());
+        let pattern = patterns.get(style).unwrap_or(&general);
+        let cell = match formulas.next() == Some(true) && is_uncalculated(value, package.wants_calculation) {
+            true => CsvCell::invalid("#FORMULA", UNCALCULATED.to_owned()),
+            false => pattern.cell(value, is_1904),
+        };
+        if cell.is_null() {
+            continue;
+        }
+        if position.0 > current {
+            rows.add(mem::replace(&mut current, position.0), mem::take(&mut row))?;
+            row_bytes = 0;
+        }
+        percentage = percentage.or((pattern.is_percentage && cell.is_number()).then_some(position));
+        row_bytes += cell.text.len();
+        if position.1 as usize >= WIDEST {
+            return Err(format!("the cell {} is beyond column {WIDEST}; delete it", address(position)).into());
+        } else if row_bytes > RECORD_BYTES {
+            return Err(format!("line {} is longer than 1 MiB", current + 1).into());
+        } else if position.0 < current || row.insert(position.1, cell).is_some() {
+            return Err(damaged("its cells are out of order"));
+        }
+    }
+    rows.add(current, row)?;
+    notes.extend(percentage.map(|at| format!("{} is a percentage; 19% is read as 0.19", address(at))));
+    Ok(rows.spool)
+}
+
+const UNCALCULATED: &str =
+    "the formula has not been calculated; recalculate the workbook in a spreadsheet and save it";
+
+/// Libraries that write formulas leave out their results, or put 0 there.
+fn is_uncalculated(value: &DataRef<'_>, wants_calculation: bool) -> bool {
+    match value {
+        DataRef::Empty => true,
+        DataRef::Float(number) => wants_calculation && *number == 0.0,
+        DataRef::DateTime(time) => wants_calculation && time.as_f64() == 0.0,
+        _ => false,
+    }
+}
+
+fn choose(
+    workbook: &mut Xlsx<impl Read + Seek>,
+    wanted: Option<&str>,
+    notes: &mut Vec<String>,
+) -> Result<String, ImportError> {
+    let mut sheets = workbook.sheets_metadata().to_vec();
+    sheets.retain(|sheet| sheet.typ == SheetType::WorkSheet);
+    if let Some(wanted) = wanted {
+        let found = sheets.iter().find(|sheet| sheet.name.to_lowercase() == wanted.to_lowercase());
+        let missing = || format!("--sheet: there is no sheet {}, only {}", quoted(wanted), names(&sheets));
+        return Ok(found.ok_or_else(missing)?.name.clone());
+    }
+    let (mut visible, mut hidden) = (Vec::new(), Vec::new());
+    for sheet in sheets {
+        if has_values(workbook, &sheet.name).map_err(damaged)? {
+            if sheet.visible == SheetVisible::Visible { &mut visible } else { &mut hidden }.push(sheet);
+        }
+    }
+    match (&visible[..], &hidden[..]) {
+        ([only], []) => Ok(only.name.clone()),
+        ([only], _) => {
+            notes.push(format!(
+                "reading the sheet {}, and not the hidden {}",
+                quoted(&only.name),
+                names(&hidden)
+            ));
+            Ok(only.name.clone())
+        }
+        ([], []) => Err("the workbook is empty".to_owned().into()),
+        ([], _) => Err(format!("only hidden sheets have data: {}; add --sheet NAME", names(&hidden)).into()),
+        _ => Err(format!("several sheets have data: {}; add --sheet NAME", names(&visible)).into()),
+    }
+}
+
+fn has_values(workbook: &mut Xlsx<impl Read + Seek>, sheet: &str) -> Result<bool, calamine::XlsxError> {
+    let mut cells = workbook.worksheet_cells_reader(sheet)?;
+    while let Some(cell) = cells.next_cell_with_formula_metadata()? {
+        if cell.value != DataRef::Empty || cell.formula.is_some() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+fn names(sheets: &[Sheet]) -> String {
+    sheets.iter().map(|sheet| quoted(&sheet.name)).collect::<Vec<_>>().join(", ")
+}
+
+/// A cell's name, such as `AB12`.
+fn address((row, column): (u32, u32)) -> String {
+    rust_xlsxwriter::row_col_to_cell(row, column as u16)
+}
+
+/// Applies hiding and merging to the rows of a sheet, and stores them.
+struct SheetRows<'a> {
+    options: &'a WorkbookOptions,
+    hidden_rows: BTreeSet<u32>,
+    /// The merged ranges that have not begun yet, the first one last.
+    merged: Vec<Dimensions>,
+    /// The merged ranges that reach the current row, by their first column, each with its value.
+    covered: BTreeMap<u32, (Dimensions, CsvCell)>,
+    spool: RecordSpool,
+    room: u64,
+}
+
+impl SheetRows<'_> {
+    fn add(&mut self, row: u32, mut cells: BTreeMap<u32, CsvCell>) -> Result<(), ImportError> {
+        if cells.values().all(|cell| cell.text.trim().is_empty() && !cell.is_quoted) {
+            return Ok(());
+        }
+        self.unmerge(row, &mut cells);
+        let line = u64::from(row) + 1;
+        match self.options.hidden_rows {
+            _ if !self.hidden_rows.contains(&row) => {}
+            Some(HiddenRows::Include) => {}
+            Some(HiddenRows::Skip) => return Ok(()),
+            None => {
+                let flags = "--hidden-rows include or --hidden-rows skip";
+                return Err(format!("line {line} is hidden or filtered out; add {flags}").into());
+            }
+        }
+        let size: usize = cells.values().map(|cell| cell.text.len() + 16).sum();
+        let too_large = || "the sheet is far larger than its file; save it as CSV".to_owned();
+        self.room = self.room.checked_sub(size as u64).ok_or_else(too_large)?;
+        let cells = cells.into_iter().map(|(column, cell)| (column as usize, cell)).collect();
+        Ok(self.spool.add(line, None, &cells, None)?)
+    }
+
+    /// Replaces the cells that a merged cell covers. A category belongs to each of its rows, but an amount would be
+    /// counted several times, so the user must decide.
+    fn unmerge(&mut self, row: u32, cells: &mut BTreeMap<u32, CsvCell>) {
+        while let Some(range) = self.merged.pop_if(|range| range.start.0 <= row) {
+            let value = cells.get(&range.start.1).filter(|_| range.start.0 == row);
+            self.covered.extend(value.map(|value| (range.start.1, (range, value.clone()))));
+        }
+        self.covered.retain(|_, (range, _)| range.end.0 >= row);
+        // Ranges cannot overlap, unless the file is damaged.
+        let mut free = 0;
+        for (range, value) in self.covered.values() {
+            let columns = range.start.1.max(free)..(range.end.1 + 1).min(WIDEST as u32);
+            free = free.max(columns.end);
+            for column in columns.filter(|column| (row, *column) != range.start) {
+                let cell = match self.options.merged_cells {
+                    Some(MergedCells::EveryRow) if column == range.start.1 => value.clone(),
+                    Some(_) => CsvCell::default(),
+                    None => {
+                        let flags = "--merged-cells every-row or --merged-cells first-row";
+                        let first = address(range.start);
+                        CsvCell::invalid("", format!("the cell is merged with {first}; add {flags}"))
+                    }
+                };
+                cells.insert(column, cell);
+            }
+        }
+    }
+}
+
+/// Lets two zip readers take turns with a file. Each seeks before it reads a part.
+struct SharedFile<'a, F>(&'a RefCell<F>);
+
+impl<F: Read> Read for SharedFile<'_, F> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        self.0.borrow_mut().read(buffer)
+    }
+}
+
+impl<F: Seek> Seek for SharedFile<'_, F> {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        self.0.borrow_mut().seek(to)
+    }
+}
+
+impl FromStr for HiddenRows {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match text {
+            "include" => Ok(Self::Include),
+            "skip" => Ok(Self::Skip),
+            _ => Err("expected include or skip"),
+        }
+    }
+}
+
+impl FromStr for MergedCells {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match text {
+            "every-row" => Ok(Self::EveryRow),
+            "first-row" => Ok(Self::FirstRow),
+            _ => Err("expected every-row or first-row"),
+        }
+    }
+}
