@@ -6,6 +6,7 @@ mod history;
 mod page;
 mod partitions;
 mod publishing;
+mod queries;
 mod rollback;
 mod site;
 mod tables;
