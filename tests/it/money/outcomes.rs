@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use tests::binary::Ran;
-use tests::money::{Payer, emission, now_ms, payout};
+use tests::money::{Payer, emission, now_ms, pay, payout};
 use tests::testnet::Testnet;
 use txfamilies::dec::{Command, Payload, Signers};
 use txfamilies::sign_batch;
@@ -37,14 +37,18 @@ impl Approved {
         self.net.home(0).dgt(line.split(' ').chain(["--url", self.net.client(0).url()]))
     }
 
-    /// What `dgt verify-proof` prints, and its warnings.
-    fn verify(&self, proof: &Value) -> (Value, String) {
+    fn try_verify(&self, proof: &Value) -> Ran {
         let (home, network) = (self.net.home(0), self.net.status(0)["network_id"].take());
         let file = home.scratch("proof.json");
         std::fs::write(&file, proof.to_string()).unwrap();
         let line =
             format!("verify-proof {} -F json --network-id {}", file.display(), network.as_str().unwrap());
-        let ran = home.dgt(line.split(' '));
+        home.dgt(line.split(' '))
+    }
+
+    /// What `dgt verify-proof` prints, and its warnings.
+    fn verify(&self, proof: &Value) -> (Value, String) {
+        let ran = self.try_verify(proof);
         (serde_json::from_str(&ran.clone().ok()).unwrap(), ran.stderr)
     }
 }
@@ -64,6 +68,10 @@ fn a_proof_says_whether_anybody_was_paid() {
     let (claim, warning) = approved.verify(&last);
     assert_eq!((&claim["outcome"], &claim["executed"], &*warning), (&json!("paid"), &json!(true), ""));
     assert!(claim["summary"].as_str().unwrap().starts_with("dec: pay 300 "), "{claim}");
+
+    let mut swapped = first.clone();
+    (swapped["data"], swapped["receipt"]) = (first["receipt"].clone(), first["data"].clone());
+    assert!(approved.try_verify(&swapped).failed(1).contains("must prove a transaction"));
 
     first.as_object_mut().unwrap().remove("receipt").unwrap();
     let (claim, warning) = approved.verify(&first);
@@ -100,4 +108,11 @@ fn exports_and_lists_tell_an_approval_from_the_payment() {
     let home = approved.net.home(0);
     let export = format!("export transactions --format csv --home {}", home.path().display());
     assert_eq!(home.dgt(export.split(' ')).ok(), csv);
+}
+
+#[test]
+fn a_payment_to_oneself_is_not_called_paid() {
+    let [payer, other] = [1, 2].map(|number| Payer::numbered(number).account);
+    let outcome = |to| Payload::decode(&Payload::new(pay(to, 1), 0).encode(payer)).unwrap().outcome(None);
+    assert_eq!([outcome(other), outcome(payer)], ["paid", "nothing paid, the payee is the payer"]);
 }

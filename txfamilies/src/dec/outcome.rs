@@ -20,6 +20,9 @@ impl Payload {
     /// A few words such as `paid`. `tally` is from the [receipt](Tally::of).
     pub fn outcome(&self, tally: Option<Tally>) -> String {
         let done = match &self.command {
+            Command::Order(Order::Pay { to, .. }) if self.by == Some(*to) && tally.is_none() => {
+                "nothing paid, the payee is the payer"
+            }
             Command::Payout { .. }
             | Command::Faucet { .. }
             | Command::Order(

@@ -49,7 +49,11 @@ pub(super) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<V
     if !document[RECEIPT].is_null() {
         let receipt = proven(anchor, &document[RECEIPT]).context("invalid proof of the receipt")?;
         ensure!(
-            receipt["transaction_id"].is_string() && receipt["transaction_id"] == claim["transaction_id"],
+            claim["kind"] == "transaction" && receipt["kind"] == "receipt",
+            "the file must prove a transaction under \"data\", and its receipt under \"{RECEIPT}\""
+        );
+        ensure!(
+            receipt["transaction_id"] == claim["transaction_id"],
             "the receipt belongs to another transaction"
         );
         claim["changes"] = receipt["summary"].clone();
