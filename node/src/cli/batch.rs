@@ -23,6 +23,8 @@ const COLUMNS: &[Column] = &[
 ];
 /// Batch ids per status request.
 const IDS_PER_REQUEST: usize = 100;
+/// The longest wait of one status request, in seconds.
+const LONGEST_WAIT: u128 = 300;
 
 #[derive(Debug, Args)]
 pub(super) struct Batch {
@@ -107,11 +109,12 @@ pub(super) fn statuses(connection: &Connection, ids: &[String], wait: Duration) 
     let mut statuses = Vec::with_capacity(ids.len());
     for some in ids.chunks(IDS_PER_REQUEST) {
         loop {
-            let left = wait.saturating_sub(start.elapsed());
-            let found = connection.statuses(some, left)?;
+            // A node waits whole seconds.
+            let left = wait.saturating_sub(start.elapsed()).as_millis().div_ceil(1_000).min(LONGEST_WAIT);
+            let found = connection.statuses(some, Duration::from_secs(left as u64))?;
             // The node may respond before the requested wait is over, so poll again if time remains.
             let is_pending = found.iter().any(|status| status["status"] == "PENDING");
-            if is_pending && wait.saturating_sub(start.elapsed()) >= Duration::from_secs(1) {
+            if is_pending && start.elapsed() < wait {
                 continue;
             }
             statuses.extend(found);

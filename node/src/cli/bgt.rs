@@ -11,12 +11,14 @@ use ledger_types::signature::Curve;
 use serde_json::{Value, json};
 use txfamilies::bgt::{NAMESPACE, Payload, Verb, Wallets, address, decode_wallets};
 
+use super::ask::tell;
+use super::attempt::{Attempt, Run};
 use super::client::Connection;
 use super::history::HistoryOptions;
 use super::item::bytes_at;
-use super::output::{Cell, Column, DocumentFormat, List, ListStyle, Row, print_document};
+use super::output::{Cell, Column, DocumentFormat, List, ListStyle, Row, print_document, printable};
 use super::pages::{Window, read_list};
-use super::submit;
+use super::{in_flight, submit};
 use crate::keys::{KeyFiles, client_folder, generate, read_private};
 
 const COLUMNS: &[Column] = &[
@@ -73,7 +75,7 @@ pub(super) struct Change {
     /// The amount.
     value: u32,
     #[command(flatten)]
-    signing: Signing,
+    posting: Posting,
 }
 
 #[derive(Debug, Args)]
@@ -86,6 +88,16 @@ pub(super) struct Transfer {
     to: String,
     /// The amount.
     value: u32,
+    #[command(flatten)]
+    posting: Posting,
+}
+
+#[derive(Debug, Args)]
+struct Posting {
+    /// Makes the command safe to repeat: with the same nonce, key and arguments, it takes effect only once
+    /// [default: a random one].
+    #[arg(long, value_name = "TEXT", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    nonce: Option<String>,
     #[command(flatten)]
     signing: Signing,
 }
@@ -113,8 +125,8 @@ impl Bgt {
             Self::Set(change) => change.submit(out, Verb::Set),
             Self::Inc(change) => change.submit(out, Verb::Inc),
             Self::Dec(change) => change.submit(out, Verb::Dec),
-            Self::Trans(Transfer { name, to, value, signing }) => {
-                signing.submit(out, &Payload { verb: Verb::Trans { to }, name, value })
+            Self::Trans(Transfer { name, to, value, posting }) => {
+                posting.submit(out, &Payload { verb: Verb::Trans { to }, name, value })
             }
             Self::Show { name, connection, format } => show(out, &connection, &name, format),
             Self::History { name, connection, history } => history.of_wallet(out, &connection, &name),
@@ -127,19 +139,49 @@ impl Bgt {
 
 impl Change {
     fn submit(self, out: &mut dyn Write, verb: Verb) -> Result<()> {
-        self.signing.submit(out, &Payload { verb, name: self.name, value: self.value })
+        self.posting.submit(out, &Payload { verb, name: self.name, value: self.value })
+    }
+}
+
+impl Posting {
+    fn submit(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
+        let key = self.signing.private_key()?;
+        let intent = format!("bgt {} {payload:?}", key.public_key());
+        let attempt = match &self.nonce {
+            Some(nonce) => Attempt::with_token(&intent, nonce),
+            None => Attempt::begin(&intent, submit::nonce()?)?,
+        };
+        let added = ["--nonce".to_owned(), attempt.token.clone()];
+        in_flight::repeat_with(if self.nonce.is_some() { &[] } else { &added });
+        // Signing is deterministic, so the same nonce gives the same batch, which is committed at most once.
+        let batch = txfamilies::sign_batch(&key, &[payload.transaction().with_nonce(&attempt.token)]);
+        let ([verb, done], what) = words(payload);
+        let wait = Duration::from_secs(self.signing.wait);
+        let run = attempt.post(out, &self.signing.connection, batch, &format!("{verb} {what}"), wait)?;
+        match &payload.verb {
+            _ if wait.is_zero() => tell("nothing is done until the batch is committed"),
+            _ if run == Run::Earlier => {}
+            Verb::Trans { to } if *to == payload.name => {
+                tell("nothing was paid: payer and payee are the same wallet");
+            }
+            _ => tell(format_args!("{done} {what}")),
+        }
+        Ok(())
+    }
+}
+
+/// A verb in the present and the past tense, and what follows it.
+fn words(Payload { verb, name, value }: &Payload) -> ([&'static str; 2], String) {
+    let name = printable(name);
+    match verb {
+        Verb::Set => (["open", "opened"], format!("{name} with {value}")),
+        Verb::Inc => (["add", "added"], format!("{value} to {name}")),
+        Verb::Dec => (["remove", "removed"], format!("{value} from {name}")),
+        Verb::Trans { to } => (["pay", "paid"], format!("{value} from {name} to {}", printable(to))),
     }
 }
 
 impl Signing {
-    fn submit(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
-        let key = self.private_key()?;
-        let batch = txfamilies::sign_batch(&key, &[payload.transaction().with_nonce(submit::nonce()?)]);
-        let id = batch.header_signature.clone();
-        submit::submit(&self.connection, vec![batch])?;
-        submit::report(out, &self.connection, &[id], Duration::from_secs(self.wait))
-    }
-
     pub(super) fn private_key(&self) -> Result<PrivateKey> {
         if let Some(path) = &self.key {
             return read_private(path, Curve::Ed25519);

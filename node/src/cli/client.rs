@@ -10,6 +10,7 @@ use serde_json::Value;
 use ureq::http::{Response, StatusCode, Uri};
 use ureq::{Agent, Body};
 
+use super::in_flight;
 use super::item::bytes_at;
 use super::output::shell_word;
 use crate::config::Settings;
@@ -125,10 +126,16 @@ impl Connection {
             |url: &str| self.agent(PATIENCE + wait).post(url).content_type("application/json").send(&body);
         let answer = Answer::fetch(&self.url, &path, post)?;
         let url = answer.url.clone();
-        match &answer.document(self)?["data"] {
-            Value::Array(statuses) if statuses.len() == ids.len() => Ok(statuses.clone()),
+        let statuses = match answer.document(self)?["data"].take() {
+            Value::Array(statuses) if statuses.len() == ids.len() => statuses,
             _ => bail!("{url}: expected one status per batch in the response"),
+        };
+        for (id, status) in ids.iter().zip(&statuses) {
+            if status["status"] == "COMMITTED" || status["status"] == "INVALID" {
+                in_flight::remove(id);
+            }
         }
+        Ok(statuses)
     }
 
     /// Posts a SQL query. There is no response timeout, because the node limits how long a query runs.

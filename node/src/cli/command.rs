@@ -11,10 +11,11 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 use super::container::ContainerCommand;
 use super::output::Stdout;
 use super::proof::{VerifyCertificate, VerifyProof};
+use super::submit::NotCommitted;
 use super::{
     archive, backup, batch, bgt, block, completions, config, dec, digest, doctor, dumps, export, feed,
-    genesis, identity, init, join, keygen, log_filter, mdb, operator, peer, proposal, query, receipt,
-    rollback, rotate, settings, start, state, status, testnet, topology, transaction, verify,
+    genesis, identity, in_flight, init, join, keygen, log_filter, mdb, operator, peer, proposal, query,
+    receipt, rollback, rotate, settings, start, state, status, testnet, topology, transaction, verify,
 };
 use crate::http::masked;
 use crate::log;
@@ -145,9 +146,10 @@ pub(crate) fn run() -> ExitCode {
     let done = execute(command, &mut out).and_then(|()| Ok(out.flush()?));
     let code = match done {
         Ok(()) => ExitCode::SUCCESS,
-        Err(_) if out.is_closed() => ExitCode::SUCCESS,
+        Err(error) if out.is_closed() && !error.is::<NotCommitted>() => ExitCode::SUCCESS,
         Err(error) => {
-            log::last_words(&format!("error: {}", reason(&error)));
+            let advice = in_flight::advice().map(|advice| format!("\n{advice}")).unwrap_or_default();
+            log::last_words(&format!("error: {}{advice}", reason(&error)));
             ExitCode::FAILURE
         }
     };

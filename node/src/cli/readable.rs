@@ -66,15 +66,21 @@ pub(super) fn add_outcome(transaction: &mut Value, command: &dec::Payload, tally
 
 /// The approvals so far, if the receipt is that of an approval that executed nothing.
 pub(super) fn tally_of(receipt: &Value) -> Option<dec::Tally> {
+    events_of(receipt).iter().find_map(dec::Tally::of_event)
+}
+
+/// The events of a receipt, without their data.
+pub(super) fn events_of(receipt: &Value) -> Vec<Event> {
     let text = |item: &Value, name: &str| item[name].as_str().unwrap_or_default().to_owned();
-    receipt["events"].as_array()?.iter().find_map(|event| {
-        let attributes = event["attributes"].as_array()?.iter();
-        dec::Tally::of_event(&Event {
+    let events = receipt["events"].as_array().into_iter().flatten().map(|event| {
+        let attributes = event["attributes"].as_array().into_iter().flatten();
+        Event {
             event_type: text(event, "event_type"),
             attributes: attributes.map(|pair| (text(pair, "key"), text(pair, "value"))).collect(),
             data: bytes::Bytes::new(),
-        })
-    })
+        }
+    });
+    events.collect()
 }
 
 /// A block's time in UTC, or `None` if the node runs an older version that does not report the time.

@@ -1,6 +1,6 @@
 //! Submits batches to a node and reports their status.
 
-use std::io::{Read as _, Write};
+use std::io::{ErrorKind, Read as _, Write};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -10,8 +10,10 @@ use ledger_types::proto::client as proto;
 use prost::Message as _;
 use serde_json::Value;
 
+use super::ask::tell;
 use super::batch::statuses;
-use super::client::{Connection, PATIENCE};
+use super::client::{Connection, ErrorAnswer, PATIENCE};
+use super::in_flight;
 
 /// The maximum total size of the batches in one request. It is below a node's default limit on request bodies.
 const REQUEST_BYTES: usize = 8 << 20;
@@ -80,10 +82,40 @@ pub(super) fn nonce() -> Result<String> {
     Ok(data_encoding::HEXLOWER.encode(&nonce))
 }
 
-/// Submits batches in one request.
+/// Submits batches in one request. From now on, a command that ends early says that they may still be committed.
 pub(super) fn submit(connection: &Connection, batches: Vec<proto::Batch>) -> Result<()> {
+    let new = in_flight::add(batches.iter().map(|batch| batch.header_signature.clone()), connection.flag())?;
     let list = proto::BatchList { batches, ..proto::BatchList::default() };
-    connection.submit(&list.encode_to_vec())
+    let submitted = connection.submit(&list.encode_to_vec());
+    if submitted.as_ref().is_err_and(|error| !may_have_arrived(error)) {
+        new.iter().for_each(|id| in_flight::remove(id));
+    }
+    submitted
+}
+
+/// Whether a node may have accepted a request that failed with this error.
+fn may_have_arrived(error: &anyhow::Error) -> bool {
+    match (error.downcast_ref::<ErrorAnswer>(), error.downcast_ref::<ureq::Error>()) {
+        (Some(answer), _) => answer.status.is_server_error() && answer.status.as_u16() != 503,
+        (_, Some(ureq::Error::Io(error))) => error.kind() != ErrorKind::ConnectionRefused,
+        (_, Some(ureq::Error::HostNotFound | ureq::Error::BadUri(_))) | (_, None) => false,
+        (_, Some(_)) => true,
+    }
+}
+
+/// Names a batch and `what` it is to do, submits it, and [reports](report) its status. The id comes first, so that it is
+/// known however the command ends.
+pub(super) fn post(
+    out: &mut dyn Write,
+    connection: &Connection,
+    batch: proto::Batch,
+    what: &str,
+    wait: Duration,
+) -> Result<()> {
+    let id = batch.header_signature.clone();
+    tell(format_args!("posting batch {id}: {what}"));
+    submit(connection, vec![batch])?;
+    report(out, connection, &[id], wait)
 }
 
 /// The reason why a batch was rejected.
@@ -98,18 +130,40 @@ pub(super) struct BatchRejected(pub(super) String);
 pub(super) fn commit(connection: &Connection, batch: proto::Batch, wait: Duration) -> Result<()> {
     let id = batch.header_signature.clone();
     submit(connection, vec![batch])?;
+    let start = Instant::now();
     let status = statuses(connection, std::slice::from_ref(&id), wait)?.pop().unwrap_or_default();
     match status["status"].as_str() {
         Some("COMMITTED") => Ok(()),
         Some("INVALID") => Err(BatchRejected(reason(&status).to_owned()).into()),
-        _ => bail!("not committed after {} s; check the result with `dgt batch status {id}`", wait.as_secs()),
+        _ => bail!("not committed after {} s", start.elapsed().as_secs()),
+    }
+}
+
+/// Batches that were rejected, or not decided in time.
+#[derive(Debug, thiserror::Error)]
+#[error("{text}")]
+pub(super) struct NotCommitted {
+    text: String,
+    /// The reason of the first rejection.
+    rejection: Option<String>,
+}
+
+impl NotCommitted {
+    /// Adds lines to the text of an error.
+    pub(super) fn explained(error: &anyhow::Error, lines: &str) -> anyhow::Error {
+        let rejection = Self::rejection(error).map(str::to_owned);
+        Self { text: format!("{}{lines}", crate::reason::reason(error)), rejection }.into()
+    }
+
+    pub(super) fn rejection(error: &anyhow::Error) -> Option<&str> {
+        error.downcast_ref::<Self>()?.rejection.as_deref()
     }
 }
 
 /// Waits for the batches to be committed and prints the status and id of each.
 ///
 /// # Errors
-/// Fails if a batch is still not committed after `wait`. If `wait` is zero, all batches are reported as pending
+/// [`NotCommitted`] if a batch is not committed after `wait`. If `wait` is zero, all batches are reported as pending
 /// instead.
 pub(super) fn report(
     out: &mut dyn Write,
@@ -118,22 +172,30 @@ pub(super) fn report(
     wait: Duration,
 ) -> Result<()> {
     if wait.is_zero() {
-        ids.iter().try_for_each(|id| writeln!(out, "PENDING {id}"))?;
-        return Ok(());
+        return print(out, ids.iter().map(|id| ("PENDING", id)));
     }
-    let mut refusals = Vec::new();
-    for (id, status) in ids.iter().zip(statuses(connection, ids, wait)?) {
-        let word = status["status"].as_str().unwrap_or("UNKNOWN");
-        writeln!(out, "{word} {id}")?;
-        match word {
-            "COMMITTED" => {}
-            "INVALID" => refusals.push(format!("INVALID: {} (batch {id})", reason(&status))),
-            _ => refusals.push(format!("batch {id} is {word} after {} s", wait.as_secs())),
-        }
+    let start = Instant::now();
+    let statuses = statuses(connection, ids, wait)?;
+    let words = || statuses.iter().map(|status| status["status"].as_str().unwrap_or("UNKNOWN")).zip(ids);
+    let printed = print(out, words());
+    let failures = Vec::from_iter(words().zip(&statuses).filter_map(|((word, id), status)| match word {
+        "COMMITTED" => None,
+        "INVALID" => Some(format!("INVALID: {} (batch {id})", reason(status))),
+        _ => Some(format!("batch {id} is {word} after {} s", start.elapsed().as_secs())),
+    }));
+    if failures.is_empty() {
+        return printed;
     }
-    match refusals.is_empty() {
-        true => Ok(()),
-        false => bail!("{}", refusals.join("\n")),
+    let rejection =
+        statuses.iter().find(|status| status["status"] == "INVALID").map(|it| reason(it).to_owned());
+    Err(NotCommitted { text: failures.join("\n"), rejection }.into())
+}
+
+/// Prints statuses and ids. That nobody reads them is no reason to fail a command that has taken effect.
+fn print<'a>(out: &mut dyn Write, mut statuses: impl Iterator<Item = (&'a str, &'a String)>) -> Result<()> {
+    match statuses.try_for_each(|(word, id)| writeln!(out, "{word} {id}")) {
+        Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(error.into()),
+        _ => Ok(()),
     }
 }
 

@@ -1,5 +1,7 @@
 //! Runs the examples in docs/money.md on two clusters of four nodes, then puts the network under load.
 
+use std::process::Command;
+
 use serde_json::Value;
 use tests::binary::{self, Ran, run};
 use tests::measure::number_from_env;
@@ -12,19 +14,24 @@ use crate::money::rest::check_schemas;
 use crate::money::vectors::{list, text};
 
 const PAGE: &str = include_str!("../../../docs/money.md");
-const COIN: &str = include_str!("../../../node/src/cli/dec/coin.toml");
+pub(super) const COIN: &str = include_str!("../../../node/src/cli/dec/coin.toml");
 /// The index of a node in the second cluster.
 const FAR: usize = 6;
 
 /// Runs a shell command against one node. The working directory is the parent of the network's folder.
-fn shell(net: &Testnet, node: usize, line: &str) -> Ran {
+pub(super) fn shell(net: &Testnet, node: usize, line: &str) -> Ran {
+    run(&mut shell_command(net, node, line))
+}
+
+pub(super) fn shell_command(net: &Testnet, node: usize, line: &str) -> Command {
     let path = format!("{}:{}", binary::dgt().parent().unwrap().display(), std::env::var("PATH").unwrap());
     let mut shell = net.home(0).at_home("sh");
-    run(shell
+    shell
         .args(["-ec", line])
         .env("PATH", path)
         .env("DGT_API_URL", net.client(node).url())
-        .env("no_proxy", "*"))
+        .env("no_proxy", "*");
+    shell
 }
 
 /// Runs each `$` command of a transcript. The lines below a command must appear in its output; `...` matches any text.

@@ -6,11 +6,12 @@ use anyhow::Result;
 use clap::Args;
 use ledger_types::TransactionId;
 use serde_json::{Value, json};
-use txfamilies::dec::{AccountId, Coin, DecRecord, Label, Payload, PendingCommand, RecordGroup, RecordName};
+use txfamilies::dec::{AccountId, Coin, DecRecord, Label, RecordGroup, RecordName};
 
 use super::lookup::Lookup;
+use super::outcome::SignedCommand;
+use super::transfers::{Payer, approvals_in};
 use crate::cli::client::Connection;
-use crate::cli::item::bytes_at;
 use crate::cli::output::{DocumentStyle, print_document};
 use crate::cli::pages::Window;
 use crate::clock::{utc, wall_ms};
@@ -46,35 +47,22 @@ impl ShowApprovals {
     }
 
     fn collect(&self, record: &DecRecord, coin: &Coin, commands: &mut Vec<Value>) -> Result<()> {
-        let (payer, signers, mut approvals) = match record {
-            DecRecord::Account(account) => (
-                account.id.to_string(),
-                account.signers(|| anyhow::Ok(coin.clone()))?,
-                account.approvals.clone(),
-            ),
-            DecRecord::PayoutApprovals(payout) => {
-                ("pools".to_owned(), coin.issuers.clone(), payout.approvals.clone())
-            }
-            _ => return Ok(()),
-        };
+        let Some((payer, signers, approvals)) = approvals_in(record, coin) else { return Ok(()) };
+        let mut approvals = approvals.clone();
         approvals.prune(&signers, wall_ms());
         approvals.pending.retain(|tid, _| self.tid.as_ref().is_none_or(|wanted| wanted == tid));
         for (tid, pending) in &approvals.pending {
+            let first = TransactionId(pending.transaction);
             commands.push(json!({
                 "approved_by": Value::from_iter(pending.approved_by.keys().map(AccountId::to_string)),
-                "command": self.command(pending)?,
+                "command": SignedCommand::fetch(Lookup(&self.connection), first)?.payload.command.to_string(),
                 "lapses": utc(pending.lapses_ms),
                 "needed": signers.needed,
-                "payer": payer,
+                "payer": if payer == Payer::Pools { "pools".to_owned() } else { payer.to_string() },
                 "tid": tid.as_str(),
+                "transaction": first.to_string(),
             }));
         }
         Ok(())
-    }
-
-    fn command(&self, pending: &PendingCommand) -> Result<String> {
-        let first =
-            self.connection.get(&format!("/transactions/{}", TransactionId(pending.transaction)), &[])?;
-        Ok(Payload::decode(&bytes_at(&first, "/data/payload")?)?.command.to_string())
     }
 }

@@ -18,6 +18,7 @@ use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
 use crate::cli::bgt::Signing;
 use crate::cli::client::Connection;
+use crate::cli::{in_flight, submit};
 use crate::clock::{utc, wall_ms};
 use crate::text_file::read_text_file;
 
@@ -99,15 +100,12 @@ impl Exchange {
             Self::Offer { lot, to, price, owner } => {
                 let wallet = Wallet { now: true, ..owner.wallet()? };
                 price.positive_units(wallet.node.coin()?.charter.decimals).context("--price")?;
-                let to = wallet.node.payee(&to)?;
+                let to = wallet.node.party(&to)?;
                 let quantity = lot.quantity()?;
-                let transfer = wallet.sign(Order::TokenTransfer {
-                    token: lot.token,
-                    to,
-                    quantity,
-                    price: Some(price),
-                })?;
+                let order = Order::TokenTransfer { token: lot.token, to, quantity, price: Some(price) };
+                let transfer = wallet.sign(&wallet.payload(order)?, submit::nonce()?);
                 eprintln!("{}", terms(wallet.node, &checked(wallet.node, &transfer)?)?);
+                eprintln!("nothing was paid yet: the buyer must accept the offer, and you must settle it");
                 print(out, &[transfer])
             }
             Self::Show { file, connection } => {
@@ -133,6 +131,7 @@ fn accept(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
         utc(offer.payment_expires_ms()),
         offer.tid()
     );
+    eprintln!("nothing was paid yet: the seller must settle the exchange");
     print(out, &[transfer, offer.payment().sign(&wallet.key, &offer.transfer.signer)])
 }
 
@@ -143,7 +142,9 @@ fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
     deal.check(&offer)?;
     let paid = offer.check_payment(&Transaction::from_proto(payment.clone())?);
     paid.map_err(|problem| anyhow!("the payment is refused: {problem}"))?;
-    wallet.submit(out, vec![transfer, payment])
+    // The same file gives the same batch.
+    in_flight::repeat_with(&[]);
+    wallet.submit(out, vec![transfer, payment], None)
 }
 
 fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {

@@ -10,6 +10,8 @@ use txfamilies::dec::{AccountId, Appointment, CoinPool, Command, Decimal, Label,
 use super::charter;
 use super::lookup::direct_account;
 use super::wallet::{AsKey, AsSigner, Wallet};
+use crate::cli::ask::tell;
+use crate::cli::submit;
 
 #[derive(Debug, Subcommand)]
 pub(in crate::cli) enum Governance {
@@ -55,6 +57,9 @@ pub(in crate::cli) enum Governance {
         /// Disable the alias permanently.
         #[arg(long, conflicts_with = "account")]
         disable: bool,
+        /// Publish the name on the ledger, for good, so that lists can show it. Otherwise the ledger has only its hash.
+        #[arg(long, conflicts_with = "disable")]
+        listed: bool,
         #[command(flatten)]
         key: AsKey,
     },
@@ -99,14 +104,22 @@ impl Governance {
         match self {
             Self::Emission { file, key } => {
                 let charter = charter::read(&file)?;
-                key.wallet()?.send(out, Command::Emission(Box::new(charter)))
+                let wallet = key.wallet()?;
+                let roles = [
+                    &[charter.admin, charter.consortium],
+                    &charter.issuers.members[..],
+                    &charter.signers.members,
+                ]
+                .concat();
+                roles.into_iter().try_for_each(|id| wallet.node.check_owned(id))?;
+                wallet.send(out, Command::Emission(Box::new(charter)))
             }
             Self::Appoint(appoint) => appoint.run(out),
             Self::Payout { pool, amount, to, signer } => {
                 let wallet = signer.wallet()?;
                 let default =
                     (pool == CoinPool::Foundation).then_some(wallet.node.coin()?.charter.consortium);
-                let to = to.map(|to| wallet.node.payee(&to)).transpose()?.or(default);
+                let to = to.map(|to| wallet.node.party(&to)).transpose()?.or(default);
                 let to = to.with_context(|| format!("a payout from the {pool} pool needs --to"))?;
                 wallet.send(out, Command::Payout { pool, to, amount })
             }
@@ -116,12 +129,23 @@ impl Governance {
                 Wallet { by, ..wallet }.send(out, Order::Burn { amount })
             }
             Self::Govern(govern) => govern.run(out),
-            Self::Alias { name, account, key, .. } => {
+            Self::Alias { name, account, listed, key, .. } => {
                 let is_usable = direct_account(name.as_str(), Path::new("")).is_none();
                 ensure!(is_usable, "an alias must not look like an account, a public key or a .pub file");
                 let wallet = key.wallet()?;
-                let account = wallet.node.optional_account(account.as_deref())?;
-                wallet.send(out, Command::Alias { alias: AccountId::of_text(name.as_str()), account })
+                let account = wallet.node.optional_party(account.as_deref())?;
+                let mut nonce = submit::nonce()?;
+                // The command has only the name's hash. Lists find the name in the nonce, and check it against the hash.
+                if listed {
+                    nonce = format!("{nonce}:alias={}", name.as_str());
+                } else if account.is_some() {
+                    tell(
+                        "the ledger gets only the name's hash, so lists cannot show it; --listed would publish it",
+                    );
+                }
+                let payload =
+                    wallet.payload(Command::Alias { alias: AccountId::of_text(name.as_str()), account })?;
+                wallet.submit(out, vec![wallet.sign(&payload, nonce)], None)
             }
         }
     }
@@ -131,7 +155,7 @@ impl Appoint {
     fn run(self, out: &mut dyn Write) -> Result<()> {
         let wallet = self.key.wallet()?;
         let appointment = Appointment {
-            admin: wallet.node.optional_account(self.admin.as_deref())?,
+            admin: wallet.node.optional_party(self.admin.as_deref())?,
             issuers: wallet.node.signers(&self.issuers)?,
             signers: wallet.node.signers(&self.signers)?,
         };

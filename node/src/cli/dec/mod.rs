@@ -2,14 +2,17 @@
 
 mod account;
 mod approvals;
+mod approve;
 mod charter;
 mod exchange;
 mod governance;
 mod lookup;
+mod outcome;
 mod payments;
 mod reports;
 mod sales;
 mod token;
+mod transfers;
 mod wallet;
 
 use std::io::Write;
@@ -26,6 +29,8 @@ pub(super) enum Dec {
     Reports(reports::Reports),
     /// Show the commands that are waiting for approvals, and who has approved them so far.
     Approvals(approvals::ShowApprovals),
+    /// Show the pending command with a transfer id, and approve it. Asks first in a terminal.
+    Approve(approve::Approve),
     /// Open, change, show and list accounts.
     #[command(subcommand)]
     Account(account::Accounts),
@@ -49,6 +54,7 @@ impl Dec {
             Self::Payments(command) => command.run(out),
             Self::Reports(command) => command.run(out),
             Self::Approvals(command) => command.run(out),
+            Self::Approve(command) => command.run(out),
             Self::Account(command) => command.run(out),
             Self::Sell(command) => command.run(out),
             Self::Buy(command) => command.run(out),

@@ -83,12 +83,12 @@ impl Payments {
         match self {
             Self::Send { to, amount, owner } => {
                 let wallet = owner.wallet()?;
-                wallet.send(out, Order::Pay { to: wallet.node.payee(&to)?, amount, purchase: None })
+                wallet.send(out, Order::Pay { to: wallet.node.party(&to)?, amount, purchase: None })
             }
             Self::Hold { name, payee, amount, until, arbiter, owner } => {
                 let wallet = owner.wallet()?;
-                let payee = wallet.node.payee(&payee)?;
-                let arbiter = wallet.node.optional_account(arbiter.as_deref())?;
+                let payee = wallet.node.party(&payee)?;
+                let arbiter = wallet.node.optional_party(arbiter.as_deref())?;
                 wallet.send(out, Order::Hold { name, payee, amount, until_ms: until, arbiter })
             }
             Self::Release(settle) => settle.run(out, Settlement::Release),
@@ -99,7 +99,7 @@ impl Payments {
             }
             Self::Faucet { to, amount, key } => {
                 let wallet = key.wallet()?;
-                wallet.send(out, Command::Faucet { to: wallet.node.payee(&to)?, amount })
+                wallet.send(out, Command::Faucet { to: wallet.node.party(&to)?, amount })
             }
         }
     }
@@ -112,7 +112,10 @@ impl Settle {
         let name = self.name;
         let hold = wallet.node.record::<Hold>(&RecordName::Hold(payer, name.clone()))?;
         let hold = hold.with_context(|| {
-            format!("{payer} has no hold named {name}; use --payer to name the account that created it")
+            format!(
+                "{payer} has no hold named {name}: it has already been released or refunded, or --payer must name \
+                 the account that created it"
+            )
         })?;
         wallet.send(out, Order::Settle { how, name, payer, payee: hold.payee, made_by: Some(hold.made_by) })
     }

@@ -8,7 +8,7 @@ use txfamilies::dec::{
     AccountId, Command, Decimal, Invoice, Label, Listing, Order, Purchase, RecordName, Target,
 };
 
-use super::wallet::{AsKey, AsSigner, deadline};
+use super::wallet::{AsKey, AsSigner, Wallet, deadline};
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct Sell {
@@ -56,7 +56,7 @@ impl Sell {
         } else {
             AccountId::of_target(&wallet.key.public_key(), &name)
         };
-        let customer = wallet.node.optional_account(self.customer.as_deref())?;
+        let customer = wallet.node.optional_party(self.customer.as_deref())?;
         let invoice =
             self.price.map(|price| Invoice { price, number: self.invoice, customer, until_ms: self.until });
         let command = match (wallet.node.record::<Target>(&RecordName::Target(id))?, invoice) {
@@ -82,6 +82,8 @@ impl Buy {
         let target = wallet.node.record::<Target>(&RecordName::Target(self.target))?;
         let target = target.with_context(|| format!("there is no target {}", self.target))?;
         let purchase = Some(Purchase { target: target.id, number: self.invoice });
-        wallet.send(out, Order::Pay { to: target.owner, amount: self.price, purchase })
+        // Only a key's own account can buy, so no other can be meant.
+        Wallet { by: Some(wallet.account()), ..wallet }
+            .send(out, Order::Pay { to: target.owner, amount: self.price, purchase })
     }
 }

@@ -119,12 +119,12 @@ impl Tokens {
             }
             Self::Mint { lot, to, owner } => {
                 let wallet = owner.wallet()?;
-                let to = to.map_or_else(|| Ok(wallet.account()), |to| wallet.node.payee(&to))?;
+                let to = to.map_or_else(|| Ok(wallet.account()), |to| wallet.node.party(&to))?;
                 wallet.send(out, Order::TokenMint { quantity: lot.quantity()?, token: lot.token, to })
             }
             Self::Transfer { lot, to, owner } => {
                 let wallet = owner.wallet()?;
-                let to = wallet.node.payee(&to)?;
+                let to = wallet.node.party(&to)?;
                 let quantity = lot.quantity()?;
                 wallet.send(out, Order::TokenTransfer { token: lot.token, to, quantity, price: None })
             }
