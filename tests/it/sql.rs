@@ -115,6 +115,37 @@ fn the_examples_print_what_the_page_shows() {
     node.stop();
 }
 
+/// The crate `query` tests the dialect in detail. This is the way from the command line to it and back.
+#[test]
+fn casts_times_parameters_and_functions_give_the_right_answer() {
+    let home = Home::new();
+    let node = filled(&home);
+    let mut wrong = Vec::new();
+    for (sql, parameter, expected) in [
+        ("SELECT CAST(? AS STRING)", "007", "007"),
+        ("SELECT CAST(ts AS DATE) FROM etl_input WHERE value = ?", "10", "2024-01-01"),
+        ("SELECT count(*) FROM etl_input WHERE ts >= ?", "2024-01-01T00:00:10.000001+00:00", "4"),
+        ("SELECT max(ts) > ? FROM etl_input", "2024-01-01 12:00", "0"),
+        ("SELECT count(*) FROM etl_input WHERE value * 2 < ?", "60.50", "3"),
+        ("SELECT floor(sqrt(median(value) + ?)) FROM etl_input", "10", "7.0"),
+        ("SELECT time(min(ts), ?) FROM etl_input", "Europe/Berlin", "01:00:00"),
+        (
+            "SELECT max(ts) FROM etl_input WHERE value < ? GROUP BY RANGE(ts) EVERY (1, DAY)",
+            "50",
+            "2024-01-01T00:00:20.000Z",
+        ),
+        ("SELECT sum(CAST(? AS DECIMAL(3,2))) FROM etl_input", "0.10", "0.60"),
+    ] {
+        let ran = home.dgt(["query", "--url", node.client().url(), "-F", "csv", sql, "-p", parameter]);
+        if !ran.stdout.lines().skip(1).eq([expected]) {
+            wrong.push((sql, ran.stdout));
+        }
+    }
+    assert!(wrong.is_empty(), "{wrong:#?}");
+    assert_eq!(select(&home, &node, "SHOW TABLES").ok(), "name\netl_input\n");
+    node.stop();
+}
+
 #[test]
 fn answers_survive_kills_deletion_damage_and_rollback() {
     let home = Home::new();

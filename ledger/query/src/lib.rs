@@ -7,11 +7,13 @@
 
 mod catalog;
 mod columns;
+mod decimal;
 mod file;
 mod lexer;
 mod select;
 mod sqlite;
+mod time;
 
 pub use columns::{parse_columns, parse_new_columns};
 pub use file::{FILE_NAME, FileError, QueryFile, TableLimits};
-pub use select::{AnswerLimits, ResultSet, SelectError, limit_memory, rewrite, select};
+pub use select::{AnswerLimits, ResultSet, SelectError, limit_memory, rewrite, select, translate};

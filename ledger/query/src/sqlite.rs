@@ -3,24 +3,25 @@
 use std::cmp::Ordering;
 use std::path::Path;
 
+use rusqlite::types::Value as Stored;
 use rusqlite::{Connection, ErrorCode, OpenFlags, Result, Statement};
 use txfamilies::container::{Column, ColumnType, Value, timestamp};
+
+use crate::{decimal, time};
 
 /// The SQL type with which boolean columns are declared. It lets a query result distinguish booleans from integers.
 pub(crate) const BOOL: &str = "BOOL INTEGER";
 
+pub(crate) const INSTANT: &str = "instant";
+pub(crate) const DECIMAL: &str = "decimal";
+
+type TextOrder = fn(&str, &str) -> Ordering;
+pub(crate) const COLLATIONS: [(&str, TextOrder); 2] = [(INSTANT, time::compare), (DECIMAL, decimal::compare)];
+
 pub(crate) fn connect(path: &Path, flags: OpenFlags) -> Result<Connection> {
     let connection = Connection::open_with_flags(path, flags | OpenFlags::SQLITE_OPEN_NO_MUTEX)?;
-    connection.create_collation("instant", compare_instants)?;
+    COLLATIONS.into_iter().try_for_each(|(name, compare)| connection.create_collation(name, compare))?;
     Ok(connection)
-}
-
-/// Orders timestamps chronologically, whatever their notation. Text that is not a timestamp sorts last.
-fn compare_instants(left: &str, right: &str) -> Ordering {
-    match (timestamp::parse(left), timestamp::parse(right)) {
-        (None, None) => left.cmp(right),
-        (left, right) => left.unwrap_or(i64::MAX).cmp(&right.unwrap_or(i64::MAX)),
-    }
 }
 
 pub(crate) fn declared_type(kind: ColumnType) -> &'static str {
@@ -28,7 +29,8 @@ pub(crate) fn declared_type(kind: ColumnType) -> &'static str {
         ColumnType::Bool => BOOL,
         ColumnType::Byte | ColumnType::Short | ColumnType::Integer | ColumnType::Long => "INTEGER",
         ColumnType::Float | ColumnType::Double => "REAL",
-        ColumnType::String | ColumnType::Decimal(_) => "TEXT",
+        ColumnType::String => "TEXT",
+        ColumnType::Decimal(_) => "TEXT COLLATE decimal",
         ColumnType::Blob => "BLOB",
         ColumnType::Timestamp => "TEXT COLLATE instant",
     }
@@ -55,6 +57,37 @@ pub(crate) fn bind_row<'a>(
         Value::Text(text) => statement.raw_bind_parameter(index, text),
         Value::Blob(bytes) => statement.raw_bind_parameter(index, bytes),
     })
+}
+
+/// Parses an integer or a finite floating-point number. Unlike SQLite, it does not ignore what follows.
+pub(crate) fn parse_number(text: &str) -> Option<Stored> {
+    let text = text.trim();
+    let real = || text.parse().ok().filter(|number: &f64| number.is_finite()).map(Stored::Real);
+    text.parse().ok().map(Stored::Integer).or_else(real)
+}
+
+pub(crate) fn parse_bool(text: &str) -> Option<bool> {
+    match text.trim().to_ascii_lowercase().as_str() {
+        "true" | "t" | "yes" | "y" | "on" | "1" => Some(true),
+        "false" | "f" | "no" | "n" | "off" | "0" => Some(false),
+        _ => None,
+    }
+}
+
+pub(crate) fn literal(text: &str) -> String {
+    format!("'{}'", text.replace('\'', "''"))
+}
+
+pub(crate) fn identifier(name: &str) -> String {
+    format!("\"{}\"", name.replace('"', "\"\""))
+}
+
+/// The start of a text, quoted for an error message.
+pub(crate) fn excerpt(text: &str) -> String {
+    match text.char_indices().nth(64) {
+        Some((end, _)) => format!("{}...", literal(&text[..end])),
+        None => literal(text),
+    }
 }
 
 pub(crate) fn is_damage(error: &rusqlite::Error) -> bool {

@@ -23,8 +23,8 @@ pub(super) struct Query {
     /// A SELECT statement, or - to read it from standard input.
     #[arg(required = true)]
     sql: Option<String>,
-    /// Value for the next ? in the statement, parsed as JSON if possible and otherwise passed as text. Numbers that
-    /// parsing would alter, such as 007 and 1.10, are passed as text.
+    /// Value for the next ? in the statement, parsed as JSON if possible and otherwise passed as text. A value
+    /// such as 007 or 10.50 is a number beside a number, and keeps its digits beside a STRING.
     #[arg(short, long = "parameter", value_name = "VALUE", allow_hyphen_values = true)]
     parameters: Vec<String>,
     /// URL of the node's REST interface.
@@ -60,7 +60,7 @@ impl Query {
 }
 
 /// Parses a parameter as JSON, falling back to text. A number stays text if parsing would change its digits, as with
-/// 1.10 or a long account number.
+/// 1.10 or a long account number. The node converts it where the query needs a number.
 fn parameter(text: String) -> Value {
     match serde_json::from_str(&text) {
         Ok(Value::Number(number)) if number.to_string() != text => text.into(),

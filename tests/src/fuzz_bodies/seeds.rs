@@ -322,9 +322,11 @@ pub(super) fn ids() -> Vec<Vec<u8>> {
 
 pub(super) fn sql_text() -> Vec<Vec<u8>> {
     let texts = [
-        "SELECT ts, max(v) FROM a.b WHERE v > ?1 GROUP BY RANGE(b.ts) EVERY (20, SECOND, -5) LIMIT 3;",
+        "SELECT ts, max(v) FROM a.b WHERE v > 1.5e-3 GROUP BY RANGE(b.ts) EVERY (20, SECOND, -5) LIMIT 3;",
         "SELECT 'it''s', [a b] FROM (SELECT * FROM t GROUP BY RANGE(ts) EVERY (1,DAY)) JOIN x-y z -- end",
         "SELECT TIMESTAMP_ADD(DAY, NOW(), 1) /* é */ FROM a.b, `c` UNION SELECT 1 IS DISTINCT FROM t.c",
+        "WITH r(n) AS (VALUES (1) UNION SELECT n * CAST(2 AS DECIMAL(3,1)) FROM r) \
+         SELECT CASE n WHEN '1' THEN sum(n) OVER (ORDER BY n) END FROM r WHERE (n, now()) > (1, '5 Mar 2024')",
         "ts TIMESTAMP, \"a-b\" STRING NOT NULL, PRIMARY KEY (ts)",
     ];
     texts.map(Vec::from).into()

@@ -15,7 +15,11 @@ pub fn sql_text(input: &[u8]) -> bool {
     let Ok(text) = std::str::from_utf8(input) else { return false };
     let literal = format!("SELECT '{}'", text.replace('\'', "''").replace('\0', ""));
     assert_eq!(query::rewrite(&literal).as_ref(), Ok(&literal));
-    [query::rewrite(text).is_ok(), query::parse_columns(text).is_ok()].contains(&true)
+    // A cast makes the translator parse the text as a time, and as a number.
+    for kind in ["TIMESTAMP", "DECIMAL(38,2)"] {
+        let _ = query::translate(&format!("SELECT CAST({} AS {kind})", &literal["SELECT ".len()..]));
+    }
+    [query::translate(text).is_ok(), query::parse_columns(text).is_ok()].contains(&true)
 }
 
 /// Parses the input as each type of address, prefix, id, key and signature.

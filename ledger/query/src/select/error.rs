@@ -5,6 +5,9 @@ use thiserror::Error;
 use crate::sqlite::{is_damage, message};
 
 pub(super) const ONLY_SELECT: &str = "only SELECT is allowed; to change rows, submit a signed transaction";
+/// The first words of the statements that get the answer [`ONLY_SELECT`].
+pub(super) const WRITES: [&str; 8] =
+    ["ALTER", "CREATE", "DELETE", "DROP", "INSERT", "REPLACE", "TRUNCATE", "UPDATE"];
 
 #[derive(Clone, Debug, PartialEq, Eq, Error, Serialize, Deserialize)]
 pub enum SelectError {

@@ -2,8 +2,12 @@
 
 mod error;
 mod functions;
+mod listings;
 mod result;
 mod rewrite;
+#[cfg(test)]
+mod tests;
+mod typing;
 mod views;
 
 use std::path::Path;
@@ -13,14 +17,16 @@ use rusqlite::hooks::{AuthAction, AuthContext, Authorization};
 use rusqlite::limits::Limit;
 use rusqlite::{Connection, OpenFlags, Statement};
 use serde_json::Value as Json;
+use txfamilies::container::Identifier;
 
 use crate::catalog::FilePosition;
 use crate::lexer::split;
-use crate::sqlite::connect;
-use error::ONLY_SELECT;
+use crate::sqlite::{connect, identifier};
 pub use error::SelectError;
 pub use result::{AnswerLimits, ResultSet};
 pub use rewrite::rewrite;
+use typing::SqlType;
+use views::NamedContainers;
 
 /// Name prefixes of the SQL functions that queries may not call. These functions load code, expose pointers or write to
 /// SQLite's log.
@@ -41,11 +47,6 @@ pub fn select(
 ) -> Result<ResultSet, SelectError> {
     let sql = rewrite(sql).map_err(SelectError::Invalid)?;
     let lexemes = split(&sql).map_err(SelectError::Invalid)?;
-    match lexemes.first() {
-        None => return Err(SelectError::Invalid("the query is empty".to_owned())),
-        Some(first) if first.is_any(&["SELECT", "WITH", "VALUES", "EXPLAIN"]) => {}
-        Some(_) => return Err(SelectError::Invalid(ONLY_SELECT.to_owned())),
-    }
     let mut db = connect(file, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
     // Sorting in memory keeps queries from filling the disk.
     db.execute_batch("PRAGMA temp_store = MEMORY; PRAGMA cache_size = -16384; BEGIN")?;
@@ -53,15 +54,40 @@ pub fn select(
     if position.scan_from.is_some() {
         return Err(SelectError::Unavailable("the SQL file is being built: 0 % done".to_owned()));
     }
-    let mut unavailable = views::create(&db, &lexemes, position.time_ms)?;
+    let listing = listings::query(&db, &lexemes)?;
+    let containers = views::create(&db, &lexemes, position.time_ms)?;
     functions::register(&db, position.time_ms)?;
     restrict(&mut db, limits)?;
-    let mut statement = db.prepare(&sql).map_err(SelectError::of_statement).map_err(|error| {
+    let tables = |name: &str| columns(&db, &containers, name);
+    let typed = typing::translate(listing.as_ref().unwrap_or(&sql), parameters, &tables)
+        .map_err(|reason| SelectError::Invalid(reason.chars().take(1000).collect()))?;
+    let mut statement = db.prepare(&typed.sql).map_err(SelectError::of_statement).map_err(|error| {
         let missing = error.to_string().strip_prefix("no such table: ").and_then(|name| name.parse().ok());
-        missing.and_then(|name| unavailable.remove(&name)).map_or(error, SelectError::Unavailable)
+        let reason = missing.and_then(|name: Identifier| containers.unavailable.get(&name));
+        reason.cloned().map_or(error, SelectError::Unavailable)
     })?;
     bind(&mut statement, parameters)?;
-    ResultSet::read(&mut statement, &position, limits)
+    ResultSet::read(&mut statement, &typed.kinds, &position, limits)
+}
+
+/// The statement that SQLite would get for a query if there were no containers.
+pub fn translate(sql: &str) -> Result<String, String> {
+    Ok(typing::translate(&rewrite(sql)?, &[], &|_| Vec::new())?.sql)
+}
+
+fn columns(db: &Connection, containers: &NamedContainers, table: &str) -> Vec<(String, SqlType)> {
+    if let Some(schema) = table.parse().ok().and_then(|name: Identifier| containers.schemas.get(&name)) {
+        return schema
+            .columns()
+            .iter()
+            .map(|it| (it.name.as_str().to_owned(), SqlType::of(it.kind)))
+            .collect();
+    }
+    // Other tables, such as json_each, have names but no types.
+    let Ok(statement) = db.prepare(&format!("SELECT * FROM {}", identifier(table))) else {
+        return Vec::new();
+    };
+    statement.column_names().map(|name| (name.to_owned(), SqlType::Unknown)).collect()
 }
 
 fn restrict(db: &mut Connection, limits: AnswerLimits) -> rusqlite::Result<()> {
@@ -85,14 +111,8 @@ fn authorize(context: AuthContext<'_>) -> Authorization {
 }
 
 fn bind(statement: &mut Statement<'_>, parameters: &[Json]) -> Result<(), SelectError> {
-    let expected = statement.parameter_count();
-    let given = parameters.len();
-    if expected != given {
-        return Err(SelectError::Invalid(format!(
-            "wrong number of parameters: expected {expected}, got {given}"
-        )));
-    }
-    for (number, parameter) in (1..).zip(parameters) {
+    // The translation may have replaced the last parameters with their values.
+    for (number, parameter) in (1..=statement.parameter_count()).zip(parameters) {
         let bound = match parameter {
             Json::Null => Ok(()),
             Json::Bool(value) => statement.raw_bind_parameter(number, value),

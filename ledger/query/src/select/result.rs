@@ -8,6 +8,7 @@ use serde_json::Value as Json;
 use txfamilies::container::{ColumnType, Value};
 
 use super::error::SelectError;
+use super::typing::SqlType;
 use crate::catalog::FilePosition;
 use crate::sqlite::BOOL;
 
@@ -27,18 +28,27 @@ pub struct ResultSet {
     /// The height of the last block that is reflected in the result.
     pub height: u64,
     pub head: BlockId,
+    /// The positions of the columns whose strings are decimals.
+    #[serde(skip)]
+    decimals: Vec<usize>,
 }
 
 impl ResultSet {
     pub(super) fn read(
         statement: &mut Statement<'_>,
+        kinds: &[SqlType],
         position: &FilePosition,
         limits: AnswerLimits,
     ) -> Result<Self, SelectError> {
+        let is = |index: usize, kind| kinds.get(index) == Some(&kind);
         let (columns, are_bool): (Vec<_>, Vec<_>) = statement
             .columns()
-            .map(|column| (column.name().to_owned(), column.decl_type() == Some(BOOL)))
+            .enumerate()
+            .map(|(index, it)| {
+                (it.name().to_owned(), it.decl_type() == Some(BOOL) || is(index, SqlType::Bool))
+            })
             .unzip();
+        let decimals = (0..columns.len()).filter(|index| is(*index, SqlType::Decimal)).collect();
         let too_large = |limit: String| {
             SelectError::Aborted(format!("the result has more than {limit}; add a LIMIT or a WHERE clause"))
         };
@@ -60,19 +70,21 @@ impl ResultSet {
             }
             rows.push(values);
         }
-        Ok(Self { columns, rows, height: position.height, head: position.head })
+        Ok(Self { columns, rows, height: position.height, head: position.head, decimals })
     }
 
     /// Formats a header line, then the rows. Text is always quoted, to distinguish the empty string from NULL.
     pub fn to_csv(&self) -> String {
-        let field = |value: &Json| match value {
+        let quoted = |text: &str| format!("\"{}\"", text.replace('"', "\"\""));
+        let field = |(index, value): (usize, &Json)| match value {
             Json::Null => String::new(),
-            Json::String(text) => format!("\"{}\"", text.replace('"', "\"\"")),
+            Json::String(number) if self.decimals.contains(&index) => number.clone(),
+            Json::String(text) => quoted(text),
             other => other.to_string(),
         };
-        let header: Vec<Json> = self.columns.iter().map(|name| name.as_str().into()).collect();
-        let lines = [&header].into_iter().chain(&self.rows);
-        lines.map(|line| line.iter().map(field).collect::<Vec<_>>().join(",") + "\n").collect()
+        let header = self.columns.iter().map(|name| quoted(name)).collect();
+        let rows = self.rows.iter().map(|row| row.iter().enumerate().map(field).collect());
+        [header].into_iter().chain(rows).map(|line: Vec<String>| line.join(",") + "\n").collect()
     }
 }
 

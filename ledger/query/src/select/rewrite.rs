@@ -8,7 +8,7 @@ const AFTER_FROM: [&str; 9] =
 const JOIN_WORDS: [&str; 9] = ["JOIN", "INNER", "LEFT", "RIGHT", "FULL", "CROSS", "NATURAL", "ON", "USING"];
 const COMPOUND: [&str; 3] = ["UNION", "INTERSECT", "EXCEPT"];
 const FUNCTIONS_WITH_UNIT: [&str; 3] = ["TIMESTAMP_ADD", "TIMESTAMP_DIFF", "TIMESTAMP_TRUNC"];
-const RANGE_USAGE: &str = "expected FROM ... GROUP BY RANGE(column) EVERY (number, unit[, offset])";
+const RANGE_USAGE: &str = "expected FROM ... GROUP BY RANGE(column) EVERY (number, unit[, offset][, 'zone'])";
 
 pub fn rewrite(sql: &str) -> Result<String, String> {
     let mut sql = sql.to_owned();
@@ -73,7 +73,7 @@ fn group_by_ranges(lexemes: &[Lexeme<'_>], texts: &mut [String]) -> Result<(), S
 /// `FROM t WHERE w GROUP BY RANGE(c) EVERY (...)` becomes
 /// `FROM (SELECT range_start(c, ...) AS c, * FROM t WHERE w) AS t GROUP BY c ORDER BY c`.
 ///
-/// Outside the subquery, `c` then refers to the start of the interval. With a plain `GROUP BY range_start(c, ...)`,
+/// Outside the subquery, `c` then refers to the start of the interval, except in aggregates. With a plain `GROUP BY range_start(c, ...)`,
 /// `SELECT c, max(value)` would instead return the time of the row with the maximum.
 fn group_by_range(lexemes: &[Lexeme<'_>], texts: &mut [String], group: usize) -> Result<(), String> {
     let (column, arguments, rest) = range_clause(&lexemes[group + 4..]).ok_or(RANGE_USAGE)?;
@@ -99,8 +99,7 @@ fn group_by_range(lexemes: &[Lexeme<'_>], texts: &mut [String], group: usize) ->
     if texts[from] != lexemes[from].text {
         return Err("a SELECT can have only one GROUP BY".to_owned());
     }
-    texts[from] =
-        format!("FROM (SELECT range_start({column}, {arguments}) COLLATE instant AS {column}, * FROM");
+    texts[from] = format!("FROM (SELECT range_start({column}, {arguments}) AS {column}, * FROM");
     // All interval starts are in the same time format, so the faster binary comparison gives the same order.
     let start = format!("{column} COLLATE BINARY");
     texts[group..end].fill(" ".to_owned());
@@ -113,7 +112,7 @@ fn group_by_range(lexemes: &[Lexeme<'_>], texts: &mut [String], group: usize) ->
     Ok(())
 }
 
-/// Parses `[table.]column) EVERY (number, unit[, offset])` into the column, the other arguments of `range_start`, and
+/// Parses `[table.]column) EVERY (number, unit[, offset][, 'zone'])` into the column, the other arguments of `range_start`, and
 /// the lexemes that follow.
 fn range_clause<'a, 'b>(clause: &'b [Lexeme<'a>]) -> Option<(&'a str, String, &'b [Lexeme<'a>])> {
     let (column, rest) = strip(clause.get(1..)?, &["."]).unwrap_or(clause).split_first()?;
@@ -124,12 +123,15 @@ fn range_clause<'a, 'b>(clause: &'b [Lexeme<'a>]) -> Option<(&'a str, String, &'
         [sign, digits] if sign.is("-") => digits.text.parse::<i64>().ok().map(|number| -number),
         _ => None,
     };
-    let (number, unit, offset) = match inside.split(|lexeme| lexeme.is(",")).collect::<Vec<_>>()[..] {
+    let mut arguments: Vec<_> = inside.split(|lexeme| lexeme.is(",")).collect();
+    let zone = arguments.pop_if(|last| matches!(last, [text] if text.text.starts_with('\'')));
+    let zone = zone.map(|zone| format!(", {}", zone[0].text)).unwrap_or_default();
+    let (number, unit, offset) = match arguments[..] {
         [number, [unit]] => (integer(number)?, unit, 0),
         [number, [unit], offset] => (integer(number)?, unit, integer(offset)?),
         _ => return None,
     };
-    let arguments = format!("{number}, '{}', {offset}", unit.text);
+    let arguments = format!("{number}, '{}', {offset}{zone}", unit.text);
     (column.name().is_some() && unit.is_word()).then_some((column.text, arguments, &rest[1..]))
 }
 

@@ -4,29 +4,38 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use rusqlite::Connection;
-use txfamilies::container::{Definition, Identifier, timestamp};
+use txfamilies::container::{Definition, Identifier, TableSchema, timestamp};
 
 use super::error::SelectError;
 use crate::catalog::CatalogEntry;
 use crate::lexer::Lexeme;
 
-/// Creates a view for each container name in the query. Returns the containers that cannot be read yet, each with the
-/// reason. Such a container does not cause an error here, because the query may be using its name for a column.
+/// The containers that a query names.
+#[derive(Default)]
+pub(super) struct NamedContainers {
+    pub(super) schemas: BTreeMap<Identifier, TableSchema>,
+    /// Those that cannot be read yet, each with the reason. This is no error yet, because the query may be using the
+    /// name for a column.
+    pub(super) unavailable: BTreeMap<Identifier, String>,
+}
+
+/// Creates a view for each container name in the query.
 pub(super) fn create(
     db: &Connection,
     query: &[Lexeme<'_>],
     block_time_ms: u64,
-) -> Result<BTreeMap<Identifier, String>, SelectError> {
+) -> Result<NamedContainers, SelectError> {
     // Skip function calls, so that a container named json_each does not shadow that function.
     let is_call = |index: usize| query.get(index + 1).is_some_and(|next| next.is("("));
     let names = query.iter().enumerate().filter(|(index, _)| !is_call(*index));
     let names: BTreeSet<Identifier> = names.filter_map(|(_, lexeme)| lexeme.name()?.parse().ok()).collect();
-    let mut unavailable = BTreeMap::new();
+    let mut containers = NamedContainers::default();
     for name in names {
         let reason = match CatalogEntry::named(db, name.as_str())? {
             None => continue,
             Some(CatalogEntry { definition, number: Some(number), copy_from: None, .. }) => {
                 db.execute_batch(&view(&definition, number, block_time_ms))?;
+                containers.schemas.insert(name, definition.schema);
                 continue;
             }
             Some(CatalogEntry { number: Some(_), percent, .. }) => {
@@ -36,9 +45,9 @@ pub(super) fn create(
                 format!("{name} is waiting for a table in the SQL file; older containers have priority")
             }
         };
-        unavailable.insert(name, reason);
+        containers.unavailable.insert(name, reason);
     }
-    Ok(unavailable)
+    Ok(containers)
 }
 
 fn view(definition: &Definition, number: i64, block_time_ms: u64) -> String {

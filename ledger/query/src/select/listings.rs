@@ -1,0 +1,36 @@
+//! `SHOW TABLES` and `DESCRIBE name`.
+
+use rusqlite::Connection;
+
+use super::error::SelectError;
+use crate::catalog::CatalogEntry;
+use crate::lexer::Lexeme;
+use crate::sqlite::{excerpt, literal};
+
+/// The query that answers the statement, if it is one of the two.
+pub(super) fn query(db: &Connection, statement: &[Lexeme<'_>]) -> Result<Option<String>, SelectError> {
+    let name: String = match statement {
+        [show, tables] if show.is("SHOW") && tables.is_any(&["TABLES", "CONTAINERS"]) => {
+            return Ok(Some("SELECT name FROM _containers ORDER BY name".to_owned()));
+        }
+        [describe, name @ ..] if describe.is_any(&["DESCRIBE", "DESC"]) && !name.is_empty() => {
+            name.iter().map(|part| part.name().unwrap_or(part.text)).collect()
+        }
+        _ => return Ok(None),
+    };
+    let Some(CatalogEntry { definition, .. }) = CatalogEntry::named(db, &name)? else {
+        return Err(SelectError::Invalid(format!(
+            "no such table: {}; SHOW TABLES lists them",
+            excerpt(&name)
+        )));
+    };
+    let rows = definition.schema.columns().iter().enumerate().map(|(position, column)| {
+        let (name, kind) = (literal(column.name.as_str()), literal(&column.kind.to_string()));
+        format!("({name}, {kind}, {}, {})", definition.schema.key().contains(&position), column.not_null)
+    });
+    Ok(Some(format!(
+        "SELECT column1 AS name, column2 AS type, CAST(column3 AS BOOL) AS key, CAST(column4 AS BOOL) AS not_null \
+         FROM (VALUES {})",
+        rows.collect::<Vec<_>>().join(", ")
+    )))
+}

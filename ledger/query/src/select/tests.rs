@@ -1,0 +1,208 @@
+//! Queries on a real SQL file, which is written without a ledger.
+
+use ledger_types::{BlockId, TransactionId};
+use rusqlite::types::Value as Stored;
+use rusqlite::{Connection, OpenFlags};
+use serde_json::{Value as Json, json};
+use tempfile::NamedTempFile;
+use txfamilies::container::{Column, Definition, TableOptions, TableSchema};
+
+use super::{AnswerLimits, ResultSet, SelectError, select};
+use crate::catalog::{FilePosition, SCHEMA};
+use crate::sqlite::{bind_row, connect, declared_type};
+
+const OWNER: &str = "0279be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798";
+const ORDERS: &str =
+    "id LONG;name STRING;code STRING;qty INTEGER;price DOUBLE;ts TIMESTAMP;amount DECIMAL(12,2);paid BOOL
+    1;Bolt;007;3;19.99;2024-03-05T08:15Z;19.99;true
+    2;Pipe;1.10;12;1250.50;2024-02-14T17:40Z;1250.50;false
+    3;Seal;A7;2;0.75;2024-11-30T23:59:59Z;-0.75;
+    4;Bolt;7;15;0.30;2024-01-02;9.00;true";
+/// As doubles, the first two amounts are equal.
+const LARGE: &str = "id LONG;amount DECIMAL(18,2);rate DECIMAL(6,4)
+    1;9999999999999999.99;9.0000
+    2;9999999999999999.98;0.1900
+    3;;-0.7500";
+/// In Berlin, the clocks went back at 01:00 UTC on October 27.
+const AUTUMN: &str = "ts TIMESTAMP
+    2024-10-26T21:59Z
+    2024-10-26T22:00Z
+    2024-10-27T00:30Z
+    2024-10-27T01:30Z
+    2024-10-27T22:59Z
+    2024-10-27T23:00Z";
+
+struct Sample(NamedTempFile);
+
+impl Sample {
+    fn new() -> Self {
+        let file = NamedTempFile::new().unwrap();
+        let db = connect(file.path(), OpenFlags::SQLITE_OPEN_READ_WRITE).unwrap();
+        db.execute_batch(&format!("PRAGMA synchronous = OFF; {SCHEMA}")).unwrap();
+        FilePosition { height: 1, head: BlockId([0; 64]), time_ms: 0, scan_from: None }.write(&db).unwrap();
+        for (number, (name, table)) in (1..).zip([("o", ORDERS), ("large", LARGE), ("autumn", AUTUMN)]) {
+            add_container(&db, number, name, table);
+        }
+        Self(file)
+    }
+
+    fn select(&self, sql: &str, parameters: &[Json]) -> Result<ResultSet, SelectError> {
+        select(self.0.path(), sql, parameters, AnswerLimits { rows: 1000, bytes: 1 << 20 })
+    }
+}
+
+/// The first column is the key.
+fn add_container(db: &Connection, number: i64, name: &str, table: &str) {
+    let mut lines = table.lines().map(|line| line.trim().split(';'));
+    let column = |(name, kind): (&str, &str)| Column::new(name.parse().unwrap(), kind.parse().unwrap());
+    let columns: Vec<Column> = lines.next().unwrap().map(|it| column(it.split_once(' ').unwrap())).collect();
+    let definition = Definition {
+        name: name.parse().unwrap(),
+        id: TransactionId([0; 64]),
+        created_ms: 0,
+        drops: 0,
+        owner: OWNER.parse().unwrap(),
+        schema: TableSchema::new(columns.clone(), &[columns[0].name.clone()]).unwrap(),
+        options: TableOptions::default(),
+        expired_until: None,
+    };
+    db.execute("INSERT INTO _containers VALUES (?, 0, ?, ?)", (name, number, definition.encode())).unwrap();
+    let declared: Vec<_> =
+        (0..).zip(&columns).map(|(at, it)| format!("c{at} {}", declared_type(it.kind))).collect();
+    db.execute_batch(&format!(
+        "CREATE TABLE _{number} ({}, PRIMARY KEY (c0)) WITHOUT ROWID",
+        declared.join(",")
+    ))
+    .unwrap();
+    let places = vec!["?"; columns.len()].join(",");
+    let mut insert = db.prepare(&format!("INSERT INTO _{number} VALUES ({places})")).unwrap();
+    for line in lines {
+        let value = |(text, column): (&str, &Column)| match text {
+            "" => txfamilies::container::Value::Null,
+            _ => column.kind.parse(text).unwrap(),
+        };
+        bind_row(&mut insert, columns.iter(), &line.zip(&columns).map(value).collect::<Vec<_>>()).unwrap();
+        insert.raw_execute().unwrap();
+    }
+}
+
+/// Each line is `query => rows` or `query <= parameters => rows`. Rows are JSON values, with `;` between rows. Instead
+/// of them, `! text` expects an error with that text, and `~ text` a result with it.
+fn check(cases: &str) {
+    let sample = Sample::new();
+    let mut failures = Vec::new();
+    for case in cases.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
+        let (query, expected) = case.split_once(" => ").unwrap();
+        let (sql, parameters) = query.split_once(" <= [").unwrap_or((query, "]"));
+        let parameters: Vec<Json> = serde_json::from_str(&format!("[{parameters}")).unwrap();
+        let row = |row: &Vec<Json>| row.iter().map(Json::to_string).collect::<Vec<_>>().join(", ");
+        let answer =
+            sample.select(sql, &parameters).map(|it| it.rows.iter().map(row).collect::<Vec<_>>().join("; "));
+        let is_right = match (&answer, expected.split_at(1)) {
+            (Err(SelectError::Invalid(text)), ("!", part)) | (Ok(text), ("~", part)) => {
+                text.contains(part.trim())
+            }
+            (answer, _) => answer.as_deref() == Ok(expected),
+        };
+        if !is_right {
+            failures.push(format!("{case}\n    {answer:?}"));
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
+
+#[test]
+fn casts_convert_or_refuse() {
+    check(include_str!("cases/casts.txt"));
+}
+
+#[test]
+fn times_are_compared_as_instants() {
+    check(include_str!("cases/times.txt"));
+}
+
+#[test]
+fn time_zones_follow_the_clocks() {
+    check(include_str!("cases/zones.txt"));
+}
+
+#[test]
+fn text_is_a_number_where_a_number_is_expected() {
+    check(include_str!("cases/parameters.txt"));
+}
+
+#[test]
+fn the_usual_functions_exist() {
+    check(include_str!("cases/functions.txt"));
+}
+
+#[test]
+fn decimals_are_exact() {
+    check(include_str!("cases/decimals.txt"));
+    let csv = Sample::new().select("SELECT amount, code FROM o WHERE id = 4", &[]).unwrap().to_csv();
+    assert_eq!(csv, "\"amount\",\"code\"\n9.00,\"7\"\n");
+}
+
+#[test]
+fn other_statements_work_or_name_the_next_step() {
+    check(
+        r#"SHOW TABLES; => "autumn"; "large"; "o"
+        describe "Large" => "id", "LONG", true, true; "amount", "DECIMAL(18,2)", false, false; "rate", "DECIMAL(6,4)", false, false
+        DESCRIBE a.b => ! 'a.b'; SHOW TABLES
+        SHOW COLUMNS FROM o => ! DESCRIBE name
+        SELEC 1 => ! near "SELEC"
+        SELECT order FROM o => ! double quotes
+        SELECT 1 + => ! incomplete input
+        WITH x AS (SELECT 1) DELETE FROM o => ! signed transaction"#,
+    );
+}
+
+/// Without times and decimals, the translation must change neither values nor names.
+#[test]
+fn the_syntax_and_the_names_of_columns_are_those_of_sqlite() {
+    let sample = Sample::new();
+    let db = connect(sample.0.path(), OpenFlags::SQLITE_OPEN_READ_ONLY).unwrap();
+    let prefix = "CREATE TEMP VIEW o AS SELECT c0 id, c1 name, c2 code, c3 qty, c4 price FROM _1";
+    db.execute_batch(prefix).unwrap();
+    let to_json = |value| match value {
+        Stored::Integer(number) => json!(number),
+        Stored::Real(number) => json!(number),
+        Stored::Text(text) => json!(text),
+        Stored::Null | Stored::Blob(_) => Json::Null,
+    };
+    for sql in include_str!("cases/syntax.txt").lines() {
+        let mut statement = db.prepare(sql).expect(sql);
+        let columns: Vec<String> = statement.column_names().map(str::to_owned).collect();
+        let rows =
+            statement.query_map([], |row| (0..columns.len()).map(|at| row.get(at).map(to_json)).collect());
+        let rows: Vec<Vec<Json>> = rows.unwrap().map(Result::unwrap).collect();
+        let answer = sample.select(sql, &[]).expect(sql);
+        assert_eq!((answer.columns, answer.rows), (columns, rows), "{sql}");
+    }
+}
+
+#[test]
+fn nesting_and_growth_are_bounded() {
+    let sample = Sample::new();
+    let nested =
+        |before: &str, after: &str, count| format!("SELECT {}1{}", before.repeat(count), after.repeat(count));
+    for (before, after) in [
+        ("(", ")"),
+        ("- ", ""),
+        ("abs(", ")"),
+        ("CASE WHEN 1 THEN ", " END"),
+        ("1 IN (SELECT ", ")"),
+        ("* FROM (SELECT ", ")"),
+        ("(WITH t AS (SELECT ", ") SELECT * FROM t)"),
+        ("sum(1) OVER (ORDER BY (SELECT ", "))"),
+    ] {
+        assert_eq!(sample.select(&nested(before, after, 10), &[]).expect(before).rows, [[1]]);
+        let error = sample.select(&nested(before, after, 5000), &[]).unwrap_err();
+        assert!(error.to_string().contains("nested more than"), "{before}: {error}");
+    }
+    assert_eq!(sample.select(&nested("1 + ", "", 900), &[]).unwrap().rows, [[901]]);
+    let doubling = nested("nullif(", " || '', 2)", 60);
+    assert!(sample.select(&doubling, &[]).unwrap_err().to_string().contains("too complex"));
+    let widening = nested("*, * FROM (SELECT ", ")", 60);
+    assert!(sample.select(&widening, &[]).unwrap_err().to_string().contains("too many columns"));
+}
