@@ -1,54 +1,185 @@
-//! Parses column lists in `CREATE TABLE` syntax, by having SQLite create the table in memory.
-
-use std::collections::BTreeMap;
+//! Parses column lists in `CREATE TABLE` syntax. A name is known by its position, so any word can be one.
 
 use rusqlite::Connection;
-use txfamilies::container::{Column, Identifier, TableSchema};
+use txfamilies::container::limits::COLUMNS;
+use txfamilies::container::{Column, ColumnType, Identifier, TableSchema};
 
-use crate::lexer::split;
-use crate::sqlite::message;
+use crate::lexer::{Lexeme, split};
+use crate::type_names::{column_type, written};
 
-/// Keywords that are refused, because SQLite would accept them but a container would not enforce them.
-const UNSUPPORTED: [&str; 8] =
-    ["AS", "AUTOINCREMENT", "CHECK", "COLLATE", "DEFAULT", "ON", "REFERENCES", "UNIQUE"];
+/// The words that begin a constraint, and thus end a type.
+const CONSTRAINTS: [&str; 14] = [
+    "AS",
+    "AUTOINCREMENT",
+    "AUTO_INCREMENT",
+    "CHECK",
+    "COLLATE",
+    "CONSTRAINT",
+    "DEFAULT",
+    "GENERATED",
+    "IDENTITY",
+    "NOT",
+    "NULL",
+    "PRIMARY",
+    "REFERENCES",
+    "UNIQUE",
+];
+
+/// Checks a name, and explains what is wrong with it.
+type NameParser = fn(&str) -> Result<Identifier, String>;
 
 /// Parses text such as `ts TIMESTAMP, value DOUBLE NOT NULL, PRIMARY KEY (ts)`.
 pub fn parse_columns(text: &str) -> Result<TableSchema, String> {
-    match parse(text)? {
-        (_, key) if key.is_empty() => Err("a container needs a PRIMARY KEY".to_owned()),
-        (columns, key) => TableSchema::new(columns, &key),
+    ColumnList::parse(text, str::parse)?.schema()
+}
+
+#[derive(Debug, Default)]
+pub struct ColumnList {
+    pub columns: Vec<Column>,
+    /// Empty if the list has no PRIMARY KEY.
+    pub key: Vec<Identifier>,
+    /// What the user may not expect of these columns.
+    pub notes: Vec<String>,
+}
+
+impl ColumnList {
+    pub fn parse(text: &str, parse_name: NameParser) -> Result<Self, String> {
+        let mut list = Self::default();
+        for item in items(&split(text)?, 0) {
+            match item {
+                [constraint, _, rest @ ..] if constraint.is("CONSTRAINT") && is_table_constraint(rest) => {
+                    list.add_table_constraint(rest, parse_name)?;
+                }
+                _ if is_table_constraint(item) => list.add_table_constraint(item, parse_name)?,
+                _ => list.add_column(item, parse_name)?,
+            }
+        }
+        match list.columns.len() {
+            1..=COLUMNS => {
+                list.notes.extend(keyword_notes(&list.columns).map_err(|error| error.to_string())?);
+            }
+            _ => return Err(format!("expected 1 to {COLUMNS} columns, each with a name and a type")),
+        }
+        Ok(list)
+    }
+
+    pub fn schema(&self) -> Result<TableSchema, String> {
+        if self.key.is_empty() {
+            return Err("a container needs a PRIMARY KEY".to_owned());
+        }
+        let is_decimal = |column: &&Column| matches!(column.kind, ColumnType::Decimal(_));
+        match self.columns.iter().filter(is_decimal).find(|column| self.key.contains(&column.name)) {
+            Some(Column { name, .. }) => Err(format!(
+                "column {name}: a DECIMAL cannot be part of a key; use LONG for whole numbers, or STRING"
+            )),
+            None => TableSchema::new(self.columns.clone(), &self.key),
+        }
+    }
+
+    fn add_column(&mut self, item: &[Lexeme<'_>], parse_name: NameParser) -> Result<(), String> {
+        let (text, rest) = leading_name(item);
+        let name = parse_name(&text)?;
+        let length = rest.iter().position(|word| word.is_any(&CONSTRAINTS)).unwrap_or(rest.len());
+        let (words, mut constraints) = rest.split_at(length);
+        let (kind, caveat) = column_type(words).map_err(|reason| match words {
+            [second, rest @ ..] if column_type(rest).is_ok() => {
+                format!("column {name}: {reason}. A name has no spaces: did you mean {name}_{}?", second.text)
+            }
+            _ => format!("column {name}: {reason}"),
+        })?;
+        self.notes.extend(caveat.map(|caveat| format!("{name} {} becomes {kind}: {caveat}", written(words))));
+        let mut column = Column::new(name, kind);
+        while !constraints.is_empty() {
+            constraints = match constraints {
+                [constraint, _, rest @ ..] if constraint.is("CONSTRAINT") => rest,
+                [null, rest @ ..] if null.is("NULL") => rest,
+                [not, null, rest @ ..] if not.is("NOT") && null.is("NULL") => {
+                    column.not_null = true;
+                    rest
+                }
+                [primary, key, rest @ ..] if primary.is("PRIMARY") && key.is("KEY") => {
+                    self.set_key(vec![column.name.clone()])?;
+                    without_direction(rest)
+                }
+                _ => return Err(unsupported(constraints)),
+            };
+        }
+        self.columns.push(column);
+        Ok(())
+    }
+
+    fn add_table_constraint(&mut self, item: &[Lexeme<'_>], parse_name: NameParser) -> Result<(), String> {
+        let names = match item {
+            [primary, _key, _open, names @ .., close] if primary.is("PRIMARY") && close.is(")") => names,
+            _ => return Err(unsupported(item)),
+        };
+        let key = items(names, 1).map(|item| {
+            let (text, rest) = leading_name(item);
+            match without_direction(rest) {
+                [] => parse_name(&text),
+                rest => Err(unsupported(rest)),
+            }
+        });
+        self.set_key(key.collect::<Result<_, _>>()?)
+    }
+
+    fn set_key(&mut self, key: Vec<Identifier>) -> Result<(), String> {
+        match std::mem::replace(&mut self.key, key).is_empty() {
+            true => Ok(()),
+            false => {
+                Err("there is more than one PRIMARY KEY; for several columns, end with PRIMARY KEY (a, b)"
+                    .into())
+            }
+        }
     }
 }
 
-/// Parses the columns to add to an existing container.
-pub fn parse_new_columns(text: &str) -> Result<Vec<Column>, String> {
-    match parse(text)? {
-        (columns, key) if key.is_empty() => Ok(columns),
-        _ => Err("the PRIMARY KEY of a container cannot be changed".to_owned()),
+/// Splits a list at the commas that `depth` pairs of parentheses enclose. No item is empty.
+fn items<'l, 'a>(list: &'l [Lexeme<'a>], depth: usize) -> impl Iterator<Item = &'l [Lexeme<'a>]> {
+    list.split(move |word| word.depth == depth && word.is(",")).filter(|item| !item.is_empty())
+}
+
+fn is_table_constraint(item: &[Lexeme<'_>]) -> bool {
+    match item {
+        [first, key, open, ..] if first.is_any(&["PRIMARY", "FOREIGN"]) => key.is("KEY") && open.is("("),
+        [first, open, ..] => first.is_any(&["CHECK", "UNIQUE"]) && open.is("("),
+        _ => false,
     }
 }
 
-fn parse(text: &str) -> Result<(Vec<Column>, Vec<Identifier>), String> {
-    if let Some(word) = split(text)?.iter().find(|lexeme| lexeme.is_any(&UNSUPPORTED)) {
-        return Err(format!(
-            "{} is not supported: a column has a name, a type, and optionally NOT NULL",
-            word.text
-        ));
+/// Splits off the name, which is quoted or reaches to the first space, as in `b-c`.
+fn leading_name<'l, 'a>(item: &'l [Lexeme<'a>]) -> (String, &'l [Lexeme<'a>]) {
+    if let [first, rest @ ..] = item
+        && let Some(quoted) = first.name().filter(|name| *name != first.text)
+    {
+        return (quoted.to_owned(), rest);
     }
-    let mut columns = Vec::new();
-    let mut key = BTreeMap::new();
-    for (name, kind, not_null, place_in_key) in table_info(text).map_err(message)? {
-        let name: Identifier = name.parse()?;
-        let kind = kind.parse().map_err(|reason| format!("column {name}: {reason}"))?;
-        key.extend((place_in_key > 0).then(|| (place_in_key, name.clone())));
-        columns.push(Column { not_null, ..Column::new(name, kind) });
-    }
-    Ok((columns, key.into_values().collect()))
+    let length = item.iter().skip(1).position(|word| !word.gap.is_empty()).map_or(item.len(), |at| at + 1);
+    (written(&item[..length]), &item[length..])
 }
 
-fn table_info(text: &str) -> rusqlite::Result<Vec<(String, String, bool, u16)>> {
-    let db = Connection::open_in_memory()?;
-    db.execute(&format!("CREATE TABLE container ({text}\n)"), [])?;
-    let mut info = db.prepare("SELECT name, type, \"notnull\", pk FROM pragma_table_info('container')")?;
-    info.query_map([], |row| row.try_into())?.collect()
+/// Skips ASC or DESC, which make no difference to a key.
+fn without_direction<'l, 'a>(words: &'l [Lexeme<'a>]) -> &'l [Lexeme<'a>] {
+    match words {
+        [direction, rest @ ..] if direction.is_any(&["ASC", "DESC"]) => rest,
+        _ => words,
+    }
+}
+
+fn unsupported(words: &[Lexeme<'_>]) -> String {
+    let word = words.first().map_or("", |word| word.text).escape_debug();
+    format!("{word} is not supported: a column has a name, a type, and optionally NOT NULL")
+}
+
+/// A note for each name that a query would not take for the column unless it is quoted.
+fn keyword_notes(columns: &[Column]) -> rusqlite::Result<Vec<String>> {
+    let sqlite = Connection::open_in_memory()?;
+    let needs_quotes = |name: &&Identifier| {
+        let query = format!("SELECT {name} FROM (SELECT 'itself' AS \"{name}\")");
+        !sqlite.query_row(&query, [], |row| row.get::<_, String>(0)).is_ok_and(|found| found == "itself")
+    };
+    let names = columns.iter().map(|column| &column.name).filter(needs_quotes);
+    Ok(names
+        .map(|name| format!("in a query, write the column {name} in double quotes: \"{name}\""))
+        .collect())
 }

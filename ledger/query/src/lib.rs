@@ -13,7 +13,8 @@ mod lexer;
 mod select;
 mod sqlite;
 mod time;
+mod type_names;
 
-pub use columns::{parse_columns, parse_new_columns};
+pub use columns::{ColumnList, parse_columns};
 pub use file::{FILE_NAME, FileError, QueryFile, TableLimits};
 pub use select::{AnswerLimits, ResultSet, SelectError, limit_memory, rewrite, select, translate};

@@ -26,12 +26,12 @@ mod xlsx;
 
 pub use encoding::TextEncoding;
 pub use file::TableFile;
-pub use griddb::GridDbTable;
+pub use griddb::{GridDbIndex, GridDbTable};
 pub use number::DecimalSign;
 pub use options::CsvOptions;
 pub use records::resembles_header;
 pub use source::{ImportError, SourceRow};
-pub use staging::{Comparison, StagedRows};
+pub use staging::{StagedRows, Staging};
 pub use table::CsvTable;
 pub use time::{DateOrder, LocalZone, TimeOptions};
 pub use xlsx::{HiddenRows, MergedCells, WorkbookOptions, WorkbookWriter};

@@ -95,11 +95,23 @@ pub(crate) struct CsvRecords<'a> {
     dialect: Dialect,
     line: u64,
     previous: u8,
+    has_empty_lines: bool,
 }
 
 impl<'a> CsvRecords<'a> {
     pub(crate) fn new(file: impl Read + 'a, dialect: Dialect) -> Self {
-        Self { bytes: BufReader::new(dialect.encoding.decode(file)).bytes(), dialect, line: 1, previous: 0 }
+        Self {
+            bytes: BufReader::new(dialect.encoding.decode(file)).bytes(),
+            dialect,
+            line: 1,
+            previous: 0,
+            has_empty_lines: false,
+        }
+    }
+
+    /// Yields each empty line as a record with one empty cell.
+    pub(crate) fn with_empty_lines(self) -> Self {
+        Self { has_empty_lines: true, ..self }
     }
 
     fn read(&mut self) -> Result<Option<CsvRecord>, ImportError> {
@@ -129,7 +141,9 @@ impl Iterator for CsvRecords<'_> {
     fn next(&mut self) -> Option<Self::Item> {
         loop {
             match self.read() {
-                Ok(Some(record)) if record.text.is_empty() => {}
+                // The LF of a CR LF also ends an empty record, but no line.
+                Ok(Some(record))
+                    if record.text.is_empty() && !(self.has_empty_lines && self.line > record.line) => {}
                 other => return other.transpose(),
             }
         }

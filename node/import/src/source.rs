@@ -1,6 +1,6 @@
 //! The rows and errors that result from reading a file.
 
-use txfamilies::container::{Row, RowError};
+use txfamilies::container::{ColumnType, Row, RowError, TableSchema};
 
 /// One record of a file, with either its parsed values or the reason why it is invalid.
 #[derive(Clone, Debug, PartialEq)]
@@ -11,6 +11,32 @@ pub struct SourceRow {
     pub text: String,
     /// The values, already checked against the schema.
     pub values: Result<Row, RowError>,
+    /// What truncating has cut from the key's times. It tells two readings within one millisecond from a repeated line.
+    pub key_times: String,
+}
+
+/// Joins what is finer than a millisecond in the key's times. Each cell comes with the position of its column.
+pub(crate) fn key_times<'a>(
+    schema: &TableSchema,
+    cells: impl IntoIterator<Item = (usize, &'a str)>,
+) -> String {
+    let is_key_time = |at| schema.key().contains(&at) && schema.columns()[at].kind == ColumnType::Timestamp;
+    cells
+        .into_iter()
+        .filter(|(at, _)| is_key_time(*at))
+        .flat_map(|(_, text)| [finer_digits(text.trim()), " "])
+        .collect()
+}
+
+/// The digits after the milliseconds. A time that is one number is returned whole, because its unit is not known here.
+fn finer_digits(time: &str) -> &str {
+    let is_in_number = |it: char| it.is_ascii_digit() || ".,".contains(it);
+    let Some((_, clock)) = time.split_once(':') else {
+        return if time.trim_start_matches('-').chars().all(is_in_number) { time } else { "" };
+    };
+    let clock = clock.split(|it| it != ':' && !is_in_number(it)).next().unwrap_or_default();
+    let fraction = clock.split_once(['.', ',']).map_or("", |(_, fraction)| fraction);
+    fraction.get(3..).unwrap_or_default().trim_end_matches('0')
 }
 
 /// An error that aborts the whole import, as opposed to an error in one row.

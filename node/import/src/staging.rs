@@ -2,7 +2,7 @@
 //! a file of any size, compare its rows with those already on the ledger, and send exactly the rows that it checked.
 
 use ledger_types::Address;
-use rusqlite::{Connection, OptionalExtension as _};
+use rusqlite::Connection;
 use txfamilies::container::{Row, StoredRow};
 
 use crate::source::ImportError;
@@ -12,12 +12,18 @@ pub struct StagedRows {
     count: u64,
 }
 
-/// How a row compares with the staged row at its address.
+/// The outcome of adding a row. `line` is that of the row that already has the address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Comparison {
-    Absent,
-    Equal,
-    Differs { line: u64 },
+pub enum Staging {
+    Added,
+    Repeated,
+    OtherValues {
+        line: u64,
+    },
+    /// The keys are equal only because their times were truncated.
+    OtherTime {
+        line: u64,
+    },
 }
 
 impl StagedRows {
@@ -27,7 +33,7 @@ impl StagedRows {
         database.execute_batch(
             "PRAGMA journal_mode = OFF;
              PRAGMA cache_size = -32768;
-             CREATE TABLE staged (address BLOB PRIMARY KEY, line INTEGER, value BLOB) WITHOUT ROWID;
+             CREATE TABLE staged (address BLOB PRIMARY KEY, line INTEGER, value BLOB, key_times TEXT) WITHOUT ROWID;
              BEGIN",
         )?;
         Ok(Self { database, count: 0 })
@@ -42,22 +48,42 @@ impl StagedRows {
         address: &Address,
         row: &StoredRow,
         line: u64,
-    ) -> Result<Comparison, ImportError> {
-        let mut insert = self.database.prepare_cached("INSERT OR IGNORE INTO staged VALUES (?, ?, ?)")?;
-        if insert.execute((address.0, line.cast_signed(), row.encode()))? == 0 {
-            return self.compare(address, row);
+        key_times: &str,
+    ) -> Result<Staging, ImportError> {
+        let value = row.encode();
+        let mut insert = self.database.prepare_cached("INSERT OR IGNORE INTO staged VALUES (?, ?, ?, ?)")?;
+        if insert.execute((address.0, line.cast_signed(), &value, key_times))? == 1 {
+            self.count += 1;
+            return Ok(Staging::Added);
         }
-        self.count += 1;
-        Ok(Comparison::Absent)
+        let mut select = self
+            .database
+            .prepare_cached("SELECT key_times = ?, value = ?, line FROM staged WHERE address = ?")?;
+        let found =
+            select.query_row((key_times, &value, address.0), |found| <(bool, bool, i64)>::try_from(found))?;
+        Ok(match found {
+            (true, true, _) => Staging::Repeated,
+            (true, false, line) => Staging::OtherValues { line: line.cast_unsigned() },
+            (false, _, line) => Staging::OtherTime { line: line.cast_unsigned() },
+        })
     }
 
-    pub fn remove_if_equal(&mut self, address: &Address, row: &StoredRow) -> Result<Comparison, ImportError> {
-        let comparison = self.compare(address, row)?;
-        if comparison == Comparison::Equal {
-            self.database.prepare_cached("DELETE FROM staged WHERE address = ?")?.execute([address.0])?;
-            self.count -= 1;
-        }
-        Ok(comparison)
+    /// The row at `address`, with its line.
+    pub fn get(&self, address: &Address) -> Result<Option<(u64, StoredRow)>, ImportError> {
+        let mut select = self.database.prepare_cached("SELECT line, value FROM staged WHERE address = ?")?;
+        select.query_and_then([address.0], decode)?.next().transpose()
+    }
+
+    pub fn replace(&mut self, address: &Address, row: &StoredRow) -> Result<(), ImportError> {
+        let mut update = self.database.prepare_cached("UPDATE staged SET value = ? WHERE address = ?")?;
+        update.execute((row.encode(), address.0))?;
+        Ok(())
+    }
+
+    pub fn remove(&mut self, address: &Address) -> Result<(), ImportError> {
+        let mut delete = self.database.prepare_cached("DELETE FROM staged WHERE address = ?")?;
+        self.count -= delete.execute([address.0])? as u64;
+        Ok(())
     }
 
     /// The lowest staged address that is not below `start`.
@@ -67,27 +93,21 @@ impl StagedRows {
         Ok(select.query_row([start.0], |found| found.get::<_, Option<_>>(0))?.map(Address))
     }
 
-    /// Visits the rows in the order of their addresses.
+    /// Visits the rows, each with its line, in the order of their addresses.
     pub fn try_for_each<E: From<ImportError>>(
         &self,
-        mut visit: impl FnMut(Row) -> Result<(), E>,
+        mut visit: impl FnMut(u64, Row) -> Result<(), E>,
     ) -> Result<(), E> {
-        let select = self.database.prepare("SELECT value FROM staged ORDER BY address");
+        let select = self.database.prepare("SELECT line, value FROM staged ORDER BY address");
         let mut select = select.map_err(ImportError::from)?;
-        let decode = |found: &rusqlite::Row<'_>| -> Result<StoredRow, ImportError> {
-            Ok(StoredRow::decode(&found.get::<_, Vec<u8>>(0)?)?)
-        };
-        select.query_and_then([], decode).map_err(ImportError::from)?.try_for_each(|row| visit(row?.values))
-    }
-
-    fn compare(&self, address: &Address, row: &StoredRow) -> Result<Comparison, ImportError> {
-        let mut select =
-            self.database.prepare_cached("SELECT value = ?, line FROM staged WHERE address = ?")?;
-        let found = select.query_row((row.encode(), address.0), |found| <(bool, i64)>::try_from(found));
-        Ok(match found.optional()? {
-            None => Comparison::Absent,
-            Some((true, _)) => Comparison::Equal,
-            Some((false, line)) => Comparison::Differs { line: line.cast_unsigned() },
+        select.query_and_then([], decode).map_err(ImportError::from)?.try_for_each(|found| {
+            let (line, row) = found?;
+            visit(line, row.values)
         })
     }
+}
+
+fn decode(found: &rusqlite::Row<'_>) -> Result<(u64, StoredRow), ImportError> {
+    let (line, value) = <(i64, Vec<u8>)>::try_from(found)?;
+    Ok((line.cast_unsigned(), StoredRow::decode(&value)?))
 }

@@ -7,7 +7,7 @@ use crate::header::{CellUse, CsvHeader};
 use crate::notation::{Clues, Notation};
 use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecord};
-use crate::source::{ImportError, SourceRow, quoted};
+use crate::source::{ImportError, SourceRow, key_times, quoted};
 
 /// How a CSV file maps to the columns of a container.
 pub struct CsvTable<'a> {
@@ -47,12 +47,9 @@ impl<'a> CsvTable<'a> {
         let below_title = self.header.record.iter().filter(|header| header.line > 1);
         let title = below_title
             .map(|header| format!("the header is on line {}; skipping the text above it", header.line));
-        let missing = self
-            .missing_columns()
-            .map(|it| format!("the file has no column {}, so that column will be NULL", it.name));
         let multiline =
             self.first_multiline.map(|line| format!("a quoted cell in line {line} spans several lines"));
-        title.chain(multiline).chain(missing).collect()
+        title.chain(multiline).collect()
     }
 
     /// Reads the rows. `file` must be the one that was passed to [`Self::survey`], and is read again from the start.
@@ -62,6 +59,13 @@ impl<'a> CsvTable<'a> {
     ) -> Result<impl Iterator<Item = Result<SourceRow, ImportError>>, ImportError> {
         let row = |record: CsvRecord| SourceRow {
             values: self.values(&record),
+            key_times: match self.options.times.truncates {
+                true => key_times(
+                    self.schema,
+                    self.cells(&record).into_iter().flatten().map(|(at, _, text)| (at, text)),
+                ),
+                false => String::new(),
+            },
             line: record.line,
             text: record.text,
         };
@@ -79,6 +83,16 @@ impl<'a> CsvTable<'a> {
                 || (self.header.uses.len() > 1 && record.text.trim().is_empty())
         };
         Ok(self.header.records(file)?.filter(move |record| !record.as_ref().is_ok_and(is_blank)))
+    }
+
+    /// The positions of the columns that neither the file nor a constant supplies.
+    pub fn omitted_columns(&self) -> Vec<usize> {
+        let is_set = |at: usize| {
+            self.options.constants.iter().any(|(name, _)| *name == self.schema.columns()[at].name)
+        };
+        (0..self.template.len())
+            .filter(|at| !is_set(*at) && !self.header.uses.contains(&CellUse::Column(*at)))
+            .collect()
     }
 
     fn missing_columns(&self) -> impl Iterator<Item = &Column> {

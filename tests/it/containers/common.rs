@@ -5,7 +5,7 @@ use std::time::UNIX_EPOCH;
 
 use tests::binary::{self, Ran, run};
 use tests::client::Client;
-use tests::node::Home;
+use tests::node::{Home, Node};
 use tests::testnet::Testnet;
 use tests::workspace;
 
@@ -17,6 +17,15 @@ pub(crate) fn four_nodes() -> Testnet {
     network.start_all();
     network.wait_ready();
     network
+}
+
+/// A network of one node with the container `t`.
+pub(crate) fn with_container(arguments: &str) -> (User, Node) {
+    let home = Home::new();
+    let node = home.start();
+    let user = User::new(&home, node.client());
+    user.container(&format!("create t {arguments}"));
+    (user, node)
 }
 
 pub(crate) struct User {

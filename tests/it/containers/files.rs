@@ -1,17 +1,8 @@
 //! Import, export and the other container commands, on a single-node network.
 
-use tests::node::{Home, Node};
 use tests::tools;
 
-use crate::containers::common::{User, assert_says};
-
-fn with_container(arguments: &str) -> (User, Node) {
-    let home = Home::new();
-    let node = home.start();
-    let user = User::new(&home, node.client());
-    user.container(&format!("create t {arguments}"));
-    (user, node)
-}
+use crate::containers::common::{assert_says, with_container};
 
 #[test]
 fn german_and_american_excel_give_the_same_rows_or_a_question() {
@@ -127,6 +118,7 @@ fn the_owner_alters_and_hands_over_a_container() {
     assert_says(&user.container("list -F csv"), "t,TIME_SERIES,3,90d,");
     user.refused("alter t", "nothing to change");
     user.refused("alter t --writer clerk.priv", "is a private key");
+    user.refused(&format!("alter t --owner {}", "0".repeat(64)), "cannot be anybody's public key");
     user.refused("alter t --drop-writer clerk.pub", "is not among the writers");
     user.refused("import t - --key clerk.priv", "is not a writer of t");
     user.refused("put t ts=now c=1", "there is no column c");

@@ -2,7 +2,7 @@
 
 use std::io::{Cursor, Write as _};
 
-use import::{CsvOptions, CsvTable, GridDbTable, TableFile, TimeOptions};
+use import::{CsvOptions, CsvTable, GridDbIndex, GridDbTable, TableFile, TimeOptions};
 use txfamilies::container::{Column, ColumnType, Row, TableSchema, Value};
 
 /// Parses the input as CSV. Writing the parsed rows back as CSV and parsing them again must yield the same rows.
@@ -43,13 +43,15 @@ pub(super) fn valid_csv_files() -> Vec<Vec<u8>> {
 }
 
 pub fn griddb_properties(input: &[u8]) -> bool {
-    str::from_utf8(input).is_ok_and(|json| GridDbTable::parse_all(json).is_ok())
+    let is_index = |json| GridDbIndex::parse(json).is_some_and(|index| index.files().is_ok());
+    str::from_utf8(input).is_ok_and(|json| is_index(json) || GridDbTable::parse_all(json, &[]).is_ok())
 }
 
 pub(super) fn valid_griddb_properties() -> Vec<Vec<u8>> {
     vec![
         include_bytes!("../../vectors/griddb/public.t001_properties.json").into(),
         br#"[{"container": "c", "columnSet": [{"columnName": "a", "type": "geometry"}]}]"#.into(),
+        br#"{"container": [{"name": "c", "metafile": "public.c_properties.json"}]}"#.into(),
     ]
 }
 

@@ -14,6 +14,9 @@ use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecords, Dialect};
 use crate::source::quoted;
 
+/// How Java writes the floating-point values that are not numbers.
+const NOT_FINITE: [&str; 3] = ["NaN", "Infinity", "-Infinity"];
+
 #[derive(Clone, Copy, Deserialize)]
 #[serde(try_from = "String")]
 pub(super) enum GridDbType {
@@ -68,7 +71,7 @@ impl GridDbType {
 pub(super) struct ExportFolder<'a> {
     pub(super) path: &'a Path,
     pub(super) dialect: Dialect,
-    pub(super) options: CsvOptions,
+    pub(super) options: &'a CsvOptions,
 }
 
 impl ExportFolder<'_> {
@@ -114,7 +117,15 @@ impl ExportFolder<'_> {
     }
 
     fn scalar(&self, kind: ColumnType, text: &str) -> Result<Value, String> {
-        Notation::American.parse(kind, text, &self.options)
+        match kind {
+            // GridDB quotes every value, so a marker in a STRING is text, as in a CSV file.
+            ColumnType::String => kind.parse(text),
+            _ if self.options.nulls.iter().any(|marker| marker == text) => Ok(Value::Null),
+            ColumnType::Float | ColumnType::Double if NOT_FINITE.contains(&text) => {
+                Err(format!("a container cannot hold {text}; add --null {text} to import it as NULL"))
+            }
+            _ => Notation::American.parse(kind, text, self.options),
+        }
     }
 
     fn array<'t>(&self, kind: ColumnType, items: impl Iterator<Item = &'t str>) -> Result<Value, String> {

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 use txfamilies::container::limits::INDEXED_COLUMNS;
-use txfamilies::container::{Column, ColumnType, TableSchema};
+use txfamilies::container::{Column, ColumnType, Identifier, TableSchema};
 
 use super::cells::GridDbType;
 use crate::source::quoted;
@@ -124,28 +124,43 @@ impl GridDbProperties {
         self.column_set.iter().map(|column| column.r#type)
     }
 
-    /// Builds the schema, and adds a note for each way in which it differs from the GridDB container.
-    pub(super) fn schema(&self, notes: &mut Vec<String>) -> Result<TableSchema, String> {
+    pub(super) fn has_column(&self, name: &str) -> bool {
+        self.column_set.iter().any(|column| is_same(&column.column_name, name))
+    }
+
+    /// Builds the schema, and adds a note for each way in which it differs from the GridDB container. `mapped` gives
+    /// columns other names.
+    pub(super) fn schema(
+        &self,
+        mapped: &[(String, Identifier)],
+        notes: &mut Vec<String>,
+    ) -> Result<TableSchema, String> {
+        let names = self.column_set.iter().map(|column| &column.column_name);
+        let problems: Vec<_> = names.filter_map(|name| self.name_here(name, mapped).err()).collect();
+        if !problems.is_empty() {
+            return Err(problems.join("; "));
+        }
         let mut columns = Vec::new();
         for ColumnProperties { column_name, r#type, not_null } in &self.column_set {
-            let column = Column::new(column_name.trim().parse()?, r#type.stored_as());
+            let column = Column::new(self.name_here(column_name, mapped)?, r#type.stored_as());
             notes.extend(
                 r#type.text_format().map(|format| format!("{} becomes a STRING with {format}", column.name)),
             );
             columns.push(Column { not_null: not_null.unwrap_or(false), ..column });
         }
         let key = if !self.row_key_set.is_empty() {
-            self.row_key_set.iter().map(|name| name.trim().parse()).collect::<Result<_, _>>()?
-        } else if self.row_key_assigned || self.is_time_series() {
+            self.row_key_set.iter().map(|name| self.name_here(name, mapped)).collect::<Result<_, _>>()?
+        } else if self.has_key() {
             vec![columns[0].name.clone()]
         } else {
             notes.push(format!("the collection has no key, so row numbers are added as column {ROW_NUMBER}"));
             columns.push(Column::new(ROW_NUMBER.parse()?, ColumnType::Long));
             vec![ROW_NUMBER.parse()?]
         };
+        let wanted = columns.iter_mut().zip(&self.column_set);
         let wanted =
-            columns.iter_mut().filter(|column| column.name != key[0] && self.begins_an_index(column));
-        for (earlier, column) in wanted.enumerate() {
+            wanted.filter(|(column, original)| column.name != key[0] && self.begins_an_index(original));
+        for (earlier, (column, _)) in wanted.enumerate() {
             column.indexed = earlier < INDEXED_COLUMNS;
             if !column.indexed {
                 notes.push(format!("{} is not indexed: the limit is {INDEXED_COLUMNS} indexes", column.name));
@@ -177,8 +192,38 @@ impl GridDbProperties {
         self.container_type.replace('_', "").eq_ignore_ascii_case("timeseries")
     }
 
-    fn begins_an_index(&self, column: &Column) -> bool {
-        let mut firsts = self.index_set.iter().filter_map(|index| index.columns.as_slice().first());
-        firsts.any(|first| column.name.matches(first.trim()))
+    fn has_key(&self) -> bool {
+        !self.row_key_set.is_empty() || self.row_key_assigned || self.is_time_series()
     }
+
+    /// The name that a column has on the ledger, whose rules for names are stricter.
+    fn name_here(&self, name: &str, mapped: &[(String, Identifier)]) -> Result<Identifier, String> {
+        if let Some((_, new)) = mapped.iter().find(|(old, _)| is_same(old, name)) {
+            return Ok(new.clone());
+        }
+        let is_free = |name: &Identifier| {
+            let alone = TableSchema::new(
+                vec![Column::new(name.clone(), ColumnType::Long)],
+                std::slice::from_ref(name),
+            );
+            alone.is_ok() && (self.has_key() || !name.matches(ROW_NUMBER))
+        };
+        name.trim().parse().ok().filter(is_free).ok_or_else(|| {
+            format!(
+                "a column cannot be named {} here, so add --map {}=NAME",
+                quoted(name),
+                name.escape_debug()
+            )
+        })
+    }
+
+    fn begins_an_index(&self, column: &ColumnProperties) -> bool {
+        let mut firsts = self.index_set.iter().filter_map(|index| index.columns.as_slice().first());
+        firsts.any(|first| is_same(first, &column.column_name))
+    }
+}
+
+/// GridDB ignores letter case in names.
+fn is_same(one: &str, other: &str) -> bool {
+    one.trim().eq_ignore_ascii_case(other.trim())
 }

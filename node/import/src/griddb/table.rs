@@ -3,15 +3,14 @@
 use std::path::Path;
 use std::rc::Rc;
 
-use txfamilies::container::{Row, RowError, TableOptions, TableSchema, Value};
+use txfamilies::container::{Identifier, Row, RowError, TableOptions, TableSchema, Value};
 
 use super::cells::ExportFolder;
 use super::properties::GridDbProperties;
 use crate::encoding::TextEncoding;
 use crate::options::CsvOptions;
 use crate::records::{CsvRecord, CsvRecords, Dialect};
-use crate::source::{ImportError, SourceRow, quoted};
-use crate::time::TimeOptions;
+use crate::source::{ImportError, SourceRow, key_times, quoted};
 
 pub struct GridDbTable {
     /// The container's name in GridDB. It may be invalid on the ledger, whose rules for names are stricter.
@@ -27,20 +26,24 @@ pub struct GridDbTable {
 }
 
 impl GridDbTable {
-    /// Parses the text of a `_properties.json` file.
-    pub fn parse_all(json: &str) -> Result<Vec<Self>, ImportError> {
+    /// Parses the text of a `_properties.json` file. `mapped` gives columns other names.
+    pub fn parse_all(json: &str, mapped: &[(String, Identifier)]) -> Result<Vec<Self>, ImportError> {
         let export: Rc<[_]> = GridDbProperties::parse_all(json)?.into_iter().map(Rc::new).collect();
         let table = |properties: Rc<GridDbProperties>| {
             let name = quoted(&properties.name());
-            Self::new(properties, export.clone())
+            Self::new(properties, export.clone(), mapped)
                 .map_err(|reason| format!("container {name}: {reason}").into())
         };
         export.iter().cloned().map(table).collect()
     }
 
-    fn new(properties: Rc<GridDbProperties>, export: Rc<[Rc<GridDbProperties>]>) -> Result<Self, String> {
+    fn new(
+        properties: Rc<GridDbProperties>,
+        export: Rc<[Rc<GridDbProperties>]>,
+        mapped: &[(String, Identifier)],
+    ) -> Result<Self, String> {
         let mut notes = Vec::new();
-        let schema = properties.schema(&mut notes)?;
+        let schema = properties.schema(mapped, &mut notes)?;
         let options = TableOptions { keep_ms: properties.keep_ms(&mut notes)?, ..TableOptions::default() };
         options.check(&schema)?;
         let files = properties.files()?;
@@ -53,11 +56,16 @@ impl GridDbTable {
         self.schema.columns().len() > self.properties.types().len()
     }
 
+    /// Whether the container has a column of this name in GridDB.
+    pub fn has_column(&self, name: &str) -> bool {
+        self.properties.has_column(name)
+    }
+
     /// Reads the data files in `folder`. Calls `visit` for each row, passing the file name and the row.
     pub fn read<E: From<ImportError>>(
         &self,
         folder: &Path,
-        times: &TimeOptions,
+        options: &CsvOptions,
         mut visit: impl FnMut(&str, SourceRow) -> Result<(), E>,
     ) -> Result<(), E> {
         let dialect = Dialect {
@@ -65,17 +73,22 @@ impl GridDbTable {
             separator: b',',
             has_escapes: self.properties.has_escapes(),
         };
-        let options = CsvOptions { times: times.clone(), ..CsvOptions::default() };
         let folder = ExportFolder { path: folder, dialect, options };
+        // A row whose only value is NULL is an empty line.
+        let has_empty_rows =
+            matches!(self.schema.columns(), [only, _] if self.numbers_rows() && !only.not_null);
         let mut number = 0;
         for name in &self.files {
             let in_file = |error| ImportError::Invalid(format!("{}: {error}", quoted(name)));
             let records = CsvRecords::new(folder.open(name).map_err(ImportError::from)?, dialect);
+            let records = if has_empty_rows { records.with_empty_lines() } else { records };
             for record in self.section(records).map_err(in_file)? {
                 let record = record.map_err(in_file)?;
                 number += 1;
                 let values = self.values(&folder, &record, number);
-                visit(name, SourceRow { line: record.line, text: record.text, values })?;
+                let cells = record.cells.iter().map(|cell| &*cell.text).enumerate();
+                let key_times = key_times(&self.schema, cells.filter(|_| options.times.truncates));
+                visit(name, SourceRow { line: record.line, text: record.text, values, key_times })?;
             }
         }
         Ok(())

@@ -3,7 +3,7 @@
 use std::fs::write;
 use std::path::Path;
 
-use import::{GridDbTable, ImportError, TimeOptions};
+use import::{CsvOptions, GridDbTable, ImportError};
 use serde_json::{Value, json};
 
 use crate::{assert_says, describe};
@@ -15,8 +15,8 @@ fn collection(name: &str, kind: &str) -> Value {
 
 fn rows(folder: &Path, properties: &Value) -> Result<Vec<String>, ImportError> {
     let mut rows = Vec::new();
-    for table in GridDbTable::parse_all(&properties.to_string())? {
-        table.read::<ImportError>(folder, &TimeOptions::default(), |_, row| {
+    for table in GridDbTable::parse_all(&properties.to_string(), &[])? {
+        table.read::<ImportError>(folder, &CsvOptions::default(), |_, row| {
             rows.push(format!("{} {}", table.name, describe(&table.schema, row)));
             Ok(())
         })?;
@@ -77,11 +77,26 @@ fn a_time_series_keeps_its_expiry_and_may_have_a_file_per_day() {
         "container": "t", "containerType": "timeSeries", "columnSet": [{"columnName": "ts", "type": "timestamp(6)"}],
         "expirationTime": 2, "expirationTimeUnit": "HOUR", "timeIntervalInfo": intervals,
     });
-    assert_eq!(GridDbTable::parse_all(&series.to_string()).unwrap()[0].options.keep_ms, Some(7_200_000));
+    assert_eq!(GridDbTable::parse_all(&series.to_string(), &[]).unwrap()[0].options.keep_ms, Some(7_200_000));
     assert_eq!(
         rows(folder.path(), &series).unwrap(),
         ["t 2024-01-01T00:00:00.000Z", "t 2024-01-02T00:00:00.000Z"]
     );
     series["containerFileType"] = "binary".into();
     assert_says(&rows(folder.path(), &series).unwrap_err().to_string(), "export it as CSV");
+}
+
+#[test]
+fn an_empty_line_is_a_row_if_the_only_column_can_be_null() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut properties = json!({"container": "c", "containerFile": "c.csv", "columnSet": [{"columnName": "a", "type": "long"}]});
+    for ending in ["\n", "\r\n", "\r"] {
+        write(folder.path().join("c.csv"), ["", "$,c", "", "7", "", "", "8", "", ""].join(ending)).unwrap();
+        assert_eq!(
+            rows(folder.path(), &properties).unwrap(),
+            ["c NULL|1", "c 7|2", "c NULL|3", "c NULL|4", "c 8|5", "c NULL|6"]
+        );
+    }
+    properties["rowKeyAssigned"] = true.into();
+    assert_eq!(rows(folder.path(), &properties).unwrap(), ["c 7", "c 8"]);
 }

@@ -1,11 +1,12 @@
 //! The first phase of an import: decides which rows to send. Nothing here writes to the ledger.
 
 use anyhow::{Error, Result, bail, ensure};
-use import::{Comparison, SourceRow, StagedRows};
+use import::{SourceRow, StagedRows, Staging};
 use ledger_types::Address;
 use txfamilies::container::{Definition, Row, RowError, StoredRow};
 
 use super::failover::Failover;
+use super::omitted::{Omission, OmissionFlags};
 use super::rejects::RejectsFile;
 use super::remote;
 use crate::cli::output::printable;
@@ -37,6 +38,9 @@ pub(super) struct RowChecker<'a> {
     progress: Progress,
     /// The reason why existing rows must not be changed, or `None` if changing them is allowed.
     protection: Option<&'static str>,
+    omission: Omission<'a>,
+    /// Whether an earlier pass has reported the bad lines and copied them to the file of rejects.
+    has_reported: bool,
 }
 
 impl<'a> RowChecker<'a> {
@@ -47,7 +51,30 @@ impl<'a> RowChecker<'a> {
     ) -> Result<Self> {
         let (skipped, progress) = Default::default();
         let protection = definition.options.insert_only.then_some("is insert-only");
-        Ok(Self { definition, protection, now_ms, rejects, staged: StagedRows::new()?, skipped, progress })
+        let omission = Omission::new(definition, OmissionFlags::default(), Vec::new());
+        let staged = StagedRows::new()?;
+        Ok(Self {
+            definition,
+            protection,
+            now_ms,
+            rejects,
+            staged,
+            skipped,
+            progress,
+            omission,
+            has_reported: false,
+        })
+    }
+
+    /// Declares the positions of the columns that the file does not supply.
+    pub(super) fn omit(&mut self, flags: OmissionFlags, columns: Vec<usize>) {
+        self.omission = Omission::new(self.definition, flags, columns);
+        self.omission.notes().for_each(|note| eprintln!("note: {note}"));
+    }
+
+    /// Only counts the bad lines, because an earlier pass over the file has reported them.
+    pub(super) fn skip_reported_lines(&mut self) {
+        self.has_reported = true;
     }
 
     pub(super) fn protect_existing_rows(&mut self, reason: &'static str) {
@@ -59,11 +86,14 @@ impl<'a> RowChecker<'a> {
             self.progress.show("check", "lines", row.line, None);
         }
         let problem = match row.values {
-            Ok(values) => self.stage(values, row.line)?,
+            Ok(values) => self.stage(values, row.line, &row.key_times)?,
             Err(problem) => Some(problem),
         };
         let Some(problem) = problem else { return Ok(()) };
         self.skipped.bad += 1;
+        if self.has_reported {
+            return Ok(());
+        }
         if self.rejects.is_some() || self.skipped.bad <= EXPLAINED {
             self.progress.clear();
             eprintln!("{}: {}", printable(file), problem.at(format_args!("line {}", row.line)));
@@ -73,36 +103,48 @@ impl<'a> RowChecker<'a> {
     }
 
     /// Stages a row for upload, unless it has expired or is a duplicate. If the row is invalid, returns the reason.
-    fn stage(&mut self, values: Row, line: u64) -> Result<Option<RowError>> {
+    fn stage(&mut self, values: Row, line: u64, key_times: &str) -> Result<Option<RowError>> {
         let definition = self.definition;
         if definition.has_expired(&values, self.now_ms) {
             self.skipped.expired += 1;
             return Ok(None);
         }
-        if let Err(problem) = definition.check_time(&values, self.now_ms) {
+        if let Err(problem) =
+            self.omission.check_supplied(&values).and_then(|()| definition.check_time(&values, self.now_ms))
+        {
             return Ok(Some(problem));
         }
         let address = definition.row_address(&definition.schema.key_of(&values));
-        match self.staged.add_if_absent(&address, &StoredRow { drops: definition.drops, values }, line)? {
-            Comparison::Absent => {}
-            Comparison::Equal => self.skipped.repeated += 1,
-            Comparison::Differs { line } => {
-                return Ok(Some(format!("line {line} has the same key but different values").into()));
+        let row = StoredRow { drops: definition.drops, values };
+        let problem = match self.staged.add_if_absent(&address, &row, line, key_times)? {
+            Staging::Added => return Ok(None),
+            Staging::Repeated => {
+                self.skipped.repeated += 1;
+                return Ok(None);
             }
-        }
-        Ok(None)
+            Staging::OtherValues { line } => format!("line {line} has the same key but different values"),
+            Staging::OtherTime { line } => format!(
+                "line {line} has another time in the same millisecond, so --truncate-times gives both the same key"
+            ),
+        };
+        Ok(Some(problem.into()))
     }
 
     pub(super) fn finish(mut self, nodes: &Failover) -> Result<CheckedRows> {
         self.progress.clear();
         ensure!(
-            self.skipped.bad == 0 || self.rejects.is_some(),
+            self.skipped.bad == 0 || self.rejects.is_some() || self.has_reported,
             "found errors in {}, so nothing was imported; correct them, or add --rejects FILE to import the rest",
             rows_text(self.skipped.bad)
         );
         let compared = self.skip_unchanged(nodes);
         self.progress.clear();
-        compared.map(|()| CheckedRows { staged: self.staged, skipped: self.skipped })
+        compared?;
+        if self.omission.merges() {
+            self.staged.try_for_each(|line, row| self.omission.check_merged(line, row))?;
+        }
+        self.omission.confirm_losses()?;
+        Ok(CheckedRows { staged: self.staged, skipped: self.skipped })
     }
 
     /// Removes staged rows that already exist on the ledger with the same values, so that a repeated import sends only
@@ -121,7 +163,7 @@ impl<'a> RowChecker<'a> {
             })?;
             let mut shared = 0;
             for (address, value) in &page.values {
-                shared += usize::from(self.compare(address, value)? != Comparison::Absent);
+                shared += usize::from(self.compare(address, value)?);
             }
             // If few of the fetched rows also occur in the import file, keep the next page small.
             limit = (shared * 10).clamp(10, remote::LARGEST_PAGE);
@@ -133,15 +175,23 @@ impl<'a> RowChecker<'a> {
         Ok(())
     }
 
-    fn compare(&mut self, address: &Address, value: &[u8]) -> Result<Comparison> {
+    /// Compares a row on the ledger with the staged row at its address. Returns whether there is one.
+    fn compare(&mut self, address: &Address, value: &[u8]) -> Result<bool> {
         let Definition { name, drops, .. } = self.definition;
-        let row = StoredRow::decode(value).map_err(Error::msg)?;
-        match (self.staged.remove_if_equal(address, &row)?, self.protection) {
-            (Comparison::Differs { line }, Some(reason)) if row.drops == *drops => {
-                bail!("line {line} would change a row, but {name} {reason}; nothing was imported")
-            }
-            (comparison, _) => Ok(comparison),
+        let Some((line, mut new)) = self.staged.get(address)? else { return Ok(false) };
+        let old = StoredRow::decode(value).map_err(Error::msg)?;
+        if old.drops != *drops {
+            return Ok(true);
         }
+        self.omission.meet(&mut new.values, &old.values);
+        if new == old {
+            self.staged.remove(address)?;
+        } else if let Some(reason) = self.protection {
+            bail!("line {line} would change a row, but {name} {reason}; nothing was imported");
+        } else if self.omission.merges() {
+            self.staged.replace(address, &new)?;
+        }
+        Ok(true)
     }
 }
 

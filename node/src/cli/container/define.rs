@@ -7,18 +7,23 @@ use std::str::FromStr;
 use anyhow::{Context as _, Error, Result, bail, ensure};
 use clap::Args;
 use ledger_types::PublicKey;
-use txfamilies::container::{Alteration, Identifier, TableOptions, TableSchema, Verb, Writers};
+use query::ColumnList;
+use txfamilies::container::{Alteration, Column, Identifier, TableOptions, TableSchema, Verb, Writers};
 
 use super::edit::{pair, position};
+use super::names::new_name;
 use super::writer::ContainerWriter;
 use crate::cli::bgt::Signing;
+use crate::cli::output::printable;
 use crate::keys::read_public;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct CreateContainer {
     /// The container's name.
+    #[arg(value_parser = new_name)]
     name: Identifier,
-    /// The columns in SQL syntax, such as "ts TIMESTAMP, meter STRING, value DOUBLE, PRIMARY KEY (ts, meter)".
+    /// The columns in SQL syntax, such as "ts TIMESTAMP, meter STRING, value DOUBLE, PRIMARY KEY (ts, meter)". For
+    /// amounts, use a type such as DECIMAL(12,2).
     columns: String,
     /// Expire rows at this age, such as 90d. The primary key must begin with a TIMESTAMP column.
     #[arg(long, value_name = "AGE", default_value = "forever")]
@@ -39,7 +44,7 @@ pub(in crate::cli) struct CreateContainer {
 
 impl CreateContainer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let parsed = query::parse_columns(&self.columns).map_err(Error::msg)?;
+        let parsed = column_list(&self.columns)?.schema().map_err(Error::msg)?;
         let mut columns = parsed.columns().to_vec();
         for name in &self.index {
             columns[position(&parsed, name)?].indexed = true;
@@ -62,7 +67,7 @@ pub(in crate::cli) struct AlterContainer {
     #[arg(long, value_name = "COLUMNS")]
     add: Vec<String>,
     /// Rename a column; may be repeated.
-    #[arg(long, value_name = "OLD=NEW", value_parser = pair::<Identifier, Identifier>)]
+    #[arg(long, value_name = "OLD=NEW", value_parser = renaming)]
     rename: Vec<(Identifier, Identifier)>,
     /// Add an index; may be repeated.
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
@@ -90,7 +95,7 @@ impl AlterContainer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let writer = ContainerWriter::connect(&self.signing, &[])?;
         let definition = writer.definition(&self.name)?;
-        let added = self.add.iter().map(|text| query::parse_new_columns(text).map_err(Error::msg));
+        let added = self.add.iter().map(|text| new_columns(text));
         let writers = changed_writers(&definition.options.writers, &self.writer, &self.drop_writer)?;
         let alteration = Alteration {
             add: added.collect::<Result<Vec<_>>>()?.concat(),
@@ -98,7 +103,7 @@ impl AlterContainer {
             rename: self.rename,
             keep_ms: self.keep.map(|keep| keep.0),
             writers: (self.writer.len() + self.drop_writer.len() > 0).then_some(writers),
-            owner: self.owner.as_deref().map(public_key).transpose()?,
+            owner: self.owner.as_deref().map(signer).transpose()?,
         };
         ensure!(alteration != Alteration::default(), "nothing to change; see `dgt container alter --help`");
         writer.send(out, &writer.payload_for(&definition, Verb::Alter(alteration)))
@@ -130,6 +135,24 @@ impl DropContainer {
         let writer = ContainerWriter::connect(&self.signing, &[])?;
         writer.send(out, &writer.payload_for(&writer.definition(&self.name)?, Verb::Drop))
     }
+}
+
+/// Parses a list of columns, and prints its notes.
+fn column_list(text: &str) -> Result<ColumnList> {
+    let list = ColumnList::parse(text, new_name).map_err(Error::msg)?;
+    list.notes.iter().for_each(|note| eprintln!("note: {}", printable(note)));
+    Ok(list)
+}
+
+fn new_columns(text: &str) -> Result<Vec<Column>> {
+    let list = column_list(text)?;
+    ensure!(list.key.is_empty(), "the PRIMARY KEY of a container cannot be changed");
+    Ok(list.columns)
+}
+
+fn renaming(text: &str) -> Result<(Identifier, Identifier), String> {
+    let (old, new) = pair::<Identifier, String>(text)?;
+    Ok((old, new_name(&new)?))
 }
 
 /// How long rows are kept, in milliseconds, or `None` if they never expire.
@@ -164,12 +187,20 @@ fn changed<T: Clone + Ord + std::fmt::Display>(
 }
 
 fn changed_writers(writers: &Writers, added: &[String], removed: &[String]) -> Result<Writers> {
-    let resolve =
-        |text: &String| if text == "*" { Ok(text.clone()) } else { Ok(public_key(text)?.to_string()) };
-    let [added, removed] =
-        [added, removed].map(|texts| texts.iter().map(resolve).collect::<Result<Vec<_>>>());
-    Writers::parse(&changed(writers.to_texts(), &added?, &removed?, "is not among the writers")?)
+    let resolve = |texts: &[String], key: fn(&str) -> Result<PublicKey>| {
+        let one = |text: &String| if text == "*" { Ok(text.clone()) } else { Ok(key(text)?.to_string()) };
+        texts.iter().map(one).collect::<Result<Vec<_>>>()
+    };
+    let (added, removed) = (resolve(added, signer)?, resolve(removed, public_key)?);
+    Writers::parse(&changed(writers.to_texts(), &added, &removed, "is not among the writers")?)
         .map_err(Error::msg)
+}
+
+/// A key that is to own or write a container. With a mistyped owner, the container would be lost.
+fn signer(text: &str) -> Result<PublicKey> {
+    let key = public_key(text)?;
+    ensure!(key.has_private_key(), "{key} cannot be anybody's public key; is it mistyped?");
+    Ok(key)
 }
 
 fn public_key(text: &str) -> Result<PublicKey> {

@@ -8,6 +8,8 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use clap::Args;
 use txfamilies::container::{Column, ColumnType, Identifier, Row, TableSchema, Value, Verb};
 
+use super::omitted::{Omission, OmissionFlags};
+use super::remote;
 use super::writer::ContainerWriter;
 use crate::cli::bgt::Signing;
 
@@ -15,9 +17,12 @@ use crate::cli::bgt::Signing;
 pub(in crate::cli) struct PutRow {
     /// The container's name.
     name: Identifier,
-    /// The column values; omitted columns become NULL. Give times in ISO 8601 or as `now`, and blobs in hex.
+    /// The column values; omitted columns become NULL, unless you pass --merge. Give times in ISO 8601 or as `now`, and
+    /// blobs in hex.
     #[arg(required = true, value_name = "COLUMN=VALUE", value_parser = pair::<Identifier, String>)]
     values: Vec<(Identifier, String)>,
+    #[command(flatten)]
+    omission: OmissionFlags,
     #[command(flatten)]
     signing: Signing,
 }
@@ -39,7 +44,19 @@ impl PutRow {
                 column => value(column, text)?,
             };
         }
-        writer.send(out, &writer.payload_for(&definition, Verb::Put(vec![schema.check_row(row)?])))
+        let omitted = (0..row.len()).filter(|at| row[*at] == Value::Null).collect();
+        let mut omission = Omission::new(&definition, self.omission, omitted);
+        let mut row = self.omission.schema_to_read(schema)?.check_row(row)?;
+        if omission.needs_old_rows() {
+            let address = definition.row_address(&schema.key_of(&row));
+            let old = writer.nodes.retry(|node| remote::row(node, &address))?;
+            if let Some(old) = old.filter(|old| definition.holds(old, now_ms)) {
+                omission.meet(&mut row, &old.values);
+            }
+        }
+        let row = schema.check_row(row)?;
+        omission.confirm_losses()?;
+        writer.send(out, &writer.payload_for(&definition, Verb::Put(vec![row])))
     }
 }
 

@@ -78,6 +78,11 @@ impl From<WorkbookFlags> for WorkbookOptions {
 }
 
 impl CsvFlags {
+    /// Whether all flags that were given also apply to a GridDB export.
+    pub(super) fn fit_griddb(&self) -> bool {
+        Self { null: Vec::new(), map: Vec::new(), ..self.clone() } == Self::default()
+    }
+
     pub(super) fn into_options(self, times: TimeOptions) -> CsvOptions {
         let Self { decimal, encoding, null, set, map, ignore, columns, workbook } = self;
         CsvOptions {

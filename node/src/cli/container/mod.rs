@@ -6,12 +6,16 @@ mod edit;
 mod exporting;
 mod failover;
 mod file_format;
+mod griddb;
 mod importing;
+mod names;
+mod omitted;
 mod pipeline;
 mod read;
 mod rejects;
 mod remote;
 mod sweep;
+mod target;
 mod upload;
 mod writer;
 
@@ -30,7 +34,7 @@ pub(super) enum ContainerCommand {
     Show(read::ShowContainer),
     /// List rows, or show the row with a given key.
     Rows(read::ListRows),
-    /// Write one row. An existing row with the same key is replaced entirely.
+    /// Write one row. An existing row with the same key is replaced entirely, unless you pass --merge.
     Put(edit::PutRow),
     /// Delete one row.
     Delete(edit::DeleteRow),

@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, Error, Result, ensure};
 use ledger_types::{Address, AddressPrefix};
-use txfamilies::container::{Definition, DefinitionSlot, Identifier};
+use txfamilies::container::{Definition, DefinitionSlot, Identifier, StoredRow};
 
 use crate::cli::client::Connection;
 use crate::cli::item::{bytes_at, text_at};
@@ -17,6 +17,13 @@ pub(super) fn slot(node: &Connection, name: &Identifier) -> Result<Option<Defini
 
 pub(super) fn find(node: &Connection, name: &Identifier) -> Result<Option<Definition>> {
     Ok(slot(node, name)?.and_then(|slot| slot.definition_of(name)))
+}
+
+/// Fetches a row from a node that is ready: one that is catching up may return an outdated row.
+pub(super) fn row(node: &Connection, address: &Address) -> Result<Option<StoredRow>> {
+    node.get("/readyz", &[])?;
+    let found = node.find(&format!("/state/{address}"), &[])?;
+    found.map(|found| StoredRow::decode(&bytes_at(&found, "/data")?).map_err(Error::msg)).transpose()
 }
 
 pub(super) fn unknown(name: &Identifier) -> String {

@@ -52,7 +52,7 @@ pub(super) fn upload(
 fn for_each_put(staged: &StagedRows, mut put: impl FnMut(Vec<Row>) -> Result<()>) -> Result<()> {
     let mut rows = Vec::new();
     let mut bytes = 0;
-    staged.try_for_each(|row| {
+    staged.try_for_each(|_, row| {
         bytes += encoded_len(&row);
         rows.push(row);
         if rows.len() < ROWS_PER_TRANSACTION && bytes < PUT_BYTES {

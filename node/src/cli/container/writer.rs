@@ -3,10 +3,10 @@
 use std::io::Write;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Error, Result};
+use anyhow::{Context as _, Error, Result, bail};
 use ledger_types::proto::client as proto;
-use ledger_types::{NetworkId, PrivateKey, PublicKey, nonce};
-use txfamilies::container::{Definition, Identifier, Payload, Verb};
+use ledger_types::{NetworkId, PrivateKey, Protocol, PublicKey, nonce};
+use txfamilies::container::{ColumnType, Definition, Identifier, Payload, Verb};
 
 use super::failover::Failover;
 use super::remote;
@@ -72,8 +72,33 @@ impl ContainerWriter {
     }
 
     pub(super) fn sign(&self, payload: &Payload) -> Result<proto::Batch> {
+        self.check_types(&payload.verb)?;
         let nonce = nonce::naming(self.network, submit::nonce()?);
         Ok(txfamilies::sign_batch(&self.key, &[payload.transaction().with_nonce(nonce)]))
+    }
+
+    /// Refuses a column type that the network does not have yet. Its rejection would only call the type unknown.
+    fn check_types(&self, verb: &Verb) -> Result<()> {
+        let columns = match verb {
+            Verb::Create(schema, _) => schema.columns(),
+            Verb::Alter(alteration) => &alteration.add,
+            _ => &[],
+        };
+        let Some(column) = columns.iter().find(|it| matches!(it.kind, ColumnType::Decimal(_))) else {
+            return Ok(());
+        };
+        let (protocol, url) = self.nodes.retry(|node| Ok((node.protocol()?, node.flag())))?;
+        let next = match protocol {
+            Protocol::V1 => Protocol::V2,
+            Protocol::V2 => Protocol::V3,
+            _ => return Ok(()),
+        };
+        bail!(
+            "column {}: DECIMAL needs dgt.protocol 3, but the network runs {protocol}. Once all nodes are upgraded, \
+             the members vote for the next one: `dgt proposal create dgt.protocol={next}{url}`. Until then, a LONG \
+             keeps an amount exactly, in cents",
+            column.name
+        )
     }
 
     /// Submits one transaction and prints its status.

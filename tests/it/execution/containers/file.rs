@@ -102,7 +102,7 @@ fn an_older_container_that_grows_displaces_the_youngest() {
     let mut site = filled(TableLimits { columns: 4, ..TableLimits::default() });
     ["second", "third"].into_iter().for_each(|name| site.commit(name, create("k LONG PRIMARY KEY")));
     assert_eq!(site.rows("SELECT * FROM third"), json!([]));
-    let add = query::parse_new_columns("w LONG").unwrap();
+    let add = query::ColumnList::parse("w LONG", str::parse).unwrap().columns;
     site.commit("t", Verb::Alter(Alteration { add, ..Alteration::default() }));
     assert_eq!(site.rows("SELECT count(*), max(w) FROM t LEFT JOIN second"), json!([[100, null]]));
     assert!(matches!(site.select("SELECT * FROM third"), Err(SelectError::Unavailable(_))));

@@ -129,7 +129,7 @@ fn column_lists_keep_the_order_of_the_key_and_refuse_other_constraints() {
     assert!(schema.columns().iter().map(|column| column.not_null).eq([true, true, true, false]));
     for (text, reason) in [
         ("a LONG", "needs a PRIMARY KEY"),
-        ("a VARCHAR(9) PRIMARY KEY", "column a: unknown type"),
+        ("a POINT PRIMARY KEY", "column a: unknown type"),
         ("a LONG PRIMARY KEY, b LONG DEFAULT 1", "DEFAULT is not supported"),
         ("a LONG PRIMARY KEY); CREATE TABLE b (c", "no matching"),
     ] {

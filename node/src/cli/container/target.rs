@@ -1,0 +1,86 @@
+//! The container into which rows are imported.
+
+use std::io::Write;
+
+use anyhow::{Context as _, Result, ensure};
+use ledger_types::TransactionId;
+use txfamilies::container::{
+    Column, Definition, DefinitionSlot, Identifier, TableOptions, TableSchema, Verb,
+};
+
+use super::pipeline::BatchPipeline;
+use super::remote;
+use super::writer::ContainerWriter;
+
+/// A container that the signing key may write to. It might not exist on the ledger yet.
+pub(super) struct ImportTarget {
+    pub(super) definition: Definition,
+    pub(super) exists: bool,
+}
+
+impl ImportTarget {
+    pub(super) fn existing(writer: &ContainerWriter, name: &Identifier) -> Result<Self> {
+        let found = writer.nodes.retry(|node| remote::find(node, name))?;
+        let unknown = || format!("{}, or add --create to create it from the file", remote::unknown(name));
+        Self::writable(writer, found.with_context(unknown)?)
+    }
+
+    /// The container with this name and schema, or the plan for one. Returns `None` if the name is taken by a container
+    /// with other columns or another key.
+    pub(super) fn find_or_plan(
+        writer: &ContainerWriter,
+        name: &Identifier,
+        schema: &TableSchema,
+        options: &TableOptions,
+    ) -> Result<Option<Self>> {
+        let drops = match writer.nodes.retry(|node| remote::slot(node, name))? {
+            None => 0,
+            Some(DefinitionSlot::Dropped { drops, .. }) => drops,
+            Some(DefinitionSlot::Live(found)) => {
+                let fits = found.name == *name && has_same_rows(&found.schema, schema);
+                return fits.then(|| Self::writable(writer, *found)).transpose();
+            }
+        };
+        let definition = Definition {
+            name: name.clone(),
+            id: TransactionId::ZERO,
+            created_ms: writer.now_ms(),
+            drops,
+            owner: writer.public_key(),
+            schema: schema.clone(),
+            options: options.clone(),
+            expired_until: None,
+        };
+        Ok(Some(Self { definition, exists: false }))
+    }
+
+    pub(super) fn create_if_missing(
+        self,
+        out: &mut dyn Write,
+        writer: &ContainerWriter,
+    ) -> Result<Definition> {
+        if self.exists {
+            return Ok(self.definition);
+        }
+        let Definition { name, schema, options, .. } = self.definition;
+        BatchPipeline::commit_one(writer, &writer.payload(&name, Verb::Create(schema, options)))?;
+        writeln!(out, "{name}: created")?;
+        writer.definition(&name)
+    }
+
+    fn writable(writer: &ContainerWriter, definition: Definition) -> Result<Self> {
+        let key = writer.public_key();
+        let name = &definition.name;
+        ensure!(
+            definition.may_write(&key),
+            "{key} is not a writer of {name}; see `dgt container show {name}`"
+        );
+        Ok(Self { definition, exists: true })
+    }
+}
+
+/// Whether the schemas are equal except for their indexes.
+fn has_same_rows(one: &TableSchema, other: &TableSchema) -> bool {
+    let unindexed = |column: &Column| Column { indexed: false, ..column.clone() };
+    one.key() == other.key() && one.columns().iter().map(unindexed).eq(other.columns().iter().map(unindexed))
+}
