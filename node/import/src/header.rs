@@ -1,67 +1,74 @@
-//! Finds the separator and the header of a CSV file, and matches its headings with columns.
+//! Finds the separator and the header of a file, and recognizes a header that comes again.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
-use txfamilies::container::TableSchema;
+use txfamilies::container::limits::COLUMNS;
+use txfamilies::container::{Identifier, TableSchema};
 
 use crate::file::TableFile;
+use crate::names::{self, CellUse, gist};
+use crate::number::DecimalSign;
 use crate::options::CsvOptions;
-use crate::records::CsvRecord;
-use crate::source::{ImportError, quoted};
+use crate::records::{CsvCell, CsvRecord};
+use crate::source::ImportError;
+use crate::time::looks_like_time;
 
 /// How many records at the start of the file are searched for the header. The header need not be the first record,
 /// because a title may precede it.
 const SEARCHED: usize = 20;
-
-/// How the cells under a heading are used.
-#[derive(Clone, Copy, PartialEq)]
-pub(crate) enum CellUse {
-    Column(usize),
-    Ignored,
-    /// The column has no heading, so its cells must be empty.
-    Unnamed,
-}
+/// A record with more cells is no header, even if most of them are to be ignored.
+const WIDEST: usize = 5 * COLUMNS;
 
 pub(crate) struct CsvHeader {
     pub(crate) separator: u8,
     /// `None` if the user has supplied the headings.
     pub(crate) record: Option<CsvRecord>,
-    /// How the cells of a line are used: one entry per column, up to the last non-empty heading.
-    pub(crate) uses: Vec<CellUse>,
-    /// Whether a space follows each separator in the header. If so, all lines are assumed to be padded this way.
-    pub(crate) is_padded: bool,
+    pub(crate) headings: Vec<String>,
+    /// The records that are skipped as a title.
+    pub(crate) above: Vec<CsvRecord>,
+}
+
+/// The first records of a file, as split at one of the candidate separators.
+struct FileStart {
+    separator: u8,
+    /// Never empty.
+    records: Vec<CsvRecord>,
 }
 
 impl CsvHeader {
+    /// Finds the header by the names of the schema's columns or, if there is no schema yet, by its shape.
     pub(crate) fn find(
         file: &mut TableFile<'_>,
-        schema: &TableSchema,
+        schema: Option<&TableSchema>,
         options: &CsvOptions,
     ) -> Result<Self, ImportError> {
+        let mut starts = FileStart::read_all(file, options.header_line)?;
         if !options.headings.is_empty() {
-            let fits = |record: &CsvRecord| usize::from(record.cells.len() == options.headings.len());
-            let (separator, _) = best_record(file, fits)?;
-            let uses = uses(options.headings.iter(), schema, options)?;
-            return Ok(Self { separator, record: None, uses, is_padded: false });
+            let fits = |_: &FileStart, record: &CsvRecord| record.cells.len() == options.headings.len();
+            let separator = starts[best(&starts, fits).0].separator;
+            return Ok(Self {
+                separator,
+                record: None,
+                headings: options.headings.clone(),
+                above: Vec::new(),
+            });
         }
-        let known = |record: &CsvRecord| {
-            let uses = record.cells.iter().map(|cell| use_of(&cell.text, schema, options));
-            uses.filter(|it| matches!(it, Some(CellUse::Column(_)))).count()
+        let is_first = file.has_keys() || options.header_line.is_some();
+        let (start, at) = match schema {
+            Some(schema) => {
+                starts.iter_mut().filter(|_| is_first).for_each(|start| start.records.truncate(1));
+                by_names(&starts, schema, options)?
+            }
+            None => {
+                let start = (0..starts.len()).rev().max_by_key(|at| starts[*at].regularity()).unwrap_or(0);
+                (start, if is_first { 0 } else { starts[start].header_by_shape()? })
+            }
         };
-        // A line that consists only of column names gets the top score, so no later line can beat it.
-        let score = |record: &CsvRecord| match known(record) {
-            count @ 2.. if count == record.cells.len() => usize::MAX,
-            count => count,
-        };
-        let (separator, record) = best_record(file, score)?;
-        if known(&record) == 0 {
-            let flags = "add --map HEADING=COLUMN, or --columns if the file has no header";
-            return Err(format!("found no header with any of the columns {}; {flags}", names(schema)).into());
-        }
-        let uses = uses(record.cells.iter().map(|cell| &cell.text), schema, options)?;
-        let is_padded =
-            uses.len() > 1 && record.cells[1..uses.len()].iter().all(|cell| cell.text.starts_with(' '));
-        Ok(Self { separator, record: Some(record), uses, is_padded })
+        let FileStart { separator, records: mut above } = starts.swap_remove(start);
+        let record = above.drain(at..).next();
+        let headings = record.iter().flat_map(|it| &it.cells).map(|cell| cell.text.clone()).collect();
+        Ok(Self { separator, record, headings, above })
     }
 
     /// The records below the header.
@@ -75,78 +82,231 @@ impl CsvHeader {
     }
 }
 
-/// Parses the start of the file once with each candidate separator, and returns the highest-scoring record. On a tie,
-/// the earliest record wins.
-fn best_record(
-    file: &mut TableFile<'_>,
-    score: impl Fn(&CsvRecord) -> usize,
-) -> Result<(u8, CsvRecord), ImportError> {
-    let mut best = Err("the file is empty".to_owned().into());
-    let mut best_rank = None;
-    let searched = if file.has_keys() { 1 } else { SEARCHED };
-    for &separator in file.separators() {
-        for record in file.records(separator)?.take(searched) {
-            let record = match record {
-                Ok(record) => record,
-                // The error may be due to a wrong separator, so try the next one. Report the error only if no record is
-                // found.
-                Err(error) => {
-                    best = best.or(Err(error));
-                    break;
+impl FileStart {
+    fn read_all(file: &mut TableFile<'_>, header_line: Option<u64>) -> Result<Vec<Self>, ImportError> {
+        let mut starts = Vec::new();
+        let mut failure = None;
+        for &separator in file.separators() {
+            let is_above = |record: &CsvRecord| header_line.is_some_and(|line| record.line < line);
+            let mut records = Vec::new();
+            for record in
+                file.records(separator)?.skip_while(|it| it.as_ref().is_ok_and(is_above)).take(SEARCHED)
+            {
+                match record {
+                    Ok(record) if record.cells.len() <= WIDEST => records.push(record),
+                    // The error may be due to a wrong separator. Report it only if no separator gives a record.
+                    other => {
+                        let too_wide =
+                            |it: CsvRecord| format!("line {} has over {WIDEST} cells", it.line).into();
+                        failure = Some(other.map_or_else(|error| error, too_wide));
+                        break;
+                    }
                 }
-            };
-            let rank = Some((score(&record), Reverse(record.line), record.flaw.is_none()));
-            if rank > best_rank {
-                (best, best_rank) = (Ok((separator, record)), rank);
+            }
+            if records.first().is_some_and(|first| header_line.is_none_or(|line| first.line == line)) {
+                starts.push(Self { separator, records });
             }
         }
+        let empty =
+            header_line.map_or("the file is empty".to_owned(), |line| format!("line {line} is empty"));
+        if starts.is_empty() { Err(failure.unwrap_or(empty.into())) } else { Ok(starts) }
     }
-    best
+
+    /// Ranks the separator: the right one gives many records with the same number of cells, and splits the header too.
+    /// Commas also occur in values, so they lose a tie.
+    fn regularity(&self) -> impl Ord + use<> {
+        let widths = self.records.iter().filter(|it| it.flaw.is_none()).map(|it| it.cells.len());
+        let count = |width| widths.clone().filter(|it| *it == width).count();
+        let (count, width) =
+            widths.clone().filter(|it| *it > 1).map(|it| (count(it), it)).max().unwrap_or_default();
+        let has_header = self.header_by_shape().is_ok_and(|at| self.records[at].cells.len() == width);
+        (has_header, self.is_single_column(), count, self.separator != b',' && width > 1, width)
+    }
+
+    /// Whether each record is one cell, in which no other separator occurs, except in a value such as `1,5`.
+    fn is_single_column(&self) -> bool {
+        let is_one_value = |record: &CsvRecord| match &record.cells[..] {
+            [only] => {
+                record.flaw.is_none()
+                    && (only.is_quoted || is_value(only) || !only.text.contains([',', ';', '\t', '|']))
+            }
+            _ => false,
+        };
+        self.records.iter().all(is_one_value)
+    }
+
+    /// The position of the first record that is about as wide as the rows. It must consist of words.
+    fn header_by_shape(&self) -> Result<usize, String> {
+        let mut widths: Vec<_> =
+            self.records.iter().map(|it| filled(it).count()).filter(|it| *it > 1).collect();
+        widths.sort_unstable();
+        let width = widths.get(widths.len() / 2).copied().unwrap_or(1);
+        let is_wide = |record: &CsvRecord| filled(record).count() * 2 > width && !is_remark(record, width);
+        let at = self.records.iter().position(is_wide).ok_or("found no header; add --header-line NUMBER")?;
+        let record = &self.records[at];
+        let is_year = |cell: &&CsvCell| cell.text.trim().parse().is_ok_and(|it| (1900..2100).contains(&it));
+        if filled(record).all(|cell| is_year(&cell)) || filled(record).filter(|it| !is_year(it)).any(is_value)
+        {
+            let flags = "add --columns NAMES if the file has no header, or --header-line NUMBER";
+            return Err(format!(
+                "line {} has a number or a date, so it does not look like a header; {flags}",
+                record.line
+            ));
+        }
+        Ok(at)
+    }
 }
 
-fn uses<'a>(
-    headings: impl Iterator<Item = &'a String>,
+/// The positions of the file start and of the record with the highest score. On a tie, the earliest record wins.
+fn best<S: Ord>(starts: &[FileStart], score: impl Fn(&FileStart, &CsvRecord) -> S) -> (usize, usize) {
+    let places =
+        starts.iter().enumerate().flat_map(|(start, it)| (0..it.records.len()).map(move |at| (start, at)));
+    let is_single: Vec<_> = starts.iter().map(FileStart::is_single_column).collect();
+    let rank = |&(start, at): &(usize, usize)| {
+        let record = &starts[start].records[at];
+        (
+            score(&starts[start], record),
+            Reverse(record.line),
+            record.flaw.is_none(),
+            is_single[start],
+            Reverse(start),
+        )
+    };
+    places.max_by_key(rank).unwrap_or_default()
+}
+
+/// Chooses the record that names the most columns, unless an earlier one could be the header of rows of its own.
+fn by_names(
+    starts: &[FileStart],
     schema: &TableSchema,
     options: &CsvOptions,
-) -> Result<Vec<CellUse>, String> {
-    let mut uses = Vec::new();
-    for heading in headings {
-        let Some(found) = use_of(heading, schema, options) else {
-            let flags = "add --map HEADING=COLUMN or --ignore HEADING";
-            return Err(format!(
-                "the heading {} is not one of the columns {}; {flags}",
-                quoted(heading),
-                names(schema)
-            ));
+) -> Result<(usize, usize), String> {
+    let columns: Vec<Identifier> = schema.columns().iter().map(|column| column.name.clone()).collect();
+    let named = |record: &CsvRecord| -> Vec<usize> {
+        // The start of a long cell is enough to see that it is no name.
+        let start = |cell: &CsvCell| cell.text[..cell.text.floor_char_boundary(1024)].to_owned();
+        let headings: Vec<_> = record.cells.iter().map(start).collect();
+        // Any sign would match a column that was named after its position, so only words count.
+        let uses = names::uses(&headings, &columns, options).into_iter().zip(&headings);
+        let positions = uses.filter_map(|it| match it {
+            (Some(CellUse::Column(at)), heading) if !gist(heading).is_empty() => Some(at),
+            _ => None,
+        });
+        positions.collect()
+    };
+    let (start, at) = best(starts, |_, record| (named(record).len(), !record.cells.iter().any(is_value)));
+    let chosen = &starts[start].records[at];
+    if named(chosen).is_empty() && options.header_line.is_none() {
+        let flags = "add --map HEADING=COLUMN, or --columns if the file has no header";
+        return Err(format!(
+            "found no header with any of the columns {}; {flags}",
+            names::listed_names(&columns)
+        ));
+    }
+    let is_usable = |start: &FileStart, record: &CsvRecord| {
+        let named = if record.line < chosen.line { named(record) } else { Vec::new() };
+        let is_row = |it: &CsvRecord| {
+            (record.line + 1..chosen.line).contains(&it.line)
+                && it.cells.len() == record.cells.len()
+                && filled(it).count() > 0
         };
-        if let CellUse::Column(position) = found
-            && uses.contains(&found)
-        {
-            return Err(format!("the header names the column {} twice", schema.columns()[position].name));
+        (named.len() > 1 || schema.key().iter().all(|at| named.contains(at)))
+            && !record.cells.iter().any(is_value)
+            && match (filled(record).count(), record.cells.len()) {
+                (2.., _) => start.records.iter().any(is_row),
+                // One word is more likely a title, with or without a subtitle.
+                (_, width) => width == 1 && start.records.iter().filter(|it| is_row(it)).count() > 1,
+            }
+    };
+    let earlier = best(starts, |start, record| {
+        is_usable(start, record).then(|| (Reverse(record.line), named(record).len()))
+    });
+    Ok(if is_usable(&starts[earlier.0], &starts[earlier.0].records[earlier.1]) {
+        earlier
+    } else {
+        (start, at)
+    })
+}
+
+/// Recognizes lines that consist of column names, however they are spelled.
+pub(crate) struct HeaderEcho {
+    headings: Vec<String>,
+    names: BTreeSet<String>,
+    /// Whether quotes around the first cell can mark such a line as a row, as `export` does.
+    has_bare_start: bool,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum LaterHeader {
+    Same,
+    /// The rows below it have other columns, or another order.
+    Different,
+}
+
+impl HeaderEcho {
+    pub(crate) fn new(header: &CsvHeader, columns: &[Identifier]) -> Self {
+        let headings: Vec<_> = header.headings.iter().map(|heading| gist(heading)).collect();
+        let names = headings.iter().cloned().chain(columns.iter().map(|column| gist(column.as_str())));
+        let names = names.filter(|name| !name.is_empty()).collect();
+        Self {
+            headings,
+            names,
+            has_bare_start: header.record.as_ref().is_some_and(|it| !it.cells[0].is_quoted),
         }
-        uses.push(found);
     }
-    while uses.pop_if(|last| *last == CellUse::Unnamed).is_some() {}
-    Ok(uses)
+
+    pub(crate) fn recognize(&self, record: &CsvRecord) -> Option<LaterHeader> {
+        let width = filled(record).count();
+        let mut found = BTreeSet::new();
+        let mut others = 0;
+        for cell in filled(record) {
+            // Most lines have a number, which spares the rest of the work.
+            let is_digits = cell.text.bytes().all(|byte| byte.is_ascii_digit());
+            match if is_digits { self.names.get(&cell.text) } else { self.names.get(&gist(&cell.text)) } {
+                Some(name) => drop(found.insert(name)),
+                None if is_digits || (others + 1) * 2 >= width || is_value(cell) => return None,
+                None => others += 1,
+            }
+        }
+        let is_marked = self.has_bare_start
+            && record.cells[0].is_quoted
+            && (width == 1 || filled(record).any(|it| !it.is_quoted));
+        let named = self.headings.iter().filter(|heading| !heading.is_empty()).count();
+        if is_marked || found.len() < named.clamp(1, 2) {
+            return None;
+        }
+        let is_same =
+            record.cells.iter().zip(&self.headings).all(|(cell, heading)| gist(&cell.text) == *heading);
+        Some(if is_same { LaterHeader::Same } else { LaterHeader::Different })
+    }
 }
 
-fn use_of(heading: &str, schema: &TableSchema, options: &CsvOptions) -> Option<CellUse> {
-    let heading = folded(heading);
-    if options.ignored.iter().any(|ignored| folded(ignored) == heading) {
-        return Some(CellUse::Ignored);
-    }
-    let mapped = options.mapped.iter().find(|(mapped, _)| folded(mapped) == heading);
-    match mapped.map_or(heading.as_str(), |(_, column)| column.as_str()) {
-        "" => Some(CellUse::Unnamed),
-        name => schema.columns().iter().position(|column| column.name.matches(name)).map(CellUse::Column),
-    }
+/// Whether an exported row could be taken for a header. If so, its first cell must be quoted.
+pub fn resembles_header(headings: &[String], cells: &[impl AsRef<str>]) -> bool {
+    let gists: Vec<_> =
+        cells.iter().map(AsRef::as_ref).filter(|it| it.contains(char::is_alphabetic)).map(gist).collect();
+    let needed = headings.len().min(2);
+    gists.len() >= needed
+        && headings.iter().filter(|heading| gists.contains(&gist(heading))).count() >= needed
 }
 
-/// Normalizes a heading, so that `Meter ID` matches `meter_id`.
-fn folded(heading: &str) -> String {
-    heading.trim().to_lowercase().replace(char::is_whitespace, "_")
+pub(crate) fn filled(record: &CsvRecord) -> impl Iterator<Item = &CsvCell> {
+    record.cells.iter().filter(|cell| !cell.text.trim().is_empty())
 }
 
-fn names(schema: &TableSchema) -> String {
-    schema.columns().iter().map(|column| column.name.as_str()).collect::<Vec<_>>().join(", ")
+/// Whether the cell is a number or a time, which a heading hardly is.
+pub(crate) fn is_value(cell: &CsvCell) -> bool {
+    let text = cell.text.trim();
+    text.len() < 100
+        && (DecimalSign::Point.read(text).is_some()
+            || DecimalSign::Comma.read(text).is_some()
+            || looks_like_time(text))
+}
+
+/// Whether the record is like `# exported today` or `Account:,123`. `width` is that of the file's rows.
+pub(crate) fn is_remark(record: &CsvRecord, width: usize) -> bool {
+    let is_label = |cell: &CsvCell| cell.text.trim_end().ends_with(':');
+    let first = &record.cells[0];
+    (first.text.starts_with("# ") && filled(record).count() < width)
+        || (is_label(first) && filled(record).count() == 2 && !filled(record).all(is_label))
 }

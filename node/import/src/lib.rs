@@ -2,36 +2,47 @@
 //!
 //! [`CsvTable`] reads CSV files saved by spreadsheets and other programs, and [`GridDbTable`] reads GridDB's exports.
 //! Both yield [`SourceRow`]s. [`StagedRows`] stores the rows until the whole input has been checked.
+//! [`InferredSchema`] proposes a container for a file.
 //!
 //! If a date or a number is ambiguous, the error names the flag of `dgt container import` that resolves it.
 #![forbid(unsafe_code)]
 
+mod clock_change;
+mod clues;
 mod dos;
 mod encoding;
 mod file;
 mod griddb;
 mod header;
+mod infer;
 mod json;
+mod layout;
+mod names;
 mod notation;
 mod number;
 mod options;
+mod profile;
 mod records;
 mod source;
 mod spool;
 mod staging;
 mod table;
 mod time;
+mod totals;
 mod western;
 mod xlsx;
 
 pub use encoding::TextEncoding;
 pub use file::TableFile;
 pub use griddb::{GridDbIndex, GridDbTable};
+pub use header::resembles_header;
+pub use infer::{InferredSchema, SchemaWishes};
+pub use names::column_name;
 pub use number::DecimalSign;
-pub use options::CsvOptions;
-pub use records::resembles_header;
+pub use options::{ColumnNotation, CsvOptions};
 pub use source::{ImportError, SourceRow};
 pub use staging::{StagedRows, Staging};
 pub use table::CsvTable;
 pub use time::{DateOrder, LocalZone, TimeOptions};
+pub use totals::TotalLines;
 pub use xlsx::{HiddenRows, MergedCells, WorkbookOptions, WorkbookWriter};

@@ -1,16 +1,21 @@
-//! Detects a column's date and number format. Values such as `01/02/2024` and `1.234` are ambiguous, so the format is
-//! inferred from the column's other cells.
+//! Parses a cell in the date and number format of its column.
 
 use txfamilies::container::{ColumnType, Value};
 
-use crate::number::DecimalSign;
+use crate::number::{DecimalSign, WrittenNumber};
 use crate::options::CsvOptions;
 use crate::source::quoted;
-use crate::time::DateOrder;
+use crate::time::{DAY_MS, DateOrder, TWICE};
 
-/// A date and number format. It is detected per column, so one column of a file may be European (day-first dates) while
+/// What people and programs write where they have no value, in lower case.
+const NO_VALUE: [&str; 16] = [
+    "n/a", "na", "n.a.", "#n/a", "nan", "null", "none", "nil", "\\n", "k.a.", "-", "--", "\u{2013}",
+    "\u{2014}", "?", ".",
+];
+
+/// A date and number format. It is decided per column, so one column of a file may be European (day-first dates) while
 /// another is American (decimal points).
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Notation {
     /// Decimal point; month before day.
     American,
@@ -19,7 +24,7 @@ pub(crate) enum Notation {
 }
 
 impl Notation {
-    const BOTH: [Self; 2] = [Self::American, Self::European];
+    pub(crate) const BOTH: [Self; 2] = [Self::American, Self::European];
 
     fn decimal(self) -> DecimalSign {
         match self {
@@ -28,118 +33,87 @@ impl Notation {
         }
     }
 
-    fn order(self) -> DateOrder {
+    pub(crate) fn order(self) -> DateOrder {
         match self {
             Self::American => DateOrder::Mdy,
             Self::European => DateOrder::Dmy,
         }
     }
 
+    /// Reads a number. If `options` specifies a decimal sign, that sign takes precedence over this notation.
+    pub(crate) fn number(self, text: &str, options: &CsvOptions) -> Option<WrittenNumber> {
+        options.decimal.unwrap_or(self.decimal()).read(text)
+    }
+
     /// Parses a cell. If `options` specifies a format, that format takes precedence over this notation.
     pub(crate) fn parse(self, kind: ColumnType, cell: &str, options: &CsvOptions) -> Result<Value, String> {
         let text = cell.trim();
-        match kind {
+        let value = match kind {
             ColumnType::String => kind.parse(cell),
             ColumnType::Blob => {
                 kind.parse(text.strip_prefix("\\x").or(text.strip_prefix("0x")).unwrap_or(text))
             }
             _ if text.is_empty() => Ok(Value::Null),
             ColumnType::Bool => kind.parse(match text.to_ascii_lowercase().as_str() {
-                "1" | "t" | "y" | "yes" | "wahr" | "ja" | "vrai" => "true",
-                "0" | "f" | "n" | "no" | "falsch" | "nein" | "faux" => "false",
-                _ => text,
+                "1" | "t" | "y" => "true",
+                "0" | "f" | "n" => "false",
+                _ => boolean_word(text).unwrap_or(text),
             }),
-            ColumnType::Timestamp => {
-                let ms = options.times.parse(text, self.order());
-                ms.map(Value::Integer).map_err(|problem| format!("{} {problem}", quoted(text)))
-            }
-            _ => match options.decimal.unwrap_or(self.decimal()).normalize(text) {
-                Some(number) => parse_number(kind, &number),
+            ColumnType::Timestamp => match options.times.instants(text, self.order()) {
+                Ok([ms, _]) if is_misread_count(text, ms, options) => Err(format!(
+                    "{} would be in 1970, so --dates may not fit this column; add --notation COLUMN=FORMAT",
+                    quoted(text)
+                )),
+                Ok([earlier, later]) if earlier == later => Ok(Value::Integer(earlier)),
+                other => Err(format!("{} {}", quoted(text), other.err().unwrap_or(TWICE))),
+            },
+            _ => match self.number(text, options) {
+                Some(number) if number.is_abbreviated() && !is_float(kind) => Err(format!(
+                    "{} is not exact enough for a {kind}; a spreadsheet may have cut its digits, so save them as text",
+                    quoted(text)
+                )),
+                Some(number) => number_value(kind, &number),
                 None => Err(format!("{} is not a valid {kind}", quoted(text))),
             },
-        }
-    }
-}
-
-/// Parses a number. For FLOAT and DOUBLE, a fractional value is rounded to the nearest float, but parsing fails if a
-/// nonzero number would become zero or a whole number would lose digits.
-fn parse_number(kind: ColumnType, number: &str) -> Result<Value, String> {
-    let value = kind.parse(number)?;
-    let (float, shortest): (f64, &dyn ToString) = match &value {
-        Value::Float(float) => (f64::from(*float), float),
-        Value::Double(double) => (*double, double),
-        _ => return Ok(value),
-    };
-    let digits = number.trim_start_matches(['-', '0', '.']);
-    let is_kept = match float == 0.0 {
-        true => !digits.starts_with(|it: char| it.is_ascii_digit()),
-        false => {
-            number.contains(['.', 'e', 'E'])
-                || shortest.to_string().trim_start_matches('-') == digits
-                || format!("{:.0}", float.abs()) == digits
-        }
-    };
-    if is_kept { Ok(value) } else { Err(format!("{} would lose digits as a {kind}", quoted(number))) }
-}
-
-/// Evidence of which notation a column uses. Each field holds the text and location of the first cell that gave that
-/// kind of evidence.
-#[derive(Clone, Default)]
-pub(crate) struct Clues {
-    only_american: Option<String>,
-    only_european: Option<String>,
-    ambiguous: Option<String>,
-}
-
-impl Clues {
-    pub(crate) fn add(
-        &mut self,
-        kind: ColumnType,
-        text: &str,
-        place: impl std::fmt::Display,
-        point_is_decimal: bool,
-        options: &CsvOptions,
-    ) {
-        let clue = match kind {
-            ColumnType::String | ColumnType::Blob | ColumnType::Bool => None,
-            ColumnType::Timestamp if options.times.order.is_some() || text.find('-') == Some(4) => None,
-            ColumnType::Timestamp => {
-                self.classify(Notation::BOTH.map(|it| options.times.day(text, it.order())))
-            }
-            _ if options.decimal.is_some() => None,
-            _ => match Notation::BOTH.map(|it| it.decimal().normalize(text)) {
-                // Ignore a cell that is invalid in both notations, so that it cannot affect how the valid cells are
-                // read.
-                readings if readings.iter().flatten().all(|number| kind.parse(number).is_err()) => None,
-                [Some(_), _] if point_is_decimal && text.contains('.') => Some(&mut self.only_american),
-                readings => self.classify(readings),
-            },
         };
-        if let Some(clue) = clue {
-            clue.get_or_insert_with(|| format!("{} in {place}", quoted(text)));
-        }
+        value.map_err(|reason| match means_no_value(text) {
+            true => format!("{reason}; if it stands for no value, add --null '{text}'"),
+            false => reason,
+        })
     }
+}
 
-    fn classify<T: PartialEq>(&mut self, readings: [Option<T>; 2]) -> Option<&mut Option<String>> {
-        match readings {
-            [Some(_), None] => Some(&mut self.only_american),
-            [None, Some(_)] => Some(&mut self.only_european),
-            [american, european] => (american != european).then_some(&mut self.ambiguous),
-        }
-    }
+/// Whether a unit that was given for the whole file turns `20240131`, or seconds taken for milliseconds, into a time.
+fn is_misread_count(text: &str, ms: i64, options: &CsvOptions) -> bool {
+    matches!(options.times.order, Some(DateOrder::EpochSeconds | DateOrder::EpochMilliseconds))
+        && options.notations.is_empty()
+        && (1..365 * DAY_MS).contains(&ms)
+        && !text.contains('-')
+}
 
-    pub(crate) fn conclude(self, kind: ColumnType) -> Result<Notation, String> {
-        let flags = match kind {
-            ColumnType::Timestamp => "--dates dmy or --dates mdy",
-            _ => "--decimal comma or --decimal point",
-        };
-        match (self.only_american, self.only_european, self.ambiguous) {
-            (Some(one), Some(other), _) => {
-                Err(format!("{one} and {other} use different formats; add {flags}"))
-            }
-            (None, None, Some(cell)) => Err(format!("{cell} can be read in two ways; add {flags}")),
-            (None, Some(_), _) => Ok(Notation::European),
-            (_, None, _) => Ok(Notation::American),
-        }
-    }
+pub(crate) fn number_value(kind: ColumnType, number: &WrittenNumber) -> Result<Value, String> {
+    kind.parse(&number.exact().filter(|_| !is_float(kind)).unwrap_or_else(|| number.plain()))
+}
+
+pub(crate) fn is_float(kind: ColumnType) -> bool {
+    matches!(kind, ColumnType::Float | ColumnType::Double)
+}
+
+pub(crate) fn is_integer(kind: ColumnType) -> bool {
+    matches!(kind, ColumnType::Byte | ColumnType::Short | ColumnType::Integer | ColumnType::Long)
+}
+
+pub(crate) fn is_numeric(kind: ColumnType) -> bool {
+    is_float(kind) || is_integer(kind) || matches!(kind, ColumnType::Decimal(_))
+}
+
+/// Translates a word for true or false.
+pub(crate) fn boolean_word(text: &str) -> Option<&'static str> {
+    let is_among = |words: [&str; 5]| words.iter().any(|word| word.eq_ignore_ascii_case(text));
+    let true_word = is_among(["true", "yes", "wahr", "ja", "vrai"]).then_some("true");
+    true_word.or(is_among(["false", "no", "falsch", "nein", "faux"]).then_some("false"))
+}
+
+pub(crate) fn means_no_value(text: &str) -> bool {
+    NO_VALUE.iter().any(|marker| marker.eq_ignore_ascii_case(text))
 }

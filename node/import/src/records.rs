@@ -219,12 +219,3 @@ impl PartialRecord {
         CsvRecord { line, text: String::from_utf8_lossy(&self.text).into_owned(), cells: self.cells, flaw }
     }
 }
-
-/// Whether an exported row could be taken for a repeated header. If so, its first cell must be quoted.
-pub fn resembles_header(headings: &[String], cells: &[impl AsRef<str>]) -> bool {
-    fn letters(text: &str) -> impl Iterator<Item = char> {
-        text.chars().filter(|it| it.is_alphanumeric()).flat_map(char::to_lowercase)
-    }
-    let is_heading = |cell: &str| headings.iter().any(|heading| letters(heading).eq(letters(cell)));
-    cells.iter().all(|cell| is_heading(cell.as_ref()))
-}

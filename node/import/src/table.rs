@@ -1,212 +1,382 @@
-//! Reads a CSV file as rows of a container.
+//! Reads a file's records as rows of a container.
 
-use txfamilies::container::{Column, ColumnType, Row, RowError, TableSchema, Value};
+use std::collections::{BTreeMap, BTreeSet};
 
+use txfamilies::container::{Column, ColumnType, Identifier, Row, RowError, TableSchema, Value};
+
+use crate::clock_change::RepeatedHours;
+use crate::clues::{CellTally, Clues, IgnoredNumbers, number_readings};
 use crate::file::TableFile;
-use crate::header::{CellUse, CsvHeader};
-use crate::notation::{Clues, Notation};
+use crate::header::{CsvHeader, filled, is_remark};
+use crate::layout::FileLayout;
+use crate::names::{CellUse, is_heading};
+use crate::notation::{Notation, is_integer, is_numeric, number_value};
+use crate::number::{DecimalSign, has_leading_zero};
 use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecord};
 use crate::source::{ImportError, SourceRow, key_times, quoted};
+use crate::totals::{TotalLines, TotalWatch};
 
-/// How a CSV file maps to the columns of a container.
+/// The name of a key that numbers the rows.
+pub(crate) const ROW_NO: &str = "row_no";
+
+/// How a file maps to the columns of a container.
 pub struct CsvTable<'a> {
     schema: &'a TableSchema,
     options: &'a CsvOptions,
-    header: CsvHeader,
-    /// The date or number format detected for each column.
-    notations: Vec<Notation>,
+    layout: FileLayout,
+    readers: Vec<ColumnReader>,
     /// The initial values of every row: the user's constants, and NULL in the other columns.
     template: Row,
-    /// The line on which the first multi-line record begins. Such a record may be the result of two stray quotes.
-    first_multiline: Option<u64>,
+    /// The position of the column that gets the row numbers.
+    numbered: Option<usize>,
+    /// The lines that add up other lines.
+    totals: BTreeSet<u64>,
+    notes: Vec<String>,
+    warnings: Vec<String>,
+}
+
+struct ColumnReader {
+    notation: Notation,
+    options: CsvOptions,
+    /// By the index of the record, whether its time means the second pass of an hour that is repeated.
+    is_later: BTreeMap<u64, bool>,
 }
 
 impl<'a> CsvTable<'a> {
-    /// Scans the whole file to detect its encoding, separator, header, and date and number formats.
+    /// Scans the whole file to detect its separator, header, and date and number formats.
     pub fn survey(
         file: &mut TableFile<'_>,
         schema: &'a TableSchema,
         options: &'a CsvOptions,
     ) -> Result<Self, ImportError> {
-        let header = CsvHeader::find(file, schema, options)?;
-        let template = template(schema, &header, options)?;
-        let table = Self { schema, options, header, notations: Vec::new(), template, first_multiline: None };
-        if let Some(Column { name, .. }) = table.missing_columns().find(|column| column.not_null) {
-            return Err(format!("the file has no column {name}; add --set {name}=VALUE").into());
+        let names: Vec<Identifier> = schema.columns().iter().map(|column| column.name.clone()).collect();
+        if let Some((name, _)) = options.notations.iter().find(|(name, _)| !names.contains(name)) {
+            return Err(format!("--notation: there is no column {name}").into());
         }
-        table.survey_records(file)
+        let header = CsvHeader::find(file, Some(schema), options)?;
+        let layout = FileLayout::new(file, header, &names, options)?;
+        let reader = |name| ColumnReader {
+            notation: Notation::American,
+            options: options.for_column(name),
+            is_later: BTreeMap::new(),
+        };
+        let mut table = Self {
+            template: template(schema, &layout, options)?,
+            readers: names.iter().map(reader).collect(),
+            schema,
+            options,
+            layout,
+            numbered: None,
+            totals: BTreeSet::new(),
+            notes: Vec::new(),
+            warnings: Vec::new(),
+        };
+        table.supply_missing_columns()?;
+        table.survey_records(file)?;
+        table.explain_skipped_text()?;
+        if options.times_in_order {
+            table.order_repeated_hours(file)?;
+        }
+        Ok(table)
     }
 
     pub fn header_text(&self) -> Option<&str> {
-        self.header.record.as_ref().map(|record| record.text.as_str())
+        self.layout.header.record.as_ref().map(|record| record.text.as_str())
     }
 
     /// Describes the assumptions that were made about the file, for display to the user.
-    pub fn notes(&self) -> Vec<String> {
-        let below_title = self.header.record.iter().filter(|header| header.line > 1);
-        let title = below_title
-            .map(|header| format!("the header is on line {}; skipping the text above it", header.line));
-        let multiline =
-            self.first_multiline.map(|line| format!("a quoted cell in line {line} spans several lines"));
-        title.chain(multiline).collect()
+    pub fn notes(&self) -> &[String] {
+        &self.notes
+    }
+
+    /// Describes lines that will be imported although they may not be rows.
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
+    /// The position of the column that gets the row numbers, if there is one.
+    pub fn numbered_column(&self) -> Option<usize> {
+        self.numbered
+    }
+
+    /// The positions of the columns that neither the file, nor a constant, nor row numbers supply.
+    pub fn omitted_columns(&self) -> Vec<usize> {
+        let is_supplied = |at: usize| {
+            let name = &self.schema.columns()[at].name;
+            self.options.constants.iter().any(|(constant, _)| constant == name)
+                || self.numbered == Some(at)
+                || self.layout.uses.contains(&CellUse::Column(at))
+        };
+        (0..self.template.len()).filter(|at| !is_supplied(*at)).collect()
     }
 
     /// Reads the rows. `file` must be the one that was passed to [`Self::survey`], and is read again from the start.
-    pub fn rows(
-        &self,
-        file: &mut TableFile<'_>,
-    ) -> Result<impl Iterator<Item = Result<SourceRow, ImportError>>, ImportError> {
-        let row = |record: CsvRecord| SourceRow {
-            values: self.values(&record),
+    pub fn rows<'r>(
+        &'r self,
+        file: &'r mut TableFile<'_>,
+    ) -> Result<impl Iterator<Item = Result<SourceRow, ImportError>> + use<'r, 'a>, ImportError> {
+        let row = |record: CsvRecord, index| SourceRow {
+            values: self.values(&record, index),
             key_times: match self.options.times.truncates {
-                true => key_times(
-                    self.schema,
-                    self.cells(&record).into_iter().flatten().map(|(at, _, text)| (at, text)),
-                ),
+                true => key_times(self.schema, self.cells(&record).map(|(at, _, text)| (at, text))),
                 false => String::new(),
             },
             line: record.line,
             text: record.text,
         };
-        Ok(self.records(file)?.map(move |record| record.map(row)))
+        Ok(self.records(file)?.zip(0..).map(move |(record, index)| Ok(row(record?, index))))
     }
 
-    /// Returns the records that follow the header. Skips records whose cells are all empty and unquoted. Also skips
-    /// lines that contain only spaces, unless the file has a single column, in which case the spaces could be a value.
-    fn records(
-        &self,
-        file: &mut TableFile<'_>,
-    ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>>, ImportError> {
-        let is_blank = |record: &CsvRecord| {
-            record.cells.iter().all(CsvCell::is_null)
-                || (self.header.uses.len() > 1 && record.text.trim().is_empty())
-        };
-        Ok(self.header.records(file)?.filter(move |record| !record.as_ref().is_ok_and(is_blank)))
+    /// The records that become rows, or are reported as bad.
+    fn records<'r>(
+        &'r self,
+        file: &'r mut TableFile<'_>,
+    ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>> + use<'r, 'a>, ImportError> {
+        let skips = self.options.totals == Some(TotalLines::Skip);
+        let is_skipped = move |record: &CsvRecord| skips && self.totals.contains(&record.line);
+        Ok(self.layout.records(file)?.filter(move |record| !record.as_ref().is_ok_and(is_skipped)))
     }
 
-    /// The positions of the columns that neither the file nor a constant supplies.
-    pub fn omitted_columns(&self) -> Vec<usize> {
-        let is_set = |at: usize| {
-            self.options.constants.iter().any(|(name, _)| *name == self.schema.columns()[at].name)
-        };
-        (0..self.template.len())
-            .filter(|at| !is_set(*at) && !self.header.uses.contains(&CellUse::Column(*at)))
-            .collect()
+    fn kind(&self, at: usize) -> ColumnType {
+        self.schema.columns()[at].kind
     }
 
-    fn missing_columns(&self) -> impl Iterator<Item = &Column> {
-        let is_missing =
-            |at| self.template[at] == Value::Null && !self.header.uses.contains(&CellUse::Column(at));
-        self.schema
-            .columns()
-            .iter()
-            .enumerate()
-            .filter_map(move |(at, column)| is_missing(at).then_some(column))
+    fn cells<'r>(&self, record: &'r CsvRecord) -> impl Iterator<Item = (usize, &'r CsvCell, &'r str)> {
+        self.layout.cells(record, self.options, |at| self.kind(at) == ColumnType::String)
     }
 
-    fn survey_records(self, file: &mut TableFile<'_>) -> Result<Self, ImportError> {
-        let (mut first_multiline, has_keys) = (None, file.has_keys());
+    /// Gives row numbers to a key that the file lacks. Fails if a column that needs a value remains without one.
+    fn supply_missing_columns(&mut self) -> Result<(), String> {
         let columns = self.schema.columns();
-        let point_is_decimal = self.header.separator == b',' && self.header.uses.len() > 1;
-        let mut clues = vec![Clues::default(); columns.len()];
-        for record in self.records(file)? {
-            let record = record?;
-            first_multiline =
-                first_multiline.or((!has_keys && record.text.contains(['\r', '\n'])).then_some(record.line));
-            let cells = self.cells(&record).unwrap_or_default();
-            for (at, _, text) in cells.into_iter().filter(|(_, cell, _)| !cell.is_number()) {
-                clues[at].add(
-                    columns[at].kind,
-                    text.trim(),
-                    format_args!("line {}", record.line),
-                    point_is_decimal,
-                    self.options,
-                );
-            }
+        let omitted = self.omitted_columns();
+        let lacking: Vec<_> = self.schema.key().iter().copied().filter(|at| omitted.contains(at)).collect();
+        let countable =
+            lacking.first().copied().filter(|at| lacking.len() == 1 && is_integer(self.kind(*at)));
+        let is_asked = self.options.numbers_rows || self.options.first_row.is_some();
+        let is_row_no =
+            |name: &Identifier| format!("{}_", name.to_lowercase()).starts_with(&format!("{ROW_NO}_"));
+        self.numbered = countable.filter(|at| is_asked || is_row_no(&columns[*at].name));
+        if let Some(at) = self.omitted_columns().into_iter().find(|at| columns[*at].not_null) {
+            let name = &columns[at].name;
+            let other = match countable == Some(at) {
+                true => ", or --number-rows to count the rows",
+                false if lacking.contains(&at) => "",
+                false => ", or --merge to change only existing rows",
+            };
+            let flags =
+                format!("add --set {name}=VALUE for one value in all rows, --map HEADING={name}{other}");
+            return Err(format!("the file has no column {name}; {flags}"));
         }
-        let conclude = |(clues, column): (Clues, &Column)| {
-            clues
-                .conclude(column.kind)
-                .map_err(|question| format!("column {}: {question}", column.name).into())
+        match self.numbered {
+            Some(at) => {
+                let first = self.options.first_row.unwrap_or(1);
+                self.notes.push(format!("column {} numbers the rows, from {first}", columns[at].name));
+            }
+            None if is_asked => {
+                return Err("row numbers need a column of the key that the file lacks".to_owned());
+            }
+            None => {}
+        }
+        Ok(())
+    }
+
+    fn survey_records(&mut self, file: &mut TableFile<'_>) -> Result<(), ImportError> {
+        let columns = self.schema.columns();
+        let of_numbers = Clues::of_numbers(self.layout.separator());
+        let new_clues = |it: &Column| {
+            if it.kind == ColumnType::Timestamp {
+                Clues::of_dates(self.layout.separator())
+            } else {
+                of_numbers.clone()
+            }
         };
-        let notations = clues.into_iter().zip(columns).map(conclude).collect::<Result<_, ImportError>>()?;
-        Ok(Self { notations, first_multiline, ..self })
-    }
-
-    /// The cells that are not NULL, each with the position of its column.
-    fn cells<'r>(&self, record: &'r CsvRecord) -> Result<Vec<(usize, &'r CsvCell, &'r str)>, String> {
-        let uses = &self.header.uses;
-        if let Some(flaw) = &record.flaw {
-            return Err(flaw.clone());
-        }
-        if uses.len() > 1 && self.header_text() == Some(&record.text) {
-            return Err("the header is repeated".to_owned());
-        }
-        if record.cells.len() < uses.len() {
-            return Err(format!("expected {} cells, found {}", uses.len(), record.cells.len()));
-        }
-        let mut cells = Vec::with_capacity(uses.len());
-        for (index, cell) in record.cells.iter().enumerate() {
-            let text = if self.header.is_padded && !cell.is_quoted { cell.text.trim() } else { &cell.text };
-            let is_null = (text.is_empty() && !cell.is_quoted && !cell.is_invalid())
-                || self.is_null_marker(index, cell.is_quoted, text);
-            match uses.get(index).unwrap_or(&CellUse::Unnamed) {
-                CellUse::Column(position) if !is_null => cells.push((*position, cell, text)),
-                CellUse::Unnamed if !text.trim().is_empty() => {
-                    return Err(format!("cell {} has no heading, but contains {}", index + 1, quoted(text)));
+        let mut clues: Vec<_> = columns.iter().map(new_clues).collect();
+        let mut ignored = IgnoredNumbers::new(&self.layout);
+        let mut totals = TotalWatch::default();
+        let minds_totals = !file.has_keys() && self.options.totals != Some(TotalLines::Keep);
+        let (mut multiline, mut gap, mut zeros) = (None, None, CellTally::default());
+        let mut next_line = self.layout.header.record.as_ref().map_or(1, |header| header.line + 1);
+        for record in self.layout.records(file)? {
+            let record = record?;
+            multiline = multiline.or(record.text.contains(['\r', '\n']).then_some(record.line));
+            gap = gap.or((record.line > next_line && multiline.is_none()).then_some(next_line));
+            next_line = record.line + 1;
+            let place = format_args!("line {}", record.line);
+            let mut numbers = Vec::new();
+            for (at, cell, text) in self.cells(&record).filter(|_| record.flaw.is_none()) {
+                let (kind, options, text) = (self.kind(at), &self.readers[at].options, text.trim());
+                if kind == ColumnType::Timestamp {
+                    clues[at].add_date(text, place, &options.times);
+                } else if is_numeric(kind) {
+                    let readings = number_readings(cell, options);
+                    clues[at].add_number(text, place, &readings, Some(kind));
+                    if is_integer(kind) && has_leading_zero(text) {
+                        zeros.add(text, place);
+                    }
+                    numbers.extend((!self.schema.key().contains(&at)).then_some((at, readings)));
                 }
-                _ => {}
+            }
+            ignored.add(&self.layout, &record, self.options);
+            if minds_totals {
+                totals.add(&record, &numbers);
             }
         }
-        // Even an empty extra cell suggests that a separator within a value has shifted the cells.
-        match self.header.record.as_ref().map_or(uses.len(), |header| header.cells.len()) {
-            width if record.cells.len() > width => {
-                Err(format!("expected {width} cells, found {}", record.cells.len()))
-            }
-            _ => Ok(cells),
+        let all: Vec<_> = clues.iter().chain(ignored.clues()).collect();
+        for ((clues, column), reader) in clues.iter().zip(columns).zip(&mut self.readers) {
+            reader.notation = clues.conclude(&column.name, &all, &mut self.notes)?;
         }
+        self.notes.extend(multiline.map(|line| format!("a quoted cell in line {line} spans several lines")));
+        self.notes
+            .extend(zeros.first.map(|cell| format!("{cell} is stored as a number, without leading zeros")));
+        // Only here could an empty line have been meant as a row of NULL.
+        let gap = gap.filter(|_| self.numbered.is_some() && self.layout.uses.len() == 1);
+        self.notes.extend(gap.map(|line| format!("empty lines, such as line {line}, do not become rows")));
+        let skips = self.options.totals == Some(TotalLines::Skip);
+        self.totals = totals.conclude(skips, &mut self.warnings);
+        if let Some(line) = self.totals.first().filter(|_| skips) {
+            self.notes.push(format!(
+                "skipping {} with totals, from line {line} on",
+                match self.totals.len() {
+                    1 => "1 line".to_owned(),
+                    count => format!("{count} lines"),
+                }
+            ));
+        }
+        Ok(())
     }
 
-    /// Whether a cell matches a `--null` marker. A quoted cell in a STRING column, such as `"NA"`, never matches.
-    fn is_null_marker(&self, index: usize, is_quoted: bool, text: &str) -> bool {
-        let is_string = matches!(self.header.uses.get(index), Some(CellUse::Column(at)) if self.schema.columns()[*at].kind == ColumnType::String);
-        !(is_quoted && is_string) && self.options.nulls.iter().any(|marker| marker == text)
+    /// Says which lines and columns are left out. Fails if one of the lines could be a row.
+    fn explain_skipped_text(&mut self) -> Result<(), String> {
+        let header = &self.layout.header;
+        let unknown = self
+            .options
+            .ignored
+            .iter()
+            .filter(|it| !header.headings.iter().any(|heading| is_heading(it, heading)));
+        self.warnings.extend(unknown.map(|it| format!("--ignore: the file has no heading {}", quoted(it))));
+        let headings = header.headings.iter().zip(&self.layout.uses);
+        let ignored = headings.filter(|(_, it)| self.options.ignores_others && **it == CellUse::Ignored);
+        let ignored: Vec<_> = ignored.map(|(heading, _)| quoted(heading)).collect();
+        self.notes.extend((!ignored.is_empty()).then(|| format!("ignoring {}", ignored.join(", "))));
+        let Some(line) = header.record.as_ref().map(|record| record.line).filter(|line| *line > 1) else {
+            return Ok(());
+        };
+        let width = header.record.iter().flat_map(filled).count();
+        let is_row = |record: &&CsvRecord| {
+            let has_value = || self.cells(record).any(|(at, ..)| self.kind(at) != ColumnType::String);
+            let count = filled(record).count();
+            (count > 1 && (count == width || has_value()) && !is_remark(record, width))
+                && self.layout.misfit(record).is_none()
+                && self.values(record, 0).is_ok()
+        };
+        if let Some(row) = header.above.iter().find(is_row) {
+            return Err(format!(
+                "line {} could be a row, but is above the header; move it, or add --header-line {line} to skip it",
+                row.line
+            ));
+        }
+        self.notes.push(format!("the header is on line {line}; skipping the text above it"));
+        Ok(())
     }
 
-    fn values(&self, record: &CsvRecord) -> Result<Row, RowError> {
+    fn order_repeated_hours(&mut self, file: &mut TableFile<'_>) -> Result<(), ImportError> {
+        let mut hours: Vec<_> = self.readers.iter().map(|_| RepeatedHours::default()).collect();
+        let key = self.schema.key();
+        for (record, index) in self.records(file)?.zip(0..) {
+            let record = record?;
+            for (at, _, text) in self.cells(&record).filter(|it| self.kind(it.0) == ColumnType::Timestamp) {
+                let Ok(instants) = self.instants(at, text) else { continue };
+                let rest_of_key =
+                    self.cells(&record).filter(|it| key.contains(&at) && key.contains(&it.0) && it.0 != at);
+                hours[at].add(index, rest_of_key.flat_map(|(.., text)| [text, "\0"]).collect(), instants);
+            }
+        }
+        self.readers.iter_mut().zip(hours).for_each(|(reader, hours)| reader.is_later = hours.decide());
+        Ok(())
+    }
+
+    fn instants(&self, at: usize, text: &str) -> Result<[i64; 2], &'static str> {
+        let ColumnReader { notation, options, .. } = &self.readers[at];
+        options.times.instants(text.trim(), notation.order())
+    }
+
+    /// `index` counts the records from 0.
+    fn values(&self, record: &CsvRecord, index: u64) -> Result<Row, RowError> {
+        if let Some(flaw) = &record.flaw {
+            return Err(flaw.clone().into());
+        }
+        if self.totals.contains(&record.line) {
+            let flags = "add --totals skip, or --totals keep to store it as a row";
+            return Err(format!("this is a total of other lines; {flags}").into());
+        }
         let mut row = self.template.clone();
-        for (at, cell, text) in self.cells(record)? {
-            let column = &self.schema.columns()[at];
-            let value = cell.check(column.kind).and_then(|()| match cell.is_number() {
-                true => Notation::American.parse(column.kind, text, &CsvOptions::default()),
-                false => self.notations[at].parse(column.kind, text, self.options),
-            });
-            row[at] = value.map_err(|reason| RowError { column: Some(column.name.clone()), reason })?;
+        if let Some(at) = self.numbered {
+            let number = self.options.first_row.unwrap_or(1).checked_add_unsigned(index);
+            row[at] = Value::Integer(number.ok_or("the row number is too large".to_owned())?);
+        }
+        for (at, cell, text) in self.cells(record) {
+            let column = Some(&self.schema.columns()[at].name);
+            row[at] = self
+                .value(at, cell, text, index)
+                .map_err(|reason| RowError { column: column.cloned(), reason })?;
         }
         self.schema.check_row(row)
     }
+
+    fn value(&self, at: usize, cell: &CsvCell, text: &str, index: u64) -> Result<Value, String> {
+        let (kind, reader) = (self.kind(at), &self.readers[at]);
+        cell.check(kind)?;
+        if cell.is_number()
+            && is_numeric(kind)
+            && let Some(number) = DecimalSign::Point.read(text)
+        {
+            return number_value(kind, &number);
+        }
+        if self.options.times_in_order
+            && kind == ColumnType::Timestamp
+            && let Ok(instants) = self.instants(at, text)
+            && instants[0] != instants[1]
+        {
+            let undecided =
+                "occurs twice in this time zone, and the order of the lines does not show which is meant";
+            let is_later = reader.is_later.get(&index);
+            let is_later =
+                is_later.ok_or_else(|| format!("{} {undecided}; append its offset", quoted(text)))?;
+            return Ok(Value::Integer(instants[usize::from(*is_later)]));
+        }
+        reader.notation.parse(kind, text, &reader.options)
+    }
 }
 
-fn template(schema: &TableSchema, header: &CsvHeader, options: &CsvOptions) -> Result<Row, String> {
+fn template(schema: &TableSchema, layout: &FileLayout, options: &CsvOptions) -> Result<Row, String> {
     let mut row = vec![Value::Null; schema.columns().len()];
     for (name, text) in &options.constants {
         let position = schema.columns().iter().position(|column| column.name == *name);
         let at = position.ok_or_else(|| format!("--set: there is no column {name}"))?;
-        if header.uses.contains(&CellUse::Column(at)) {
+        if layout.uses.contains(&CellUse::Column(at)) {
             return Err(format!(
                 "--set: the file already has the column {name}; add --ignore {name} to override it"
             ));
         }
-        row[at] = constant(schema.columns()[at].kind, text, options)
+        if row[at] != Value::Null {
+            return Err(format!("--set: the column {name} was given more than once"));
+        }
+        row[at] = constant(&schema.columns()[at], text, &options.for_column(name))
             .map_err(|reason| format!("--set {name}: {reason}"))?;
     }
     Ok(row)
 }
 
 /// Parses a constant as if it were the only cell in its column.
-fn constant(kind: ColumnType, text: &str, options: &CsvOptions) -> Result<Value, String> {
-    let mut clues = Clues::default();
-    clues.add(kind, text.trim(), "the command", true, options);
-    clues.conclude(kind)?.parse(kind, text, options)
+fn constant(column: &Column, text: &str, options: &CsvOptions) -> Result<Value, String> {
+    let mut clues = Clues::of_numbers(Some(b','));
+    if column.kind == ColumnType::Timestamp {
+        clues = Clues::of_dates(None);
+        clues.add_date(text.trim(), "the command", &options.times);
+    } else if is_numeric(column.kind) {
+        let readings = Notation::BOTH.map(|it| it.number(text.trim(), options));
+        clues.add_number(text.trim(), "the command", &readings, Some(column.kind));
+    }
+    clues.conclude(&column.name, &[&clues], &mut Vec::new())?.parse(column.kind, text, options)
 }

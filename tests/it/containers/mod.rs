@@ -1,6 +1,7 @@
 //! End-to-end tests of containers, from the user's point of view.
 
 mod common;
+mod creating;
 mod expiry;
 mod files;
 mod formats;

@@ -2,11 +2,14 @@
 
 use std::io::{Cursor, Write as _};
 
-use import::{CsvOptions, CsvTable, GridDbIndex, GridDbTable, TableFile, TimeOptions};
+use import::{
+    CsvOptions, CsvTable, GridDbIndex, GridDbTable, InferredSchema, SchemaWishes, TableFile, TimeOptions,
+};
 use txfamilies::container::{Column, ColumnType, Row, TableSchema, Value};
 
 /// Parses the input as CSV. Writing the parsed rows back as CSV and parsing them again must yield the same rows.
 pub fn csv_file(input: &[u8]) -> bool {
+    read_as_inferred(input);
     let columns = ColumnType::ALL.map(|kind| Column::new(kind.name().parse().expect("invalid name"), kind));
     let schema =
         TableSchema::new(columns.into(), &["long".parse().expect("invalid name")]).expect("invalid schema");
@@ -23,9 +26,15 @@ pub fn csv_file(input: &[u8]) -> bool {
     true
 }
 
+fn read_as_inferred(input: &[u8]) -> Option<Vec<Row>> {
+    let options = CsvOptions::default();
+    let mut file = TableFile::open(Cursor::new(input), &options).ok()?;
+    good_rows(input, &InferredSchema::of(&mut file, &options, &SchemaWishes::default()).ok()?.schema)
+}
+
 fn good_rows(input: &[u8], schema: &TableSchema) -> Option<Vec<Row>> {
     let times = TimeOptions { zone: "Europe/Berlin".parse().ok(), ..TimeOptions::default() };
-    let options = CsvOptions { times, ..CsvOptions::default() };
+    let options = CsvOptions { times, times_in_order: true, ..CsvOptions::default() };
     let mut file = TableFile::open(Cursor::new(input), &options).ok()?;
     let table = CsvTable::survey(&mut file, schema, &options).ok()?;
     let rows = table.rows(&mut file).ok()?.map(|row| row.expect("rereading a surveyed record"));

@@ -7,7 +7,7 @@ use txfamilies::container::{ColumnType, timestamp};
 
 use super::cells::{DAY_MS, DIGITS, NumberPattern, QUOTED};
 use super::package::ROWS;
-use crate::records::resembles_header;
+use crate::header::resembles_header;
 
 /// 1 January 1970 as a spreadsheet's number of days.
 const EPOCH_DAY: i64 = 25_569;

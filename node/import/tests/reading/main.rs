@@ -3,8 +3,11 @@
 
 mod encodings;
 mod griddb;
+mod headers;
+mod inferring;
 mod json;
 mod layout;
+mod spellings;
 mod values;
 mod workbooks;
 
@@ -38,6 +41,27 @@ fn read(kind: ColumnType, file: impl AsRef<[u8]>, options: &CsvOptions) -> Strin
     let lines = TableFile::open(Cursor::new(file), options).and_then(|mut file| {
         let table = CsvTable::survey(&mut file, &schema, options)?;
         table.rows(&mut file)?.map(|row| Ok(describe(&schema, row?))).collect::<Result<Vec<_>, ImportError>>()
+    });
+    lines.map_or_else(|error| error.to_string(), |lines| lines.join("\n"))
+}
+
+/// Like [`read`], for columns such as `ts TIMESTAMP key; meter STRING key; n LONG`. The first is always in the key.
+fn into(columns: &str, file: &str, options: &CsvOptions) -> String {
+    let words: Vec<Vec<_>> = columns.split("; ").map(|column| column.split(' ').collect()).collect();
+    let columns = words.iter().map(|it| Column::new(it[0].parse().unwrap(), it[1].parse().unwrap()));
+    let key = words.iter().enumerate().filter(|(at, it)| *at == 0 || it.len() > 2);
+    let key: Vec<_> = key.map(|(_, it)| it[0].parse().unwrap()).collect();
+    explained(&TableSchema::new(columns.collect(), &key).unwrap(), file, options)
+}
+
+/// The notes, the warnings and the rows, or the error that aborted the import.
+fn explained(schema: &TableSchema, file: &str, options: &CsvOptions) -> String {
+    let lines = TableFile::open(Cursor::new(file), options).and_then(|mut file| {
+        let table = CsvTable::survey(&mut file, schema, options)?;
+        let notes = table.notes().iter().map(|note| Ok(format!("note: {note}")));
+        let warnings = table.warnings().iter().map(|warning| Ok(format!("warning: {warning}")));
+        let rows = table.rows(&mut file)?.map(|row| Ok(describe(schema, row?)));
+        notes.chain(warnings).chain(rows).collect::<Result<Vec<_>, ImportError>>()
     });
     lines.map_or_else(|error| error.to_string(), |lines| lines.join("\n"))
 }

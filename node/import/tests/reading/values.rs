@@ -6,7 +6,7 @@ use txfamilies::container::ColumnType::{self, Blob, Bool, Byte, Double, Float, L
 use crate::{assert_says, read};
 
 /// Splits `cells` at `&`, and reads the parts as the cells of one column. Returns the first cell's value or error.
-fn first(kind: ColumnType, cells: &str, options: &CsvOptions) -> String {
+pub(crate) fn first(kind: ColumnType, cells: &str, options: &CsvOptions) -> String {
     let rows = read(kind, format!("id;the_value\n1;{}", cells.replace('&', "\n1;")), options);
     rows.lines().next().unwrap().trim_start_matches("1|").to_owned()
 }

@@ -233,3 +233,11 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn dates_that_a_spreadsheet_may_have_swapped_stop_the_import() {
+    let mut sheet = sheet(2);
+    sheet.write_number_with_format(3, 1, 45_293.0, &Format::new().set_num_format("m/d/yyyy")).unwrap();
+    sheet.write(4, 1, "13/02/2024").unwrap();
+    assert_says(&read_as("TIMESTAMP", &saved([sheet])), "may have swapped day and month of \"2024-01-02\"");
+}

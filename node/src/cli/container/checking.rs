@@ -37,10 +37,11 @@ pub(super) struct RowChecker<'a> {
     skipped: SkippedRows,
     progress: Progress,
     /// The reason why existing rows must not be changed, or `None` if changing them is allowed.
-    protection: Option<&'static str>,
+    protection: Option<String>,
     omission: Omission<'a>,
     /// Whether an earlier pass has reported the bad lines and copied them to the file of rejects.
     has_reported: bool,
+    is_rehearsal: bool,
 }
 
 impl<'a> RowChecker<'a> {
@@ -50,7 +51,7 @@ impl<'a> RowChecker<'a> {
         rejects: Option<&'a mut RejectsFile>,
     ) -> Result<Self> {
         let (skipped, progress) = Default::default();
-        let protection = definition.options.insert_only.then_some("is insert-only");
+        let protection = definition.options.insert_only.then(|| "is insert-only".to_owned());
         let omission = Omission::new(definition, OmissionFlags::default(), Vec::new());
         let staged = StagedRows::new()?;
         Ok(Self {
@@ -63,6 +64,7 @@ impl<'a> RowChecker<'a> {
             progress,
             omission,
             has_reported: false,
+            is_rehearsal: false,
         })
     }
 
@@ -77,8 +79,13 @@ impl<'a> RowChecker<'a> {
         self.has_reported = true;
     }
 
-    pub(super) fn protect_existing_rows(&mut self, reason: &'static str) {
-        self.protection = Some(reason);
+    pub(super) fn protect_existing_rows(&mut self, reason: &str) {
+        self.protection = Some(reason.to_owned());
+    }
+
+    /// Asks no questions, because nothing will be written.
+    pub(super) fn rehearse(&mut self) {
+        self.is_rehearsal = true;
     }
 
     pub(super) fn check(&mut self, file: &str, row: SourceRow) -> Result<()> {
@@ -143,7 +150,11 @@ impl<'a> RowChecker<'a> {
         if self.omission.merges() {
             self.staged.try_for_each(|line, row| self.omission.check_merged(line, row))?;
         }
-        self.omission.confirm_losses()?;
+        if self.is_rehearsal {
+            self.omission.warn_of_losses();
+        } else {
+            self.omission.confirm_losses()?;
+        }
         Ok(CheckedRows { staged: self.staged, skipped: self.skipped })
     }
 
@@ -186,7 +197,7 @@ impl<'a> RowChecker<'a> {
         self.omission.meet(&mut new.values, &old.values);
         if new == old {
             self.staged.remove(address)?;
-        } else if let Some(reason) = self.protection {
+        } else if let Some(reason) = &self.protection {
             bail!("line {line} would change a row, but {name} {reason}; nothing was imported");
         } else if self.omission.merges() {
             self.staged.replace(address, &new)?;

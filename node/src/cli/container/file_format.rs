@@ -1,18 +1,23 @@
 //! The flags that describe the format of an import file.
 
+use std::fmt::Display;
+use std::str::FromStr;
+
 use clap::Args;
 use import::{
-    CsvOptions, DateOrder, DecimalSign, HiddenRows, LocalZone, MergedCells, TextEncoding, TimeOptions,
-    WorkbookOptions,
+    ColumnNotation, CsvOptions, DateOrder, DecimalSign, HiddenRows, LocalZone, MergedCells, TextEncoding,
+    TimeOptions, TotalLines, WorkbookOptions,
 };
 use txfamilies::container::Identifier;
 
 use super::edit::pair;
+use super::names::new_name;
 
 #[derive(Clone, Debug, Args)]
 #[command(next_help_heading = "Times")]
 pub(super) struct TimeFlags {
-    /// The order of day, month and year: dmy, mdy or ymd [default: detected for each column].
+    /// The order of day, month and year: dmy, mdy or ymd, also for 20241231. For times that are a count: epoch-s,
+    /// epoch-ms or excel [default: detected for each column].
     #[arg(long, value_name = "ORDER")]
     dates: Option<DateOrder>,
     /// The time zone for times that do not specify one, such as Europe/Berlin or +01:00 [default: UTC].
@@ -35,6 +40,12 @@ pub(super) struct CsvFlags {
     /// The decimal separator: comma or point [default: detected for each column].
     #[arg(long, value_name = "SIGN")]
     decimal: Option<DecimalSign>,
+    /// Like --decimal or --dates, but for one column, such as price=comma or ts=epoch-ms; may be repeated.
+    #[arg(long, value_name = "COLUMN=FORMAT", value_parser = named::<ColumnNotation>)]
+    notation: Vec<(Identifier, ColumnNotation)>,
+    /// Let the order of the lines decide local times that occur twice, when the clocks go back.
+    #[arg(long)]
+    times_in_order: bool,
     /// The character encoding, such as windows-1250, shift_jis or cp850 [default: UTF-8, UTF-16 or Windows-1252, as detected].
     #[arg(long, value_name = "NAME")]
     encoding: Option<TextEncoding>,
@@ -42,14 +53,29 @@ pub(super) struct CsvFlags {
     #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
     null: Vec<String>,
     /// A constant value for a column that is missing from the file; may be repeated.
-    #[arg(long, value_name = "COLUMN=VALUE", value_parser = pair::<Identifier, String>)]
+    #[arg(long, value_name = "COLUMN=VALUE", value_parser = named::<String>)]
     set: Vec<(Identifier, String)>,
     /// Import the CSV column with this heading into a container column with a different name; may be repeated.
-    #[arg(long, value_name = "HEADING=COLUMN", value_parser = pair::<String, Identifier>)]
+    #[arg(long, value_name = "HEADING=COLUMN", value_parser = mapping)]
     map: Vec<(String, Identifier)>,
     /// Skip the CSV column with this heading; may be repeated.
     #[arg(long, value_name = "HEADING")]
     ignore: Vec<String>,
+    /// Skip all columns of the file that the container does not have.
+    #[arg(long)]
+    ignore_others: bool,
+    /// The line of the header; the text above it is skipped [default: detected].
+    #[arg(long, value_name = "NUMBER", conflicts_with = "columns")]
+    header_line: Option<u64>,
+    /// What to do with lines that are labelled as totals: skip or keep [default: stop or warn].
+    #[arg(long, value_name = "ACTION")]
+    totals: Option<TotalLines>,
+    /// Number the rows in the key column that the file lacks. A key named row_no needs no flag.
+    #[arg(long)]
+    number_rows: bool,
+    /// Number the rows from this number on, to add a file below earlier ones [default: 1].
+    #[arg(long, value_name = "NUMBER")]
+    first_row: Option<i64>,
     /// Comma-separated column names for a file without a header.
     #[arg(long, value_name = "NAMES", value_delimiter = ',')]
     columns: Vec<String>,
@@ -84,17 +110,41 @@ impl CsvFlags {
     }
 
     pub(super) fn into_options(self, times: TimeOptions) -> CsvOptions {
-        let Self { decimal, encoding, null, set, map, ignore, columns, workbook } = self;
         CsvOptions {
-            encoding,
-            workbook: workbook.into(),
-            decimal,
+            encoding: self.encoding,
+            workbook: self.workbook.into(),
+            decimal: self.decimal,
             times,
-            nulls: null,
-            headings: columns,
-            mapped: map,
-            ignored: ignore,
-            constants: set,
+            notations: self.notation,
+            times_in_order: self.times_in_order,
+            header_line: self.header_line,
+            totals: self.totals,
+            nulls: self.null,
+            headings: self.columns,
+            mapped: self.map,
+            ignored: self.ignore,
+            constants: self.set,
+            ignores_others: self.ignore_others,
+            numbers_rows: self.number_rows,
+            first_row: self.first_row,
         }
     }
+}
+
+fn named<T: FromStr<Err: Display>>(text: &str) -> Result<(Identifier, T), String> {
+    let (name, value) = pair::<String, T>(text)?;
+    Ok((column(&name)?, value))
+}
+
+/// A heading may contain `=`, but a name cannot.
+fn mapping(text: &str) -> Result<(String, Identifier), String> {
+    let (heading, name) = text.rsplit_once('=').ok_or("expected two parts separated by =")?;
+    Ok((heading.to_owned(), column(name)?))
+}
+
+fn column(text: &str) -> Result<Identifier, String> {
+    new_name(text).map_err(|reason| match import::column_name(text) {
+        Some(name) => format!("{reason}; try {name}"),
+        None => reason,
+    })
 }

@@ -8,6 +8,7 @@ mod failover;
 mod file_format;
 mod griddb;
 mod importing;
+mod inferring;
 mod names;
 mod omitted;
 mod pipeline;
@@ -45,7 +46,7 @@ pub(super) enum ContainerCommand {
     /// Remove expired rows, and the rows of dropped containers, from the state.
     Sweep(sweep::SweepRows),
     /// Check a CSV, .xlsx or JSON file or a GridDB export, then write its rows to the container. An import can be repeated safely.
-    Import(importing::ImportRows),
+    Import(Box<importing::ImportRows>),
     /// Print or save the rows as CSV or .xlsx that `import` reads back unchanged.
     Export(exporting::ExportRows),
 }

@@ -94,8 +94,13 @@ impl<'a> Omission<'a> {
 
     /// If values would be lost, warns, and asks a person at a terminal.
     pub(super) fn confirm_losses(&self) -> Result<()> {
+        if self.warn_of_losses() { confirm("Erase them?") } else { Ok(()) }
+    }
+
+    /// Returns whether values would be lost.
+    pub(super) fn warn_of_losses(&self) -> bool {
         let rows = match self.losses.1 {
-            0 => return Ok(()),
+            0 => return false,
             1 => "1 existing row".to_owned(),
             count => format!("{count} existing rows"),
         };
@@ -106,7 +111,7 @@ impl<'a> Omission<'a> {
             names.join(", "),
             self.definition.name
         );
-        confirm("Erase them?")
+        true
     }
 
     /// The positions of the NOT NULL columns in which `row` has no value.

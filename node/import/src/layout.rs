@@ -1,0 +1,138 @@
+//! Which cells of a file belong to which column.
+
+use txfamilies::container::Identifier;
+
+use crate::file::TableFile;
+use crate::header::{CsvHeader, HeaderEcho, LaterHeader};
+use crate::names::{CellUse, checked_uses};
+use crate::options::CsvOptions;
+use crate::records::{CsvCell, CsvRecord};
+use crate::source::{ImportError, quoted};
+
+pub(crate) struct FileLayout {
+    pub(crate) header: CsvHeader,
+    /// How the cells of a line are used: one entry per column, up to the last non-empty heading.
+    pub(crate) uses: Vec<CellUse>,
+    /// Whether a space follows each separator in the header. If so, all lines are assumed to be padded this way.
+    is_padded: bool,
+    /// `None` if the format has no header that could come again.
+    echo: Option<HeaderEcho>,
+}
+
+impl FileLayout {
+    pub(crate) fn new(
+        file: &TableFile<'_>,
+        header: CsvHeader,
+        columns: &[Identifier],
+        options: &CsvOptions,
+    ) -> Result<Self, String> {
+        if let Some(CsvRecord { line, flaw: Some(flaw), .. }) = &header.record {
+            return Err(format!("line {line}: {flaw}"));
+        }
+        let uses = checked_uses(&header.headings, columns, options)?;
+        let is_padded = header.record.is_some()
+            && uses.len() > 1
+            && header.headings[1..uses.len()].iter().all(|heading| heading.starts_with(' '));
+        let echo = (!file.has_keys()).then(|| HeaderEcho::new(&header, columns));
+        Ok(Self { header, uses, is_padded, echo })
+    }
+
+    /// The separator between the cells, if there are several.
+    pub(crate) fn separator(&self) -> Option<u8> {
+        (self.uses.len() > 1).then_some(self.header.separator)
+    }
+
+    /// Returns the records that follow the header. One that cannot be a row has a `flaw`.
+    ///
+    /// Skips records whose cells are all empty and unquoted. Also skips lines that contain only spaces, unless the file
+    /// has a single column, in which case the spaces could be a value.
+    pub(crate) fn records<'a>(
+        &'a self,
+        file: &'a mut TableFile<'_>,
+    ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>> + use<'a>, ImportError> {
+        let is_blank = |record: &CsvRecord| {
+            record.cells.iter().all(CsvCell::is_null)
+                || (self.uses.len() > 1 && record.text.trim().is_empty())
+        };
+        let mut other_header = None;
+        let mut mark = move |mut record: CsvRecord| {
+            let flaw = match (self.echo.as_ref().and_then(|echo| echo.recognize(&record)), other_header) {
+                (Some(LaterHeader::Same), _) => {
+                    other_header = None;
+                    Some(self.repeated_header().to_owned())
+                }
+                (Some(LaterHeader::Different), _) => {
+                    other_header = Some(record.line);
+                    Some("this is a header with other columns; give its rows a file of their own".to_owned())
+                }
+                (None, Some(line)) => Some(format!("the row belongs to the second header, in line {line}")),
+                (None, None) => record.flaw.take().or_else(|| self.misfit(&record)),
+            };
+            CsvRecord { flaw, ..record }
+        };
+        let records = self.header.records(file)?.filter(move |record| !record.as_ref().is_ok_and(is_blank));
+        Ok(records.map(move |record| record.map(&mut mark)))
+    }
+
+    fn repeated_header(&self) -> &'static str {
+        match self.header.record {
+            Some(_) => {
+                "the header is repeated; delete the line or, if it is a row, put its first cell in quotes"
+            }
+            None => "this is a header, so omit --columns; to rename a column, add --map HEADING=COLUMN",
+        }
+    }
+
+    /// Why the record's cells do not fit under the headings.
+    pub(crate) fn misfit(&self, record: &CsvRecord) -> Option<String> {
+        let found = record.cells.len();
+        if found < self.uses.len() {
+            return Some(format!("expected {} cells, found {found}", self.uses.len()));
+        }
+        let width = self.header.headings.len();
+        let is_unnamed = |index| self.uses.get(index).is_none_or(|it| *it == CellUse::Unnamed);
+        match record
+            .cells
+            .iter()
+            .enumerate()
+            .find(|(index, cell)| is_unnamed(*index) && !cell.text.trim().is_empty())
+        {
+            Some((index, cell)) => {
+                let flags = "; add --map =COLUMN or --ignore '', or --header-line NUMBER if another line is the header";
+                let flags = if index < width { flags } else { "" };
+                Some(format!("cell {} has no heading, but contains {}{flags}", index + 1, quoted(&cell.text)))
+            }
+            // Even an empty extra cell suggests that a separator within a value has shifted the cells.
+            None => (found > width).then(|| format!("expected {width} cells, found {found}")),
+        }
+    }
+
+    /// The cells that are not NULL: the position of each one's column, the cell, and its text. `is_string` tells the
+    /// STRING columns, in which a quoted cell such as `"NA"` never matches a `--null` marker.
+    pub(crate) fn cells<'r>(
+        &self,
+        record: &'r CsvRecord,
+        options: &CsvOptions,
+        is_string: impl Fn(usize) -> bool,
+    ) -> impl Iterator<Item = (usize, &'r CsvCell, &'r str)> {
+        record.cells.iter().zip(&self.uses).filter_map(move |(cell, found)| {
+            let CellUse::Column(at) = *found else { return None };
+            let text = if self.is_padded && !cell.is_quoted { cell.text.trim() } else { &cell.text };
+            let is_marker = |marker: &String| match is_string(at) {
+                true => marker == text && !cell.is_quoted,
+                false => marker == text || marker == text.trim(),
+            };
+            let is_null = (text.is_empty() && !cell.is_quoted && !cell.is_invalid())
+                || options.nulls.iter().any(is_marker);
+            (!is_null).then_some((at, cell, text))
+        })
+    }
+
+    /// The cells that are not imported, each with its position in the record.
+    pub(crate) fn ignored_cells<'r>(
+        &self,
+        record: &'r CsvRecord,
+    ) -> impl Iterator<Item = (usize, &'r CsvCell)> {
+        record.cells.iter().enumerate().filter(|(index, _)| self.uses.get(*index) == Some(&CellUse::Ignored))
+    }
+}
