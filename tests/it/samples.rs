@@ -294,6 +294,38 @@ fn a_released_mirror_is_continued_and_equals_a_fresh_one() {
         });
         assert!(fresh.contains("ledger.transactions|") && fresh.contains("stock|"), "{fresh}");
         assert_eq!(released, fresh);
+        let [released, fresh] = ["released", "fresh"].map(|database| {
+            let schema =
+                run(postgres.client("pg_dump").args(["--schema-only", "--schema=ledger", database])).ok();
+            // Lines with a backslash contain a random key.
+            Vec::from_iter(schema.lines().filter(|line| !line.starts_with('\\')).map(str::to_owned))
+        });
+        assert_eq!(released, fresh);
+
+        // The release was silent about these: refused rows, rounded rows, and an approval. Row 2 was refused first, but
+        // then accepted.
+        postgres.restore("troubled", &sample.text("mirror.sql"));
+        postgres.psql(
+            "troubled",
+            r#"TRUNCATE stock; ALTER TABLE stock ADD CHECK (name NOT IN ('Käse', 'bread'));
+            SELECT ledger.refill('goods'); SELECT ledger.apply_backlog();
+            ALTER TABLE containers.goods ALTER price TYPE numeric(5);
+            INSERT INTO ledger.transactions SELECT 0, 99, id, batch, family, signer, payload, content, summary
+            FROM ledger.transactions WHERE summary LIKE '%transfer id rent';
+            INSERT INTO ledger.events
+            VALUES (0, 99, 0, 'dec/approval', '[{"key": "approvals", "value": "1"}, {"key": "needed", "value": "2"}]', '')"#,
+        );
+        feed("troubled");
+        let problem = postgres.psql("troubled", "SELECT problem FROM ledger.containers WHERE name = 'goods'");
+        assert!(problem.starts_with("public.stock has refused 1 row: "), "{problem}");
+        assert!(problem.contains("containers.goods.price was altered"), "{problem}");
+        assert_eq!(
+            postgres.psql(
+                "troubled",
+                "SELECT outcome, split_part(summary, ' to ', 1) FROM ledger.transactions WHERE summary LIKE '%id rent' ORDER BY height"
+            ),
+            "approval 1 of 2, nothing paid|dec: approval 1 of 2, nothing paid: pay 100.25\npaid|dec: pay 100.25"
+        );
         node.stop();
     }
 }

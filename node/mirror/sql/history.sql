@@ -3,8 +3,6 @@
 CREATE SCHEMA ledger;
 CREATE SCHEMA containers;
 
-CREATE FUNCTION ledger.version() RETURNS integer LANGUAGE sql AS 'SELECT 1';
-
 -- The newest mirrored block. Whoever changes the mirror locks this row first.
 CREATE TABLE ledger.cursor (
     network text NOT NULL, -- changes with each rollback
@@ -39,6 +37,7 @@ CREATE TABLE ledger.transactions (
     payload bytea NOT NULL,
     content jsonb,
     summary text,
+    outcome text, -- for the family dec: paid, held, refunded, done, or that this was only an approval
     PRIMARY KEY (height, position)
 );
 -- A hash index, because a B-tree would store all 128 characters of each id.

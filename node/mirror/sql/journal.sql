@@ -34,6 +34,7 @@ CREATE TABLE ledger.definitions (
     not_null integer[] NOT NULL,
     indexed integer[] NOT NULL,
     encoded bytea NOT NULL,
+    kinds text[] NOT NULL, -- the types as the ledger names them
     PRIMARY KEY (container, step)
 );
 CREATE INDEX ON ledger.definitions (name, step);
@@ -48,7 +49,12 @@ CREATE TABLE ledger.targets (
     types text[],
     key integer[],
     indexed integer[] NOT NULL DEFAULT '{}',
-    problem text,
+    problem text, -- why the table does not follow the container's definition
+    held text[], -- the types that the table's columns had when they were last looked at; NULL if it is missing
+    misfit text, -- why the table can take no rows at all
+    doubt text, -- what may have cost the table values since the last refill
+    has_trusted_triggers boolean NOT NULL DEFAULT false, -- whether they may discard and change rows
+    skipped bigint NOT NULL DEFAULT 0, -- the entries that a missing default table did not get
     UNIQUE (container, received)
 );
 
@@ -63,38 +69,8 @@ CREATE TABLE ledger.refused (
     LIKE ledger.journal,
     target bigint NOT NULL,
     relation text NOT NULL,
-    error text NOT NULL
+    error text NOT NULL,
+    superseded_at bigint, -- the height of the next entry with this key; until then, the table is wrong about the row
+    was_written boolean NOT NULL DEFAULT false -- no statement failed, but the table does not show the entry
 );
-
--- The containers that exist, each with the table that receives it, or else its default table.
-CREATE VIEW ledger.containers AS
-SELECT d.name, d.container, d.id, d.insert_only, t.relation, t.columns,
-    ARRAY(SELECT t.columns[i] FROM unnest(t.key) i) AS key, t.problem
-FROM (SELECT DISTINCT ON (name) * FROM ledger.definitions ORDER BY name, step DESC) d
-LEFT JOIN LATERAL (
-    SELECT * FROM ledger.targets WHERE container = d.container ORDER BY received DESC LIMIT 1
-) t ON true
-WHERE NOT d.dropped;
-
-CREATE FUNCTION ledger.definition_of(container_name text) RETURNS ledger.definitions LANGUAGE plpgsql AS $$
-DECLARE
-    d ledger.definitions;
-BEGIN
-    SELECT * INTO d FROM ledger.definitions WHERE name = lower(container_name COLLATE "C") ORDER BY step DESC LIMIT 1;
-    IF NOT FOUND OR d.dropped THEN
-        RAISE 'there is no container % at height %', container_name, (SELECT height FROM ledger.cursor)
-            USING HINT = 'Create it with dgt container create, and check that dgt feed is running.';
-    END IF;
-    RETURN d;
-END $$;
-
--- Queues the steps that the feed has just added to the journal.
-CREATE FUNCTION ledger.queue_steps(first_step bigint) RETURNS void LANGUAGE sql SET jit = off SET enable_seqscan = off AS $$
-    INSERT INTO ledger.targets (container)
-    SELECT container FROM ledger.definitions WHERE container >= first_step AND step = container;
-
-    INSERT INTO ledger.backlog
-    SELECT j.step, t.id
-    FROM ledger.journal j JOIN ledger.targets t USING (container)
-    WHERE j.step >= first_step AND j.number = 0;
-$$;
+CREATE INDEX ON ledger.refused (target, key) WHERE superseded_at IS NULL;

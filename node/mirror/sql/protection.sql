@@ -1,6 +1,6 @@
 -- Protects the history and the member's key.
 
-CREATE FUNCTION ledger.refuse_change() RETURNS trigger LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.refuse_change() RETURNS trigger LANGUAGE plpgsql AS $$
 BEGIN
     RAISE 'ledger.% is append-only: % is not allowed', TG_TABLE_NAME, TG_OP;
 END $$;
@@ -11,7 +11,7 @@ DECLARE
 BEGIN
     FOR history IN SELECT ledger.history_tables() LOOP
         EXECUTE format(
-            'CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON ledger.%I EXECUTE FUNCTION ledger.refuse_change()',
+            'CREATE OR REPLACE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON ledger.%I EXECUTE FUNCTION ledger.refuse_change()',
             history);
     END LOOP;
 END $$;

@@ -1,7 +1,19 @@
 -- Lets the member choose a table for a container's rows.
 
+CREATE OR REPLACE FUNCTION ledger.definition_of(container_name text) RETURNS ledger.definitions LANGUAGE plpgsql AS $$
+DECLARE
+    d ledger.definitions;
+BEGIN
+    SELECT * INTO d FROM ledger.definitions WHERE name = lower(container_name COLLATE "C") ORDER BY step DESC LIMIT 1;
+    IF NOT FOUND OR d.dropped THEN
+        RAISE 'there is no container % at height %', container_name, (SELECT height FROM ledger.cursor)
+            USING HINT = 'Create it with dgt container create, and check that dgt feed is running.';
+    END IF;
+    RETURN d;
+END $$;
+
 -- Checks that a table is the member's own and has the container's columns. Returns its qualified name.
-CREATE FUNCTION ledger.check_table(relation regclass, d ledger.definitions) RETURNS text LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.check_table(relation regclass, d ledger.definitions) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
     described record := pg_identify_object('pg_class'::regclass, relation, 0);
     missing text;
@@ -18,11 +30,11 @@ BEGIN
     RETURN described.identity;
 END $$;
 
-CREATE FUNCTION ledger.feed_role() RETURNS regrole LANGUAGE sql AS $$
+CREATE OR REPLACE FUNCTION ledger.feed_role() RETURNS regrole LANGUAGE sql AS $$
     SELECT relowner::regrole FROM pg_class WHERE oid = 'ledger.cursor'::regclass
 $$;
 
-CREATE FUNCTION ledger.check_writable(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.check_writable(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     feed regrole := ledger.feed_role();
     error text := ledger.attempt(ARRAY(SELECT 'EXPLAIN ' || unnest(ledger.write_sql(t, 'put'))));
@@ -38,28 +50,8 @@ BEGIN
     END IF;
 END $$;
 
--- Refuses column types that could round values. PostgreSQL reports an overflow, but rounds silently.
-CREATE FUNCTION ledger.check_lossless(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
-DECLARE
-    lossy record;
-BEGIN
-    SELECT c.name, c.wanted, actual INTO lossy
-    FROM unnest(t.columns, t.types) c (name, wanted)
-    JOIN pg_attribute ON attrelid = t.relation::regclass AND attname = c.name
-    JOIN pg_type y ON y.oid = atttypid,
-    format_type(coalesce(nullif(typbasetype, 0), atttypid), greatest(typtypmod, atttypmod)) actual
-    WHERE actual NOT SIMILAR TO CASE
-        WHEN c.wanted IN ('smallint', 'integer', 'bigint') THEN 'smallint|integer|bigint|numeric[(0-9,)]*'
-        WHEN c.wanted IN ('real', 'double precision') THEN c.wanted || '|double precision'
-        WHEN c.wanted = 'timestamptz(3)' THEN 'timestamp[(3-6)]* with time zone'
-        ELSE '%' END;
-    IF FOUND THEN
-        RAISE 'the type % of %.% could change values; use %', lossy.actual, t.relation, lossy.name, lossy.wanted;
-    END IF;
-END $$;
-
 -- Retries the removal of rows that exist only in blocks that a rollback has undone.
-CREATE FUNCTION ledger.retry_undo(t ledger.targets) RETURNS void LANGUAGE sql AS $$
+CREATE OR REPLACE FUNCTION ledger.retry_undo(t ledger.targets) RETURNS void LANGUAGE sql AS $$
     WITH retried AS (
         DELETE FROM ledger.refused WHERE target = t.id AND step < 0 RETURNING *
     ), stored AS (
@@ -75,11 +67,13 @@ $$;
 
 -- Queues the journal entries that bring a table up to date. An empty table gets the whole journal. A table with rows
 -- gets only the newest entry of each key, because replaying an old deletion would destroy the member's dependent data.
-CREATE FUNCTION ledger.replay(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.replay(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     is_empty boolean := true;
 BEGIN
-    IF to_regclass(t.relation) IS NOT NULL THEN
+    t := ledger.survey(t);
+    UPDATE ledger.targets SET (doubt, skipped) = (NULL, 0) WHERE id = t.id;
+    IF t.held IS NOT NULL THEN
         EXECUTE format('SELECT NOT EXISTS (SELECT FROM %s)', t.relation) INTO is_empty;
     END IF;
     WITH versions AS (
@@ -99,7 +93,7 @@ END $$;
 
 -- Makes a table receive a container's rows. The table is bound to the container itself, not to its name, which anyone
 -- can take after a drop.
-CREATE FUNCTION ledger.receive(table_name text, container_name text) RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.receive(table_name text, container_name text) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     d ledger.definitions;
     t ledger.targets;
@@ -122,31 +116,50 @@ BEGIN
     VALUES (d.container, true, table_name, d.columns, d.types, d.key)
     ON CONFLICT (container, received) DO UPDATE SET (relation, columns, types) = (table_name, d.columns, d.types)
     RETURNING * INTO t;
+    t := ledger.survey(t);
     PERFORM ledger.check_writable(t);
-    PERFORM ledger.check_lossless(t);
+    IF t.misfit IS NOT NULL THEN
+        RAISE '%', t.misfit;
+    END IF;
     PERFORM ledger.replay(t);
 END $$;
 
 -- Retries the rows that a container's tables refused, and recreates its default table if that is missing.
-CREATE FUNCTION ledger.refill(container_name text) RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.refill(container_name text) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     d ledger.definitions;
 BEGIN
     PERFORM FROM ledger.cursor FOR UPDATE;
     d := ledger.definition_of(container_name);
+    DELETE FROM ledger.targets WHERE container = d.container AND NOT received AND ledger.table_of(relation) IS NULL;
+    INSERT INTO ledger.targets (container)
+    SELECT d.container WHERE NOT EXISTS (SELECT FROM ledger.targets WHERE container = d.container AND NOT received);
     PERFORM ledger.replay(t) FROM ledger.targets t WHERE container = d.container;
-    DELETE FROM ledger.targets WHERE container = d.container AND NOT received AND to_regclass(relation) IS NULL;
-    IF FOUND THEN
-        INSERT INTO ledger.targets (container) VALUES (d.container);
-        PERFORM ledger.replay(t) FROM ledger.targets t WHERE container = d.container AND NOT received;
-    END IF;
 END $$;
 
--- Ends receiving or publishing. The table keeps its rows.
-CREATE FUNCTION ledger.detach(table_name text) RETURNS void LANGUAGE plpgsql AS $$
+-- Declares that a table's triggers, rules and policies discard or change rows on purpose.
+CREATE OR REPLACE FUNCTION ledger.trust_triggers(table_name regclass) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    target_id bigint;
+BEGIN
+    PERFORM FROM ledger.cursor FOR UPDATE;
+    UPDATE ledger.targets SET has_trusted_triggers = true WHERE ledger.table_of(relation) = table_name RETURNING id INTO target_id;
+    IF NOT FOUND THEN
+        RAISE 'the feed does not fill %', table_name;
+    END IF;
+    DELETE FROM ledger.refused WHERE target = target_id AND was_written;
+END $$;
+
+-- Ends receiving or publishing, or gives up a default table that is missing. A table keeps its rows.
+CREATE OR REPLACE FUNCTION ledger.detach(table_name text) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM FROM ledger.cursor FOR UPDATE;
     DELETE FROM ledger.targets WHERE received AND (relation = table_name OR to_regclass(relation) = to_regclass(table_name));
+    IF NOT FOUND THEN
+        DELETE FROM ledger.targets t USING ledger.containers c
+        WHERE t.container = c.container AND NOT t.received AND ledger.table_of(t.relation) IS NULL
+            AND parse_ident(table_name) = ARRAY['containers', c.name];
+    END IF;
     IF NOT FOUND THEN
         EXECUTE format('DROP TRIGGER ledger_publish ON %s', table_name::regclass);
         DELETE FROM ledger.published WHERE relation = table_name::regclass;

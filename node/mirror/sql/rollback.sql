@@ -1,12 +1,12 @@
 -- Follows a rollback of the ledger, the only event that removes history.
 
-CREATE FUNCTION ledger.history_tables() RETURNS SETOF text LANGUAGE sql AS $$
+CREATE OR REPLACE FUNCTION ledger.history_tables() RETURNS SETOF text LANGUAGE sql AS $$
     SELECT unnest('{blocks, changes, definitions, epochs, events, journal, rejections, transactions}'::text[])
 $$;
 
 -- Queues the inverse of each step above a height, newest first, so that foreign keys hold throughout. A row returns to
 -- the last version that its table accepted.
-CREATE FUNCTION ledger.queue_undo(kept_height bigint) RETURNS void LANGUAGE sql AS $$
+CREATE OR REPLACE FUNCTION ledger.queue_undo(kept_height bigint) RETURNS void LANGUAGE sql AS $$
     WITH versions AS (
         SELECT j.*, t.id AS target,
             lag(j.height, 1, 0::bigint) OVER same_row AS old_height,
@@ -14,7 +14,7 @@ CREATE FUNCTION ledger.queue_undo(kept_height bigint) RETURNS void LANGUAGE sql 
             lag(j.fields, 1, '{}') OVER same_row AS old_fields
         FROM ledger.journal j JOIN ledger.targets t USING (container)
         WHERE (j.container, j.key) IN (SELECT container, key FROM ledger.journal WHERE height > kept_height)
-            AND NOT EXISTS (SELECT FROM ledger.refused r WHERE (r.target, r.step, r.number) = (t.id, j.step, j.number))
+            AND NOT EXISTS (SELECT FROM ledger.refused r WHERE (r.target, r.step, r.number) = (t.id, j.step, j.number) AND NOT r.was_written)
         WINDOW same_row AS (PARTITION BY t.id, j.key ORDER BY j.step)
     ), inverses AS (
         SELECT *, -dense_rank() OVER (ORDER BY step, target, old_verb DESC) AS undo_step
@@ -30,7 +30,7 @@ $$;
 
 -- Stops publishing the columns that a rollback has undone. Values are published by position, so they could otherwise
 -- end up in a new column at the same position.
-CREATE FUNCTION ledger.stop_publishing_undone_columns() RETURNS void LANGUAGE sql AS $$
+CREATE OR REPLACE FUNCTION ledger.stop_publishing_undone_columns() RETURNS void LANGUAGE sql AS $$
     WITH kept AS (
         SELECT id AS container_id, max(cardinality(columns)) AS width FROM ledger.definitions GROUP BY id
     ), trimmed AS (
@@ -41,14 +41,15 @@ CREATE FUNCTION ledger.stop_publishing_undone_columns() RETURNS void LANGUAGE sq
         SELECT submission FROM ledger.outbox JOIN kept USING (container_id) WHERE num_nonnulls(VARIADIC fields[width + 1:]) > 0);
 $$;
 
-CREATE FUNCTION ledger.roll_back(kept_height bigint) RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.roll_back(kept_height bigint) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     history text;
 BEGIN
     PERFORM ledger.queue_undo(kept_height);
     DELETE FROM ledger.backlog WHERE step IN (SELECT step FROM ledger.journal WHERE height > kept_height);
     DELETE FROM ledger.refused WHERE height > kept_height AND step > 0;
-    UPDATE ledger.outbox SET (height, refusal, refusal_height, sent_at) = (NULL, NULL, NULL, NULL)
+    UPDATE ledger.refused SET superseded_at = NULL WHERE superseded_at > kept_height AND step > 0;
+    UPDATE ledger.outbox SET (height, refusal, refusal_height, is_reported) = (NULL, NULL, NULL, false)
     WHERE coalesce(height, refusal_height) > kept_height;
     FOR history IN SELECT ledger.history_tables() LOOP
         EXECUTE format('ALTER TABLE ledger.%I DISABLE TRIGGER append_only', history);

@@ -3,12 +3,12 @@
 
 -- Whether an error is caused by the server's condition: connections, deadlocks, resources, damage, foreign servers.
 -- The feed retries after those. Any other error would recur forever, so it is recorded and skipped.
-CREATE FUNCTION ledger.is_transient(state text) RETURNS boolean LANGUAGE sql IMMUTABLE AS $$
+CREATE OR REPLACE FUNCTION ledger.is_transient(state text) RETURNS boolean LANGUAGE sql IMMUTABLE AS $$
     SELECT left(state, 2) IN ('08', '28', '40', '53', '57', '58', 'HV') OR state IN ('25006', '55P03', 'XX001', 'XX002')
 $$;
 
 -- Executes all statements or none, with the entries as $1. Returns the error, or NULL.
-CREATE FUNCTION ledger.attempt(statements text[], entries ledger.journal[] DEFAULT NULL) RETURNS text
+CREATE OR REPLACE FUNCTION ledger.attempt(statements text[], entries ledger.journal[] DEFAULT NULL) RETURNS text
 LANGUAGE plpgsql AS $$
 DECLARE
     command text;
@@ -24,13 +24,13 @@ EXCEPTION WHEN OTHERS OR assert_failure THEN
     RETURN SQLERRM;
 END $$;
 
-CREATE FUNCTION ledger.column_sql(d ledger.definitions, i integer) RETURNS text LANGUAGE sql AS $$
+CREATE OR REPLACE FUNCTION ledger.column_sql(d ledger.definitions, i integer) RETURNS text LANGUAGE sql AS $$
     SELECT concat_ws(' ', quote_ident(d.columns[i]), d.types[i],
         CASE WHEN d.types[i] = 'text' THEN 'COLLATE "C"' END,
         CASE WHEN i = ANY (d.not_null) THEN 'NOT NULL' END)
 $$;
 
-CREATE FUNCTION ledger.create_sql(relation text, d ledger.definitions) RETURNS text LANGUAGE sql AS $$
+CREATE OR REPLACE FUNCTION ledger.create_sql(relation text, d ledger.definitions) RETURNS text LANGUAGE sql AS $$
     SELECT format('CREATE TABLE %s (%s, PRIMARY KEY (%s))', relation,
         (SELECT string_agg(ledger.column_sql(d, i), ', ') FROM generate_subscripts(d.columns, 1) i),
         (SELECT string_agg(quote_ident(d.columns[i]), ', ') FROM unnest(d.key) i))
@@ -38,7 +38,7 @@ $$;
 
 -- Creates the table under a temporary name. Otherwise its primary key index would be called NAME_pkey, which could
 -- clash with a container's name.
-CREATE FUNCTION ledger.create_table(INOUT t ledger.targets, d ledger.definitions) LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.create_table(INOUT t ledger.targets, d ledger.definitions) LANGUAGE plpgsql AS $$
 DECLARE
     relation text := 'containers._table_' || t.id;
 BEGIN
@@ -48,7 +48,7 @@ BEGIN
     END IF;
 END $$;
 
-CREATE FUNCTION ledger.rename_table(INOUT t ledger.targets, new_name text) LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.rename_table(INOUT t ledger.targets, new_name text) LANGUAGE plpgsql AS $$
 DECLARE
     wanted text := format('containers.%I', new_name);
     error text;
@@ -61,7 +61,7 @@ BEGIN
 END $$;
 
 -- Removes the columns that a rollback has undone. A column that a member's view uses is renamed instead.
-CREATE FUNCTION ledger.trim_columns(INOUT t ledger.targets, kept integer) LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.trim_columns(INOUT t ledger.targets, kept integer) LANGUAGE plpgsql AS $$
 DECLARE
     undone text;
 BEGIN
@@ -75,7 +75,7 @@ BEGIN
     t.columns := t.columns[:kept];
 END $$;
 
-CREATE FUNCTION ledger.align_columns(INOUT t ledger.targets, d ledger.definitions) LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.align_columns(INOUT t ledger.targets, d ledger.definitions) LANGUAGE plpgsql AS $$
 DECLARE
     renamed integer[] := ARRAY(SELECT i FROM generate_subscripts(t.columns, 1) i WHERE t.columns[i] <> d.columns[i]);
 BEGIN
@@ -92,7 +92,7 @@ END $$;
 
 -- Rows written before an index was added can have values too long for a B-tree. SP-GiST and hash indexes have no such
 -- limit.
-CREATE FUNCTION ledger.align_indexes(INOUT t ledger.targets, d ledger.definitions) LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.align_indexes(INOUT t ledger.targets, d ledger.definitions) LANGUAGE plpgsql AS $$
 DECLARE
     wanted integer[] := ARRAY(SELECT i FROM unnest(d.indexed) i WHERE i <= cardinality(t.columns));
     error text;
@@ -108,7 +108,7 @@ BEGIN
 END $$;
 
 -- Forgets a container whose creation a rollback has undone. A table that a member's view uses is renamed, not dropped.
-CREATE FUNCTION ledger.remove_target(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.remove_target(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     DELETE FROM ledger.targets WHERE id = t.id;
     IF t.received OR t.relation IS NULL THEN
@@ -120,7 +120,7 @@ BEGIN
 END $$;
 
 -- Makes a table match its container's newest definition, which after a rollback is an earlier one.
-CREATE FUNCTION ledger.align(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION ledger.align(t ledger.targets) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     d ledger.definitions;
 BEGIN
@@ -147,4 +147,5 @@ BEGIN
     UPDATE ledger.targets
     SET (relation, columns, types, key, indexed, problem) = (t.relation, t.columns, t.types, t.key, t.indexed, t.problem)
     WHERE id = t.id;
+    PERFORM ledger.survey(t);
 END $$;

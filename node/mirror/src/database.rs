@@ -12,6 +12,7 @@ use crate::error::{MirrorError, Result, undecodable};
 use crate::history::HistoryRows;
 use crate::journal::JournalWriter;
 use crate::outbox::{self, PublishQueue};
+use crate::problems::{self, MirrorProblems};
 use crate::run::RunRows;
 use crate::schema::{self, begin};
 
@@ -50,6 +51,7 @@ impl MirrorCursor {
 pub struct Mirror {
     session: DatabaseSession,
     cursor: MirrorCursor,
+    was_migrated: bool,
 }
 
 impl Mirror {
@@ -57,7 +59,7 @@ impl Mirror {
     /// whether the mirror keeps history.
     pub async fn open(mut session: DatabaseSession, network: NetworkId, block_0: &RunRows) -> Result<Self> {
         let database = begin(&mut session.client).await?;
-        schema::check(&database).await?;
+        let was_migrated = schema::update(&database).await?;
         let has_history = block_0.history.is_some();
         let insert = "INSERT INTO ledger.cursor VALUES ($1, 0, $2, $3) ON CONFLICT DO NOTHING";
         if database
@@ -69,20 +71,29 @@ impl Mirror {
         }
         let stored = database.query_one(READ_CURSOR, &[]).await?;
         if has_history != stored.try_get::<_, bool>("history")? {
-            let with = if has_history { "with" } else { "without" };
+            let (with, add) = if has_history { ("with", "add") } else { ("without", "remove") };
             return Err(MirrorError::Incompatible(format!(
-                "this mirror was created {with} --no-history, which cannot be changed"
+                "this mirror was created {with} --no-history, which cannot be changed: {add} the flag, or use a new database"
             )));
         }
         database.batch_execute("LISTEN ledger_feed").await?;
         database.commit().await?;
-        let mut mirror = Self { session, cursor: MirrorCursor::decode(&stored)? };
+        let mut mirror = Self { session, cursor: MirrorCursor::decode(&stored)?, was_migrated };
         mirror.refresh().await?;
         Ok(mirror)
     }
 
     pub fn cursor(&self) -> MirrorCursor {
         self.cursor
+    }
+
+    /// Whether opening the mirror has updated its schema.
+    pub fn was_migrated(&self) -> bool {
+        self.was_migrated
+    }
+
+    pub async fn inspect(&mut self) -> Result<MirrorProblems> {
+        problems::inspect(&mut self.session.client).await
     }
 
     /// The id of the block at `height`. A mirror without history knows only its newest block.

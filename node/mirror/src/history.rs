@@ -3,7 +3,7 @@
 use ledger_types::receipt::{Event, Receipt};
 use ledger_types::{BatchId, Block, Transaction};
 use serde_json::json;
-use txfamilies::{container, describe};
+use txfamilies::{container, dec, describe};
 
 use crate::content::content;
 use crate::copy::CopyField::{Bigint, Bytea, Hex, Integer, Jsonb, Null, Text, TimeMs};
@@ -48,11 +48,20 @@ impl HistoryRows {
         }
     }
 
-    pub(crate) fn add_transaction(&mut self, at: MirrorPosition, batch: &BatchId, transaction: &Transaction) {
+    pub(crate) fn add_transaction(
+        &mut self,
+        at: MirrorPosition,
+        batch: &BatchId,
+        transaction: &Transaction,
+        receipt: &Receipt,
+    ) {
         let Transaction { id, header, payload, signer, .. } = transaction;
         // Omit the content of container transactions, because it is already in the journal.
         let content = (header.family_name != container::FAMILY).then(|| content(payload)).flatten();
-        let summary = describe::transaction(&header.family_name, &header.family_version, payload);
+        let (family, version) = (&header.family_name, &header.family_version);
+        let summary = describe::outcome(family, version, payload, receipt);
+        let outcome =
+            describe::dec_command(family, version, payload).map(|it| it.outcome(dec::Tally::of(receipt)));
         self.transactions.push(&[
             Bigint(at.height),
             Integer(at.position),
@@ -63,10 +72,12 @@ impl HistoryRows {
             Bytea(payload),
             content.as_ref().map_or(Null, Jsonb),
             summary.as_deref().map_or(Null, Text),
+            outcome.as_deref().map_or(Null, Text),
         ]);
+        self.add_receipt(at, receipt);
     }
 
-    pub(crate) fn add_receipt(&mut self, at: MirrorPosition, receipt: &Receipt) {
+    fn add_receipt(&mut self, at: MirrorPosition, receipt: &Receipt) {
         let height = Bigint(at.height);
         let position = Integer(at.position);
         for change in &receipt.state_changes {

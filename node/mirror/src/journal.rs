@@ -10,7 +10,7 @@ use txfamilies::container::{
     Column, ColumnType, ContainerChange, Definition, Identifier, TableSchema, Value,
 };
 
-use crate::columns::{decode_definition, sql_type, to_sql_text};
+use crate::columns::{decode_definition, kinds_of, sql_type, to_sql_text};
 use crate::copy::CopyField::{Bigint, Integer, Text, Texts};
 use crate::copy::{CopyRows, copy};
 use crate::error::{Result, undecodable};
@@ -168,6 +168,7 @@ impl<'a> JournalWriter<'a> {
             &subscripts(|column| column.not_null),
             &subscripts(|column| column.indexed),
             &definition.encode(),
+            &kinds_of(schema),
         ];
         self.database.execute(include_str!("../sql/queries/record_definition.sql"), &values).await?;
         Ok(())

@@ -102,8 +102,7 @@ impl RunRows {
                     .map_err(|error| MirrorError::Incompatible(error.to_string()))?;
             }
             if let Some(history) = &mut self.history {
-                history.add_transaction(at, batch, transaction);
-                history.add_receipt(at, &receipt);
+                history.add_transaction(at, batch, transaction, &receipt);
             }
             if transaction.header.family_name == container::FAMILY {
                 if let Some((name, 0)) = submission::place_of(transaction) {

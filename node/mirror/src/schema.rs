@@ -3,21 +3,43 @@
 use tokio_postgres::{Client, IsolationLevel, Transaction};
 
 use crate::error::{MirrorError, Result};
+use crate::migration::migrate;
 
-/// The SQL that creates the schemas `ledger` and `containers`.
-pub const SCHEMA: [&str; 8] = [
+/// The SQL that creates the schemas `ledger` and `containers`, and the tables. A change here needs a migration.
+const TABLES: [&str; 3] = [
     include_str!("../sql/history.sql"),
     include_str!("../sql/journal.sql"),
+    include_str!("../sql/outbox.sql"),
+];
+/// The functions and views, which a migration replaces as a whole.
+const ROUTINES: [&str; 9] = [
+    include_str!("../sql/types.sql"),
+    include_str!("../sql/views.sql"),
     include_str!("../sql/tables.sql"),
     include_str!("../sql/rows.sql"),
     include_str!("../sql/receive.sql"),
+    include_str!("../sql/checks.sql"),
     include_str!("../sql/publish.sql"),
     include_str!("../sql/rollback.sql"),
     include_str!("../sql/protection.sql"),
 ];
-/// What `ledger.version()` returns.
-const VERSION: i32 = 1;
+/// What `ledger.version()` returns. A feed stops at a version that it does not know.
+const VERSION: i32 = 2;
+/// Two feeds may start at once.
+const LOCK: &str = "SELECT pg_advisory_xact_lock(hashtext('dgt feed'))";
 const INSPECT: &str = include_str!("../sql/queries/inspect.sql");
+
+/// The SQL that creates a mirror.
+pub fn schema_sql() -> String {
+    format!("{}\n{}", TABLES.join("\n"), routines())
+}
+
+fn routines() -> String {
+    format!(
+        "CREATE OR REPLACE FUNCTION ledger.version() RETURNS integer LANGUAGE sql AS 'SELECT {VERSION}';\n\n{}",
+        ROUTINES.join("\n")
+    )
+}
 
 /// Begins a transaction with READ COMMITTED isolation and no statement timeout, whatever the database's defaults are.
 /// With a timeout, storing a large block could fail on every retry.
@@ -30,8 +52,7 @@ pub(crate) async fn begin(client: &mut Client) -> Result<Transaction<'_>> {
 /// Creates the schemas if they do not exist. Returns whether they were created.
 pub async fn install(client: &mut Client) -> Result<bool> {
     let database = begin(client).await?;
-    // Take a lock, because two feeds may start at once.
-    database.batch_execute("SELECT pg_advisory_xact_lock(hashtext('dgt feed'))").await?;
+    database.batch_execute(LOCK).await?;
     let found = database.query_one(INSPECT, &[]).await?;
     let encoding: &str = found.try_get("encoding")?;
     if encoding != "UTF8" {
@@ -42,18 +63,21 @@ pub async fn install(client: &mut Client) -> Result<bool> {
     }
     let exists: bool = found.try_get("has_schema")?;
     if !exists {
-        database.batch_execute(&SCHEMA.concat()).await?;
+        database.batch_execute(&schema_sql()).await?;
     }
     database.commit().await?;
     Ok(!exists)
 }
 
-pub(crate) async fn check(database: &Transaction<'_>) -> Result<()> {
+/// Checks the schema, and migrates it if it is older than this program. Returns whether it did so.
+pub(crate) async fn update(database: &Transaction<'_>) -> Result<bool> {
+    database.batch_execute(LOCK).await?;
     if !database.query_one(INSPECT, &[]).await?.try_get("is_complete")? {
         return Err(MirrorError::Incomplete);
     }
     match database.query_one("SELECT ledger.version()", &[]).await?.try_get(0)? {
-        VERSION => Ok(()),
+        VERSION => Ok(false),
+        1 => migrate(database, &routines()).await.map(|()| true),
         other => Err(MirrorError::Incompatible(format!(
             "the schema `ledger` has version {other}, but this program requires version {VERSION}"
         ))),

@@ -4,8 +4,12 @@ use tests::binary::run;
 use tests::client::Outcome;
 use tests::feed::feed_command;
 use tests::load::{inc, set};
+use tests::money::{Payer, emission, now_ms, payout};
 use tests::node::Home;
-use txfamilies::intkey;
+use tests::postgres::{Postgres, SUPERUSER};
+use tests::testnet::Testnet;
+use txfamilies::dec::{Command, Payload, Signers};
+use txfamilies::{intkey, sign_batch};
 
 use crate::feed::site::{MIRROR, Site, assert_contains, batch, create, digest, put};
 
@@ -69,11 +73,14 @@ fn databases_and_sources_are_checked() {
 
     site.sql("CREATE DATABASE latin ENCODING LATIN1 LOCALE 'C' TEMPLATE template0; CREATE DATABASE taken");
     postgres.psql("taken", "CREATE SCHEMA ledger");
+    site.sql("CREATE DATABASE future TEMPLATE lean");
+    postgres.psql("future", "CREATE OR REPLACE FUNCTION ledger.version() RETURNS integer RETURN 99");
     let stranger = Home::new();
     let other = stranger.start();
     (0..2).for_each(|number| other.client().commit(&batch(&[set(&format!("n{number}"), 1)])));
     for (mut feed, words) in [
-        (site.feed("lean"), "was created with --no-history"),
+        (site.feed("lean"), "was created with --no-history, which cannot be changed: add the flag"),
+        (site.feed("future"), "has version 99"),
         (site.feed("latin"), "has the encoding LATIN1"),
         (site.feed("taken"), "is not a complete mirror"),
         (
@@ -85,4 +92,33 @@ fn databases_and_sources_are_checked() {
         assert_contains(&run(feed.arg("--once")).failed(1), words);
     }
     assert_eq!(digest(postgres, MIRROR), before);
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn an_approval_is_not_listed_as_a_payment() {
+    let (net, postgres) = (Testnet::start(1, 1), Postgres::start());
+    let commit = |payer: &Payer, payload: &Payload| {
+        net.commit(0, &sign_batch(&payer.key, &[payload.transaction(payer.account)]));
+    };
+    let issuers = [1, 2].map(Payer::numbered);
+    let Command::Emission(mut charter) = emission(issuers[0].account) else { unreachable!() };
+    charter.issuers = Signers { needed: 2, members: issuers.iter().map(|it| it.account).collect() };
+    commit(&Payer::voter_of(&net), &Payload::new(Command::Emission(charter), now_ms()));
+    let approval =
+        Payload { tid: "S1".parse().ok(), ..Payload::new(payout(Payer::numbered(3).account, 300), now_ms()) };
+    issuers.iter().for_each(|issuer| commit(issuer, &approval));
+
+    run(feed_command(net.home(0), net.client(0).url(), &postgres.url(SUPERUSER)).arg("--once")).ok();
+    let list = |columns: &str| {
+        let query = format!(
+            "SELECT {columns} FROM ledger.transactions WHERE family = 'dec' ORDER BY height OFFSET 1"
+        );
+        postgres.psql(SUPERUSER, &query)
+    };
+    assert_eq!(
+        list("split_part(summary, ' from ', 1)"),
+        "dec: approval 1 of 2, nothing paid: pay 300\ndec: pay 300"
+    );
+    assert_eq!(list("outcome"), "approval 1 of 2, nothing paid\npaid");
 }

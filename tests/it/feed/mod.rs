@@ -1,5 +1,6 @@
 //! `dgt feed`, with real nodes and PostgreSQL servers.
 
+mod amounts;
 mod connecting;
 mod faults;
 mod history;
@@ -7,6 +8,7 @@ mod page;
 mod partitions;
 mod publishing;
 mod queries;
+mod refusals;
 mod rollback;
 mod site;
 mod tables;

@@ -3,7 +3,7 @@
 use tests::binary::run;
 use tests::feed::{Feed, feed_command};
 
-use crate::feed::site::{MIRROR, Site, assert_contains, create, create_publishable, put};
+use crate::feed::site::{MIRROR, Site, assert_contains, batch, create, create_publishable, put};
 use crate::front::delaying_first_post;
 
 /// A site that publishes the table `stage` to the container `t`. The table `reference` receives the rows of `t`.
@@ -26,7 +26,7 @@ fn values_arrive_unchanged_whatever_the_clerks_settings() {
         INSERT INTO stage VALUES
             (-9223372036854775808, false, -128, -32768, -2147483648, 1e-45, 5e-324, '', '', '0001-01-01Z'),
             (9223372036854775807, true, 127, 32767, 2147483647, 3.4028235e38, pi(), E'{"é\n\\'';--%s', '\x00ff', '9999-12-31 23:59:59.999Z');
-        INSERT INTO stage (k, s) VALUES (0, 'NULL'), (1, NULL)"#,
+        INSERT INTO stage (k, s, f, d) VALUES (0, 'NULL', 3e10, 1e23), (1, NULL, NULL, NULL)"#,
     );
     site.sync();
     assert_eq!(site.sql("TABLE reference ORDER BY k"), site.sql("TABLE stage ORDER BY k"));
@@ -52,10 +52,72 @@ fn values_arrive_unchanged_whatever_the_clerks_settings() {
         ("SELECT ledger.publish('reference', 't')", "cannot be published"),
         ("SELECT ledger.receive('stage', 't')", "cannot receive"),
         ("INSERT INTO stage (k) SELECT generate_series(1, 10001)", "at most 10,000 rows"),
-        ("INSERT INTO stage (k, s) SELECT generate_series(1, 110), repeat('x', 60000)", "6 MiB"),
+        ("INSERT INTO stage (k, s) SELECT generate_series(2, 111), repeat('x', 60000)", "6 MiB"),
     ] {
         site.assert_refuses(script, words);
     }
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn an_insert_fails_if_the_ledger_would_refuse_or_round_it() {
+    let site = Site::start();
+    site.commit(&[
+        create_publishable("t", "k LONG, y BYTE, f FLOAT, d DOUBLE, at TIMESTAMP, s STRING, b BLOB"),
+        put("t", &[&[1]]),
+    ]);
+    let publish =
+        "CREATE TABLE stage (k numeric(30,2), y int, f numeric, d numeric, at timestamptz, s text, b text);
+        SELECT ledger.publish('stage', 't')";
+    let published = site.postgres.try_psql(MIRROR, publish);
+    site.sql(
+        "INSERT INTO stage (k, f, d, at, b) VALUES (12.00, 0.1, 1 / 3.0, '2024-03-01 00:00:00.123Z', '00FF')",
+    );
+    for (columns, values, words) in [
+        (
+            "k, at",
+            "2, '2024-03-01 00:00:00.123456Z'",
+            "column at: '2024-03-01 00:00:00.123456+00' must be whole milliseconds",
+        ),
+        ("k, at", "2, 'infinity'", "between the years 1 and 9999"),
+        ("k, at", "2, '0044-03-15 BC'", "between the years 1 and 9999"),
+        ("k", "2.5", "column k: 2.50 has no exact value as LONG"),
+        ("k", "9223372036854775808", "out of range for LONG"),
+        ("k", "NULL", "column k: NULL is not allowed"),
+        ("k, y", "2, 128", "out of range for BYTE"),
+        ("k, d", "2, 'NaN'", "not a finite number"),
+        ("k, d", "2, 1e400", "out of range"),
+        ("k, d", "2, 9007199254740993", "would lose digits as a DOUBLE"),
+        ("k, d", "2, 99999999999999.99", "would lose digits as a DOUBLE"),
+        ("k, f", "2, 16777217", "would lose digits as a FLOAT"),
+        ("k, f", "2, 250000.010000", "would lose digits as a FLOAT"),
+        ("k, f", "2, 1234567.187654", "would lose digits as a FLOAT"),
+        ("k, b", "2, 'xy'", "column b: invalid hexadecimal digit"),
+        ("k, s", "2, repeat('x', 70000)", "a row can have at most"),
+        ("k", "2), (2.0", "the key (2) occurs twice"),
+        ("k", "12", "a different row that waits in ledger.outbox"),
+        ("k, s", "1, 'other'", "a different row on the ledger"),
+    ] {
+        site.assert_refuses(&format!("INSERT INTO stage ({columns}) VALUES ({values})"), words);
+    }
+    assert_contains(&published.stderr, "timestamptz(3)");
+    site.assert_refuses(
+        "CREATE TABLE other (LIKE stage); ALTER TABLE other ALTER d TYPE money; SELECT ledger.publish('other', 't')",
+        "the type money of public.other.d cannot be published as DOUBLE",
+    );
+
+    let locks =
+        "SELECT count(*) FROM pg_locks WHERE relation = 'containers.t'::regclass AND pid = pg_backend_pid()";
+    assert_eq!(site.sql(&format!("BEGIN; INSERT INTO stage (k, f) VALUES (3, 3e10); {locks}")), "0");
+
+    // Repeating a row does no harm, whether it is on the ledger or waits.
+    site.sql("INSERT INTO stage TABLE stage; INSERT INTO stage (k) VALUES (1)");
+    assert_contains(&site.postgres.try_psql(MIRROR, "UPDATE stage SET s = 'new'").stderr, "is not published");
+    site.sync();
+    assert_eq!(
+        site.sql("SET TimeZone = UTC; TABLE containers.t ORDER BY k; SELECT count(height), count(refusal) FROM ledger.outbox"),
+        "1||||||\n12||0.1|0.3333333333333333|2024-03-01 00:00:00.123+00||\\x00ff\n3|0"
+    );
 }
 
 #[test]
@@ -78,19 +140,22 @@ fn a_transaction_arrives_whole_or_the_outbox_says_why_not() {
         site.sql("SELECT count(*), count(height), count(DISTINCT batch) FROM ledger.outbox"),
         "1520|1520|1"
     );
-    for (row, words) in [
-        ("1, 'different'", "a different row with this key exists"),
-        ("300, ''", "row 2, k: \"300\" is not a BYTE"),
-        ("51, repeat('x', 2000000)", "payload"),
-    ] {
-        site.sql(&format!("DELETE FROM ledger.outbox; INSERT INTO stage VALUES (50, 'fine'), ({row})"));
-        site.sync();
-        assert_contains(
-            &site.sql("SELECT refusal FROM ledger.outbox WHERE fields[1] = '50' AND height IS NULL"),
-            words,
-        );
-    }
-    assert_eq!(site.sql("SELECT count(*) FROM reference; SELECT count(*) FROM containers.many"), "20\n1500");
+    // The mirror does not know the other writer's row yet, so only the ledger can reject this.
+    site.client.commit(&batch(&[put("t", &[&[51]])]));
+    site.sql("INSERT INTO stage VALUES (50, 'fine'), (51, 'different')");
+    let strict = || run(site.publishing_feed().args(["--once", "--strict"]));
+    let reason = "row 2: a different row with this key exists";
+    assert_contains(
+        &strict().failed(1),
+        &format!("2 rows of ledger.outbox could not be published: {reason}"),
+    );
+    assert_contains(
+        &site.sql("SELECT refusal FROM ledger.outbox WHERE fields[1] = '50' AND height IS NULL"),
+        reason,
+    );
+    let again = strict().failed(1);
+    assert!(again.contains("ledger.outbox has refused rows") && !again.contains("warning"), "{again}");
+    assert_eq!(site.sql("SELECT count(*) FROM reference; SELECT count(*) FROM containers.many"), "21\n1500");
 }
 
 #[test]
@@ -133,7 +198,7 @@ fn nothing_is_sent_twice_after_a_kill_or_a_restore() {
 #[ignore = "needs PostgreSQL"]
 fn transactions_arrive_in_order_and_an_invalid_one_fails_alone() {
     let site = publishing("k LONG, v LONG");
-    site.commit(&[put("t", &[&[40, 1]])]);
+    site.client.commit(&batch(&[put("t", &[&[40, 1]])]));
     site.sql(
         "DO $$ BEGIN FOR k IN 1..60 LOOP INSERT INTO stage VALUES (k, 0); COMMIT; END LOOP; END $$;
          -- As if the first transaction had stayed open, and had added a row after the second one was committed.

@@ -150,6 +150,14 @@ pub(crate) fn delete(container: &str, key: i64) -> UnsignedTransaction {
     act(container, Verb::Delete(vec![integers(&[key])]))
 }
 
+/// Puts rows that are given as text, with commas between the values. `list` has the container's columns.
+pub(crate) fn put_texts(container: &str, list: &str, rows: &[&str]) -> UnsignedTransaction {
+    let columns = columns(list);
+    let parse =
+        |row: &&str| row.split(',').zip(&columns).map(|(text, it)| it.kind.parse(text).unwrap()).collect();
+    act(container, Verb::Put(rows.iter().map(parse).collect()))
+}
+
 fn integers(numbers: &[i64]) -> Row {
     numbers.iter().copied().map(Value::Integer).collect()
 }

@@ -8,7 +8,7 @@ use ledger_types::{BatchId, PrivateKey};
 use mirror::connect::DatabaseSession;
 use mirror::{Mirror, MirrorCursor, MirrorError};
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::time::{MissedTickBehavior, interval, sleep};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until};
 
 use super::fetch::{self, Arrival};
 use super::plan::FeedPlan;
@@ -21,6 +21,10 @@ use crate::runs::Cursor;
 const RECONNECT: Duration = Duration::from_millis(500);
 /// How often the feed polls for work, in case a connection pooler drops notifications.
 const CHECK: Duration = Duration::from_secs(2);
+/// With many tables or refused rows, the pause after an inspection is this many times its duration.
+const INSPECTION_PAUSE: u32 = 20;
+/// An inspection may also be slow because it has waited for a lock.
+const LONGEST_INSPECTION_PAUSE: Duration = Duration::from_secs(60);
 
 pub(super) async fn run(plan: &FeedPlan, out: &mut dyn Write) -> Result<()> {
     let mut terminate = signal(SignalKind::terminate())?;
@@ -62,7 +66,11 @@ async fn keep_following(plan: &FeedPlan, report: &mut FeedReport<'_>) -> Result<
 }
 
 async fn open(plan: &FeedPlan, session: DatabaseSession) -> Result<Mirror, MirrorError> {
-    Mirror::open(session, plan.lineage.current(), &plan.block_0).await
+    let mirror = Mirror::open(session, plan.lineage.current(), &plan.block_0).await?;
+    if mirror.was_migrated() {
+        eprintln!("note: the schema ledger has been updated; feeds of 0.1.0 can no longer use it");
+    }
+    Ok(mirror)
 }
 
 /// The feed's state for one database connection.
@@ -72,6 +80,7 @@ struct Following<'a, 'out> {
     mirror: Mirror,
     publisher: Publisher,
     is_in_step: bool,
+    next_inspection: Instant,
     /// The indexes of the sources that are known to serve this network's chain. Batches are posted only to these,
     /// because a signed batch would also be valid in another network.
     working: Vec<usize>,
@@ -80,7 +89,15 @@ struct Following<'a, 'out> {
 impl<'a, 'out> Following<'a, 'out> {
     fn start(plan: &'a FeedPlan, mirror: Mirror, report: &'a mut FeedReport<'out>) -> Result<Self> {
         let publisher = Publisher::start(&plan.sources)?;
-        Ok(Self { plan, report, mirror, publisher, is_in_step: false, working: Vec::new() })
+        Ok(Self {
+            plan,
+            report,
+            mirror,
+            publisher,
+            is_in_step: false,
+            next_inspection: Instant::now() + CHECK,
+            working: Vec::new(),
+        })
     }
 
     async fn run(mut self) -> Result<()> {
@@ -102,12 +119,35 @@ impl<'a, 'out> Following<'a, 'out> {
                 _ = queue.recv_many(&mut arrivals, fetch::QUEUE) => self.store(arrivals).await?,
                 result = self.publisher.poster.result() => self.record(result?).await?,
                 () = notifications.notified() => checks.reset_immediately(),
+                () = sleep_until(self.next_inspection) => self.inspect().await?,
                 _ = checks.tick() => {
                     self.mirror.refresh().await?;
                     self.publish().await?;
                 }
             }
         }
+        self.conclude().await
+    }
+
+    /// Ends a run with `--once`.
+    async fn conclude(mut self) -> Result<()> {
+        let found = self.mirror.inspect().await?;
+        let (has_bad_table, has_unpublished) = (!found.tables.is_empty(), found.has_unpublished);
+        self.report.inspected(found, true);
+        let height = self.mirror.cursor().height;
+        self.report.progress(height, height, true)?;
+        if self.plan.strict {
+            ensure!(!has_bad_table, "not all rows have arrived: see ledger.problems");
+            ensure!(!has_unpublished, "ledger.outbox has refused rows: delete them once they are dealt with");
+        }
+        Ok(())
+    }
+
+    async fn inspect(&mut self) -> Result<()> {
+        let began = Instant::now();
+        self.report.inspected(self.mirror.inspect().await?, false);
+        let pause = (began.elapsed() * INSPECTION_PAUSE).clamp(CHECK, LONGEST_INSPECTION_PAUSE);
+        self.next_inspection = Instant::now() + pause;
         Ok(())
     }
 
@@ -146,6 +186,9 @@ impl<'a, 'out> Following<'a, 'out> {
         self.mirror.apply(&runs, self.plan.key.as_ref().map(PrivateKey::public_key)).await?;
         let is_decided = self.publisher.mirrored(&mut self.mirror, &runs).await?;
         fetched?;
+        if self.is_in_step && !was_in_step {
+            self.inspect().await?;
+        }
         let height = self.mirror.cursor().height;
         self.report.progress(height, goal.unwrap_or(height), self.is_in_step)?;
         if was_in_step && !is_decided { Ok(()) } else { self.publish().await }

@@ -8,6 +8,7 @@ mod follow;
 mod partition;
 mod plan;
 mod post;
+mod problems;
 mod publish;
 mod report;
 
@@ -48,6 +49,9 @@ pub(super) struct Feed {
     /// Exit when the mirror has caught up. With --key, also wait until all published rows are committed or rejected.
     #[arg(long)]
     once: bool,
+    /// With --once, exit with code 1 if a table has a problem or ledger.outbox has refused rows, instead of only warning.
+    #[arg(long, requires = "once")]
+    strict: bool,
     /// Mirror only containers, without blocks, transactions, events and state.
     #[arg(long)]
     no_history: bool,
@@ -68,7 +72,7 @@ impl Feed {
             return partition.run(out);
         }
         if self.sql {
-            return Ok(writeln!(out, "BEGIN;\n\n{}\nCOMMIT;", mirror::SCHEMA.join("\n"))?);
+            return Ok(writeln!(out, "BEGIN;\n\n{}\nCOMMIT;", mirror::schema_sql())?);
         }
         let has_node = self.from.iter().any(|source| matches!(source, ChainSource::Node(_)));
         ensure!(
@@ -90,6 +94,7 @@ impl Feed {
             scope,
             key: self.key.map(|path| read_private(&path, Curve::Ed25519)).transpose()?,
             once: self.once,
+            strict: self.strict,
         };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.context("starting the runtime")?.block_on(follow::run(&plan, out))

@@ -20,6 +20,7 @@ pub(super) struct FeedPlan {
     pub(super) scope: MirrorScope,
     pub(super) key: Option<PrivateKey>,
     pub(super) once: bool,
+    pub(super) strict: bool,
 }
 
 /// Derives the first epoch and block 0 from the network file, because no run contains them.

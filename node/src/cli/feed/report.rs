@@ -5,6 +5,9 @@ use std::fmt::Display;
 use std::io::{self, Write};
 use std::time::{Duration, Instant};
 
+use mirror::MirrorProblems;
+
+use super::problems::ProblemWarnings;
 use crate::progress::{CatchUpRate, Watch};
 
 /// The interval between progress lines while the feed is catching up.
@@ -16,6 +19,7 @@ pub(super) struct FeedReport<'a> {
     last_line: Instant,
     said_in_step: bool,
     last_warning: String,
+    problems: ProblemWarnings,
 }
 
 impl<'a> FeedReport<'a> {
@@ -26,6 +30,7 @@ impl<'a> FeedReport<'a> {
             last_line: Instant::now(),
             said_in_step: false,
             last_warning: String::new(),
+            problems: ProblemWarnings::default(),
         }
     }
 
@@ -42,6 +47,13 @@ impl<'a> FeedReport<'a> {
             eprintln!("warning: {warning}");
             self.last_warning = warning;
         }
+    }
+
+    pub(super) fn inspected(&mut self, found: MirrorProblems, is_last: bool) {
+        let before = self.problems.exception();
+        self.problems.note(found, is_last);
+        let now = self.problems.exception();
+        self.said_in_step &= if is_last { before == now } else { before.is_empty() == now.is_empty() };
     }
 
     pub(super) fn interrupted(&mut self, cause: &anyhow::Error) {
@@ -62,7 +74,7 @@ impl<'a> FeedReport<'a> {
                 )?;
             }
             None if is_in_step && !self.said_in_step => {
-                self.line("in step", format!("height {height}"))?;
+                self.line("in step", format!("height {height}{}", self.problems.exception()))?;
                 self.said_in_step = true;
             }
             _ => {}
