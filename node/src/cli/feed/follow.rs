@@ -176,15 +176,21 @@ impl<'a, 'out> Following<'a, 'out> {
         let was_in_step = self.is_in_step;
         let mut runs = Vec::new();
         let mut goal = None;
+        // The fetch thread must not refill the queue before these rows are gone.
+        let mut shares = Vec::new();
         let fetched = arrivals.into_iter().try_for_each(|arrival| {
             let Arrival { rows, source_height, is_in_step, working } = arrival?;
-            runs.extend(rows);
+            if let Some((rows, share)) = rows {
+                runs.push(rows);
+                shares.push(share);
+            }
             (goal, self.is_in_step, self.working) = (source_height, is_in_step, working);
             anyhow::Ok(())
         });
         // Even if a fetch failed, the runs that arrived before the failure are valid, so store them.
         self.mirror.apply(&runs, self.plan.key.as_ref().map(PrivateKey::public_key)).await?;
         let is_decided = self.publisher.mirrored(&mut self.mirror, &runs).await?;
+        drop((runs, shares));
         fetched?;
         if self.is_in_step && !was_in_step {
             self.inspect().await?;
