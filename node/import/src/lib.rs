@@ -41,7 +41,7 @@ pub use names::column_name;
 pub use number::DecimalSign;
 pub use options::{ColumnNotation, CsvOptions};
 pub use source::{ImportError, SourceRow};
-pub use staging::{StagedRows, Staging};
+pub use staging::{StagedRow, StagedRows, Staging};
 pub use table::CsvTable;
 pub use time::{DateOrder, LocalZone, TimeOptions};
 pub use totals::TotalLines;

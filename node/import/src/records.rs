@@ -41,6 +41,8 @@ pub(crate) enum CellKind {
     Approximate,
     /// The cell has no value, for this reason.
     Invalid(String),
+    /// The JSON object lacks the key.
+    Absent,
 }
 
 impl CsvCell {

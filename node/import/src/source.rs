@@ -13,6 +13,8 @@ pub struct SourceRow {
     pub values: Result<Row, RowError>,
     /// What truncating has cut from the key's times. It tells two readings within one millisecond from a repeated line.
     pub key_times: String,
+    /// The positions of the columns that the file has but this record omits, as a JSON object can.
+    pub absent: Vec<usize>,
 }
 
 /// Joins what is finer than a millisecond in the key's times. Each cell comes with the position of its column.

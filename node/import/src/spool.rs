@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, BufWriter, Seek as _, Write as _};
 
-use crate::records::{CsvCell, CsvRecord};
+use crate::records::{CellKind, CsvCell, CsvRecord};
 use crate::source::ImportError;
 
 /// How many columns a sheet, and how many keys a JSON file may have. A container has fewer.
@@ -43,11 +43,11 @@ impl RecordSpool {
         let width = self.width.max(self.keys.len());
         let cells = self.keys.iter().map(|key| CsvCell::plain(key)).collect();
         let header = CsvRecord { line: 0, text: String::new(), cells, flaw: None };
+        let kind = if self.keys.is_empty() { CellKind::Text } else { CellKind::Absent };
         let rows = BufReader::new(self.file.get_ref()).lines().map(move |stored| {
             let (line, text, sparse, flaw): (_, Option<String>, SparseCells, _) =
                 serde_json::from_str(&stored?).map_err(io::Error::from)?;
-            let mut cells = Vec::new();
-            cells.resize_with(width, CsvCell::default);
+            let mut cells = vec![CsvCell { kind: kind.clone(), ..CsvCell::default() }; width];
             sparse.into_iter().for_each(|(at, cell)| cells[at] = cell);
             Ok(CsvRecord { line, text: text.unwrap_or_else(|| csv_line(&cells)), cells, flaw })
         });

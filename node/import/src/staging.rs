@@ -12,6 +12,13 @@ pub struct StagedRows {
     count: u64,
 }
 
+pub struct StagedRow {
+    pub line: u64,
+    pub row: StoredRow,
+    /// See [`SourceRow::absent`](crate::SourceRow::absent).
+    pub absent: Vec<usize>,
+}
+
 /// The outcome of adding a row. `line` is that of the row that already has the address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Staging {
@@ -33,7 +40,7 @@ impl StagedRows {
         database.execute_batch(
             "PRAGMA journal_mode = OFF;
              PRAGMA cache_size = -32768;
-             CREATE TABLE staged (address BLOB PRIMARY KEY, line INTEGER, value BLOB, key_times TEXT) WITHOUT ROWID;
+             CREATE TABLE staged (address BLOB PRIMARY KEY, line INTEGER, value BLOB, key_times TEXT, absent TEXT) WITHOUT ROWID;
              BEGIN",
         )?;
         Ok(Self { database, count: 0 })
@@ -49,10 +56,13 @@ impl StagedRows {
         row: &StoredRow,
         line: u64,
         key_times: &str,
+        absent: &[usize],
     ) -> Result<Staging, ImportError> {
         let value = row.encode();
-        let mut insert = self.database.prepare_cached("INSERT OR IGNORE INTO staged VALUES (?, ?, ?, ?)")?;
-        if insert.execute((address.0, line.cast_signed(), &value, key_times))? == 1 {
+        let absent: String = absent.iter().map(|at| format!("{at} ")).collect();
+        let mut insert =
+            self.database.prepare_cached("INSERT OR IGNORE INTO staged VALUES (?, ?, ?, ?, ?)")?;
+        if insert.execute((address.0, line.cast_signed(), &value, key_times, absent))? == 1 {
             self.count += 1;
             return Ok(Staging::Added);
         }
@@ -68,9 +78,9 @@ impl StagedRows {
         })
     }
 
-    /// The row at `address`, with its line.
-    pub fn get(&self, address: &Address) -> Result<Option<(u64, StoredRow)>, ImportError> {
-        let mut select = self.database.prepare_cached("SELECT line, value FROM staged WHERE address = ?")?;
+    pub fn get(&self, address: &Address) -> Result<Option<StagedRow>, ImportError> {
+        let mut select =
+            self.database.prepare_cached("SELECT line, value, absent FROM staged WHERE address = ?")?;
         select.query_and_then([address.0], decode)?.next().transpose()
     }
 
@@ -98,16 +108,17 @@ impl StagedRows {
         &self,
         mut visit: impl FnMut(u64, Row) -> Result<(), E>,
     ) -> Result<(), E> {
-        let select = self.database.prepare("SELECT line, value FROM staged ORDER BY address");
+        let select = self.database.prepare("SELECT line, value, absent FROM staged ORDER BY address");
         let mut select = select.map_err(ImportError::from)?;
         select.query_and_then([], decode).map_err(ImportError::from)?.try_for_each(|found| {
-            let (line, row) = found?;
+            let StagedRow { line, row, .. } = found?;
             visit(line, row.values)
         })
     }
 }
 
-fn decode(found: &rusqlite::Row<'_>) -> Result<(u64, StoredRow), ImportError> {
-    let (line, value) = <(i64, Vec<u8>)>::try_from(found)?;
-    Ok((line.cast_unsigned(), StoredRow::decode(&value)?))
+fn decode(found: &rusqlite::Row<'_>) -> Result<StagedRow, ImportError> {
+    let (line, value, absent) = <(i64, Vec<u8>, String)>::try_from(found)?;
+    let absent = absent.split(' ').filter_map(|at| at.parse().ok()).collect();
+    Ok(StagedRow { line: line.cast_unsigned(), row: StoredRow::decode(&value)?, absent })
 }

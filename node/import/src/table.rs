@@ -13,7 +13,7 @@ use crate::names::{CellUse, is_heading};
 use crate::notation::{Notation, is_integer, is_numeric, number_value};
 use crate::number::{DecimalSign, has_leading_zero};
 use crate::options::CsvOptions;
-use crate::records::{CsvCell, CsvRecord};
+use crate::records::{CellKind, CsvCell, CsvRecord};
 use crate::source::{ImportError, SourceRow, key_times, quoted};
 use crate::totals::{TotalLines, TotalWatch};
 
@@ -122,10 +122,19 @@ impl<'a> CsvTable<'a> {
                 true => key_times(self.schema, self.cells(&record).map(|(at, _, text)| (at, text))),
                 false => String::new(),
             },
+            absent: self.absent_columns(&record),
             line: record.line,
             text: record.text,
         };
         Ok(self.records(file)?.zip(0..).map(move |(record, index)| Ok(row(record?, index))))
+    }
+
+    fn absent_columns(&self, record: &CsvRecord) -> Vec<usize> {
+        let position = |(cell, found): (&CsvCell, &CellUse)| match (&cell.kind, found) {
+            (CellKind::Absent, CellUse::Column(at)) => Some(*at),
+            _ => None,
+        };
+        record.cells.iter().zip(&self.layout.uses).filter_map(position).collect()
     }
 
     /// The records that become rows, or are reported as bad.

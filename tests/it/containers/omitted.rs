@@ -61,6 +61,18 @@ fn there_is_no_warning_unless_a_value_is_lost() {
 }
 
 #[test]
+fn each_json_object_omits_the_keys_that_it_lacks() {
+    let (user, _node) = with_container(COLUMNS);
+    save_files(&user);
+    user.save("changes.jsonl", r#"{"id": 1, "price": null} {"id": 2, "name": "Nut"}"#.replace("} ", "}\n"));
+    user.container("import t rows.csv");
+    let warning = user.run("dgt container import t changes.jsonl --dry-run").stderr;
+    assert_says(&warning, "erases the values of name, price in 2 existing rows");
+    user.container("import t changes.jsonl --merge");
+    assert_eq!(user.container("export t"), "id,name,price,remark\n1,Bolt,,\n2,Nut,2.0,\n");
+}
+
+#[test]
 fn merging_needs_a_required_column_only_for_new_rows() {
     let (user, node) =
         with_container("'id LONG PRIMARY KEY, n LONG NOT NULL, remark STRING, name STRING NOT NULL'");

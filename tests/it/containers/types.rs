@@ -55,6 +55,7 @@ fn a_refused_column_gets_advice() {
         ("a INT, UNIQUE (a)", "UNIQUE is not supported"),
         ("unit price INT", "did you mean unit_price?"),
         ("Größe INT", "\"Größe\": it has the character ö"),
+        ("Größe INT", "such as groesse"),
     ] {
         user.refused(&format!("create u 'id LONG PRIMARY KEY, {column}'"), advice);
         user.refused(&format!("alter t --add '{column}'"), advice);

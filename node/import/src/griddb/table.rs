@@ -88,7 +88,10 @@ impl GridDbTable {
                 let values = self.values(&folder, &record, number);
                 let cells = record.cells.iter().map(|cell| &*cell.text).enumerate();
                 let key_times = key_times(&self.schema, cells.filter(|_| options.times.truncates));
-                visit(name, SourceRow { line: record.line, text: record.text, values, key_times })?;
+                visit(
+                    name,
+                    SourceRow { line: record.line, text: record.text, values, key_times, absent: Vec::new() },
+                )?;
             }
         }
         Ok(())

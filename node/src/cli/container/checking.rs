@@ -1,7 +1,7 @@
 //! The first phase of an import: decides which rows to send. Nothing here writes to the ledger.
 
 use anyhow::{Error, Result, bail, ensure};
-use import::{SourceRow, StagedRows, Staging};
+use import::{SourceRow, StagedRow, StagedRows, Staging};
 use ledger_types::Address;
 use txfamilies::container::{Definition, Row, RowError, StoredRow};
 
@@ -93,7 +93,7 @@ impl<'a> RowChecker<'a> {
             self.progress.show("check", "lines", row.line, None);
         }
         let problem = match row.values {
-            Ok(values) => self.stage(values, row.line, &row.key_times)?,
+            Ok(values) => self.stage(values, row.line, &row.key_times, &row.absent)?,
             Err(problem) => Some(problem),
         };
         let Some(problem) = problem else { return Ok(()) };
@@ -110,20 +110,28 @@ impl<'a> RowChecker<'a> {
     }
 
     /// Stages a row for upload, unless it has expired or is a duplicate. If the row is invalid, returns the reason.
-    fn stage(&mut self, values: Row, line: u64, key_times: &str) -> Result<Option<RowError>> {
+    fn stage(
+        &mut self,
+        values: Row,
+        line: u64,
+        key_times: &str,
+        absent: &[usize],
+    ) -> Result<Option<RowError>> {
         let definition = self.definition;
         if definition.has_expired(&values, self.now_ms) {
             self.skipped.expired += 1;
             return Ok(None);
         }
-        if let Err(problem) =
-            self.omission.check_supplied(&values).and_then(|()| definition.check_time(&values, self.now_ms))
+        if let Err(problem) = self
+            .omission
+            .check_supplied(&values, absent)
+            .and_then(|()| definition.check_time(&values, self.now_ms))
         {
             return Ok(Some(problem));
         }
         let address = definition.row_address(&definition.schema.key_of(&values));
         let row = StoredRow { drops: definition.drops, values };
-        let problem = match self.staged.add_if_absent(&address, &row, line, key_times)? {
+        let problem = match self.staged.add_if_absent(&address, &row, line, key_times, absent)? {
             Staging::Added => return Ok(None),
             Staging::Repeated => {
                 self.skipped.repeated += 1;
@@ -189,12 +197,14 @@ impl<'a> RowChecker<'a> {
     /// Compares a row on the ledger with the staged row at its address. Returns whether there is one.
     fn compare(&mut self, address: &Address, value: &[u8]) -> Result<bool> {
         let Definition { name, drops, .. } = self.definition;
-        let Some((line, mut new)) = self.staged.get(address)? else { return Ok(false) };
+        let Some(StagedRow { line, row: mut new, absent }) = self.staged.get(address)? else {
+            return Ok(false);
+        };
         let old = StoredRow::decode(value).map_err(Error::msg)?;
         if old.drops != *drops {
             return Ok(true);
         }
-        self.omission.meet(&mut new.values, &old.values);
+        self.omission.meet(&mut new.values, &absent, &old.values);
         if new == old {
             self.staged.remove(address)?;
         } else if let Some(reason) = &self.protection {

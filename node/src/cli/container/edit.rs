@@ -51,7 +51,7 @@ impl PutRow {
             let address = definition.row_address(&schema.key_of(&row));
             let old = writer.nodes.retry(|node| remote::row(node, &address))?;
             if let Some(old) = old.filter(|old| definition.holds(old, now_ms)) {
-                omission.meet(&mut row, &old.values);
+                omission.meet(&mut row, &[], &old.values);
             }
         }
         let row = schema.check_row(row)?;

@@ -1,5 +1,6 @@
 //! Explains why a name is refused. The family's own text is part of blocks, so it shows only ASCII.
 
+use import::column_name;
 use txfamilies::container::Identifier;
 
 use crate::cli::output::printable;
@@ -15,7 +16,8 @@ pub(super) fn new_name(text: &str) -> Result<Identifier, String> {
         }
         None => return text.parse(),
     };
+    let example = column_name(text).map(|name| format!(", such as {name}")).unwrap_or_default();
     Err(printable(&format!(
-        "invalid name \"{text}\": it {cause}. A name begins with a letter and has only A-Z a-z 0-9 _ . -"
+        "invalid name \"{text}\": it {cause}. Use a name that begins with a letter and has only A-Z a-z 0-9 _ . -{example}"
     )))
 }

@@ -43,7 +43,7 @@ impl<'a> Omission<'a> {
     }
 
     pub(super) fn merges(&self) -> bool {
-        self.flags.merge && !self.columns.is_empty()
+        self.flags.merge
     }
 
     /// Whether [`Self::meet`] can have an effect. An insert-only container loses nothing: it rejects the change.
@@ -60,15 +60,17 @@ impl<'a> Omission<'a> {
     }
 
     /// Checks the NOT NULL columns that the input supplies, which [`OmissionFlags::schema_to_read`] may leave unchecked.
-    pub(super) fn check_supplied(&self, row: &[Value]) -> Result<(), RowError> {
-        let is_supplied = |at: &usize| self.columns.binary_search(at).is_err();
+    pub(super) fn check_supplied(&self, row: &[Value], absent: &[usize]) -> Result<(), RowError> {
+        let is_supplied = |at: &usize| self.columns.binary_search(at).is_err() && !absent.contains(at);
         let Some(at) = self.unfilled(row).find(is_supplied) else { return Ok(()) };
         Err(RowError { column: Some(self.column(at).name.clone()), reason: "NULL is not allowed".to_owned() })
     }
 
-    /// Copies the omitted values of the existing row into the new one, or records that they would be lost.
-    pub(super) fn meet(&mut self, new: &mut Row, old: &[Value]) {
-        let mut filled = self.columns.iter().copied().filter(|at| has_value(old, *at)).peekable();
+    /// Copies the omitted values of the existing row into the new one, or records that they would be lost. `absent`
+    /// are further columns that only this row omits.
+    pub(super) fn meet(&mut self, new: &mut Row, absent: &[usize], old: &[Value]) {
+        let mut filled =
+            self.columns.iter().chain(absent).copied().filter(|at| has_value(old, *at)).peekable();
         if self.flags.merge {
             for at in filled {
                 new.resize(new.len().max(at + 1), Value::Null);
