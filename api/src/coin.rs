@@ -15,8 +15,8 @@ pub trait CoinSource: Send + Sync + 'static {
 
     fn account(&self, state: StateAtHeight<'_>, account: &str) -> Result<Value, CoinError>;
 
-    /// The aliases of these accounts.
-    fn aliases(&self, state: StateAtHeight<'_>, accounts: &[&str]) -> Result<Value, CoinError>;
+    /// The aliases of these accounts, and whether there may be more.
+    fn aliases(&self, state: StateAtHeight<'_>, accounts: &[&str]) -> Result<(Value, bool), CoinError>;
 
     /// The address prefix that all accounts share.
     fn accounts_prefix(&self) -> AddressPrefix;

@@ -25,6 +25,8 @@ pub(crate) struct Envelope<T> {
     oldest_state: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     paging: Option<Paging>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    truncated: Option<bool>,
 }
 
 /// The `paging` object: the `start` and `limit` that the client requested, and a link to the next page if there is one.
@@ -40,7 +42,7 @@ pub(crate) struct Paging {
 
 impl<T: Serialize> Envelope<T> {
     pub(crate) fn data(data: T) -> Self {
-        Self { data: Some(data), head: None, link: None, oldest_state: None, paging: None }
+        Self { data: Some(data), head: None, link: None, oldest_state: None, paging: None, truncated: None }
     }
 
     /// Adds the response's self link.
@@ -64,6 +66,11 @@ impl<T: Serialize> Envelope<T> {
 
     pub(crate) fn paging(self, paging: Paging) -> Self {
         Self { paging: Some(paging), ..self }
+    }
+
+    /// Says whether items may be missing from a list that has no pages.
+    pub(crate) fn truncated(self, is_truncated: bool) -> Self {
+        Self { truncated: Some(is_truncated), ..self }
     }
 
     /// A response with status 200.
@@ -91,7 +98,13 @@ impl<T: Serialize> Envelope<T> {
 
 /// The response to an accepted submission: 202, with a link to the statuses of the batches.
 pub(crate) fn accepted(link: String) -> Response {
-    let envelope =
-        Envelope::<()> { data: None, head: None, link: Some(link), oldest_state: None, paging: None };
+    let envelope = Envelope::<()> {
+        data: None,
+        head: None,
+        link: Some(link),
+        oldest_state: None,
+        paging: None,
+        truncated: None,
+    };
     json::response(StatusCode::ACCEPTED, &envelope)
 }

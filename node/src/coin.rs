@@ -11,13 +11,16 @@ use txfamilies::dec::{
     RecordKind, RecordName,
 };
 
-use crate::aliases;
+use crate::aliases::AliasFinder;
 
 /// The response for an account lists at most this many holds and this many tokens. A limit is needed because anyone can
 /// send an account any number of different tokens.
 const LISTED: usize = 1_000;
 
-pub(crate) struct DecRecords;
+#[derive(Default)]
+pub(crate) struct DecRecords {
+    aliases: AliasFinder,
+}
 
 impl CoinSource for DecRecords {
     fn coin(&self, state: StateAtHeight<'_>) -> Result<Value, CoinError> {
@@ -61,16 +64,17 @@ impl CoinSource for DecRecords {
         Ok(shown)
     }
 
-    fn aliases(&self, state: StateAtHeight<'_>, accounts: &[&str]) -> Result<Value, CoinError> {
+    fn aliases(&self, state: StateAtHeight<'_>, accounts: &[&str]) -> Result<(Value, bool), CoinError> {
         let accounts = accounts.iter().map(|name| name.parse().map_err(|_| CoinError::InvalidAccount));
-        let found = aliases::of_accounts(state, &accounts.collect::<Result<_, _>>()?)?;
-        Ok(Value::from_iter(found.iter().map(|(alias, name)| {
+        let found = self.aliases.of_accounts(state, &accounts.collect::<Result<_, _>>()?)?;
+        let shapes = found.aliases.iter().map(|(alias, name)| {
             json!({
                 "account": alias.account.map(|account| account.to_string()),
                 "id": alias.id.to_string(),
                 "name": name.as_ref().map(Label::as_str),
             })
-        })))
+        });
+        Ok((shapes.collect(), found.is_truncated))
     }
 
     fn accounts_prefix(&self) -> AddressPrefix {

@@ -206,7 +206,7 @@ impl Node {
             intake,
             head,
             finality: Arc::new(Certificates(ledger.clone())),
-            coin: Arc::new(DecRecords),
+            coin: Arc::new(DecRecords::default()),
             containers: Arc::new(ContainerRecords),
             runs: Arc::new(RunServer::start(ledger.clone(), self.genesis.lineage.origin(), on_panic)?),
             status,

@@ -96,7 +96,7 @@ fn money() -> Vec<(&'static str, Value)> {
         ("AccountSummary", object(summary)),
         ("Aliases", object(json!({
             "data": array(object(json!({"account": account, "id": account, "name": nullable("string")}))),
-            "head": id(), "link": text(),
+            "head": id(), "link": text(), "truncated": flag,
         }))),
         ("BalanceChange", object(json!({
             "balance": amount, "block_num": number(), "change": amount, "tid": nullable("string"), "time_ms": number(),

@@ -37,7 +37,10 @@ pub(crate) async fn aliases(State(shared): State<Arc<ApiContext>>, call: Call) -
     shared
         .heavy(move |shared| {
             let accounts = Vec::from_iter(call.query.get("account").into_iter().flat_map(|it| it.split(',')));
-            document(shared, &call, |coin, state| coin.aliases(state, &accounts))
+            let (pin, state) = shared.state_at(call.query.head()?)?;
+            let (aliases, is_truncated) = shared.api.coin.aliases(state, &accounts)?;
+            let link = call.link(&[("head", &pin.id.to_string())]);
+            Ok(Envelope::data(aliases).head(pin.id).link(link).truncated(is_truncated).ok())
         })
         .await
 }

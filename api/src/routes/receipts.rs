@@ -16,6 +16,10 @@ use crate::error::{ApiResult, ErrorKind};
 use crate::shapes::{OutcomeShape, ReceiptShape};
 use crate::shared::ApiContext;
 
+/// A request may read this many times the bytes that it may return. That suffices for the receipts of a page of
+/// transactions, unless they wrote far more than their own size.
+const READ_PAGES: usize = 32;
+
 /// `GET /receipts?id=`.
 pub(crate) async fn by_query(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let ids = call.query.ids(&shared.limits)?.ok_or(ErrorKind::ReceiptIdQueryInvalid)?;
@@ -69,7 +73,8 @@ async fn answer(
 /// What `keep` leaves of the receipts of these transactions, in the order requested.
 ///
 /// # Errors
-/// `ReceiptNotFound` if any receipt is missing, `AnswerTooLarge` if their total size exceeds the page size.
+/// `ReceiptNotFound` if any receipt is missing, `AnswerTooLarge` if their total size exceeds the page size, or
+/// [`READ_PAGES`] times that before `keep`.
 fn receipts(
     shared: &ApiContext,
     ids: &[TransactionId],
@@ -77,10 +82,13 @@ fn receipts(
 ) -> ApiResult<Vec<Receipt>> {
     let mut receipts = Vec::with_capacity(ids.len());
     let mut bytes = 0_usize;
+    let mut read = 0_usize;
     for id in ids {
-        let receipt = keep(shared.api.reader.receipt(id)?.ok_or(ErrorKind::ReceiptNotFound)?);
+        let receipt = shared.api.reader.receipt(id)?.ok_or(ErrorKind::ReceiptNotFound)?;
+        read = read.saturating_add(receipt_bytes(&receipt));
+        let receipt = keep(receipt);
         bytes = bytes.saturating_add(receipt_bytes(&receipt));
-        if bytes > shared.limits.page_bytes && !receipts.is_empty() {
+        if bytes.max(read / READ_PAGES) > shared.limits.page_bytes && !receipts.is_empty() {
             return Err(ErrorKind::AnswerTooLarge.into());
         }
         receipts.push(receipt);

@@ -19,8 +19,8 @@ impl CoinSource for NotIssued {
         Err(CoinError::NoAccount)
     }
 
-    fn aliases(&self, _: StateAtHeight<'_>, _: &[&str]) -> Result<Value, CoinError> {
-        Ok(json!([]))
+    fn aliases(&self, _: StateAtHeight<'_>, _: &[&str]) -> Result<(Value, bool), CoinError> {
+        Ok((json!([]), false))
     }
 
     fn accounts_prefix(&self) -> AddressPrefix {

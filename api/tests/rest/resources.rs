@@ -134,6 +134,18 @@ async fn receipts_omit_empty_properties() {
 }
 
 #[tokio::test]
+async fn outcomes_have_no_state_changes_but_reading_those_is_limited() {
+    let node = Node::with_limits(api::ApiLimits { page_bytes: 10, ..api::ApiLimits::default() }).await;
+    let batch = batch(1, &[format!("{} x", address(1)), address(1)]);
+    node.commit_all(&[&batch]).await;
+    let delete = batch.transactions[1].id.to_string();
+    let path = |times| format!("/outcomes?id={}", vec![delete.as_str(); times].join(","));
+    let outcome = json!({"block_num": "1", "events": [], "id": delete, "time_ms": "1000"});
+    assert_eq!(node.get(&path(2)).await.json()["data"], json!([outcome, outcome]));
+    assert_eq!(node.get(&path(6)).await.error(), (400, 103));
+}
+
+#[tokio::test]
 async fn a_lone_node_has_a_status_and_no_peers() {
     let node = Node::start().await;
     let head = node.ledger.head().id;

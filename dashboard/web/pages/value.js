@@ -7,7 +7,7 @@ import { el } from '../parts/dom.js';
 import { blockLink, href, id, link, longText, signerLink, text, time } from '../parts/inline.js';
 import { valueText } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, heading, loading, momentForm, note, redirect } from '../parts/layout.js';
-import { list, pager } from '../parts/table.js';
+import { pager, records } from '../parts/table.js';
 import { checks, labels, ledger as words } from '../words/en.js';
 import { fill } from '../words/format.js';
 import { checkBar } from './check-bar.js';
@@ -93,7 +93,7 @@ async function history(visit, block) {
       .reverse(),
   }));
   return [
-    list(
+    records(
       rows,
       [
         [labels.block, it => blockLink(it.block_num)],

@@ -24,7 +24,7 @@ export function validatorTable(node, validators, views) {
         labels.validator,
         ({ name, validator }) => [
           link(href('search', name), visible(name)),
-          name !== validator && fill(words.atPlace, validator),
+          name !== validator && el('span.place', {}, fill(words.atPlace, validator)),
         ],
       ],
       [labels.version, ({ vitals }) => (vitals?.version ? visible(vitals.version) : words.unknown)],

@@ -32,7 +32,7 @@ fn the_coin_accounts_and_payments_are_shown_with_exact_amounts() {
         &format!("emission coin.toml --key {}/keys/admin.priv", lone.home.path().display()),
         // A double cannot represent this amount exactly.
         "payout sale 123456789.000000001 --to alice.pub --tid P1 --key bank.priv",
-        "alias bob@example.org bob.pub --key bank.priv",
+        "alias bob@example.org bob.pub --listed --key bank.priv",
         "send bob.pub 100.25 --tid rent-may --key alice.priv",
         "hold order-17 bob.pub 40 --until 14d --arbiter bank.pub --key alice.priv",
         "token define GOLD --decimals 3 --cap 1000 --key bank.priv",

@@ -95,6 +95,8 @@ fn an_approval_a_payment_and_a_rejection_never_look_alike() {
     proof["receipt"] = client.get(&format!("/receipts/{approval}/proof"))["data"].take();
     browser.choose_file(proof.to_string().as_bytes()).see(&format!("Outcome {APPROVAL}"));
     browser.screenshots("outcomes-check");
+    let swapped = json!({"data": proof["receipt"], "receipt": proof["data"]});
+    browser.choose_file(swapped.to_string().as_bytes()).see("Invalid. The proof belongs to another");
 
     let aliases = client.get(&format!("/dec/aliases?account={}", mallory.account))["data"].take();
     let id = AccountId::of_text("m").to_string();
