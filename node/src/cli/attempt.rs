@@ -69,11 +69,20 @@ impl Attempt {
     }
 
     /// Uses the token that the user has given. If it is that of an unfinished run, this run finishes it.
-    pub(super) fn with_token(intent: &str, token: &str) -> Self {
-        let note =
-            Note::open(intent).ok().filter(|note| note.read().is_some_and(|(noted, _)| noted == token));
+    pub(super) fn with_token(intent: &str, token: &str) -> Result<Self> {
+        let mut note = Note::open(intent).ok();
+        let unfinished = note.as_ref().and_then(Note::read);
+        note = note.filter(|_| unfinished.as_ref().is_some_and(|(noted, _)| noted == token));
+        if let Some((noted, batches)) = unfinished.filter(|_| note.is_none()) {
+            tell(format_args!(
+                "warning: an unfinished run of the same payment had the id {noted}, so this is a second payment; \
+                 see `dgt batch status {}`",
+                batches.join(",")
+            ));
+            confirm("Pay a second time?")?;
+        }
         let earlier = note.as_ref().and_then(Note::read).map(|(_, earlier)| earlier).unwrap_or_default();
-        Self { token: token.to_owned(), must_be_equal: false, is_given: true, earlier, note }
+        Ok(Self { token: token.to_owned(), must_be_equal: false, is_given: true, earlier, note })
     }
 
     /// Whether the next run will find the token by itself.

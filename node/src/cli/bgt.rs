@@ -148,7 +148,7 @@ impl Posting {
         let key = self.signing.private_key()?;
         let intent = format!("bgt {} {payload:?}", key.public_key());
         let attempt = match &self.nonce {
-            Some(nonce) => Attempt::with_token(&intent, nonce),
+            Some(nonce) => Attempt::with_token(&intent, nonce)?,
             None => Attempt::begin(&intent, submit::nonce()?)?,
         };
         let added = ["--nonce".to_owned(), attempt.token.clone()];

@@ -102,6 +102,8 @@ fn the_advice_after_an_interruption_pays_once() {
     // Every outcome has been reported, so this is a new payment.
     bank.says(SEND);
     assert_eq!(bank.balance("bob"), "40");
+    Stalled::start(&bank, SEND).end(Some(Signal::INT));
+    has(&bank.says(&format!("{SEND} --tid chosen-later")), "so this is a second payment");
 }
 
 #[test]

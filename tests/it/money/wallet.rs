@@ -130,6 +130,16 @@ fn a_co_signer_who_forgets_the_account_pays_nothing() {
         dgt dec send bob.pub 1 --tid S1 --key bank2.priv",
     );
     assert_eq!(bank.balance("bob"), "63");
+
+    bank.says("dgt dec send bob.pub 7 --by consortium.pub --tid S3 --key bank1.priv");
+    for slip in ["--tid s3", ""] {
+        has(
+            &bank.says(&format!("dgt dec send bob.pub 7 {slip} --key bank2.priv")),
+            "the same payment is pending",
+        );
+    }
+    has(&bank.run("dgt dec send bob.pub 7 --tid 's3 ' --key bank2.priv").failed(2), "end with a space");
+    has(&bank.refuses("dgt dec cancel s3 --key bank2.priv"), "too late to cancel: already paid");
 }
 
 #[test]

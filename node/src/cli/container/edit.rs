@@ -98,7 +98,15 @@ pub(super) fn key(schema: &TableSchema, texts: &[String]) -> Result<Row> {
 }
 
 fn value(column: &Column, text: &str) -> Result<Value> {
-    column.kind.parse(text).map_err(|reason| anyhow!("{}: {reason}", column.name))
+    let advice = match column.kind {
+        ColumnType::Timestamp => "; write it as in 2024-12-31T14:05:00Z",
+        ColumnType::Bool | ColumnType::String | ColumnType::Blob => "",
+        _ if text.contains([',', ' ', '\'']) => {
+            "; write a decimal point and no other separator, as in 1234.50"
+        }
+        _ => "",
+    };
+    column.kind.parse(text).map_err(|reason| anyhow!("{}: {reason}{advice}", column.name))
 }
 
 pub(super) fn position(schema: &TableSchema, name: &Identifier) -> Result<usize> {

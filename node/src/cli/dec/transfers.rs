@@ -1,6 +1,7 @@
 //! Finds out what has become of a transfer id. Each payer has its own ids, approvals and signers.
 
 use std::fmt;
+use std::io::{IsTerminal as _, stdin};
 
 use anyhow::{Result, bail};
 use ledger_types::TransactionId;
@@ -205,6 +206,36 @@ pub(super) fn check_own(node: Lookup<'_>, own: AccountId, tid: &Label, command: 
     Ok(())
 }
 
+/// Warns if the key could approve the same payment for another account, whatever its transfer id. Only a person's
+/// payment waits for a search of the accounts: for scripts, the consortium's account is enough.
+pub(super) fn check_twin(node: Lookup<'_>, own: AccountId, command: &Command) -> Result<()> {
+    let Some(coin) = node.record::<Coin>(&RecordName::Coin)? else { return Ok(()) };
+    let mut waiting = Vec::new();
+    let mut examine = |records: &[DecRecord]| {
+        for (payer, signers, approvals) in records.iter().filter_map(|record| approvals_in(record, &coin)) {
+            let is_shared = signers.terms.contains_key(&own) && payer != Payer::Account(own);
+            let open = approvals.pending.iter().filter(|(_, first)| is_shared && wall_ms() < first.lapses_ms);
+            waiting.extend(open.map(|(tid, first)| (payer, tid.clone(), first.transaction)));
+        }
+        Ok(())
+    };
+    examine(node.any_record(&RecordName::Account(coin.charter.consortium))?.as_slice())?;
+    if stdin().is_terminal() {
+        node.scan(RecordGroup::Accounts.prefix(), &Window::first(SEARCHED_ACCOUNTS), examine)?;
+    }
+    for (payer, tid, first) in waiting.into_iter().take(EXAMINED) {
+        if as_typed(&SignedCommand::fetch(node, TransactionId(first))?.payload.command) == as_typed(command) {
+            tell(format_args!(
+                "warning: this pays from the key's own account, but the same payment is pending for {payer}, and \
+                 stays so. To approve that one instead:\n  {}",
+                approve_command(node, payer, &tid)
+            ));
+            return confirm("Pay from the key's own account as well?");
+        }
+    }
+    Ok(())
+}
+
 /// Says what a used transfer id was used for, and whether that is the `repeated` command.
 pub(super) fn explain_use(
     node: Lookup<'_>,
@@ -225,6 +256,9 @@ pub(super) fn explain_use(
         Outcome::Moved(what) => ("paid", what),
         _ => ("done", used.request(None)),
     };
+    if matches!(repeated, Some(Command::Cancel | Command::CancelPayout)) {
+        return Ok(format!("too late to cancel: already {done} at {time}: {what}"));
+    }
     Ok(match repeated.is_none_or(|command| as_typed(command) == as_typed(&used.payload.command)) {
         true => format!("already {done} at {time}, and not {done} again: {what}"),
         false => format!(

@@ -12,7 +12,9 @@ use txfamilies::dec::{AccountId, Command, Label, Payload, Tally, Violation};
 
 use super::lookup::Lookup;
 use super::outcome::{Outcome, SignedCommand, as_typed, is_payment};
-use super::transfers::{Payer, Stage, Transfer, approve_command, can_spare_id, check_own, explain_use};
+use super::transfers::{
+    Payer, Stage, Transfer, approve_command, can_spare_id, check_own, check_twin, explain_use,
+};
 use crate::cli::ask::tell;
 use crate::cli::attempt::{AlreadyDone, Attempt, Run};
 use crate::cli::bgt::Signing;
@@ -35,7 +37,7 @@ pub(in crate::cli) struct AsKey {
 pub(in crate::cli) struct AsSigner {
     /// A transfer id. It works once in 7 days, so the command is safe to repeat. Co-signers approve the command by this
     /// id [default: a random one for a payment that needs no co-signer].
-    #[arg(long)]
+    #[arg(long, value_parser = transfer_id)]
     tid: Option<Label>,
     /// If the command needs more approvals, have it rejected instead of leaving it pending.
     #[arg(long)]
@@ -124,6 +126,9 @@ impl<'a> Wallet<'a> {
         }
         let mut nonce = submit::nonce()?;
         let is_payment = is_payment(&payload.command, self.account());
+        if is_payment && self.by.is_none() && matches!(payload.command, Command::Order(_)) {
+            check_twin(self.node, self.account(), &payload.command)?;
+        }
         let attempt = is_payment.then(|| self.make_repeatable(&mut payload, &mut nonce)).transpose()?;
         self.submit(out, vec![self.sign(&payload, nonce)], attempt)
     }
@@ -134,7 +139,7 @@ impl<'a> Wallet<'a> {
         let (signer, account) = (self.key.public_key(), self.account());
         let intent = format!("dec {:?} {signer} {account} {:?}", payload.network, as_typed(&payload.command));
         if let Some(tid) = &self.tid {
-            return Ok(Attempt::with_token(&intent, tid.as_str()));
+            return Attempt::with_token(&intent, tid.as_str());
         }
         let payer = Payer::of(&payload.command, account);
         let mut attempt = match payer.map(|payer| can_spare_id(self.node, payer)).transpose()? {
@@ -225,7 +230,9 @@ impl<'a> Wallet<'a> {
                         pending.approved_by.len()
                     ),
                     Some(Stage::Used) => {
-                        format!("{tid} is void: {payer} can pay nothing with this id for 7 days")
+                        format!(
+                            "{tid} is void for {payer} for 7 days; other payers can still use or complete it"
+                        )
                     }
                     _ => format!("{tid} is not pending for {payer}, and nothing was paid"),
                 });
@@ -270,6 +277,14 @@ impl<'a> Wallet<'a> {
             "the signed command stays valid until {expires}, and anyone who has it can post it again"
         );
         NotCommitted::explained(&error, &format!("{hint}\n{validity}"))
+    }
+}
+
+/// A pasted space would make a repeat a new payment.
+fn transfer_id(text: &str) -> Result<Label, String> {
+    match text.trim() == text {
+        true => text.parse().map_err(|violation: Violation| violation.to_string()),
+        false => Err("a transfer id cannot begin or end with a space".to_owned()),
     }
 }
 
