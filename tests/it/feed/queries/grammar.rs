@@ -83,7 +83,8 @@ const SCALARS: &[Rule] = &[
     ('s', "strftime('%d %H:%M', {t}, '{z}')", "to_char($1::timestamptz AT TIME ZONE '$2', 'DD HH24:MI')"),
 
     ('t', "TIMESTAMP_TRUNC({u}, {t})", "date_trunc('$1', $2::timestamptz)"),
-    ('t', "TIMESTAMP_TRUNC(DAY, {t}, '{z}')", "date_trunc('day', $1::timestamptz, '$2')"),
+    // Beside a zone, a bare date would mean the local day.
+    ('t', "TIMESTAMP_TRUNC(DAY, TIMESTAMP({t}), '{z}')", "date_trunc('day', $1::timestamptz, '$2')"),
     ('t', "TIMESTAMP_ADD({u}, {t}, {I})", "($2::timestamptz + $3 * interval '1 $1')"),
     ('t', "CAST({t} AS TIMESTAMP)", "$1"), ('t', "CAST({t} AS DATE)", "date_trunc('day', $1::timestamptz)"),
     ('t', "{g}({t}, {t})", ""), ('t', "coalesce({t}, {t}, {W})", ""), ('t', "nullif({t}, {T})", ""),
