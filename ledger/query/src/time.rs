@@ -59,6 +59,12 @@ impl PreciseTime {
         let finer = finer.trim_end_matches('0').to_owned();
         timestamp::RANGE.contains(&ms).then_some(Self { ms, finer }).ok_or(INVALID)
     }
+
+    /// Whether the text is a time with its own offset or zone.
+    pub(crate) fn names_zone(text: &str) -> bool {
+        let elsewhere = SqlZone(TimeZone::fixed(Offset::constant(1)));
+        Self::parse(text, None).is_ok_and(|time| Self::parse(text, Some(&elsewhere)) == Ok(time))
+    }
 }
 
 fn split_while(text: &str, belongs: impl Fn(char) -> bool) -> (&str, &str) {

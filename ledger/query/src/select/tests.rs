@@ -152,6 +152,7 @@ fn other_statements_work_or_name_the_next_step() {
         SHOW COLUMNS FROM o => ! DESCRIBE name
         SELEC 1 => ! near "SELEC"
         SELECT order FROM o => ! double quotes
+        SELECT from, order FROM o => ! double quotes
         SELECT 1 + => ! incomplete input
         WITH x AS (SELECT 1) DELETE FROM o => ! signed transaction"#,
     );

@@ -45,6 +45,9 @@ impl Originals {
             let argument = match call.get(index)? {
                 Value::Text(text) if index == time || name == "timediff" => self.time(text)?.into(),
                 Value::Text(text) if index > time => self.modifier(text, &arguments[time..])?.into(),
+                Value::Text(format) if !format.contains('%') => {
+                    return Err(format!("{} is not a format such as '%Y-%m-%d'", excerpt(&format)).into());
+                }
                 other => other,
             };
             arguments.push(argument);

@@ -51,6 +51,7 @@ pub(super) fn register(db: &Connection, block_time_ms: u64) -> rusqlite::Result<
         define(db, name, 1..=1, |call| Ok(time(call, 0, None)?.to_string()))?;
     }
     define(db, "TIMESTAMP", 2..=2, |call| Ok(time(call, 0, zone(call, 1)?.as_ref())?.to_string()))?;
+    define(db, "_clock", 1..=1, clock)?;
     define(db, "TO_EPOCH_MS", 1..=1, |call| Ok(time(call, 0, None)?.ms))?;
     define(db, "TO_TIMESTAMP_MS", 1..=1, |call| text(integer(call, 0)?))?;
     define(db, "TIMESTAMP_ADD", 3..=4, add)?;
@@ -69,6 +70,24 @@ pub(super) fn register(db: &Connection, block_time_ms: u64) -> rusqlite::Result<
             zone,
         )
     })
+}
+
+/// A time of day in a notation that sorts as text.
+fn clock(call: &Context<'_>) -> Computed<String> {
+    let invalid = || format!("{} is not a time of day such as '14:05'", shown(call.get_raw(0)));
+    let text = call.get_raw(0).as_str().map_err(|_| invalid())?;
+    if matches!(text, "24:00" | "24:00:00") {
+        return Ok("24:00:00".to_owned());
+    }
+    let time = format!("1970-01-01 {text}{}", if text.contains(':') { "" } else { ":00" });
+    match PreciseTime::parse(&time, None) {
+        Ok(parsed) if !PreciseTime::names_zone(&time) => Ok(parsed.to_string()["1970-01-01T".len()..]
+            .trim_end_matches('Z')
+            .trim_end_matches('0')
+            .trim_end_matches('.')
+            .to_owned()),
+        _ => Err(invalid().into()),
+    }
 }
 
 fn add(call: &Context<'_>) -> Computed<String> {

@@ -99,7 +99,15 @@ impl Translator<'_> {
                 format!("{} {operator} {} AND {}", sql[0], sql[1], sql[2])
             }
             "LIKE" | "GLOB" | "REGEXP" | "MATCH" => {
-                let sql = format!("{} {operator} {}", left.sql, self.above(level)?.sql);
+                let pattern = self.above(level)?;
+                if left.kind == SqlType::Time
+                    && pattern.text_constant().is_some_and(|text| text.contains(' '))
+                {
+                    return Err(
+                        "a time has no space: match it as in '2024-12-31T14:%', or use BETWEEN".to_owned()
+                    );
+                }
+                let sql = format!("{} {operator} {}", left.sql, pattern.sql);
                 if self.tokens.eat("ESCAPE") {
                     format!("{sql} ESCAPE {}", self.above(level)?.sql)
                 } else {
@@ -201,7 +209,7 @@ impl Translator<'_> {
             [b'x' | b'X', b'\'', ..] => SqlTerm::new(token, SqlType::Blob),
             [b'\'', ..] if self.tokens.peek(1) != "." => text(token),
             _ if self.tokens.is("NULL") => SqlTerm::new(token, SqlType::Null),
-            _ if self.tokens.is("CURRENT_TIME") => SqlTerm::new(token, SqlType::Text),
+            _ if self.tokens.is("CURRENT_TIME") => SqlTerm::new(token, SqlType::Clock),
             _ if self.tokens.is_any(&["CURRENT_DATE", "CURRENT_TIMESTAMP"]) => {
                 SqlTerm::new(token, SqlType::Date)
             }

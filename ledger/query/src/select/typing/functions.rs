@@ -3,6 +3,7 @@
 use super::rules::{arithmetic, comparable, merge};
 use super::term::{SqlTerm, SqlType, TermForm, list};
 use crate::decimal::DIGITS;
+use crate::time::SqlZone;
 
 const AGGREGATES: &str = "avg count group_concat json_group_array json_group_object jsonb_group_array \
                           jsonb_group_object max median min string_agg sum total";
@@ -11,7 +12,7 @@ const MATHEMATICS: &str = "acos acosh asin asinh atan atan2 atanh avg cbrt cos c
                            log2 median pi pow power radians sin sinh sqrt tan tanh total";
 
 /// The functions whose arguments need no conversion, by the type of their result.
-const RESULTS: [(SqlType, &str); 5] = [
+const RESULTS: [(SqlType, &str); 6] = [
     (
         SqlType::Integer,
         "count dense_rank glob instr json_array_length json_valid length like ntile octet_length random rank \
@@ -20,10 +21,11 @@ const RESULTS: [(SqlType, &str); 5] = [
     (SqlType::Real, "cume_dist julianday percent_rank"),
     (SqlType::Time, "now range_start timestamp timestamp_add timestamp_trunc to_timestamp_ms"),
     (SqlType::Date, "date datetime"),
+    (SqlType::Clock, "time"),
     (
         SqlType::Text,
         "char concat concat_ws format group_concat hex lower ltrim printf quote replace rtrim soundex strftime \
-         string_agg substr substring time timediff trim typeof upper",
+         string_agg substr substring timediff trim typeof upper",
     ),
 ];
 
@@ -71,6 +73,7 @@ impl SqlCall<'_> {
                 }
                 SqlType::Real
             }
+            "date" | "datetime" if arguments.iter().skip(1).any(is_zone) => SqlType::LocalDate,
             "substr" | "substring" if matches!(first, SqlType::Blob | SqlType::Unknown) => first,
             _ => RESULTS
                 .iter()
@@ -119,6 +122,12 @@ impl SqlCall<'_> {
         };
         Ok(self.write(function, &arguments, kind))
     }
+}
+
+fn is_zone(modifier: &SqlTerm) -> bool {
+    modifier
+        .text_constant()
+        .is_some_and(|text| !text.eq_ignore_ascii_case("utc") && SqlZone::named(text).is_some())
 }
 
 /// Converts the arguments that can become the result to their common type.

@@ -31,7 +31,10 @@ fn common_type(terms: &[SqlTerm]) -> Result<SqlType, String> {
                 Err(_) => return Ok(SqlType::TimeOrText),
             }
         }
-        return Ok(if has(SqlType::Time) { SqlType::Time } else { SqlType::Date });
+        return Ok([SqlType::Time, SqlType::LocalDate]
+            .into_iter()
+            .find(|kind| has(*kind))
+            .unwrap_or(SqlType::Date));
     }
     // A parameter has no quotes that would show that it is meant as text.
     let is_number =
@@ -98,9 +101,17 @@ pub(super) fn comparable(terms: Vec<SqlTerm>, is_ordering: bool) -> Result<Vec<S
         matches!(text.len(), 4 | 7) && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-')
     };
     let is_float = |term: &SqlTerm| term.kind == SqlType::Real && term.exact().is_none();
+    let has_date = has(SqlType::Date) || has(SqlType::LocalDate);
     let target = match () {
+        () if has(SqlType::LocalDate) && (has(SqlType::Time) || texts().any(PreciseTime::names_zone)) => {
+            return Err(
+                "a local time from date() or datetime() cannot be compared with an instant: give both \
+                        sides the same zone, or compare the time itself with TIMESTAMP(text, zone)"
+                    .to_owned(),
+            );
+        }
         () if has(SqlType::Time) => SqlType::Time,
-        () if has(SqlType::Date) && is_ordering && texts().any(is_year_or_month) => {
+        () if has_date && is_ordering && texts().any(is_year_or_month) => {
             let as_text = |term: SqlTerm| {
                 if term.kind.is_time() { format!("({}) COLLATE BINARY", term.sql) } else { term.sql }
             };
@@ -108,7 +119,11 @@ pub(super) fn comparable(terms: Vec<SqlTerm>, is_ordering: bool) -> Result<Vec<S
                 |term| SqlTerm { sql: as_text(term), kind: SqlType::Text, form: TermForm::Collated(None) };
             return Ok(terms.into_iter().map(text).collect());
         }
-        () if has(SqlType::Date) => SqlType::Date,
+        () if has_date => SqlType::Date,
+        () if has(SqlType::Clock) && terms.iter().any(|term| term.kind != SqlType::Clock) => {
+            let clock = |term: SqlTerm| SqlTerm::new(format!("_clock({})", term.sql), SqlType::Clock);
+            return Ok(terms.into_iter().map(clock).collect());
+        }
         () if has(SqlType::TimeOrText) && texts().any(|text| PreciseTime::parse(text, None).is_ok()) => {
             SqlType::Time
         }
@@ -123,6 +138,11 @@ pub(super) fn comparable(terms: Vec<SqlTerm>, is_ordering: bool) -> Result<Vec<S
 /// SQLite sorts all text above all numbers, unless one side is a column.
 fn plainly_comparable(terms: &[SqlTerm], is_ordering: bool) -> Result<Vec<SqlTerm>, String> {
     let Some(first) = terms.first() else { return Ok(Vec::new()) };
+    if first.kind.is_text()
+        && let Some(date) = terms.iter().find(|term| is_unquoted_date(&term.sql))
+    {
+        return Err(format!("{} is a subtraction; put a date in quotes", date.sql.replace(' ', "")));
+    }
     let number = terms.iter().find(|term| term.kind.is_number());
     let is_text = |term: &SqlTerm| term.kind.is_text() && term.constant().is_none();
     let has_text = terms.iter().any(is_text);
@@ -162,6 +182,12 @@ fn plainly_comparable(terms: &[SqlTerm], is_ordering: bool) -> Result<Vec<SqlTer
         _ => Ok(term.clone()),
     };
     terms.iter().map(convert).collect()
+}
+
+fn is_unquoted_date(sql: &str) -> bool {
+    let is_digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
+    let lengths: Vec<_> = sql.split(" - ").map(|part| is_digits(part).then_some(part.len())).collect();
+    matches!(lengths[..], [Some(4), Some(2)] | [Some(4), Some(1 | 2), Some(1 | 2)])
 }
 
 /// Translates one of `+ - * / %`, or `mod`.

@@ -24,6 +24,10 @@ pub(in crate::select) enum SqlType {
     Time,
     /// A time in a shorter notation, as from `date()` and `datetime()`.
     Date,
+    /// The same as a zone's clocks show it. It is no instant, because it does not name the zone.
+    LocalDate,
+    /// A time of day, as from `time()`.
+    Clock,
     /// A time in some rows, and other text in others.
     TimeOrText,
     /// A STRING column or cast. SQLite converts what it is compared with.
@@ -68,17 +72,17 @@ impl SqlType {
     }
 
     pub(super) fn is_time(self) -> bool {
-        matches!(self, Self::Time | Self::Date)
+        matches!(self, Self::Time | Self::Date | Self::LocalDate)
     }
 
     pub(super) fn is_text(self) -> bool {
-        matches!(self, Self::StoredText | Self::Text | Self::TimeOrText)
+        matches!(self, Self::StoredText | Self::Text | Self::TimeOrText | Self::Clock)
     }
 
     pub(super) fn collation(self) -> Option<&'static str> {
         match self {
             Self::Decimal => Some(DECIMAL),
-            Self::Time | Self::Date => Some(INSTANT),
+            kind if kind.is_time() => Some(INSTANT),
             _ => None,
         }
     }
@@ -195,7 +199,8 @@ impl SqlTerm {
         let call = |function: &str, kind| Self::new(format!("{function}({})", self.sql), kind);
         Ok(match (self.kind, target, self.text_constant()) {
             (kind, ..) if kind == target || kind == SqlType::Null => self,
-            (SqlType::Date, SqlType::Time, _) => self,
+            (SqlType::Date | SqlType::LocalDate, ..) if target.is_time() => self,
+            (_, SqlType::LocalDate, _) => self.convert(SqlType::Date)?,
             (_, SqlType::Date, Some(text)) if timestamp::parse(text).is_some() => {
                 Self::new(literal(text), target)
             }

@@ -124,6 +124,10 @@ impl<'a> TokenCursor<'a> {
             word if is_reserved(word) => {
                 format!("near \"{word}\": syntax error; if this is a name, put it in double quotes")
             }
+            "," if self.at > 0 && is_reserved(self.tokens[self.at - 1].text) => {
+                let word = self.tokens[self.at - 1].text;
+                format!("near \",\": syntax error; if {word} is a name, put it in double quotes")
+            }
             text => format!("near \"{text}\": syntax error"),
         }
     }
