@@ -139,7 +139,7 @@ fn a_co_signer_who_forgets_the_account_pays_nothing() {
         );
     }
     has(&bank.run("dgt dec send bob.pub 7 --tid 's3 ' --key bank2.priv").failed(2), "end with a space");
-    has(&bank.refuses("dgt dec cancel s3 --key bank2.priv"), "too late to cancel: already paid");
+    has(&bank.fails("dgt dec cancel s3 --key bank2.priv"), "too late to cancel: already paid");
 }
 
 #[test]

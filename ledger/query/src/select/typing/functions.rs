@@ -73,7 +73,7 @@ impl SqlCall<'_> {
                 }
                 SqlType::Real
             }
-            "date" | "datetime" if arguments.iter().skip(1).any(is_zone) => SqlType::LocalDate,
+            "date" | "datetime" if arguments.iter().skip(1).any(may_be_zone) => SqlType::LocalDate,
             "substr" | "substring" if matches!(first, SqlType::Blob | SqlType::Unknown) => first,
             _ => RESULTS
                 .iter()
@@ -105,8 +105,8 @@ impl SqlCall<'_> {
     fn on_number(&self, mut arguments: Vec<SqlTerm>) -> Result<SqlTerm, String> {
         arguments[0] = arguments[0].clone().numeric()?;
         // SQLite would round to 0 places instead.
-        let has_negative_places =
-            arguments.get(1).and_then(SqlTerm::constant).is_some_and(|it| it.starts_with('-'));
+        let may_have_negative_places =
+            arguments.get(1).is_some_and(|places| places.constant().is_none_or(|it| it.starts_with('-')));
         let (function, kind) = match (self.name, arguments[0].kind) {
             ("sign", _) => (self.written, SqlType::Integer),
             ("abs", SqlType::Decimal) if arguments.len() == 1 => {
@@ -114,7 +114,7 @@ impl SqlCall<'_> {
             }
             ("sum", SqlType::Decimal) => ("_sum", SqlType::Decimal),
             ("round", SqlType::Decimal) => ("_round", SqlType::Decimal),
-            ("round", _) if has_negative_places => ("_round", SqlType::Real),
+            ("round", _) if may_have_negative_places => ("_round", SqlType::Real),
             (_, SqlType::Decimal) => (self.written, SqlType::Decimal),
             (_, kind) if kind.is_integer() => (self.written, SqlType::Integer),
             ("abs", kind) => (self.written, kind),
@@ -124,7 +124,13 @@ impl SqlCall<'_> {
     }
 }
 
-fn is_zone(modifier: &SqlTerm) -> bool {
+/// A modifier that the row determines may be a zone, unless it is put together like `n || ' days'`.
+fn may_be_zone(modifier: &SqlTerm) -> bool {
+    if modifier.constant().is_none() {
+        return modifier.kind.is_text()
+            && !modifier.sql.contains(" || ")
+            && !modifier.sql.contains("printf(");
+    }
     modifier
         .text_constant()
         .is_some_and(|text| !text.eq_ignore_ascii_case("utc") && SqlZone::named(text).is_some())
