@@ -256,11 +256,20 @@ impl HeaderEcho {
     }
 
     pub(crate) fn recognize(&self, record: &CsvRecord) -> Option<LaterHeader> {
+        // Most lines have a number or a time, which spares the rest of the work. Digits sort first among the names.
+        let is_figure = |text: &str| {
+            text.bytes().any(|byte| byte.is_ascii_digit())
+                && text.bytes().all(|byte| matches!(byte, b'+'..=b':' | b' ' | b'T' | b'Z'))
+                && !text.starts_with(['T', 'Z'])
+        };
+        let has_numeric_name = self.names.first().is_some_and(|name| name.starts_with(char::is_numeric));
+        if !has_numeric_name && record.cells.iter().any(|cell| is_figure(&cell.text)) {
+            return None;
+        }
         let width = filled(record).count();
         let mut found = BTreeSet::new();
         let mut others = 0;
         for cell in filled(record) {
-            // Most lines have a number, which spares the rest of the work.
             let is_digits = cell.text.bytes().all(|byte| byte.is_ascii_digit());
             match if is_digits { self.names.get(&cell.text) } else { self.names.get(&gist(&cell.text)) } {
                 Some(name) => drop(found.insert(name)),

@@ -35,6 +35,18 @@ impl DecimalSign {
     /// Returns `None` if the text is not a number with this decimal sign.
     pub(crate) fn read(self, text: &str) -> Option<WrittenNumber> {
         let (decimal, thousands) = if self == Self::Point { ('.', ',') } else { (',', '.') };
+        let (whole, fraction) = text.split_once(decimal).unwrap_or((text, ""));
+        // Most numbers have nothing but digits around the sign.
+        if !whole.is_empty() && is_digits(whole) && is_digits(fraction) {
+            return Some(WrittenNumber {
+                is_negative: false,
+                whole: whole.to_owned(),
+                fraction: fraction.to_owned(),
+                exponent: None,
+                is_grouped: false,
+                currency: None,
+            });
+        }
         let text = narrowed(text);
         let start = text.find(|it: char| it.is_ascii_digit())?;
         let end = text.rfind(|it: char| it.is_ascii_digit())? + 1;
