@@ -146,6 +146,8 @@ fn check_kills(layout: Layout) {
 
     let node = home.start();
     check_answered(node.client(), &answered);
+    // A block that was proposed before the last kill may become final only now.
+    node.client().commit(&sign_batch(&key(Curve::Ed25519, "after"), &[set("settled", 1)]));
     let head = node.client().head();
     node.stop();
     home.dgt([OsStr::new("verify"), home.data().as_os_str()]).ok();
