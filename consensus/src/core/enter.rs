@@ -70,7 +70,9 @@ impl Core {
         // A sole validator has no other leader to turn to, so it waits for its own block, however long that takes.
         let is_busy = matches!(self.building, Building::Asked { .. })
             || self.safety.has_voted(VoteKind::Notarize, self.view);
-        if is_busy && self.committee.topology().validators().nth(1).is_none() {
+        // Once the block is built, only its time can hold it: the clock was set back. The next view's block will do.
+        let is_sole = self.committee.topology().validators().nth(1).is_none();
+        if is_busy && is_sole && self.proposal_hold_deadline().is_none() {
             return None;
         }
         let is_proposed = self.views.get(self.view).is_some_and(|slot| slot.proposal.is_some());

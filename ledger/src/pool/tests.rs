@@ -471,7 +471,9 @@ fn while_views_keep_failing_one_signer_after_the_other_is_left_out() {
     site.post(&[&few], 0);
     assert_eq!(count(3), 1);
     site.post(&[&many, &more], 0);
-    assert_eq!([2, 3, 4, 5].map(count), [3, 1, 2, 1]);
+    assert_eq!([0, 1, 2, 3].map(count), [3, 1, 2, 1]);
+    let on_open_parent = LeaderTurn { open_views: 1, is_parent_final: false, ..TURN };
+    assert_eq!(site.pool.draw(on_open_parent, 0).main.len(), 3);
 }
 
 #[test]
@@ -485,13 +487,13 @@ fn side_queues_take_turns_with_each_other_and_with_the_main_queue() {
     site.pool.blame(&[(slow.id, 101), (slower.id, 101)], 1, now_ms - 1_000);
     let sides: Vec<Vec<BatchId>> = (0..5).map(|_| site.draw(now_ms).0).collect();
     assert_eq!(sides, [vec![waiting.id], vec![], vec![slow.id], vec![], vec![waiting.id]]);
-    let has_side = |is_parent_final| {
-        let turn = LeaderTurn { open_views: 3, is_parent_final, ..TURN };
+    let has_side = |open_views, is_parent_final| {
+        let turn = LeaderTurn { open_views, is_parent_final, ..TURN };
         (0..2).any(|_| !site.pool.draw(turn, now_ms).side.is_empty())
     };
-    assert!(!has_side(true), "while views fail, the main queue goes alone");
+    assert!(!has_side(1, true), "after a lost view, the main queue goes alone");
     site.commit(&[&plain]);
-    assert!(!has_side(false) && has_side(true));
+    assert!(!has_side(3, false) && has_side(3, true));
 }
 
 #[test]

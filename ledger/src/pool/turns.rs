@@ -17,8 +17,7 @@ const SLOW_MS: u64 = 100;
 const REST_FACTOR: u64 = 10;
 /// At most this much lost time counts towards a rest, in milliseconds.
 const LOST_MS: u64 = 2_500;
-/// After this many views in a row without finality, side queues get no turn while there is other work, and one signer
-/// after the other is left out.
+/// After this many views in a row without finality, side queues get a turn only in an idle network.
 const STALLED_VIEWS: u64 = 3;
 
 /// The situation in which a leader builds a block.
@@ -29,6 +28,13 @@ pub struct LeaderTurn {
     pub is_parent_final: bool,
     /// The maximum number of candidates.
     pub limit: usize,
+}
+
+impl LeaderTurn {
+    /// How many of the open views gave no block to build on. Nobody but their leaders knows which batch was the cause.
+    fn lost_views(self) -> u64 {
+        self.open_views.saturating_sub(u64::from(!self.is_parent_final))
+    }
 }
 
 #[derive(Default)]
@@ -47,11 +53,12 @@ pub(super) struct Turns {
 impl Turns {
     pub(super) fn draw(&mut self, queues: &PoolQueues, turn: LeaderTurn) -> Selection {
         self.draws += 1;
-        let main = self.main(queues, turn.limit, turn.open_views);
+        let main = self.main(queues, turn.limit, turn.lost_views());
         let is_idle = main.is_empty() && turn.is_parent_final;
         // One batch can fill a block, so the main queue gets at least every other block for itself.
         let had_last_turn = self.served.values().any(|draw| draw + 1 == self.draws);
-        let is_open = is_idle || turn.open_views < STALLED_VIEWS && (main.is_empty() || !had_last_turn);
+        let can_main_wait = main.is_empty() || !had_last_turn && turn.lost_views() == 0;
+        let is_open = is_idle || turn.open_views < STALLED_VIEWS && can_main_wait;
         let sides = self.awake(queues).filter(|queue| is_open && queue.is_side());
         let side = sides.min_by_key(|queue| self.served.get(queue)).map(|queue| {
             // A failed batch goes alone, so that its next failure is its own.
@@ -66,7 +73,7 @@ impl Turns {
     }
 
     /// The candidates of the governance and main queues.
-    pub(super) fn main<'a>(&self, queues: &'a PoolQueues, limit: usize, open_views: u64) -> Vec<&'a Pooled> {
+    pub(super) fn main<'a>(&self, queues: &'a PoolQueues, limit: usize, lost_views: u64) -> Vec<&'a Pooled> {
         // Governance is always trusted: an admin key may also sign a slow import.
         let is_trusted = |(_, pooled): &(Ticket, &Pooled)| {
             pooled.claim.queue == PoolQueue::Governance || !self.suspects.contains_key(&pooled.claim.signer)
@@ -76,7 +83,7 @@ impl Turns {
         if chosen.is_empty() {
             chosen = all().collect();
         }
-        if let Some(tries) = open_views.checked_sub(STALLED_VIEWS) {
+        if let Some(tries) = lost_views.checked_sub(1) {
             leave_one_out(&mut chosen, tries);
         }
         let oldest_ms = [PoolQueue::Governance, PoolQueue::Main].map(|queue| since_ms(queues, queue));
