@@ -61,6 +61,23 @@ impl TextEncoding {
         }
     }
 
+    /// The first line with characters beyond ASCII, from which the user can see whether the encoding is right.
+    pub(crate) fn example(self, file: impl Read) -> io::Result<Option<String>> {
+        let mut text = BufReader::new(self.decode(file));
+        let mut part = Vec::new();
+        while read_whole_characters(&mut text, &mut part)? {
+            let part = String::from_utf8_lossy(&part);
+            if let Some(line) = part.split(['\r', '\n']).find(|line| !line.is_ascii()) {
+                return Ok(Some(excerpt(line)));
+            }
+        }
+        Ok(None)
+    }
+
+    pub(crate) fn is_code_page(self) -> bool {
+        !matches!(self.0, Charset::Web(encoding) if !encoding.is_single_byte())
+    }
+
     fn text(self, bytes: &[u8]) -> String {
         io::read_to_string(self.decode(bytes)).unwrap_or_default()
     }

@@ -43,7 +43,10 @@ impl<'a> TableFile<'a> {
         }
         let encoding = TextEncoding::detect(&mut file, options.encoding)?;
         if encoding != TextEncoding::UTF_8 && options.encoding != Some(encoding) {
-            notes.push(format!("reading the file as {encoding}"));
+            file.rewind()?;
+            let example = if encoding.is_code_page() { encoding.example(&mut file)? } else { None };
+            let check = example.map(|line| format!(": {line}; if that is garbled, add --encoding"));
+            notes.push(format!("reading the file as {encoding}{}", check.unwrap_or_default()));
         }
         file.rewind()?;
         let content = match json::is_json(encoding.decode(&start[..]))? {

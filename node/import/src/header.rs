@@ -19,6 +19,12 @@ use crate::time::looks_like_time;
 const SEARCHED: usize = 20;
 /// A record with more cells is no header, even if most of them are to be ignored.
 const WIDEST: usize = 5 * COLUMNS;
+/// The most lines that a title is taken to have.
+const TITLE_LINES: usize = 6;
+/// Words that are headings far more often than values.
+const USUAL_HEADINGS: &str = "id key code name firstname lastname surname city country address street email phone \
+    type status category description customer supplier account product department role vorname nachname ort stadt \
+    land adresse kunde nom prenom ville pays nombre ciudad pais";
 
 pub(crate) struct CsvHeader {
     pub(crate) separator: u8,
@@ -62,7 +68,7 @@ impl CsvHeader {
             }
             None => {
                 let start = (0..starts.len()).rev().max_by_key(|at| starts[*at].regularity()).unwrap_or(0);
-                (start, if is_first { 0 } else { starts[start].header_by_shape()? })
+                (start, if is_first { 0 } else { starts[start].only_header()? })
             }
         };
         let FileStart { separator, records: mut above } = starts.swap_remove(start);
@@ -154,6 +160,37 @@ impl FileStart {
             ));
         }
         Ok(at)
+    }
+
+    /// Like [`Self::header_by_shape`], but fails if that record may begin a title. Above a table of text, nothing else
+    /// would show the mistake.
+    fn only_header(&self) -> Result<usize, String> {
+        let at = self.header_by_shape()?;
+        let lines: Vec<&CsvRecord> = self.records[at..].iter().filter(|it| filled(it).count() > 0).collect();
+        let usual = |record: &CsvRecord| {
+            let is_usual =
+                |cell: &&CsvCell| USUAL_HEADINGS.split_whitespace().any(|it| it == gist(&cell.text));
+            filled(record).filter(is_usual).count()
+        };
+        let follows_gap = |at: usize| {
+            let height = lines[at - 1].text.trim_end().lines().count().max(1) as u64;
+            lines[at].line > lines[at - 1].line + height
+        };
+        let is_rival = |&at: &usize| {
+            let (first, record) = (lines[0], lines[at]);
+            // A header is followed by a row, unless every line is followed by an empty one.
+            let begins_block = follows_gap(at) && at + 1 < lines.len() && !follows_gap(at + 1);
+            filled(record).count() >= filled(first).count()
+                && !filled(record).any(is_value)
+                && (usual(record) > usual(first) || usual(record) == usual(first) && begins_block)
+        };
+        match (1..lines.len().min(TITLE_LINES + 1)).find(is_rival) {
+            Some(rival) => Err(format!(
+                "the header may be line {} or line {}; add --header-line NUMBER",
+                lines[0].line, lines[rival].line
+            )),
+            None => Ok(at),
+        }
     }
 }
 

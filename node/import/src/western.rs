@@ -26,6 +26,8 @@ pub(crate) struct Spelling {
     odd: usize,
     /// How many are an `è` at the end of a word, where the same byte is more often `č`.
     doubtful: usize,
+    /// How many are where Czech or Polish text from DOS has the same byte.
+    like_dos: usize,
     has_controls: bool,
     /// Counted from 0. CR and LF each end a line.
     pub(crate) first_odd_line: usize,
@@ -53,6 +55,7 @@ impl Spelling {
                 let is_like_c =
                     it == 'è' && is_last && place.before.last().is_some_and(|it| !" 'f".contains(*it));
                 spelling.doubtful += usize::from(is_like_c);
+                spelling.like_dos += usize::from(place.is_like_dos());
                 spelling.has_controls |= it.is_control();
             }
         }
@@ -62,6 +65,7 @@ impl Spelling {
     /// If letter statistics speak for Western text, a few odd characters are tolerated, such as those of foreign names.
     pub(crate) fn is_plausible(&self, statistics_agree: bool) -> bool {
         !self.has_controls
+            && (self.count == 0 || self.like_dos < self.count)
             && if statistics_agree { self.odd * 10 <= self.count } else { self.odd + self.doubtful == 0 }
     }
 }
@@ -150,6 +154,22 @@ impl LetterPlace<'_> {
             'š' | 'ž' => is_vowel(previous) || is_vowel(next) || self.it == 'Š', // ö, û on the Mac
             'ÿ' => is_vowel(previous) && self.it == 'ÿ',
             _ => true,
+        }
+    }
+
+    /// Whether the same byte is a usual letter here in code page 852. Each comment gives an example.
+    fn is_like_dos(&self) -> bool {
+        let [left, right] = self.sides();
+        let [previous, next] = [&left, &right].map(|side| side.first().map_or(' ', |it| lower(*it)));
+        let has = |letters: &str| left.iter().chain(&right).any(|it| letters.contains(lower(*it)));
+        match self.it {
+            // Luboń, Kamiński. Finnish has `ä` there only in words without these letters.
+            'ä' => "aeiouy".contains(previous) && " cks".contains(next) && has("aouwz"),
+            'å' => "aou".contains(previous) || previous != ' ' && (has("z") || "aou".contains(next)), // Plzeň
+            'ç' => "eou".contains(previous) && next == ' ' || previous == 'u' && left.len() == 2,     // Miloš
+            'ì' => next == ' ' && left.len() > 2 && !"ds".contains(previous), // Novotný
+            'æ' | 'ü' => previous == ' ' && "aeiouktp".contains(next),        // Škoda, Řepa
+            _ => false,
         }
     }
 

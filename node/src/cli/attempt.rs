@@ -10,6 +10,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
+use data_encoding::HEXLOWER;
 use ledger_types::BatchId;
 use ledger_types::hash::sha256;
 use ledger_types::proto::client as proto;
@@ -18,6 +19,7 @@ use super::ask::{confirm, tell};
 use super::batch::statuses;
 use super::client::Connection;
 use super::in_flight;
+use super::output::printable;
 use super::submit::{self, NotCommitted};
 use crate::keys::client_folder;
 
@@ -28,6 +30,8 @@ const RETRY: Duration = Duration::from_secs(15 * 60);
 const REMEMBERED: Duration = Duration::from_secs(12 * 3_600);
 const NOTED_BATCHES: usize = 100;
 const NOTE_BYTES: u64 = 16 << 10;
+/// In a note, this precedes a token that the user has given, in hex.
+const GIVEN: &str = "given-";
 
 #[derive(Debug, thiserror::Error)]
 #[error("already done, and not done again: {0}")]
@@ -45,6 +49,8 @@ pub(super) struct Attempt {
     /// Whether the token protects only a batch that is exactly the earlier run's.
     pub(super) must_be_equal: bool,
     is_given: bool,
+    /// The token as the note has it.
+    noted: String,
     /// The batches of unfinished runs.
     earlier: Vec<String>,
     note: Option<Note>,
@@ -64,25 +70,31 @@ impl Attempt {
             // Without a writable home folder, only the advice on interruption protects the user.
             Err(TryLockError::Error(_)) => None,
         };
-        let (token, earlier) = note.as_ref().and_then(Note::read).unwrap_or((fresh, Vec::new()));
-        Ok(Self { token, must_be_equal: false, is_given: false, earlier, note })
+        let (noted, earlier) = note.as_ref().and_then(Note::read).unwrap_or((fresh.clone(), Vec::new()));
+        // A given token may be meant for this payment alone, so a run without it only follows its batch.
+        let was_given = noted.starts_with(GIVEN);
+        let token = if was_given { fresh } else { noted.clone() };
+        Ok(Self { token, must_be_equal: was_given, is_given: false, noted, earlier, note })
     }
 
     /// Uses the token that the user has given. If it is that of an unfinished run, this run finishes it.
     pub(super) fn with_token(intent: &str, token: &str) -> Result<Self> {
         let mut note = Note::open(intent).ok();
-        let unfinished = note.as_ref().and_then(Note::read);
-        note = note.filter(|_| unfinished.as_ref().is_some_and(|(noted, _)| noted == token));
-        if let Some((noted, batches)) = unfinished.filter(|_| note.is_none()) {
+        let fresh = || (format!("{GIVEN}{}", HEXLOWER.encode(token.as_bytes())), Vec::new());
+        let (noted, earlier) = note.as_ref().and_then(Note::read).unwrap_or_else(fresh);
+        let given = noted.strip_prefix(GIVEN).and_then(|hex| HEXLOWER.decode(hex.as_bytes()).ok());
+        let unfinished = given.map_or(noted.clone(), |bytes| String::from_utf8_lossy(&bytes).into_owned());
+        if unfinished != token {
+            note = None;
             tell(format_args!(
-                "warning: an unfinished run of the same payment had the id {noted}, so this is a second payment; \
+                "warning: an unfinished run of the same payment had the id {}, so this is a second payment; \
                  see `dgt batch status {}`",
-                batches.join(",")
+                printable(&unfinished),
+                earlier.join(",")
             ));
             confirm("Pay a second time?")?;
         }
-        let earlier = note.as_ref().and_then(Note::read).map(|(_, earlier)| earlier).unwrap_or_default();
-        Ok(Self { token: token.to_owned(), must_be_equal: false, is_given: true, earlier, note })
+        Ok(Self { token: token.to_owned(), must_be_equal: false, is_given: true, noted, earlier, note })
     }
 
     /// Whether the next run will find the token by itself.
@@ -92,7 +104,7 @@ impl Attempt {
 
     /// Like [`submit::post`], unless an earlier run's batch is committed or pending.
     pub(super) fn post(
-        self,
+        mut self,
         out: &mut dyn Write,
         connection: &Connection,
         batch: proto::Batch,
@@ -121,10 +133,12 @@ impl Attempt {
             if let Some(earlier) = committed.or(pending) {
                 return self.follow(out, connection, earlier, what, wait);
             }
+            let is_over = !known.is_empty() && known.iter().all(|it| it["status"] == "INVALID");
             ensure!(
-                !self.must_be_equal || self.earlier.contains(&id),
+                !self.must_be_equal || is_over || self.earlier.contains(&id),
                 "the last run had other options, and may still be committed; repeat it unchanged, or, {otherwise}"
             );
+            self.noted.clone_from(&self.token);
         }
         self.record(&id);
         let posted = submit::post(out, connection, batch, what, wait);
@@ -164,7 +178,7 @@ impl Attempt {
 
     fn record(&self, id: &str) {
         let earlier = self.earlier.iter().map(String::as_str).filter(|it| *it != id).take(NOTED_BATCHES - 1);
-        let words = Vec::from_iter([self.token.as_str()].into_iter().chain(earlier).chain([id]));
+        let words = Vec::from_iter([self.noted.as_str()].into_iter().chain(earlier).chain([id]));
         if let Some(Err(error)) = self.note.as_ref().map(|note| note.write(&words.join("\n"))) {
             tell(format_args!(
                 "warning: cannot note the payment, so running it again may pay twice: {error}"

@@ -108,6 +108,27 @@ fn the_advice_after_an_interruption_pays_once() {
 
 #[test]
 #[ignore = "slow"]
+fn a_retry_that_drops_its_id_pays_once() {
+    let bank = Bank::new();
+    bank.says("dgt bgt set anna 100; dgt bgt set boris 0");
+    for (command, flag, received) in [
+        (SEND, "--tid", "dgt dec balance bob.pub"),
+        ("dgt bgt trans anna boris 10", "--nonce", "dgt bgt show boris | cut -d' ' -f2"),
+    ] {
+        let (_, first) = Stalled::start(&bank, &format!("{command} {flag} 2024-5")).end(Some(Signal::KILL));
+        has(&bank.refuses(command), "repeat it unchanged");
+        bank.0.client(0).commit(&first);
+        has(&bank.says(command), "already done by the last run");
+        assert_eq!(bank.run(received).ok(), "10\n", "{command}");
+    }
+    Stalled::start(&bank, &format!("{SEND} --tid may")).end(Some(Signal::KILL));
+    has(&bank.says(&format!("{SEND} --tid mya")), "had the id may, so this is a second payment");
+    bank.says(&format!("{SEND} --tid may"));
+    assert_eq!(bank.run("ls .dgt/unfinished").ok(), "");
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_same_command_again_pays_once() {
     let bank = Bank::new();
     bank.says(

@@ -25,7 +25,8 @@ fn strings(file: &[u8], encoding: Option<&str>) -> String {
 fn one_western_word_is_enough() {
     let texts = "Müller|Größe|Straße|ÄRZTE|GRÖSSE|Öl|„Süd“|5 m³|20 °C|§ 12|Köln–Bonn|12,50 €|£5|Genève|à Noël|cœur|\
         créée|l’été|« août »|Besançon|fête|Muñoz|Ñandú|¿Qué?|Nº 5|1ª|Ibáñez|São João|informações|maçã|você|città|caffè|\
-        così|però|Tromsø|Ærø|Færøerne|Åre|Malmö|Hämeenlinna|pääkäyttäjä|Škoda|Acme™|it—and|“ok”|5 µg|½|äöüß|ÆØÅ";
+        così|però|Tromsø|Ærø|Færøerne|Åre|Malmö|Hämeenlinna|pääkäyttäjä|Škoda|Acme™|it—and|“ok”|5 µg|½|äöüß|ÆØÅ|\
+        pyöreä|pieniä|Diät|Umeå|Llorenç|lunedì|æble|übrig";
     for text in texts.split('|') {
         assert_eq!(strings(&encoded("windows-1252", text), None), format!("1|{text}"));
     }
@@ -68,11 +69,24 @@ fn the_code_pages_of_dos_can_be_named() {
         ("cp850", b"Soci\x82t\x82", "Société"),
         ("cp850", b"S\xc6o Paulo", "São Paulo"),
         ("cp852", b"\x9d\xa2d\xab", "Łódź"),
+        ("cp852", b"Lubo\xe4", "Luboń"),
+        ("cp852", b"Kami\xe4ski", "Kamiński"),
+        ("cp852", b"Plze\xe5", "Plzeň"),
+        ("cp852", b"Milo\xe7", "Miloš"),
+        ("cp852", b"Novotn\xec", "Novotný"),
+        ("cp852", b"\xe6koda", "Škoda"),
     ] {
         assert_says(&strings(&file(bytes), None), &format!("--encoding {encoding:<13} \"1;{text}\""));
         assert_eq!(strings(&file(bytes), Some(encoding)), format!("1|{text}"));
     }
     assert_eq!(strings(&file(b"\x9b\xe0\xff"), Some("IBM437")), "1|¢α\u{a0}");
+}
+
+#[test]
+fn a_guessed_code_page_shows_a_line() {
+    let file = [b"id;city\n", &b"1;Bonn\n".repeat(20_000)[..], b"2;K\xf6ln\n"].concat();
+    let file = import::TableFile::open(std::io::Cursor::new(file), &CsvOptions::default()).unwrap();
+    assert_says(&file.notes().join("\n"), "as windows-1252: \"2;Köln\"; if that is garbled, add --encoding");
 }
 
 #[test]

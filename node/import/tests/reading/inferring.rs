@@ -39,6 +39,26 @@ fn column(cells: &str) -> String {
 }
 
 #[test]
+fn a_title_as_wide_as_a_table_of_text_is_not_taken_for_the_header() {
+    for (file, header) in [
+        ("Acme Ltd,Draft\nName,City\nAnna,Bonn\n", 2),
+        ("Acme Ltd,Draft\n\nwho,where\nAnna,Bonn\n", 3),
+        ("Acme Ltd,Draft\nMade by,Sales\n,\nwho,where\nAnna,Bonn\nBob,Rom\n", 4),
+    ] {
+        assert_says(&plain(file), &format!("may be line 1 or line {header}; add --header-line"));
+        let options = CsvOptions { header_line: Some(header), ..CsvOptions::default() };
+        assert_says(&created(file, &options, &SchemaWishes::default()), "\n1|Anna|Bonn");
+    }
+    for file in [
+        "name,city\n\nAnna,Bonn\nBob,Rom\n",
+        "who,where\n\nAnna,Bonn\n\nBob,Rom\n",
+        "who,\"where\nnow\"\nAnna,Bonn\nBob,Rom\n",
+    ] {
+        assert_says(&plain(file), "1|Anna|Bonn\n2|Bob|Rom");
+    }
+}
+
+#[test]
 fn all_cells_and_the_heading_decide_the_type() {
     for (cells, kind, last) in [
         ("v&1&&-2", "LONG", "-2"),
