@@ -185,10 +185,12 @@ impl FileStart {
                 && (usual(record) > usual(first) || usual(record) == usual(first) && begins_block)
         };
         match (1..lines.len().min(TITLE_LINES + 1)).find(is_rival) {
-            Some(rival) => Err(format!(
-                "the header may be line {} or line {}; add --header-line NUMBER",
-                lines[0].line, lines[rival].line
-            )),
+            Some(rival) => {
+                let [first, rival] = [lines[0].line, lines[rival].line];
+                Err(format!(
+                    "the header may be line {first} or line {rival}; add --header-line {rival} or {first}"
+                ))
+            }
             None => Ok(at),
         }
     }

@@ -62,9 +62,8 @@ impl InferredSchema {
         let mut candidate = KeyCandidate::among(&names, options, wishes)?;
         let mut ignored = IgnoredNumbers::new(&layout);
         let (mut rows, mut first_flaw) = (0, None);
-        // An early line of words, and whether an empty line precedes it. It may be the real header.
+        // A first row of words may be the real header.
         let mut wordy = None;
-        let mut previous_line = layout.header.record.as_ref().filter(|_| !file.has_keys()).map(|it| it.line);
         let minds_totals = !file.has_keys() && options.totals != Some(TotalLines::Keep);
         for record in layout.records(file)? {
             let record = record?;
@@ -73,15 +72,8 @@ impl InferredSchema {
                 continue;
             }
             rows += 1;
-            if let Some(previous) = previous_line.as_mut().filter(|_| rows < 10) {
-                let follows_gap = std::mem::replace(previous, record.line) + 1 < record.line;
-                if (follows_gap || rows == 1)
-                    && filled(&record).count() >= names.len()
-                    && !filled(&record).any(is_value)
-                {
-                    wordy =
-                        wordy.filter(|(_, follows_gap)| *follows_gap).or(Some((record.line, follows_gap)));
-                }
+            if rows == 1 && filled(&record).count() >= names.len() && !filled(&record).any(is_value) {
+                wordy = Some(record.line);
             }
             ignored.add(&layout, &record, options);
             let label = total_label(&record).filter(|_| minds_totals);
@@ -118,9 +110,8 @@ impl InferredSchema {
         let mut notes = Vec::new();
         let typed = typed_columns(&columns, &ignored, options, wishes, &mut notes)?;
         let has_values = typed.iter().any(|column| column.kind != ColumnType::String);
-        let wordy =
-            wordy.filter(|(_, follows_gap)| options.header_line.is_none() && (*follows_gap || has_values));
-        notes.extend(wordy.map(|(line, _)| {
+        let wordy = wordy.filter(|_| has_values && options.header_line.is_none() && !file.has_keys());
+        notes.extend(wordy.map(|line| {
             format!("line {line} has only words; if it is the header, add --header-line {line}")
         }));
         let key =
