@@ -42,7 +42,7 @@ pub(crate) fn create_live(
 }
 
 /// Creates an incremental set from the set `base` and the blocks committed since.
-pub(crate) fn create_incremental(
+pub fn create_incremental(
     new: &NewSet<'_>,
     base: &Path,
     ledger: &Ledger,
@@ -82,7 +82,7 @@ fn base_height(base: &Path, ledger: &Ledger, lineage: &Lineage) -> Result<u64> {
 }
 
 /// Verifies the runs of an incremental set and executes them on `ledger`, which was loaded from the set's dumps.
-pub(crate) fn apply_runs(
+pub fn apply_runs(
     set: &StoredSet,
     ledger: Ledger,
     genesis: &Genesis,
@@ -116,7 +116,7 @@ fn blocks(action: &'static str, done: u64, total: u64) -> SetProgress<'static> {
 }
 
 /// Deletes this network's older sets in excess of `keep`, and returns a report on the new backup.
-pub(crate) fn finish(
+pub fn finish(
     CreatedSet { set, linked_bytes }: CreatedSet,
     keep: Option<NonZeroUsize>,
 ) -> Result<CreatedBackup> {
@@ -133,7 +133,7 @@ pub(crate) fn finish(
     })
 }
 
-pub(crate) fn summary(set: &StoredSet, name: &Path) -> BackupSummary {
+pub fn summary(set: &StoredSet, name: &Path) -> BackupSummary {
     let Manifest { height, network_id, ref time, .. } = set.manifest;
     BackupSummary {
         bytes: set.bytes(),

@@ -21,7 +21,7 @@ impl Clock {
 }
 
 /// Milliseconds since 1970.
-pub(crate) fn wall_ms() -> u64 {
+pub fn wall_ms() -> u64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| millis(since.as_millis()))
 }
 
@@ -30,7 +30,7 @@ fn millis(value: u128) -> u64 {
 }
 
 /// Formats a time in UTC as in RFC 3339, to the second: `2026-11-22T08:15:00Z`.
-pub(crate) fn utc(wall_ms: u64) -> String {
+pub fn utc(wall_ms: u64) -> String {
     let seconds = wall_ms / 1000;
     let day = seconds / 86_400;
     let second = seconds % 86_400;

@@ -12,7 +12,7 @@ fn occupied(topology: &Topology) -> impl Iterator<Item = (u16, &Cluster)> {
 }
 
 /// The number of clusters that have validators.
-pub(crate) fn count(topology: &Topology) -> usize {
+pub fn count(topology: &Topology) -> usize {
     occupied(topology).count()
 }
 
@@ -30,7 +30,7 @@ fn spare_in(topology: &Topology, cluster: u16) -> usize {
 
 /// For each cluster, lists how many of its nodes may be down without losing the quorum, if all other nodes are up. For
 /// example: `a: 1 of 4, b: 0 of 2`.
-pub(crate) fn spare(topology: &Topology) -> String {
+pub fn spare(topology: &Topology) -> String {
     let of_cluster = |(index, cluster): (u16, &Cluster)| {
         format!("{}: {} of {}", cluster.name, spare_in(topology, index), cluster.size())
     };
@@ -38,7 +38,7 @@ pub(crate) fn spare(topology: &Topology) -> String {
 }
 
 /// How many nodes can fail, in the worst case, without breaking the quorum.
-pub(crate) fn spare_anywhere(topology: &Topology) -> usize {
+pub fn spare_anywhere(topology: &Topology) -> usize {
     Quorum::of(topology).may_fail(topology.validators().map(|(id, _)| id)).unwrap_or(0)
 }
 
@@ -48,7 +48,7 @@ pub(crate) fn has_spare(topology: &Topology) -> bool {
 }
 
 /// Returns a warning if the failure of one node would halt the network. Returns `None` for a single-node network.
-pub(crate) fn advice(topology: &Topology) -> Option<String> {
+pub fn advice(topology: &Topology) -> Option<String> {
     let validators = topology.validators().count();
     let group = if validators < SIZE_WITH_SPARE { "network" } else { "cluster" };
     (validators > 1 && spare_anywhere(topology) == 0).then(|| {
@@ -64,7 +64,7 @@ pub(crate) fn advice(topology: &Topology) -> Option<String> {
 /// votes, reports the totals for the whole committee.
 ///
 /// Example: `b: 1 of 2 heard, 2 must vote`.
-pub(crate) fn lacking(topology: &Topology, is_there: impl Fn(ValidatorId) -> bool) -> Option<String> {
+pub fn lacking(topology: &Topology, is_there: impl Fn(ValidatorId) -> bool) -> Option<String> {
     let quorum = Quorum::of(topology);
     let there: Vec<ValidatorId> =
         topology.validators().map(|(id, _)| id).filter(|id| is_there(*id)).collect();

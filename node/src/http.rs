@@ -14,7 +14,7 @@ use ureq::tls::{Certificate, RootCerts, TlsConfig, TlsConfigBuilder};
 use ureq::typestate::AgentScope;
 use ureq::{Agent, Body, SendBody};
 
-pub(crate) use credentials::{check_credentials, masked, without_password};
+pub use credentials::{check_credentials, masked, without_password};
 
 /// The system's root certificates, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`.
 static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
@@ -24,7 +24,7 @@ static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
 });
 
 /// Like [`direct_config`], but requests to other machines use the proxy that the environment names.
-pub(crate) fn config(url: &str) -> ConfigBuilder<AgentScope> {
+pub fn config(url: &str) -> ConfigBuilder<AgentScope> {
     let config = direct_config(url);
     if is_own_machine(url) {
         return config;
@@ -40,7 +40,7 @@ pub(crate) fn config(url: &str) -> ConfigBuilder<AgentScope> {
 /// The configuration for requests to the node at `url`, whose credentials it adds. HTTP error statuses are returned as
 /// responses, not as errors. So are redirects: ureq would repeat a POST as a GET, and a source must not be able to
 /// direct a node to other hosts.
-pub(crate) fn direct_config(url: &str) -> ConfigBuilder<AgentScope> {
+pub fn direct_config(url: &str) -> ConfigBuilder<AgentScope> {
     // Load the root certificates only for HTTPS, because loading them takes longer than running a typical command.
     let is_https = without_password(url).parse::<Uri>().is_ok_and(|url| url.scheme_str() == Some("https"));
     let roots = if is_https { ROOTS.clone() } else { RootCerts::new_with_certs(&[]) };
@@ -60,20 +60,20 @@ pub(crate) fn direct_config(url: &str) -> ConfigBuilder<AgentScope> {
 }
 
 /// Describes a response that is a redirect.
-pub(crate) fn redirection(response: &Response<Body>) -> Option<String> {
+pub fn redirection(response: &Response<Body>) -> Option<String> {
     let location = response.headers().get(LOCATION).filter(|_| response.status().is_redirection())?;
     let location = masked(location.to_str().ok()?);
     Some(format!("it redirects to {location} ({}); use the node's new URL", response.status()))
 }
 
-pub(crate) fn tls() -> TlsConfigBuilder {
+pub fn tls() -> TlsConfigBuilder {
     TlsConfig::builder()
         .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
 }
 
 /// Whether a URL refers to this machine. Such a URL must bypass the proxy, because on the proxy, `localhost` means a
 /// different machine.
-pub(crate) fn is_own_machine(url: &str) -> bool {
+pub fn is_own_machine(url: &str) -> bool {
     let url: Option<Uri> = without_password(url).parse().ok();
     let Some(host) = url.as_ref().and_then(Uri::host) else { return false };
     let is_own = |address: IpAddr| address.is_loopback() || address.is_unspecified();

@@ -50,17 +50,17 @@ pub(crate) fn parse_filter(text: &str) -> Result<EnvFilter, String> {
 
 /// Changes the log level while the node runs. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct LogLevel {
+pub struct LogLevel {
     handle: reload::Handle<EnvFilter, Registry>,
 }
 
 impl LogLevel {
-    pub(crate) fn get(&self) -> String {
+    pub fn get(&self) -> String {
         self.handle.with_current(ToString::to_string).unwrap_or_default()
     }
 
     /// Sets the level. On error, the old level stays in effect.
-    pub(crate) fn set(&self, level: &str) -> Result<(), String> {
+    pub fn set(&self, level: &str) -> Result<(), String> {
         let filter = parse_filter(level)?;
         self.handle.reload(filter).map_err(|error| error.to_string())?;
         tracing::info!(level, "log level changed");
@@ -69,7 +69,7 @@ impl LogLevel {
 }
 
 /// Starts logging. A process can do this only once.
-pub(crate) fn start(settings: &LogSettings) -> Result<LogLevel> {
+pub fn start(settings: &LogSettings) -> Result<LogLevel> {
     let filter = parse_filter(&settings.level).map_err(anyhow::Error::msg)?;
     let (filter, handle) = reload::Layer::new(filter);
     let lines = LogQueue::to(unlocked(io::stderr())?).context("starting the thread that writes the log")?;
@@ -99,7 +99,7 @@ fn log_panic(panic: &PanicHookInfo<'_>) {
 }
 
 /// Prints why the process is exiting. The text goes to standard error, after any queued log lines.
-pub(crate) fn last_words(text: &str) {
+pub fn last_words(text: &str) {
     match LINES.get() {
         Some(lines) => lines.put(format!("{text}\n").as_bytes()),
         // If standard error is closed, only the exit code shows the failure.
@@ -108,12 +108,12 @@ pub(crate) fn last_words(text: &str) {
 }
 
 /// Flushes the log, with a short timeout in case the process that reads the log has stalled.
-pub(crate) fn flush() {
+pub fn flush() {
     AUDIT_LINES.get().into_iter().chain(LINES.get()).for_each(LogQueue::flush);
 }
 
 /// Prints the startup banner to standard output. Waits only briefly for the write to finish.
-pub(crate) fn greet(greeting: Vec<u8>) -> io::Result<()> {
+pub fn greet(greeting: Vec<u8>) -> io::Result<()> {
     let mut stdout = unlocked(io::stdout())?;
     let (tell, written) = channel();
     thread::detach("greeting", move || {

@@ -8,22 +8,22 @@ const LAG: u64 = 32;
 const EVERY: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct CatchUpRate {
+pub struct CatchUpRate {
     /// The average rate since the node began to catch up.
-    pub(crate) blocks_per_s: f64,
+    pub blocks_per_s: f64,
     /// The time left at this rate, assuming that the chain does not grow.
-    pub(crate) remaining_s: Option<f64>,
+    pub remaining_s: Option<f64>,
 }
 
 #[derive(Debug, Default)]
-pub(crate) struct Watch {
+pub struct Watch {
     began: Option<(Instant, u64)>,
     told: Option<Instant>,
 }
 
 impl Watch {
     /// Records the height after a commit. Returns `None` if the node is keeping up.
-    pub(crate) fn note(&mut self, height: u64, goal: u64, now: Instant) -> Option<CatchUpRate> {
+    pub fn note(&mut self, height: u64, goal: u64, now: Instant) -> Option<CatchUpRate> {
         let lag = goal.saturating_sub(height);
         if self.began.is_none() && lag < LAG {
             return None;

@@ -8,7 +8,7 @@ pub(crate) const SANDBOX_HINT: &str =
 
 /// Joins an error and its causes into one line. A cause is skipped if the line already ends with its text, because many
 /// errors include their cause in their own message.
-pub(crate) fn reason(error: &anyhow::Error) -> String {
+pub fn reason(error: &anyhow::Error) -> String {
     let mut text = String::new();
     for cause in error.chain().map(ToString::to_string) {
         if text.is_empty() {

@@ -11,7 +11,7 @@ use zeroize::Zeroizing;
 const LARGEST: u64 = 64 << 20;
 
 /// Reads a text file of at most 64 MiB. Errors name the file.
-pub(crate) fn read_text_file(path: &Path) -> anyhow::Result<String> {
+pub fn read_text_file(path: &Path) -> anyhow::Result<String> {
     let text = std::fs::File::open(path).and_then(|file| read_text(file, LARGEST));
     text.with_context(|| format!("reading {}", path.display()))
 }
@@ -20,7 +20,7 @@ pub(crate) fn read_text_file(path: &Path) -> anyhow::Result<String> {
 ///
 /// # Errors
 /// Fails if the input is too large or its encoding is invalid. For invalid UTF-8, the error gives the line number.
-pub(crate) fn read_text(source: impl Read, largest_bytes: u64) -> Result<String> {
+pub fn read_text(source: impl Read, largest_bytes: u64) -> Result<String> {
     let mut bytes = Vec::new();
     source.take(largest_bytes + 1).read_to_end(&mut bytes)?;
     match bytes.len() as u64 > largest_bytes {

@@ -39,7 +39,7 @@ pub(crate) fn spawn_task(
 }
 
 /// Starts a detached thread, which cannot hold up process exit. A panic in it must be harmless.
-pub(crate) fn detach(name: &str, run: impl FnOnce() + Send + 'static) -> io::Result<()> {
+pub fn detach(name: &str, run: impl FnOnce() + Send + 'static) -> io::Result<()> {
     Builder::new().name(name.to_owned()).spawn(run).map(drop)
 }
 

@@ -29,13 +29,13 @@ const FILE_BYTES: u64 = 1 << 20;
 
 /// The TLS configuration of each port; `None` for plain HTTP.
 #[derive(Clone)]
-pub(crate) struct PortsTls {
-    pub(crate) api: Option<PortTls>,
-    pub(crate) admin: Option<PortTls>,
+pub struct PortsTls {
+    pub api: Option<PortTls>,
+    pub admin: Option<PortTls>,
 }
 
 impl PortsTls {
-    pub(crate) fn load(settings: &Settings) -> Result<Self> {
+    pub fn load(settings: &Settings) -> Result<Self> {
         let Settings { tls_certificate, tls_key, admin_tls_certificate, admin_tls_key, .. } = settings;
         Ok(Self {
             api: PortTls::load("api", tls_certificate.as_deref(), tls_key.as_deref())?,
@@ -43,12 +43,12 @@ impl PortsTls {
         })
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &PortTls> {
+    pub fn iter(&self) -> impl Iterator<Item = &PortTls> {
         self.api.iter().chain(&self.admin)
     }
 
     /// Keeps the certificates current. The threads are never joined, because reading a file may hang.
-    pub(crate) fn watch(
+    pub fn watch(
         &self,
         metrics: &Arc<Metrics>,
         on_panic: impl FnOnce(String) + Clone + Send + 'static,
@@ -64,7 +64,7 @@ impl PortsTls {
 }
 
 #[derive(Clone)]
-pub(crate) struct PortTls {
+pub struct PortTls {
     /// The table of the settings file that names the files.
     name: &'static str,
     files: TlsFiles,
@@ -106,7 +106,7 @@ impl PortTls {
     }
 
     /// What is wrong with the dates of the served certificate, or soon will be.
-    pub(crate) fn concern(&self) -> Option<DateConcern> {
+    pub fn concern(&self) -> Option<DateConcern> {
         self.concern_of(self.served.validity())
     }
 
@@ -125,10 +125,10 @@ impl PortTls {
 }
 
 #[derive(PartialEq)]
-pub(crate) struct DateConcern {
-    pub(crate) text: String,
+pub struct DateConcern {
+    pub text: String,
     /// Whether clients accept the certificate now.
-    pub(crate) is_valid: bool,
+    pub is_valid: bool,
 }
 
 #[derive(Clone)]

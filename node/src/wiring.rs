@@ -24,13 +24,13 @@ use crate::config::Settings;
 use crate::containers::{ContainerRecords, Sweeper};
 use crate::fault::Fault;
 use crate::file_check::FileCheck;
-use crate::file_system::FileSystemKind;
 use crate::follower::Follower;
 use crate::home::Home;
-use crate::identity::{Beginning, Identity, Seat};
+use crate::home::file_system::FileSystemKind;
+use crate::home::identity::{Beginning, Identity, Seat};
+pub use crate::home::network_file::{read_network, write_whole};
+use crate::home::peers::endpoint;
 use crate::log::{self, AuditLog, LogLevel};
-pub(crate) use crate::network_file::{read_network, write_whole};
-use crate::peers::endpoint;
 use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, RunServer};
 use crate::serving::{Servers, StopSignals, ignore_hangups, listen};
@@ -44,20 +44,20 @@ use crate::validator::RunningValidator;
 const STOPPING: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Debug)]
-pub(crate) struct NodeSettings {
-    pub(crate) home: PathBuf,
+pub struct NodeSettings {
+    pub home: PathBuf,
     /// The network file to use on the first start. If it is `None`, the first start creates a single-node network.
-    pub(crate) network: Option<PathBuf>,
+    pub network: Option<PathBuf>,
     /// Recompute state and receipts from the blocks.
-    pub(crate) rebuild: bool,
+    pub rebuild: bool,
     /// What the operator asserts about the votes in the vote store.
-    pub(crate) operator: Operator,
+    pub operator: Operator,
     /// This node's own settings, as opposed to the network's.
-    pub(crate) own: Settings,
+    pub own: Settings,
 }
 
 /// A node that is ready to run: its keys and network file are loaded, and its ledger is open.
-pub(crate) struct Node {
+pub struct Node {
     home: Home,
     genesis: Genesis,
     /// `None` for a replica.
@@ -74,28 +74,28 @@ pub(crate) struct Node {
 }
 
 /// The information that is reported once the node is up.
-pub(crate) struct Started<'a> {
-    pub(crate) home: &'a Home,
-    pub(crate) genesis: &'a Genesis,
+pub struct Started<'a> {
+    pub home: &'a Home,
+    pub genesis: &'a Genesis,
     /// The current committee.
-    pub(crate) topology: &'a Topology,
-    pub(crate) seat: &'a SeatStatus,
-    pub(crate) sources: &'a [ChainSource],
-    pub(crate) api: SocketAddr,
-    pub(crate) scheme: &'static str,
-    pub(crate) has_dashboard: bool,
-    pub(crate) height: u64,
-    pub(crate) beginning: Beginning,
+    pub topology: &'a Topology,
+    pub seat: &'a SeatStatus,
+    pub sources: &'a [ChainSource],
+    pub api: SocketAddr,
+    pub scheme: &'static str,
+    pub has_dashboard: bool,
+    pub height: u64,
+    pub beginning: Beginning,
     /// The number of reachable validators, including this one.
-    pub(crate) heard: usize,
-    pub(crate) is_quorum_heard: bool,
+    pub heard: usize,
+    pub is_quorum_heard: bool,
     /// Why the node is not taking part in consensus, or `None` if it is.
-    pub(crate) refusal: Option<String>,
+    pub refusal: Option<String>,
 }
 
 impl Node {
     /// Opens a node's folder. A first start without a network file creates keys and a single-node network.
-    pub(crate) fn open(settings: &NodeSettings) -> Result<Self> {
+    pub fn open(settings: &NodeSettings) -> Result<Self> {
         ignore_hangups()?;
         let home = Home::new(&settings.home)?;
         home.check_access()?;
@@ -144,7 +144,7 @@ impl Node {
     }
 
     /// Runs until a signal or a fault, then shuts down gracefully. Calls `started` once the API is listening.
-    pub(crate) fn run(self, log_level: LogLevel, started: impl FnOnce(&Started<'_>)) -> Result<()> {
+    pub fn run(self, log_level: LogLevel, started: impl FnOnce(&Started<'_>)) -> Result<()> {
         let (mut node, service) = self.start()?;
         let serving = || node.serve(service, log_level, started);
         let served = catch_unwind(AssertUnwindSafe(serving)).unwrap_or_else(|panic| {
@@ -379,7 +379,7 @@ fn raise_limit_of_open_files() {
 }
 
 /// Returns the options for opening a ledger with no size limits and with this program's transaction families.
-pub(crate) fn ledger_options(directory: &Path, genesis: &Genesis) -> OpenOptions {
+pub fn ledger_options(directory: &Path, genesis: &Genesis) -> OpenOptions {
     OpenOptions {
         directory: directory.to_owned(),
         map_bytes: 0,

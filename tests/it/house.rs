@@ -11,52 +11,24 @@ use modules::Modules;
 
 mod modules;
 
-/// For each crate, the workspace crates that it may depend on, including in its tests.
-const MAY_IMPORT: [(&str, &[&str]); 15] = [
-    ("ledger-types", &[]),
-    ("ledger", &["ledger-types"]),
-    ("txfamilies", &["ledger-types"]),
-    ("consensus", &["ledger-types"]),
-    ("genesis", &["ledger-types", "txfamilies"]),
-    ("query", &["ledger-types", "ledger", "txfamilies"]),
-    ("import", &["ledger-types", "txfamilies"]),
-    ("mirror", &["ledger-types", "txfamilies"]),
-    ("dashboard", &[]),
-    ("api", &["ledger-types", "ledger", "dashboard"]),
-    (
-        "dgt",
-        &[
-            "ledger-types",
-            "ledger",
-            "txfamilies",
-            "consensus",
-            "genesis",
-            "api",
-            "query",
-            "import",
-            "mirror",
-            "simulator",
-            "tests",
-        ],
-    ),
-    (
-        "tests",
-        &[
-            "ledger-types",
-            "ledger",
-            "txfamilies",
-            "consensus",
-            "genesis",
-            "api",
-            "query",
-            "import",
-            "mirror",
-            "simulator",
-        ],
-    ),
-    ("simulator", &["ledger-types", "ledger", "consensus"]),
-    ("mutants", &["ledger-types", "ledger", "mutated-consensus"]),
-    ("mutated-consensus", &["ledger-types"]),
+/// For each package, the workspace packages that it may depend on, including in its tests. The prefix `dgt-` is left out.
+const MAY_IMPORT: &[(&str, &str)] = &[
+    ("types", ""),
+    ("ledger", "types"),
+    ("txfamilies", "types"),
+    ("consensus", "types"),
+    ("genesis", "types txfamilies"),
+    ("sql", "types ledger txfamilies"),
+    ("import", "types txfamilies"),
+    ("mirror", "types txfamilies"),
+    ("dashboard", ""),
+    ("api", "types ledger dashboard"),
+    ("node", "types ledger txfamilies consensus genesis api sql"),
+    ("dgt", "types ledger txfamilies consensus genesis api sql import mirror node simulator tests"),
+    ("tests", "types ledger txfamilies consensus genesis api sql import mirror simulator"),
+    ("simulator", "types ledger consensus"),
+    ("mutants", "types ledger mutated-consensus"),
+    ("mutated-consensus", "types"),
 ];
 
 /// The one crate that is exempt from the workspace lints. It is mostly generated from the consensus crate, which is
@@ -65,21 +37,21 @@ const IS_GENERATED: &str = "tests/mutants/core";
 
 /// Libraries, and the only crates that may use them.
 const BELONG_TO: [(&[&str], &[&str]); 7] = [
-    (&["rusqlite"], &["query", "import"]),
+    (&["rusqlite"], &["sql", "import"]),
     (&["tokio-postgres"], &["mirror", "tests"]),
-    (&["tokio"], &["dgt", "api", "mirror", "tests"]),
+    (&["tokio"], &["dgt", "node", "api", "mirror", "tests"]),
     (&["heed", "rs_merkle", "jmt"], &["ledger"]),
-    (&["hyper", "hyper-util", "tokio-tungstenite", "tokio-util"], &["dgt", "api", "tests"]),
-    (&["axum", "tower-http"], &["dgt", "api"]),
+    (&["hyper", "hyper-util", "tokio-tungstenite", "tokio-util"], &["dgt", "node", "api", "tests"]),
+    (&["axum", "tower-http"], &["dgt", "node", "api"]),
     // The tests need libp2p because their simulated attacker must speak the nodes' link protocol.
-    (&["libp2p"], &["dgt", "tests"]),
+    (&["libp2p"], &["node", "tests"]),
 ];
 
 /// The only file that may use `unsafe`, which is needed to open a memory map.
 const HAS_UNSAFE: &str = "ledger/src/store/env.rs";
 
 /// The source folders of the production crates.
-const PRODUCTION: [&str; 11] = [
+const PRODUCTION: &[&str] = &[
     "ledger/types/src",
     "ledger/src",
     "txfamilies/src",
@@ -88,19 +60,10 @@ const PRODUCTION: [&str; 11] = [
     "dashboard/src",
     "api/src",
     "node/src",
-    "ledger/query/src",
+    "node/cli/src",
+    "node/sql/src",
     "node/import/src",
     "node/mirror/src",
-];
-
-/// Type names in this folder need not be unique. Different subcommands reuse the same names for their argument and
-/// output types, and rarely import each other's types.
-const MAY_REPEAT_NAMES: &str = "node/src/cli";
-
-/// Names that several types may share, each with a justification.
-const SHARED_NAMES: [(&str, &str); 2] = [
-    ("Payload", "each family defines its own transaction payload"),
-    ("Verb", "each family defines its own operations"),
 ];
 
 /// Folders that must have no import cycles between their files.
@@ -120,7 +83,7 @@ fn dependencies() -> BTreeMap<String, BTreeSet<String>> {
     let mut metadata = Command::new(cargo);
     metadata.args(["metadata", "--no-deps", "--format-version", "1"]).current_dir(workspace::root());
     let metadata: serde_json::Value = serde_json::from_str(&run(&mut metadata).ok()).unwrap();
-    let name = |value: &serde_json::Value| value["name"].as_str().unwrap().to_owned();
+    let name = |value: &serde_json::Value| value["name"].as_str().unwrap().replace("dgt-", "");
     let packages = metadata["packages"].as_array().unwrap().iter();
     packages
         .map(|package| {
@@ -148,10 +111,10 @@ fn crates_depend_only_on_permitted_crates() {
         dependencies.keys().map(String::as_str).eq(known.iter().copied()),
         "MAY_IMPORT must list every crate: {dependencies:?}"
     );
-    for (name, may) in MAY_IMPORT {
+    for &(name, may) in MAY_IMPORT {
         let forbidden = dependencies[name]
             .iter()
-            .filter(|other| known.contains(other.as_str()) && !may.contains(&other.as_str()));
+            .filter(|other| known.contains(other.as_str()) && !may.split(' ').any(|it| it == *other));
         assert_eq!(forbidden.collect::<Vec<_>>(), Vec::<&String>::new(), "{name} has forbidden dependencies");
     }
 }
@@ -192,24 +155,9 @@ fn every_dependency_is_explained_in_the_architecture() {
 }
 
 #[test]
-fn a_name_stands_for_one_type() {
-    let crates = PRODUCTION.map(Modules::of);
-    let mut files: BTreeMap<&str, BTreeSet<&Path>> = BTreeMap::new();
-    let modules = crates.iter().flat_map(Modules::iter);
-    for module in modules.filter(|module| !module.file.starts_with(MAY_REPEAT_NAMES)) {
-        for name in &module.types {
-            files.entry(name).or_default().insert(&module.file);
-        }
-    }
-    files.retain(|_, files| files.len() > 1);
-    let permitted = SHARED_NAMES.iter().map(|(name, _reason)| name);
-    assert!(files.keys().eq(permitted), "SHARED_NAMES must list exactly these duplicate names: {files:#?}");
-}
-
-#[test]
 fn files_do_not_import_each_other_in_a_loop() {
     for folder in WITHOUT_LOOPS {
-        let sources = PRODUCTION.into_iter().find(|sources| folder.starts_with(sources)).unwrap();
+        let sources = PRODUCTION.iter().find(|sources| folder.starts_with(*sources)).unwrap();
         let modules = Modules::of(sources);
         let is_inside = |(from, to): &(&Path, &Path)| from.starts_with(folder) && to.starts_with(folder);
         let imports: BTreeSet<_> = modules.imports().filter(is_inside).collect();

@@ -4,7 +4,7 @@ mod backups;
 mod operators;
 
 pub(crate) use backups::LiveBackups;
-pub(crate) use operators::OperatorFile;
+pub use operators::OperatorFile;
 
 use api::AdminError;
 use ledger::backup::SetError;
@@ -17,7 +17,7 @@ use crate::reason::reason;
 ///
 /// # Errors
 /// Fails if the operators file is invalid.
-pub(crate) fn exposure(home: &Home, settings: &Settings) -> anyhow::Result<Option<String>> {
+pub fn exposure(home: &Home, settings: &Settings) -> anyhow::Result<Option<String>> {
     let problem = match (OperatorFile::of(home).requires_token()?, &settings.admin_tls_certificate) {
         _ if settings.admin.ip().is_loopback() => return Ok(None),
         (true, Some(_)) => return Ok(None),

@@ -50,10 +50,10 @@ impl StoredOperator {
 }
 
 /// The operators file. It is read for every request, so a change by any process takes effect at once.
-pub(crate) struct OperatorFile(PathBuf);
+pub struct OperatorFile(PathBuf);
 
 impl OperatorFile {
-    pub(crate) fn of(home: &Home) -> Self {
+    pub fn of(home: &Home) -> Self {
         Self(home.operators_file())
     }
 

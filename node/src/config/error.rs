@@ -8,7 +8,7 @@ use super::source::SettingSource;
 use crate::http::masked;
 
 #[derive(Debug, Error)]
-pub(crate) enum ConfigError {
+pub enum ConfigError {
     #[error("reading {}", path.display())]
     Read { path: PathBuf, source: std::io::Error },
     /// The line is not quoted, because it may have a password.

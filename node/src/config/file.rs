@@ -24,14 +24,14 @@ pub(super) struct FileValue {
 }
 
 /// The values in a settings file, as text, keyed by dotted name.
-pub(crate) type FileValues = BTreeMap<&'static str, String>;
+pub type FileValues = BTreeMap<&'static str, String>;
 
-pub(crate) fn file_values(path: &Path) -> Result<FileValues, ConfigError> {
+pub fn file_values(path: &Path) -> Result<FileValues, ConfigError> {
     Ok(read(path)?.into_iter().map(|value| (value.key.name, value.text)).collect())
 }
 
 /// Whether a value has a URL with a password.
-pub(crate) fn has_password(values: &FileValues) -> bool {
+pub fn has_password(values: &FileValues) -> bool {
     values.values().any(|value| masked(value) != *value)
 }
 

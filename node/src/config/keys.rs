@@ -10,11 +10,11 @@ use super::settings::Settings;
 const MIB: u64 = 1 << 20;
 const HOUR_MS: u64 = 3_600_000;
 
-pub(crate) struct SettingKey {
+pub struct SettingKey {
     /// The dotted name: the enclosing TOML tables, followed by the key.
-    pub(crate) name: &'static str,
+    pub name: &'static str,
     /// What the setting does, in one sentence.
-    pub(crate) about: &'static str,
+    pub about: &'static str,
     /// The valid range of a numeric setting.
     pub(super) range: RangeInclusive<u64>,
     field: fn(&mut Settings) -> Field<'_>,
@@ -50,7 +50,7 @@ impl SettingKey {
     }
 
     /// The environment variable for this setting.
-    pub(crate) fn variable(&self) -> String {
+    pub fn variable(&self) -> String {
         format!("DGT_{}", self.name.replace('.', "_").to_ascii_uppercase())
     }
 
@@ -59,7 +59,7 @@ impl SettingKey {
     }
 }
 
-pub(crate) const KEYS: &[SettingKey] = &[
+pub const KEYS: &[SettingKey] = &[
     SettingKey::text("api.address", "The address on which the REST interface listens.", |it| {
         Field::Address(&mut it.api)
     }),

@@ -13,15 +13,15 @@ use super::source::SettingSource;
 const OTHER_VARIABLES: [&str; 5] = ["DGT_ADMIN_URL", "DGT_API_URL", "DGT_CONFIG", "DGT_HOME", "DGT_TOKEN"];
 
 /// A value from the command line.
-pub(crate) struct Flag {
-    pub(crate) flag: &'static str,
-    pub(crate) key: String,
-    pub(crate) value: String,
+pub struct Flag {
+    pub flag: &'static str,
+    pub key: String,
+    pub value: String,
 }
 
 /// Settings and the source of each value.
-pub(crate) struct ResolvedSettings {
-    pub(crate) settings: Settings,
+pub struct ResolvedSettings {
+    pub settings: Settings,
     sources: BTreeMap<&'static str, SettingSource>,
 }
 
@@ -38,12 +38,12 @@ impl ResolvedSettings {
         Ok(())
     }
 
-    pub(crate) fn source(&self, key: &SettingKey) -> SettingSource {
+    pub fn source(&self, key: &SettingKey) -> SettingSource {
         self.sources.get(key.name).cloned().unwrap_or(SettingSource::Default)
     }
 
     /// The value as text.
-    pub(crate) fn value(&self, key: &SettingKey) -> String {
+    pub fn value(&self, key: &SettingKey) -> String {
         key.field(&mut self.settings.clone()).text()
     }
 
@@ -67,7 +67,7 @@ impl ResolvedSettings {
 ///
 /// # Errors
 /// If a value is invalid or two settings contradict each other. The error names the first problem found.
-pub(crate) fn resolve(
+pub fn resolve(
     file: Option<&Path>,
     environment: impl IntoIterator<Item = (String, String)>,
     flags: impl IntoIterator<Item = Flag>,
@@ -99,7 +99,7 @@ pub(crate) fn resolve(
 }
 
 /// Variables that have the `DGT_` prefix but match no setting, most likely because they are misspelt.
-pub(crate) fn unknown_variables(environment: impl IntoIterator<Item = (String, String)>) -> Vec<String> {
+pub fn unknown_variables(environment: impl IntoIterator<Item = (String, String)>) -> Vec<String> {
     let is_known =
         |name: &str| OTHER_VARIABLES.contains(&name) || KEYS.iter().any(|key| key.variable() == name);
     let names = environment.into_iter().map(|(name, _)| name);

@@ -13,13 +13,14 @@ mod layers;
 mod peers;
 mod settings;
 mod source;
-mod template;
+pub mod template;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use file::{FileValues, file_values, has_password};
-pub(crate) use keys::KEYS;
-pub(crate) use layers::{Flag, ResolvedSettings, resolve, unknown_variables};
-pub(crate) use peers::{format_peers, parse_endpoint, parse_peers, parse_validator};
-pub(crate) use settings::{LogFormat, LogSettings, Settings};
-pub(crate) use template::{template, template_with};
+pub use file::{FileValues, file_values, has_password};
+pub use keys::KEYS;
+pub use layers::{Flag, ResolvedSettings, resolve, unknown_variables};
+pub use peers::{format_peers, parse_endpoint, parse_peers, parse_validator};
+pub(crate) use settings::LogSettings;
+pub use settings::{LogFormat, Settings};
+pub use template::{template, template_with};

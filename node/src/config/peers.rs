@@ -5,7 +5,7 @@ use txfamilies::topology::is_endpoint;
 
 /// Parses a list of validators and their endpoints. An empty string yields an empty list. The names are checked against
 /// the network file later.
-pub(crate) fn parse_peers(text: &str) -> Result<Vec<(String, String)>, String> {
+pub fn parse_peers(text: &str) -> Result<Vec<(String, String)>, String> {
     let mut peers: Vec<(String, String)> = Vec::new();
     for part in text.split(',').filter(|_| !text.is_empty()) {
         let (name, endpoint) = part
@@ -23,12 +23,12 @@ pub(crate) fn parse_peers(text: &str) -> Result<Vec<(String, String)>, String> {
 }
 
 /// Formats a list of peers in the syntax that [`parse_peers`] accepts.
-pub(crate) fn format_peers(peers: &[(String, String)]) -> String {
+pub fn format_peers(peers: &[(String, String)]) -> String {
     peers.iter().map(|(peer, endpoint)| format!("{peer}={endpoint}")).collect::<Vec<_>>().join(",")
 }
 
 /// Parses `HOST:PORT`, where the host is a DNS name, an IPv4 address, or an IPv6 address in brackets.
-pub(crate) fn parse_endpoint(text: &str) -> Result<String, String> {
+pub fn parse_endpoint(text: &str) -> Result<String, String> {
     let text = text.trim();
     is_endpoint(text).then(|| text.to_owned()).ok_or_else(|| {
         format!("{text:?} is not HOST:PORT, for example node2.example:8102, 10.0.0.2:8102 or [fd00::2]:8102")
@@ -36,7 +36,7 @@ pub(crate) fn parse_endpoint(text: &str) -> Result<String, String> {
 }
 
 /// Parses a name such as `c1-1`. Only the exact form that [`ValidatorId`] displays is accepted, so `c01-1` is invalid.
-pub(crate) fn parse_validator(name: &str) -> Option<ValidatorId> {
+pub fn parse_validator(name: &str) -> Option<ValidatorId> {
     let (cluster, node) = name.strip_prefix('c')?.split_once('-')?;
     let index = |text: &str| text.parse::<u16>().ok()?.checked_sub(1);
     let validator = ValidatorId { cluster: index(cluster)?, node: index(node)? };

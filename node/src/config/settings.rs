@@ -18,51 +18,51 @@ const ADMIN_PORT_DISTANCE: u16 = 7;
 
 /// The validated settings of one node.
 #[derive(Clone, Debug)]
-pub(crate) struct Settings {
+pub struct Settings {
     /// The address on which the REST interface listens.
-    pub(crate) api: SocketAddr,
-    pub(crate) tls_certificate: Option<PathBuf>,
-    pub(crate) tls_key: Option<PathBuf>,
-    pub(crate) limits: ApiLimits,
-    pub(crate) query: SqlSettings,
+    pub api: SocketAddr,
+    pub tls_certificate: Option<PathBuf>,
+    pub tls_key: Option<PathBuf>,
+    pub limits: ApiLimits,
+    pub query: SqlSettings,
     /// The address of the admin port.
-    pub(crate) admin: SocketAddr,
-    pub(crate) admin_tls_certificate: Option<PathBuf>,
+    pub admin: SocketAddr,
+    pub admin_tls_certificate: Option<PathBuf>,
     pub(crate) admin_tls_key: Option<PathBuf>,
     /// The address on which this node listens for other validators. `None` in a single-node network.
-    pub(crate) network: Option<SocketAddr>,
-    pub(crate) transport: Transport,
+    pub network: Option<SocketAddr>,
+    pub transport: Transport,
     /// The name and `HOST:PORT` of each of the other validators.
-    pub(crate) peers: Vec<(String, String)>,
+    pub peers: Vec<(String, String)>,
     /// The `HOST:PORT` to advertise to peers, overriding the listening address (the `network` field).
-    pub(crate) advertise: Option<String>,
+    pub advertise: Option<String>,
     /// The sources from which a replica copies the chain. Empty for a validator.
-    pub(crate) follow: Vec<ChainSource>,
+    pub follow: Vec<ChainSource>,
     /// The sources from which a node copies the chain while it has validator keys but no seat in the committee.
-    pub(crate) join: Vec<ChainSource>,
-    pub(crate) checkpoint: Option<Checkpoint>,
+    pub join: Vec<ChainSource>,
+    pub checkpoint: Option<Checkpoint>,
     /// Whether this node submits transactions that sweep expired and dropped container rows from the state.
-    pub(crate) sweep: bool,
+    pub sweep: bool,
     /// Maximum size of each LMDB file, in GiB. 0 means that only the disk limits the size.
-    pub(crate) map_gib: usize,
+    pub map_gib: usize,
     /// The size in MiB at which the block file and the receipts file are closed. 0 means never.
-    pub(crate) file_mib: usize,
+    pub file_mib: usize,
     /// The size of the largest store that is checked at startup, in MiB. Larger stores are checked in the background.
     pub(crate) check_mib: usize,
-    pub(crate) log: LogSettings,
+    pub log: LogSettings,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct LogSettings {
-    pub(crate) format: LogFormat,
+pub struct LogSettings {
+    pub format: LogFormat,
     /// A log level, such as `info`, optionally with levels for individual targets, as in `info,consensus=debug`.
-    pub(crate) level: String,
+    pub level: String,
     /// The folder of the audit log, relative to the node's folder.
-    pub(crate) audit: Option<PathBuf>,
+    pub audit: Option<PathBuf>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub(crate) enum LogFormat {
+pub enum LogFormat {
     /// Human-readable lines
     Text,
     /// One JSON object per line

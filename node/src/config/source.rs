@@ -4,7 +4,7 @@ use std::fmt;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum SettingSource {
+pub enum SettingSource {
     Default,
     File {
         path: PathBuf,

@@ -5,12 +5,12 @@ use super::keys::KEYS;
 use super::settings::Settings;
 
 /// A settings file in which every setting is commented out, with its description and its default value.
-pub(crate) fn template() -> String {
+pub fn template() -> String {
     template_with(&FileValues::new())
 }
 
 /// Like [`template`], but the settings in `values` are set instead of commented out.
-pub(crate) fn template_with(values: &FileValues) -> String {
+pub fn template_with(values: &FileValues) -> String {
     let mut text = String::from(
         "# The settings of one node. Flags override the environment, which overrides this file.\n\
          # `dgt config show` prints each value in effect and its source.\n",

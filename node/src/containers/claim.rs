@@ -23,7 +23,7 @@ pub(super) enum RowLookup {
 
 /// Looks up `key` in the container and returns the result as the JSON fields of a proof. `read` returns the state value
 /// at an address.
-pub(crate) fn row_claim<E: From<ContainerError>>(
+pub fn row_claim<E: From<ContainerError>>(
     name: &str,
     key: &str,
     block_time_ms: u64,
@@ -41,7 +41,7 @@ pub(crate) fn row_claim<E: From<ContainerError>>(
     })
 }
 
-pub(crate) fn find_definition<E: From<ContainerError>>(
+pub fn find_definition<E: From<ContainerError>>(
     name: &str,
     read: impl FnOnce(Address) -> Result<Option<Bytes>, E>,
 ) -> Result<Option<Definition>, E> {

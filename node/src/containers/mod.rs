@@ -6,10 +6,10 @@ mod page;
 mod range;
 mod rest;
 mod scan;
-mod sweepable;
+pub mod sweepable;
 mod sweeper;
 
-pub(crate) use claim::{find_definition, row_claim};
+pub use claim::{find_definition, row_claim};
 pub(crate) use rest::ContainerRecords;
-pub(crate) use sweepable::sweepable;
+pub use sweepable::sweepable;
 pub(crate) use sweeper::Sweeper;

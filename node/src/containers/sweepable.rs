@@ -11,7 +11,7 @@ const PARTS: u64 = 255;
 /// Returns the addresses of the container's expired rows, and of the rows left by dropped containers of the same name.
 /// `scan` returns the values under a prefix in address order. It should be lazy, because the search usually ends at the
 /// first live row.
-pub(crate) fn sweepable<V: AsRef<[u8]>, I: Iterator<Item = Result<(Address, V)>>>(
+pub fn sweepable<V: AsRef<[u8]>, I: Iterator<Item = Result<(Address, V)>>>(
     slot: &DefinitionSlot,
     block_time_ms: u64,
     scan: impl FnOnce(AddressPrefix) -> I,

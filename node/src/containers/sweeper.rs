@@ -20,7 +20,7 @@ use super::scan::{ALL_ADDRESSES, ScannedState, ascending, slots};
 use super::sweepable::sweepable;
 use crate::clock::wall_ms;
 use crate::home::Home;
-use crate::keys::KeyFiles;
+use crate::home::keys::KeyFiles;
 use crate::thread::Joined;
 
 const INTERVAL: Duration = Duration::from_secs(10);

@@ -11,7 +11,7 @@ use ledger_types::codec::Encoder;
 use serde::{Deserialize, Serialize};
 
 use crate::clock;
-use crate::keys::write_line;
+use crate::home::keys::write_line;
 
 /// The halt file. It applies only if it names the current network id. `dgt rollback` changes that id, which invalidates
 /// older proofs.

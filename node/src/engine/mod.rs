@@ -55,23 +55,23 @@ use handle::{Going, Shown};
 pub(crate) use vote_store::{Occasion, VoteHistory, begin_incarnation, vote_history};
 
 pub(crate) struct Parts {
-    pub(crate) ledger: Arc<Ledger>,
-    pub(crate) pool: Arc<Pool>,
-    pub(crate) committee: Arc<Committee>,
-    pub(crate) own: ValidatorId,
-    pub(crate) vote_key: PrivateKey,
+    pub ledger: Arc<Ledger>,
+    pub pool: Arc<Pool>,
+    pub committee: Arc<Committee>,
+    pub own: ValidatorId,
+    pub vote_key: PrivateKey,
     pub(crate) timing: Timing,
-    pub(crate) clock: Clock,
-    pub(crate) links: Links,
+    pub clock: Clock,
+    pub links: Links,
     pub(crate) broadcast: Arc<Broadcast>,
     pub(crate) admission: Arc<Admission>,
     /// The file in the keys folder that reveals whether the vote store was restored (see `vote_store.rs`).
     pub(crate) vote_generation: PathBuf,
     pub(crate) occasion: Occasion,
-    pub(crate) fault: Arc<Fault>,
+    pub fault: Arc<Fault>,
     /// Publishes the height of each new readable block.
-    pub(crate) head: watch::Sender<u64>,
-    pub(crate) pipeline: Arc<Pipeline>,
+    pub head: watch::Sender<u64>,
+    pub pipeline: Arc<Pipeline>,
 }
 
 pub(crate) struct Engine {
@@ -86,7 +86,7 @@ pub(crate) struct Engine {
 ///
 /// # Errors
 /// Fails if the node would refuse to start.
-pub(crate) fn foresee(
+pub fn foresee(
     votes: &ConsensusFile,
     home: &Home,
     network_id: NetworkId,

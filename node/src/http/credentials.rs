@@ -19,13 +19,13 @@ fn split(url: &str) -> (&str, Option<&str>, &str) {
 }
 
 /// A node's URL without its credentials. Requests and messages use only this form.
-pub(crate) fn without_password(url: &str) -> String {
+pub fn without_password(url: &str) -> String {
     let (scheme, _, rest) = split(url);
     format!("{scheme}{rest}")
 }
 
 /// Hides the credentials in a value that an error quotes. The value may be anything, such as a list of URLs.
-pub(crate) fn masked(value: &str) -> String {
+pub fn masked(value: &str) -> String {
     let mask = |(at, part): (usize, &str)| match part.rsplit_once('@') {
         Some((credentials, rest)) if at > 0 || credentials.contains(':') => format!("***@{rest}"),
         _ => part.to_owned(),
@@ -34,7 +34,7 @@ pub(crate) fn masked(value: &str) -> String {
 }
 
 /// Refuses a URL in which a part of the password would be taken for a host, a port or a path.
-pub(crate) fn check_credentials(url: &str) -> Result<(), &'static str> {
+pub fn check_credentials(url: &str) -> Result<(), &'static str> {
     let (_, credentials, rest) = split(url);
     if credentials.is_some_and(|credentials| credentials.contains(['/', '?', '#'])) {
         return Err("in a password, write / ? # as %2F %3F %23; in a path, write @ as %40");

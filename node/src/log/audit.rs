@@ -51,7 +51,7 @@ impl Write for AuditFiles {
 
 pub(crate) struct AuditLog {
     /// Identifies this node when the logs of several nodes are merged.
-    pub(crate) node: String,
+    pub node: String,
 }
 
 #[derive(Serialize)]

@@ -22,13 +22,13 @@ use crate::clock::wall_ms;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LinkState {
-    pub(crate) peer: ValidatorId,
+    pub peer: ValidatorId,
     name: String,
     /// `tcp://HOST:PORT` or `quic://HOST:PORT`; empty if no address is known.
-    pub(crate) endpoint: String,
-    pub(crate) is_up: bool,
+    pub endpoint: String,
+    pub is_up: bool,
     /// What is wrong with the link, if known.
-    pub(crate) trouble: Option<LinkProblem>,
+    pub trouble: Option<LinkProblem>,
     pub(crate) vitals: Option<Vitals>,
 }
 

@@ -33,5 +33,5 @@ pub(crate) use links::{LinkState, Links};
 pub(crate) use open::{Config, open};
 pub(crate) use roster::{Handover, PeerConfig, Roster};
 pub(crate) use streams::StreamKind;
-pub(crate) use transport::Transport;
+pub use transport::Transport;
 pub(crate) use vitals::measure_vitals;

@@ -23,11 +23,11 @@ const NEGOTIATING: usize = 8;
 #[derive(Clone, Debug)]
 pub(crate) struct Config {
     /// The network id is part of the handshake, so nodes of different networks cannot connect.
-    pub(crate) network_id: NetworkId,
-    pub(crate) net_key: PrivateKey,
-    pub(crate) transport: Transport,
+    pub network_id: NetworkId,
+    pub net_key: PrivateKey,
+    pub transport: Transport,
     /// The address to listen on.
-    pub(crate) address: SocketAddr,
+    pub address: SocketAddr,
 }
 
 /// A network layer that is bound to its port but not yet started. Once started, it performs the I/O for the links.

@@ -8,10 +8,10 @@ use ledger_types::topology::NetKey;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Roster {
     /// The epoch number for outgoing frames. The places in `peers` also refer to this epoch.
-    pub(crate) epoch: u64,
+    pub epoch: u64,
     /// The peers, indexed by the net key that authenticates them. Places would not work as an index, because a machine
     /// and its replacement have the same place.
-    pub(crate) peers: BTreeMap<NetKey, PeerConfig>,
+    pub peers: BTreeMap<NetKey, PeerConfig>,
     /// The maximum number of faulty validators, plus one. Any group of this size includes an honest validator.
     pub(crate) believed: usize,
 }
@@ -19,11 +19,11 @@ pub(crate) struct Roster {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct PeerConfig {
     /// The name used in log messages.
-    pub(crate) name: String,
+    pub name: String,
     /// `None` for a node that is joining or has left.
-    pub(crate) place: Option<ValidatorId>,
+    pub place: Option<ValidatorId>,
     /// `HOST:PORT` addresses, tried round-robin. If there are none, the peer has to dial this node.
-    pub(crate) addresses: Vec<String>,
+    pub addresses: Vec<String>,
     /// `None` unless the node has left the committee.
     pub(crate) handover: Option<Handover>,
 }
@@ -33,7 +33,7 @@ pub(crate) struct PeerConfig {
 pub(crate) struct Handover {
     /// The height of the boundary. Blocks up to this height stay available even after the handover ends, so that the
     /// removed node can learn of its removal.
-    pub(crate) height: u64,
+    pub height: u64,
     /// When the handover ends, in milliseconds since 1970.
     pub(crate) ends_ms: u64,
 }

@@ -26,7 +26,7 @@ pub(super) const HANDSHAKE: Duration = Duration::from_secs(3);
 const STREAMS: usize = 4_096;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Transport {
+pub enum Transport {
     /// TCP with Noise and Yamux. The network id is the Noise prologue.
     #[default]
     Tcp,
@@ -44,7 +44,7 @@ impl Transport {
     }
 
     /// Formats an address for display: the transport, then `HOST:PORT`.
-    pub(crate) fn endpoint(self, address: &str) -> String {
+    pub fn endpoint(self, address: &str) -> String {
         format!("{self}://{address}")
     }
 

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::file::RunFileName;
 use super::folder::RunFolder;
 use super::verify::{Cursor, VerifiedRun};
-use crate::network_file::write_whole;
+use crate::home::network_file::write_whole;
 use crate::text_file::read_text_file;
 
 /// A file is considered full once it reaches this size.
@@ -38,7 +38,7 @@ struct UnfinishedFile {
     created: Instant,
 }
 
-pub(crate) struct Archive {
+pub struct Archive {
     folder: PathBuf,
     lineage: Lineage,
     /// The last block appended.
@@ -52,7 +52,7 @@ pub(crate) struct Archive {
 impl Archive {
     /// Opens the archive, creating its folder if needed. If the archive exists, writing resumes after its last finished
     /// file.
-    pub(crate) fn open(folder: &Path, lineage: Lineage, block_0: BlockId) -> Result<Self> {
+    pub fn open(folder: &Path, lineage: Lineage, block_0: BlockId) -> Result<Self> {
         std::fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
         let lock = FileLock::take(&folder.join("archive.lock"))?;
         let next = folder.join(NEXT);
@@ -63,12 +63,12 @@ impl Archive {
         Ok(Self { folder: folder.to_owned(), lineage, cursor, epochs, unfinished: None, _lock: lock })
     }
 
-    pub(crate) fn cursor(&self) -> Cursor {
+    pub fn cursor(&self) -> Cursor {
         self.cursor
     }
 
     /// The id of the block at `height`, unless its file has been moved away.
-    pub(crate) fn block_at(&self, height: u64) -> Result<Option<BlockId>> {
+    pub fn block_at(&self, height: u64) -> Result<Option<BlockId>> {
         if height == self.cursor.height {
             return Ok(Some(self.cursor.block));
         }
@@ -77,12 +77,12 @@ impl Archive {
     }
 
     /// The epoch of the next block, or `None` if that block is in the first epoch.
-    pub(crate) fn epoch(&self) -> Option<&Epoch> {
+    pub fn epoch(&self) -> Option<&Epoch> {
         self.epochs.last()
     }
 
     /// Appends a run that starts right after the cursor. After an error, the caller must drop `self`.
-    pub(crate) fn append(&mut self, run: &VerifiedRun) -> Result<()> {
+    pub fn append(&mut self, run: &VerifiedRun) -> Result<()> {
         let encoded = run.encoded().context("a run without receipts cannot be archived")?;
         let mut unfinished = self.unfinished.take().map_or_else(|| self.create_file(), Ok)?;
         let written = encoded.write(&mut unfinished.file);
@@ -103,7 +103,7 @@ impl Archive {
     }
 
     /// Finishes the current file if it is full or at least `age` old, and returns its path.
-    pub(crate) fn finish_file(&mut self, age: Duration) -> Result<Option<PathBuf>> {
+    pub fn finish_file(&mut self, age: Duration) -> Result<Option<PathBuf>> {
         let due = self.unfinished.take_if(|it| it.bytes >= FILE_BYTES || it.created.elapsed() >= age);
         let Some(UnfinishedFile { file, path, .. }) = due else { return Ok(None) };
         // Publish the file before updating `next`. If the process crashes between the two steps, the file's blocks are

@@ -11,16 +11,16 @@ use ledger_types::{Lineage, NetworkId};
 use super::verify::Cursor;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Checkpoint {
-    pub(crate) block: Cursor,
+pub struct Checkpoint {
+    pub block: Cursor,
     /// The network's id when the block was chosen. It shows which rollbacks came later.
-    pub(crate) network: Option<NetworkId>,
+    pub network: Option<NetworkId>,
 }
 
 impl Checkpoint {
     /// The block that the chain must contain: this one, or the origin of a rollback that undid it. `None` for block 0,
     /// which follows from the network file.
-    pub(crate) fn in_force(self, lineage: &Lineage) -> Result<Option<Cursor>> {
+    pub fn in_force(self, lineage: &Lineage) -> Result<Option<Cursor>> {
         let block = self.block.rewound(self.network.unwrap_or(lineage.current()), lineage);
         let block = block.context("the checkpoint belongs to another network than the network file")?;
         Ok(Some(block).filter(|block| block.height > 0))
@@ -30,7 +30,7 @@ impl Checkpoint {
     ///
     /// # Errors
     /// If the ledger has another block at that height.
-    pub(crate) fn above(self, reader: &Reader, lineage: &Lineage) -> Result<Option<Cursor>> {
+    pub fn above(self, reader: &Reader, lineage: &Lineage) -> Result<Option<Cursor>> {
         let Some(Cursor { height, block }) = self.in_force(lineage)? else { return Ok(None) };
         let Some(own) = reader.header(height)? else { return Ok(Some(Cursor { height, block })) };
         ensure!(

@@ -20,12 +20,12 @@ mod source;
 mod tests;
 mod verify;
 
-pub(crate) use archive::Archive;
-pub(crate) use checkpoint::Checkpoint;
+pub use archive::Archive;
+pub use checkpoint::Checkpoint;
 pub(crate) use export::export_runs;
 pub(crate) use linked::{FollowerFrame, LinkAnswer, LinkedSource};
-pub(crate) use reader::{Fetched, RunReader};
-pub(crate) use remote::{RemoteNode, error_message};
+pub use reader::{Fetched, RunReader};
+pub use remote::{RemoteNode, error_message};
 pub(crate) use server::RunServer;
-pub(crate) use source::ChainSource;
-pub(crate) use verify::{Cursor, RunVerifier, VerifiedRun};
+pub use source::ChainSource;
+pub use verify::{Cursor, RunVerifier, VerifiedRun};

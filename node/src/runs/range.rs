@@ -61,7 +61,7 @@ pub(crate) fn read(
 /// The block bodies of a run. The first body is always accepted, whatever its size.
 #[derive(Default)]
 pub(crate) struct Bodies {
-    pub(crate) list: Vec<Bytes>,
+    pub list: Vec<Bytes>,
     bytes: usize,
     pub(crate) is_full: bool,
 }

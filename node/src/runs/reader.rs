@@ -24,20 +24,20 @@ const REST: Duration = Duration::from_secs(30);
 const RETRY: Duration = Duration::from_millis(250);
 
 /// The result of one request to one source.
-pub(crate) struct Fetched {
+pub struct Fetched {
     /// The index of the source.
-    pub(crate) source: usize,
+    pub source: usize,
     /// On failure, contains the reason why the source is currently unusable.
-    pub(crate) result: Result<Delivery, String>,
+    pub result: Result<Delivery, String>,
 }
 
-pub(crate) struct Delivery {
+pub struct Delivery {
     /// `None` if the source has no newer blocks.
-    pub(crate) run: Option<VerifiedRun>,
+    pub run: Option<VerifiedRun>,
     /// The chain height that the source claims to have reached.
-    pub(crate) height: Option<u64>,
+    pub height: Option<u64>,
     /// How far the source is behind the network, if it knows: the time since it was last known to be up to date.
-    pub(crate) behind: Option<Duration>,
+    pub behind: Option<Duration>,
 }
 
 enum OpenSource {
@@ -61,7 +61,7 @@ struct TrackedSource {
     has_checkpoint: bool,
 }
 
-pub(crate) struct RunReader {
+pub struct RunReader {
     verifier: RunVerifier,
     cursor: Cursor,
     checkpoint: Option<Cursor>,
@@ -72,7 +72,7 @@ pub(crate) struct RunReader {
 }
 
 impl RunReader {
-    pub(crate) fn new(sources: &[ChainSource], verifier: RunVerifier, cursor: Cursor) -> Result<Self> {
+    pub fn new(sources: &[ChainSource], verifier: RunVerifier, cursor: Cursor) -> Result<Self> {
         Self::with_links(sources, None, verifier, cursor)
     }
 
@@ -101,7 +101,7 @@ impl RunReader {
     }
 
     /// Makes the reader accept only a chain that contains this block.
-    pub(crate) fn through(self, checkpoint: Option<Cursor>) -> Self {
+    pub fn through(self, checkpoint: Option<Cursor>) -> Self {
         Self { checkpoint, ..self }
     }
 
@@ -110,7 +110,7 @@ impl RunReader {
     }
 
     /// Fails while the reader is below its checkpoint.
-    pub(crate) fn ensure_checkpoint(&self) -> Result<()> {
+    pub fn ensure_checkpoint(&self) -> Result<()> {
         match self.lacked_checkpoint() {
             Some(Cursor { height, .. }) => bail!("no source has led to the checkpoint, block {height}"),
             None => Ok(()),
@@ -119,7 +119,7 @@ impl RunReader {
 
     /// Requests the next blocks from one source, and advances the cursor past them. A source that is a node waits up to
     /// `wait` for a new block.
-    pub(crate) fn fetch(&mut self, wait: Duration) -> Fetched {
+    pub fn fetch(&mut self, wait: Duration) -> Fetched {
         let source = self.current;
         std::thread::sleep(self.sources[source].next_request.saturating_duration_since(Instant::now()));
         let began = Instant::now();

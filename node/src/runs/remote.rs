@@ -23,7 +23,7 @@ const REQUEST: Duration = Duration::from_secs(150);
 const ERROR_BYTES: u64 = 4096;
 
 #[derive(Clone)]
-pub(crate) struct RemoteNode {
+pub struct RemoteNode {
     url: String,
     agent: Agent,
 }
@@ -37,7 +37,7 @@ pub(super) struct RunAnswer {
 }
 
 impl RemoteNode {
-    pub(crate) fn new(url: &str) -> Self {
+    pub fn new(url: &str) -> Self {
         let config = http::config(url)
             .timeout_resolve(Some(SILENCE))
             .timeout_connect(Some(CONNECT))
@@ -78,7 +78,7 @@ impl RemoteNode {
     }
 
     /// Posts an encoded `BatchList`. A list that this node only passes on has a `mark`.
-    pub(crate) fn submit(&self, list: &[u8], mark: Option<ForwardMark>) -> Result<Response<Body>> {
+    pub fn submit(&self, list: &[u8], mark: Option<ForwardMark>) -> Result<Response<Body>> {
         let mut request = self.agent.post(format!("{}/batches", self.url));
         if let Some(mark) = mark {
             request = request.header(ForwardMark::HEADER, mark.to_string());
@@ -92,7 +92,7 @@ fn header<T: FromStr>(response: &Response<Body>, name: &str) -> Option<T> {
 }
 
 /// Returns the message in an error response, without control characters. Falls back to the HTTP status.
-pub(crate) fn error_message(mut response: Response<Body>) -> String {
+pub fn error_message(mut response: Response<Body>) -> String {
     let body = response.body_mut().with_config().limit(ERROR_BYTES).read_to_vec().unwrap_or_default();
     let document: Value = serde_json::from_slice(&body).unwrap_or_default();
     match document["error"]["message"].as_str() {

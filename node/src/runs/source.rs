@@ -9,7 +9,7 @@ use ureq::http::Uri;
 use crate::http;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum ChainSource {
+pub enum ChainSource {
     /// The URL of a REST interface, without a trailing slash.
     Node(String),
     /// A folder of files written by `dgt archive`.

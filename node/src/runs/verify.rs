@@ -15,15 +15,15 @@ use super::format::EncodedRun;
 
 /// The newest block that a follower has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Cursor {
-    pub(crate) height: u64,
-    pub(crate) block: BlockId,
+pub struct Cursor {
+    pub height: u64,
+    pub block: BlockId,
 }
 
 impl Cursor {
     /// Rewinds the cursor to account for any rollbacks since it was stored. `network` is the network id at the time it
     /// was stored. Returns `None` if the lineage does not include that id.
-    pub(crate) fn rewound(mut self, network: NetworkId, lineage: &Lineage) -> Option<Self> {
+    pub fn rewound(mut self, network: NetworkId, lineage: &Lineage) -> Option<Self> {
         let known = lineage.as_of(network)?.rollbacks().len();
         for (rollback, _) in &lineage.rollbacks()[known..] {
             if rollback.height <= self.height {
@@ -46,7 +46,7 @@ impl Cursor {
 }
 
 /// Final blocks that directly follow a cursor. Only a [`RunVerifier`] can create a value of this type.
-pub(crate) struct VerifiedRun {
+pub struct VerifiedRun {
     /// Never empty.
     blocks: Vec<Block>,
     receipts: Vec<Vec<Bytes>>,
@@ -57,21 +57,21 @@ pub(crate) struct VerifiedRun {
 }
 
 impl VerifiedRun {
-    pub(crate) fn blocks(&self) -> &[Block] {
+    pub fn blocks(&self) -> &[Block] {
         &self.blocks
     }
 
     /// The encoded receipts of each block. Empty if the run came over a link.
-    pub(crate) fn receipts(&self) -> &[Vec<Bytes>] {
+    pub fn receipts(&self) -> &[Vec<Bytes>] {
         &self.receipts
     }
 
     /// The finalization of the last block or of a descendant. `None` if a rollback made the blocks final.
-    pub(crate) fn certificate(&self) -> Option<&Certificate> {
+    pub fn certificate(&self) -> Option<&Certificate> {
         self.certificate.as_ref()
     }
 
-    pub(crate) fn last(&self) -> &BlockHeader {
+    pub fn last(&self) -> &BlockHeader {
         &self.blocks.last().expect("invariant: a verified run is never empty").header
     }
 
@@ -96,19 +96,19 @@ impl VerifiedRun {
     }
 
     /// The next epoch, if the run ends at an epoch boundary and includes receipts.
-    pub(crate) fn next_epoch(&self) -> Option<&Epoch> {
+    pub fn next_epoch(&self) -> Option<&Epoch> {
         self.next_epoch.as_ref()
     }
 }
 
 /// Verifies the runs of one epoch.
-pub(crate) struct RunVerifier {
+pub struct RunVerifier {
     /// Entry `n` is the committee after `n` rollbacks. Never empty.
     committees: Vec<Committee>,
 }
 
 impl RunVerifier {
-    pub(crate) fn new(lineage: &Lineage, epoch: &Epoch) -> Self {
+    pub fn new(lineage: &Lineage, epoch: &Epoch) -> Self {
         let after = |count| Committee::of(lineage.up_to(count), epoch);
         Self { committees: (0..=lineage.rollbacks().len()).map(after).collect() }
     }

@@ -5,7 +5,7 @@
 
 mod process;
 mod settings;
-pub(crate) mod worker;
+pub mod worker;
 mod writer;
 
 use std::path::{Path, PathBuf};

@@ -2,12 +2,12 @@ use std::time::Duration;
 
 /// The `query.*` settings.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct SqlSettings {
+pub struct SqlSettings {
     pub(crate) enabled: bool,
-    pub(crate) concurrent: usize,
-    pub(crate) wait: Duration,
-    pub(crate) timeout: Duration,
-    pub(crate) rows: usize,
+    pub concurrent: usize,
+    pub wait: Duration,
+    pub timeout: Duration,
+    pub rows: usize,
     pub(crate) answer_mib: usize,
     pub(crate) memory_mib: usize,
 }

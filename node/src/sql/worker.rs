@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::thread;
 
 /// The hidden subcommand that runs a worker.
-pub(crate) const COMMAND: &str = "query-worker";
+pub const COMMAND: &str = "query-worker";
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct SqlJob {
@@ -30,7 +30,7 @@ pub(super) enum JobOutcome {
     Failed(SelectError),
 }
 
-pub(crate) fn serve(file: &Path, out: &mut dyn Write) -> Result<()> {
+pub fn serve(file: &Path, out: &mut dyn Write) -> Result<()> {
     let (lines, jobs) = mpsc::channel();
     // Standard input closes when the node exits, even after kill -9. Exit when it closes, so that an endless query
     // cannot outlive the node.

@@ -15,7 +15,7 @@ use txfamilies::topology::{AgreedChange, Declaration, Membership, newcomers};
 use super::shared::ValidatorContext;
 use super::term::{Activity, CurrentTerm, Term};
 use crate::clock::wall_ms;
-use crate::vote_keys::{StoredVoteKey, VoteKeys};
+use crate::home::vote_keys::{StoredVoteKey, VoteKeys};
 
 /// How long a declaration is valid. A node that has died can still count as ready for this long.
 const VALID_MS: u64 = 60_000;

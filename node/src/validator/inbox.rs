@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use super::history::HistoryServer;
 use super::term::{Activity, CurrentTerm, Term};
 use crate::batches::PeerIntake;
-use crate::names;
+use crate::home::names;
 use crate::network::{Inbox, Links, StreamKind};
 use crate::quota::PeerQuotas;
 use crate::role::RoleContext;

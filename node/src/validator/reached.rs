@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result};
 use ledger_types::NetworkId;
 
 use crate::home::Home;
-use crate::keys::write_line;
+use crate::home::keys::write_line;
 use crate::text_file::read_text_file;
 
 /// Reads the recorded epoch. Returns 0 if there is no record, or if the record predates a rollback.
@@ -31,7 +31,7 @@ pub(super) fn read_marker(path: &Path, network_id: NetworkId) -> Result<Option<u
 }
 
 /// Records an epoch, unless it or a later one is on record.
-pub(crate) fn raise(home: &Home, network_id: NetworkId, epoch: u64) -> Result<()> {
+pub fn raise(home: &Home, network_id: NetworkId, epoch: u64) -> Result<()> {
     if epoch <= read(home, network_id)? {
         return Ok(());
     }

@@ -8,7 +8,7 @@ use ledger_types::{Epoch, Topology, ValidatorId};
 use txfamilies::topology::Membership;
 
 use crate::config::Settings;
-use crate::names;
+use crate::home::names;
 use crate::network::{Handover, PeerConfig, Roster};
 
 /// Builds the roster from the validators of this epoch and the previous one, plus the newcomers of agreed changes. The

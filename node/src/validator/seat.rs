@@ -13,9 +13,9 @@ use txfamilies::settings::decode_candidates;
 use txfamilies::topology::TopologyChange;
 
 use super::shared::ValidatorContext;
-use crate::names;
+use crate::home::names;
+use crate::home::vote_keys::VoteKeys;
 use crate::runs::LinkedSource;
-use crate::vote_keys::VoteKeys;
 
 /// This node's most recent departure from the committee.
 #[derive(Clone)]

@@ -22,9 +22,9 @@ use super::term::{Activity, CurrentTerm, Term};
 use super::{offenders, reached, roster};
 use crate::engine::{Engine, Occasion, Parts, begin_incarnation};
 use crate::follower::Follower;
+use crate::home::vote_keys::{StoredVoteKey, VoteKeys};
 use crate::reason::reason;
 use crate::runs::LinkedSource;
-use crate::vote_keys::{StoredVoteKey, VoteKeys};
 
 /// How often to check this node's links and its lag while an agreed change is pending or the node has no seat.
 const TICK: Duration = Duration::from_millis(100);

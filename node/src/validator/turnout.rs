@@ -7,9 +7,10 @@ use consensus::Committee;
 use ledger_types::ValidatorId;
 use ledger_types::topology::Validator;
 
+use crate::clusters;
 use crate::engine::EngineHandle;
+use crate::home::names;
 use crate::network::Links;
-use crate::{clusters, names};
 
 /// A validator that votes sends a heartbeat every second. One that has been linked for this long without being heard
 /// is not merely slow to begin.

@@ -1,9 +1,9 @@
-//! Parses a crate into modules, and collects each module's types and imports. Test modules are skipped.
+//! Parses a crate into modules, and collects each module's imports. Test modules are skipped.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use syn::{Attribute, Item, ItemEnum, ItemStruct, ItemTrait, ItemType, ItemUnion, UseTree, Visibility};
+use syn::{Attribute, Item, UseTree, Visibility};
 use tests::workspace;
 
 /// A module's path from the root of its crate. The root has an empty path.
@@ -14,8 +14,6 @@ pub(crate) struct Modules(BTreeMap<ModulePath, Module>);
 pub(crate) struct Module {
     /// Relative to the workspace.
     pub(crate) file: PathBuf,
-    /// The names of the types defined at module level.
-    pub(crate) types: Vec<String>,
     uses: Vec<Use>,
 }
 
@@ -39,14 +37,9 @@ impl Modules {
     /// Adds a module and, recursively, its submodules, whose files are in `folder`.
     fn add(&mut self, path: ModulePath, file: &Path, items: Vec<Item>, folder: &Path) {
         let relative = file.strip_prefix(workspace::root()).unwrap().to_owned();
-        let mut module = Module { file: relative, types: Vec::new(), uses: Vec::new() };
+        let mut module = Module { file: relative, uses: Vec::new() };
         for item in items {
             match item {
-                Item::Enum(ItemEnum { ident, .. })
-                | Item::Struct(ItemStruct { ident, .. })
-                | Item::Trait(ItemTrait { ident, .. })
-                | Item::Type(ItemType { ident, .. })
-                | Item::Union(ItemUnion { ident, .. }) => module.types.push(ident.to_string()),
                 Item::Use(item) => {
                     let is_reexport = !matches!(item.vis, Visibility::Inherited);
                     module.add_uses(&item.tree, &[], is_reexport);
@@ -67,10 +60,6 @@ impl Modules {
             }
         }
         self.0.insert(path, module);
-    }
-
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &Module> {
-        self.0.values()
     }
 
     /// Lists the imports between the crate's files, as pairs of (importing file, file that defines the imported item).

@@ -14,7 +14,7 @@ use crate::money::rest::check_schemas;
 use crate::money::vectors::{list, text};
 
 const PAGE: &str = include_str!("../../../docs/money.md");
-pub(super) const COIN: &str = include_str!("../../../node/src/cli/dec/coin.toml");
+pub(super) const COIN: &str = include_str!("../../../node/cli/src/commands/dec/coin.toml");
 /// The index of a node in the second cluster.
 const FAR: usize = 6;
 

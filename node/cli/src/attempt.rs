@@ -1,0 +1,257 @@
+//! Keeps a payment from being made twice by somebody who interrupts a command and runs it again.
+//!
+//! A payment has a token, from which its transfer id or its nonce is made. The token and the posted batches stay in a
+//! file until the command has reported an outcome. The next run of the same command finds them there.
+
+use std::fs::{File, TryLockError};
+use std::io::{Read as _, Write};
+use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Result, bail, ensure};
+use data_encoding::HEXLOWER;
+use ledger_types::BatchId;
+use ledger_types::hash::sha256;
+use ledger_types::proto::client as proto;
+
+use super::ask::{confirm, tell};
+use super::client::Connection;
+use super::in_flight;
+use super::output::printable;
+use super::submit::{self, NotCommitted};
+use crate::commands::batch::statuses;
+use dgt::home::keys::client_folder;
+
+/// Within this time, the same command is a retry, and succeeds if the earlier run has paid. Later it may as well be
+/// meant as a second payment.
+const RETRY: Duration = Duration::from_secs(15 * 60);
+/// After this time, the same command is a new payment. It is less than a day, which daily jobs have between their runs.
+const REMEMBERED: Duration = Duration::from_secs(12 * 3_600);
+const NOTED_BATCHES: usize = 100;
+const NOTE_BYTES: u64 = 16 << 10;
+/// In a note, this precedes a token that the user has given, in hex.
+const GIVEN: &str = "given-";
+
+#[derive(Debug, thiserror::Error)]
+#[error("already done, and not done again: {0}")]
+pub(super) struct AlreadyDone(String);
+
+/// Which run's batch was reported.
+#[derive(PartialEq, Eq)]
+pub(super) enum Run {
+    This,
+    Earlier,
+}
+
+pub(super) struct Attempt {
+    pub(super) token: String,
+    /// Whether the token protects only a batch that is exactly the earlier run's.
+    pub(super) must_be_equal: bool,
+    is_given: bool,
+    /// The token as the note has it.
+    noted: String,
+    /// The batches of unfinished runs.
+    earlier: Vec<String>,
+    note: Option<Note>,
+}
+
+impl Attempt {
+    /// Continues an unfinished run with the same `intent`, or begins with the token `fresh`. The intent names the
+    /// signer and all that is to be done.
+    pub(super) fn begin(intent: &str, fresh: String) -> Result<Self> {
+        let note = match Note::open(intent) {
+            Ok(note) => Some(note),
+            Err(TryLockError::WouldBlock) => {
+                tell("warning: another process is running the same command; both will take effect");
+                confirm("Do it a second time?")?;
+                None
+            }
+            // Without a writable home folder, only the advice on interruption protects the user.
+            Err(TryLockError::Error(_)) => None,
+        };
+        let (noted, earlier) = note.as_ref().and_then(Note::read).unwrap_or((fresh.clone(), Vec::new()));
+        // A given token may be meant for this payment alone, so a run without it only follows its batch.
+        let was_given = noted.starts_with(GIVEN);
+        let token = if was_given { fresh } else { noted.clone() };
+        Ok(Self { token, must_be_equal: was_given, is_given: false, noted, earlier, note })
+    }
+
+    /// Uses the token that the user has given. If it is that of an unfinished run, this run finishes it.
+    pub(super) fn with_token(intent: &str, token: &str) -> Result<Self> {
+        let mut note = Note::open(intent).ok();
+        let fresh = || (format!("{GIVEN}{}", HEXLOWER.encode(token.as_bytes())), Vec::new());
+        let (noted, earlier) = note.as_ref().and_then(Note::read).unwrap_or_else(fresh);
+        let given = noted.strip_prefix(GIVEN).and_then(|hex| HEXLOWER.decode(hex.as_bytes()).ok());
+        let unfinished = given.map_or(noted.clone(), |bytes| String::from_utf8_lossy(&bytes).into_owned());
+        if unfinished != token {
+            note = None;
+            tell(format_args!(
+                "warning: an unfinished run of the same payment had the id {}, so this is a second payment; \
+                 see `dgt batch status {}`",
+                printable(&unfinished),
+                earlier.join(",")
+            ));
+            confirm("Pay a second time?")?;
+        }
+        Ok(Self { token: token.to_owned(), must_be_equal: false, is_given: true, noted, earlier, note })
+    }
+
+    /// Whether the next run will find the token by itself.
+    pub(super) fn is_noted(&self) -> bool {
+        self.note.is_some()
+    }
+
+    /// Like [`submit::post`], unless an earlier run's batch is committed or pending.
+    pub(super) fn post(
+        mut self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        batch: proto::Batch,
+        what: &str,
+        wait: Duration,
+    ) -> Result<Run> {
+        let id = batch.header_signature.clone();
+        if self.is_given {
+            if is_any_committed(connection, std::slice::from_ref(&id))? {
+                self.finish();
+                bail!(AlreadyDone(format!("{what} (batch {id})")));
+            }
+        } else if let Some(note) = self.note.as_ref().filter(|_| !self.earlier.is_empty()) {
+            tell(
+                "the last run of this command ended without an outcome; this run finishes it, and does not pay twice",
+            );
+            let otherwise = format!("to pay a second time, remove {}", note.path.display());
+            // If the node cannot tell, the token still keeps the payment from being made twice.
+            let known = statuses(connection, &self.earlier, Duration::ZERO).unwrap_or_default();
+            let find = |wanted| self.earlier.iter().zip(&known).find(|(_, it)| it["status"] == wanted);
+            let [committed, pending] =
+                ["COMMITTED", "PENDING"].map(|word| find(word).map(|(id, _)| id.clone()));
+            if let Some(committed) = committed.as_ref().filter(|_| note.age() >= RETRY) {
+                bail!(AlreadyDone(format!("{what} (batch {committed})\n{otherwise}")));
+            }
+            if let Some(earlier) = committed.or(pending) {
+                return self.follow(out, connection, earlier, what, wait);
+            }
+            let is_over = !known.is_empty() && known.iter().all(|it| it["status"] == "INVALID");
+            ensure!(
+                !self.must_be_equal || is_over || self.earlier.contains(&id),
+                "the last run had other options, and may still be committed; repeat it unchanged, or, {otherwise}"
+            );
+            self.noted.clone_from(&self.token);
+        }
+        self.record(&id);
+        let posted = submit::post(out, connection, batch, what, wait);
+        // An earlier batch may have overtaken this one. A retry must then find the note, or it would pay again.
+        let is_overtaken = || !self.is_given && is_any_committed(connection, &self.earlier).unwrap_or(true);
+        if posted
+            .as_ref()
+            .err()
+            .is_none_or(|error| NotCommitted::rejection(error).is_some() && !is_overtaken())
+        {
+            self.finish();
+        }
+        posted.map(|()| Run::This)
+    }
+
+    /// Reports the batch of an earlier run as if this one had posted it.
+    fn follow(
+        self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        id: String,
+        what: &str,
+        wait: Duration,
+    ) -> Result<Run> {
+        self.record(&id);
+        tell(format_args!("following its batch {id}: {what}"));
+        in_flight::add([id.clone()].into_iter(), connection.flag())?;
+        let reported = submit::report(out, connection, &[id], wait);
+        if reported.as_ref().err().is_none_or(|error| NotCommitted::rejection(error).is_some()) {
+            self.finish();
+        }
+        if reported.is_ok() && !wait.is_zero() {
+            tell(format_args!("already done by the last run, and not done again: {what}"));
+        }
+        reported.map(|()| Run::Earlier)
+    }
+
+    fn record(&self, id: &str) {
+        let earlier = self.earlier.iter().map(String::as_str).filter(|it| *it != id).take(NOTED_BATCHES - 1);
+        let words = Vec::from_iter([self.noted.as_str()].into_iter().chain(earlier).chain([id]));
+        if let Some(Err(error)) = self.note.as_ref().map(|note| note.write(&words.join("\n"))) {
+            tell(format_args!(
+                "warning: cannot note the payment, so running it again may pay twice: {error}"
+            ));
+        }
+    }
+
+    fn finish(self) {
+        // If this fails, the next run says that the payment has been made.
+        let _ = self.note.map(|note| note.write(""));
+    }
+}
+
+fn is_any_committed(connection: &Connection, ids: &[String]) -> Result<bool> {
+    Ok(statuses(connection, ids, Duration::ZERO)?.iter().any(|status| status["status"] == "COMMITTED"))
+}
+
+/// The file of one intent, locked as long as its command runs.
+struct Note {
+    file: File,
+    path: PathBuf,
+}
+
+impl Note {
+    fn open(intent: &str) -> Result<Self, TryLockError> {
+        let open = || {
+            let folder = client_folder().map_err(std::io::Error::other)?.with_file_name("unfinished");
+            std::fs::create_dir_all(&folder)?;
+            let path = folder.join(sha256(&[intent.as_bytes()]).to_string());
+            let file = File::options()
+                .read(true)
+                .write(true)
+                .create(true)
+                .truncate(false)
+                .mode(0o600)
+                .open(&path)?;
+            Ok((file, path))
+        };
+        let (file, path) = open().map_err(TryLockError::Error)?;
+        file.try_lock()?;
+        Ok(Self { file, path })
+    }
+
+    fn age(&self) -> Duration {
+        let modified = self.file.metadata().and_then(|metadata| metadata.modified());
+        modified.ok().and_then(|time| time.elapsed().ok()).unwrap_or_default()
+    }
+
+    /// The token and the batches.
+    fn read(&self) -> Option<(String, Vec<String>)> {
+        let mut text = String::new();
+        File::open(&self.path).ok()?.take(NOTE_BYTES).read_to_string(&mut text).ok()?;
+        let mut lines = text.lines().map(str::to_owned);
+        let is_plain =
+            |token: &String| token.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
+        let token = lines.next().filter(is_plain)?;
+        let batches = Vec::from_iter(lines.filter(|id| id.parse::<BatchId>().is_ok()));
+        (!batches.is_empty() && self.age() < REMEMBERED).then_some((token, batches))
+    }
+
+    /// The note must outlive a power cut, as the batch does.
+    fn write(&self, text: &str) -> std::io::Result<()> {
+        self.file.write_all_at(text.as_bytes(), 0)?;
+        self.file.set_len(text.len() as u64)?;
+        self.file.sync_all()?;
+        self.path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
+    }
+}
+
+impl Drop for Note {
+    fn drop(&mut self) {
+        if self.file.metadata().is_ok_and(|metadata| metadata.len() == 0) {
+            let _ = std::fs::remove_file(&self.path);
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! `dgt archive`.
+
+use std::io::Write;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use clap::Args;
+use ledger_types::Epoch;
+
+use super::genesis::execute_block_0;
+use crate::sources::{NetworkChoice, SourceTracker, check_copied};
+use dgt::runs::{self, ChainSource, RunReader, RunVerifier};
+
+/// The long-poll timeout: how long a request waits for a new block. A waiting request can delay the completion of an
+/// archive file by up to this long.
+const POLL: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Args)]
+pub(super) struct Archive {
+    /// The folder for the archive files. If it already holds an archive, archiving resumes where it stopped, even if
+    /// the finished files have been moved out of the folder.
+    #[arg(value_name = "DIR")]
+    folder: PathBuf,
+    /// The sources to copy from, separated by commas. Each is a node's URL or another archive's folder.
+    #[arg(long, required = true, value_delimiter = ',', value_name = "SOURCE")]
+    from: Vec<ChainSource>,
+    /// Keep running, and start a new archive file periodically. Each file is finished TIME (such as 20s or 1h) after
+    /// its first block was written [default: copy the existing blocks, then exit].
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration)]
+    every: Option<Duration>,
+    #[command(flatten)]
+    network: NetworkChoice,
+}
+
+impl Archive {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let genesis = self.network.read()?;
+        let checkpoint = self.network.checkpoint(&genesis)?;
+        let block_0 = execute_block_0(&genesis)?.id;
+        let mut archive = runs::Archive::open(&self.folder, genesis.lineage.clone(), block_0)?;
+        if let Some(passed) = checkpoint.filter(|it| it.height <= archive.cursor().height) {
+            check_copied(passed, archive.block_at(passed.height)?)?;
+        }
+        let first = Epoch::first(genesis.topology, block_0);
+        let verifier = RunVerifier::new(&genesis.lineage, archive.epoch().unwrap_or(&first));
+        let mut reader = RunReader::new(&self.from, verifier, archive.cursor())?.through(checkpoint);
+        let mut tracker = SourceTracker::new(&self.from);
+        let mut is_done = false;
+        while !is_done {
+            let run = tracker.note(reader.fetch(self.every.map_or(Duration::ZERO, |_| POLL)));
+            run.iter().try_for_each(|run| archive.append(run))?;
+            is_done = self.every.is_none() && tracker.has_reached_end();
+            let age = if is_done { Duration::ZERO } else { self.every.unwrap_or(Duration::MAX) };
+            if let Some(path) = archive.finish_file(age)? {
+                writeln!(out, "{}: up to block {}", path.display(), archive.cursor().height)?;
+                out.flush()?;
+            }
+        }
+        let height = archive.cursor().height;
+        ensure!(!tracker.all_fail(), "all sources failed; the archive ends at block {height}");
+        reader.ensure_checkpoint()?;
+        Ok(writeln!(out, "the archive ends at block {height}")?)
+    }
+}

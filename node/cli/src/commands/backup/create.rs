@@ -1,0 +1,80 @@
+//! `dgt backup create`.
+
+use std::io::Write;
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, ensure};
+use api::BackupRequest;
+use clap::{ArgGroup, Args};
+use genesis::Genesis;
+use ledger::Ledger;
+use ledger::backup::{CreatedSet, NewSet, OnProgress};
+use ledger::store::FileKind;
+
+use super::remote;
+use super::report::{print_manifest, with_progress};
+use crate::admin_client::OptionalAdmin;
+use crate::output::printable;
+use crate::place::{Place, read_network};
+use dgt::{backup, clock, wiring};
+
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("node").args(["url", "home", "directory"]))]
+pub(crate) struct Create {
+    /// The folder to create for the backup set; it must not exist yet. With --url, the set's name in the node's backup
+    /// folder.
+    set: PathBuf,
+    #[command(flatten)]
+    place: Place,
+    #[command(flatten)]
+    admin: OptionalAdmin,
+    /// Compress the dumps with gzip.
+    #[arg(long)]
+    compress: bool,
+    /// Create an incremental set: hard-link the files of this earlier set, and write only the newer blocks.
+    #[arg(long, value_name = "SET")]
+    since: Option<PathBuf>,
+    /// After the backup, delete all but the newest N of this network's backup sets from the folder that contains the
+    /// new set.
+    #[arg(long, value_name = "N")]
+    keep: Option<NonZeroUsize>,
+}
+
+impl Create {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let created = match self.admin.client()? {
+            Some(client) => remote::create(&client, &self.request()?)?,
+            None => backup::finish(with_progress(|progress| self.of_stopped(progress))?, self.keep)?,
+        };
+        writeln!(out, "{}: created", printable(&created.folder))?;
+        print_manifest(out, &created.manifest)?;
+        writeln!(out, "  bytes    {} written, {} linked", created.written_bytes, created.linked_bytes)?;
+        created.deleted.iter().try_for_each(|folder| Ok(writeln!(out, "{}: deleted", printable(folder))?))
+    }
+
+    fn request(&self) -> Result<BackupRequest> {
+        let since = self.since.as_deref().map(remote::name_of).transpose()?;
+        Ok(BackupRequest {
+            name: remote::name_of(&self.set)?,
+            compress: self.compress,
+            since,
+            keep: self.keep,
+        })
+    }
+
+    fn of_stopped(&self, progress: &mut OnProgress<'_>) -> Result<CreatedSet> {
+        let data = self.place.data()?;
+        let new = NewSet { folder: &self.set, compress: self.compress, time: clock::utc(clock::wall_ms()) };
+        let Some(base) = &self.since else { return Ok(new.of_stopped(&data, progress)?) };
+        let genesis =
+            read_network(&self.place.network_file()?.context("--since needs the node's etc/network.toml")?)?;
+        backup::create_incremental(&new, base, &open_existing(&data, &genesis)?, &genesis.lineage, progress)
+    }
+}
+
+/// Opens a ledger as a starting node would, but never creates one.
+pub(super) fn open_existing(data: &Path, genesis: &Genesis) -> Result<Ledger> {
+    ensure!(data.join(FileKind::Block.file_name()).exists(), "there is no ledger in {}", data.display());
+    Ok(Ledger::open(&wiring::ledger_options(data, genesis))?)
+}

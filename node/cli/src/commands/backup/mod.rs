@@ -1,0 +1,70 @@
+//! `dgt backup`: manages backup sets. Each set contains all files of a node's ledger.
+
+mod create;
+mod list;
+mod remote;
+mod report;
+mod restore;
+
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::Subcommand;
+use ledger::backup::{StoredSet, check_set};
+
+use crate::admin_client::OptionalAdmin;
+use report::{print_manifest, with_progress};
+
+#[derive(Debug, Subcommand)]
+pub(super) enum Backup {
+    /// Back up a stopped node, or a running one with --url. Keys are never included.
+    Create(create::Create),
+    /// Check that a backup set is complete and unchanged.
+    Verify {
+        /// The folder of the backup set.
+        set: PathBuf,
+    },
+    /// Verify a backup set as `dgt verify` would, then restore a stopped node's files from it.
+    Restore(restore::Restore),
+    /// List backup sets, with the network and height from each manifest.
+    List {
+        /// Backup sets, or folders that contain them.
+        #[arg(required_unless_present = "url", conflicts_with = "url")]
+        folders: Vec<PathBuf>,
+        #[command(flatten)]
+        admin: OptionalAdmin,
+    },
+    /// Delete a backup set. Other sets are never affected.
+    Delete {
+        /// The folder of the backup set, or the set's name if --url is given.
+        set: PathBuf,
+        #[command(flatten)]
+        admin: OptionalAdmin,
+    },
+}
+
+impl Backup {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Create(create) => create.run(out),
+            Self::Verify { set } => {
+                let manifest = with_progress(|progress| check_set(&set, progress))?;
+                writeln!(out, "{}: complete and unchanged", set.display())?;
+                print_manifest(out, &manifest)
+            }
+            Self::Restore(restore) => restore.run(out),
+            Self::List { folders, admin } => match admin.client()? {
+                Some(client) => list::print(out, client.get("/backups")?),
+                None => list::print(out, list::find(&folders)?),
+            },
+            Self::Delete { set, admin } => {
+                match admin.client()? {
+                    Some(client) => client.delete(&format!("/backups/{}", remote::name_of(&set)?))?,
+                    None => StoredSet::open(&set)?.delete()?,
+                }
+                Ok(writeln!(out, "{}: deleted", set.display())?)
+            }
+        }
+    }
+}

@@ -1,0 +1,42 @@
+//! Requests a backup from a running node.
+
+use std::io::IsTerminal as _;
+use std::path::Path;
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::time::Duration;
+
+use anyhow::{Result, anyhow};
+use api::{BackupProgress, BackupRequest, CreatedBackup, SafeName};
+
+use crate::admin_client::AdminClient;
+use crate::output::printable;
+use crate::progress::Progress;
+
+const POLL: Duration = Duration::from_millis(250);
+
+pub(super) fn name_of(set: &Path) -> Result<SafeName> {
+    let name = set.to_string_lossy();
+    name.parse().map_err(|rule| {
+        anyhow!("{name}: with --url, pass the name of a set in the node's backup folder; {rule}")
+    })
+}
+
+pub(super) fn create(client: &AdminClient, request: &BackupRequest) -> Result<CreatedBackup> {
+    std::thread::scope(|scope| {
+        let (_running, finished) = channel();
+        if std::io::stderr().is_terminal() {
+            scope.spawn(move || show_progress(client, &finished));
+        }
+        client.post("/backups", request)
+    })
+}
+
+fn show_progress(client: &AdminClient, finished: &Receiver<()>) {
+    let mut bar = Progress::default();
+    while finished.recv_timeout(POLL) == Err(RecvTimeoutError::Timeout) {
+        if let Ok(BackupProgress { done, task, total, unit }) = client.get("/backup_progress") {
+            bar.show(&printable(&task), &printable(&unit), done, Some(total));
+        }
+    }
+    bar.clear();
+}

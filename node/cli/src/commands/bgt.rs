@@ -1,0 +1,239 @@
+//! `dgt bgt`: a client for wallets of demo tokens.
+
+use std::io::Write;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use clap::{Args, Subcommand};
+use ledger_types::PrivateKey;
+use ledger_types::signature::Curve;
+use serde_json::{Value, json};
+use txfamilies::bgt::{NAMESPACE, Payload, Verb, Wallets, address, decode_wallets};
+
+use crate::ask::tell;
+use crate::attempt::{Attempt, Run};
+use crate::client::Connection;
+use crate::history::HistoryOptions;
+use crate::item::bytes_at;
+use crate::output::{Cell, Column, DocumentFormat, List, ListStyle, Row, print_document, printable};
+use crate::pages::{Window, read_list};
+use crate::{in_flight, submit};
+use dgt::home::keys::{KeyFiles, client_folder, generate, read_private};
+
+const COLUMNS: &[Column] = &[
+    Column { key: "name", heading: "NAME" },
+    Column { key: "value", heading: "VALUE" },
+    Column { key: "owner", heading: "OWNER" },
+];
+
+#[derive(Debug, Subcommand)]
+pub(super) enum Bgt {
+    /// Open a wallet with a balance; the signing key becomes its owner.
+    Set(Change),
+    /// Add tokens to a wallet.
+    Inc(Change),
+    /// Remove tokens from a wallet.
+    Dec(Change),
+    /// Transfer tokens from one wallet to another.
+    Trans(Transfer),
+    /// Show one wallet.
+    Show {
+        /// The wallet's name.
+        name: String,
+        #[command(flatten)]
+        connection: Connection,
+        /// Output format: a single line, or a document that also includes the owner.
+        #[arg(short = 'F', long, value_enum, default_value_t = DocumentFormat::Default)]
+        format: DocumentFormat,
+    },
+    /// List a wallet's payments, newest first, with the balance after each.
+    History {
+        /// The wallet's name.
+        name: String,
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        history: HistoryOptions,
+    },
+    /// List all wallets.
+    List {
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        window: Window,
+        #[command(flatten)]
+        style: ListStyle,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Change {
+    /// The wallet's name, at most 20 characters.
+    #[arg(value_parser = wallet)]
+    name: String,
+    /// The amount.
+    value: u32,
+    #[command(flatten)]
+    posting: Posting,
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Transfer {
+    /// The payer's wallet.
+    #[arg(value_parser = wallet)]
+    name: String,
+    /// The recipient's wallet.
+    #[arg(value_parser = wallet)]
+    to: String,
+    /// The amount.
+    value: u32,
+    #[command(flatten)]
+    posting: Posting,
+}
+
+#[derive(Debug, Args)]
+struct Posting {
+    /// Makes the command safe to repeat: with the same nonce, key and arguments, it takes effect only once
+    /// [default: a random one].
+    #[arg(long, value_name = "TEXT", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    nonce: Option<String>,
+    #[command(flatten)]
+    signing: Signing,
+}
+
+/// Refuses an empty name. The ledger would accept one, but the most likely cause is an unset shell variable.
+fn wallet(name: &str) -> Result<String, String> {
+    if name.is_empty() { Err("a wallet needs a name".to_owned()) } else { Ok(name.to_owned()) }
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Signing {
+    #[command(flatten)]
+    pub(super) connection: Connection,
+    /// The private key file [default: ~/.dgt/keys/default.priv, created if missing].
+    #[arg(long, value_name = "FILE")]
+    key: Option<PathBuf>,
+    /// Wait up to this many seconds for the batch to be committed; 0 means do not wait.
+    #[arg(long, default_value_t = 30, value_name = "SECONDS")]
+    pub(super) wait: u64,
+}
+
+impl Bgt {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Set(change) => change.submit(out, Verb::Set),
+            Self::Inc(change) => change.submit(out, Verb::Inc),
+            Self::Dec(change) => change.submit(out, Verb::Dec),
+            Self::Trans(Transfer { name, to, value, posting }) => {
+                posting.submit(out, &Payload { verb: Verb::Trans { to }, name, value })
+            }
+            Self::Show { name, connection, format } => show(out, &connection, &name, format),
+            Self::History { name, connection, history } => history.of_wallet(out, &connection, &name),
+            Self::List { connection, window, style } => {
+                list(out, &connection, &window.printed(style.format), style)
+            }
+        }
+    }
+}
+
+impl Change {
+    fn submit(self, out: &mut dyn Write, verb: Verb) -> Result<()> {
+        self.posting.submit(out, &Payload { verb, name: self.name, value: self.value })
+    }
+}
+
+impl Posting {
+    fn submit(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
+        let key = self.signing.private_key()?;
+        let intent = format!("bgt {} {payload:?}", key.public_key());
+        let attempt = match &self.nonce {
+            Some(nonce) => Attempt::with_token(&intent, nonce)?,
+            None => Attempt::begin(&intent, submit::nonce()?)?,
+        };
+        let added = ["--nonce".to_owned(), attempt.token.clone()];
+        in_flight::repeat_with(if self.nonce.is_some() { &[] } else { &added });
+        // Signing is deterministic, so the same nonce gives the same batch, which is committed at most once.
+        let batch = txfamilies::sign_batch(&key, &[payload.transaction().with_nonce(&attempt.token)]);
+        let ([verb, done], what) = words(payload);
+        let wait = Duration::from_secs(self.signing.wait);
+        let run = attempt.post(out, &self.signing.connection, batch, &format!("{verb} {what}"), wait)?;
+        match &payload.verb {
+            _ if wait.is_zero() => tell("nothing is done until the batch is committed"),
+            _ if run == Run::Earlier => {}
+            Verb::Trans { to } if *to == payload.name => {
+                tell("nothing was paid: payer and payee are the same wallet");
+            }
+            _ => tell(format_args!("{done} {what}")),
+        }
+        Ok(())
+    }
+}
+
+/// A verb in the present and the past tense, and what follows it.
+fn words(Payload { verb, name, value }: &Payload) -> ([&'static str; 2], String) {
+    let name = printable(name);
+    match verb {
+        Verb::Set => (["open", "opened"], format!("{name} with {value}")),
+        Verb::Inc => (["add", "added"], format!("{value} to {name}")),
+        Verb::Dec => (["remove", "removed"], format!("{value} from {name}")),
+        Verb::Trans { to } => (["pay", "paid"], format!("{value} from {name} to {}", printable(to))),
+    }
+}
+
+impl Signing {
+    pub(super) fn private_key(&self) -> Result<PrivateKey> {
+        if let Some(path) = &self.key {
+            return read_private(path, Curve::Ed25519);
+        }
+        let files = KeyFiles::new(&client_folder()?, "default");
+        if let Some(key) = files.read(Curve::Ed25519)? {
+            return Ok(key);
+        }
+        let key = generate(Curve::Ed25519)?;
+        files.write(&key, false)?;
+        eprintln!("created a new key: {}", files.private.display());
+        Ok(key)
+    }
+}
+
+fn show(out: &mut dyn Write, connection: &Connection, name: &str, format: DocumentFormat) -> Result<()> {
+    let found = connection.find(&format!("/state/{}", address(name)), &[])?;
+    let wallets = found.as_ref().map(wallets_of).transpose()?.unwrap_or_default();
+    let wallet = wallets.get(name).with_context(|| format!("there is no wallet {name:?}"))?;
+    match format {
+        DocumentFormat::Default => writeln!(out, "{name} {}", wallet.decimals)?,
+        format => {
+            let document = json!({"name": name, "owner": wallet.owner_key, "value": wallet.decimals});
+            print_document(out, format, &document)?;
+        }
+    }
+    Ok(())
+}
+
+fn list(out: &mut dyn Write, connection: &Connection, window: &Window, style: ListStyle) -> Result<()> {
+    let mut list = List::new(out, style.format, COLUMNS);
+    let end = read_list(connection, "/state", &[("address", NAMESPACE)], window, &mut |items| {
+        let rows = items.iter().map(|item| Ok(rows(&wallets_of(item)?)));
+        list.print(&rows.collect::<Result<Vec<_>>>()?.concat())
+    })?;
+    list.finish(None)?;
+    end.hint();
+    Ok(())
+}
+
+fn rows(wallets: &Wallets) -> Vec<Row> {
+    let cells = wallets.iter().map(|(name, wallet)| {
+        vec![
+            Cell::Text(name.clone()),
+            Cell::Number(wallet.decimals.into()),
+            Cell::Id(wallet.owner_key.clone()),
+        ]
+    });
+    cells.collect()
+}
+
+/// Decodes the wallets in the `data` field of a `/state` list item or a `/state/{address}` response.
+fn wallets_of(item: &Value) -> Result<Wallets> {
+    decode_wallets(&bytes_at(item, "/data")?).map_err(|error| anyhow::anyhow!("{error}"))
+}

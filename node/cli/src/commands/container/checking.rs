@@ -1,0 +1,221 @@
+//! The first phase of an import: decides which rows to send. Nothing here writes to the ledger.
+
+use anyhow::{Error, Result, bail, ensure};
+use import::{SourceRow, StagedRow, StagedRows, Staging};
+use ledger_types::Address;
+use txfamilies::container::{Definition, Row, RowError, StoredRow};
+
+use super::failover::Failover;
+use super::omitted::{Omission, OmissionFlags};
+use super::rejects::RejectsFile;
+use super::remote;
+use crate::output::printable;
+use crate::progress::Progress;
+
+/// The maximum number of bad lines to report when the import fails.
+const EXPLAINED: u64 = 20;
+
+/// Counts of the rows that an import skips, by reason.
+#[derive(Default)]
+pub(super) struct SkippedRows {
+    pub(super) unchanged: u64,
+    pub(super) repeated: u64,
+    pub(super) expired: u64,
+    pub(super) bad: u64,
+}
+
+pub(super) struct CheckedRows {
+    pub(super) staged: StagedRows,
+    pub(super) skipped: SkippedRows,
+}
+
+pub(super) struct RowChecker<'a> {
+    definition: &'a Definition,
+    now_ms: u64,
+    rejects: Option<&'a mut RejectsFile>,
+    staged: StagedRows,
+    skipped: SkippedRows,
+    progress: Progress,
+    /// The reason why existing rows must not be changed, or `None` if changing them is allowed.
+    protection: Option<String>,
+    omission: Omission<'a>,
+    /// Whether an earlier pass has reported the bad lines and copied them to the file of rejects.
+    has_reported: bool,
+    is_rehearsal: bool,
+}
+
+impl<'a> RowChecker<'a> {
+    pub(super) fn new(
+        definition: &'a Definition,
+        now_ms: u64,
+        rejects: Option<&'a mut RejectsFile>,
+    ) -> Result<Self> {
+        let (skipped, progress) = Default::default();
+        let protection = definition.options.insert_only.then(|| "is insert-only".to_owned());
+        let omission = Omission::new(definition, OmissionFlags::default(), Vec::new());
+        let staged = StagedRows::new()?;
+        Ok(Self {
+            definition,
+            protection,
+            now_ms,
+            rejects,
+            staged,
+            skipped,
+            progress,
+            omission,
+            has_reported: false,
+            is_rehearsal: false,
+        })
+    }
+
+    /// Declares the positions of the columns that the file does not supply.
+    pub(super) fn omit(&mut self, flags: OmissionFlags, columns: Vec<usize>) {
+        self.omission = Omission::new(self.definition, flags, columns);
+        self.omission.notes().for_each(|note| eprintln!("note: {note}"));
+    }
+
+    /// Only counts the bad lines, because an earlier pass over the file has reported them.
+    pub(super) fn skip_reported_lines(&mut self) {
+        self.has_reported = true;
+    }
+
+    pub(super) fn protect_existing_rows(&mut self, reason: &str) {
+        self.protection = Some(reason.to_owned());
+    }
+
+    /// Asks no questions, because nothing will be written.
+    pub(super) fn rehearse(&mut self) {
+        self.is_rehearsal = true;
+    }
+
+    pub(super) fn check(&mut self, file: &str, row: SourceRow) -> Result<()> {
+        if row.line.is_multiple_of(1_000) {
+            self.progress.show("check", "lines", row.line, None);
+        }
+        let problem = match row.values {
+            Ok(values) => self.stage(values, row.line, &row.key_times, &row.absent)?,
+            Err(problem) => Some(problem),
+        };
+        let Some(problem) = problem else { return Ok(()) };
+        self.skipped.bad += 1;
+        if self.has_reported {
+            return Ok(());
+        }
+        if self.rejects.is_some() || self.skipped.bad <= EXPLAINED {
+            self.progress.clear();
+            eprintln!("{}: {}", printable(file), problem.at(format_args!("line {}", row.line)));
+        }
+        let Some(rejects) = &mut self.rejects else { return Ok(()) };
+        rejects.add(&row.text)
+    }
+
+    /// Stages a row for upload, unless it has expired or is a duplicate. If the row is invalid, returns the reason.
+    fn stage(
+        &mut self,
+        values: Row,
+        line: u64,
+        key_times: &str,
+        absent: &[usize],
+    ) -> Result<Option<RowError>> {
+        let definition = self.definition;
+        if definition.has_expired(&values, self.now_ms) {
+            self.skipped.expired += 1;
+            return Ok(None);
+        }
+        if let Err(problem) = self
+            .omission
+            .check_supplied(&values, absent)
+            .and_then(|()| definition.check_time(&values, self.now_ms))
+        {
+            return Ok(Some(problem));
+        }
+        let address = definition.row_address(&definition.schema.key_of(&values));
+        let row = StoredRow { drops: definition.drops, values };
+        let problem = match self.staged.add_if_absent(&address, &row, line, key_times, absent)? {
+            Staging::Added => return Ok(None),
+            Staging::Repeated => {
+                self.skipped.repeated += 1;
+                return Ok(None);
+            }
+            Staging::OtherValues { line } => format!("line {line} has the same key but different values"),
+            Staging::OtherTime { line } => format!(
+                "line {line} has another time in the same millisecond, so --truncate-times gives both the same key"
+            ),
+        };
+        Ok(Some(problem.into()))
+    }
+
+    pub(super) fn finish(mut self, nodes: &Failover) -> Result<CheckedRows> {
+        self.progress.clear();
+        ensure!(
+            self.skipped.bad == 0 || self.rejects.is_some() || self.has_reported,
+            "found errors in {}, so nothing was imported; correct them, or add --rejects FILE to import the rest",
+            rows_text(self.skipped.bad)
+        );
+        let compared = self.skip_unchanged(nodes);
+        self.progress.clear();
+        compared?;
+        if self.omission.merges() {
+            self.staged.try_for_each(|line, row| self.omission.check_merged(line, row))?;
+        }
+        if self.is_rehearsal {
+            self.omission.warn_of_losses();
+        } else {
+            self.omission.confirm_losses()?;
+        }
+        Ok(CheckedRows { staged: self.staged, skipped: self.skipped })
+    }
+
+    /// Removes staged rows that already exist on the ledger with the same values, so that a repeated import sends only
+    /// the missing rows.
+    fn skip_unchanged(&mut self, nodes: &Failover) -> Result<()> {
+        let prefix = self.definition.rows_prefix();
+        let all = self.staged.count();
+        let mut next = self.staged.first_from(&Address::ZERO)?;
+        let mut limit = 1;
+        let mut compared = 0;
+        while let Some(from) = next {
+            let page = nodes.retry(|node| {
+                // Require a ready node: one that is catching up may return outdated rows.
+                node.get("/readyz", &[])?;
+                remote::values(node, prefix, from, limit)
+            })?;
+            let mut shared = 0;
+            for (address, value) in &page.values {
+                shared += usize::from(self.compare(address, value)?);
+            }
+            // If few of the fetched rows also occur in the import file, keep the next page small.
+            limit = (shared * 10).clamp(10, remote::LARGEST_PAGE);
+            compared += shared as u64;
+            self.progress.show("compare", "rows", compared, Some(all));
+            next = page.next.map(|next| self.staged.first_from(&next)).transpose()?.flatten();
+        }
+        self.skipped.unchanged = all - self.staged.count();
+        Ok(())
+    }
+
+    /// Compares a row on the ledger with the staged row at its address. Returns whether there is one.
+    fn compare(&mut self, address: &Address, value: &[u8]) -> Result<bool> {
+        let Definition { name, drops, .. } = self.definition;
+        let Some(StagedRow { line, row: mut new, absent }) = self.staged.get(address)? else {
+            return Ok(false);
+        };
+        let old = StoredRow::decode(value).map_err(Error::msg)?;
+        if old.drops != *drops {
+            return Ok(true);
+        }
+        self.omission.meet(&mut new.values, &absent, &old.values);
+        if new == old {
+            self.staged.remove(address)?;
+        } else if let Some(reason) = &self.protection {
+            bail!("line {line} would change a row, but {name} {reason}; nothing was imported");
+        } else if self.omission.merges() {
+            self.staged.replace(address, &new)?;
+        }
+        Ok(true)
+    }
+}
+
+pub(super) fn rows_text(count: u64) -> String {
+    format!("{count} {}", if count == 1 { "row" } else { "rows" })
+}

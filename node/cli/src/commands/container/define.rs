@@ -1,0 +1,211 @@
+//! `dgt container create`, `alter` and `drop`.
+
+use std::io::Write;
+use std::path::Path;
+use std::str::FromStr;
+
+use anyhow::{Context as _, Error, Result, bail, ensure};
+use clap::Args;
+use ledger_types::PublicKey;
+use query::ColumnList;
+use txfamilies::container::{Alteration, Column, Identifier, TableOptions, TableSchema, Verb, Writers};
+
+use super::edit::{pair, position};
+use super::names::new_name;
+use super::writer::ContainerWriter;
+use crate::commands::bgt::Signing;
+use crate::output::printable;
+use dgt::home::keys::read_public;
+
+#[derive(Debug, Args)]
+pub(crate) struct CreateContainer {
+    /// The container's name.
+    #[arg(value_parser = new_name)]
+    name: Identifier,
+    /// The columns in SQL syntax, such as "ts TIMESTAMP, meter STRING, value DOUBLE, PRIMARY KEY (ts, meter)". For
+    /// amounts, use a type such as DECIMAL(12,2).
+    columns: String,
+    /// Expire rows at this age, such as 90d. The primary key must begin with a TIMESTAMP column.
+    #[arg(long, value_name = "AGE", default_value = "forever")]
+    keep: KeepTime,
+    /// Index a column for SQL queries; may be repeated.
+    #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
+    index: Vec<Identifier>,
+    /// Forbid changing or deleting rows.
+    #[arg(long)]
+    insert_only: bool,
+    /// Allow this key to write, in addition to the owner: a public key, a public key file, or '*' for anyone; may be
+    /// repeated.
+    #[arg(long, value_name = "KEY")]
+    writer: Vec<String>,
+    #[command(flatten)]
+    signing: Signing,
+}
+
+impl CreateContainer {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let parsed = column_list(&self.columns)?.schema().map_err(Error::msg)?;
+        let mut columns = parsed.columns().to_vec();
+        for name in &self.index {
+            columns[position(&parsed, name)?].indexed = true;
+        }
+        let key: Vec<_> = parsed.key_columns().map(|column| column.name.clone()).collect();
+        let schema = TableSchema::new(columns, &key).map_err(Error::msg)?;
+        let writers = changed_writers(&Writers::default(), &self.writer, &[])?;
+        let options = TableOptions { keep_ms: self.keep.0, insert_only: self.insert_only, writers };
+        options.check(&schema).map_err(Error::msg)?;
+        let writer = ContainerWriter::connect(&self.signing, &[])?;
+        writer.send(out, &writer.payload(&self.name, Verb::Create(schema, options)))
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct AlterContainer {
+    /// The container's name.
+    name: Identifier,
+    /// Append columns, such as "unit STRING, checked BOOL". They are NULL in existing rows.
+    #[arg(long, value_name = "COLUMNS")]
+    add: Vec<String>,
+    /// Rename a column; may be repeated.
+    #[arg(long, value_name = "OLD=NEW", value_parser = renaming)]
+    rename: Vec<(Identifier, Identifier)>,
+    /// Add an index; may be repeated.
+    #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
+    index: Vec<Identifier>,
+    /// Remove the index on a column; may be repeated.
+    #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
+    drop_index: Vec<Identifier>,
+    /// Expire rows at this age, such as 90d, or keep them `forever`.
+    #[arg(long, value_name = "AGE")]
+    keep: Option<KeepTime>,
+    /// Add a writer: a public key, a public key file, or '*' for anyone; may be repeated.
+    #[arg(long, value_name = "KEY")]
+    writer: Vec<String>,
+    /// Remove a writer; may be repeated.
+    #[arg(long, value_name = "KEY")]
+    drop_writer: Vec<String>,
+    /// Transfer the container to a new owner, given as a public key or a public key file.
+    #[arg(long, value_name = "KEY")]
+    owner: Option<String>,
+    #[command(flatten)]
+    signing: Signing,
+}
+
+impl AlterContainer {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let writer = ContainerWriter::connect(&self.signing, &[])?;
+        let definition = writer.definition(&self.name)?;
+        let added = self.add.iter().map(|text| new_columns(text));
+        let writers = changed_writers(&definition.options.writers, &self.writer, &self.drop_writer)?;
+        let alteration = Alteration {
+            add: added.collect::<Result<Vec<_>>>()?.concat(),
+            index: self.indexes(&definition.schema)?,
+            rename: self.rename,
+            keep_ms: self.keep.map(|keep| keep.0),
+            writers: (self.writer.len() + self.drop_writer.len() > 0).then_some(writers),
+            owner: self.owner.as_deref().map(signer).transpose()?,
+        };
+        ensure!(alteration != Alteration::default(), "nothing to change; see `dgt container alter --help`");
+        writer.send(out, &writer.payload_for(&definition, Verb::Alter(alteration)))
+    }
+
+    /// The names of all indexed columns after the alteration, or `None` if no index is added or removed.
+    fn indexes(&self, schema: &TableSchema) -> Result<Option<Vec<Identifier>>> {
+        if self.index.is_empty() && self.drop_index.is_empty() {
+            return Ok(None);
+        }
+        let renamed =
+            |name| self.rename.iter().find(|(old, _)| old == name).map_or(name, |(_, new)| new).clone();
+        let indexed =
+            schema.columns().iter().filter(|column| column.indexed).map(|column| renamed(&column.name));
+        changed(indexed.collect(), &self.index, &self.drop_index, "has no index").map(Some)
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct DropContainer {
+    /// The container's name.
+    name: Identifier,
+    #[command(flatten)]
+    signing: Signing,
+}
+
+impl DropContainer {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let writer = ContainerWriter::connect(&self.signing, &[])?;
+        writer.send(out, &writer.payload_for(&writer.definition(&self.name)?, Verb::Drop))
+    }
+}
+
+/// Parses a list of columns, and prints its notes.
+fn column_list(text: &str) -> Result<ColumnList> {
+    let list = ColumnList::parse(text, new_name).map_err(Error::msg)?;
+    list.notes.iter().for_each(|note| eprintln!("note: {}", printable(note)));
+    Ok(list)
+}
+
+fn new_columns(text: &str) -> Result<Vec<Column>> {
+    let list = column_list(text)?;
+    ensure!(list.key.is_empty(), "the PRIMARY KEY of a container cannot be changed");
+    Ok(list.columns)
+}
+
+fn renaming(text: &str) -> Result<(Identifier, Identifier), String> {
+    let (old, new) = pair::<Identifier, String>(text)?;
+    Ok((old, new_name(&new)?))
+}
+
+/// How long rows are kept, in milliseconds, or `None` if they never expire.
+#[derive(Clone, Copy, Debug)]
+struct KeepTime(Option<u64>);
+
+impl FromStr for KeepTime {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match humantime::parse_duration(text).ok().and_then(|age| age.as_millis().try_into().ok()) {
+            None if text != "forever" => Err("expected an age such as 60s, 12h or 90d, or `forever`"),
+            ms => Ok(Self(ms)),
+        }
+    }
+}
+
+fn changed<T: Clone + Ord + std::fmt::Display>(
+    mut items: Vec<T>,
+    added: &[T],
+    removed: &[T],
+    if_absent: &str,
+) -> Result<Vec<T>> {
+    if let Some(absent) = removed.iter().find(|item| !items.contains(item)) {
+        bail!("{absent} {if_absent}");
+    }
+    items.retain(|item| !removed.contains(item));
+    items.extend_from_slice(added);
+    items.sort();
+    items.dedup();
+    Ok(items)
+}
+
+fn changed_writers(writers: &Writers, added: &[String], removed: &[String]) -> Result<Writers> {
+    let resolve = |texts: &[String], key: fn(&str) -> Result<PublicKey>| {
+        let one = |text: &String| if text == "*" { Ok(text.clone()) } else { Ok(key(text)?.to_string()) };
+        texts.iter().map(one).collect::<Result<Vec<_>>>()
+    };
+    let (added, removed) = (resolve(added, signer)?, resolve(removed, public_key)?);
+    Writers::parse(&changed(writers.to_texts(), &added, &removed, "is not among the writers")?)
+        .map_err(Error::msg)
+}
+
+/// A key that is to own or write a container. With a mistyped owner, the container would be lost.
+fn signer(text: &str) -> Result<PublicKey> {
+    let key = public_key(text)?;
+    ensure!(key.has_private_key(), "{key} cannot be anybody's public key; is it mistyped?");
+    Ok(key)
+}
+
+fn public_key(text: &str) -> Result<PublicKey> {
+    // A private key could be mistaken for a public one, and would then be published on the ledger permanently.
+    ensure!(!text.ends_with(".priv"), "{text} is a private key; use the .pub file");
+    let key = text.parse().or_else(|_| read_public(Path::new(text)));
+    key.with_context(|| format!("{text:?} is neither a public key nor a public key file"))
+}

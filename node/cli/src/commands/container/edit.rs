@@ -1,0 +1,122 @@
+//! `dgt container put` and `delete`, and the parsing of column values given on the command line.
+
+use std::fmt::Display;
+use std::io::Write;
+use std::str::FromStr;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use clap::Args;
+use txfamilies::container::{Column, ColumnType, Identifier, Row, TableSchema, Value, Verb};
+
+use super::omitted::{Omission, OmissionFlags};
+use super::remote;
+use super::writer::ContainerWriter;
+use crate::commands::bgt::Signing;
+
+#[derive(Debug, Args)]
+pub(crate) struct PutRow {
+    /// The container's name.
+    name: Identifier,
+    /// The column values; omitted columns become NULL, unless you pass --merge. Give times in ISO 8601 or as `now`, and
+    /// blobs in hex.
+    #[arg(required = true, value_name = "COLUMN=VALUE", value_parser = pair::<Identifier, String>)]
+    values: Vec<(Identifier, String)>,
+    #[command(flatten)]
+    omission: OmissionFlags,
+    #[command(flatten)]
+    signing: Signing,
+}
+
+impl PutRow {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let writer = ContainerWriter::connect(&self.signing, &[])?;
+        let definition = writer.definition(&self.name)?;
+        let schema = &definition.schema;
+        let now_ms = writer.now_ms();
+        let mut row = vec![Value::Null; schema.columns().len()];
+        for (name, text) in &self.values {
+            let at = position(schema, name)?;
+            ensure!(row[at] == Value::Null, "the column {name} was given more than once");
+            row[at] = match &schema.columns()[at] {
+                Column { kind: ColumnType::Timestamp, .. } if text == "now" => {
+                    Value::Integer(now_ms.cast_signed())
+                }
+                column => value(column, text)?,
+            };
+        }
+        let omitted = (0..row.len()).filter(|at| row[*at] == Value::Null).collect();
+        let mut omission = Omission::new(&definition, self.omission, omitted);
+        let mut row = self.omission.schema_to_read(schema)?.check_row(row)?;
+        if omission.needs_old_rows() {
+            let address = definition.row_address(&schema.key_of(&row));
+            let old = writer.nodes.retry(|node| remote::row(node, &address))?;
+            if let Some(old) = old.filter(|old| definition.holds(old, now_ms)) {
+                omission.meet(&mut row, &[], &old.values);
+            }
+        }
+        let row = schema.check_row(row)?;
+        omission.confirm_losses()?;
+        writer.send(out, &writer.payload_for(&definition, Verb::Put(vec![row])))
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct DeleteRow {
+    /// The container's name.
+    name: Identifier,
+    /// The row's key: one value for each key column.
+    #[arg(required = true, value_name = "VALUE", allow_negative_numbers = true)]
+    row: Vec<String>,
+    #[command(flatten)]
+    signing: Signing,
+}
+
+impl DeleteRow {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let writer = ContainerWriter::connect(&self.signing, &[])?;
+        let definition = writer.definition(&self.name)?;
+        let key = key(&definition.schema, &self.row)?;
+        // Check that the row exists. Deleting a missing row succeeds, which would hide a mistyped key.
+        let path = format!("/state/{}", definition.row_address(&key));
+        writer.nodes.retry(|node| node.find(&path, &[]))?.with_context(|| no_row(&self.name, &self.row))?;
+        writer.send(out, &writer.payload_for(&definition, Verb::Delete(vec![key])))
+    }
+}
+
+pub(super) fn no_row(name: &Identifier, key: &[String]) -> String {
+    format!("{name} has no row with the key {key:?}")
+}
+
+pub(super) fn key(schema: &TableSchema, texts: &[String]) -> Result<Row> {
+    let names: Vec<_> = schema.key_columns().map(|column| column.name.as_str()).collect();
+    ensure!(
+        texts.len() == names.len(),
+        "expected one value for each column of the key: {}",
+        names.join(", ")
+    );
+    schema.key_columns().zip(texts).map(|(column, text)| value(column, text)).collect()
+}
+
+fn value(column: &Column, text: &str) -> Result<Value> {
+    let advice = match column.kind {
+        ColumnType::Timestamp => "; write it as in 2024-12-31T14:05:00Z",
+        ColumnType::Bool | ColumnType::String | ColumnType::Blob => "",
+        _ if text.contains([',', ' ', '\'']) => {
+            "; write a decimal point and no other separator, as in 1234.50"
+        }
+        _ => "",
+    };
+    column.kind.parse(text).map_err(|reason| anyhow!("{}: {reason}{advice}", column.name))
+}
+
+pub(super) fn position(schema: &TableSchema, name: &Identifier) -> Result<usize> {
+    let position = schema.columns().iter().position(|column| column.name == *name);
+    position.with_context(|| format!("there is no column {name}"))
+}
+
+/// Parses `LEFT=RIGHT`.
+pub(super) fn pair<L: FromStr<Err: Display>, R: FromStr<Err: Display>>(text: &str) -> Result<(L, R), String> {
+    let (left, right) = text.split_once('=').ok_or("expected two parts separated by =")?;
+    let left = left.parse().map_err(|error| format!("{error}"))?;
+    Ok((left, right.parse().map_err(|error| format!("{error}"))?))
+}

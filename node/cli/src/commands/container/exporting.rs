@@ -1,0 +1,93 @@
+//! `dgt container export`.
+
+use std::fs::Permissions;
+use std::io::{self, BufWriter, IsTerminal as _, Seek as _, Write};
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Error, Result, ensure};
+use clap::{Args, ValueEnum};
+use import::WorkbookWriter;
+
+use super::read::{ChosenRows, ListedContainer, list_for};
+use crate::output::{Cell, Format};
+use crate::pages::Window;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum RowsFormat {
+    /// Comma-separated values with a header line.
+    Csv,
+    /// A workbook for spreadsheets, in which text stays text.
+    Xlsx,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ExportRows {
+    #[command(flatten)]
+    chosen: ChosenRows,
+    /// Export the rows as of this block instead of the newest one.
+    #[arg(long, value_name = "BLOCK_ID")]
+    head: Option<String>,
+    /// Output format [default: xlsx if the name of the file ends in .xlsx, otherwise csv].
+    #[arg(short = 'F', long, value_enum)]
+    format: Option<RowsFormat>,
+    /// Write to this new file instead of standard output.
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+}
+
+impl ExportRows {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let Some(path) = &self.output else {
+            ensure!(
+                self.format != Some(RowsFormat::Xlsx) || !io::stdout().is_terminal(),
+                "a workbook cannot be shown in a terminal; add --output FILE.xlsx"
+            );
+            return self.export(out, self.format.unwrap_or(RowsFormat::Csv));
+        };
+        ensure!(!path.exists(), "{} already exists; remove it, or choose another name", path.display());
+        // The file gets its name only when it is complete, because a part of the rows could be taken for all of them.
+        let creating = || format!("creating {}", path.display());
+        let mut builder = tempfile::Builder::new();
+        let file = builder.permissions(Permissions::from_mode(0o666)).tempfile_in(path.with_file_name(""));
+        let file = file.with_context(creating)?;
+        self.export(&mut BufWriter::new(file.as_file()), self.format.unwrap_or(format_of(path)))?;
+        file.persist_noclobber(path).map(drop).with_context(creating)
+    }
+
+    fn export(&self, out: &mut dyn Write, format: RowsFormat) -> Result<()> {
+        let (container, head) = self.chosen.container(self.head.as_deref())?;
+        match format {
+            RowsFormat::Csv => self.chosen.print(list_for(out, Format::Csv, container), &Window::at(head)),
+            RowsFormat::Xlsx => self.write_workbook(out, container, &Window::at(head)),
+        }
+    }
+
+    fn write_workbook(&self, out: &mut dyn Write, container: ListedContainer, window: &Window) -> Result<()> {
+        let columns = container.columns.into_iter().map(|column| Ok((column.name, column.r#type.parse()?)));
+        let columns = columns.collect::<Result<_, String>>().map_err(Error::msg)?;
+        let mut workbook = WorkbookWriter::new(&container.name, columns).map_err(Error::msg)?;
+        self.chosen.read(window, |rows| {
+            let mut rows = rows.iter().map(|row| Vec::from_iter(row.iter().map(Cell::nullable_text)));
+            rows.try_for_each(|row| workbook.add(&row)).map_err(Error::msg)
+        })?;
+        // The library needs a writer that can be sent to another thread.
+        let mut file = tempfile::tempfile()?;
+        let as_text = workbook.finish(&mut file).map_err(Error::msg)?;
+        file.rewind()?;
+        io::copy(&mut file, out)?;
+        if as_text > 0 {
+            eprintln!(
+                "note: numbers and times that a spreadsheet would change are text, which its sums leave out: {as_text}"
+            );
+        }
+        Ok(out.flush()?)
+    }
+}
+
+fn format_of(path: &Path) -> RowsFormat {
+    match path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("xlsx")) {
+        true => RowsFormat::Xlsx,
+        false => RowsFormat::Csv,
+    }
+}

@@ -1,0 +1,200 @@
+//! `dgt container import`.
+
+use std::fs::File;
+use std::io::{self, Read, Write};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Error, Result, bail, ensure};
+use clap::Args;
+use import::{CsvTable, InferredSchema, TableFile};
+use txfamilies::container::{Identifier, TableOptions};
+
+use super::checking::{RowChecker, rows_text};
+use super::failover::BulkSigning;
+use super::file_format::{CsvFlags, TimeFlags};
+use super::griddb::{ExportFlags, ExportImport};
+use super::inferring::{CreationFlags, column_list};
+use super::names::new_name;
+use super::omitted::OmissionFlags;
+use super::rejects::RejectsFile;
+use super::target::ImportTarget;
+use super::upload::upload;
+use super::writer::ContainerWriter;
+use crate::ask::confirm;
+
+#[derive(Debug, Args)]
+#[command(
+    override_usage = "dgt container import [OPTIONS] <NAME> <FILE>\n       dgt container import [OPTIONS] [NAME] <GRIDDB_EXPORT>..."
+)]
+pub(crate) struct ImportRows {
+    /// The container's name. Optional when importing a GridDB export; in that case, missing containers are created.
+    #[arg(value_name = "NAME")]
+    name_or_export: String,
+    /// A CSV file (- for standard input), or a GridDB export: its folder, its gs_export.json, or _properties.json files.
+    #[arg(value_name = "FILE")]
+    files: Vec<PathBuf>,
+    /// Write bad lines to this new file, and import the remaining lines.
+    #[arg(long, value_name = "FILE")]
+    rejects: Option<PathBuf>,
+    /// Check the file, but write nothing. With --create, print the columns as `dgt container create` takes them.
+    #[arg(long, conflicts_with = "rejects")]
+    dry_run: bool,
+    #[command(flatten)]
+    omission: OmissionFlags,
+    #[command(flatten)]
+    bulk: BulkSigning,
+    #[command(flatten)]
+    creation: CreationFlags,
+    #[command(flatten)]
+    times: TimeFlags,
+    #[command(flatten)]
+    csv: CsvFlags,
+    #[command(flatten)]
+    griddb: ExportFlags,
+}
+
+impl ImportRows {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let connect = || ContainerWriter::connect(&self.bulk.signing, &self.bulk.fallback);
+        if let Some(export) = ExportImport::of(&self.name_or_export, &self.files)? {
+            ensure!(
+                self.csv.fit_griddb(),
+                "of the options for CSV files, only --null and --map apply to a GridDB export"
+            );
+            ensure!(
+                !self.dry_run && !self.creation.shapes_schema(),
+                "--dry-run, --type and --primary-key do not apply to a GridDB export"
+            );
+            let options = self.csv.clone().into_options(self.times.clone().into());
+            return export.run(out, &connect()?, &options, &self.griddb, self.rejects.clone());
+        }
+        ensure!(self.griddb.is_empty(), "--map-container applies only to a GridDB export");
+        let [path] = &self.files[..] else {
+            bail!(
+                "expected a container name and one file, or a GridDB export: its folder, gs_export.json or _properties.json files"
+            )
+        };
+        let name = new_name(&self.name_or_export).map_err(Error::msg)?;
+        self.import_file(out, &connect()?, &name, path)
+    }
+
+    fn import_file(
+        &self,
+        out: &mut dyn Write,
+        writer: &ContainerWriter,
+        name: &Identifier,
+        path: &Path,
+    ) -> Result<()> {
+        let existing = (!self.creation.create).then(|| ImportTarget::existing(writer, name)).transpose()?;
+        let (label, file) = match path.as_os_str() == "-" {
+            true => ("standard input".to_owned(), spool(io::stdin())),
+            false => (path.display().to_string(), open_seekable(path)),
+        };
+        let file = file.with_context(|| format!("reading {label}"))?;
+        let options = self.csv.clone().into_options(self.times.clone().into());
+        let mut file = TableFile::open(file, &options).context(label.clone())?;
+        print_notes(file.notes());
+        let target = match existing {
+            Some(target) => target,
+            None => plan(
+                out,
+                writer,
+                name,
+                &self.creation.infer(writer, &mut file, &options).context(label.clone())?,
+            )?,
+        };
+        let schema = self.omission.schema_to_read(&target.definition.schema)?;
+        let table = CsvTable::survey(&mut file, &schema, &options).context(label.clone())?;
+        print_notes(table.notes());
+        table.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
+        let mut rejects = self.rejects.clone().map(|path| RejectsFile::new(path, table.header_text()));
+        let mut checker = RowChecker::new(&target.definition, writer.now_ms(), rejects.as_mut())?;
+        checker.omit(self.omission, table.omitted_columns());
+        if let Some(reason) = self.protection(writer, &target, table.numbered_column())? {
+            checker.protect_existing_rows(&reason);
+        }
+        if self.dry_run {
+            checker.rehearse();
+        }
+        table.rows(&mut file)?.try_for_each(|row| checker.check(&label, row?))?;
+        let rows = checker.finish(&writer.nodes)?;
+        if table.numbered_column().is_some() && rows.skipped.unchanged > 0 {
+            eprintln!(
+                "note: skipping {} that {name} has under the same numbers; if this is another file, add --first-row",
+                rows_text(rows.skipped.unchanged)
+            );
+        }
+        if self.dry_run {
+            let summary = format!("{name}: {} would be written", rows_text(rows.staged.count()));
+            // With --create, the output is the argument of another command.
+            match self.creation.create {
+                true => eprintln!("{summary}"),
+                false => writeln!(out, "{summary}")?,
+            }
+            return Ok(());
+        }
+        if !table.warnings().is_empty() {
+            confirm("Import the file anyway?")?;
+        }
+        let definition = target.create_if_missing(out, writer)?;
+        upload(out, writer, &definition, &rows)
+    }
+
+    /// Why the import must not change existing rows, if it must not. `numbered` is the column of the row numbers.
+    fn protection(
+        &self,
+        writer: &ContainerWriter,
+        target: &ImportTarget,
+        numbered: Option<usize>,
+    ) -> Result<Option<String>> {
+        let Some(at) = numbered.filter(|_| target.exists) else {
+            return Ok(self
+                .creation
+                .create
+                .then(|| "exists already; to change its rows, omit --create".to_owned()));
+        };
+        let mut next = None;
+        // Rows are sorted by the first column of the key.
+        if target.definition.schema.key() == [at] {
+            let path = format!("/containers/{}/rows", target.definition.name);
+            let page = writer.nodes.retry(|node| node.get(&path, &[("reverse", ""), ("limit", "1")]))?;
+            next = page["data"][0]["values"][at].as_i64().and_then(|last| last.checked_add(1));
+        }
+        let next = next.map_or("NUMBER".to_owned(), |next| next.to_string());
+        Ok(Some(format!(
+            "has other rows with these numbers. If this is a new file, add --first-row {next}. If you have imported \
+             it before, even in part, use the same --first-row as then, and correct rows with `dgt container put`"
+        )))
+    }
+}
+
+/// Shows the inferred schema. If an interrupted import has created the container already, finds that.
+fn plan(
+    out: &mut dyn Write,
+    writer: &ContainerWriter,
+    name: &Identifier,
+    inferred: &InferredSchema,
+) -> Result<ImportTarget> {
+    print_notes(&inferred.notes);
+    writeln!(out, "{}", column_list(&inferred.schema))?;
+    out.flush()?;
+    ImportTarget::find_or_plan(writer, name, &inferred.schema, &TableOptions::default())?.with_context(|| {
+        format!("the container {name} exists with other columns; omit --create to import into it, or choose another name")
+    })
+}
+
+fn print_notes(notes: &[String]) {
+    notes.iter().for_each(|note| eprintln!("note: {note}"));
+}
+
+fn open_seekable(path: &Path) -> io::Result<File> {
+    let file = File::open(path)?;
+    if file.metadata()?.is_file() { Ok(file) } else { spool(file) }
+}
+
+/// Copies the data from a pipe to a temporary file, because the input is read several times.
+fn spool(mut pipe: impl Read) -> io::Result<File> {
+    let mut file = tempfile::tempfile()?;
+    io::copy(&mut pipe, &mut file)?;
+    Ok(file)
+}

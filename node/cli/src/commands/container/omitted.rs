@@ -1,0 +1,132 @@
+//! The columns that a `put` or an import does not supply. The ledger replaces whole rows, so their values are erased
+//! unless they are copied from the existing row.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Error, Result, anyhow, bail};
+use clap::Args;
+use txfamilies::container::{Column, Definition, Row, RowError, TableSchema, Value};
+
+use crate::ask::confirm;
+
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub(super) struct OmissionFlags {
+    /// In existing rows, keep the values of the columns that you leave out.
+    #[arg(long)]
+    merge: bool,
+    /// Replace existing rows entirely, without a question or a warning: the columns that you leave out become NULL.
+    #[arg(long, conflicts_with = "merge")]
+    replace: bool,
+}
+
+impl OmissionFlags {
+    /// The schema that the input must satisfy. When merging, an existing row can supply the NOT NULL columns.
+    pub(super) fn schema_to_read(self, schema: &TableSchema) -> Result<TableSchema> {
+        let relaxed = |column: &Column| Column { not_null: column.not_null && !self.merge, ..column.clone() };
+        let key: Vec<_> = schema.key_columns().map(|column| column.name.clone()).collect();
+        TableSchema::new(schema.columns().iter().map(relaxed).collect(), &key).map_err(Error::msg)
+    }
+}
+
+pub(super) struct Omission<'a> {
+    definition: &'a Definition,
+    flags: OmissionFlags,
+    /// The positions of the omitted columns, in ascending order.
+    columns: Vec<usize>,
+    /// The columns in which a value would be erased, and the number of such rows.
+    losses: (BTreeSet<usize>, u64),
+}
+
+impl<'a> Omission<'a> {
+    pub(super) fn new(definition: &'a Definition, flags: OmissionFlags, columns: Vec<usize>) -> Self {
+        Self { definition, flags, columns, losses: Default::default() }
+    }
+
+    pub(super) fn merges(&self) -> bool {
+        self.flags.merge
+    }
+
+    /// Whether [`Self::meet`] can have an effect. An insert-only container loses nothing: it rejects the change.
+    pub(super) fn needs_old_rows(&self) -> bool {
+        let may_lose = !self.flags.replace && !self.definition.options.insert_only;
+        !self.columns.is_empty() && (self.flags.merge || may_lose)
+    }
+
+    pub(super) fn notes(&self) -> impl Iterator<Item = String> {
+        let rows = if self.flags.merge { " in new rows" } else { "" };
+        let columns = self.columns.iter().map(|at| self.column(*at)).filter(|column| !column.not_null);
+        columns
+            .map(move |it| format!("the file has no column {}, so that column will be NULL{rows}", it.name))
+    }
+
+    /// Checks the NOT NULL columns that the input supplies, which [`OmissionFlags::schema_to_read`] may leave unchecked.
+    pub(super) fn check_supplied(&self, row: &[Value], absent: &[usize]) -> Result<(), RowError> {
+        let is_supplied = |at: &usize| self.columns.binary_search(at).is_err() && !absent.contains(at);
+        let Some(at) = self.unfilled(row).find(is_supplied) else { return Ok(()) };
+        Err(RowError { column: Some(self.column(at).name.clone()), reason: "NULL is not allowed".to_owned() })
+    }
+
+    /// Copies the omitted values of the existing row into the new one, or records that they would be lost. `absent`
+    /// are further columns that only this row omits.
+    pub(super) fn meet(&mut self, new: &mut Row, absent: &[usize], old: &[Value]) {
+        let mut filled =
+            self.columns.iter().chain(absent).copied().filter(|at| has_value(old, *at)).peekable();
+        if self.flags.merge {
+            for at in filled {
+                new.resize(new.len().max(at + 1), Value::Null);
+                new[at] = old[at].clone();
+            }
+        } else if !self.flags.replace && filled.peek().is_some() {
+            self.losses.0.extend(filled);
+            self.losses.1 += 1;
+        }
+    }
+
+    /// Checks a row of a file once it has all the values that it will get.
+    pub(super) fn check_merged(&self, line: u64, row: Row) -> Result<()> {
+        if let Some(at) = self.unfilled(&row).next() {
+            let name = &self.column(at).name;
+            bail!(
+                "line {line} is a new row, so it needs the column {name}, which is NOT NULL; nothing was imported"
+            );
+        }
+        let checked = self.definition.schema.check_row(row).map(drop);
+        checked.map_err(|error| anyhow!("{}; nothing was imported", error.at(format_args!("line {line}"))))
+    }
+
+    /// If values would be lost, warns, and asks a person at a terminal.
+    pub(super) fn confirm_losses(&self) -> Result<()> {
+        if self.warn_of_losses() { confirm("Erase them?") } else { Ok(()) }
+    }
+
+    /// Returns whether values would be lost.
+    pub(super) fn warn_of_losses(&self) -> bool {
+        let rows = match self.losses.1 {
+            0 => return false,
+            1 => "1 existing row".to_owned(),
+            count => format!("{count} existing rows"),
+        };
+        let names: Vec<_> = self.losses.0.iter().map(|at| self.column(*at).name.as_str()).collect();
+        eprintln!(
+            "warning: this erases the values of {} in {rows} of {}; add --merge to keep them, or --replace to erase \
+             them without this warning",
+            names.join(", "),
+            self.definition.name
+        );
+        true
+    }
+
+    /// The positions of the NOT NULL columns in which `row` has no value.
+    fn unfilled(&self, row: &[Value]) -> impl Iterator<Item = usize> {
+        let positions = 0..self.definition.schema.columns().len();
+        positions.filter(move |at| self.column(*at).not_null && !has_value(row, *at))
+    }
+
+    fn column(&self, at: usize) -> &Column {
+        &self.definition.schema.columns()[at]
+    }
+}
+
+fn has_value(row: &[Value], at: usize) -> bool {
+    row.get(at).is_some_and(|value| *value != Value::Null)
+}

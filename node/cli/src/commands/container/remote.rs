@@ -1,0 +1,54 @@
+//! Reads container definitions and stored rows from a node's state.
+
+use anyhow::{Context as _, Error, Result, ensure};
+use ledger_types::{Address, AddressPrefix};
+use txfamilies::container::{Definition, DefinitionSlot, Identifier, StoredRow};
+
+use crate::client::Connection;
+use crate::item::{bytes_at, text_at};
+
+/// The largest number of values that a node returns per page, with its default settings.
+pub(super) const LARGEST_PAGE: usize = 1_000;
+
+pub(super) fn slot(node: &Connection, name: &Identifier) -> Result<Option<DefinitionSlot>> {
+    let found = node.find(&format!("/state/{}", name.address()), &[])?;
+    found.map(|found| DefinitionSlot::decode(&bytes_at(&found, "/data")?).map_err(Error::msg)).transpose()
+}
+
+pub(super) fn find(node: &Connection, name: &Identifier) -> Result<Option<Definition>> {
+    Ok(slot(node, name)?.and_then(|slot| slot.definition_of(name)))
+}
+
+/// Fetches a row from a node that is ready: one that is catching up may return an outdated row.
+pub(super) fn row(node: &Connection, address: &Address) -> Result<Option<StoredRow>> {
+    node.get("/readyz", &[])?;
+    let found = node.find(&format!("/state/{address}"), &[])?;
+    found.map(|found| StoredRow::decode(&bytes_at(&found, "/data")?).map_err(Error::msg)).transpose()
+}
+
+pub(super) fn unknown(name: &Identifier) -> String {
+    format!("there is no container {name}; see `dgt container list`")
+}
+
+pub(super) struct ValuePage {
+    pub(super) values: Vec<(Address, Vec<u8>)>,
+    pub(super) next: Option<Address>,
+}
+
+/// Fetches one page of the current values under `prefix`, starting at the address `from`.
+pub(super) fn values(
+    node: &Connection,
+    prefix: AddressPrefix,
+    from: Address,
+    limit: usize,
+) -> Result<ValuePage> {
+    let prefix = prefix.to_string();
+    let start = from.to_string();
+    let limit = limit.to_string();
+    let page = node.get("/state", &[("address", &prefix), ("from", &start), ("limit", &limit)])?;
+    let items = page["data"].as_array().context("/state: the response has no list")?;
+    let values = items.iter().map(|item| Ok((text_at(item, "/address")?.parse()?, bytes_at(item, "/data")?)));
+    let next: Option<Address> = page["paging"]["next_position"].as_str().map(str::parse).transpose()?;
+    ensure!(next.is_none_or(|next| next > from), "/state: the response's next_position does not advance");
+    Ok(ValuePage { values: values.collect::<Result<_>>()?, next })
+}

@@ -1,0 +1,99 @@
+//! `dgt container sweep`.
+
+use std::io::Write;
+
+use anyhow::{Context as _, Error, Result};
+use clap::Args;
+use ledger_types::{Address, AddressPrefix};
+use txfamilies::container::limits::ROWS_PER_TRANSACTION;
+use txfamilies::container::{DefinitionSlot, Identifier, NAMESPACE, Verb, next_definition_address};
+
+use super::checking::rows_text;
+use super::failover::{BulkSigning, Failover};
+use super::pipeline::BatchPipeline;
+use super::writer::ContainerWriter;
+use super::{edit, remote};
+use crate::item::number_at;
+use crate::progress::Progress;
+use dgt::containers::sweepable;
+
+#[derive(Debug, Args)]
+pub(crate) struct SweepRows {
+    /// The container's name [default: all containers, including dropped ones].
+    name: Option<Identifier>,
+    /// Sweep only the row with this key. The sweep is rejected unless the row has expired.
+    #[arg(value_name = "VALUE", allow_negative_numbers = true)]
+    row: Vec<String>,
+    #[command(flatten)]
+    bulk: BulkSigning,
+}
+
+impl SweepRows {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let writer = ContainerWriter::connect(&self.bulk.signing, &self.bulk.fallback)?;
+        let swept = match &self.name {
+            None => sweep_all(&writer)?,
+            Some(name) if self.row.is_empty() => {
+                let slot = writer.nodes.retry(|node| remote::slot(node, name))?;
+                sweep(&writer, &slot.with_context(|| remote::unknown(name))?)?
+            }
+            Some(name) => {
+                let definition = writer.definition(name)?;
+                let address = definition.row_address(&edit::key(&definition.schema, &self.row)?);
+                return writer.send(out, &writer.payload(name, Verb::Sweep(vec![address.into()])));
+            }
+        };
+        Ok(writeln!(out, "{} swept", rows_text(swept))?)
+    }
+}
+
+fn sweep_all(writer: &ContainerWriter) -> Result<u64> {
+    let namespace = NAMESPACE.parse()?;
+    let mut next = Some(Address::ZERO);
+    let mut swept = 0;
+    while let Some(from) = next {
+        let page = writer.nodes.retry(|node| remote::values(node, namespace, from, 1))?;
+        let Some((address, slot)) = page.values.first() else { break };
+        swept += sweep(writer, &DefinitionSlot::decode(slot).map_err(Error::msg)?)?;
+        next = next_definition_address(address);
+    }
+    Ok(swept)
+}
+
+fn sweep(writer: &ContainerWriter, slot: &DefinitionSlot) -> Result<u64> {
+    let due_at = |time_ms| sweepable(slot, time_ms, |prefix| scan(&writer.nodes, prefix));
+    if due_at(writer.now_ms()).next().transpose()?.is_none() {
+        return Ok(0);
+    }
+    // Rows expire by block time, which does not advance on an idle network. Submit an empty sweep to get a new block
+    // with the current time.
+    BatchPipeline::commit_one(writer, &writer.payload(slot.name(), Verb::Sweep(Vec::new())))?;
+    let newest = writer.nodes.retry(|node| node.get("/dag", &[("limit", "1")]))?;
+    let mut due = due_at(number_at(&newest, "/data/0/time_ms")?).peekable();
+    let mut pipeline = BatchPipeline::new(writer, None);
+    let mut progress = Progress::default();
+    while due.peek().is_some() {
+        let rows = due.by_ref().take(ROWS_PER_TRANSACTION).map(|address| address.map(Into::into));
+        pipeline.push(&writer.payload(slot.name(), Verb::Sweep(rows.collect::<Result<_>>()?)))?;
+        progress.show("sweep", "rows", pipeline.committed_rows, None);
+    }
+    pipeline.drain(|rows| progress.show("sweep", "rows", rows, None))?;
+    progress.clear();
+    Ok(pipeline.committed_rows)
+}
+
+/// Iterates over all values under a prefix. The first page is small, because most scans stop at the first row.
+fn scan(nodes: &Failover, prefix: AddressPrefix) -> impl Iterator<Item = Result<(Address, Vec<u8>)>> {
+    let mut next = Some((Address::ZERO, 2));
+    let pages = std::iter::from_fn(move || {
+        let (from, limit) = next.take()?;
+        Some(match nodes.retry(|node| remote::values(node, prefix, from, limit)) {
+            Ok(page) => {
+                next = page.next.map(|from| (from, remote::LARGEST_PAGE));
+                page.values.into_iter().map(Ok).collect()
+            }
+            Err(error) => vec![Err(error)],
+        })
+    });
+    pages.flatten()
+}

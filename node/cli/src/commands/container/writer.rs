@@ -1,0 +1,114 @@
+//! Signs and submits container transactions.
+
+use std::io::Write;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Error, Result, bail};
+use ledger_types::proto::client as proto;
+use ledger_types::{NetworkId, PrivateKey, Protocol, PublicKey, nonce};
+use txfamilies::container::{ColumnType, Definition, Identifier, Payload, Verb};
+
+use super::failover::Failover;
+use super::remote;
+use crate::commands::bgt::Signing;
+use crate::item::{number_at, text_at};
+use crate::submit;
+
+/// How long a signed transaction stays valid. Anyone can resubmit a rejected transaction until it expires.
+const VALID_MS: u64 = 3_600_000;
+
+/// A signing key, and the nodes to which the signed batches are submitted.
+pub(super) struct ContainerWriter {
+    pub(super) nodes: Failover,
+    key: PrivateKey,
+    network: NetworkId,
+    wait: Duration,
+    /// The time that the node reported, and when it was read. Expiry times are based on the node's clock, because the
+    /// local clock may be wrong.
+    clock: (u64, Instant),
+}
+
+impl ContainerWriter {
+    pub(super) fn connect(signing: &Signing, fallbacks: &[String]) -> Result<Self> {
+        let (nodes, status) = Failover::connect(signing, fallbacks)?;
+        let clock = (number_at(&status, "/data/node/time_ms")?, Instant::now());
+        let network = text_at(&status, "/data/node/network_id")?.parse()?;
+        Ok(Self {
+            nodes,
+            key: signing.private_key()?,
+            network,
+            wait: Duration::from_secs(signing.wait),
+            clock,
+        })
+    }
+
+    pub(super) fn public_key(&self) -> PublicKey {
+        self.key.public_key()
+    }
+
+    pub(super) fn now_ms(&self) -> u64 {
+        self.clock.0.saturating_add(self.clock.1.elapsed().as_millis() as u64)
+    }
+
+    pub(super) fn definition(&self, name: &Identifier) -> Result<Definition> {
+        self.nodes.retry(|node| remote::find(node, name))?.with_context(|| remote::unknown(name))
+    }
+
+    /// Creates a payload that identifies the container by name only, not by id.
+    pub(super) fn payload(&self, name: &Identifier, verb: Verb) -> Payload {
+        Payload { until_ms: Some(self.now_ms().saturating_add(VALID_MS)), ..Payload::new(name.clone(), verb) }
+    }
+
+    /// Builds a payload that is bound to this container's id, so it cannot be applied to another container with the
+    /// same name.
+    pub(super) fn payload_for(&self, definition: &Definition, verb: Verb) -> Payload {
+        let cannot_overwrite = definition.options.insert_only && matches!(verb, Verb::Put(_));
+        let payload = self.payload(&definition.name, verb);
+        Payload {
+            of: Some(definition.id),
+            until_ms: payload.until_ms.filter(|_| !cannot_overwrite),
+            ..payload
+        }
+    }
+
+    pub(super) fn sign(&self, payload: &Payload) -> Result<proto::Batch> {
+        self.check_types(&payload.verb)?;
+        let nonce = nonce::naming(self.network, submit::nonce()?);
+        Ok(txfamilies::sign_batch(&self.key, &[payload.transaction().with_nonce(nonce)]))
+    }
+
+    /// Refuses a column type that the network does not have yet. Its rejection would only call the type unknown.
+    fn check_types(&self, verb: &Verb) -> Result<()> {
+        let columns = match verb {
+            Verb::Create(schema, _) => schema.columns(),
+            Verb::Alter(alteration) => &alteration.add,
+            _ => &[],
+        };
+        let Some(column) = columns.iter().find(|it| matches!(it.kind, ColumnType::Decimal(_))) else {
+            return Ok(());
+        };
+        let (protocol, url) = self.nodes.retry(|node| Ok((node.protocol()?, node.flag())))?;
+        let next = match protocol {
+            Protocol::V1 => Protocol::V2,
+            Protocol::V2 => Protocol::V3,
+            _ => return Ok(()),
+        };
+        bail!(
+            "column {}: DECIMAL needs dgt.protocol 3, but the network runs {protocol}. Once all nodes are upgraded, \
+             the members vote for the next one: `dgt proposal create dgt.protocol={next}{url}`. Until then, a LONG \
+             keeps an amount exactly, in cents",
+            column.name
+        )
+    }
+
+    /// Submits one transaction and prints its status.
+    pub(super) fn send(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
+        // Check the family's limits locally, to avoid leaving a rejection on the ledger.
+        Payload::decode(&payload.encode()).map_err(Error::msg)?;
+        let batch = self.sign(payload)?;
+        self.nodes.retry(|node| {
+            submit::submit(node, vec![batch.clone()])?;
+            submit::report(out, node, std::slice::from_ref(&batch.header_signature), self.wait)
+        })
+    }
+}

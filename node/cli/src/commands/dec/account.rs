@@ -1,0 +1,112 @@
+//! `dgt dec account`.
+
+use std::io::Write;
+
+use anyhow::{Result, ensure};
+use clap::{Args, Subcommand};
+use serde_json::Value;
+use txfamilies::dec::{AccountOptions, Command, Decimal, Order};
+
+use super::reports::{Listing, Whose};
+use super::wallet::{AsKey, AsOwner};
+use crate::client::Connection;
+use crate::item::cell_at;
+use crate::output::{Cell, Column, DocumentStyle, Row, print_document};
+
+const COLUMNS: &[Column] = &[
+    Column { key: "account", heading: "ACCOUNT" },
+    Column { key: "balance", heading: "BALANCE" },
+    Column { key: "status", heading: "STATUS" },
+];
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Accounts {
+    /// Open an account for the signing key. This is needed only if the account should have owners other than that key.
+    Open {
+        /// The number of owners who must sign, followed by the list of all owners. Neither can be changed later.
+        #[arg(long, num_args = 2.., value_names = ["M", "ACCOUNT"])]
+        owners: Vec<String>,
+        #[command(flatten)]
+        options: Options,
+        #[command(flatten)]
+        key: AsKey,
+    },
+    /// Change an account's limits, or enable or disable the account.
+    Set {
+        #[command(flatten)]
+        options: Options,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// Show an account with its owners, holds and tokens.
+    Show {
+        #[command(flatten)]
+        whose: Whose,
+        #[command(flatten)]
+        style: DocumentStyle,
+    },
+    /// Print the account id for a key or an alias.
+    Id(Whose),
+    /// List all accounts.
+    List {
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        listing: Listing,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Options {
+    /// The maximum amount per payment; 0 for no limit.
+    #[arg(long, value_name = "AMOUNT")]
+    limit: Option<Decimal>,
+    /// The minimum time between two payments.
+    #[arg(long, value_name = "SECONDS")]
+    spend_period: Option<u64>,
+    /// Whether coins and tokens can leave the account.
+    #[arg(long, value_parser = ["on", "off"])]
+    status: Option<String>,
+}
+
+impl From<Options> for AccountOptions {
+    fn from(Options { limit, spend_period, status }: Options) -> Self {
+        Self { limit, spend_period, is_on: status.map(|status| status == "on") }
+    }
+}
+
+impl Accounts {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Open { owners, options, key } => {
+                let wallet = key.wallet()?;
+                wallet.send(
+                    out,
+                    Command::Open { options: options.into(), owners: wallet.node.signers(&owners)? },
+                )
+            }
+            Self::Set { options, owner } => {
+                let options = AccountOptions::from(options);
+                ensure!(options != AccountOptions::default(), "pass --limit, --spend-period or --status");
+                owner.wallet()?.send(out, Order::Options(options))
+            }
+            Self::Show { whose, style } => {
+                let answer = whose.connection.get(&format!("/dec/accounts/{}", whose.id()?), &[])?;
+                print_document(out, style.format, &answer["data"])
+            }
+            Self::Id(whose) => Ok(writeln!(out, "{}", whose.id()?)?),
+            Self::List { connection, listing } => {
+                listing.print(out, &connection, "/dec/accounts", COLUMNS, row)
+            }
+        }
+    }
+}
+
+fn row(account: &Value) -> Result<Row> {
+    let status = match (account["frozen"] == true, account["on"] == true) {
+        (true, _) => "frozen",
+        (false, true) => "on",
+        (false, false) => "off",
+    };
+    Ok(vec![cell_at(account, "/account")?, cell_at(account, "/balance")?, Cell::Text(status.to_owned())])
+}

@@ -1,0 +1,153 @@
+//! `dgt dec approve`. It signs the very command that it shows. If the first signer replaces the pending command in the
+//! meantime, the ledger rejects the approval.
+
+use std::io::Write;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use clap::Args;
+use ledger_types::TransactionId;
+use txfamilies::dec::{AccountId, Coin, Command, Hold, Label, Order, PendingCommand, RecordName};
+
+use super::lookup::Lookup;
+use super::outcome::SignedCommand;
+use super::transfers::{EXAMINED, Payer, Stage, Transfer, approve_command, explain_use};
+use super::wallet::{AsKey, Wallet};
+use crate::ask::{confirm, tell};
+use crate::pages::Window;
+use dgt::clock::utc;
+
+#[derive(Debug, Args)]
+pub(crate) struct Approve {
+    /// The transfer id.
+    tid: Label,
+    /// The account whose command it is [default: the only one for which the key can approve this id].
+    #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
+    by: Option<String>,
+    /// Approve a pool payout instead of an account's command.
+    #[arg(long, conflicts_with = "by")]
+    payout: bool,
+    /// Approve only the command that began with this transaction, which `dgt dec approvals` shows. For scripts that
+    /// check a command first: its signers can cancel it and begin another with the same transfer id.
+    #[arg(long, value_name = "ID")]
+    transaction: Option<TransactionId>,
+    #[command(flatten)]
+    key: AsKey,
+}
+
+impl Approve {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let wallet = self.key.wallet()?;
+        let (node, signer, tid) = (wallet.node, wallet.account(), &self.tid);
+        let coin = node.coin()?;
+        let by = node.optional_account(self.by.as_deref())?.map(Payer::Account);
+        let named = by.or(self.payout.then_some(Payer::Pools));
+        let found = match named {
+            Some(payer) => Vec::from_iter(Transfer::find(node, &coin, payer, tid)?),
+            None => Transfer::search(node, &coin, tid, &Window::default())?.0,
+        };
+        let (transfer, pending) = choose(node, &found, signer, tid)?;
+        let first = TransactionId(pending.transaction);
+        ensure!(
+            self.transaction.is_none_or(|expected| expected == first),
+            "nothing was approved: {tid} is now another command, which began with the transaction {first}"
+        );
+        let mut signed = SignedCommand::fetch(node, first)?;
+        let held = pin(node, &coin, &mut signed.payload.command)?;
+        let (count, needed) = (pending.approved_by.len(), transfer.signers.needed);
+        let approvers = Vec::from_iter(pending.approved_by.keys().map(AccountId::to_string)).join(", ");
+        tell(signed.request(held.as_deref()));
+        tell(format_args!(
+            "approved by {approvers} ({count} of {needed}); lapses at {}",
+            utc(pending.lapses_ms)
+        ));
+        // After an appointment has lowered the threshold, a repeated approval executes the command.
+        ensure!(
+            count >= needed || !pending.approved_by.contains_key(&signer),
+            "this key has already approved {tid}, and nothing was paid yet; another signer must run:\n  {}",
+            approve_command(node, transfer.payer, tid)
+        );
+        confirm(if count + 1 >= needed { "Approve and execute it?" } else { "Approve it?" })?;
+        let by = matches!(transfer.payer, Payer::Account(_)).then_some(signed.account);
+        let mut repeat_with = if named.is_some() { Vec::new() } else { transfer.payer.flag() };
+        if self.transaction.is_none() {
+            repeat_with.extend(["--transaction".to_owned(), first.to_string()]);
+        }
+        Wallet { by, tid: Some(self.tid.clone()), repeat_with, ..wallet }.send(out, signed.payload.command)
+    }
+}
+
+/// The one pending command that the signer can approve, or the reason why there is not exactly one.
+fn choose<'a>(
+    node: Lookup<'_>,
+    found: &'a [Transfer],
+    signer: AccountId,
+    tid: &Label,
+) -> Result<(&'a Transfer, &'a PendingCommand)> {
+    let pending = found.iter().filter_map(|transfer| match &transfer.stage {
+        Stage::Pending(pending) => Some((transfer, pending)),
+        _ => None,
+    });
+    let (own, foreign): (Vec<_>, Vec<_>) = pending.partition(|(transfer, _)| transfer.has_signer(signer));
+    if let [only] = own[..] {
+        return Ok(only);
+    }
+    let mut lines = Vec::new();
+    for (transfer, pending) in own.iter().take(EXAMINED) {
+        let request = SignedCommand::fetch(node, TransactionId(pending.transaction))?.request(None);
+        lines.push(format!("{request}\n  {}", approve_command(node, transfer.payer, tid)));
+    }
+    ensure!(
+        own.is_empty(),
+        "nothing was approved: {tid} is pending for {} payers; choose one with --by or --payout:\n{}",
+        own.len(),
+        lines.join("\n")
+    );
+    for Transfer { payer, stage, .. } in found.iter().filter(|it| it.has_signer(signer)).take(EXAMINED) {
+        lines.push(match stage {
+            Stage::Used => explain_use(node, *payer, tid, None)?,
+            _ => format!(
+                "the approvals of {tid} for {payer} have lapsed, and nothing was paid; begin it again"
+            ),
+        });
+    }
+    lines.extend(foreign.iter().take(EXAMINED).map(|(Transfer { payer, .. }, _)| {
+        format!(
+            "{tid} is pending for {payer}, but the key of {signer} is not one of its signers; check --key"
+        )
+    }));
+    if lines.is_empty() {
+        bail!(
+            "no command with the transfer id {tid} is pending for this key: it was never begun, was cancelled or has \
+             lapsed; `dgt dec approvals` lists all that are pending"
+        );
+    }
+    bail!("nothing to approve: {}", lines.join("\n"))
+}
+
+/// Checks the payee as if the command had been typed. A settlement is bound to the hold as it is now, whose amount is
+/// returned: the first signer may have left open which hold of that name is meant.
+fn pin(node: Lookup<'_>, coin: &Coin, command: &mut Command) -> Result<Option<String>> {
+    match command {
+        Command::Order(Order::Settle { name, payer, made_by, .. }) => {
+            let hold = node.record::<Hold>(&RecordName::Hold(*payer, name.clone()))?;
+            let hold = hold.filter(|hold| *made_by.get_or_insert(hold.made_by) == hold.made_by);
+            let hold =
+                hold.with_context(|| format!("the hold {name} has already been released or refunded"))?;
+            return Ok(Some(coin.amount(hold.units).to_string()));
+        }
+        Command::Payout { to, .. }
+        | Command::Order(
+            Order::Pay { to, .. }
+            | Order::Hold { payee: to, .. }
+            | Order::TokenMint { to, .. }
+            | Order::TokenTransfer { to, .. },
+        ) => {
+            node.check_owned(*to)?;
+            if !node.has_account(*to)? {
+                tell(format_args!("warning: the payee {to} has no account yet"));
+            }
+        }
+        _ => {}
+    }
+    Ok(None)
+}

@@ -1,0 +1,91 @@
+//! Parses the charter, the file that defines the coin's terms. Issuing the coin cannot be undone, so every term that
+//! affects the coin's rules must be given explicitly.
+
+use std::path::Path;
+
+use anyhow::{Context as _, Result};
+use serde::Deserialize;
+use txfamilies::dec::{AccountId, Charter, CoinDetails, Decimal, Signers, Violation};
+
+use super::lookup::direct_account;
+use dgt::text_file::read_text_file;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct CharterFile {
+    name: String,
+    symbol: Option<String>,
+    link: Option<String>,
+    total: Number,
+    decimals: u8,
+    foundation_share: Number,
+    minting_share: Number,
+    burns: u32,
+    limit: Number,
+    spend_period: u64,
+    admin: String,
+    consortium: String,
+    issuers: SignersTable,
+    signers: SignersTable,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct SignersTable {
+    needed: usize,
+    members: Vec<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(try_from = "toml::Value")]
+struct Number(Decimal);
+
+impl TryFrom<toml::Value> for Number {
+    type Error = Violation;
+
+    fn try_from(value: toml::Value) -> Result<Self, Violation> {
+        Ok(Self(match value {
+            toml::Value::Integer(whole) => whole.to_string().parse()?,
+            toml::Value::Float(double) => Decimal::from_double(double.to_bits())?,
+            toml::Value::String(text) => text.parse()?,
+            _ => return Err(Violation::NotANumber),
+        }))
+    }
+}
+
+/// Reads a charter file. Paths to key files are relative to the charter's folder.
+pub(super) fn read(path: &Path) -> Result<Charter> {
+    parse(&read_text_file(path)?, path.parent().unwrap_or(path)).with_context(|| path.display().to_string())
+}
+
+fn parse(text: &str, folder: &Path) -> Result<Charter> {
+    let file: CharterFile = toml::from_str(text)?;
+    anyhow::ensure!(file.decimals <= 9, "decimals must be from 0 to 9");
+    file.total.0.positive_units(file.decimals).context("total")?;
+    let symbol = file.symbol.map(|symbol| symbol.parse()).transpose().context("symbol")?;
+    Ok(Charter {
+        name: file.name.parse().context("name")?,
+        total: file.total.0,
+        decimals: file.decimals,
+        foundation_share: file.foundation_share.0,
+        minting_share: file.minting_share.0,
+        burns: file.burns.into(),
+        admin: account(&file.admin, folder)?,
+        issuers: signers(&file.issuers, folder)?,
+        consortium: account(&file.consortium, folder)?,
+        signers: signers(&file.signers, folder)?,
+        limit: file.limit.0,
+        spend_period: file.spend_period,
+        details: CoinDetails { symbol, link: file.link, ..CoinDetails::default() },
+    })
+}
+
+fn signers(table: &SignersTable, folder: &Path) -> Result<Signers> {
+    let members = table.members.iter().map(|name| account(name, folder)).collect::<Result<_>>()?;
+    Ok(Signers { needed: table.needed, members })
+}
+
+fn account(name: &str, folder: &Path) -> Result<AccountId> {
+    direct_account(name, folder)
+        .with_context(|| format!("{name:?} is not an account, a public key or a .pub file"))?
+}

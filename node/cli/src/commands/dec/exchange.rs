@@ -1,0 +1,179 @@
+//! `dgt dec exchange`. The seller and the buyer exchange files that contain one base64-encoded signed transaction per
+//! line.
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use clap::{Args, Subcommand};
+use ledger_types::Transaction;
+use ledger_types::proto::client as proto;
+use prost::Message as _;
+use txfamilies::dec::{Decimal, Offer, Order};
+
+use super::lookup::Lookup;
+use super::token::Lot;
+use super::wallet::{AsOwner, Wallet};
+use crate::client::Connection;
+use crate::commands::bgt::Signing;
+use crate::{in_flight, submit};
+use dgt::clock::{utc, wall_ms};
+use dgt::text_file::read_text_file;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Exchange {
+    /// As the seller, print a signed offer. Nothing is posted.
+    #[command(mut_arg("valid", |valid| valid.default_value("3600")))]
+    Offer {
+        #[command(flatten)]
+        lot: Lot,
+        /// The buyer.
+        #[arg(long, value_name = "ACCOUNT")]
+        to: String,
+        /// The price of the whole lot, in coins.
+        #[arg(long, value_name = "AMOUNT")]
+        price: Decimal,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// Check an offer, and show its terms and the token's issuer.
+    Show {
+        /// A file with the output of `offer`.
+        file: PathBuf,
+        #[command(flatten)]
+        connection: Connection,
+    },
+    /// As the buyer, print the offer together with a signed payment. Nothing is posted.
+    Accept {
+        /// A file with the output of `offer`.
+        file: PathBuf,
+        #[command(flatten)]
+        deal: Deal,
+        /// The buyer's account [default: the signing key's account].
+        #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
+        by: Option<String>,
+        #[command(flatten)]
+        signing: Signing,
+    },
+    /// As the seller, check the payment and post both transactions.
+    Settle {
+        /// A file with the output of `accept`.
+        file: PathBuf,
+        #[command(flatten)]
+        deal: Deal,
+        #[command(flatten)]
+        signing: Signing,
+    },
+}
+
+/// The terms that the user agreed to. The offer file is checked against them, because the other party could have
+/// substituted a different valid offer.
+#[derive(Debug, Args)]
+pub(crate) struct Deal {
+    #[command(flatten)]
+    lot: Lot,
+    /// The agreed price of the whole lot. An offer with a different token, quantity or price is refused.
+    #[arg(long, value_name = "AMOUNT")]
+    price: Decimal,
+}
+
+impl Deal {
+    fn check(&self, offer: &Offer) -> Result<()> {
+        let token = &self.lot.token;
+        let quantity = self.lot.quantity()?;
+        ensure!(
+            offer.token == *token && offer.quantity == quantity,
+            "the offer is for {} of {}, not {quantity} of {token}",
+            offer.quantity,
+            offer.token
+        );
+        ensure!(offer.price == self.price, "the offer's price is {}, not {}", offer.price, self.price);
+        Ok(())
+    }
+}
+
+impl Exchange {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Offer { lot, to, price, owner } => {
+                let wallet = Wallet { now: true, ..owner.wallet()? };
+                price.positive_units(wallet.node.coin()?.charter.decimals).context("--price")?;
+                let to = wallet.node.party(&to)?;
+                let quantity = lot.quantity()?;
+                let order = Order::TokenTransfer { token: lot.token, to, quantity, price: Some(price) };
+                let transfer = wallet.sign(&wallet.payload(order)?, submit::nonce()?);
+                eprintln!("{}", terms(wallet.node, &checked(wallet.node, &transfer)?)?);
+                eprintln!("nothing was paid yet: the buyer must accept the offer, and you must settle it");
+                print(out, &[transfer])
+            }
+            Self::Show { file, connection } => {
+                let (node, [transfer]) = (Lookup(&connection), read(&file, "offer")?);
+                Ok(writeln!(out, "{}", terms(node, &checked(node, &transfer)?)?)?)
+            }
+            Self::Accept { file, deal, by, signing } => {
+                accept(out, &Wallet::new(&signing)?.acting_for(by.as_deref())?, &file, &deal)
+            }
+            Self::Settle { file, deal, signing } => settle(out, &Wallet::new(&signing)?, &file, &deal),
+        }
+    }
+}
+
+fn accept(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) -> Result<()> {
+    let [transfer] = read(file, "offer")?;
+    let offer = checked(wallet.node, &transfer)?;
+    ensure!(offer.buyer == wallet.account(), "the offer is for another account, {}", offer.buyer);
+    deal.check(&offer)?;
+    eprintln!("{}", terms(wallet.node, &offer)?);
+    eprintln!(
+        "the payment is valid until {}; its transfer id is {}",
+        utc(offer.payment_expires_ms()),
+        offer.tid()
+    );
+    eprintln!("nothing was paid yet: the seller must settle the exchange");
+    print(out, &[transfer, offer.payment().sign(&wallet.key, &offer.transfer.signer)])
+}
+
+fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) -> Result<()> {
+    let [transfer, payment] = read(file, "accept")?;
+    let offer = checked(wallet.node, &transfer)?;
+    ensure!(offer.transfer.signer == wallet.key.public_key(), "the offer was signed with another key");
+    deal.check(&offer)?;
+    let paid = offer.check_payment(&Transaction::from_proto(payment.clone())?);
+    paid.map_err(|problem| anyhow!("the payment is refused: {problem}"))?;
+    // The same file gives the same batch.
+    in_flight::repeat_with(&[]);
+    wallet.submit(out, vec![transfer, payment], None)
+}
+
+fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {
+    let offer = Offer::read(Transaction::from_proto(transfer.clone())?, node.network()?, wall_ms());
+    let offer = offer.map_err(|problem| anyhow!("the offer is refused: {problem}"))?;
+    // Refuse a transfer that is already committed. Otherwise a seller could pass off an earlier delivery as a new one.
+    let committed = node.0.get("/transactions", &[("id", &transfer.header_signature)])?;
+    ensure!(committed["data"][0].is_null(), "the offer is refused: its tokens have already been transferred");
+    Ok(offer)
+}
+
+/// Describes an offer. The text names the token's issuer, because anyone can define a token under any unused id.
+fn terms(node: Lookup<'_>, offer: &Offer) -> Result<String> {
+    let Offer { seller, buyer, token, quantity, price, .. } = offer;
+    let issuer = node.token(token)?.issuer;
+    Ok(format!("{quantity} of {token} for {price} coins\nissuer {issuer}\nseller {seller}\nbuyer  {buyer}"))
+}
+
+fn print(out: &mut dyn Write, transactions: &[proto::Transaction]) -> Result<()> {
+    Ok(transactions
+        .iter()
+        .try_for_each(|it| writeln!(out, "{}", BASE64_STANDARD.encode(it.encode_to_vec())))?)
+}
+
+fn read<const N: usize>(file: &Path, printed_by: &str) -> Result<[proto::Transaction; N]> {
+    let decode = |line: &str| proto::Transaction::decode(&BASE64_STANDARD.decode(line).ok()?[..]).ok();
+    let transactions: Option<Vec<_>> = read_text_file(file)?.split_whitespace().map(decode).collect();
+    match transactions.map(TryInto::try_into) {
+        Some(Ok(transactions)) => Ok(transactions),
+        _ => bail!("{}: not the output of `dgt dec exchange {printed_by}`", file.display()),
+    }
+}

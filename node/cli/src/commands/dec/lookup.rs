@@ -1,0 +1,156 @@
+//! Reads the `dec` family's records from a node, and resolves account names.
+
+use std::path::Path;
+
+use anyhow::{Context as _, Result, ensure};
+use ledger_types::{AddressPrefix, NetworkId, PublicKey};
+use txfamilies::dec::{
+    AccountId, Alias, Coin, DecRecord, RecordKind, RecordName, Signers, Target, Token, TokenId, Violation,
+};
+
+use crate::ask::{confirm, tell};
+use crate::client::Connection;
+use crate::item::{bytes_at, text_at};
+use crate::pages::{End, Window, read_list};
+use dgt::home::keys::read_public;
+
+#[derive(Clone, Copy)]
+pub(super) struct Lookup<'a>(pub(super) &'a Connection);
+
+impl Lookup<'_> {
+    pub(super) fn record<T: RecordKind>(self, name: &RecordName) -> Result<Option<T>> {
+        let of_kind = |record| T::of(&record).cloned().ok_or(Violation::Unreadable);
+        Ok(self.any_record(name)?.map(of_kind).transpose()?)
+    }
+
+    pub(super) fn any_record(self, name: &RecordName) -> Result<Option<DecRecord>> {
+        let found = self.0.find(&format!("/state/{}", name.address()), &[])?;
+        found.map(|answer| Ok(DecRecord::decode(&bytes_at(&answer, "/data")?)?)).transpose()
+    }
+
+    pub(super) fn has_account(self, id: AccountId) -> Result<bool> {
+        Ok(self.any_record(&RecordName::Account(id))?.is_some())
+    }
+
+    /// Passes the records under a prefix to `take`, a page at a time. All pages are read as of the same block.
+    pub(super) fn scan(
+        self,
+        prefix: AddressPrefix,
+        window: &Window,
+        mut take: impl FnMut(&[DecRecord]) -> Result<()>,
+    ) -> Result<End> {
+        read_list(self.0, "/state", &[("address", &prefix.to_string())], window, &mut |items| {
+            let records = items.iter().map(|item| Ok(DecRecord::decode(&bytes_at(item, "/data")?)?));
+            take(&records.collect::<Result<Vec<_>>>()?)
+        })
+    }
+
+    pub(super) fn coin(self) -> Result<Coin> {
+        self.record(&RecordName::Coin)?.context("this network has no coin yet; see `dgt dec emission --help`")
+    }
+
+    pub(super) fn token(self, id: &TokenId) -> Result<Token> {
+        self.record(&RecordName::Token(id.clone()))?.with_context(|| format!("there is no token {id}"))
+    }
+
+    pub(super) fn network(self) -> Result<NetworkId> {
+        Ok(text_at(&self.0.get("/status", &[])?, "/data/node/network_id")?.parse()?)
+    }
+
+    /// Resolves an account id (0x...), a public key, a `.pub` file or an alias.
+    pub(super) fn account(self, name: &str) -> Result<AccountId> {
+        if let Some(account) = direct_account(name, Path::new("")) {
+            return account;
+        }
+        let alias = self.record::<Alias>(&RecordName::Alias(AccountId::of_text(name)))?;
+        let alias = alias
+            .with_context(|| format!("{name:?} is not an account, a public key, a .pub file or an alias"))?;
+        let account = alias.account.with_context(|| format!("the alias {name:?} is disabled"))?;
+        tell(format_args!("{name:?} is {account}"));
+        Ok(account)
+    }
+
+    /// Resolves an account that is given something: coins, tokens or a role. A slip here cannot be undone.
+    pub(super) fn party(self, name: &str) -> Result<AccountId> {
+        let bare_key = name.to_ascii_lowercase().parse::<PublicKey>().ok();
+        let id = match &bare_key {
+            Some(key) => AccountId::of_key(key),
+            None => self.account(name)?,
+        };
+        self.check_owned(id)?;
+        if let Some(key) = bare_key {
+            account_of(&key)?;
+            if !self.has_account(id)? {
+                tell(format_args!(
+                    "warning: the key {key} has no account yet; it would be {id}. A key has no checksum: if it is \
+                     mistyped, nobody owns that account"
+                ));
+                confirm("Is the key right?")?;
+            }
+        }
+        Ok(id)
+    }
+
+    pub(super) fn optional_party(self, name: Option<&str>) -> Result<Option<AccountId>> {
+        name.map(|name| self.party(name)).transpose()
+    }
+
+    /// Refuses the ids that look like accounts but have no key, so that anything given to them is lost.
+    pub(super) fn check_owned(self, id: AccountId) -> Result<()> {
+        ensure!(
+            id != AccountId::of_text(&self.network()?.to_string()),
+            "the network's id is not a key, and nobody owns its account {id}"
+        );
+        ensure!(
+            self.record::<Target>(&RecordName::Target(id))?.is_none(),
+            "{id} is a target, not an account; use `dgt dec buy` to pay for it"
+        );
+        ensure!(
+            self.record::<Alias>(&RecordName::Alias(id))?.is_none(),
+            "{id} is the id of an alias, not an account; use the alias's name"
+        );
+        Ok(())
+    }
+
+    pub(super) fn optional_account(self, name: Option<&str>) -> Result<Option<AccountId>> {
+        name.map(|name| self.account(name)).transpose()
+    }
+
+    /// Parses the arguments `M ACCOUNT...`, where M of the accounts must sign. Returns `None` if `words` is empty.
+    pub(super) fn signers(self, words: &[String]) -> Result<Option<Signers>> {
+        let Some((needed, members)) = words.split_first() else { return Ok(None) };
+        Ok(Some(Signers {
+            needed: needed
+                .parse()
+                .ok()
+                .with_context(|| format!("expected the number of required signatures, found {needed:?}"))?,
+            members: members.iter().map(|name| self.party(name)).collect::<Result<_>>()?,
+        }))
+    }
+}
+
+/// Resolves an account id, a public key, or a `.pub` file relative to `folder`. Returns `None` only if the name looks
+/// like none of these, so that a mistyped id or a missing file is never looked up as an alias.
+pub(super) fn direct_account(name: &str, folder: &Path) -> Option<Result<AccountId>> {
+    let lower = name.to_ascii_lowercase();
+    if lower.ends_with(".pub") {
+        Some(
+            read_public(&folder.join(name)).and_then(|key| account_of(&key).with_context(|| name.to_owned())),
+        )
+    } else if lower.starts_with("0x") {
+        Some(lower.parse().with_context(|| format!("{name:?}")))
+    } else {
+        lower.parse::<PublicKey>().ok().map(|key| account_of(&key))
+    }
+}
+
+/// The error does not quote the key, which may be a private one.
+fn account_of(key: &PublicKey) -> Result<AccountId> {
+    ensure!(
+        key.has_private_key(),
+        "this cannot be anybody's {} public key: it is mistyped, or is some other id. Use the .pub file, or the \
+         account (0x...), which has a checksum",
+        key.curve()
+    );
+    Ok(AccountId::of_key(key))
+}

@@ -1,0 +1,145 @@
+//! Says who pays whom how much: before a command is posted, and from its receipt afterwards.
+
+use anyhow::Result;
+use ledger_types::proto::client as proto;
+use ledger_types::{PublicKey, Transaction, TransactionId};
+use txfamilies::dec::{AccountId, BalanceChange, Command, Order, Payload, Settlement, Tally};
+
+use super::lookup::Lookup;
+use crate::item::{bytes_at, text_at};
+use crate::readable::events_of;
+use dgt::clock::utc;
+
+/// A command in a transaction.
+pub(super) struct SignedCommand {
+    id: TransactionId,
+    pub(super) payload: Payload,
+    /// The acting account.
+    pub(super) account: AccountId,
+}
+
+/// What a committed command did.
+pub(super) enum Outcome {
+    /// It only counted as an approval.
+    Approval(Tally),
+    /// It moved coins or tokens, as the text says.
+    Moved(String),
+    Other,
+}
+
+impl SignedCommand {
+    pub(super) fn of(transaction: &proto::Transaction) -> Result<Self> {
+        let transaction = Transaction::from_proto(transaction.clone())?;
+        Self::new(transaction.id, &transaction.payload, &transaction.signer)
+    }
+
+    pub(super) fn fetch(node: Lookup<'_>, id: TransactionId) -> Result<Self> {
+        let found = node.0.get(&format!("/transactions/{id}"), &[])?;
+        let signer = text_at(&found, "/data/header/signer_public_key")?.parse()?;
+        Self::new(id, &bytes_at(&found, "/data/payload")?, &signer)
+    }
+
+    fn new(id: TransactionId, payload: &[u8], signer: &PublicKey) -> Result<Self> {
+        let payload = Payload::decode(payload)?;
+        Ok(Self { id, account: payload.by.unwrap_or_else(|| AccountId::of_key(signer)), payload })
+    }
+
+    /// What the command asks for. `held` is the amount of the hold that it settles, which no payload has.
+    pub(super) fn request(&self, held: Option<&str>) -> String {
+        let command = &self.payload.command;
+        self.with_tid(match (movement(command, self.account, held), command) {
+            (Some(([verb, _], what)), _) => format!("{verb} {what}"),
+            (None, Command::Order(_) | Command::Cancel) => format!("{command}, by {}", self.account),
+            (None, _) => command.to_string(),
+        })
+    }
+
+    /// Reads the receipt. A node that lags behind first waits for the batch `after`.
+    pub(super) fn outcome(&self, node: Lookup<'_>, after: Option<&str>) -> Result<Outcome> {
+        let id = self.id.to_string();
+        let query =
+            Vec::from_iter([("id", id.as_str())].into_iter().chain(after.map(|batch| ("after", batch))));
+        let receipts = node.0.get("/receipts", &query)?;
+        anyhow::ensure!(receipts["data"][0].is_object(), "/receipts: the response lacks the receipt");
+        let events = events_of(&receipts["data"][0]);
+        if let Some(tally) = events.iter().find_map(Tally::of_event) {
+            return Ok(Outcome::Approval(tally));
+        }
+        let change = events.iter().find_map(BalanceChange::of).map(|change| change.change);
+        let command = &self.payload.command;
+        Ok(match (movement(command, self.account, change.as_deref()), command) {
+            (_, Command::Order(Order::Pay { to, .. })) if change.is_none() => {
+                Outcome::Moved(format!("nothing was paid: {to} is both payer and payee"))
+            }
+            (Some(([_, verb], what)), _) => Outcome::Moved(self.with_tid(format!("{verb} {what}"))),
+            (None, _) => Outcome::Other,
+        })
+    }
+
+    fn with_tid(&self, text: String) -> String {
+        self.payload.tid.iter().fold(text, |text, tid| format!("{text}, transfer id {tid}"))
+    }
+}
+
+/// Whether a command moves coins or tokens.
+pub(super) fn is_payment(command: &Command, account: AccountId) -> bool {
+    movement(command, account, None).is_some()
+}
+
+/// A verb in the present and the past tense, and what follows it. Co-signers approve these words, so they must have
+/// everything that the command does.
+fn movement(command: &Command, by: AccountId, held: Option<&str>) -> Option<([&'static str; 2], String)> {
+    const PAY: [&str; 2] = ["pay", "paid"];
+    const BURN: [&str; 2] = ["burn", "burnt"];
+    let order = match command {
+        Command::Payout { pool, to, amount } => {
+            return Some((PAY, format!("{amount} from the {pool} pool to {to}")));
+        }
+        Command::Faucet { to, amount } => return Some((PAY, format!("{amount} from the faucet to {to}"))),
+        Command::Order(order) => order,
+        _ => return None,
+    };
+    Some(match order {
+        Order::Pay { to, amount, purchase } => {
+            let target = purchase.as_ref().map(|it| format!(" for the target {}", it.target));
+            (PAY, format!("{amount} from {by} to {to}{}", target.unwrap_or_default()))
+        }
+        Order::Burn { amount } => (BURN, format!("{amount} from the foundation pool")),
+        Order::Hold { name, payee, amount, until_ms, arbiter } => {
+            let arbiter = arbiter.map_or_else(|| "no arbiter".to_owned(), |it| format!("arbiter {it}"));
+            let until = utc(*until_ms);
+            (["hold", "held"], format!("{amount} from {by} for {payee} as {name} until {until}, {arbiter}"))
+        }
+        Order::Settle { how, name, payer, payee, .. } => {
+            let coins = held.unwrap_or("the coins");
+            match how {
+                Settlement::Release => (PAY, format!("{coins} of the hold {name} from {payer} to {payee}")),
+                Settlement::Refund => {
+                    (["refund", "refunded"], format!("{coins} of the hold {name} for {payee} to {payer}"))
+                }
+            }
+        }
+        Order::TokenMint { token, to, quantity } => {
+            (["mint", "minted"], format!("{quantity} of {token} from its issuer {by} to {to}"))
+        }
+        Order::TokenTransfer { token, to, quantity, .. } => {
+            (PAY, format!("{quantity} of {token} from {by} to {to}"))
+        }
+        Order::TokenBurn { token, quantity } => (BURN, format!("{quantity} of {token} from {by}")),
+        Order::Options(_) | Order::Target { .. } | Order::Govern { .. } | Order::TokenDefine { .. } => {
+            return None;
+        }
+    })
+}
+
+/// A command without the parts that change when the same words are typed again: a hold's end may be given as a
+/// duration, and a purchase pays whoever owns the target now.
+pub(super) fn as_typed(command: &Command) -> Command {
+    let mut command = command.clone();
+    match &mut command {
+        Command::Order(Order::Hold { until_ms, .. }) => *until_ms = 0,
+        Command::Order(Order::Pay { to, purchase: Some(purchase), .. }) => *to = purchase.target,
+        _ => {}
+    }
+    command
+}

@@ -1,0 +1,122 @@
+//! The commands that move an account's coins.
+
+use std::io::Write;
+
+use anyhow::{Context as _, Result};
+use clap::{Args, Subcommand};
+use txfamilies::dec::{Command, Decimal, Hold, Label, Order, RecordName, Settlement};
+
+use super::wallet::{AsKey, AsOwner, Wallet, deadline};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Payments {
+    /// Pay coins to an account.
+    Send {
+        /// The recipient's account.
+        to: String,
+        /// The amount, such as 10.25.
+        amount: Decimal,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// Put coins in escrow (a hold) to pay for goods that are delivered outside the ledger.
+    Hold {
+        /// A name for the hold, such as an order number.
+        name: Label,
+        /// The account that receives the coins if the hold is released.
+        payee: String,
+        /// The amount.
+        amount: Decimal,
+        /// The time after which the payer may take the coins back, such as 2030-01-31T12:00:00Z. If the payer's account
+        /// has a single owner, you can also give a duration such as 14d.
+        #[arg(long, value_name = "TIME", value_parser = deadline)]
+        until: u64,
+        /// A third account, which can release or refund the hold.
+        #[arg(long, value_name = "ACCOUNT")]
+        arbiter: Option<String>,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// As the payer or arbiter, release a hold's coins to the payee.
+    Release(Settle),
+    /// Return a hold's coins to the payer. The payee or arbiter can do this at any time, the payer only after the
+    /// deadline.
+    Refund(Settle),
+    /// Withdraw your approval of a pending command. If the account needs only one signature, this instead voids every
+    /// signed command that has the given transfer id.
+    Cancel {
+        /// The transfer id.
+        tid: Label,
+        /// The account to act for [default: the signing key's account].
+        #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
+        by: Option<String>,
+        /// Cancel a pool payout instead of an account's command.
+        #[arg(long, conflicts_with = "by")]
+        payout: bool,
+        #[command(flatten)]
+        key: AsKey,
+    },
+    /// Get coins from the faucet of a test network. Requires the setting dgt.dec.faucet.
+    Faucet {
+        /// The recipient's account.
+        to: String,
+        /// The amount.
+        amount: Decimal,
+        #[command(flatten)]
+        key: AsKey,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Settle {
+    /// The hold's name.
+    name: Label,
+    /// The account that created the hold [default: the acting account].
+    #[arg(long, value_name = "ACCOUNT")]
+    payer: Option<String>,
+    #[command(flatten)]
+    owner: AsOwner,
+}
+
+impl Payments {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Send { to, amount, owner } => {
+                let wallet = owner.wallet()?;
+                wallet.send(out, Order::Pay { to: wallet.node.party(&to)?, amount, purchase: None })
+            }
+            Self::Hold { name, payee, amount, until, arbiter, owner } => {
+                let wallet = owner.wallet()?;
+                let payee = wallet.node.party(&payee)?;
+                let arbiter = wallet.node.optional_party(arbiter.as_deref())?;
+                wallet.send(out, Order::Hold { name, payee, amount, until_ms: until, arbiter })
+            }
+            Self::Release(settle) => settle.run(out, Settlement::Release),
+            Self::Refund(settle) => settle.run(out, Settlement::Refund),
+            Self::Cancel { tid, by, payout, key } => {
+                let wallet = Wallet { tid: Some(tid), ..key.wallet()?.acting_for(by.as_deref())? };
+                wallet.send(out, if payout { Command::CancelPayout } else { Command::Cancel })
+            }
+            Self::Faucet { to, amount, key } => {
+                let wallet = key.wallet()?;
+                wallet.send(out, Command::Faucet { to: wallet.node.party(&to)?, amount })
+            }
+        }
+    }
+}
+
+impl Settle {
+    fn run(self, out: &mut dyn Write, how: Settlement) -> Result<()> {
+        let wallet = self.owner.wallet()?;
+        let payer = wallet.account_or_own(self.payer.as_deref())?;
+        let name = self.name;
+        let hold = wallet.node.record::<Hold>(&RecordName::Hold(payer, name.clone()))?;
+        let hold = hold.with_context(|| {
+            format!(
+                "{payer} has no hold named {name}: it has already been released or refunded, or --payer must name \
+                 the account that created it"
+            )
+        })?;
+        wallet.send(out, Order::Settle { how, name, payer, payee: hold.payee, made_by: Some(hold.made_by) })
+    }
+}

@@ -1,0 +1,181 @@
+//! Commands that show balances, histories and the supply.
+
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use clap::{Args, Subcommand};
+use ledger_types::signature::Curve;
+use serde_json::{Value, json};
+use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply};
+
+use super::lookup::Lookup;
+use crate::client::Connection;
+use crate::item::{cell_at, id_at, text_at};
+use crate::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
+use crate::pages::{Window, read_list};
+use dgt::clock::utc;
+use dgt::home::keys::{KeyFiles, client_folder, read_private};
+
+const HISTORY: &[Column] = &[
+    Column { key: "time", heading: "TIME" },
+    Column { key: "change", heading: "CHANGE" },
+    Column { key: "balance", heading: "BALANCE" },
+    Column { key: "verb", heading: "VERB" },
+    Column { key: "with", heading: "WITH" },
+    Column { key: "transaction_id", heading: "TRANSACTION" },
+];
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Reports {
+    /// Print an account's balance.
+    Balance {
+        #[command(flatten)]
+        whose: Whose,
+        #[command(flatten)]
+        style: DocumentStyle,
+    },
+    /// List all changes to an account's balance, newest first.
+    #[command(mut_arg("reverse", |reverse| reverse.hide(true)))]
+    History {
+        #[command(flatten)]
+        whose: Whose,
+        #[command(flatten)]
+        listing: Listing,
+    },
+    /// Show the coin's details, including its supply and pools.
+    Supply {
+        /// Add up all holdings, and fail unless the totals match the supply of the coin and of every token.
+        #[arg(long)]
+        check: bool,
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        style: DocumentStyle,
+    },
+}
+
+/// The arguments that select the account to read.
+#[derive(Debug, Args)]
+pub(crate) struct Whose {
+    /// The account [default: the key's account].
+    account: Option<String>,
+    /// The private key file [default: ~/.dgt/keys/default.priv].
+    #[arg(long, value_name = "FILE")]
+    key: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) connection: Connection,
+}
+
+impl Whose {
+    pub(super) fn id(&self) -> Result<AccountId> {
+        let file = match (&self.account, &self.key) {
+            (Some(name), _) => return Lookup(&self.connection).account(name),
+            (None, Some(file)) => file.clone(),
+            (None, None) => KeyFiles::new(&client_folder()?, "default").private,
+        };
+        Ok(AccountId::of_key(&read_private(&file, Curve::Ed25519)?.public_key()))
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Listing {
+    #[command(flatten)]
+    pub(super) window: Window,
+    #[command(flatten)]
+    pub(super) style: ListStyle,
+}
+
+impl Listing {
+    pub(super) fn print(
+        self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        path: &str,
+        columns: &'static [Column],
+        row: fn(&Value) -> Result<Row>,
+    ) -> Result<()> {
+        let mut list = List::new(out, self.style.format, columns);
+        let end = read_list(connection, path, &[], &self.window.printed(self.style.format), &mut |items| {
+            list.print(&items.iter().map(row).collect::<Result<Vec<_>>>()?)
+        })?;
+        list.finish(None)?;
+        end.hint();
+        Ok(())
+    }
+}
+
+impl Reports {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Balance { whose, style } => balance(out, &whose, style.format),
+            Self::History { whose, listing } => {
+                let path = format!("/dec/accounts/{}/history", whose.id()?);
+                listing.print(out, &whose.connection, &path, HISTORY, history_row)
+            }
+            Self::Supply { check: true, connection, style } => {
+                check_supply(out, Lookup(&connection), style.format)
+            }
+            Self::Supply { check: false, connection, style } => {
+                print_document(out, style.format, &connection.get("/dec", &[])?["data"])
+            }
+        }
+    }
+}
+
+fn balance(out: &mut dyn Write, whose: &Whose, format: DocumentFormat) -> Result<()> {
+    let node = Lookup(&whose.connection);
+    let id = whose.id()?;
+    let units = node.record::<Account>(&RecordName::Account(id))?.map_or(0, |account| account.balance);
+    let balance = node.coin()?.amount(units).to_string();
+    match format {
+        DocumentFormat::Default => Ok(writeln!(out, "{balance}")?),
+        format => print_document(out, format, &json!({"account": id.to_string(), "balance": balance})),
+    }
+}
+
+fn history_row(entry: &Value) -> Result<Row> {
+    Ok(vec![
+        Cell::Text(utc(text_at(entry, "/time_ms")?.parse()?)),
+        cell_at(entry, "/change")?,
+        cell_at(entry, "/balance")?,
+        cell_at(entry, "/verb")?,
+        cell_at(entry, "/with")?,
+        id_at(entry, "/transaction_id")?,
+    ])
+}
+
+fn check_supply(out: &mut dyn Write, node: Lookup<'_>, format: DocumentFormat) -> Result<()> {
+    let decimals = node.coin()?.charter.decimals;
+    let mut supply = Supply::default();
+    node.scan(NAMESPACE.parse()?, &Window::default(), |records| {
+        records.iter().for_each(|record| supply.add(record));
+        Ok(())
+    })?;
+    report_supply(out, &supply, decimals, format)
+}
+
+fn report_supply(out: &mut dyn Write, supply: &Supply, decimals: u8, format: DocumentFormat) -> Result<()> {
+    let coins = |units: i128| -> Result<String> {
+        Ok(Decimal::of(units.try_into().context("the sum of the coin amounts is out of range")?, decimals)
+            .to_string())
+    };
+    let total = coins(supply.total)?;
+    let accounts = coins(supply.accounts)?;
+    let holds = coins(supply.holds)?;
+    let pools = coins(supply.pools)?;
+    let burnt = coins(supply.burnt)?;
+    let sum = format!("accounts {accounts} + holds {holds} + pools {pools} + burnt {burnt}");
+    ensure!(supply.coins_add_up(), "the total supply ({total}) does not equal {sum}");
+    if let Some(token) = supply.unbalanced_token() {
+        bail!("the holdings of the token {token} differ from its supply");
+    }
+    match format {
+        DocumentFormat::Default => Ok(writeln!(out, "total {total} = {sum}")?),
+        format => {
+            let sums =
+                json!({"accounts": accounts, "burnt": burnt, "holds": holds, "pools": pools, "total": total});
+            print_document(out, format, &sums)
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! `dgt dec sell` and `dgt dec buy`.
+
+use std::io::Write;
+
+use anyhow::{Context as _, Result, bail};
+use clap::Args;
+use txfamilies::dec::{
+    AccountId, Command, Decimal, Invoice, Label, Listing, Order, Purchase, RecordName, Target,
+};
+
+use super::wallet::{AsKey, AsSigner, Wallet, deadline};
+
+#[derive(Debug, Args)]
+pub(crate) struct Sell {
+    /// A name for the item, or its id (0x...) if you are reselling an item that you bought.
+    target: Label,
+    /// The price.
+    #[arg(required_unless_present = "withdraw")]
+    price: Option<Decimal>,
+    /// An invoice number, which the buyer must provide.
+    #[arg(long, value_name = "NUMBER")]
+    invoice: Option<Label>,
+    /// Sell only to this account.
+    #[arg(long, value_name = "ACCOUNT")]
+    customer: Option<String>,
+    /// When the offer ends: a time such as 2030-01-31T12:00:00Z, or a duration such as 14d.
+    #[arg(long, value_name = "TIME", value_parser = deadline)]
+    until: Option<u64>,
+    /// End the offer now.
+    #[arg(long, conflicts_with_all = ["price", "invoice", "customer", "until"])]
+    withdraw: bool,
+    #[command(flatten)]
+    key: AsKey,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Buy {
+    /// The id that `sell` printed.
+    target: AccountId,
+    /// The price. The purchase fails if the seller's price is different.
+    price: Decimal,
+    /// The invoice number, if the seller set one.
+    #[arg(long, value_name = "NUMBER")]
+    invoice: Option<Label>,
+    #[command(flatten)]
+    signer: AsSigner,
+}
+
+impl Sell {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let wallet = self.key.wallet()?;
+        let name = self.target;
+        let is_id = name.as_str().starts_with("0x");
+        let id = if is_id {
+            name.as_str().parse()?
+        } else {
+            AccountId::of_target(&wallet.key.public_key(), &name)
+        };
+        let customer = wallet.node.optional_party(self.customer.as_deref())?;
+        let invoice =
+            self.price.map(|price| Invoice { price, number: self.invoice, customer, until_ms: self.until });
+        let command = match (wallet.node.record::<Target>(&RecordName::Target(id))?, invoice) {
+            (Some(_), Some(invoice)) => Command::Invoice { target: id, invoice },
+            (Some(target), None) => {
+                let current = target.invoice.with_context(|| format!("{name} is not for sale"))?;
+                Command::Invoice { target: id, invoice: Invoice { until_ms: Some(0), ..current } }
+            }
+            (None, Some(invoice)) if !is_id => {
+                let listing = Listing { name, price: invoice.price, texts: [].into() };
+                Order::Target { id, listing, invoice: Some(invoice) }.into()
+            }
+            (None, _) => bail!("there is no target {name}"),
+        };
+        wallet.send(out, command)?;
+        Ok(writeln!(out, "{id}")?)
+    }
+}
+
+impl Buy {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let wallet = self.signer.wallet()?;
+        let target = wallet.node.record::<Target>(&RecordName::Target(self.target))?;
+        let target = target.with_context(|| format!("there is no target {}", self.target))?;
+        let purchase = Some(Purchase { target: target.id, number: self.invoice });
+        // Only a key's own account can buy, so no other can be meant.
+        Wallet { by: Some(wallet.account()), ..wallet }
+            .send(out, Order::Pay { to: target.owner, amount: self.price, purchase })
+    }
+}

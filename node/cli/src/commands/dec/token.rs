@@ -1,0 +1,184 @@
+//! `dgt dec token`.
+
+use std::io::Write;
+
+use anyhow::{Context as _, Result};
+use clap::{Args, Subcommand};
+use serde_json::json;
+use txfamilies::dec::{DecRecord, Decimal, Label, Order, Quantity, RecordGroup, TokenId, TokenKind};
+
+use super::lookup::Lookup;
+use super::reports::Listing;
+use super::wallet::AsOwner;
+use crate::client::Connection;
+use crate::output::{Cell, Column, DocumentStyle, List, Row, print_document};
+
+const TOKENS: &[Column] = &[
+    Column { key: "token", heading: "TOKEN" },
+    Column { key: "kind", heading: "KIND" },
+    Column { key: "supply", heading: "SUPPLY" },
+    Column { key: "issuer", heading: "ISSUER" },
+];
+const ITEMS: &[Column] =
+    &[Column { key: "item", heading: "ITEM" }, Column { key: "holder", heading: "HOLDER" }];
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Tokens {
+    /// Define a token; the acting account becomes its issuer.
+    Define {
+        /// The token's id: 3 to 12 characters of A-Z and 0-9.
+        token: TokenId,
+        /// Define a unique (non-fungible) token, which consists of named items instead of amounts.
+        #[arg(long, conflicts_with = "decimals")]
+        unique: bool,
+        /// The number of decimal places in the token's amounts, up to 9.
+        #[arg(long, default_value_t = 0)]
+        decimals: u8,
+        /// The maximum supply.
+        #[arg(long, value_name = "AMOUNT")]
+        cap: Option<Decimal>,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// As the issuer, create tokens.
+    Mint {
+        #[command(flatten)]
+        lot: Lot,
+        /// The recipient's account [default: the issuer].
+        #[arg(long, value_name = "ACCOUNT")]
+        to: Option<String>,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// Give tokens to an account.
+    Transfer {
+        #[command(flatten)]
+        lot: Lot,
+        /// The recipient's account.
+        #[arg(long, value_name = "ACCOUNT")]
+        to: String,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// Destroy tokens that you hold.
+    Burn {
+        #[command(flatten)]
+        lot: Lot,
+        #[command(flatten)]
+        owner: AsOwner,
+    },
+    /// Show a token with its issuer and supply.
+    Show {
+        /// The token's id.
+        token: TokenId,
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        style: DocumentStyle,
+    },
+    /// List all tokens, or the items of a unique token.
+    List {
+        /// List the items of the unique token with this id.
+        token: Option<TokenId>,
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        listing: Listing,
+    },
+}
+
+/// An amount of a fungible token, or one item of a non-fungible (unique) token.
+#[derive(Debug, Args)]
+pub(crate) struct Lot {
+    /// The token's id.
+    pub(super) token: TokenId,
+    /// The amount, for a fungible token.
+    #[arg(required_unless_present = "item")]
+    amount: Option<Decimal>,
+    /// The item's name, for a unique token.
+    #[arg(long, conflicts_with = "amount", value_name = "NAME")]
+    item: Option<Label>,
+}
+
+impl Lot {
+    pub(super) fn quantity(&self) -> Result<Quantity> {
+        self.item
+            .clone()
+            .map(Quantity::Item)
+            .or(self.amount.map(Quantity::Amount))
+            .context("pass an amount or --item")
+    }
+}
+
+impl Tokens {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Define { token, unique, decimals, cap, owner } => {
+                let kind = if unique { TokenKind::Unique } else { TokenKind::Fungible { decimals } };
+                owner.wallet()?.send(out, Order::TokenDefine { token, kind, cap })
+            }
+            Self::Mint { lot, to, owner } => {
+                let wallet = owner.wallet()?;
+                let to = to.map_or_else(|| Ok(wallet.account()), |to| wallet.node.party(&to))?;
+                wallet.send(out, Order::TokenMint { quantity: lot.quantity()?, token: lot.token, to })
+            }
+            Self::Transfer { lot, to, owner } => {
+                let wallet = owner.wallet()?;
+                let to = wallet.node.party(&to)?;
+                let quantity = lot.quantity()?;
+                wallet.send(out, Order::TokenTransfer { token: lot.token, to, quantity, price: None })
+            }
+            Self::Burn { lot, owner } => {
+                owner.wallet()?.send(out, Order::TokenBurn { quantity: lot.quantity()?, token: lot.token })
+            }
+            Self::Show { token, connection, style } => show(out, Lookup(&connection), &token, style),
+            Self::List { token, connection, listing } => list(out, Lookup(&connection), token, listing),
+        }
+    }
+}
+
+fn show(out: &mut dyn Write, node: Lookup<'_>, id: &TokenId, style: DocumentStyle) -> Result<()> {
+    let token = node.token(id)?;
+    let document = json!({
+        "cap": token.amount(token.cap).to_string(),
+        "decimals": token.kind.decimals(),
+        "issuer": token.issuer.to_string(),
+        "kind": token.kind.as_str(),
+        "supply": token.amount(token.supply).to_string(),
+        "token": id.to_string(),
+    });
+    print_document(out, style.format, &document)
+}
+
+fn list(out: &mut dyn Write, node: Lookup<'_>, token: Option<TokenId>, listing: Listing) -> Result<()> {
+    let (prefix, columns) = match token {
+        Some(token) => (RecordGroup::Items.prefix_within(&node.token(&token)?.id), ITEMS),
+        None => (RecordGroup::Tokens.prefix(), TOKENS),
+    };
+    let mut list = List::new(out, listing.style.format, columns);
+    let window = listing.window.printed(listing.style.format);
+    let end =
+        node.scan(prefix, &window, |records| list.print(&Vec::from_iter(records.iter().filter_map(row))))?;
+    list.finish(None)?;
+    end.hint();
+    Ok(())
+}
+
+fn row(record: &DecRecord) -> Option<Row> {
+    let texts = match record {
+        DecRecord::Token(token) => vec![
+            token.id.to_string(),
+            token.kind.as_str().to_owned(),
+            token.amount(token.supply).to_string(),
+            token.issuer.to_string(),
+        ],
+        DecRecord::TokenItem(item) => {
+            vec![
+                item.name.as_str().to_owned(),
+                item.holder.map_or_else(|| "burnt".to_owned(), |id| id.to_string()),
+            ]
+        }
+        _ => return None,
+    };
+    Some(texts.into_iter().map(Cell::Text).collect())
+}

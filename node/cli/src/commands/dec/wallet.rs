@@ -1,0 +1,299 @@
+//! Signs and submits DEC commands, and reports their outcome.
+
+use std::io::Write;
+use std::time::{Duration, UNIX_EPOCH};
+
+use anyhow::Result;
+use clap::Args;
+use ledger_types::PrivateKey;
+use ledger_types::proto::client as proto;
+use txfamilies::batch_of;
+use txfamilies::dec::{AccountId, Command, Label, Payload, Tally, Violation};
+
+use super::lookup::Lookup;
+use super::outcome::{Outcome, SignedCommand, as_typed, is_payment};
+use super::transfers::{
+    Payer, Stage, Transfer, approve_command, can_spare_id, check_own, check_twin, explain_use,
+};
+use crate::ask::tell;
+use crate::attempt::{AlreadyDone, Attempt, Run};
+use crate::commands::bgt::Signing;
+use crate::in_flight;
+use crate::submit::{self, NotCommitted};
+use dgt::clock::{utc, wall_ms};
+
+/// The options for commands in which the signer acts on its own behalf.
+#[derive(Debug, Args)]
+pub(crate) struct AsKey {
+    #[command(flatten)]
+    signing: Signing,
+    /// How long the signed command stays valid. If the command is rejected, anyone can resubmit it during that time.
+    #[arg(long, default_value_t = 300, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    valid: u64,
+}
+
+/// The options of a command that may need several approvals.
+#[derive(Debug, Args)]
+pub(crate) struct AsSigner {
+    /// A transfer id. It works once in 7 days, so the command is safe to repeat. Co-signers approve the command by this
+    /// id [default: a random one for a payment that needs no co-signer].
+    #[arg(long, value_parser = transfer_id)]
+    tid: Option<Label>,
+    /// If the command needs more approvals, have it rejected instead of leaving it pending.
+    #[arg(long)]
+    now: bool,
+    #[command(flatten)]
+    key: AsKey,
+}
+
+/// The options of a command that is sent on behalf of an account.
+#[derive(Debug, Args)]
+pub(crate) struct AsOwner {
+    /// The account to act for [default: the signing key's account].
+    #[arg(long, visible_alias = "from", value_name = "ACCOUNT")]
+    by: Option<String>,
+    #[command(flatten)]
+    signer: AsSigner,
+}
+
+impl AsKey {
+    pub(super) fn wallet(&self) -> Result<Wallet<'_>> {
+        Ok(Wallet { valid: self.valid, ..Wallet::new(&self.signing)? })
+    }
+}
+
+impl AsSigner {
+    pub(super) fn wallet(&self) -> Result<Wallet<'_>> {
+        Ok(Wallet { tid: self.tid.clone(), now: self.now, ..self.key.wallet()? })
+    }
+}
+
+impl AsOwner {
+    pub(super) fn wallet(&self) -> Result<Wallet<'_>> {
+        self.signer.wallet()?.acting_for(self.by.as_deref())
+    }
+}
+
+/// A key, a node, and the options that apply when a command is signed.
+pub(super) struct Wallet<'a> {
+    pub(super) node: Lookup<'a>,
+    pub(super) key: PrivateKey,
+    pub(super) by: Option<AccountId>,
+    pub(super) tid: Option<Label>,
+    pub(super) now: bool,
+    pub(super) valid: u64,
+    pub(super) wait: Duration,
+    /// The arguments that a safe repeat of the command needs besides its own.
+    pub(super) repeat_with: Vec<String>,
+}
+
+impl<'a> Wallet<'a> {
+    pub(super) fn new(signing: &'a Signing) -> Result<Self> {
+        Ok(Self {
+            node: Lookup(&signing.connection),
+            key: signing.private_key()?,
+            by: None,
+            tid: None,
+            now: false,
+            valid: Payload::DEFAULT_VALID,
+            wait: Duration::from_secs(signing.wait),
+            repeat_with: Vec::new(),
+        })
+    }
+
+    pub(super) fn acting_for(self, account: Option<&str>) -> Result<Self> {
+        Ok(Self { by: self.node.optional_account(account)?, ..self })
+    }
+
+    /// The acting account: `by` if it is set, otherwise the key's own account.
+    pub(super) fn account(&self) -> AccountId {
+        self.by.unwrap_or_else(|| AccountId::of_key(&self.key.public_key()))
+    }
+
+    /// Resolves `name` to an account. Defaults to the acting account.
+    pub(super) fn account_or_own(&self, name: Option<&str>) -> Result<AccountId> {
+        Ok(self.node.optional_account(name)?.unwrap_or_else(|| self.account()))
+    }
+
+    pub(super) fn send(&self, out: &mut dyn Write, command: impl Into<Command>) -> Result<()> {
+        let mut payload = self.payload(command)?;
+        if let (Some(tid), None, Command::Order(_) | Command::Cancel) = (&self.tid, self.by, &payload.command)
+        {
+            check_own(self.node, self.account(), tid, &payload.command)?;
+        }
+        if self.tid.is_some() {
+            in_flight::repeat_with(&self.repeat_with);
+        }
+        let mut nonce = submit::nonce()?;
+        let is_payment = is_payment(&payload.command, self.account());
+        if is_payment && self.by.is_none() && matches!(payload.command, Command::Order(_)) {
+            check_twin(self.node, self.account(), &payload.command)?;
+        }
+        let attempt = is_payment.then(|| self.make_repeatable(&mut payload, &mut nonce)).transpose()?;
+        self.submit(out, vec![self.sign(&payload, nonce)], attempt)
+    }
+
+    /// Gives a payment a transfer id. One that cannot have any gets a time and a nonce with which a repeat signs the
+    /// same transaction again.
+    fn make_repeatable(&self, payload: &mut Payload, nonce: &mut String) -> Result<Attempt> {
+        let (signer, account) = (self.key.public_key(), self.account());
+        let intent = format!("dec {:?} {signer} {account} {:?}", payload.network, as_typed(&payload.command));
+        if let Some(tid) = &self.tid {
+            return Attempt::with_token(&intent, tid.as_str());
+        }
+        let payer = Payer::of(&payload.command, account);
+        let mut attempt = match payer.map(|payer| can_spare_id(self.node, payer)).transpose()? {
+            Some(true) => Attempt::begin(&intent, format!("auto-{}", &nonce[..16]))?,
+            _ => Attempt::begin(&intent, format!("{}-{nonce}", payload.timestamp_ms))?,
+        };
+        if let Some(time_ms) = attempt.token.split_once('-').and_then(|(time, _)| time.parse().ok()) {
+            (payload.timestamp_ms, *nonce) = (time_ms, attempt.token.clone());
+            attempt.must_be_equal = true;
+            if attempt.is_noted() {
+                in_flight::repeat_with(&[]);
+            }
+        } else {
+            payload.tid = Some(attempt.token.parse()?);
+            in_flight::repeat_with(&["--tid".to_owned(), attempt.token.clone()]);
+        }
+        Ok(attempt)
+    }
+
+    pub(super) fn payload(&self, command: impl Into<Command>) -> Result<Payload> {
+        Ok(Payload {
+            by: self.by,
+            tid: self.tid.clone(),
+            now: self.now,
+            valid: self.valid,
+            network: Some(self.node.network()?),
+            ..Payload::new(command, wall_ms())
+        })
+    }
+
+    pub(super) fn sign(&self, payload: &Payload, nonce: String) -> proto::Transaction {
+        payload.transaction(self.account()).with_nonce(nonce).sign(&self.key, &self.key.public_key())
+    }
+
+    /// Submits transactions in one batch, and says what they did.
+    pub(super) fn submit(
+        &self,
+        out: &mut dyn Write,
+        transactions: Vec<proto::Transaction>,
+        attempt: Option<Attempt>,
+    ) -> Result<()> {
+        let commands = transactions.iter().map(SignedCommand::of).collect::<Result<Vec<_>>>()?;
+        let what = Vec::from_iter(commands.iter().map(|command| command.request(None))).join("; ");
+        let batch = batch_of(&self.key, transactions);
+        let id = batch.header_signature.clone();
+        let posted = match attempt {
+            Some(attempt) => attempt.post(out, self.node.0, batch, &what, self.wait),
+            None => submit::post(out, self.node.0, batch, &what, self.wait).map(|()| Run::This),
+        };
+        let run = posted.map_err(|error| self.explain(&commands[0], error))?;
+        if self.wait.is_zero() {
+            tell("nothing is paid or changed until the batch is committed");
+            return Ok(());
+        }
+        if run == Run::Earlier {
+            return Ok(());
+        }
+        // The batch is already committed, so a failure here is only a warning. Exiting with an error could make a
+        // script pay twice.
+        if let Err(error) = commands.iter().try_for_each(|command| self.report(out, command, &id)) {
+            tell(format_args!("warning: cannot tell whether more approvals are needed: {error:#}"));
+        }
+        Ok(())
+    }
+
+    fn report(&self, out: &mut dyn Write, signed: &SignedCommand, batch: &str) -> Result<()> {
+        let Payload { command, tid, .. } = &signed.payload;
+        let transfer = Payer::of(command, signed.account).zip(tid.as_ref());
+        match (signed.outcome(self.node, Some(batch))?, command, transfer) {
+            (Outcome::Moved(what), ..) => tell(what),
+            (Outcome::Approval(Tally { approvals, needed }), ..) => {
+                let done = if is_payment(command, signed.account) { "paid" } else { "changed" };
+                tell(format_args!(
+                    "approval {approvals} of {needed}, nothing {done} yet: {}",
+                    signed.request(None)
+                ));
+                if let Some((payer, tid)) = transfer {
+                    let approve = approve_command(self.node, payer, tid);
+                    tell(format_args!("a co-signer approves it, with its own --key, by:\n  {approve}"));
+                }
+                let subject = tid.as_ref().map_or_else(|| "this".to_owned(), Label::to_string);
+                writeln!(out, "{approvals} of {needed} have approved {subject}")?;
+            }
+            (_, Command::Cancel | Command::CancelPayout, Some((payer, tid))) => {
+                tell(match Transfer::find(self.node, &self.node.coin()?, payer, tid)?.map(|it| it.stage) {
+                    Some(Stage::Pending(pending)) => format!(
+                        "{tid} is still pending for {payer}, and can be completed: other signers have approved it ({})",
+                        pending.approved_by.len()
+                    ),
+                    Some(Stage::Used) => {
+                        format!(
+                            "{tid} is void for {payer} for 7 days; other payers can still use or complete it"
+                        )
+                    }
+                    _ => format!("{tid} is not pending for {payer}, and nothing was paid"),
+                });
+            }
+            (Outcome::Other, ..) => {}
+        }
+        Ok(())
+    }
+
+    /// Adds to an error what it means for the payment.
+    fn explain(&self, signed: &SignedCommand, error: anyhow::Error) -> anyhow::Error {
+        let Payload { command, tid, .. } = &signed.payload;
+        let rejection = NotCommitted::rejection(&error);
+        let is = |violation: Violation| rejection == Some(violation.to_string().as_str());
+        let hint = match Payer::of(command, signed.account).zip(tid.as_ref()) {
+            _ if error.is::<AlreadyDone>() => return error,
+            Some((payer, tid)) if is(Violation::TidUsed { tid: tid.clone() }) => {
+                let used = explain_use(self.node, payer, tid, Some(command));
+                let used = used.unwrap_or_else(|cause| format!("cannot tell for what: {cause:#}"));
+                return NotCommitted::explained(&error, &format!("\n{used}"));
+            }
+            Some((payer, tid)) if is(Violation::DifferentCommand { tid: tid.clone() }) => {
+                let approve = approve_command(self.node, payer, tid);
+                format!("\nnothing was paid; this shows the pending command and approves it:\n  {approve}")
+            }
+            _ if is(Violation::NoTid) => {
+                "\nnothing was paid: co-signers are needed, so choose an id with --tid".to_owned()
+            }
+            Some((_, tid))
+                if rejection.is_some() && self.tid.is_none() && is_payment(command, signed.account) =>
+            {
+                format!("\nnothing was paid; to pay at most once, try again with --tid {tid}")
+            }
+            _ if rejection.is_some() && is_payment(command, signed.account) => {
+                "\nnothing was paid".to_owned()
+            }
+            _ => String::new(),
+        };
+        // Even a batch that was refused may have been seen.
+        let expires = utc(signed.payload.expires_ms());
+        let validity = format!(
+            "the signed command stays valid until {expires}, and anyone who has it can post it again"
+        );
+        NotCommitted::explained(&error, &format!("{hint}\n{validity}"))
+    }
+}
+
+/// A pasted space would make a repeat a new payment.
+fn transfer_id(text: &str) -> Result<Label, String> {
+    match text.trim() == text {
+        true => text.parse().map_err(|violation: Violation| violation.to_string()),
+        false => Err("a transfer id cannot begin or end with a space".to_owned()),
+    }
+}
+
+/// Parses a UTC time, or a duration from now, and returns the deadline in milliseconds since 1970.
+pub(super) fn deadline(text: &str) -> Result<u64, &'static str> {
+    let since_1970 = match humantime::parse_duration(text) {
+        Ok(duration) => duration.checked_add(Duration::from_millis(wall_ms())),
+        Err(_) => humantime::parse_rfc3339(text).ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok()),
+    };
+    let time_ms = since_1970.and_then(|time| time.as_millis().try_into().ok());
+    time_ms.ok_or("expected a time such as 2030-01-31T12:00:00Z, or a duration such as 14d")
+}

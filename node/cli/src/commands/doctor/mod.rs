@@ -1,0 +1,251 @@
+//! `dgt doctor`: finds problems with a node and its machine, and says how to fix them.
+//!
+//! It changes nothing, and works whether the node is running or not. It reports only what it can observe.
+
+mod control;
+mod files;
+mod folder;
+mod limits;
+mod machine;
+mod network;
+mod report;
+mod running;
+
+use std::collections::BTreeMap;
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::{Result, bail};
+use clap::Args;
+use consensus::store::Operator;
+use genesis::Genesis;
+use ledger::store::FileKind;
+use ledger_types::Topology;
+use ledger_types::topology::NetKey;
+
+use self::report::{Finding, Report};
+use super::testnet::ports::is_of_another_process;
+use super::testnet::process::{Pid, holder};
+use crate::client::Connection;
+use crate::node_flags::{NodeFlags, environment};
+use crate::output::DocumentStyle;
+use dgt::config::{Settings, unknown_variables};
+use dgt::home::Home;
+use dgt::home::identity::{Beginning, Identity, Seat};
+use dgt::home::names;
+use dgt::home::node_keys::{ed25519, unreadable};
+use dgt::home::peers;
+use dgt::home::refusal::Subject;
+use dgt::home::vote_keys::VoteKeys;
+use dgt::http;
+use dgt::reason::reason;
+use dgt::tls::{DateConcern, PortTls, PortsTls};
+use dgt::wiring::read_network;
+
+#[derive(Debug, Args)]
+pub(super) struct Doctor {
+    #[command(flatten)]
+    node: NodeFlags,
+    /// The network file that you will pass to `dgt start` when you first start the node.
+    #[arg(long, value_name = "FILE")]
+    network: Option<PathBuf>,
+    /// URL of another node's REST interface, to compare that node's network, version and clock with this one's. Can be
+    /// repeated.
+    #[arg(long, value_name = "URL")]
+    other: Vec<String>,
+    /// Warn if the disk has less than this many GiB free.
+    #[arg(long, default_value_t = 1, value_name = "GIB", value_parser = clap::value_parser!(u64).range(0..=1_000_000))]
+    free_gib: u64,
+    #[command(flatten)]
+    style: DocumentStyle,
+}
+
+impl Doctor {
+    /// Fails if there are errors, but not for warnings alone.
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let report = self.examine()?;
+        report.print(out, self.style.format)?;
+        match report.errors() {
+            0 => Ok(()),
+            1 => bail!("1 problem found"),
+            errors => bail!("{errors} problems found"),
+        }
+    }
+
+    fn examine(&self) -> Result<Report> {
+        let home = Home::new(&self.node.home)?;
+        let mut report = Report::default();
+        report.add("folder", home.path().display().to_string(), folder::folder(&home));
+        if !home.path().is_dir() {
+            return Ok(report);
+        }
+        let mut keys = folder::keys(&home);
+        let keys_place = home.keys().display().to_string();
+        // All other checks need the settings.
+        let settings = match self.node.resolve() {
+            Ok(resolved) => resolved.settings,
+            Err(error) => {
+                let fix = "correct this setting; `dgt config validate` checks the result";
+                report.add("keys", keys_place, keys);
+                report.add("settings", "", vec![Finding::error(reason(&error), fix)]);
+                return Ok(report);
+            }
+        };
+        // Run the same identity check that the next start will run.
+        let identity = Identity::read(&home, &settings, self.network.as_deref(), Operator::Silent);
+        let (seat, mut network) = match identity {
+            Ok(identity) if identity.beginning() == Beginning::Nothing => (identity.seat, Vec::new()),
+            Ok(_) => (None, Vec::new()),
+            Err(refusal) if refusal.subject == Subject::Keys => {
+                // `folder::keys` may already have found the same problem.
+                if !keys.iter().any(|finding| finding.what == refusal.what) {
+                    keys.push(refusal.into());
+                }
+                (None, Vec::new())
+            }
+            Err(refusal) => (None, vec![refusal.into()]),
+        };
+        report.add("keys", keys_place, keys);
+        let mut findings = of_settings(&settings);
+        findings.extend(folder::readable_password(&home.settings_file()));
+        report.add("settings", home.settings_file().display().to_string(), findings);
+
+        let process = holder(&home.vote_lock());
+        let disk = machine::disk(&home, &settings, self.free_gib);
+        report.add("disk", home.data().display().to_string(), disk);
+        let mut limits = [limits::limits(&home, &settings, process), limits::memory(&home)].concat();
+        if process.is_none() {
+            limits.extend(limits::threads());
+        }
+        report.add("limits", "files, memory and threads", limits);
+        if process.is_none() {
+            report.add("ports", format!("{} and others", settings.api), machine::ports(&home, &settings));
+        }
+
+        // The following checks run even if this node is not in the network file.
+        let file = home.network_file();
+        let file = self.network.as_ref().filter(|_| !file.exists()).unwrap_or(&file);
+        let Ok(genesis) = read_network(file).and_then(|file| Ok(file.genesis()?)) else {
+            report.add(
+                "network",
+                "no network file yet: the next start creates a single-node network",
+                network,
+            );
+            return Ok(report);
+        };
+        network.extend(
+            seat.as_ref().and_then(|seat| network::unreachable(&genesis.topology, &settings, seat.own)),
+        );
+        network.extend(control::control(&home, &settings, &genesis.file));
+        report.add("network", genesis.lineage.current().to_string(), network);
+        let clock = machine::is_past(genesis.time_ms, "the network").into_iter().collect();
+        report.add("clock", "compared with the network's start time", clock);
+        match process {
+            Some(pid) => examine_running(&mut report, &settings, &genesis, pid),
+            None => examine_stopped(&mut report, &home, &settings, &genesis, seat.as_ref()),
+        }
+        for url in &self.other {
+            report.add("other", http::without_password(url), running::other(url, &genesis));
+        }
+        Ok(report)
+    }
+}
+
+/// Checks a running node using the status that it reports.
+fn examine_running(report: &mut Report, settings: &Settings, genesis: &Genesis, process: Pid) {
+    if settings.tls_certificate.is_some() {
+        let subject =
+            format!("process {}, checked only for readiness: it uses https", process.as_raw_nonzero());
+        let is_known = settings.admin.port() > 0 && !is_of_another_process(settings.admin.port(), process);
+        let finding = is_known.then(|| running::not_ready(&Connection::local_admin(settings))).flatten();
+        return report.add("node", subject, finding.into_iter().collect());
+    }
+    let url = running::url(settings);
+    let findings = match is_of_another_process(settings.api.port(), process) {
+        true => vec![Finding::warning(
+            "this address belongs to another process, so the node was not checked",
+            "pass the node's REST address with --api",
+        )],
+        false => running::own(&url, genesis),
+    };
+    report.add("node", url, findings);
+}
+
+/// Checks that a stopped node has what it needs for its next start.
+fn examine_stopped(
+    report: &mut Report,
+    home: &Home,
+    settings: &Settings,
+    genesis: &Genesis,
+    seat: Option<&Seat>,
+) {
+    let has_begun = home.data().join(FileKind::Block.file_name()).exists();
+    let (findings, membership) = files::files(home, settings, genesis);
+    report.add("files", home.data().display().to_string(), findings);
+    let Some(seat) = seat else { return };
+    let (committee, declared) = match (membership, seat.own) {
+        (Some(membership), _) => (membership.committee, membership.addresses),
+        (None, Some(_)) => (genesis.topology.clone(), BTreeMap::new()),
+        (None, None) => return,
+    };
+    // `Identity` has checked this against the committee of the network file.
+    if committee != genesis.topology
+        && let Err(error) = peers::listen_address(settings, &committee)
+    {
+        let fix = "set it in etc/dgt.toml, or pass what you pass to `dgt start`";
+        return report.add("peers", "network.address", vec![Finding::error(reason(&error), fix)]);
+    }
+    let findings = match VoteKeys::read(home).map(|keys| Some(keys.seat_in(&committee)?.0)) {
+        Ok(Some(own)) => network::reach(&committee, &declared, settings, own, has_begun),
+        Ok(None) => vec![outside(&committee, seat)],
+        Err(error) => vec![unreadable(home, &error).into()],
+    };
+    report.add("peers", "network.peers", findings);
+}
+
+/// Reports that the committee in the node's newest block lists none of the node's vote keys.
+fn outside(committee: &Topology, seat: &Seat) -> Finding {
+    match ed25519(&seat.net_key).ok().and_then(|key| committee.find_by_net_key(&NetKey(key))) {
+        Some(place) => Finding::warning(
+            format!(
+                "the keys/ folder lacks the vote key that the newest block lists for {}",
+                names::both(committee, place)
+            ),
+            "if the ledger predates the last key rotation, start the node; otherwise restore that key",
+        ),
+        None => Finding::warning(
+            "the node is not in the committee as of its newest block: it has not joined yet, or has left",
+            "start the node; `dgt status` then shows what is missing",
+        ),
+    }
+}
+
+/// Finds problems in the settings that the parser does not catch.
+fn of_settings(settings: &Settings) -> Vec<Finding> {
+    let unknown = unknown_variables(environment()).into_iter().map(|variable| {
+        Finding::warning(
+            format!("the environment variable {variable} is not a known setting"),
+            "correct its name, or remove it",
+        )
+    });
+    unknown.chain(certificates(settings)).collect()
+}
+
+fn certificates(settings: &Settings) -> Vec<Finding> {
+    let ports = match PortsTls::load(settings) {
+        Ok(ports) => ports,
+        Err(error) => {
+            let fix = "set tls_certificate and tls_key to a PEM chain and its key";
+            return vec![Finding::error(reason(&error), fix)];
+        }
+    };
+    let fix = "replace the certificate and its key; a running node loads them by itself";
+    let mut concerns = Vec::from_iter(ports.iter().filter_map(PortTls::concern));
+    // Both ports may use the same files.
+    concerns.dedup();
+    let finding = |concern: DateConcern| match concern.is_valid {
+        true => Finding::warning(concern.text, fix),
+        false => Finding::error(concern.text, fix),
+    };
+    concerns.into_iter().map(finding).collect()
+}

@@ -1,0 +1,43 @@
+//! `dgt dump`.
+
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::Args;
+use ledger::backup::{Encoding, dump};
+
+use super::{lock_to_read, write_output};
+use crate::progress::Progress;
+
+#[derive(Debug, Args)]
+pub(crate) struct Dump {
+    /// An LMDB file. While its node is running, only a closed file (one that is no longer written to) can be dumped.
+    file: PathBuf,
+    /// The output file [default: standard output]. The file appears only once it is complete.
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Compress the dump with gzip.
+    #[arg(long)]
+    compress: bool,
+}
+
+impl Dump {
+    pub(crate) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let _lock = lock_to_read(&self.file)?;
+        let encoding = if self.compress { Encoding::Gzip } else { Encoding::Hex };
+        let mut progress = Progress::default();
+        let mut show = |done, all| progress.show("dump", "records", done, Some(all));
+        let mut write = |out: &mut dyn Write| Ok(dump(&self.file, encoding, out, &mut show)?);
+        let written = match &self.output {
+            None => write(out),
+            Some(path) => write_output(path, |file| write(file)),
+        };
+        progress.clear();
+        let records = written?;
+        if let Some(path) = &self.output {
+            writeln!(out, "{}: {records} records", path.display())?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,51 @@
+//! `dgt load`.
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::Result;
+use clap::Args;
+use ledger::backup::{LoadReport, Replace, load, open_dump};
+
+use super::lock_to_write;
+use crate::progress::Progress;
+
+#[derive(Debug, Args)]
+pub(crate) struct Load {
+    /// The LMDB file to create. Nothing is changed unless the whole dump is valid.
+    file: PathBuf,
+    /// The dump to load, which may be compressed [default: standard input].
+    #[arg(short = 'f', long = "from", value_name = "DUMP")]
+    dump: Option<PathBuf>,
+    /// Replace an existing file.
+    #[arg(long)]
+    replace: bool,
+}
+
+impl Load {
+    pub(crate) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let _lock = lock_to_write(&self.file)?;
+        let dump = open_dump(self.dump.as_deref())?;
+        for line in dump.ignored() {
+            eprintln!("warning: ignored a line in the dump's header: {line}");
+        }
+        let replace = if self.replace { Replace::Yes } else { Replace::No };
+        let mut progress = Progress::default();
+        let loaded =
+            load(dump, &self.file, replace, &mut |done| progress.show("load", "records", done, None));
+        progress.clear();
+        tell_loaded(out, &self.file, &loaded?)
+    }
+}
+
+fn tell_loaded(out: &mut dyn Write, file: &Path, loaded: &LoadReport) -> Result<()> {
+    writeln!(out, "{}: {} records", file.display(), loaded.records)?;
+    if let Some(asked) = loaded.asked_map_bytes {
+        eprintln!(
+            "warning: {}: the map size is {} bytes, although the dump's header specifies {asked}",
+            file.display(),
+            loaded.map_bytes
+        );
+    }
+    Ok(())
+}

@@ -1,0 +1,186 @@
+//! `dgt export`: writes the contents of a ledger in a format that other programs can read.
+
+mod rows;
+mod sink;
+mod source;
+
+use std::io::{BufWriter, Write};
+use std::path::PathBuf;
+
+use anyhow::{Result, ensure};
+use clap::{Args, ValueEnum};
+use serde_json::Value;
+
+use self::sink::Sink;
+use self::source::{Running, Source, Stopped};
+use crate::client::Connection;
+use crate::commands::dumps::write_output;
+use crate::item::text_at;
+use crate::place::Place;
+use crate::progress::Progress;
+use crate::readable::{SUMMARY, TIME, annotate, summary_of_value, time_of};
+
+/// The name of the field that contains an item's block number.
+const BLOCK_NUM: &str = "block_num";
+
+#[derive(Debug, Args)]
+pub(super) struct Export {
+    /// What to export.
+    what: What,
+    #[command(flatten)]
+    place: Place,
+    /// Read from a running node's REST interface at this URL instead of from files.
+    #[arg(long, conflicts_with_all = ["home", "directory"])]
+    url: Option<String>,
+    /// Output format.
+    #[arg(long, value_enum, default_value_t = Format::Jsonl)]
+    format: Format,
+    /// Height of the first block [default: 0]. Ignored when exporting state.
+    #[arg(long, value_name = "HEIGHT")]
+    from: Option<u64>,
+    /// Height of the last block to export [default: the newest]. State is exported as of this block.
+    #[arg(long, value_name = "HEIGHT")]
+    to: Option<u64>,
+    /// The output file [default: standard output]. The file appears only once it is complete.
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum What {
+    /// Blocks with their batches and transactions.
+    Blocks,
+    /// Committed batches with their transactions.
+    Batches,
+    /// Committed transactions.
+    Transactions,
+    /// Addresses and their values.
+    State,
+    /// Receipts of transactions: state changes, events and data.
+    Receipts,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// One JSON document per line, in the REST interface's format, plus the block number, the time and a summary.
+    Jsonl,
+    /// The main fields as comma-separated values with a header line.
+    Csv,
+}
+
+impl Export {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let source: Box<dyn Source> = match &self.url {
+            Some(url) => Box::new(Running::new(Connection::new(url.clone()))?),
+            None => Box::new(Stopped::open(&self.place)?),
+        };
+        match &self.output {
+            None => self.write(&*source, out),
+            Some(path) => write_output(path, |file| {
+                let mut file = BufWriter::with_capacity(1 << 16, file);
+                self.write(&*source, &mut file)?;
+                Ok(file.flush()?)
+            }),
+        }
+    }
+
+    fn write(&self, source: &dyn Source, out: &mut dyn Write) -> Result<()> {
+        let newest = source.newest();
+        let from = self.from.unwrap_or(0);
+        let to = self.to.unwrap_or(newest);
+        ensure!(to <= newest, "there is no block {to}; the newest is {newest}");
+        ensure!(from <= to, "--from {from} is greater than --to {to}");
+        let mut sink = Sink::new(out, self.format, rows::columns(self.what));
+        let written = match self.what {
+            What::State => state(source, to, &mut sink),
+            what => blocks(source, what, from, to, &mut sink),
+        };
+        written.and_then(|()| sink.finish())
+    }
+}
+
+fn state(source: &dyn Source, height: u64, sink: &mut Sink<'_>) -> Result<()> {
+    let mut progress = Progress::default();
+    let mut done = 0;
+    let written = source.state(height, &mut |mut value| {
+        done += 1;
+        progress.show("state", "values", done, None);
+        if let Some(summary) = summary_of_value(&value) {
+            value[SUMMARY] = summary.into();
+        }
+        sink.put(&value, || rows::state(&value))
+    });
+    progress.clear();
+    written
+}
+
+/// Exports blocks or their contents, oldest block first.
+fn blocks(source: &dyn Source, what: What, from: u64, to: u64, sink: &mut Sink<'_>) -> Result<()> {
+    let mut progress = Progress::default();
+    let mut done = 0;
+    let written = source.blocks(from, to, &mut |block| {
+        done += 1;
+        progress.show("export", "blocks", done, Some(to - from + 1));
+        put_block(source, what, block, sink)
+    });
+    progress.clear();
+    written
+}
+
+/// The height and time of the block that contains an item. The export adds both fields to the item.
+struct Position {
+    number: Value,
+    time: Value,
+}
+
+impl Position {
+    fn give(&self, item: &mut Value) {
+        item[BLOCK_NUM] = self.number.clone();
+        item[TIME] = self.time.clone();
+    }
+}
+
+fn put_block(source: &dyn Source, what: What, mut block: Value, sink: &mut Sink<'_>) -> Result<()> {
+    if what == What::Receipts {
+        block[TIME] = time_of(&block).into();
+    } else {
+        annotate(std::slice::from_mut(&mut block), source)?;
+    }
+    if what == What::Blocks {
+        return sink.put(&block, || rows::block(&block));
+    }
+    let position = Position { number: block["header"][BLOCK_NUM].take(), time: block[TIME].take() };
+    for mut batch in taken(&mut block, "batches") {
+        if what == What::Batches {
+            position.give(&mut batch);
+            sink.put(&batch, || rows::batch(&batch))?;
+            continue;
+        }
+        let mut transactions = taken(&mut batch, "transactions");
+        if what == What::Transactions {
+            for transaction in &mut transactions {
+                position.give(transaction);
+                sink.put(transaction, || rows::transaction(&batch, transaction))?;
+            }
+            continue;
+        }
+        let ids = transactions.iter().map(|one| text_at(one, "/header_signature").map(str::to_owned));
+        for mut receipt in source.receipts(&ids.collect::<Result<Vec<_>>>()?)? {
+            position.give(&mut receipt);
+            sink.put(&receipt, || rows::receipt(&receipt))?;
+        }
+    }
+    Ok(())
+}
+
+/// Removes the array field `name` from an item and returns its elements.
+fn taken(item: &mut Value, name: &str) -> Vec<Value> {
+    match item[name].take() {
+        Value::Array(items) => items,
+        _ => Vec::new(),
+    }
+}
+
+fn list<'a>(item: &'a Value, name: &str) -> &'a [Value] {
+    item[name].as_array().map(Vec::as_slice).unwrap_or_default()
+}

@@ -1,0 +1,148 @@
+//! The sources of exported items: the ledger's files, or a running node. Both sources return the same documents.
+
+use anyhow::{Context as _, Result, bail};
+use ledger::reader::StateQuery;
+use ledger::{Epochs, LedgerError, Reader};
+use ledger_types::AddressPrefix;
+use serde_json::Value;
+
+use crate::client::Connection;
+use crate::commands::receipt::ReceiptSource;
+use crate::item::text_at;
+use crate::pages::{Window, read_list};
+use crate::place::{Place, read_network};
+
+/// How many state values are read from the files at a time.
+const VALUES: usize = 100;
+
+type Take<'a> = &'a mut dyn FnMut(Value) -> Result<()>;
+
+pub(super) trait Source: ReceiptSource {
+    /// The height of the block that was the head when the export began.
+    fn newest(&self) -> u64;
+    /// Reads the blocks in an inclusive range of heights.
+    fn blocks(&self, from: u64, to: u64, take: Take<'_>) -> Result<()>;
+    /// Reads all state values as of the block at `height`.
+    fn state(&self, height: u64, take: Take<'_>) -> Result<()>;
+}
+
+/// The files of a stopped node.
+pub(super) struct Stopped {
+    reader: Reader,
+    epochs: Epochs,
+}
+
+impl Stopped {
+    pub(super) fn open(place: &Place) -> Result<Self> {
+        let file = place
+            .network_file()?
+            .context("the network file is missing; it must be in ../etc, next to the data folder")?;
+        let genesis = read_network(&file)?;
+        let reader = match Reader::of_stopped(&place.data()?, genesis.lineage.current()) {
+            Err(error @ LedgerError::Lock(_)) => {
+                bail!("{error} To export from a running node, use --url http://127.0.0.1:8108")
+            }
+            reader => reader?,
+        };
+        Ok(Self { epochs: reader.epochs(genesis.topology)?, reader })
+    }
+}
+
+impl ReceiptSource for Stopped {
+    fn receipts(&self, ids: &[String]) -> Result<Vec<Value>> {
+        let receipt = |id: &String| {
+            let receipt = self.reader.receipt(&id.parse()?)?;
+            receipt
+                .map(|receipt| api::render::receipt(&receipt))
+                .with_context(|| format!("no receipt for transaction {id}"))
+        };
+        ids.iter().map(receipt).collect()
+    }
+}
+
+impl Source for Stopped {
+    fn newest(&self) -> u64 {
+        self.reader.head().height
+    }
+
+    fn blocks(&self, from: u64, to: u64, take: Take<'_>) -> Result<()> {
+        for height in from..=to {
+            let block = self.reader.block(height)?.with_context(|| format!("block {height} is missing"))?;
+            let block = api::render::block(&block, &self.epochs.get(block.header.epoch)?.topology);
+            take(block.with_context(|| format!("the leader of block {height} is not in its committee"))?)?;
+        }
+        Ok(())
+    }
+
+    fn state(&self, height: u64, take: Take<'_>) -> Result<()> {
+        // Read one extra value: its address is the start of the next page.
+        let limit = VALUES + 1;
+        let mut query = StateQuery { prefix: AddressPrefix::ALL, height, start: None, reverse: false, limit };
+        loop {
+            let mut values = self.reader.state_range(&query)?;
+            query.start = if values.len() == limit { values.pop().map(|(address, _)| address) } else { None };
+            values.into_iter().try_for_each(|(address, value)| take(api::render::state(address, value)))?;
+            if query.start.is_none() {
+                return Ok(());
+            }
+        }
+    }
+}
+
+/// A running node's REST interface. All reads use the block that was the head when the export began.
+pub(super) struct Running {
+    connection: Connection,
+    newest: u64,
+    head: String,
+}
+
+impl Running {
+    pub(super) fn new(connection: Connection) -> Result<Self> {
+        let newest = connection.get("/blocks", &[("limit", "1")])?;
+        let newest = newest["data"].get(0).context("/blocks: the response contains no block")?;
+        let head = text_at(newest, "/header_signature")?.to_owned();
+        Ok(Self { connection, newest: height_of(newest)?, head })
+    }
+
+    /// The id of the block at a height.
+    fn id_at(&self, height: u64) -> Result<String> {
+        let mut id = None;
+        self.blocks(height, height, &mut |block| {
+            id = Some(text_at(&block, "/header_signature")?.to_owned());
+            Ok(())
+        })?;
+        id.with_context(|| format!("/blocks: no block {height}"))
+    }
+}
+
+fn height_of(block: &Value) -> Result<u64> {
+    text_at(block, "/header/block_num")?.parse().context("block_num is not a number")
+}
+
+impl ReceiptSource for Running {
+    fn receipts(&self, ids: &[String]) -> Result<Vec<Value>> {
+        self.connection.receipts(ids)
+    }
+}
+
+impl Source for Running {
+    fn newest(&self) -> u64 {
+        self.newest
+    }
+
+    fn blocks(&self, from: u64, to: u64, take: Take<'_>) -> Result<()> {
+        let start = format!("{from:#018x}");
+        let limit = to - from + 1;
+        let window = Window::reversed(Some(start), Some(limit), self.head.clone());
+        let mut take_all = |blocks: Vec<Value>| blocks.into_iter().try_for_each(&mut *take);
+        read_list(&self.connection, "/blocks", &[], &window, &mut |blocks| take_all(blocks.to_vec()))?;
+        Ok(())
+    }
+
+    fn state(&self, height: u64, take: Take<'_>) -> Result<()> {
+        let window = Window::at(self.id_at(height)?);
+        let mut take_all = |values: Vec<Value>| values.into_iter().try_for_each(&mut *take);
+        read_list(&self.connection, "/state", &[], &window, &mut |values| take_all(values.to_vec()))?;
+        Ok(())
+    }
+}

@@ -1,0 +1,224 @@
+//! The feed's main loop. All of the feed's state is in the database, so reconnecting is the same as restarting.
+
+use std::io::Write;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use ledger_types::{BatchId, PrivateKey};
+use mirror::connect::DatabaseSession;
+use mirror::{Mirror, MirrorCursor, MirrorError};
+use tokio::signal::unix::{SignalKind, signal};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until};
+
+use super::fetch::{self, Arrival};
+use super::plan::FeedPlan;
+use super::post::PostResult;
+use super::publish::Publisher;
+use super::report::FeedReport;
+use crate::sources::check_copied;
+use dgt::runs::Cursor;
+
+const RECONNECT: Duration = Duration::from_millis(500);
+/// How often the feed polls for work, in case a connection pooler drops notifications.
+const CHECK: Duration = Duration::from_secs(2);
+/// With many tables or refused rows, the pause after an inspection is this many times its duration.
+const INSPECTION_PAUSE: u32 = 20;
+/// An inspection may also be slow because it has waited for a lock.
+const LONGEST_INSPECTION_PAUSE: Duration = Duration::from_secs(60);
+
+pub(super) async fn run(plan: &FeedPlan, out: &mut dyn Write) -> Result<()> {
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut report = FeedReport::new(out);
+    tokio::select! {
+        result = keep_following(plan, &mut report) => return result,
+        _ = terminate.recv() => {}
+        _ = tokio::signal::ctrl_c() => {}
+    }
+    ensure!(!plan.once, "stopped before the mirror had caught up");
+    Ok(())
+}
+
+async fn keep_following(plan: &FeedPlan, report: &mut FeedReport<'_>) -> Result<()> {
+    let mut session = plan.destination.connect().await?;
+    // Install the schema only at startup. If the database is empty after a reconnect, someone is about to restore it
+    // from a dump, so it must stay empty.
+    let is_new = mirror::install(&mut session.client).await?;
+    report.line(
+        "database",
+        format!("{}{}", session.description, if is_new { "; schema ledger created" } else { "" }),
+    )?;
+    let mut opened = match open(plan, session).await {
+        Err(MirrorError::CursorMoved) => Err(MirrorError::CursorMoved),
+        first => Ok(first?),
+    };
+    loop {
+        let Err(error) = async { Following::start(plan, opened?, report)?.run().await }.await else {
+            return Ok(());
+        };
+        match error.downcast_ref() {
+            Some(MirrorError::Incompatible(_)) | None => return Err(error),
+            Some(cause) if plan.once && !matches!(cause, MirrorError::CursorMoved) => return Err(error),
+            Some(_) => report.interrupted(&error),
+        }
+        sleep(RECONNECT).await;
+        opened = async { open(plan, plan.destination.connect().await?).await }.await;
+    }
+}
+
+async fn open(plan: &FeedPlan, session: DatabaseSession) -> Result<Mirror, MirrorError> {
+    let mirror = Mirror::open(session, plan.lineage.current(), &plan.block_0).await?;
+    if mirror.was_migrated() {
+        eprintln!("note: the schema ledger has been updated; feeds of 0.1.0 can no longer use it");
+    }
+    Ok(mirror)
+}
+
+/// The feed's state for one database connection.
+struct Following<'a, 'out> {
+    plan: &'a FeedPlan,
+    report: &'a mut FeedReport<'out>,
+    mirror: Mirror,
+    publisher: Publisher,
+    is_in_step: bool,
+    next_inspection: Instant,
+    /// The indexes of the sources that are known to serve this network's chain. Batches are posted only to these,
+    /// because a signed batch would also be valid in another network.
+    working: Vec<usize>,
+}
+
+impl<'a, 'out> Following<'a, 'out> {
+    fn start(plan: &'a FeedPlan, mirror: Mirror, report: &'a mut FeedReport<'out>) -> Result<Self> {
+        let publisher = Publisher::start(&plan.sources)?;
+        Ok(Self {
+            plan,
+            report,
+            mirror,
+            publisher,
+            is_in_step: false,
+            next_inspection: Instant::now() + CHECK,
+            working: Vec::new(),
+        })
+    }
+
+    async fn run(mut self) -> Result<()> {
+        let cursor = self.follow_rollbacks().await?;
+        if let Some(passed) = self.plan.checkpoint.filter(|it| it.height <= cursor.height) {
+            check_copied(passed, self.mirror.block_at(passed.height).await?)?;
+        }
+        if let Some(key) = &self.plan.key {
+            self.mirror.outbox().sign_all(key).await?;
+        }
+        let epoch = self.mirror.epoch().await?;
+        let mut queue = fetch::start(self.plan, epoch.as_ref().unwrap_or(&self.plan.first_epoch), cursor)?;
+        let notifications = self.mirror.notifications();
+        let mut checks = interval(CHECK);
+        checks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        while !self.is_done().await? {
+            let mut arrivals = Vec::new();
+            tokio::select! {
+                _ = queue.recv_many(&mut arrivals, fetch::QUEUE) => self.store(arrivals).await?,
+                result = self.publisher.poster.result() => self.record(result?).await?,
+                () = notifications.notified() => checks.reset_immediately(),
+                () = sleep_until(self.next_inspection) => self.inspect().await?,
+                _ = checks.tick() => {
+                    self.mirror.refresh().await?;
+                    self.publish().await?;
+                }
+            }
+        }
+        self.conclude().await
+    }
+
+    /// Ends a run with `--once`.
+    async fn conclude(mut self) -> Result<()> {
+        let found = self.mirror.inspect().await?;
+        let (has_bad_table, has_unpublished) = (!found.tables.is_empty(), found.has_unpublished);
+        self.report.inspected(found, true);
+        let height = self.mirror.cursor().height;
+        self.report.progress(height, height, true)?;
+        if self.plan.strict {
+            ensure!(!has_bad_table, "not all rows have arrived: see ledger.problems");
+            ensure!(!has_unpublished, "ledger.outbox has refused rows: delete them once they are dealt with");
+        }
+        Ok(())
+    }
+
+    async fn inspect(&mut self) -> Result<()> {
+        let began = Instant::now();
+        self.report.inspected(self.mirror.inspect().await?, false);
+        let pause = (began.elapsed() * INSPECTION_PAUSE).clamp(CHECK, LONGEST_INSPECTION_PAUSE);
+        self.next_inspection = Instant::now() + pause;
+        Ok(())
+    }
+
+    async fn follow_rollbacks(&mut self) -> Result<Cursor> {
+        let MirrorCursor { network, height, block } = self.mirror.cursor();
+        let current = self.plan.lineage.current();
+        let cursor = Cursor { height, block }.rewound(network, &self.plan.lineage).with_context(|| {
+            format!("the mirror belongs to network {network}, but the network file belongs to {current}")
+        })?;
+        if network != current {
+            self.mirror
+                .roll_back(MirrorCursor { network: current, height: cursor.height, block: cursor.block })
+                .await?;
+            self.report.line("rollback", format!("from height {height} to {}", cursor.height))?;
+        }
+        Ok(cursor)
+    }
+
+    async fn is_done(&mut self) -> Result<bool> {
+        let may_end = self.plan.once && self.is_in_step;
+        Ok(may_end && (self.plan.key.is_none() || !self.mirror.outbox().has_pending().await?))
+    }
+
+    async fn store(&mut self, arrivals: Vec<Result<Arrival>>) -> Result<()> {
+        ensure!(!arrivals.is_empty(), "the fetch thread panicked");
+        let was_in_step = self.is_in_step;
+        let mut runs = Vec::new();
+        let mut goal = None;
+        // The fetch thread must not refill the queue before these rows are gone.
+        let mut shares = Vec::new();
+        let fetched = arrivals.into_iter().try_for_each(|arrival| {
+            let Arrival { rows, source_height, is_in_step, working } = arrival?;
+            if let Some((rows, share)) = rows {
+                runs.push(rows);
+                shares.push(share);
+            }
+            (goal, self.is_in_step, self.working) = (source_height, is_in_step, working);
+            anyhow::Ok(())
+        });
+        // Even if a fetch failed, the runs that arrived before the failure are valid, so store them.
+        self.mirror.apply(&runs, self.plan.key.as_ref().map(PrivateKey::public_key)).await?;
+        let is_decided = self.publisher.mirrored(&mut self.mirror, &runs).await?;
+        drop((runs, shares));
+        fetched?;
+        if self.is_in_step && !was_in_step {
+            self.inspect().await?;
+        }
+        let height = self.mirror.cursor().height;
+        self.report.progress(height, goal.unwrap_or(height), self.is_in_step)?;
+        if was_in_step && !is_decided { Ok(()) } else { self.publish().await }
+    }
+
+    /// Posts the rows that are due. Does nothing until the mirror has caught up, because a block that is not
+    /// mirrored yet may already have rejected a pending batch.
+    async fn publish(&mut self) -> Result<()> {
+        if !self.is_in_step {
+            return Ok(());
+        }
+        if let Some(key) = &self.plan.key {
+            self.publisher.publish(&mut self.mirror, key, &self.working).await?;
+        } else if self.mirror.outbox().has_pending().await? {
+            self.report.warn("rows are waiting in ledger.outbox; pass --key to publish them".to_owned());
+        }
+        Ok(())
+    }
+
+    async fn record(&mut self, (batch, result): (BatchId, PostResult)) -> Result<()> {
+        self.publisher.answered(&mut self.mirror, batch, &result).await?;
+        let PostResult::Failed(trouble) = result else { return self.publish().await };
+        ensure!(!self.plan.once, "cannot publish: {trouble}");
+        self.report.warn(format!("cannot publish: {trouble}; retrying"));
+        Ok(())
+    }
+}

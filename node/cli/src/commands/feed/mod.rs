@@ -1,0 +1,102 @@
+//! `dgt feed`: keeps a PostgreSQL mirror in sync with the ledger.
+//!
+//! The `fetch` thread verifies runs and converts them to rows. The main thread (module `follow`) owns the database
+//! connection. The `post` thread sends the member's batches, so that a slow node never delays the mirror.
+
+mod fetch;
+mod follow;
+mod partition;
+mod plan;
+mod post;
+mod problems;
+mod publish;
+mod report;
+
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, ensure};
+use clap::{Args, Subcommand};
+use ledger_types::signature::Curve;
+use mirror::MirrorScope;
+use mirror::connect::Destination;
+
+use crate::sources::NetworkChoice;
+use dgt::home::keys::read_private;
+use dgt::runs::ChainSource;
+use plan::FeedPlan;
+
+#[derive(Debug, Args)]
+#[command(
+    args_conflicts_with_subcommands = true,
+    subcommand_negates_reqs = true,
+    disable_help_subcommand = true
+)]
+pub(super) struct Feed {
+    #[command(subcommand)]
+    command: Option<Command>,
+    /// The database, in any form that psql accepts: a name, a URI, or parameters such as service=NAME [default: taken
+    /// from the PG* environment variables].
+    database: Option<String>,
+    /// Node URLs or archive folders, separated by commas.
+    #[arg(long, required_unless_present = "sql", value_delimiter = ',', value_name = "SOURCE")]
+    from: Vec<ChainSource>,
+    #[command(flatten)]
+    network: NetworkChoice,
+    /// The private key file for signing the rows of published tables [default: publish nothing].
+    #[arg(long, value_name = "FILE")]
+    key: Option<PathBuf>,
+    /// Exit when the mirror has caught up. With --key, also wait until all published rows are committed or rejected.
+    #[arg(long)]
+    once: bool,
+    /// With --once, exit with code 1 if a table has a problem or ledger.outbox has refused rows, instead of only warning.
+    #[arg(long, requires = "once")]
+    strict: bool,
+    /// Mirror only containers, without blocks, transactions, events and state.
+    #[arg(long)]
+    no_history: bool,
+    /// Print the SQL that creates the mirror's schemas, and exit.
+    #[arg(long)]
+    sql: bool,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Print the SQL that spreads a container's table over disks and servers.
+    Partition(partition::Partition),
+}
+
+impl Feed {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        if let Some(Command::Partition(partition)) = self.command {
+            return partition.run(out);
+        }
+        if self.sql {
+            return Ok(writeln!(out, "BEGIN;\n\n{}\nCOMMIT;", mirror::schema_sql())?);
+        }
+        let has_node = self.from.iter().any(|source| matches!(source, ChainSource::Node(_)));
+        ensure!(
+            has_node || self.key.is_none(),
+            "--key needs a node in --from, because batches cannot be posted to a folder"
+        );
+        let destination = Destination::resolve(self.database.as_deref())?;
+        destination.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
+        let genesis = self.network.read()?;
+        let scope = if self.no_history { MirrorScope::ContainersOnly } else { MirrorScope::Everything };
+        let (first_epoch, block_0) = plan::start_of_chain(&genesis, scope)?;
+        let plan = FeedPlan {
+            destination,
+            sources: self.from,
+            checkpoint: self.network.checkpoint(&genesis)?,
+            lineage: genesis.lineage,
+            first_epoch,
+            block_0,
+            scope,
+            key: self.key.map(|path| read_private(&path, Curve::Ed25519)).transpose()?,
+            once: self.once,
+            strict: self.strict,
+        };
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        runtime.context("starting the runtime")?.block_on(follow::run(&plan, out))
+    }
+}

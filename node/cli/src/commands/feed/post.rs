@@ -1,0 +1,84 @@
+//! The thread that posts the member's batches.
+
+use anyhow::{Context as _, Result};
+use ledger_types::proto::client::BatchList;
+use ledger_types::{Batch, BatchId};
+use prost::Message as _;
+use tokio::sync::mpsc;
+use ureq::http::StatusCode;
+
+use dgt::reason::reason;
+use dgt::runs::{ChainSource, RemoteNode, error_message};
+use dgt::thread;
+
+struct PostRequest {
+    batch: Batch,
+    sources: Vec<usize>,
+}
+
+pub(super) enum PostResult {
+    Accepted,
+    /// A node found the batch invalid or too large.
+    Refused(String),
+    /// No node takes batches now.
+    Failed(String),
+}
+
+/// A handle to the posting thread, which works on one request at a time.
+pub(super) struct Poster {
+    requests: mpsc::Sender<PostRequest>,
+    results: mpsc::Receiver<(BatchId, PostResult)>,
+    is_busy: bool,
+}
+
+impl Poster {
+    pub(super) fn start(sources: &[ChainSource]) -> Result<Self> {
+        let nodes = Vec::from_iter(sources.iter().map(|source| match source {
+            ChainSource::Node(url) => Some((source.to_string(), RemoteNode::new(url))),
+            ChainSource::Folder(_) => None,
+        }));
+        let (requests, mut queue) = mpsc::channel(1);
+        let (answers, results) = mpsc::channel(1);
+        let serve = move || {
+            while let Some(PostRequest { batch, sources }) = queue.blocking_recv() {
+                let result = post(sources.iter().flat_map(|index| &nodes[*index]), &batch);
+                // Sending fails if the feed has reconnected in the meantime. The feed then posts the rows again.
+                let _ = answers.blocking_send((batch.id, result));
+            }
+        };
+        thread::detach("post", serve).context("starting a thread")?;
+        Ok(Self { requests, results, is_busy: false })
+    }
+
+    pub(super) fn is_busy(&self) -> bool {
+        self.is_busy
+    }
+
+    pub(super) fn post(&mut self, batch: Batch, sources: Vec<usize>) {
+        self.is_busy |= self.requests.try_send(PostRequest { batch, sources }).is_ok();
+    }
+
+    pub(super) async fn result(&mut self) -> Result<(BatchId, PostResult)> {
+        let result = self.results.recv().await.context("the thread that posts batches panicked")?;
+        self.is_busy = false;
+        Ok(result)
+    }
+}
+
+/// Tries the nodes in order until one accepts or refuses the batch.
+fn post<'a>(nodes: impl Iterator<Item = &'a (String, RemoteNode)>, batch: &Batch) -> PostResult {
+    let list = BatchList { batches: vec![batch.to_proto()], ..BatchList::default() }.encode_to_vec();
+    let mut trouble = "no working node is available".to_owned();
+    for (name, node) in nodes {
+        trouble = match node.submit(&list, None).map(|response| (response.status(), error_message(response)))
+        {
+            Ok((StatusCode::ACCEPTED, _)) => return PostResult::Accepted,
+            Ok((StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE, message)) => {
+                return PostResult::Refused(message);
+            }
+            Ok((_, message)) => format!("{name}: {message}"),
+            Err(error) => format!("{name}: {}", reason(&error)),
+        };
+    }
+    PostResult::Failed(trouble)
+}

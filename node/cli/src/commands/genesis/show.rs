@@ -1,0 +1,84 @@
+//! `dgt genesis show`.
+
+use std::io::Write;
+
+use anyhow::{Context as _, Result};
+use genesis::NetworkFile;
+use ledger::reader::Head;
+use ledger_types::Protocol;
+
+use crate::output::printable;
+use crate::quorum::print_quorum;
+use crate::setting_slips::slip;
+use dgt::home::network_file::check_time;
+use dgt::{clock, wiring};
+
+pub(super) fn run(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
+    let genesis = network.genesis()?;
+    let head = execute_block_0(&genesis)?;
+    writeln!(out, "name        {}", network.name())?;
+    writeln!(out, "network     {}", genesis.lineage.current())?;
+    if !genesis.lineage.rollbacks().is_empty() {
+        writeln!(out, "first id    {}", genesis.lineage.first())?;
+    }
+    for (rollback, id) in genesis.lineage.rollbacks() {
+        writeln!(out, "rollback    to height {}, block {}: network {id}", rollback.height, rollback.block)?;
+    }
+    writeln!(out, "time        {}", clock::utc(network.time_ms()))?;
+    writeln!(out, "protocol    {}", genesis.protocol)?;
+    writeln!(out, "committee   {}", genesis.cfg_hash)?;
+    writeln!(out, "block 0     {}", head.id)?;
+    writeln!(out, "state root  {}", head.state_root)?;
+    writeln!(out, "clusters    {}", genesis.topology.clusters().len())?;
+    print_quorum(out, &genesis.topology)?;
+    print_control(out, network)?;
+    check_time(network)
+}
+
+/// Prints who votes on blocks and on settings, and the settings that give further keys rights.
+fn print_control(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
+    let topology = network.topology();
+    for (place, validator) in topology.validators() {
+        writeln!(out, "validator   {} at {place}", printable(&validator.name))?;
+        writeln!(
+            out,
+            "            vote key {}\n            net key  {}",
+            validator.vote_key, validator.net_key
+        )?;
+    }
+    let settings = network.settings();
+    for key in &settings.authorized_keys {
+        writeln!(out, "admin key   {key}")?;
+    }
+    let (threshold, keys) = (settings.approval_threshold as usize, settings.authorized_keys.len());
+    writeln!(out, "threshold   {threshold} of {keys} admin keys must accept a change")?;
+    for (key, value) in &settings.other {
+        writeln!(out, "setting     {} = {}", printable(key), printable(value))?;
+    }
+    out.flush()?;
+    if threshold == 1 && topology.validators().count() > 1 {
+        eprintln!("warning: one admin key alone can change every setting and replace every validator");
+    } else if threshold == keys && keys > 1 {
+        eprintln!("warning: if one admin key is lost, no setting and no validator can ever be changed");
+    }
+    // Block 0 stores these settings under protocol 1.
+    for slip in settings.other.iter().filter_map(|(key, value)| slip(key, value, Protocol::V1)) {
+        eprintln!("warning: {slip}");
+    }
+    Ok(())
+}
+
+/// Executes block 0 of a network in a temporary folder.
+pub(crate) fn execute_block_0(genesis: &genesis::Genesis) -> Result<Head> {
+    with_block_0(genesis, |ledger| Ok(ledger.head()))
+}
+
+/// Calls `read` with a temporary ledger that contains only block 0.
+pub(crate) fn with_block_0<T>(
+    genesis: &genesis::Genesis,
+    read: impl FnOnce(&ledger::Ledger) -> Result<T>,
+) -> Result<T> {
+    let folder = tempfile::tempdir().context("creating a temporary folder")?;
+    let ledger = ledger::Ledger::open(&wiring::ledger_options(folder.path(), genesis))?;
+    read(&ledger)
+}

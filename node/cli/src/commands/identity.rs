@@ -1,0 +1,216 @@
+//! `dgt identity`: sets and lists the policies and roles that decide who may submit batches.
+
+use std::io::Write;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use clap::builder::NonEmptyStringValueParser;
+use clap::{Args, Subcommand};
+use ledger_types::family::FamilyRegistry as _;
+use ledger_types::identity::{self, ALLOWED_KEYS, ANY_KEY, POLICY_PREFIX, ROLE_PREFIX};
+use ledger_types::proto::families::policy::EntryType;
+use ledger_types::proto::families::{PolicyList, RoleList};
+use ledger_types::{Protocol, PublicKey, setting};
+use prost::Message;
+use txfamilies::identity::Payload;
+
+use super::settings::read_setting;
+use crate::admin_key::AdminKey;
+use crate::client::Connection;
+use crate::item::bytes_at;
+use crate::output::{Cell, Column, List, ListStyle, Row};
+use crate::pages::{Window, read_list};
+use crate::{governance, submit};
+
+const POLICY_COLUMNS: &[Column] = &[
+    Column { key: "policy", heading: "POLICY" },
+    Column { key: "type", heading: "TYPE" },
+    Column { key: "key", heading: "KEY" },
+];
+const ROLE_COLUMNS: &[Column] =
+    &[Column { key: "role", heading: "ROLE" }, Column { key: "policy", heading: "POLICY" }];
+
+#[derive(Debug, Args)]
+pub(super) struct Identity {
+    #[command(flatten)]
+    connection: Connection,
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Create and list policies: named lists of permitted and denied keys.
+    #[command(subcommand)]
+    Policy(PolicyCommand),
+    /// Create and list roles, which determine where a policy applies.
+    #[command(subcommand)]
+    Role(RoleCommand),
+}
+
+#[derive(Debug, Subcommand)]
+enum PolicyCommand {
+    /// Create a policy, or replace all entries of an existing one.
+    Create {
+        /// The policy's name. The policy named `default` is used when no role applies.
+        #[arg(value_parser = NonEmptyStringValueParser::new())]
+        name: String,
+        /// "PERMIT_KEY KEY" or "DENY_KEY KEY", where KEY is a public key, or * for all keys. The first matching entry
+        /// wins. A key that matches no entry is denied.
+        #[arg(required = true, value_name = "ENTRY", value_parser = entry)]
+        entries: Vec<(EntryType, String)>,
+        #[command(flatten)]
+        signing: Signing,
+    },
+    /// List the entries of all policies, in the order in which they are checked.
+    List(ListStyle),
+}
+
+#[derive(Debug, Subcommand)]
+enum RoleCommand {
+    /// Create a role, or assign a different policy to an existing role.
+    Create {
+        /// The role's name: transactor, transactor.batch_signer, transactor.transaction_signer, or
+        /// transactor.transaction_signer.FAMILY.
+        #[arg(value_parser = NonEmptyStringValueParser::new())]
+        name: String,
+        /// The name of an existing policy.
+        #[arg(value_parser = NonEmptyStringValueParser::new())]
+        policy: String,
+        #[command(flatten)]
+        signing: Signing,
+    },
+    /// List all roles with their policies.
+    List(ListStyle),
+}
+
+#[derive(Debug, Args)]
+struct Signing {
+    #[command(flatten)]
+    key: AdminKey,
+    /// Wait up to this many seconds for the batch to be committed; 0 does not wait.
+    #[arg(long, default_value_t = 30, value_name = "SECONDS")]
+    wait: u64,
+}
+
+/// Parses a policy entry and validates its key. The ledger accepts any text as a key, so a malformed key would silently
+/// match nobody.
+fn entry(text: &str) -> Result<(EntryType, String), String> {
+    let (kind, key) = match text.split_whitespace().collect::<Vec<_>>()[..] {
+        ["PERMIT_KEY", key] => (EntryType::PermitKey, key),
+        ["DENY_KEY", key] => (EntryType::DenyKey, key),
+        _ => return Err("expected \"PERMIT_KEY KEY\" or \"DENY_KEY KEY\", in quotes".to_owned()),
+    };
+    if key != ANY_KEY {
+        key.parse::<PublicKey>().map_err(|error| error.to_string())?;
+    }
+    Ok((kind, key.to_owned()))
+}
+
+impl Identity {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let connection = &self.connection;
+        match self.command {
+            Command::Policy(PolicyCommand::Create { name, entries, signing }) => {
+                signing.submit(out, connection, &Payload::policy(&name, entries))
+            }
+            Command::Role(RoleCommand::Create { name, policy, signing }) => {
+                warn_unless_enforced(&name);
+                signing.submit(out, connection, &Payload::role(&name, &policy))
+            }
+            Command::Policy(PolicyCommand::List(style)) => {
+                print(out, style, POLICY_COLUMNS, &policy_rows(connection)?)
+            }
+            Command::Role(RoleCommand::List(style)) => {
+                print(out, style, ROLE_COLUMNS, &role_rows(connection)?)
+            }
+        }
+    }
+}
+
+impl Signing {
+    fn submit(&self, out: &mut dyn Write, connection: &Connection, payload: &Payload) -> Result<()> {
+        require_protocol(connection)?;
+        let key = self.key.among(&allowed_keys(connection)?, "change policies and roles")?;
+        let batch = governance::sign(connection, &key, [payload.transaction()])?;
+        let id = batch.header_signature.clone();
+        submit::submit(connection, vec![batch])?;
+        submit::report(out, connection, &[id], Duration::from_secs(self.wait))
+    }
+}
+
+/// Fails with upgrade instructions if the network's protocol is too old. Without this check, the user would only see
+/// the ledger's error about an unknown family.
+fn require_protocol(connection: &Connection) -> Result<()> {
+    let key = setting::PROTOCOL;
+    let needed = Protocol::V2;
+    ensure!(
+        connection.protocol()? >= needed,
+        "policies and roles need {key} {needed}; once all nodes are upgraded, vote for it with \
+         `dgt proposal create {key}={needed}`"
+    );
+    Ok(())
+}
+
+fn allowed_keys(connection: &Connection) -> Result<Vec<String>> {
+    let value = read_setting(connection, ALLOWED_KEYS)?.unwrap_or_default();
+    let keys: Vec<String> = identity::allowed_keys(&value).map(str::to_owned).collect();
+    ensure!(
+        !keys.is_empty(),
+        "no key is authorized to change policies and roles; authorize one with \
+         `dgt proposal create {ALLOWED_KEYS}=PUBLIC_KEY`"
+    );
+    Ok(keys)
+}
+
+/// Warns about a role that has no effect. The ledger accepts any role name, so a typo would silently leave the network
+/// open.
+fn warn_unless_enforced(role: &str) {
+    let families = txfamilies::registry().describe_all();
+    let restricted = families
+        .iter()
+        .flat_map(|family| family.names.iter().filter(|name| !identity::is_governance(name, family.version)));
+    let general =
+        [identity::TRANSACTOR, identity::BATCH_SIGNER, identity::TRANSACTION_SIGNER].map(str::to_owned);
+    let enforced: Vec<String> =
+        general.into_iter().chain(restricted.map(|name| identity::family_role(name))).collect();
+    if !enforced.iter().any(|name| name == role) {
+        eprintln!("warning: the role {role:?} has no effect; the enforced roles are {}", enforced.join(", "));
+    }
+}
+
+fn policy_rows(connection: &Connection) -> Result<Vec<Row>> {
+    let PolicyList { mut policies } = read_merged(connection, POLICY_PREFIX)?;
+    policies.sort_by(|a, b| a.name.cmp(&b.name));
+    let rows = policies.iter().flat_map(|policy| {
+        policy.entries.iter().map(|entry| row(&[&policy.name, entry.r#type().as_str_name(), &entry.key]))
+    });
+    Ok(rows.collect())
+}
+
+fn role_rows(connection: &Connection) -> Result<Vec<Row>> {
+    let RoleList { mut roles } = read_merged(connection, ROLE_PREFIX)?;
+    roles.sort_by(|a, b| a.name.cmp(&b.name));
+    Ok(roles.iter().map(|role| row(&[&role.name, &role.policy_name])).collect())
+}
+
+/// Reads the lists stored at all addresses that start with `prefix`, and merges them into one.
+fn read_merged<L: Message + Default>(connection: &Connection, prefix: &str) -> Result<L> {
+    let mut list = L::default();
+    read_list(connection, "/state", &[("address", prefix)], &Window::default(), &mut |values| {
+        values.iter().try_for_each(|value| {
+            list.merge(&bytes_at(value, "/data")?[..]).context("the value is not a list of policies or roles")
+        })
+    })?;
+    Ok(list)
+}
+
+fn row(texts: &[&str]) -> Row {
+    texts.iter().map(|text| Cell::Text((*text).to_owned())).collect()
+}
+
+fn print(out: &mut dyn Write, style: ListStyle, columns: &'static [Column], rows: &[Row]) -> Result<()> {
+    let mut list = List::new(out, style.format, columns);
+    list.print(rows)?;
+    list.finish(None)
+}

@@ -1,0 +1,201 @@
+//! The files of a joining node: keys, settings, the network file, and the change that admits the node.
+
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+
+use anyhow::{Context as _, Result, bail, ensure};
+use genesis::NetworkFile;
+use ledger_types::signature::Curve;
+use ledger_types::topology::NetKey;
+use ledger_types::{PrivateKey, VoteKey};
+use txfamilies::topology::{TopologyChange, is_endpoint};
+use ureq::http::Uri;
+
+use super::Join;
+use super::network::ServedNetwork;
+use crate::output::printable;
+use dgt::config::{FileValues, file_values, format_peers, has_password, parse_peers, template_with};
+use dgt::home::Home;
+use dgt::home::keys::{KeyFiles, generate};
+use dgt::home::network_file::{read_network, write_whole, write_with_mode};
+use dgt::home::node_keys::{self, ed25519};
+use dgt::home::{names, unused};
+use dgt::http;
+use dgt::validator::reached;
+
+/// How far the API port is above the network port. Test networks use the same offset: 8101 and 8108.
+const API_PORT_DISTANCE: u16 = 7;
+/// The name of the file that is written to the node's folder as input for `dgt topology change`.
+const CHANGE_FILE: &str = "change.json";
+
+pub(super) struct MachineKeys {
+    vote: PrivateKey,
+    net: PrivateKey,
+}
+
+impl MachineKeys {
+    /// Reads the keys. A missing key is generated but not yet written to disk. If the node has voted before, a missing
+    /// key is an error instead.
+    pub(super) fn read_or_make(home: &Home) -> Result<Self> {
+        let key = |name| match home.vote_generation_file().exists() {
+            true => Ok(node_keys::read_needed(home, name)?),
+            false => node_keys::read(home, name)?.map_or_else(|| generate(Curve::Ed25519), Ok),
+        };
+        Ok(Self { vote: key("vote")?, net: key("net")? })
+    }
+
+    pub(super) fn public(&self) -> Result<(VoteKey, NetKey)> {
+        Ok((VoteKey(ed25519(&self.vote)?), NetKey(ed25519(&self.net)?)))
+    }
+
+    fn write(&self, home: &Home) -> Result<()> {
+        for (name, key) in [("vote", &self.vote), ("net", &self.net)] {
+            if node_keys::read(home, name)?.is_none_or(|stored| stored.public_key() != key.public_key()) {
+                KeyFiles::new(&home.keys(), name).write(key, false)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Fails if the folder belongs to another network.
+pub(super) fn check_network(home: &Home, network: &NetworkFile) -> Result<()> {
+    let has_ledger = unused::has_ledger(&home.data());
+    if !has_ledger && !home.network_file().exists() {
+        return Ok(());
+    }
+    let stored = read_network(&home.network_file())?.lineage();
+    let folder = home.path().display();
+    ensure!(
+        stored.is_begin_of(&network.lineage()),
+        "{folder} belongs to network {}; use another folder",
+        stored.current()
+    );
+    ensure!(
+        !has_ledger || stored == network.lineage(),
+        "the network was rolled back, but the ledger in {folder} was not; run `dgt rollback` on it first"
+    );
+    Ok(())
+}
+
+pub(super) fn write(
+    home: &Home,
+    join: &Join,
+    network: &ServedNetwork,
+    keys: &MachineKeys,
+    change: Option<&TopologyChange>,
+) -> Result<()> {
+    let file = home.settings_file();
+    let stored = if file.exists() { file_values(&file)? } else { FileValues::new() };
+    let values = settings(join, network, stored.clone())?;
+    home.create()?;
+    // Write the network file first. If this command is interrupted, that file keeps `dgt start` from creating a
+    // single-node network.
+    write_whole(&home.network_file(), &network.file.to_toml())?;
+    let had_keys = node_keys::read(home, "vote")?.is_some();
+    keys.write(home)?;
+    if had_keys {
+        // Whether or not these keys have a seat now, they may have had one earlier, which the node must not take again.
+        reached::raise(home, network.file.lineage().current(), network.epoch)?;
+    }
+    if values != stored {
+        write_with_mode(&file, &template_with(&values), if has_password(&values) { 0o600 } else { 0o666 })?;
+    }
+    change.map_or(Ok(()), |change| {
+        write_whole(&home.path().join(CHANGE_FILE), &format!("{}\n", change.to_json()))
+    })
+}
+
+/// Adds the settings of a joining node to the operator's existing settings.
+fn settings(join: &Join, network: &ServedNetwork, mut values: FileValues) -> Result<FileValues> {
+    let default_listen = listen_address(&join.address)?;
+    if join.api.is_some() || !values.contains_key("api.address") {
+        let port = default_listen.port().checked_add(API_PORT_DISTANCE);
+        let api = join.api.or(port.map(|port| (Ipv4Addr::LOCALHOST, port).into()));
+        values.insert(
+            "api.address",
+            api.context("choose the address of the REST interface with --api")?.to_string(),
+        );
+    }
+    let known = parse_peers(values.get("network.peers").map_or("", String::as_str));
+    let peers = peers(join, network, known.map_err(anyhow::Error::msg).context("network.peers")?);
+    // Remove `network.follow`, which would make the node a replica. A replica never votes.
+    values.remove("network.follow");
+    values.extend([
+        ("network.address", join.listen.unwrap_or(default_listen).to_string()),
+        ("network.advertise", join.address.clone()),
+        ("network.peers", format_peers(&peers)),
+        ("network.join", join.urls.join(",")),
+    ]);
+    values.extend(network.checkpoint.map(|checkpoint| ("network.checkpoint", checkpoint.to_string())));
+    Ok(values)
+}
+
+fn listen_address(address: &str) -> Result<SocketAddr> {
+    let (host, port) = address.rsplit_once(':').context("--address has no port")?;
+    let ip = match host.trim_matches(['[', ']']).parse::<IpAddr>() {
+        Ok(ip) if ip.is_unspecified() => {
+            bail!("--address {address}: peers cannot dial a wildcard; use this machine's name or IP address")
+        }
+        Ok(ip) if ip.is_loopback() => ip,
+        Ok(IpAddr::V6(_)) => Ipv6Addr::UNSPECIFIED.into(),
+        Err(_) if host.eq_ignore_ascii_case("localhost") => Ipv4Addr::LOCALHOST.into(),
+        _ => Ipv4Addr::UNSPECIFIED.into(),
+    };
+    Ok(SocketAddr::new(ip, port.parse()?))
+}
+
+/// Adds the validators that are missing from `peers`.
+fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>) -> Vec<(String, String)> {
+    let committee = &network.committee;
+    for (id, validator) in committee.validators().filter(|(_, validator)| validator.name != join.name) {
+        let is_meant = |name: &str| names::find(committee, name) == Some(id);
+        if peers.iter().any(|(name, _)| is_meant(name)) {
+            continue;
+        }
+        let name = &validator.name;
+        match network.addresses.get(name).and_then(|address| dialable(address, &join.urls[0])) {
+            Some(address) if is_meant(name) && !name.contains([',', '=', ' ']) => {
+                peers.push((name.clone(), address));
+            }
+            Some(address) => peers.push((id.to_string(), address)),
+            None => eprintln!(
+                "warning: the address of {} is unknown; add it to network.peers, or this node cannot dial that peer",
+                printable(name)
+            ),
+        }
+    }
+    peers
+}
+
+/// Makes a reported address dialable, or returns `None` if it is invalid. A wildcard IP is replaced with the host of
+/// `url`: the node at `url` reports its own address as a wildcard if it listens on all interfaces and has no advertised
+/// address.
+fn dialable(address: &str, url: &str) -> Option<String> {
+    let address = match address.parse::<SocketAddr>() {
+        Ok(socket) if socket.ip().is_unspecified() => {
+            format!("{}:{}", http::without_password(url).parse::<Uri>().ok()?.host()?, socket.port())
+        }
+        _ => address.to_owned(),
+    };
+    is_endpoint(&address).then_some(address)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{dialable, listen_address};
+
+    #[test]
+    fn a_node_listens_on_all_interfaces_unless_its_address_is_loopback() {
+        let listens = ["localhost:1", "[::1]:1", "new.example:1", "[2001:db8::1]:1"]
+            .map(|address| listen_address(address).unwrap().to_string());
+        assert_eq!(listens, ["127.0.0.1:1", "[::1]:1", "0.0.0.0:1", "[::]:1"]);
+    }
+
+    #[test]
+    fn a_wildcard_stands_for_the_node_that_was_asked_and_invalid_addresses_are_dropped() {
+        let url = "https://a1.example:8108";
+        assert_eq!(dialable("0.0.0.0:8101", url).unwrap(), "a1.example:8101");
+        assert_eq!(dialable("a2.example:8101", url).unwrap(), "a2.example:8101");
+        assert_eq!(dialable("a2.example:1,b1=b1.example:1", url), None);
+    }
+}

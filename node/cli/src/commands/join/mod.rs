@@ -1,0 +1,137 @@
+//! `dgt join`: prepares a node's folder so that the node can become a validator of a running network.
+
+mod folder;
+mod network;
+mod next_steps;
+
+use std::io::Write;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use clap::Args;
+use ledger_types::{BlockId, NetworkId, Topology};
+use txfamilies::topology::{ChangeStep, TopologyChange, check_name};
+
+use self::folder::MachineKeys;
+use self::network::ServedNetwork;
+use crate::client::{Connection, rest_url};
+use crate::membership::read_changeable;
+use crate::node_flags::settings_of;
+use crate::output::printable;
+use dgt::config::{parse_endpoint, parse_validator};
+use dgt::home::Home;
+use dgt::home::unused;
+use dgt::runs::ChainSource;
+
+#[derive(Debug, Args)]
+pub(super) struct Join {
+    /// URLs of the nodes from which the new node will copy the chain, separated by commas. This command itself queries
+    /// only the first one.
+    #[arg(required = true, value_name = "URL", value_delimiter = ',', value_parser = node_url)]
+    urls: Vec<String>,
+    /// The network's id, which is used to verify the network file. Get the id from a member you trust; `dgt status`
+    /// shows it.
+    #[arg(long, value_name = "ID")]
+    network_id: NetworkId,
+    /// The id of a recent block, also from a member you trust. The node then copies only a chain that contains it,
+    /// which protects against one forged with the keys of former validators.
+    #[arg(long, value_name = "ID")]
+    block: Option<BlockId>,
+    /// The validator's name. If a validator with this name exists, this machine replaces it.
+    #[arg(long)]
+    name: String,
+    /// The cluster of a new validator [default: taken from the name (c2 for c2-1), otherwise the only cluster].
+    #[arg(long)]
+    cluster: Option<String>,
+    /// The address at which the other validators reach this node.
+    #[arg(long, value_name = "HOST:PORT", value_parser = parse_endpoint)]
+    address: String,
+    /// The address on which the node listens for validators [default: the port of --address, on all interfaces; or on
+    /// loopback only, if --address is a loopback address].
+    #[arg(long, value_name = "ADDRESS")]
+    listen: Option<SocketAddr>,
+    /// Address of the REST interface [default: loopback, with a port number 7 higher than that of --address].
+    #[arg(long, value_name = "ADDRESS", env = "DGT_API_ADDRESS")]
+    api: Option<SocketAddr>,
+    /// The node's folder. Existing keys and data are kept.
+    #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
+    home: PathBuf,
+}
+
+fn node_url(text: &str) -> Result<String, String> {
+    match text.parse()? {
+        ChainSource::Node(url) => Ok(url),
+        ChainSource::Folder(_) => Err("expected a URL such as http://node.example:8108".to_owned()),
+    }
+}
+
+impl Join {
+    /// Runs the command. No file is written until all checks have passed.
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let home = Home::new(&self.home)?;
+        let connection = Connection::new(self.urls[0].clone());
+        let membership = read_changeable(&connection)?;
+        let network = ServedNetwork::fetch(&connection, self.network_id, self.block)?;
+        folder::check_network(&home, &network.file)?;
+        let keys = MachineKeys::read_or_make(&home)?;
+        let change = self.change(&network.committee, &keys)?;
+        folder::write(&home, &self, &network, &keys, change.as_ref())?;
+
+        let own = Connection::new(rest_url(&settings_of(&home)?));
+        writeln!(out, "network   {} {}", network.file.name(), self.network_id)?;
+        writeln!(out, "keys      {}", home.keys().display())?;
+        writeln!(out, "settings  {}\n", home.settings_file().display())?;
+        let is_restored = change.is_none() && !unused::has_ledger(&home.data());
+        next_steps::for_members(out, &connection, &membership, change.as_ref())?;
+        next_steps::for_operator(out, &self.home, &own, is_restored)
+    }
+
+    /// The committee change that admits this machine. `None` if the machine is already a validator.
+    fn change(&self, committee: &Topology, keys: &MachineKeys) -> Result<Option<TopologyChange>> {
+        let (vote_key, net_key) = keys.public()?;
+        if let Some(own) = committee.find(&vote_key).and_then(|id| committee.validator(id)) {
+            ensure!(
+                own.name == self.name,
+                "the keys in {} belong to the validator {}; use another folder",
+                self.home.display(),
+                printable(&own.name)
+            );
+            ensure!(
+                own.net_key == net_key,
+                "{} has the vote key of {}, but not its net key; restore the net key, or use an empty folder",
+                self.home.display(),
+                self.name
+            );
+            return Ok(None);
+        }
+        let name = self.name.clone();
+        let address = self.address.clone();
+        let step = match committee.validators().any(|(_, validator)| validator.name == name) {
+            true => ChangeStep::Replace { name, vote_key, net_key, address },
+            false => {
+                check_name(&name).map_err(anyhow::Error::msg).context("--name")?;
+                let cluster = self.cluster(committee)?;
+                ChangeStep::Add { name, cluster, vote_key, net_key, address, delegate: true }
+            }
+        };
+        // Do not check the step against the committee. The step may be valid only when combined with the steps that
+        // admit other machines.
+        Ok(Some(TopologyChange { steps: vec![step], force: false }))
+    }
+
+    fn cluster(&self, committee: &Topology) -> Result<String> {
+        let clusters = committee.clusters();
+        let occupied: Vec<&str> =
+            clusters.iter().filter(|it| it.size() > 0).map(|it| it.name.as_str()).collect();
+        let index = parse_validator(&self.name).map(|id| usize::from(id.cluster));
+        Ok(match (&self.cluster, index, &occupied[..]) {
+            (Some(cluster), ..) => cluster.clone(),
+            (_, Some(index), _) => {
+                clusters.get(index).map_or_else(|| format!("c{}", index + 1), |it| it.name.clone())
+            }
+            (.., [only]) => (*only).to_owned(),
+            _ => bail!("choose a cluster with --cluster: {}, or a new one", printable(&occupied.join(", "))),
+        })
+    }
+}

@@ -1,0 +1,49 @@
+//! The information that a joining node obtains from the network.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context as _, Result, ensure};
+use genesis::NetworkFile;
+use ledger_types::{BlockId, NetworkId, Topology};
+use serde::Deserialize as _;
+
+use crate::client::Connection;
+use crate::commands::proof::NetworkHistory;
+use dgt::runs::{Checkpoint, Cursor};
+
+pub(super) struct ServedNetwork {
+    pub(super) file: NetworkFile,
+    pub(super) epoch: u64,
+    pub(super) committee: Topology,
+    pub(super) checkpoint: Option<Checkpoint>,
+    /// Each validator's `HOST:PORT`, by name. Unlike the other fields, the addresses are not verified. This is safe
+    /// because every link authenticates its peer.
+    pub(super) addresses: BTreeMap<String, String>,
+}
+
+impl ServedNetwork {
+    /// Fetches the network's details from `node` and verifies them against the network id. If `block` is given, the
+    /// node must also prove that this block is final in its chain.
+    pub(super) fn fetch(node: &Connection, id: NetworkId, block: Option<BlockId>) -> Result<Self> {
+        let NetworkHistory { mut anchor, answer } = NetworkHistory::fetch(node, id)?;
+        let mut checkpoint = None;
+        if let Some(block) = block {
+            let certificate = node.get(&format!("/blocks/{block}/certificate"), &[]);
+            let proven = certificate.and_then(|it| anchor.check_answer(&it["data"]));
+            let proven = proven.context("--block: the node cannot prove that this block is final")?;
+            ensure!(proven.header.id() == block, "--block: the node sent a proof for a different block");
+            let block = Cursor { height: proven.header.height, block };
+            checkpoint = Some(Checkpoint { block, network: Some(anchor.file().lineage().current()) });
+        }
+        let addresses =
+            BTreeMap::deserialize(&answer["addresses"]).context("the node sent invalid addresses")?;
+        let newest = anchor.newest();
+        Ok(Self {
+            file: anchor.file().clone(),
+            epoch: newest.number,
+            committee: newest.topology.clone(),
+            checkpoint,
+            addresses,
+        })
+    }
+}

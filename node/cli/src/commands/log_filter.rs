@@ -1,0 +1,34 @@
+//! `dgt log`.
+
+use std::io::Write;
+
+use anyhow::Result;
+use clap::Args;
+use serde::Deserialize;
+
+use crate::admin_client::AdminConnection;
+use crate::output::printable;
+
+#[derive(Debug, Args)]
+pub(super) struct LogFilter {
+    /// A log level, or levels per target such as info,consensus=debug. The filter applies until the node stops.
+    filter: Option<String>,
+    #[command(flatten)]
+    admin: AdminConnection,
+}
+
+#[derive(Deserialize)]
+struct CurrentFilter {
+    filter: String,
+}
+
+impl LogFilter {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let client = self.admin.client()?;
+        let CurrentFilter { filter } = match &self.filter {
+            Some(filter) => client.put("/log", filter)?,
+            None => client.get("/log")?,
+        };
+        Ok(writeln!(out, "{}", printable(&filter))?)
+    }
+}

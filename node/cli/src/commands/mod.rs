@@ -1,0 +1,258 @@
+//! Defines the subcommands, dispatches them, and maps their results to exit codes.
+
+mod archive;
+mod backup;
+pub(crate) mod batch;
+mod bgt;
+mod block;
+mod completions;
+mod config;
+mod container;
+mod dec;
+mod digest;
+mod doctor;
+mod dumps;
+mod export;
+mod feed;
+pub(crate) mod genesis;
+mod identity;
+mod init;
+mod join;
+mod keygen;
+mod log_filter;
+mod mdb;
+mod operator;
+mod peer;
+pub(crate) mod proof;
+mod proposal;
+mod query;
+pub(crate) mod receipt;
+mod rollback;
+mod rotate;
+mod settings;
+mod start;
+mod state;
+mod status;
+mod testnet;
+mod topology;
+mod transaction;
+mod verify;
+
+use std::io::Write;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use anyhow::Result;
+use clap::error::{ContextKind, ContextValue};
+use clap::{CommandFactory as _, Parser, Subcommand};
+
+use self::container::ContainerCommand;
+use self::proof::{VerifyCertificate, VerifyProof};
+use super::in_flight;
+use super::output::Stdout;
+use super::submit::NotCommitted;
+use dgt::http::masked;
+use dgt::log;
+use dgt::reason::reason;
+use dgt::sql::worker;
+
+/// A permissioned blockchain ledger node.
+#[derive(Debug, Parser)]
+#[command(name = "dgt", version, max_term_width = 100)]
+struct Cli {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Create a node's folder with a settings file and keys, without starting the node.
+    Init(init::Init),
+    /// Prepare a node's folder to join a running network, or to replace one of the network's machines.
+    Join(join::Join),
+    /// Run a node. Without options, this runs a single-node network in ./dgt_clust/c1/dgt1.
+    Start(start::Start),
+    /// Show and check a node's settings.
+    Config(config::Config),
+    /// Create a key pair: NAME.priv and NAME.pub.
+    Keygen(keygen::Keygen),
+    /// Create and inspect network files, which define a network and its block 0.
+    #[command(subcommand)]
+    Genesis(genesis::Genesis),
+    /// Run a whole test network on this machine.
+    #[command(subcommand)]
+    Testnet(testnet::Testnet),
+    /// List, show and submit batches.
+    Batch(batch::Batch),
+    /// List and show blocks, and the votes that made them final.
+    Block(block::Block),
+    /// List, show and prove transactions.
+    Transaction(transaction::Transaction),
+    /// List and show values in the state.
+    State(state::State),
+    /// Run a SQL query on containers.
+    Query(query::Query),
+    /// Answer queries for the node that started this process.
+    #[command(name = worker::COMMAND, hide = true)]
+    QueryWorker {
+        /// The SQL file.
+        file: PathBuf,
+    },
+    /// Show the receipts of transactions.
+    Receipt(receipt::Receipt),
+    /// List a node's links to its peers.
+    Peer(peer::Peer),
+    /// List the network's settings.
+    Settings(settings::Settings),
+    /// Propose changes to the network's settings and vote on them.
+    Proposal(proposal::Proposal),
+    /// Use policies and roles to control who may submit batches.
+    Identity(identity::Identity),
+    /// Show the network's clusters and validators, and propose additions, replacements or removals.
+    Topology(topology::Topology),
+    /// Give a running validator a new vote key.
+    Rotate(rotate::Rotate),
+    /// Show a node's status.
+    Status(status::Status),
+    /// Show or change the log level of a running node.
+    Log(log_filter::LogFilter),
+    /// Manage the tokens and roles that control access to a node's admin port.
+    #[command(subcommand)]
+    Operator(operator::Operators),
+    /// Create, update and list wallets that hold demo tokens.
+    #[command(subcommand)]
+    Bgt(bgt::Bgt),
+    /// Create tables on the ledger, and write, import, read and export their rows.
+    #[command(subcommand)]
+    Container(Box<ContainerCommand>),
+    /// Issue the network's coin, pay with it, and trade the members' tokens.
+    #[command(subcommand)]
+    Dec(Box<dec::Dec>),
+    /// Print a digest of the records in each file of a stopped node, to compare nodes and backups.
+    Digest(digest::Digest),
+    /// Write the records of an LMDB file as text, exactly as `mdb_dump -n` does.
+    Dump(dumps::Dump),
+    /// Create an LMDB file from a dump, atomically.
+    Load(dumps::Load),
+    /// Create, verify and restore backups of a running or stopped node.
+    #[command(subcommand)]
+    Backup(backup::Backup),
+    /// Copy verified blocks into files, from which a replica can follow the chain offline.
+    Archive(archive::Archive),
+    /// Mirror the ledger into PostgreSQL, and publish rows from PostgreSQL back to the ledger.
+    Feed(feed::Feed),
+    /// Export a ledger as JSON lines or CSV, from a stopped node's files or a running node.
+    Export(export::Export),
+    /// Run mdb_dump, mdb_load, mdb_stat or mdb_copy, with the same options as the standard LMDB tools. You can also
+    /// create a link to this binary, give the link the tool's name, and run the link.
+    #[command(subcommand)]
+    Mdb(mdb::Mdb),
+    /// Verify the chain in a stopped node's files.
+    Verify(verify::Verify),
+    /// Roll a stopped node back to a block that all members agreed on. The chain continues under a new network id.
+    Rollback(rollback::Rollback),
+    /// Verify offline that a block is final, using the response from /blocks/{id}/certificate.
+    VerifyCertificate(VerifyCertificate),
+    /// Verify a proof offline: a proof of a state value, of a value's absence, of a transaction or of a receipt.
+    VerifyProof(VerifyProof),
+    /// Check that a node takes part in its network and accepts batches.
+    Healthcheck(status::Healthcheck),
+    /// Diagnose problems with a node and its machine, and suggest fixes.
+    Doctor(Box<doctor::Doctor>),
+    /// Print a completion script for a shell.
+    Completions(completions::Completions),
+    /// Write the manual pages.
+    Man(completions::Man),
+    /// Print the version.
+    Version,
+}
+
+/// Runs the command line. Exit codes: 0 for success, 1 for an error, 2 for invalid usage.
+pub(crate) fn run() -> ExitCode {
+    let mut words = std::env::args_os();
+    let program = words.next().unwrap_or_default();
+    let command = match mdb::Mdb::named(&program, words.collect()) {
+        Some(tool) => Command::Mdb(tool),
+        // On invalid usage, --help or --version, clap exits here with its own exit code.
+        None => Cli::try_parse().unwrap_or_else(|error| without_passwords(error).exit()).command,
+    };
+    let mut out = Stdout::new();
+    let done = execute(command, &mut out).and_then(|()| Ok(out.flush()?));
+    let code = match done {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) if out.is_closed() && !error.is::<NotCommitted>() => ExitCode::SUCCESS,
+        Err(error) => {
+            let advice = in_flight::advice().map(|advice| format!("\n{advice}")).unwrap_or_default();
+            log::last_words(&format!("error: {}{advice}", reason(&error)));
+            ExitCode::FAILURE
+        }
+    };
+    log::flush();
+    code
+}
+
+/// Masks the passwords in the arguments that an error quotes.
+fn without_passwords(mut error: clap::Error) -> clap::Error {
+    let arguments = Vec::from_iter(std::env::args_os().map(|it| it.to_string_lossy().into_owned()));
+    for kind in [ContextKind::InvalidValue, ContextKind::InvalidArg, ContextKind::InvalidSubcommand] {
+        let Some(ContextValue::String(quoted)) = error.get(kind) else { continue };
+        // A list may have been split inside a password, which only the whole argument reveals.
+        let is_split = |whole: &&String| {
+            quoted.contains([':', '@'])
+                && whole.contains(',')
+                && whole.contains(quoted)
+                && masked(whole) != **whole
+        };
+        let shown = masked(arguments.iter().find(is_split).unwrap_or(quoted));
+        error.insert(kind, ContextValue::String(shown));
+    }
+    error
+}
+
+fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
+    match command {
+        Command::Init(init) => init.run(out),
+        Command::Join(join) => join.run(out),
+        Command::Start(start) => start.run(),
+        Command::Config(config) => config.run(out),
+        Command::Keygen(keygen) => keygen.run(out),
+        Command::Genesis(genesis) => genesis.run(out),
+        Command::Testnet(testnet) => testnet.run(out),
+        Command::Batch(batch) => batch.run(out),
+        Command::Block(block) => block.run(out),
+        Command::Transaction(transaction) => transaction.run(out),
+        Command::State(state) => state.run(out),
+        Command::Query(query) => query.run(out),
+        Command::QueryWorker { file } => worker::serve(&file, out),
+        Command::Receipt(receipt) => receipt.run(out),
+        Command::Peer(peer) => peer.run(out),
+        Command::Settings(settings) => settings.run(out),
+        Command::Proposal(proposal) => proposal.run(out),
+        Command::Identity(identity) => identity.run(out),
+        Command::Topology(topology) => topology.run(out),
+        Command::Rotate(rotate) => rotate.run(out),
+        Command::Status(status) => status.run(out),
+        Command::Log(log) => log.run(out),
+        Command::Operator(operator) => operator.run(out),
+        Command::Bgt(bgt) => bgt.run(out),
+        Command::Container(container) => container.run(out),
+        Command::Dec(dec) => dec.run(out),
+        Command::Digest(digest) => digest.run(out),
+        Command::Dump(dump) => dump.run(out),
+        Command::Load(load) => load.run(out),
+        Command::Backup(backup) => backup.run(out),
+        Command::Archive(archive) => archive.run(out),
+        Command::Feed(feed) => feed.run(out),
+        Command::Export(export) => export.run(out),
+        Command::Mdb(mdb) => mdb.run(out),
+        Command::Verify(verify) => verify.run(out),
+        Command::Rollback(rollback) => rollback.run(out),
+        Command::VerifyCertificate(verify) => verify.run(out),
+        Command::VerifyProof(verify) => verify.run(out),
+        Command::Healthcheck(healthcheck) => healthcheck.run(out),
+        Command::Doctor(doctor) => doctor.run(out),
+        Command::Completions(completions) => completions.run(out, Cli::command()),
+        Command::Man(man) => man.run(out, Cli::command()),
+        Command::Version => Ok(writeln!(out, "dgt {}", env!("CARGO_PKG_VERSION"))?),
+    }
+}

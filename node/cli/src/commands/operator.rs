@@ -1,0 +1,125 @@
+//! `dgt operator`.
+
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::{Result, ensure};
+use api::{OperatorAccount, OperatorRole, OperatorStore as _, SafeName};
+use clap::{Args, Subcommand};
+use serde::Deserialize;
+
+use crate::admin_client::{AdminClient, OptionalAdmin};
+use crate::output::{Cell, Column, List, ListStyle, printable};
+use dgt::admin::OperatorFile;
+use dgt::home::Home;
+
+const COLUMNS: &[Column] =
+    &[Column { key: "name", heading: "NAME" }, Column { key: "role", heading: "ROLE" }];
+
+#[derive(Debug, Subcommand)]
+pub(super) enum Operators {
+    /// Add an operator and print the new token. Once the first operator is added, the admin port requires a token.
+    Add {
+        /// The operator's name, as shown in the audit log.
+        name: SafeName,
+        /// The operator's role: `view` can read from the admin port, `backup` can also create and delete backups, and
+        /// `admin` can do everything.
+        #[arg(long, value_name = "view|backup|admin")]
+        role: OperatorRole,
+        #[command(flatten)]
+        node: TargetNode,
+    },
+    /// List the operators and their roles.
+    List {
+        #[command(flatten)]
+        node: TargetNode,
+        #[command(flatten)]
+        style: ListStyle,
+    },
+    /// Remove an operator. The operator's token stops working immediately.
+    Remove {
+        /// The operator's name.
+        name: SafeName,
+        #[command(flatten)]
+        node: TargetNode,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(super) struct TargetNode {
+    /// The node's folder. The node does not need to be stopped. Ignored with --url.
+    #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
+    home: PathBuf,
+    #[command(flatten)]
+    admin: OptionalAdmin,
+}
+
+enum OperatorSource {
+    Local(OperatorFile),
+    Remote(AdminClient),
+}
+
+#[derive(Deserialize)]
+struct NewToken {
+    token: String,
+}
+
+impl Operators {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Add { name, role, node } => {
+                let token = node.open()?.add(OperatorAccount { name: name.clone(), role })?;
+                eprintln!("Added {name} with the role {role}. Save the token: it is shown only once.");
+                Ok(writeln!(out, "{}", printable(&token))?)
+            }
+            Self::List { node, style } => {
+                let row = |it: &OperatorAccount| {
+                    vec![Cell::Text(it.name.to_string()), Cell::Text(it.role.to_string())]
+                };
+                let rows: Vec<_> = node.open()?.list()?.iter().map(row).collect();
+                let mut list = List::new(out, style.format, COLUMNS);
+                list.print(&rows)?;
+                list.finish(None)
+            }
+            Self::Remove { name, node } => {
+                node.open()?.remove(&name)?;
+                Ok(writeln!(out, "{name}: removed")?)
+            }
+        }
+    }
+}
+
+impl TargetNode {
+    fn open(&self) -> Result<OperatorSource> {
+        if let Some(client) = self.admin.client()? {
+            return Ok(OperatorSource::Remote(client));
+        }
+        let home = Home::new(&self.home)?;
+        let is_node = home.settings_file().try_exists()? || home.network_file().try_exists()?;
+        ensure!(is_node, "{} is not a node's folder: pass --home, or run `dgt init`", home.path().display());
+        Ok(OperatorSource::Local(OperatorFile::of(&home)))
+    }
+}
+
+impl OperatorSource {
+    fn add(&self, account: OperatorAccount) -> Result<String> {
+        match self {
+            Self::Local(file) => Ok(file.add(account)?),
+            Self::Remote(client) => client.post("/operators", &account).map(|NewToken { token }| token),
+        }
+    }
+
+    fn list(&self) -> Result<Vec<OperatorAccount>> {
+        match self {
+            Self::Local(file) => Ok(file.list()?),
+            Self::Remote(client) => client.get("/operators"),
+        }
+    }
+
+    fn remove(&self, name: &SafeName) -> Result<()> {
+        match self {
+            Self::Local(file) => Ok(file.remove(name)?),
+            Self::Remote(client) => client.delete(&format!("/operators/{name}")),
+        }
+    }
+}

@@ -1,0 +1,37 @@
+//! `dgt verify-certificate`.
+
+use std::io::Write;
+
+use anyhow::Result;
+use clap::Args;
+use serde_json::json;
+
+use super::source::{Kind, Source};
+use crate::output::{DocumentStyle, print_document};
+use dgt::clock::utc;
+
+#[derive(Debug, Args)]
+pub(crate) struct VerifyCertificate {
+    #[command(flatten)]
+    source: Source,
+    #[command(flatten)]
+    style: DocumentStyle,
+}
+
+impl VerifyCertificate {
+    pub(crate) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let (document, mut anchor) = self.source.read(Kind::Certificate)?;
+        let found = anchor.check_answer(&document["data"])?;
+        let document = json!({
+            "block_id": found.header.id().to_string(),
+            "block_num": found.header.height,
+            "epoch": found.header.epoch,
+            "network_id": anchor.network_id().to_string(),
+            "signers": found.signers,
+            "state_root": found.header.state_root.to_string(),
+            "time": utc(found.header.time_ms),
+            "valid": true,
+        });
+        print_document(out, self.style.format, &document)
+    }
+}

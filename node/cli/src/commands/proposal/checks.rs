@@ -1,0 +1,108 @@
+//! Checks a proposal before the user votes to accept it.
+
+use std::io::Write;
+
+use anyhow::{Result, ensure};
+use clap::Args;
+use ledger_types::{Protocol, setting};
+use txfamilies::settings::OPEN_PROPOSALS;
+
+use super::open;
+use super::topology::{self, change_in};
+use super::voter::{Voters, split};
+use crate::ask::confirm;
+use crate::client::Connection;
+use crate::output::printable;
+use crate::setting_slips::slip;
+
+/// The version that both releases before protocol 3 report.
+const UP_TO_PROTOCOL_2: &str = "0.1.0";
+/// Before protocol 3, the number of open proposals from which the user is warned that they may stop governance.
+const CROWDED: usize = OPEN_PROPOSALS / 4 * 3;
+
+#[derive(Debug, Args)]
+pub(super) struct VoteChecks {
+    /// Skip the safety checks. With this flag, you can vote for execution rules (dgt.protocol) that this version does
+    /// not support; nodes that do not support them will stop. You can also vote to remove a validator even if the
+    /// evidence against it is invalid, and are not asked about a setting that looks mistyped.
+    #[arg(long)]
+    force: bool,
+}
+
+impl VoteChecks {
+    pub(super) fn check(
+        &self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        key: &str,
+        value: &str,
+    ) -> Result<()> {
+        if let Some(change) = change_in(key, value) {
+            return topology::review(out, connection, &change, self.force);
+        }
+        self.check_protocol(connection, key, value)?;
+        if key == setting::AUTHORIZED_KEYS {
+            print_key_changes(&Voters::read(connection)?.keys, &split(value));
+        }
+        let Some(slip) = slip(key, value, connection.protocol()?) else { return Ok(()) };
+        eprintln!("warning: {slip}");
+        if self.force { Ok(()) } else { confirm("Vote for it anyway?") }
+    }
+
+    /// Refuses a value of `dgt.protocol` that this build does not support. If that value were adopted, nodes running
+    /// this build would stop, and no vote could undo that.
+    ///
+    /// Also refuses the vote if the node that takes it is known to be too old. And refuses to skip protocol 2: protocol 1
+    /// would store the number, and stay in force.
+    fn check_protocol(&self, connection: &Connection, key: &str, value: &str) -> Result<()> {
+        let number = match value.parse::<u64>() {
+            Ok(number) if key == setting::PROTOCOL && !self.force => number,
+            _ => return Ok(()),
+        };
+        let newest = Protocol::NEWEST;
+        ensure!(
+            number <= newest.number(),
+            "this version of dgt supports {key} up to {newest}, so nodes running it would stop at the next \
+             block. Upgrade all nodes to a version that supports {number}, or use --force"
+        );
+        if number <= Protocol::V2.number() {
+            return Ok(());
+        }
+        ensure!(
+            connection.get("/status", &[])?["data"]["node"]["version"] != UP_TO_PROTOCOL_2,
+            "the node has version {UP_TO_PROTOCOL_2}, which does not support {key}={number}, so it would stop at the \
+             next block. Upgrade all nodes first, or use --force"
+        );
+        ensure!(
+            connection.protocol()? >= Protocol::V2,
+            "the network runs protocol 1, where {key}={number} would have no effect. Vote for 2 first: \
+             dgt proposal create {key}=2{}",
+            connection.flag()
+        );
+        Ok(())
+    }
+}
+
+/// Shows what a list of keys changes. Nobody sees that in the list itself, which may be older than the present one.
+fn print_key_changes(present: &[String], proposed: &[String]) {
+    for (verb, these, others) in [("adds", proposed, present), ("removes", present, proposed)] {
+        for key in these.iter().filter(|key| !others.contains(key)) {
+            eprintln!("note: the proposal {verb} the admin key {}", printable(key));
+        }
+    }
+}
+
+/// Warns before new proposals take the last room that protocols 1 and 2 have for them.
+pub(super) fn check_room(connection: &Connection, voters: &Voters, new: usize) -> Result<()> {
+    if voters.threshold == 1 || connection.protocol()? >= Protocol::V3 {
+        return Ok(());
+    }
+    let open = open::read(connection)?.len() + new;
+    if open >= CROWDED {
+        eprintln!(
+            "warning: {open} of at most {OPEN_PROPOSALS} proposals would be open, and none can be withdrawn before \
+             dgt.protocol 3. Keep room for the proposal that raises it"
+        );
+    }
+    Ok(())
+}

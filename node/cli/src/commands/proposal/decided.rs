@@ -1,0 +1,70 @@
+//! Determines what a settings transaction did. The answer comes from the transaction's receipt, which concurrent votes
+//! cannot affect.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use ledger_types::{PrivateKey, setting};
+use serde_json::Value;
+use txfamilies::UnsignedTransaction;
+use txfamilies::settings::CLOSED_EVENT;
+
+use super::open::{self, OpenProposal};
+use crate::client::Connection;
+use crate::governance;
+use crate::item::bytes_at;
+use crate::submit::{commit, submit};
+
+pub(super) struct Decided {
+    /// The open proposals after the transaction, if it changed them.
+    pub(super) open: Vec<OpenProposal>,
+    /// The keys of the settings that the transaction changed.
+    pub(super) updated: Vec<String>,
+    /// The ids of other proposals that this change has closed.
+    pub(super) closed: Vec<String>,
+    /// Whether the transaction cast the deciding vote in favour of a committee change.
+    pub(super) is_change_agreed: bool,
+}
+
+/// Submits transactions in one batch and waits for their effects. Returns `None` if `wait` is zero.
+///
+/// # Errors
+/// If the batch is rejected (the error includes the reason) or is not committed in time.
+pub(super) fn decide(
+    connection: &Connection,
+    key: &PrivateKey,
+    transactions: impl IntoIterator<Item = UnsignedTransaction>,
+    wait: Duration,
+) -> Result<Option<Vec<Decided>>> {
+    let batch = governance::sign(connection, key, transactions)?;
+    if wait.is_zero() {
+        return submit(connection, vec![batch]).map(|()| None);
+    }
+    let signed = batch.transactions.clone();
+    commit(connection, batch, wait)?;
+    signed.iter().map(|one| Decided::read(connection, &one.header_signature)).collect::<Result<_>>().map(Some)
+}
+
+impl Decided {
+    fn read(connection: &Connection, transaction: &str) -> Result<Self> {
+        let found = connection.get("/receipts", &[("id", transaction)])?;
+        let receipt = &found["data"][0];
+        let list =
+            |name: &str| receipt[name].as_array().with_context(|| format!("the receipt has no {name}"));
+        let ballot = setting::address(setting::PROPOSALS).to_string();
+        let ballot = list("state_changes")?.iter().find(|change| change["address"] == *ballot);
+        let ballot = ballot.map(|change| bytes_at(change, "/value")).transpose()?;
+        let ballot = ballot.and_then(|value| setting::value_of(setting::PROPOSALS, &value));
+        let events = list("events")?;
+        let subjects = |kind: &str| -> Vec<String> {
+            let subject = |event: &Value| event["attributes"][0]["value"].as_str().map(str::to_owned);
+            events.iter().filter(|event| event["event_type"] == kind).filter_map(subject).collect()
+        };
+        Ok(Self {
+            open: open::decode(ballot)?,
+            updated: subjects("settings/update"),
+            closed: subjects(CLOSED_EVENT),
+            is_change_agreed: !subjects("topology/agreed").is_empty(),
+        })
+    }
+}

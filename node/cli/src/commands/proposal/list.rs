@@ -1,0 +1,80 @@
+//! `dgt proposal list`.
+
+use std::io::Write;
+
+use anyhow::Result;
+use ledger_types::proto::families::setting_vote::Vote;
+
+use super::open::{self, OpenProposal};
+use super::topology::change_in;
+use super::voter::Voters;
+use crate::client::Connection;
+use crate::membership::words;
+use crate::output::{Cell, Column, Format, List, ListStyle, Row, printable, terminal_width};
+
+const COLUMNS: &[Column] = &[
+    Column { key: "proposal_id", heading: "PROPOSAL_ID" },
+    Column { key: "key", heading: "KEY" },
+    Column { key: "value", heading: "VALUE" },
+    Column { key: "accept", heading: "ACCEPT" },
+    Column { key: "reject", heading: "REJECT" },
+    Column { key: "needed", heading: "NEEDED" },
+    Column { key: "proposer", heading: "PROPOSER" },
+    Column { key: "accepted_by", heading: "ACCEPTED_BY" },
+    Column { key: "rejected_by", heading: "REJECTED_BY" },
+];
+/// How many columns a terminal shows. Public keys are too wide for them, and follow below the table.
+const NARROW: usize = 6;
+
+pub(super) fn run(
+    out: &mut dyn Write,
+    connection: &Connection,
+    filter: &str,
+    style: ListStyle,
+) -> Result<()> {
+    let needed = Voters::read(connection)?.threshold;
+    let mut open = open::read(connection)?;
+    open.retain(|proposal| proposal.key().starts_with(filter));
+    let is_narrow = style.format == Format::Default && terminal_width().is_some();
+    let width = if is_narrow { NARROW } else { COLUMNS.len() };
+    let mut rows: Vec<Row> = open.iter().map(|proposal| row(proposal, needed, style.format)).collect();
+    rows.iter_mut().for_each(|row| row.truncate(width));
+    let mut list = List::new(out, style.format, &COLUMNS[..width]);
+    list.print(&rows)?;
+    list.finish(None)?;
+    if is_narrow {
+        open.iter().try_for_each(|proposal| print_voters(out, proposal))?;
+    }
+    Ok(())
+}
+
+fn row(proposal: &OpenProposal, needed: u64, format: Format) -> Row {
+    let change = change_in(proposal.key(), proposal.value()).filter(|_| format == Format::Default);
+    let [accepted, rejected] = [Vote::Accept, Vote::Reject].map(|vote| proposal.voters(vote));
+    let keys = |keys: &[&str]| match format {
+        Format::Json | Format::Yaml => Cell::Json(keys.into()),
+        Format::Default | Format::Csv => Cell::Text(keys.join(",")),
+    };
+    vec![
+        Cell::Id(proposal.id().to_owned()),
+        Cell::Text(proposal.key().to_owned()),
+        Cell::Text(change.as_ref().map_or_else(|| proposal.value().to_owned(), words::summary)),
+        Cell::Number(accepted.len() as u64),
+        Cell::Number(rejected.len() as u64),
+        Cell::Number(needed),
+        Cell::Id(proposal.proposer().to_owned()),
+        keys(&accepted),
+        keys(&rejected),
+    ]
+}
+
+fn print_voters(out: &mut dyn Write, proposal: &OpenProposal) -> Result<()> {
+    writeln!(out, "\n{}", printable(proposal.id()))?;
+    for (vote, verb) in [(Vote::Accept, "accepted"), (Vote::Reject, "rejected")] {
+        for key in proposal.voters(vote) {
+            let verb = if vote == Vote::Accept && key == proposal.proposer() { "proposed" } else { verb };
+            writeln!(out, "  {verb} by {}", printable(key))?;
+        }
+    }
+    Ok(())
+}

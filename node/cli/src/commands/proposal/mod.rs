@@ -1,0 +1,124 @@
+//! `dgt proposal`: proposes new values for the network's settings and votes on them, like `sawset proposal`.
+
+mod checks;
+mod decided;
+mod list;
+mod open;
+mod topology;
+mod voter;
+mod voting;
+
+use std::io::Write;
+
+use anyhow::{Result, bail};
+use clap::{Args, Subcommand, ValueEnum};
+use ledger_types::setting;
+use txfamilies::topology::TopologyChange;
+
+use self::checks::VoteChecks;
+pub(super) use self::open::open_changes;
+pub(super) use self::voting::Voting;
+use crate::client::Connection;
+use crate::output::ListStyle;
+
+#[derive(Debug, Args)]
+pub(super) struct Proposal {
+    #[command(flatten)]
+    connection: Connection,
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Propose new values for settings and vote to accept them. Either all proposals are created or none is.
+    Create {
+        /// The new settings. `dgt settings list` shows the keys.
+        #[arg(required = true, value_name = "KEY=VALUE", value_parser = key_and_value)]
+        settings: Vec<(String, String)>,
+        #[command(flatten)]
+        how: Voting,
+        #[command(flatten)]
+        checks: VoteChecks,
+    },
+    /// List the open proposals, with the keys that made them and voted on them.
+    List {
+        /// List only proposals for settings with this prefix.
+        #[arg(long, default_value = "", value_name = "PREFIX")]
+        filter: String,
+        #[command(flatten)]
+        style: ListStyle,
+    },
+    /// Vote on a proposal. From dgt.protocol 3 on, this also changes an earlier vote.
+    Vote {
+        /// The proposal's id, or a prefix of it.
+        proposal_id: String,
+        /// Your vote.
+        vote: Answer,
+        #[command(flatten)]
+        how: Voting,
+        #[command(flatten)]
+        checks: VoteChecks,
+    },
+    /// Withdraw a proposal that you made. Needs dgt.protocol 3.
+    Withdraw {
+        /// The proposal's id, or a prefix of it.
+        proposal_id: String,
+        #[command(flatten)]
+        how: Voting,
+    },
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Answer {
+    Accept,
+    Reject,
+}
+
+fn key_and_value(text: &str) -> Result<(String, String), String> {
+    match text.split_once('=') {
+        Some((key, value)) if !key.is_empty() => Ok((key.to_owned(), value.to_owned())),
+        _ => Err("expected KEY=VALUE".to_owned()),
+    }
+}
+
+impl Proposal {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let connection = &self.connection;
+        match self.command {
+            Command::Create { settings, how, checks } => {
+                settings.iter().try_for_each(|(key, value)| checks.check(out, connection, key, value))?;
+                how.create(out, connection, &settings)
+            }
+            Command::List { filter, style } => list::run(out, connection, &filter, style),
+            Command::Vote { proposal_id, vote, how, checks } => {
+                let proposal = open::find(connection, &proposal_id)?;
+                if vote == Answer::Accept {
+                    checks.check(out, connection, proposal.key(), proposal.value())?;
+                }
+                how.vote(out, connection, &proposal, vote == Answer::Accept)
+            }
+            Command::Withdraw { proposal_id, how } => {
+                how.withdraw(out, connection, &open::find(connection, &proposal_id)?)
+            }
+        }
+    }
+}
+
+pub(super) fn propose_change(
+    out: &mut dyn Write,
+    connection: &Connection,
+    change: &TopologyChange,
+    how: &Voting,
+) -> Result<()> {
+    // Refuse to propose the same change twice, because that would split the votes.
+    if let Some(open) = open_changes(connection)?.iter().find(|open| open.change == *change) {
+        bail!(
+            "this change is already proposed and has {}; accept it with `{}`",
+            open.votes,
+            open.vote_command(connection)
+        );
+    }
+    topology::review(out, connection, change, false)?;
+    how.create(out, connection, &[(setting::TOPOLOGY.to_owned(), change.to_json())])
+}

@@ -1,0 +1,76 @@
+//! Proposals for `dgt.topology`. Unlike other settings, the topology does not change as soon as a proposal is accepted:
+//! the nodes must be ready first.
+
+use std::io::Write;
+
+use anyhow::{Result, anyhow, bail};
+use ledger_types::setting;
+use txfamilies::topology::{ChangeStep, TopologyChange};
+
+use crate::ask::confirm;
+use crate::client::Connection;
+use crate::membership::{cautions, evidence, read_changeable, read_membership, words};
+use crate::output::printable;
+
+/// The topology change that a proposal contains, if any.
+pub(super) fn change_in(key: &str, value: &str) -> Option<TopologyChange> {
+    TopologyChange::parse(value).ok().filter(|_| key == setting::TOPOLOGY)
+}
+
+/// Checks and prints a change before the user votes to accept it.
+///
+/// # Errors
+/// If the ledger would reject the change, or if its evidence is invalid and `allow_false_evidence` is not set.
+pub(super) fn review(
+    out: &mut dyn Write,
+    connection: &Connection,
+    change: &TopologyChange,
+    allow_false_evidence: bool,
+) -> Result<()> {
+    let membership = read_changeable(connection)?;
+    cautions::refuse_places(change, &membership.committee)?;
+    let next = membership.check(change).map_err(|reason| {
+        let can_be_forced = membership.check(&TopologyChange { force: true, ..change.clone() }).is_ok();
+        anyhow!("{}{}", printable(&reason), if can_be_forced { " (`dgt topology ... --force`)" } else { "" })
+    })?;
+    words::print_change(out, change, &membership.committee, &next)?;
+    cautions::print_absent(out, connection, &membership.committee, &next)?;
+    for warning in cautions::confusable(change, &membership.committee, &next) {
+        eprintln!("warning: {warning}");
+        confirm("Is that what you mean?")?;
+    }
+    for verdict in evidence::verify_all(connection, &membership.committee, change) {
+        match verdict {
+            Ok(proven) => writeln!(out, "evidence  verified: {proven}")?,
+            Err(error) if allow_false_evidence => eprintln!("warning: {error:#}"),
+            Err(error) => bail!("{error:#}. Nothing was sent"),
+        }
+    }
+    if change.steps.iter().any(|step| matches!(step, ChangeStep::Remove { .. })) {
+        let keys = setting::AUTHORIZED_KEYS;
+        writeln!(out, "The member's admin key can still propose and vote, until it is removed from {keys}.")?;
+    }
+    Ok(())
+}
+
+/// Prints what a newly agreed change is still waiting for.
+pub(super) fn print_awaited(out: &mut dyn Write, connection: &Connection, id: &str) -> Result<()> {
+    let membership = read_membership(connection)?;
+    if let Some((agreed, next)) = membership.prospects().find(|(agreed, _)| agreed.id == id) {
+        let current = &membership.committee;
+        writeln!(out, "It {}.", words::awaited(current, &next, |key| agreed.ready.contains_key(key)))?;
+        if current.validators().count() == 1 && next.validators().count() > 1 {
+            writeln!(out, "If the first node has no network.address yet, set it and restart the node.")?;
+            writeln!(
+                out,
+                "Once the change is in force, save the first node's folder `keys` again and delete all older copies of \
+                 it. A node that is started from one of them takes itself for the whole network, and can fork the chain."
+            )?;
+        }
+    }
+    Ok(writeln!(
+        out,
+        "To see the committee and the pending changes, run\n  dgt topology show{}",
+        connection.flag()
+    )?)
+}

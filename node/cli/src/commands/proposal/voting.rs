@@ -1,0 +1,207 @@
+//! Sends proposals, votes and withdrawals, and prints what they did.
+
+use std::io::Write;
+use std::time::Duration;
+
+use anyhow::{Error, Result, anyhow, ensure};
+use clap::Args;
+use ledger_types::{PrivateKey, Protocol, setting};
+use txfamilies::settings::{CHANGED_VOTE, proposal_id, propose, proposer_nonce, vote};
+
+use super::checks::check_room;
+use super::decided::{Decided, decide};
+use super::open::OpenProposal;
+use super::topology::{self, change_in};
+use super::voter::Voters;
+use crate::admin_key::AdminKey;
+use crate::client::Connection;
+use crate::membership::words;
+use crate::output::printable;
+use crate::submit::{BatchRejected, nonce};
+
+#[derive(Debug, Args)]
+pub(crate) struct Voting {
+    #[command(flatten)]
+    by: AdminKey,
+    /// Wait up to this many seconds for the result; 0 does not wait.
+    #[arg(long, default_value_t = 30, value_name = "SECONDS")]
+    wait: u64,
+}
+
+/// What the user did to a proposal.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Act {
+    Propose,
+    Accept,
+    Reject,
+    Withdraw,
+}
+
+/// The proposal that a transaction concerns.
+struct Matter<'a> {
+    id: &'a str,
+    key: &'a str,
+    value: &'a str,
+}
+
+impl Voting {
+    pub(super) fn create(
+        &self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        settings: &[(String, String)],
+    ) -> Result<()> {
+        let voters = Voters::read(connection)?;
+        let signer = self.by.among(&voters.keys, "change settings")?;
+        check_room(connection, &voters, settings.len())?;
+        // The nonce makes the proposal's id unique. Without it, a rejected value could not be proposed again.
+        let proposer = signer.public_key().to_string();
+        let nonces =
+            settings.iter().map(|_| Ok(proposer_nonce(&proposer, &nonce()?))).collect::<Result<Vec<_>>>()?;
+        let transactions =
+            settings.iter().zip(&nonces).map(|((key, value), nonce)| propose(key, value, nonce));
+        let decided = decide(connection, &signer, transactions, Duration::from_secs(self.wait));
+        let protocol =
+            settings.iter().find(|(key, _)| key == setting::PROTOCOL).map(|(_, value)| value.as_str());
+        let Some(decided) = decided.map_err(|error| explain_stop(error, protocol))? else {
+            return Ok(writeln!(
+                out,
+                "sent; check the result with `dgt proposal list` and `dgt settings list`"
+            )?);
+        };
+        for (((key, value), nonce), decided) in settings.iter().zip(&nonces).zip(&decided) {
+            let matter = Matter { id: &proposal_id(key, value, nonce), key, value };
+            matter.tell(out, connection, Act::Propose, decided, voters.threshold)?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn vote(
+        &self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        proposal: &OpenProposal,
+        accept: bool,
+    ) -> Result<()> {
+        let voters = Voters::read(connection)?;
+        let signer = self.by.among(&voters.keys, "change settings")?;
+        let public = signer.public_key().to_string();
+        if proposal.has_voted(&public, !accept) {
+            require_protocol_3(connection, "this key has already voted, and changing a vote", &voters)?;
+        }
+        let act = match accept {
+            true => Act::Accept,
+            false if public == proposal.proposer() => Act::Withdraw,
+            false => Act::Reject,
+        };
+        self.cast(out, connection, &signer, proposal, act, &voters)
+    }
+
+    pub(super) fn withdraw(
+        &self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        proposal: &OpenProposal,
+    ) -> Result<()> {
+        let voters = Voters::read(connection)?;
+        require_protocol_3(connection, "withdrawing a proposal", &voters)?;
+        let signer = self.by.among(&[proposal.proposer().to_owned()], "withdraw this proposal")?;
+        self.cast(out, connection, &signer, proposal, Act::Withdraw, &voters)
+    }
+
+    fn cast(
+        &self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        signer: &PrivateKey,
+        proposal: &OpenProposal,
+        act: Act,
+        voters: &Voters,
+    ) -> Result<()> {
+        let matter = Matter { id: proposal.id(), key: proposal.key(), value: proposal.value() };
+        // A withdrawal is the proposer's vote to reject, so that Sawtooth's clients can send it, too.
+        let accept = act == Act::Accept;
+        let is_change = proposal.has_voted(&signer.public_key().to_string(), !accept);
+        let transaction =
+            vote(matter.key, matter.id, accept).with_nonce(if is_change { CHANGED_VOTE } else { "" });
+        let decided = decide(connection, signer, [transaction], Duration::from_secs(self.wait));
+        let protocol = (act == Act::Accept && matter.key == setting::PROTOCOL).then_some(matter.value);
+        match decided.map_err(|error| explain_stop(error, protocol))? {
+            Some(decided) => {
+                decided.iter().try_for_each(|it| matter.tell(out, connection, act, it, voters.threshold))
+            }
+            None => Ok(writeln!(out, "sent; check the votes with `dgt proposal list`")?),
+        }
+    }
+}
+
+fn require_protocol_3(connection: &Connection, action: &str, voters: &Voters) -> Result<()> {
+    let protocol = connection.protocol()?;
+    ensure!(
+        protocol >= Protocol::V3,
+        "{action} needs dgt.protocol 3, but the network runs {protocol}. Until the members raise it, a proposal is \
+         closed only when {} keys have rejected it or all keys have voted",
+        voters.threshold
+    );
+    Ok(())
+}
+
+/// Adds the probable cause if the outcome of a vote for the protocol `number` is unknown.
+fn explain_stop(error: Error, number: Option<&str>) -> Error {
+    match number {
+        Some(number) if !error.is::<BatchRejected>() => anyhow!(
+            "{error:#}. The vote may have been counted: a node that does not support {}={} stops as soon as that \
+             takes effect. Its log then says so, and it continues with a newer version",
+            setting::PROTOCOL,
+            printable(number)
+        ),
+        _ => error,
+    }
+}
+
+impl Matter<'_> {
+    /// Prints the status of the proposal after the user's transaction.
+    fn tell(
+        &self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        act: Act,
+        decided: &Decided,
+        threshold: u64,
+    ) -> Result<()> {
+        let Self { id, key, value } = *self;
+        let setting = match change_in(key, value) {
+            Some(change) => format!("the change: {}", words::summary(&change)),
+            None => format!("{} = {}", printable(key), printable(value)),
+        };
+        if let Some(open) = decided.open.iter().find(|open| open.id() == id) {
+            let tally = open.tally(threshold);
+            if matches!(act, Act::Reject | Act::Withdraw) {
+                writeln!(out, "voted to reject {setting}")?;
+                writeln!(
+                    out,
+                    "{tally}; it is closed when {threshold} keys have rejected it or all have voted"
+                )?;
+            } else {
+                writeln!(
+                    out,
+                    "{} {setting}",
+                    if act == Act::Propose { "proposed" } else { "voted to accept" }
+                )?;
+                writeln!(out, "{tally}; to accept it with another key, run")?;
+                writeln!(out, "  dgt proposal vote {id} accept")?;
+            }
+        } else if decided.is_change_agreed {
+            writeln!(out, "agreed on {setting}")?;
+            topology::print_awaited(out, connection, id)?;
+        } else if decided.updated.iter().any(|updated| updated == key) {
+            writeln!(out, "applied {setting}")?;
+        } else {
+            writeln!(out, "{} {setting}", if act == Act::Withdraw { "withdrew" } else { "rejected" })?;
+        }
+        for closed in &decided.closed {
+            writeln!(out, "closed the outdated proposal {}", printable(closed))?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,126 @@
+//! `dgt query`: SQL on containers.
+
+use std::collections::HashSet;
+use std::io::Write;
+
+use anyhow::{Context as _, Result};
+use clap::{Args, Subcommand};
+use query::ResultSet;
+use serde_json::{Value, json};
+use txfamilies::container::{Identifier, timestamp};
+
+use crate::admin_client::AdminConnection;
+use crate::client::{Connection, DEFAULT_URL};
+use crate::output::{Cell, Format, List, ListStyle, printable};
+use dgt::text_file::read_text;
+
+/// The maximum allowed value of the setting `query.request_bytes`.
+const SQL_BYTES: u64 = 1 << 20;
+
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
+pub(super) struct Query {
+    /// A SELECT statement, or - to read it from standard input.
+    #[arg(required = true)]
+    sql: Option<String>,
+    /// Value for the next ? in the statement, parsed as JSON if possible and otherwise passed as text. A value
+    /// such as 007 or 10.50 is a number beside a number, and keeps its digits beside a STRING.
+    #[arg(short, long = "parameter", value_name = "VALUE", allow_hyphen_values = true)]
+    parameters: Vec<String>,
+    /// URL of the node's REST interface.
+    // `Connection` is not used here, because its `--url` flag is global and would clash with the `--url` of `reindex`.
+    #[arg(long, env = "DGT_API_URL", hide_env_values = true, default_value = DEFAULT_URL)]
+    url: String,
+    #[command(flatten)]
+    style: ListStyle,
+    #[command(subcommand)]
+    command: Option<Command>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Build missing indexes on large containers. Queries may be refused during the build.
+    Reindex(AdminConnection),
+}
+
+impl Query {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        if let Some(Command::Reindex(admin)) = &self.command {
+            return reindex(admin, out);
+        }
+        let sql = match self.sql.filter(|sql| sql != "-") {
+            Some(sql) => sql,
+            None => read_text(std::io::stdin(), SQL_BYTES).context("standard input")?,
+        };
+
+        let parameters: Vec<Value> = self.parameters.into_iter().map(parameter).collect();
+        let answer = Connection::new(self.url).query(&json!({"sql": sql, "parameters": parameters}))?;
+        print(serde_json::from_value(answer).context("unexpected response")?, self.style.format, out)
+    }
+}
+
+/// Parses a parameter as JSON, falling back to text. A number stays text if parsing would change its digits, as with
+/// 1.10 or a long account number. The node converts it where the query needs a number.
+fn parameter(text: String) -> Value {
+    match serde_json::from_str(&text) {
+        Ok(Value::Number(number)) if number.to_string() != text => text.into(),
+        Ok(value) => value,
+        Err(_) => text.into(),
+    }
+}
+
+fn reindex(admin: &AdminConnection, out: &mut dyn Write) -> Result<()> {
+    let built: Vec<String> = admin.client()?.post("/query/reindex", &())?;
+    if built.is_empty() {
+        writeln!(out, "no index was missing")?;
+    }
+    built.iter().try_for_each(|index| Ok(writeln!(out, "built the index on {}", printable(index))?))
+}
+
+fn print(ResultSet { columns, mut rows, .. }: ResultSet, format: Format, out: &mut dyn Write) -> Result<()> {
+    let names = match format {
+        Format::Default => {
+            rows.iter_mut().flatten().for_each(shorten_time);
+            headings(columns)
+        }
+        Format::Csv => columns,
+        Format::Json | Format::Yaml => distinct(columns),
+    };
+    let rows: Vec<Vec<Cell>> =
+        rows.into_iter().map(|row| row.into_iter().map(Cell::Json).collect()).collect();
+    let mut list = List::named(out, format, names);
+    list.print(&rows)?;
+    list.finish(None)
+}
+
+fn shorten_time(value: &mut Value) {
+    if let Some(short) = value.as_str().and_then(|text| text.strip_suffix(".000Z"))
+        && timestamp::parse(short).is_some()
+    {
+        *value = short.into();
+    }
+}
+
+/// Shortens a heading such as `max(value)` to `value`, as GridDB's shell does, unless two columns would then have the
+/// same heading.
+fn headings(columns: Vec<String>) -> Vec<String> {
+    let aggregated = |name: &str| {
+        let (function, column) = name.strip_suffix(')')?.split_once('(')?;
+        let is_aggregate = ["avg", "max", "min", "sum"].contains(&function.to_ascii_lowercase().as_str());
+        (is_aggregate && column.parse::<Identifier>().is_ok()).then(|| column.to_owned())
+    };
+    let short: Vec<String> =
+        columns.iter().map(|name| aggregated(name).unwrap_or_else(|| name.clone())).collect();
+    if short.iter().collect::<HashSet<_>>().len() == short.len() { short } else { columns }
+}
+
+/// Appends a number to duplicate column names, because a JSON object can have only one value per name.
+fn distinct(mut columns: Vec<String>) -> Vec<String> {
+    let mut seen = HashSet::new();
+    for (number, name) in (1..).zip(&mut columns) {
+        while !seen.insert(name.clone()) {
+            *name += &format!(":{number}");
+        }
+    }
+    columns
+}

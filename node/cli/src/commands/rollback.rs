@@ -1,0 +1,285 @@
+//! `dgt rollback`.
+
+use std::io::Write;
+use std::path::Path;
+
+use anyhow::{Context as _, Result, bail};
+use bytes::Bytes;
+use clap::Args;
+use consensus::{Record, RecordKey};
+use genesis::NetworkFile;
+use ledger::backup::{Rollbacks, Undone, Votes};
+use ledger_types::{BlockHeader, BlockId, Lineage, NetworkId, Topology};
+
+use crate::node_flags::NodeFlags;
+use dgt::home::Home;
+use dgt::home::names;
+use dgt::home::vote_keys::VoteKeys;
+use dgt::text_file::read_text_file;
+use dgt::wiring::{read_network, write_whole};
+
+#[derive(Debug, Args)]
+pub(super) struct Rollback {
+    #[command(flatten)]
+    node: NodeFlags,
+    /// Height of the last block to keep.
+    #[arg(long, value_name = "HEIGHT")]
+    to_height: u64,
+    /// Id of the last block to keep, as agreed by all members.
+    #[arg(long, value_name = "ID")]
+    to_block: BlockId,
+    /// The network's id before the rollback. Needed only to roll back to the same block a second time.
+    #[arg(long, value_name = "ID")]
+    from_network: Option<NetworkId>,
+    /// Print what would be undone, but change nothing.
+    #[arg(long)]
+    dry_run: bool,
+}
+
+/// The part of a rollback that remains to be done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Step {
+    /// The rollback is already complete.
+    None,
+    Whole,
+    /// An earlier attempt at this rollback was interrupted.
+    Rest,
+}
+
+impl Rollback {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let home = Home::new(&self.node.home)?;
+        let map_bytes = self.node.resolve()?.settings.map_gib << 30;
+        let network = home.network_file();
+        let network_file = read_network(&network)?;
+        let told = network_file.lineage();
+        let files = Rollbacks::open(&home.data(), map_bytes, &told)?;
+        let rollback = ledger_types::Rollback { height: self.to_height, block: self.to_block };
+        let step = step(files.stored(), &told, &rollback, self.from_network)?;
+        if step == Step::None {
+            return report_done(out, files.stored(), &rollback, files.head().height);
+        }
+        let before = files.stored().current();
+        let after = files.stored().clone().then(rollback).current();
+        let undone = files.check(&rollback)?;
+        let committee = undone.epoch.as_ref().map_or(network_file.topology(), |epoch| &epoch.topology);
+        if self.dry_run {
+            report(out, "would roll", &undone, before, after)?;
+            return report_committee(out, committee, &home);
+        }
+        // Update the network file first. Once it is updated, the node refuses to start until the rollback is complete.
+        if step == Step::Whole {
+            tell(&network, &rollback)?;
+        }
+        files.run(&rollback, &VoidVotes)?;
+        report(out, "rolled", &undone, before, after)?;
+        report_committee(out, committee, &home)?;
+        writeln!(
+            out,
+            "Run this on all other nodes. Start the nodes once all have printed the same network id."
+        )?;
+        Ok(())
+    }
+}
+
+/// Determines what remains to be done, by comparing the requested rollback with those recorded in the block store
+/// (`stored`) and in the network file (`told`).
+fn step(
+    stored: &Lineage,
+    told: &Lineage,
+    wanted: &ledger_types::Rollback,
+    from: Option<NetworkId>,
+) -> Result<Step> {
+    let done = stored.rollbacks();
+    if let Some((next, _)) = told.rollbacks().get(done.len()) {
+        if next != wanted {
+            let ledger_types::Rollback { height, block } = next;
+            bail!(
+                "the network file contains another rollback, which is not complete on this node; complete it \
+                 first: dgt rollback --to-height {height} --to-block {block}"
+            );
+        }
+        return Ok(Step::Rest);
+    }
+    if stored != told {
+        bail!(
+            "block-01.lmdb was rolled back, but the network file was not: copy the network file from another node"
+        );
+    }
+    let is_last = done.last().is_some_and(|(last, _)| last == wanted);
+    let before_last = stored.up_to(done.len().saturating_sub(1)).current();
+    match from {
+        None if is_last => Ok(Step::None),
+        Some(from) if is_last && from == before_last => Ok(Step::None),
+        Some(from) if from != stored.current() => {
+            bail!("this node belongs to network {}, not {from}", stored.current())
+        }
+        _ => Ok(Step::Whole),
+    }
+}
+
+/// Appends the rollback to the network file.
+fn tell(path: &Path, rollback: &ledger_types::Rollback) -> Result<()> {
+    let text = read_text_file(path)?;
+    let text = format!("{}\n{}", text.trim_end(), NetworkFile::rollback_toml(rollback));
+    NetworkFile::parse(&text).with_context(|| format!("adding the rollback to {}", path.display()))?;
+    write_whole(path, &text)
+}
+
+fn report(
+    out: &mut dyn Write,
+    verb: &str,
+    undone: &Undone,
+    before: NetworkId,
+    after: NetworkId,
+) -> Result<()> {
+    let Undone { to, blocks, batches, transactions, .. } = undone;
+    writeln!(out, "{verb} back to height {}, block {}", to.height, to.id())?;
+    writeln!(out, "undone          {blocks} blocks, {batches} batches, {transactions} transactions")?;
+    writeln!(out, "network before  {before}")?;
+    writeln!(out, "network         {after}")?;
+    writeln!(out, "epoch           {}", to.next_epoch())?;
+    Ok(())
+}
+
+/// Prints the validators that vote after the rollback, and whether this node is one of them (SPEC 3.16 E11).
+fn report_committee(out: &mut dyn Write, committee: &Topology, home: &Home) -> Result<()> {
+    let validators: Vec<String> = committee.validators().map(|(id, _)| names::both(committee, id)).collect();
+    writeln!(out, "committee       {}", validators.join(", "))?;
+    // A rollback needs no keys, so unreadable keys are reported instead of causing an error.
+    let seat = match VoteKeys::read(home).as_ref().map(|keys| keys.seat_in(committee)) {
+        Ok(Some((id, key))) => format!("votes as {} with keys/{}.priv", names::both(committee, id), key.name),
+        Ok(None) => "has no vote key in this committee".to_owned(),
+        Err(error) => format!("has no readable vote keys: {error:#}"),
+    };
+    Ok(writeln!(out, "this node       {seat}")?)
+}
+
+fn report_done(
+    out: &mut dyn Write,
+    stored: &Lineage,
+    rollback: &ledger_types::Rollback,
+    head: u64,
+) -> Result<()> {
+    let network = stored.current();
+    writeln!(
+        out,
+        "already rolled back to height {}, block {}; nothing changed",
+        rollback.height, rollback.block
+    )?;
+    writeln!(out, "network         {network}")?;
+    writeln!(out, "newest block    {head}")?;
+    writeln!(out, "To roll back to this block again, add --from-network {network}")?;
+    Ok(())
+}
+
+/// Removes the votes, which are void under the new network id. Keeps the finalizations of the remaining blocks and the
+/// evidence from the remaining epochs. Evidence from later epochs is removed, because those epoch numbers will be
+/// reused for other committees.
+struct VoidVotes;
+
+impl Votes for VoidVotes {
+    fn outlives(&self, key: &[u8], record: Bytes, last: &BlockHeader) -> bool {
+        match Record::decode(key, record) {
+            Ok(Record::FinalizedAt { certificate, .. }) => {
+                certificate.certified().candidate().is_some_and(|block| block.height <= last.height)
+            }
+            Ok(Record::Evidence { epoch, .. }) => epoch <= last.next_epoch(),
+            _ => false,
+        }
+    }
+
+    fn fresh(&self, last: &BlockHeader) -> Vec<(Vec<u8>, Vec<u8>)> {
+        // Set the floor to the last block's view. Otherwise, at its next start the node would assume that votes were
+        // lost.
+        let floor = Record::Floor { epoch: last.next_epoch(), view: last.view };
+        vec![(floor.key().encode(), floor.value())]
+    }
+}
+
+/// Like [`VoidVotes`], for a backup that was made before the rollback. The node may have voted under the new network id
+/// since, and no file in `keys` need show it, so the guard record makes it ask its peers first.
+pub(super) struct RestoredVotes;
+
+impl Votes for RestoredVotes {
+    fn outlives(&self, key: &[u8], record: Bytes, last: &BlockHeader) -> bool {
+        // The incarnation shows that the backup is a validator's, and not a replica's.
+        key == RecordKey::Incarnation.encode() || VoidVotes.outlives(key, record, last)
+    }
+
+    fn fresh(&self, last: &BlockHeader) -> Vec<(Vec<u8>, Vec<u8>)> {
+        let guard = Record::Guard { epoch: last.next_epoch(), bound: None };
+        [VoidVotes.fresh(last), vec![(guard.key().encode(), guard.value())]].concat()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use consensus::Record;
+    use consensus::evidence::Evidence;
+    use consensus::message::Vote;
+    use ledger::backup::Votes as _;
+    use ledger_types::certificate::{Candidate, Statement};
+    use ledger_types::{
+        BlockHeader, BlockId, ConfigHash, Hash, Lineage, NetworkId, Rollback, Signature, ValidatorId,
+    };
+
+    use super::{Step, VoidVotes, step};
+
+    #[test]
+    fn floor_and_evidence_end_with_the_epoch_after_the_last_block() {
+        let signer = ValidatorId { cluster: 0, node: 0 };
+        let evidence = Evidence::Votes([1, 2].map(|byte| {
+            let statement = Statement::Notarize(Candidate { view: 1, height: 1, block: BlockId([byte; 64]) });
+            Vote { signer, statement, signature: Signature([0; 64]) }
+        }));
+        for (next_cfg_hash, epoch) in [(None, 1), (Some(ConfigHash::ZERO), 2)] {
+            let last = BlockHeader {
+                network_id: NetworkId::ZERO,
+                epoch: 1,
+                view: 7,
+                height: 5,
+                parent: BlockId::ZERO,
+                proposer: signer,
+                time_ms: 0,
+                entry_count: 0,
+                receipt_count: 0,
+                entries_root: Hash::ZERO,
+                state_root: Hash::ZERO,
+                receipts_root: Hash::ZERO,
+                cfg_hash: ConfigHash::ZERO,
+                next_cfg_hash,
+            };
+            let kept = [0, epoch, epoch + 1].map(|epoch| {
+                let record = Record::Evidence { epoch, evidence };
+                VoidVotes.outlives(&record.key().encode(), record.value().into(), &last)
+            });
+            assert_eq!(kept, [true, true, false]);
+            let floor = Record::Floor { epoch, view: 7 };
+            assert_eq!(VoidVotes.fresh(&last), [(floor.key().encode(), floor.value())]);
+        }
+    }
+
+    #[test]
+    fn a_complete_rollback_is_not_repeated_and_an_interrupted_one_comes_first() {
+        let to = |height| Rollback { height, block: BlockId([1; 64]) };
+        let never: Lineage = NetworkId([0; 32]).into();
+        let once = never.clone().then(to(5));
+        let twice = never.clone().then(to(5)).then(to(5));
+        assert_eq!(step(&never, &never, &to(5), None).unwrap(), Step::Whole);
+        assert_eq!(step(&never, &never, &to(5), Some(never.current())).unwrap(), Step::Whole);
+        assert!(step(&never, &never, &to(5), Some(once.current())).is_err(), "another network");
+        assert_eq!(step(&never, &once, &to(5), None).unwrap(), Step::Rest);
+        assert!(step(&never, &once, &to(4), None).unwrap_err().to_string().contains("--to-height 5"));
+        assert!(
+            step(&once, &never, &to(5), None).is_err(),
+            "a network file without the rollback must be refused"
+        );
+        assert_eq!(step(&once, &once, &to(5), None).unwrap(), Step::None);
+        assert_eq!(step(&once, &once, &to(5), Some(never.current())).unwrap(), Step::None);
+        assert_eq!(step(&once, &once, &to(5), Some(once.current())).unwrap(), Step::Whole);
+        assert_eq!(step(&once, &once, &to(4), None).unwrap(), Step::Whole);
+        assert_eq!(step(&once, &twice, &to(5), None).unwrap(), Step::Rest);
+        assert_eq!(step(&never, &twice, &to(5), None).unwrap(), Step::Rest, "rollbacks must run in order");
+    }
+}

@@ -1,0 +1,91 @@
+//! `dgt settings`.
+
+use std::io::Write;
+
+use anyhow::{Context as _, Result};
+use clap::{Args, Subcommand};
+use ledger_types::proto::families::Setting;
+use ledger_types::setting::{self, NAMESPACE, PROPOSALS};
+use prost::Message as _;
+use serde_json::{Map, Value, json};
+
+use crate::client::Connection;
+use crate::item::bytes_at;
+use crate::output::{Cell, Column, DocumentFormat, Format, List, ListStyle, print_document, printable};
+use crate::pages::{Window, read_list};
+
+const COLUMNS: &[Column] =
+    &[Column { key: "key", heading: "KEY" }, Column { key: "value", heading: "VALUE" }];
+
+#[derive(Debug, Args)]
+pub(super) struct Settings {
+    #[command(flatten)]
+    connection: Connection,
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// List the network's settings, which are stored in the ledger.
+    List {
+        /// List only keys with this prefix.
+        #[arg(long, default_value = "", value_name = "PREFIX")]
+        filter: String,
+        #[command(flatten)]
+        style: ListStyle,
+    },
+}
+
+impl Settings {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let Command::List { filter, style } = self.command;
+        let mut found: Vec<(String, String)> = Vec::new();
+        let end = read_list(
+            &self.connection,
+            "/state",
+            &[("address", NAMESPACE)],
+            &Window::default(),
+            &mut |values| values.iter().try_for_each(|value| collect(value, &filter, &mut found)),
+        )?;
+        found.sort();
+        match style.format {
+            Format::Default => {
+                found
+                    .iter()
+                    .try_for_each(|(key, value)| writeln!(out, "{}: {}", printable(key), printable(value)))?;
+                Ok(())
+            }
+            Format::Csv => {
+                let mut list = List::new(out, style.format, COLUMNS);
+                let rows: Vec<_> =
+                    found.into_iter().map(|(key, value)| vec![Cell::Text(key), Cell::Text(value)]).collect();
+                list.print(&rows)?;
+                list.finish(None)
+            }
+            Format::Json | Format::Yaml => {
+                let settings: Map<_, _> =
+                    found.into_iter().map(|(key, value)| (key, Value::from(value))).collect();
+                let format =
+                    if style.format == Format::Json { DocumentFormat::Json } else { DocumentFormat::Yaml };
+                print_document(out, format, &json!({"head": end.head, "settings": settings}))
+            }
+        }
+    }
+}
+
+fn collect(value: &Value, filter: &str, found: &mut Vec<(String, String)>) -> Result<()> {
+    let setting =
+        Setting::decode(&bytes_at(value, "/data")?[..]).context("the value is not an encoded setting")?;
+    // Skip the setting that stores the open proposals. Its value is encoded, and `dgt proposal list` shows the
+    // proposals.
+    let shown =
+        setting.entries.into_iter().filter(|entry| entry.key != PROPOSALS && entry.key.starts_with(filter));
+    found.extend(shown.map(|entry| (entry.key, entry.value)));
+    Ok(())
+}
+
+/// The current value of one setting.
+pub(super) fn read_setting(connection: &Connection, key: &str) -> Result<Option<String>> {
+    Ok(connection.setting_value(key)?.and_then(|value| setting::value_of(key, &value)))
+}

@@ -1,0 +1,141 @@
+//! `dgt start`.
+
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::{Result, ensure};
+use clap::Args;
+use consensus::Quorum;
+use consensus::store::Operator;
+
+use crate::client::reached;
+use crate::node_flags::NodeFlags;
+use dgt::home::identity::Beginning;
+use dgt::home::names;
+use dgt::log;
+use dgt::wiring::{Node, NodeSettings, Started};
+
+#[derive(Debug, Args)]
+pub(super) struct Start {
+    #[command(flatten)]
+    node: NodeFlags,
+    /// The network file to use at the first start [default: create a single-node network with this node's keys].
+    #[arg(long, value_name = "FILE")]
+    network: Option<PathBuf>,
+    /// Rebuild state and receipts from the blocks.
+    #[arg(long)]
+    rebuild: bool,
+    /// Declare that the vote store was restored or is damaged. The node asks its peers for the highest view in which it
+    /// may have voted, and does not vote again until it is past that view.
+    #[arg(long, conflicts_with = "trust_vote_store")]
+    restored: bool,
+    /// Trust the vote store even if it seems outdated. If the store is missing votes, this node may sign conflicting
+    /// ones.
+    #[arg(long)]
+    trust_vote_store: bool,
+}
+
+impl Start {
+    pub(super) fn run(self) -> Result<()> {
+        let own = self.node.resolve()?.settings;
+        let log_level = log::start(&own.log)?;
+        let operator = match (self.restored, self.trust_vote_store) {
+            (true, _) => Operator::Restored,
+            (_, true) => Operator::Trusts,
+            _ => Operator::Silent,
+        };
+        ensure!(
+            own.follow.is_empty() || operator == Operator::Silent,
+            "a replica has no votes to restore or trust; to make it a validator, remove --follow or network.follow"
+        );
+        let network = self.network;
+        let rebuild = self.rebuild;
+        let settings = NodeSettings { home: self.node.home, network, rebuild, operator, own };
+        Node::open(&settings)?.run(log_level, |started| {
+            let mut greeting = Vec::new();
+            // The node keeps running even if the startup banner cannot be written.
+            let _ = greet(&mut greeting, started).and_then(|()| log::greet(greeting));
+        })
+    }
+}
+
+/// Prints the startup banner: the node's folders and addresses, and some commands to try.
+fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
+    let Started { home, genesis, topology, seat, api, scheme, height, beginning, .. } = started;
+    let new = match beginning {
+        Beginning::Nothing => "",
+        Beginning::Network => " (a new single-node network)",
+        Beginning::NetworkAndKeys => " (new keys and a new single-node network)",
+    };
+    let name =
+        seat.place.map_or_else(|| "replica".to_owned(), |own| format!("node {}", names::both(topology, own)));
+    writeln!(out, "dgt {} {name}{new}", env!("CARGO_PKG_VERSION"))?;
+    writeln!(out, "  network  {}", genesis.lineage.current())?;
+    writeln!(out, "  height   {height}")?;
+    match started.sources {
+        [] => writeln!(out, "  keys     {}", home.keys().display())?,
+        sources => sources.iter().try_for_each(|source| writeln!(out, "  follows  {source}"))?,
+    }
+    writeln!(out, "  data     {}", home.data().display())?;
+    writeln!(out, "  API      {scheme}://{api}")?;
+    writeln!(out)?;
+    if started.has_dashboard {
+        writeln!(out, "Dashboard: {scheme}://{}/dashboard/", reached(*api))?;
+        writeln!(out)?;
+    }
+    if *beginning != Beginning::Nothing {
+        writeln!(out, "Is your ledger in another folder? Stop this node and start it with --home DIR.")?;
+        writeln!(out)?;
+    }
+    suggest(out, started)?;
+    writeln!(out)?;
+    writeln!(out, "Ctrl-C stops the node.")?;
+    out.flush()
+}
+
+/// Suggests commands for the user to try, omitting those that the node would currently refuse.
+fn suggest(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
+    let Started { topology, seat, api, scheme, height, heard, is_quorum_heard, refusal, .. } = started;
+    let program = std::env::args().next().unwrap_or_else(|| "dgt".to_owned());
+    let api = reached(*api);
+    // With TLS, suggest curl instead of dgt. A TLS certificate is rarely valid for the local address, and only curl can
+    // be told to ignore the mismatch.
+    let is_plain = *scheme == "http";
+    let url = match api.port() {
+        8108 => String::new(),
+        _ => format!(" --url {scheme}://{api}"),
+    };
+    let count = topology.validators().count();
+    if let Some(refusal) = refusal {
+        return writeln!(out, "This node accepts no batches: {refusal}");
+    }
+    if seat.joining.is_some() || seat.leaving.is_some() {
+        writeln!(out, "This node is not in the committee. Its status says why, and what is still missing.")?;
+    }
+    let is_validator = seat.place.is_some();
+    if is_validator && !is_quorum_heard {
+        let quorum = Quorum::of(topology).flat_quorum();
+        let (more, plural) = match quorum.saturating_sub(*heard).max(1) {
+            1 => (1, ""),
+            more => (more, "s"),
+        };
+        writeln!(
+            out,
+            "Waiting for {more} more validator{plural} of {count}. To see which are missing, and why:"
+        )?;
+        return match is_plain {
+            true => writeln!(out, "  {program} peer list{url}"),
+            false => writeln!(out, "  curl {scheme}://{api}/status"),
+        };
+    }
+    writeln!(out, "Try in another terminal:")?;
+    if !is_plain {
+        writeln!(out, "  curl {scheme}://{api}/status")?;
+    } else if is_validator && (count, *height) == (1, 0) {
+        writeln!(out, "  {program} bgt set alice 100{url}")?;
+        writeln!(out, "  {program} bgt show alice{url}")?;
+    } else {
+        writeln!(out, "  {program} status{url}")?;
+    }
+    writeln!(out, "  curl {scheme}://{api}/blocks")
+}

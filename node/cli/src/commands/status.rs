@@ -1,0 +1,264 @@
+//! `dgt status` and `dgt healthcheck`.
+
+use std::io::Write;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use clap::Args;
+use serde_json::Value;
+
+use super::peer::{named_status, print_links};
+use super::testnet::ports::is_of_another_process;
+use super::testnet::process::{holder, is_free};
+use crate::client::Connection;
+use crate::item::{count_of, text_at};
+use crate::node_flags::settings_of;
+use crate::output::{DocumentFormat, DocumentStyle, print_document, printable};
+use dgt::home::Home;
+
+#[derive(Debug, Args)]
+pub(super) struct Status {
+    #[command(flatten)]
+    connection: Connection,
+    #[command(flatten)]
+    style: DocumentStyle,
+}
+
+impl Status {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self.style.format {
+            DocumentFormat::Default => print_status(out, &named_status(&self.connection)?),
+            format => print_document(out, format, &self.connection.get("/status", &[])?["data"]),
+        }
+    }
+}
+
+/// Prints a node's status as text: one line per field, followed by a table of links if the node has peers.
+fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
+    let node = &status["node"];
+    let text = |name: &str| text_at(node, name);
+    let count = |name: &str| node[name].as_u64().unwrap_or_default();
+    let lines = [
+        ("node", format!("{} at {}", text("/name")?, text_at(status, "/endpoint")?)),
+        ("network", text("/network_id")?.to_owned()),
+        (
+            "height",
+            format!("{}, {} behind the newest final block{}", text("/height")?, text("/lag")?, going(node)),
+        ),
+        ("head", text("/head")?.to_owned()),
+        ("view", format!("{}, led by {}", text("/view")?, text("/leader")?)),
+        ("role", format!("{}, {}", text("/role")?, text("/duty")?)),
+    ];
+    let of_role = match node.get("following") {
+        Some(following) => following_lines(following)?,
+        None => vec![
+            ("quorum", quorum(node)),
+            ("pool", format!("{} batches", count("pool_batches"))),
+            ("offenders", offenders(node)?),
+        ],
+    };
+    for (name, line) in lines
+        .into_iter()
+        .chain(membership_lines(node))
+        .chain(network_state(node))
+        .chain(of_role)
+        .chain(readiness(node))
+    {
+        writeln!(out, "{name:<9}  {}", printable(&line))?;
+    }
+    if count_of(node, "links") > 0 {
+        writeln!(out)?;
+        print_links(out, status)?;
+    }
+    Ok(())
+}
+
+fn quorum(node: &Value) -> String {
+    let [heard, all, must_vote] =
+        ["heard", "validators", "quorum"].map(|name| node[name].as_u64().unwrap_or_default());
+    let is_heard = node["is_quorum_heard"] == true;
+    let voting = node["voting"].as_u64().filter(|voting| *voting < heard);
+    let is_reached = is_heard && (voting.is_none() || node["may_fail"].is_u64());
+    let voting = voting.map(|voting| format!(", {voting} of {all} can vote")).unwrap_or_default();
+    let clusters = match !is_heard && heard >= must_vote {
+        true => ", but a cluster lacks its own quorum: see the links below",
+        false => "",
+    };
+    let reached = if is_reached { "reached" } else { "not reached" };
+    format!("{reached}: {heard} of {all} heard{voting}, {must_vote} must vote{clusters}")
+}
+
+/// Status lines that say whether a write can be committed, and if not, why. Older releases report only the fault.
+fn readiness(node: &Value) -> impl Iterator<Item = (&'static str, String)> {
+    let ready = node["is_ready"].as_bool().map(|is_ready| ("ready", if is_ready { "yes" } else { "no" }));
+    let fault = node["fault"].as_str().map(|fault| ("fault", fault));
+    let why = fault.or_else(|| Some(("obstacle", node["obstacle"]["detail"].as_str()?)));
+    ready.into_iter().chain(why).map(|(name, line)| (name, line.to_owned()))
+}
+
+/// Status lines for the epoch and for a pending committee change. Nodes that run an older release omit these fields.
+fn membership_lines(node: &Value) -> impl Iterator<Item = (&'static str, String)> {
+    let text = |name| Some((name, node[name].as_str()?.to_owned()));
+    let transition =
+        |name| Some((name, format!("{}: {}", node[name]["stage"].as_str()?, node[name]["detail"].as_str()?)));
+    [text("epoch"), transition("joining"), transition("leaving"), text("change")].into_iter().flatten()
+}
+
+/// The status line that shows the network's state and how many more node failures the network can tolerate. Replicas
+/// and older versions of dgt do not report this state.
+pub(super) fn network_state(node: &Value) -> Option<(&'static str, String)> {
+    let may_fail = node["may_fail"].as_u64().map(|count| format!(", {count} more may fail"));
+    Some(("state", format!("{}{}", node["network_state"].as_str()?, may_fail.unwrap_or_default())))
+}
+
+/// Status lines for a follower: how far behind it is, then one line for each of its sources.
+fn following_lines(following: &Value) -> Result<Vec<(&'static str, String)>> {
+    let seconds = following["behind_ms"].as_u64().unwrap_or_default().div_ceil(1000);
+    let mut lines = vec![("behind", format!("at most {seconds} s"))];
+    for source in following["sources"].as_array().into_iter().flatten() {
+        let trouble = source["trouble"].as_str().map(|trouble| format!(": {trouble}")).unwrap_or_default();
+        lines.push(("follows", format!("{}{trouble}", text_at(source, "/source")?)));
+    }
+    Ok(lines)
+}
+
+/// Formats the catch-up rate and the remaining time. Empty unless the node is catching up.
+fn going(node: &Value) -> String {
+    let going = &node["catching_up"];
+    let rate = going["blocks_per_second"].as_u64().map(|rate| format!(": {rate} blocks per second"));
+    let remaining = going["remaining_seconds"].as_u64().map(|seconds| format!(", {seconds} s left"));
+    rate.unwrap_or_default() + &remaining.unwrap_or_default()
+}
+
+/// The validators proven to have equivocated.
+fn offenders(node: &Value) -> Result<String> {
+    let offenders = node["offenders"].as_array().map(Vec::as_slice).unwrap_or_default();
+    let shown = |offender: &Value| {
+        let name = text_at(offender, "/name").or_else(|_| text_at(offender, "/validator"))?;
+        let epoch = offender["epoch"].as_str().map(|epoch| format!(" of epoch {epoch}")).unwrap_or_default();
+        Ok(format!("{name} in view {}{epoch}", text_at(offender, "/view")?))
+    };
+    let shown = offenders.iter().map(shown).collect::<Result<Vec<_>>>()?;
+    Ok(if shown.is_empty() { "none".to_owned() } else { shown.join(", ") })
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Healthcheck {
+    /// URL of the node's REST interface or admin port [default: $DGT_API_URL, else the admin port of the node in
+    /// --home].
+    #[arg(long, conflicts_with = "home")]
+    url: Option<String>,
+    /// Check the admin port of the local node in this folder [default: $DGT_HOME, else dgt_clust/c1/dgt1].
+    #[arg(long, value_name = "DIR")]
+    home: Option<PathBuf>,
+    /// Seconds to wait for a response.
+    #[arg(long, default_value_t = 5, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=600))]
+    timeout: u64,
+}
+
+impl Healthcheck {
+    /// Fails unless a write to the node can be committed.
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
+        // --home overrides DGT_API_URL, which may be set for other commands.
+        let url = match (self.url, &self.home) {
+            (None, None) => variable("DGT_API_URL").map(|url| url.to_string_lossy().into_owned()),
+            (url, _) => url,
+        };
+        let home = || self.home.or(variable("DGT_HOME").map(PathBuf::from));
+        let connection = url.map(Connection::new).map_or_else(|| local_admin(home()), Ok)?;
+        connection.probe("/readyz", Duration::from_secs(self.timeout))?;
+        writeln!(out, "ready")?;
+        Ok(())
+    }
+}
+
+/// A connection to the admin port of the node whose folder is `home`.
+fn local_admin(home: Option<PathBuf>) -> Result<Connection> {
+    let is_named = home.is_some();
+    let home = Home::new(&home.unwrap_or_else(|| PathBuf::from("dgt_clust/c1/dgt1")))?;
+    let settings = settings_of(&home)?;
+    let admin = settings.admin;
+    // Check that this node is running. Otherwise, the response could come from another node that uses the same port.
+    let is_stopped = (is_named || home.path().exists()) && is_free(&home.vote_lock());
+    ensure!(!is_stopped, "no node is running in {}", home.path().display());
+    ensure!(
+        admin.port() > 0,
+        "admin.address has port 0, so the system chose the port; pass the URL with --url"
+    );
+    let is_foreign = holder(&home.vote_lock()).is_some_and(|pid| is_of_another_process(admin.port(), pid));
+    ensure!(!is_foreign, "{admin} belongs to another process; pass the address of this node with --url");
+    Ok(Connection::local_admin(&settings))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::print_status;
+
+    fn printed(status: &Value) -> String {
+        let mut out = Vec::new();
+        print_status(&mut out, status).unwrap();
+        String::from_utf8(out).unwrap()
+    }
+
+    fn status() -> Value {
+        json!({
+            "endpoint": "tcp://127.0.0.1:8101",
+            "node": {
+                "duty": "votes", "final_height": "9", "head": "beef", "heard": 1, "height": "7", "is_quorum_heard": false,
+                "lag": "2", "leader": "c1-2", "links": [{"endpoint": "tcp://127.0.0.1:8102", "is_up": false, "validator": "c1-2"}],
+                "name": "c1-1", "network_id": "cafe", "offenders": [{"validator": "c1-2", "view": "3"}], "pool_batches": 4,
+                "quorum": 2, "role": "validator", "validators": 2, "view": "11",
+            },
+            "peers": [],
+        })
+    }
+
+    #[test]
+    fn text_has_a_line_for_each_field() {
+        let expected = "\
+node       c1-1 at tcp://127.0.0.1:8101
+network    cafe
+height     7, 2 behind the newest final block
+head       beef
+view       11, led by c1-2
+role       validator, votes
+quorum     not reached: 1 of 2 heard, 2 must vote
+pool       4 batches
+offenders  c1-2 in view 3
+
+VALIDATOR  ENDPOINT              STATE  WHY
+c1-2       tcp://127.0.0.1:8102  down
+";
+        assert_eq!(printed(&status()), expected);
+    }
+
+    #[test]
+    fn a_quorum_that_fails_only_in_a_cluster_is_explained() {
+        let mut status = status();
+        status["node"]["heard"] = json!(2);
+        assert!(printed(&status).contains("2 must vote, but a cluster lacks its own quorum"));
+    }
+
+    #[test]
+    fn a_network_of_one_has_no_table_and_control_characters_are_escaped() {
+        let mut status = status();
+        let node = &mut status["node"];
+        node["validators"] = json!(1);
+        node["links"] = json!([]);
+        node["is_quorum_heard"] = json!(true);
+        node["offenders"] = json!([]);
+        node["name"] = json!("\u{1b}[2J");
+        node["fault"] = json!("no room");
+        let printed = printed(&status);
+        assert!(printed.starts_with("node       \\u{1b}[2J at tcp:"), "{printed}");
+        assert!(
+            printed.contains("\nquorum     reached: ")
+                && printed.ends_with("\noffenders  none\nfault      no room\n"),
+            "{printed}"
+        );
+    }
+}

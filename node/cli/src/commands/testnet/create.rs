@@ -1,0 +1,178 @@
+//! `dgt testnet create`.
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, bail};
+use clap::Args;
+use genesis::{NetworkFile, NetworkSettings};
+use ledger_types::signature::Curve;
+use ledger_types::topology::{Cluster, NetKey, Validator};
+use ledger_types::{ValidatorId, VoteKey};
+
+use super::plan::Plan;
+use super::{compose, site, volumes};
+use crate::output::{Cell, Column, Format, List};
+use crate::quorum::{QuorumChoice, print_advice, tolerance};
+use dgt::clock;
+use dgt::home::Home;
+use dgt::home::keys::{ADMIN, KeyFiles};
+use dgt::home::node_keys::ed25519;
+use dgt::wiring::write_whole;
+
+const COLUMNS: &[Column] = &[
+    Column { key: "node", heading: "NODE" },
+    Column { key: "network", heading: "NETWORK" },
+    Column { key: "api", heading: "API" },
+    Column { key: "admin", heading: "ADMIN" },
+    Column { key: "delegate", heading: "DELEGATE" },
+];
+
+#[derive(Debug, Args)]
+pub(crate) struct Create {
+    /// Number of clusters.
+    #[arg(long, default_value_t = 1)]
+    clusters: u16,
+    /// Number of nodes in each cluster.
+    #[arg(long, default_value_t = 4)]
+    nodes: u16,
+    #[command(flatten)]
+    quorum: QuorumChoice,
+    /// The network's folder, which must not exist yet.
+    #[arg(long, value_name = "DIR")]
+    out: PathBuf,
+    /// The network's name.
+    #[arg(long, default_value = "testnet")]
+    name: String,
+    /// The first of a range of consecutive ports. Each node takes three ports: one for peers, one for clients and one
+    /// for its operator [default: the first node uses 8101, 8108 and 8115, and each further cluster adds 100].
+    #[arg(long, value_name = "PORT")]
+    port_base: Option<u16>,
+    /// Write a Docker Compose project instead of node folders. The keys are created when the project first starts.
+    #[arg(long)]
+    compose: bool,
+    /// Used by the Docker containers that --compose defines: create the network in their volumes unless it already
+    /// exists, and make user UID the owner of the volumes.
+    #[arg(long, value_name = "UID", conflicts_with_all = ["compose", "port_base"])]
+    volumes: Option<u32>,
+}
+
+impl Create {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let plan = Plan::new(self.clusters, self.nodes, self.port_base)?.with_quorum(self.quorum);
+        let target = std::path::absolute(&self.out).with_context(|| format!("{}", self.out.display()))?;
+        if let Some(user) = self.volumes {
+            return volumes::fill(out, &target, &self.name, plan, user);
+        }
+        if target.exists() {
+            bail!("{} already exists; choose a new folder", target.display());
+        }
+        let parent = target.parent().with_context(|| format!("{} cannot be created", target.display()))?;
+        std::fs::create_dir_all(parent).with_context(|| format!("creating {}", parent.display()))?;
+        // Build the network in a temporary folder and then rename the folder, so that the network appears atomically.
+        let beside = tempfile::Builder::new().prefix(".dgt-testnet-").tempdir_in(parent);
+        let beside = beside.with_context(|| format!("creating a folder in {}", parent.display()))?;
+        let made = beside.path().join("network");
+        let place =
+            || std::fs::rename(&made, &target).with_context(|| format!("creating {}", target.display()));
+        if self.compose {
+            compose::write(&made, &self.name, plan)?;
+            place()?;
+            return compose::tell(out, &self.out);
+        }
+        let network = write_network(&made, &self.name, plan)?;
+        place()?;
+        tell(out, &self.out, plan, &network)
+    }
+}
+
+/// Writes all files of a network.
+fn write_network(root: &Path, name: &str, plan: Plan) -> Result<NetworkFile> {
+    let network = make_keys(root, name, plan)?;
+    // Before writing the network file, check that it defines a valid block 0.
+    network.genesis()?;
+    write_whole(&site::network_file(root), &network.to_toml())?;
+    for validator in plan.validators() {
+        let home = Home::new(&site::node_folder(root, validator))?;
+        write_whole(&home.network_file(), &network.to_toml())?;
+        write_whole(&home.settings_file(), &settings(name, plan, validator))?;
+    }
+    Ok(network)
+}
+
+/// Creates the nodes' folders and all keys, and returns a network file that lists the public keys.
+pub(super) fn make_keys(root: &Path, name: &str, plan: Plan) -> Result<NetworkFile> {
+    let (admin, _) = KeyFiles::new(&site::keys(root), "admin").read_or_make(ADMIN)?;
+    let mut clusters: Vec<Cluster> = (1..=plan.clusters())
+        .map(|number| Cluster { name: format!("c{number}"), validators: Vec::new() })
+        .collect();
+    for validator in plan.validators() {
+        let home = Home::new(&site::node_folder(root, validator))?;
+        home.create()?;
+        let public = |name| -> Result<[u8; 32]> {
+            let (key, _) = KeyFiles::new(&home.keys(), name).read_or_make(Curve::Ed25519)?;
+            Ok(ed25519(&key)?)
+        };
+        clusters[usize::from(validator.cluster)].validators.push(Validator {
+            name: validator.to_string(),
+            vote_key: VoteKey(public("vote")?),
+            net_key: NetKey(public("net")?),
+            delegate: is_delegate(plan, validator),
+        });
+    }
+    let settings = NetworkSettings::new(vec![admin.public_key()]);
+    Ok(plan.quorum().apply(NetworkFile::new(name, clock::wall_ms(), settings, clusters)?))
+}
+
+/// The first f + 1 nodes of a cluster are delegates, where f is the number of faulty nodes that the cluster tolerates.
+fn is_delegate(plan: Plan, validator: ValidatorId) -> bool {
+    validator.node <= (plan.nodes() - 1) / 3
+}
+
+fn settings(name: &str, plan: Plan, own: ValidatorId) -> String {
+    let ports = plan.ports(own);
+    let others = plan.validators().filter(|validator| *validator != own);
+    let peers: Vec<String> = others.map(|peer| format!("{peer}={}", plan.ports(peer).network)).collect();
+    format!(
+        "# The settings of {own} in the test network {name}. `dgt config show` lists all settings.\n\n\
+         [api]\naddress = \"{}\"\n\n\
+         [admin]\naddress = \"{}\"\n\n\
+         [network]\naddress = \"{}\"\npeers = \"{}\"\n",
+        ports.api,
+        ports.admin,
+        ports.network,
+        peers.join(",")
+    )
+}
+
+/// Prints the list of nodes, followed by the commands to run next.
+fn tell(out: &mut dyn Write, folder: &Path, plan: Plan, network: &NetworkFile) -> Result<()> {
+    let mut list = List::new(&mut *out, Format::Default, COLUMNS);
+    let rows = plan.validators().map(|validator| {
+        let ports = plan.ports(validator);
+        let delegate = if is_delegate(plan, validator) { "yes" } else { "no" };
+        let addresses = [ports.network, ports.api, ports.admin].map(|address| address.to_string());
+        let texts = [vec![validator.to_string()], addresses.to_vec(), vec![delegate.to_owned()]].concat();
+        texts.into_iter().map(Cell::Text).collect()
+    });
+    list.print(&rows.collect::<Vec<_>>())?;
+    list.finish(None)?;
+    let quorum = consensus::Quorum::of(network.topology()).flat_quorum();
+    let program = std::env::args().next().unwrap_or_else(|| "dgt".to_owned());
+    let folder = folder.display();
+    let url = match plan.ports(ValidatorId { cluster: 0, node: 0 }).api {
+        api if api.port() == 8108 => String::new(),
+        api => format!(" --url http://{api}"),
+    };
+    writeln!(out)?;
+    writeln!(out, "network   {} {}", network.name(), network.network_id())?;
+    writeln!(out, "quorum    {quorum} of {}", network.topology().validators().count())?;
+    writeln!(out, "          {}", tolerance(network.topology()))?;
+    print_advice(out, network.topology())?;
+    writeln!(out)?;
+    writeln!(out, "start it     {program} testnet up {folder}")?;
+    writeln!(out, "look at it   {program} testnet status {folder}")?;
+    writeln!(out, "configure it {program} proposal create KEY=VALUE --key {folder}/keys/admin.priv{url}")?;
+    writeln!(out, "stop it      {program} testnet down {folder}")?;
+    Ok(())
+}

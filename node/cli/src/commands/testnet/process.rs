@@ -1,0 +1,87 @@
+//! Starts, finds and signals node processes.
+
+use std::fs::{File, OpenOptions};
+use std::io::ErrorKind;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result};
+use rustix::io::Errno;
+use rustix::process::{Signal, kill_process, test_kill_process};
+
+use super::site::Member;
+use dgt::config::KEYS;
+
+pub(crate) use rustix::process::Pid;
+
+/// Interval between checks while waiting.
+const LOOK_EVERY: Duration = Duration::from_millis(50);
+
+/// Returns the process that holds a lock file. The file must contain the process's PID, and the process must have the
+/// file open. The PID alone is not enough, since it may have been reused.
+pub(crate) fn holder(lock: &Path) -> Option<Pid> {
+    let pid = Pid::from_raw(std::fs::read_to_string(lock).ok()?.trim().parse().ok()?)?;
+    let lock = lock.canonicalize().ok()?;
+    let mut open = std::fs::read_dir(format!("/proc/{}/fd", pid.as_raw_nonzero())).ok()?;
+    let has_lock =
+        open.any(|file| file.and_then(|file| std::fs::read_link(file.path())).is_ok_and(|file| file == lock));
+    has_lock.then_some(pid)
+}
+
+/// Whether a lock is definitely free: either the file does not exist, or it contains the PID of a process that has
+/// exited.
+pub(crate) fn is_free(lock: &Path) -> bool {
+    match std::fs::read_to_string(lock) {
+        Ok(text) => {
+            let named = text.trim().parse().ok().and_then(Pid::from_raw);
+            named.is_some_and(|pid| test_kill_process(pid) == Err(Errno::SRCH))
+        }
+        Err(error) => error.kind() == ErrorKind::NotFound,
+    }
+}
+
+/// Sends a signal. It is not an error if the process has already ended.
+pub(super) fn send(pid: Pid, signal: Signal) -> Result<()> {
+    match kill_process(pid, signal) {
+        Ok(()) | Err(Errno::SRCH) => Ok(()),
+        Err(error) => {
+            Err(error).with_context(|| format!("sending a signal to process {}", pid.as_raw_nonzero()))
+        }
+    }
+}
+
+/// Starts a node that keeps running after this command exits and the terminal is closed.
+pub(super) fn start(member: &Member) -> Result<Child> {
+    use std::os::unix::process::CommandExt as _;
+
+    let path = member.log_file();
+    let log = || -> Result<File> {
+        let open = OpenOptions::new().create(true).append(true).open(&path);
+        open.with_context(|| format!("opening {}", path.display()))
+    };
+    let program = std::env::current_exe().context("finding the path of dgt")?;
+    let mut command = Command::new(&program);
+    command.arg("start").arg("--home").arg(member.home.path());
+    command.current_dir(member.home.path());
+    // Pass on only the logging settings from the environment. Any other setting would override each node's own settings
+    // file.
+    for key in KEYS.iter().filter(|key| !key.name.starts_with("log.")) {
+        command.env_remove(key.variable());
+    }
+    command.env_remove("DGT_CONFIG").env_remove("DGT_HOME");
+    command.stdin(Stdio::null()).stdout(log()?).stderr(log()?).process_group(0);
+    command.spawn().with_context(|| format!("starting {}", program.display()))
+}
+
+/// Polls until `is_over` returns true. Returns false if the deadline passes first.
+pub(crate) fn wait_until(deadline: Instant, mut is_over: impl FnMut() -> Result<bool>) -> Result<bool> {
+    while !is_over()? {
+        let left = deadline.saturating_duration_since(Instant::now());
+        if left.is_zero() {
+            return Ok(false);
+        }
+        std::thread::sleep(left.min(LOOK_EVERY));
+    }
+    Ok(true)
+}

@@ -1,0 +1,162 @@
+//! `dgt testnet up`.
+
+use std::io::{Read as _, Seek as _, SeekFrom, Write};
+use std::path::Path;
+use std::process::Child;
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, bail};
+use clap::Args;
+
+use super::ports::is_taken;
+use super::process;
+use super::site::{Member, Selection};
+use crate::output::{Cell, Column, List, ListStyle, Row};
+
+const COLUMNS: &[Column] = &[
+    Column { key: "node", heading: "NODE" },
+    Column { key: "pid", heading: "PID" },
+    Column { key: "url", heading: "URL" },
+    Column { key: "state", heading: "STATE" },
+];
+
+/// Timeout of a readiness check.
+const PROBE: Duration = Duration::from_secs(2);
+/// Limits on the log excerpt that is shown when a node does not come up.
+const TAIL_BYTES: u64 = 8 << 10;
+const TAIL_LINES: usize = 12;
+
+#[derive(Debug, Args)]
+pub(crate) struct Up {
+    #[command(flatten)]
+    selection: Selection,
+    /// Seconds to wait for the nodes. With --only, the nodes just have to respond; they need not reach a quorum.
+    #[arg(long, default_value_t = 60, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=3600))]
+    timeout: u64,
+    #[command(flatten)]
+    style: ListStyle,
+}
+
+/// A node that is starting or already running.
+struct Starting {
+    member: Member,
+    /// The process, if this command started it.
+    child: Option<Child>,
+    /// Why the node is not ready yet; `None` once it is.
+    missing: Option<String>,
+}
+
+impl Up {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let members = self.selection.members()?;
+        check_ports(&members)?;
+        let probed = if self.selection.is_whole() { "/readyz" } else { "/healthz" };
+        let mut nodes = Vec::new();
+        for member in members {
+            let child = match member.process() {
+                Some(_) => None,
+                None => Some(process::start(&member)?),
+            };
+            nodes.push(Starting { member, child, missing: Some("not checked yet".to_owned()) });
+        }
+        let deadline = Instant::now() + Duration::from_secs(self.timeout);
+        process::wait_until(deadline, || {
+            // Poll every node in each round, so that the reasons in the final report are up to date.
+            nodes.iter_mut().for_each(|node| node.look(probed));
+            Ok(nodes.iter_mut().all(|node| node.missing.is_none() || node.has_ended()))
+        })?;
+        let mut list = List::new(out, self.style.format, COLUMNS);
+        list.print(&nodes.iter().map(Starting::row).collect::<Vec<_>>())?;
+        list.finish(None)?;
+        let reports: Vec<String> = nodes.iter().filter_map(Starting::report).collect();
+        match reports.as_slice() {
+            [] => Ok(()),
+            reports => bail!("{} of {} nodes are not up\n{}", reports.len(), nodes.len(), reports.join("\n")),
+        }
+    }
+}
+
+/// Fails if a required port is in use. This is checked up front, so that either all nodes start or none does.
+fn check_ports(members: &[Member]) -> Result<()> {
+    let stopped = members.iter().filter(|member| member.process().is_none());
+    let taken: Vec<String> = stopped
+        .flat_map(|member| member.listens.iter().map(move |address| (member.validator, address)))
+        .filter_map(|(node, address)| {
+            Some(format!("{node} needs {address}, which is in use by {}", is_taken(*address)?))
+        })
+        .collect();
+    match taken.is_empty() {
+        true => Ok(()),
+        false => bail!("no node was started, because some required ports are in use\n{}", taken.join("\n")),
+    }
+}
+
+impl Starting {
+    /// Checks the node again, unless it is already known to be ready.
+    fn look(&mut self, probed: &str) {
+        if self.missing.is_none() {
+            return;
+        }
+        self.missing = match &mut self.child {
+            Some(child) => match child.try_wait() {
+                Ok(Some(status)) => Some(format!("the process ended: {status}")),
+                _ => self.probe(probed),
+            },
+            None => self.probe(probed),
+        };
+    }
+
+    fn probe(&self, path: &str) -> Option<String> {
+        // Check first that the node holds its lock, because another program could be responding on the node's port.
+        if self.member.process().is_none() {
+            return Some("the node has not locked its keys yet".to_owned());
+        }
+        let error = self.member.admin().probe(path, PROBE).err()?;
+        // Do not wait for a node that has left the committee, since it may never be ready again.
+        let status = self.member.connection().probe("/status", PROBE).unwrap_or_default();
+        status["data"]["node"]["leaving"].is_null().then(|| format!("{error:#}"))
+    }
+
+    fn has_ended(&mut self) -> bool {
+        self.child.as_mut().is_some_and(|child| matches!(child.try_wait(), Ok(Some(_))))
+    }
+
+    fn row(&self) -> Row {
+        let pid = self.member.process().map(|pid| pid.as_raw_nonzero().to_string());
+        let state = match (&self.missing, &self.child) {
+            (Some(_), _) => "not up",
+            (None, Some(_)) => "started",
+            (None, None) => "was up",
+        };
+        let texts = [
+            self.member.validator.to_string(),
+            pid.unwrap_or_default(),
+            self.member.url.clone(),
+            state.to_owned(),
+        ];
+        texts.map(Cell::Text).to_vec()
+    }
+
+    /// For a node that is not up, returns the reason and the last lines of its log.
+    fn report(&self) -> Option<String> {
+        let reason = self.missing.as_ref()?;
+        let log = self.member.log_file();
+        Some(format!("{}: {reason}\n  {}:\n{}", self.member.validator, log.display(), tail(&log)))
+    }
+}
+
+/// The last lines of a file; empty if it cannot be read.
+fn tail(path: &Path) -> String {
+    let read = || -> std::io::Result<Vec<u8>> {
+        let mut file = std::fs::File::open(path)?;
+        let start = file.metadata()?.len().saturating_sub(TAIL_BYTES);
+        file.seek(SeekFrom::Start(start))?;
+        let mut bytes = Vec::new();
+        file.take(TAIL_BYTES).read_to_end(&mut bytes)?;
+        Ok(bytes)
+    };
+    let text = String::from_utf8_lossy(&read().unwrap_or_default()).into_owned();
+    let lines: Vec<&str> = text.lines().collect();
+    let last = lines.len().saturating_sub(TAIL_LINES);
+    lines.iter().skip(last).map(|line| format!("    {line}")).collect::<Vec<_>>().join("\n")
+}

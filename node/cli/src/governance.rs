@@ -1,0 +1,44 @@
+//! Signs governance transactions, so that they are valid on one network only, and not for long.
+
+use anyhow::Result;
+use ledger_types::proto::client as proto;
+use ledger_types::{NetworkId, PrivateKey, Protocol, nonce};
+use txfamilies::{UnsignedTransaction, sign_batch};
+
+use super::client::Connection;
+use super::item::text_at;
+use super::submit;
+use dgt::clock::wall_ms;
+
+/// How long a transaction is valid. Until then, anybody can post it again if it was rejected.
+const LIFETIME_MS: u64 = 15 * 60 * 1000;
+
+/// The network id that a node reports.
+pub(super) fn reported_network_id(connection: &Connection) -> Result<NetworkId> {
+    Ok(text_at(&connection.get("/status", &[])?, "/data/node/network_id")?.parse()?)
+}
+
+/// Signs a batch in which each transaction names the network of the node. A nonce that it has becomes the end of the new one.
+pub(super) fn sign(
+    connection: &Connection,
+    key: &PrivateKey,
+    transactions: impl IntoIterator<Item = UnsignedTransaction>,
+) -> Result<proto::Batch> {
+    let network = reported_network_id(connection)?;
+    if connection.protocol()? < Protocol::V3 && was_rolled_back(connection) {
+        eprintln!(
+            "warning: if this network is a trial copy, anybody can post this batch to the original. Only a network \
+             with dgt.protocol 3 rejects the batches of another"
+        );
+    }
+    let until_ms = wall_ms() + LIFETIME_MS;
+    let named = |it: UnsignedTransaction| {
+        let unique = submit::nonce()? + &it.nonce;
+        Ok(it.with_nonce(nonce::expiring(network, until_ms, unique)))
+    };
+    Ok(sign_batch(key, &transactions.into_iter().map(named).collect::<Result<Vec<_>>>()?))
+}
+
+fn was_rolled_back(connection: &Connection) -> bool {
+    connection.get("/network", &[]).is_ok_and(|network| !network["data"]["rollbacks"][0].is_null())
+}

@@ -1,0 +1,134 @@
+//! The batches that this process has posted without learning their outcome. If it ends early, by an error or a signal,
+//! it says that they may still be committed. Signals belong to the whole process, and so does this list.
+
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use anyhow::{Context as _, Result};
+use parking_lot::Mutex;
+use signal_hook::consts::{SIGINT, SIGTERM};
+use signal_hook::iterator::Signals;
+
+use super::ask::tell;
+use super::output::{printable, shell_word};
+use dgt::http::masked;
+use dgt::thread;
+
+/// How many batches the advice names.
+const NAMED: usize = 3;
+
+static IN_FLIGHT: Mutex<InFlight> =
+    Mutex::new(InFlight { batches: BTreeSet::new(), url_flag: String::new(), repeat: None });
+/// The number of the signal that has arrived, or 0. It is set up when the first batch is posted.
+static SIGNAL: OnceLock<Arc<AtomicUsize>> = OnceLock::new();
+
+struct InFlight {
+    batches: BTreeSet<String>,
+    url_flag: String,
+    /// How to repeat the command safely.
+    repeat: Option<String>,
+}
+
+impl InFlight {
+    fn advice(&self) -> Option<String> {
+        let subject = match self.batches.len() {
+            0 => return None,
+            1 => "the batch may still be committed; check it".to_owned(),
+            count @ ..=NAMED => format!("{count} batches may still be committed; check them"),
+            count => format!("{count} batches may still be committed; check {NAMED} of them"),
+        };
+        let ids = Vec::from_iter(self.batches.iter().take(NAMED).map(|id| shell_word(id))).join(" ");
+        let check = format!("{subject} with:\n  dgt batch status {ids}{}", self.url_flag);
+        Some(self.repeat.iter().fold(check, |check, repeat| format!("{check}\n{repeat}")))
+    }
+}
+
+/// Notes batches that are about to be posted. Returns those that were not in flight before.
+pub(super) fn add(ids: impl Iterator<Item = String>, url_flag: String) -> Result<Vec<String>> {
+    let mut in_flight = IN_FLIGHT.lock();
+    if SIGNAL.get().is_none() {
+        watch_signals().context("handling signals")?;
+    }
+    in_flight.url_flag = url_flag;
+    Ok(ids.filter(|id| in_flight.batches.insert(id.clone())).collect())
+}
+
+/// Forgets a batch that was committed, rejected or refused.
+pub(super) fn remove(id: &str) {
+    IN_FLIGHT.lock().batches.remove(id);
+}
+
+/// Declares that this command takes effect only once if it is repeated with these further arguments.
+pub(super) fn repeat_with(added: &[String]) {
+    IN_FLIGHT.lock().repeat = Some(match command_line(std::env::args_os().skip(1), added) {
+        Some(line) => format!("this repeats the command safely; it takes effect only once:\n  {line}"),
+        None => format!("to repeat the command safely, run it unchanged {}", added.join(" ")),
+    });
+}
+
+/// What to add to the error with which the command fails.
+pub(super) fn advice() -> Option<String> {
+    // A signal also breaks off the read that waits for the node. Its error must not overtake the signal.
+    if let Some(signal @ 1..) = SIGNAL.get().map(|signal| signal.load(Ordering::SeqCst)) {
+        end_by(signal as i32);
+    }
+    IN_FLIGHT.lock().advice()
+}
+
+fn watch_signals() -> std::io::Result<()> {
+    let arrived = SIGNAL.get_or_init(Arc::default);
+    let ignored = ignored_signals().unwrap_or(0);
+    let watched =
+        Vec::from_iter([SIGINT, SIGTERM].into_iter().filter(|signal| ignored >> (signal - 1) & 1 == 0));
+    let mut signals = Signals::new(&watched)?;
+    for signal in watched {
+        signal_hook::flag::register_usize(signal, Arc::clone(arrived), signal as usize)?;
+    }
+    thread::detach("signals", move || signals.forever().for_each(end_by))
+}
+
+/// The mask of the signals that this process was told to ignore, as a script's background jobs are.
+fn ignored_signals() -> Option<u64> {
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    u64::from_str_radix(status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?.trim(), 16).ok()
+}
+
+/// Ends the process by the signal itself. After a mere exit code, a shell would go on with the rest of its script.
+fn end_by(signal: i32) {
+    // The lock is held to the end, so that the advice is printed once.
+    let in_flight = IN_FLIGHT.lock();
+    if let Some(advice) = in_flight.advice() {
+        tell(format_args!("\ninterrupted: {advice}"));
+    }
+    let _ = signal_hook::low_level::emulate_default_handler(signal);
+}
+
+/// The command for a shell, without the password of its URL. Returns `None` if an argument cannot be printed exactly.
+fn command_line(arguments: impl Iterator<Item = OsString>, added: &[String]) -> Option<String> {
+    let mut words: Vec<String> = Vec::new();
+    for argument in arguments {
+        let word = argument.into_string().ok().filter(|word| printable(word) == *word)?;
+        let is_url = word.starts_with("--url=") || words.last().is_some_and(|last| last == "--url");
+        words.push(if is_url { masked(&word) } else { word });
+    }
+    let end_of_flags = words.iter().position(|word| word == "--").unwrap_or(words.len());
+    words.splice(end_of_flags..end_of_flags, added.iter().cloned());
+    Some(words.iter().fold("dgt".to_owned(), |line, word| format!("{line} {}", shell_word(word))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::command_line;
+
+    #[test]
+    fn the_repeated_command_is_exact_or_not_shown() {
+        let line = |words: &[&str]| command_line(words.iter().map(Into::into), &["--tid".into(), "T".into()]);
+        assert_eq!(line(&["a:b@c", "it's $x"]).unwrap(), r"dgt 'a:b@c' 'it'\''s $x' --tid T");
+        assert_eq!(line(&["send", "--", "-b", "1"]).unwrap(), "dgt send --tid T -- -b 1");
+        assert_eq!(line(&["--url", "http://u:secret@h"]).unwrap(), "dgt --url 'http://***@h' --tid T");
+        assert_eq!(line(&["--url=http://u:secret@h"]).unwrap(), "dgt '--url=http://***@h' --tid T");
+        assert_eq!(line(&["two\nlines"]), None);
+    }
+}

@@ -1,0 +1,43 @@
+//! The command line: one binary with a subcommand for each task. Results go to stdout, everything else to stderr.
+//!
+//! Commands write to the output they are given and return whether they succeeded; only [`commands::run`] deals with exit codes.
+//! If the reader of stdout closes the pipe early, as `head` does, the command exits without an error.
+#![allow(clippy::print_stderr, reason = "commands print warnings and hints to stderr")]
+#![forbid(unsafe_code)]
+#![cfg_attr(
+    test,
+    allow(clippy::disallowed_methods, reason = "a panic in a test's own thread fails the test")
+)]
+
+mod admin_client;
+mod admin_key;
+mod ask;
+mod attempt;
+mod client;
+mod commands;
+mod governance;
+mod history;
+mod in_flight;
+mod item;
+mod membership;
+mod node_flags;
+mod output;
+mod pages;
+mod place;
+mod progress;
+mod quorum;
+mod readable;
+mod setting_slips;
+mod short_ids;
+mod sources;
+mod submit;
+
+use std::process::ExitCode;
+
+fn main() -> ExitCode {
+    // The panic hook has already reported the panic.
+    std::panic::catch_unwind(commands::run).unwrap_or_else(|_panic| {
+        dgt::log::flush();
+        ExitCode::FAILURE
+    })
+}

@@ -1,0 +1,78 @@
+//! Warns of slips in a committee change: confusing a validator's name with a place, and counting on validators that
+//! do not vote.
+
+use std::io::Write;
+
+use anyhow::{Result, bail};
+use ledger_types::{Quorum, Topology};
+use serde_json::Value;
+use txfamilies::topology::{ChangeStep, TopologyChange};
+
+use crate::client::Connection;
+use crate::output::printable;
+use dgt::config::parse_validator;
+use dgt::home::names;
+
+/// Fails if the change has a place where it needs a name.
+pub(crate) fn refuse_places(change: &TopologyChange, current: &Topology) -> Result<()> {
+    let is_added = |name: &str| {
+        change.steps.iter().any(|step| matches!(step, ChangeStep::Add { .. }) && step.name() == Some(name))
+    };
+    let steps = change.steps.iter().filter(|step| !matches!(step, ChangeStep::Withdraw { .. }));
+    for name in steps.filter_map(ChangeStep::name).filter(|name| !is_added(name)) {
+        if let Some(holder) = parse_validator(name).and_then(|place| current.validator(place))
+            && current.validators().all(|(_, validator)| validator.name != name)
+        {
+            bail!(
+                "There is no validator {name}. That is the place of {}: use this name",
+                printable(&holder.name)
+            );
+        }
+    }
+    Ok(())
+}
+
+/// A warning for each validator in the change whose name is a place, but not its own.
+pub(crate) fn confusable(change: &TopologyChange, current: &Topology, next: &Topology) -> Vec<String> {
+    let warning = |name: &str| {
+        let named = parse_validator(name)?;
+        let (place, _) = current.validators().chain(next.validators()).find(|(_, it)| it.name == name)?;
+        let other = current.validator(named).or(next.validator(named));
+        let other = other.map(|it| format!(", not {}, which has the place {name}", printable(&it.name)));
+        (place != named).then(|| {
+            format!(
+                "{name} means the validator of that name, in the place {place}{}",
+                other.unwrap_or_default()
+            )
+        })
+    };
+    change.steps.iter().filter_map(ChangeStep::name).filter_map(warning).collect()
+}
+
+/// Prints which of the remaining validators do not vote now, as the node sees them, and what that leaves of the margin.
+pub(crate) fn print_absent(
+    out: &mut dyn Write,
+    connection: &Connection,
+    current: &Topology,
+    next: &Topology,
+) -> Result<()> {
+    let status = connection.get("/status", &[])?;
+    let links = status["data"]["node"]["links"].as_array().map(Vec::as_slice).unwrap_or_default();
+    let is_out = |link: &&Value| link["is_up"] == false || link["is_voting"] == false;
+    let absent = links.iter().filter(is_out).filter_map(|link| parse_validator(link["validator"].as_str()?));
+    let remains =
+        |id: &_| current.validator(*id).is_some_and(|it| next.find_by_net_key(&it.net_key).is_some());
+    let absent: Vec<_> = absent.filter(remains).collect();
+    if absent.is_empty() {
+        return Ok(());
+    }
+    let others = next.validators().map(|(id, _)| id).filter(|id| !absent.contains(id));
+    let margin = Quorum::of(next).may_fail(others);
+    let margin =
+        margin.map_or_else(|| "the others are no quorum".to_owned(), |more| format!("{more} more may fail"));
+    Ok(writeln!(
+        out,
+        "absent    {}: not voting now, so {margin} after the change",
+        names::list(next, absent.into_iter())
+    )?)
+}

@@ -1,0 +1,73 @@
+//! Signs declarations on behalf of a validator whose folder is on this machine.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+use ledger_types::topology::Validator;
+use ledger_types::{NetworkId, PrivateKey};
+use txfamilies::topology::{Declaration, Membership, TopologyFamily};
+
+use super::read_changeable;
+use crate::client::Connection;
+use crate::governance::{self, reported_network_id};
+use crate::output::printable;
+use crate::submit::{BatchRejected, commit};
+use dgt::home::Home;
+use dgt::home::network_file::read_network;
+use dgt::home::vote_keys::VoteKeys;
+
+pub(crate) struct NodeSigner<'a> {
+    connection: &'a Connection,
+    /// The private key of `validator`.
+    key: PrivateKey,
+    pub(crate) validator: Validator,
+    pub(crate) keys: VoteKeys,
+    pub(crate) membership: Membership,
+    pub(crate) network_id: NetworkId,
+}
+
+impl<'a> NodeSigner<'a> {
+    /// Fails unless the node at `connection` is in the same network as `home`, and the committee lists one of the vote
+    /// keys in `home`.
+    pub(crate) fn read(home: &Home, connection: &'a Connection) -> Result<Self> {
+        let folder = home.path().display();
+        let network_id = read_network(&home.network_file())?.lineage().current();
+        ensure!(
+            reported_network_id(connection)? == network_id,
+            "{folder} and the node at this URL belong to different networks; choose another node with --url"
+        );
+        // Read the keys first, then the committee. A rotation renames the key files after the committee changes, so
+        // this order ensures that the committee is never older than the key files.
+        let keys = VoteKeys::read(home)?;
+        let membership = read_changeable(connection)?;
+        let committee = &membership.committee;
+        let seat = keys
+            .seat_in(committee)
+            .and_then(|(id, key)| Some((committee.validator(id)?.clone(), key.private.clone())));
+        let (validator, key) = seat.with_context(|| {
+            format!("no vote key in {folder} is in the committee: the node has left or has not joined yet")
+        })?;
+        Ok(Self { connection, key, validator, keys, membership, network_id })
+    }
+
+    /// The validator's name, escaped for printing.
+    pub(crate) fn name(&self) -> String {
+        printable(&self.validator.name)
+    }
+
+    /// Submits a declaration and waits until it is committed. Retries if the declaration is rejected because another
+    /// committee change landed in the same block.
+    pub(crate) fn declare(&self, declaration: &Declaration, wait: Duration) -> Result<()> {
+        let deadline = Instant::now() + wait;
+        let is_second_change =
+            |BatchRejected(reason): &BatchRejected| reason == TopologyFamily::SECOND_CHANGE;
+        loop {
+            let batch = governance::sign(self.connection, &self.key, [declaration.clone().transaction()])?;
+            match commit(self.connection, batch, wait) {
+                Err(error)
+                    if error.downcast_ref().is_some_and(is_second_change) && Instant::now() < deadline => {}
+                outcome => return outcome,
+            }
+        }
+    }
+}

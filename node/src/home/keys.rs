@@ -1,0 +1,300 @@
+//! Key files: `NAME.priv` (mode 0600) and `NAME.pub`. Each contains one line of lower-case hex.
+
+use std::io::{ErrorKind, Write as _};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, bail};
+use data_encoding::HEXLOWER;
+use ledger::durable::TempFile;
+use ledger_types::signature::Curve;
+use ledger_types::{PrivateKey, PublicKey};
+use zeroize::Zeroizing;
+
+use crate::text_file::read_text_file;
+
+/// The signature scheme of new admin keys. Sawtooth's clients use the same one.
+pub const ADMIN: Curve = Curve::Secp256k1;
+
+/// Generates a key with the operating system's random number generator.
+pub fn generate(curve: Curve) -> Result<PrivateKey> {
+    loop {
+        let mut secret = Zeroizing::new([0; 32]);
+        getrandom::fill(&mut *secret)
+            .map_err(|error| anyhow::anyhow!("the system's random number generator failed: {error}"))?;
+        // A tiny fraction of 32-byte values are not valid secp256k1 keys.
+        if let Ok(key) = PrivateKey::from_bytes(curve, *secret) {
+            return Ok(key);
+        }
+    }
+}
+
+/// The folder that contains the client's keys: `~/.dgt/keys`.
+pub fn client_folder() -> Result<PathBuf> {
+    let home = std::env::home_dir().context("this user has no home folder: give the path of the key file")?;
+    Ok(home.join(".dgt").join("keys"))
+}
+
+pub struct KeyFiles {
+    pub private: PathBuf,
+    pub public: PathBuf,
+}
+
+impl KeyFiles {
+    pub fn new(folder: &Path, name: &str) -> Self {
+        Self { private: folder.join(format!("{name}.priv")), public: folder.join(format!("{name}.pub")) }
+    }
+
+    /// Writes both files and creates their folder if needed. Existing files are replaced only with `force`.
+    pub fn write(&self, key: &PrivateKey, force: bool) -> Result<()> {
+        if let Some(folder) = self.private.parent() {
+            std::fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
+        }
+        for path in [&self.private, &self.public] {
+            if path.exists() && !force {
+                bail!("{} exists; use --force to replace it", path.display());
+            }
+        }
+        let secret = Zeroizing::new(HEXLOWER.encode(key.secret_bytes()));
+        write_line(&self.private, &secret, 0o600)?;
+        write_line(&self.public, &key.public_key().to_string(), 0o644)
+    }
+
+    /// Reads the private key. Returns `None` if neither the `.priv` nor the `.pub` file exists.
+    ///
+    /// # Errors
+    /// Fails if only the `.pub` file exists, or if [`read_private`] fails.
+    pub fn read(&self, curve: Curve) -> Result<Option<PrivateKey>> {
+        self.is_there()?.then(|| read_private(&self.private, curve)).transpose()
+    }
+
+    /// Reads a key whose signature scheme is known in advance. Unlike [`Self::read`], it does not warn if the `.pub`
+    /// file is missing.
+    ///
+    /// # Errors
+    /// Fails in the same cases as [`Self::read`].
+    pub fn read_of(&self, only: Curve) -> Result<Option<PrivateKey>> {
+        self.is_there()?.then(|| Ok(read_pair(&self.private, only)?.0)).transpose()
+    }
+
+    /// Whether the private key exists. A public key without its private key is an error, so that the caller does not
+    /// replace the lost key with a new one.
+    fn is_there(&self) -> Result<bool> {
+        let there = is_there(&self.private)?;
+        if !there && is_there(&self.public)? {
+            bail!("{} is missing, but {} exists", self.private.display(), self.public.display());
+        }
+        Ok(there)
+    }
+
+    /// Reads the private key, or creates a new key pair if there is none. The returned flag is true if a pair was
+    /// created.
+    pub fn read_or_make(&self, curve: Curve) -> Result<(PrivateKey, bool)> {
+        if let Some(key) = self.read(curve)? {
+            return Ok((key, false));
+        }
+        let key = generate(curve)?;
+        self.write(&key, false)?;
+        Ok((key, true))
+    }
+}
+
+/// Whether a path exists. A dangling symbolic link counts as existing, since its target may not be mounted yet.
+fn is_there(path: &Path) -> Result<bool> {
+    match std::fs::symlink_metadata(path) {
+        Ok(_) => Ok(true),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
+        Err(error) => Err(error).with_context(|| format!("reading {}", path.display())),
+    }
+}
+
+/// Reads a private key. The `.pub` file next to it determines the scheme. Without that file, `curve` is assumed and a
+/// warning is printed to standard error, because the same secret yields a different public key in the other scheme.
+///
+/// # Errors
+/// Fails if the file does not contain a private key, or if the key does not match the `.pub` file next to it.
+pub fn read_private(path: &Path, curve: Curve) -> Result<PrivateKey> {
+    let (key, is_assumed) = read_pair(path, curve)?;
+    if is_assumed {
+        // Ignore a write error: if standard error is closed, nobody can read the warning anyway.
+        let _ = writeln!(std::io::stderr(), "{}", assumed(path, &key));
+    }
+    Ok(key)
+}
+
+/// Like [`read_private`], but prints nothing. The returned flag is true if the signature scheme had to be assumed.
+pub fn read_pair(path: &Path, curve: Curve) -> Result<(PrivateKey, bool)> {
+    let name = path.display();
+    if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("pub")) {
+        bail!("{name} holds a public key; the private one is in {}", path.with_extension("priv").display());
+    }
+    let text = Zeroizing::new(read_text_file(path)?);
+    let text = Zeroizing::new(text.trim().to_ascii_lowercase());
+    let bytes = HEXLOWER.decode(text.as_bytes()).ok().map(Zeroizing::new);
+    let secret: Option<[u8; 32]> = bytes.and_then(|bytes| bytes.as_slice().try_into().ok());
+    let Some(secret) = secret else {
+        match text.parse::<PublicKey>() {
+            Ok(_) => bail!("{name} holds a public key, not a private one"),
+            Err(_) => bail!("{name} does not hold a private key: expected 64 hex characters"),
+        }
+    };
+    let beside = path.with_extension("pub");
+    if !is_there(&beside)? {
+        return Ok((PrivateKey::from_bytes(curve, secret).with_context(|| name.to_string())?, true));
+    }
+    let public = read_public(&beside)?;
+    if public.to_string() == *text {
+        bail!("{name} holds the same public key as {}, not a private key", beside.display());
+    }
+    let key = PrivateKey::from_bytes(public.curve(), secret).with_context(|| name.to_string())?;
+    if key.public_key() != public {
+        bail!(
+            "{} is not the public key of {name}: the files belong to different key pairs (if the private key is \
+             the right one, its .pub file must contain {})",
+            beside.display(),
+            key.public_key()
+        );
+    }
+    Ok((key, false))
+}
+
+pub fn read_public(path: &Path) -> Result<PublicKey> {
+    let text = read_text_file(path)?.trim().to_ascii_lowercase();
+    text.parse().with_context(|| format!("{} does not hold a valid public key", path.display()))
+}
+
+/// Builds the warning that is shown when a key's signature scheme is unknown and had to be assumed.
+fn assumed(path: &Path, key: &PrivateKey) -> String {
+    let name = path.display();
+    let beside = path.with_extension("pub");
+    let public = key.public_key();
+    let other = match public.curve() {
+        Curve::Ed25519 => Curve::Secp256k1,
+        Curve::Secp256k1 => Curve::Ed25519,
+    };
+    let mut text = format!(
+        "{name} has no .pub file beside it: assuming the scheme {}, which gives the public key {public}",
+        public.curve()
+    );
+    if let Ok(key) = PrivateKey::from_bytes(other, *key.secret_bytes()) {
+        let public = key.public_key();
+        let beside = beside.display();
+        text += &format!("; if its scheme is {other}, write this public key to {beside}: {public}");
+    }
+    text
+}
+
+/// Atomically replaces a file's contents with a single line.
+pub(crate) fn write_line(path: &Path, line: &str, mode: u32) -> Result<()> {
+    let write = || {
+        let mut file = TempFile::create(path, mode)?;
+        writeln!(file, "{line}")?;
+        file.publish()
+    };
+    write().with_context(|| format!("writing {}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt as _;
+    use std::path::Path;
+
+    use ledger_types::signature::Curve;
+
+    use super::{KeyFiles, assumed, generate, read_pair, read_private, read_public};
+
+    #[test]
+    fn a_key_reads_back_with_its_scheme_and_only_its_owner_may_read_it() {
+        let folder = tempfile::tempdir().unwrap();
+        for curve in [Curve::Ed25519, Curve::Secp256k1] {
+            let files = KeyFiles::new(folder.path(), &curve.to_string());
+            let key = generate(curve).unwrap();
+            files.write(&key, false).unwrap();
+            // The scheme comes from the `.pub` file, not from the argument.
+            let read = read_private(&files.private, Curve::Ed25519).unwrap();
+            assert_eq!(read.public_key(), key.public_key());
+            let mode = std::fs::metadata(&files.private).unwrap().permissions().mode();
+            assert_eq!(mode & 0o777, 0o600);
+            assert!(files.write(&key, false).is_err(), "an existing key must not be overwritten");
+        }
+    }
+
+    #[test]
+    fn invalid_key_files_are_named_in_the_error() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("bad.priv");
+        for text in ["", "xyz", "AB", &"g".repeat(64), &"0".repeat(63), &format!("\"{}\"", "1".repeat(64))] {
+            std::fs::write(&path, text).unwrap();
+            let error = read_private(&path, Curve::Ed25519).unwrap_err().to_string();
+            assert!(error.contains("bad.priv"), "{error}");
+        }
+        std::fs::write(&path, "0".repeat(64)).unwrap();
+        assert!(read_private(&path, Curve::Secp256k1).is_err(), "a secp256k1 key of zero must be refused");
+    }
+
+    fn pair(folder: &Path, name: &str, curve: Curve) -> KeyFiles {
+        let files = KeyFiles::new(folder, name);
+        files.write(&generate(curve).unwrap(), false).unwrap();
+        files
+    }
+
+    #[test]
+    fn a_public_key_is_never_read_as_a_private_one() {
+        let folder = tempfile::tempdir().unwrap();
+        for curve in [Curve::Ed25519, Curve::Secp256k1] {
+            let files = pair(folder.path(), &curve.to_string(), curve);
+            let refusal = |path: &Path| read_private(path, curve).unwrap_err().to_string();
+            let named = refusal(&files.public);
+            assert!(named.contains(files.private.to_str().unwrap()), "{named}");
+            std::fs::copy(&files.public, &files.private).unwrap();
+            let copied = refusal(&files.private);
+            assert!(copied.contains("public key") && copied.contains("not"), "{copied}");
+        }
+    }
+
+    #[test]
+    fn mismatched_pairs_are_refused_and_half_a_pair_is_not_replaced() {
+        let folder = tempfile::tempdir().unwrap();
+        let one = pair(folder.path(), "one", Curve::Ed25519);
+        let two = pair(folder.path(), "two", Curve::Ed25519);
+        let right = read_public(&one.public).unwrap();
+        std::fs::copy(&two.public, &one.public).unwrap();
+        let refusal = read_private(&one.private, Curve::Ed25519).unwrap_err().to_string();
+        assert!(refusal.contains("one.pub is not the public key of"), "{refusal}");
+        assert!(refusal.contains(&format!("must contain {right}")), "{refusal}");
+        std::fs::write(&one.public, "no key").unwrap();
+        assert!(read_private(&one.private, Curve::Ed25519).is_err());
+
+        std::fs::remove_file(&two.private).unwrap();
+        let refusal = two.read_or_make(Curve::Ed25519).unwrap_err().to_string();
+        assert!(refusal.contains("two.priv is missing, but"), "{refusal}");
+        std::fs::remove_file(&two.public).unwrap();
+        std::os::unix::fs::symlink("/not/mounted", &two.private).unwrap();
+        assert!(two.read_or_make(Curve::Ed25519).is_err(), "a dangling link must not be replaced");
+    }
+
+    #[test]
+    fn keys_with_a_byte_order_mark_crlf_or_upper_case_are_read() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = pair(folder.path(), "key", Curve::Secp256k1);
+        let key = read_private(&files.private, Curve::Ed25519).unwrap().public_key();
+        for path in [&files.private, &files.public] {
+            let text = std::fs::read_to_string(path).unwrap();
+            std::fs::write(path, format!("\u{feff}{}\r\n", text.trim().to_ascii_uppercase())).unwrap();
+            assert_eq!(read_private(&files.private, Curve::Ed25519).unwrap().public_key(), key);
+        }
+    }
+
+    #[test]
+    fn a_key_without_its_public_key_file_is_described() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = pair(folder.path(), "joe", Curve::Secp256k1);
+        let right = read_public(&files.public).unwrap();
+        std::fs::remove_file(&files.public).unwrap();
+        let (key, is_assumed) = read_pair(&files.private, Curve::Ed25519).unwrap();
+        assert!(is_assumed);
+        let text = assumed(&files.private, &key);
+        for words in ["scheme ed25519", &key.public_key().to_string(), "joe.pub", &right.to_string()] {
+            assert!(text.contains(words), "{words} is not in {text}");
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! The layout and permissions of a node's folder: `<home>/{etc,keys,data,logs,backup}`.
+
+pub mod file_system;
+pub mod identity;
+pub mod keys;
+pub mod member;
+pub mod names;
+pub mod network_file;
+pub mod node_keys;
+pub mod peers;
+pub mod refusal;
+pub mod unused;
+pub mod vote_keys;
+
+use std::io::ErrorKind;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+use ledger::store::{FileKind, FileName};
+use rustix::fs::{Access, access};
+
+use crate::home::refusal::{Refusal, Subject};
+use crate::reason::SANDBOX_HINT;
+
+#[derive(Clone, Debug)]
+pub struct Home {
+    root: PathBuf,
+}
+
+impl Home {
+    /// Creates a `Home` for `root`, which is converted to an absolute path.
+    pub fn new(root: &Path) -> Result<Self> {
+        let root = std::path::absolute(root).with_context(|| format!("{}", root.display()))?;
+        Ok(Self { root })
+    }
+
+    /// The folder that `--home` names, or else `DGT_HOME`, or else the default. For commands in which `--home` conflicts
+    /// with another argument: clap would report that conflict for the variable, too.
+    pub fn or_default(flag: Option<&Path>) -> Result<Self> {
+        let variable = std::env::var_os("DGT_HOME").filter(|folder| !folder.is_empty());
+        Self::new(flag.or(variable.as_deref().map(Path::new)).unwrap_or(Path::new("dgt_clust/c1/dgt1")))
+    }
+
+    pub fn path(&self) -> &Path {
+        &self.root
+    }
+
+    /// Creates the folders that are missing.
+    pub fn create(&self) -> Result<()> {
+        for folder in ["keys", "data", "etc", "logs", "backup"] {
+            let path = self.root.join(folder);
+            match std::fs::create_dir_all(&path) {
+                // Ignore failures except for `keys` and `data`: a running node needs to write only to those two.
+                Err(_) if !self.written().contains(&path) => {}
+                made => made.with_context(|| format!("creating {}", path.display()))?,
+            }
+        }
+        Ok(())
+    }
+
+    /// The folders that a running node writes to.
+    fn written(&self) -> [PathBuf; 2] {
+        [self.keys(), self.data()]
+    }
+
+    /// Checks that this user may write, or create, every path that a running node writes to.
+    ///
+    /// # Errors
+    /// Fails at the first inaccessible path, and names it in the error.
+    pub fn check_access(&self) -> Result<(), Refusal> {
+        let data = self.data();
+        let files = FileKind::ALL.map(|kind| FileName::newest_in(&data, kind).path_in(&data));
+        let locks = [self.vote_lock(), self.data().join("node.lock")];
+        let folders = self.written().into_iter().map(|path| (path, true));
+        let others = files.into_iter().chain(locks).map(|path| (path, false));
+        folders.chain(others).try_for_each(|(path, is_folder)| self.check_place(&path, is_folder))
+    }
+
+    /// Checks that the current user can write the network file. A start writes that file only to create or replace it.
+    pub(crate) fn check_settling(&self) -> Result<(), Refusal> {
+        self.check_place(&self.root.join("etc"), true)
+    }
+
+    fn check_place(&self, path: &Path, is_folder: bool) -> Result<(), Refusal> {
+        check_access(path, is_folder).map_err(|error| {
+            let what = format!("{}: {error}", path.display());
+            let fix = self.fix_for_access(&error.into());
+            let fix = fix.unwrap_or_else(|| {
+                "move or delete it, so that the node can create this path itself".to_owned()
+            });
+            Refusal::new(Subject::Folder, what, fix)
+        })
+    }
+
+    /// The user and group that own the node's folder. Exception: if root owns the folder, and `keys` and `data` have
+    /// the same owner, returns their owner. This case is typical when `keys` and `data` are mount points.
+    pub fn owner(&self) -> Option<(u32, u32)> {
+        let of = |path: &Path| std::fs::metadata(path).ok().map(|found| (found.uid(), found.gid()));
+        let [home, keys, data] = [of(&self.root), of(&self.keys()), of(&self.data())];
+        match home {
+            Some((0, _)) if keys.is_some() && keys == data => keys,
+            home => home,
+        }
+    }
+
+    /// A suggested fix, if the error is caused by missing permissions.
+    pub fn fix_for_access(&self, error: &anyhow::Error) -> Option<String> {
+        let home = self.root.display();
+        let cause = error.chain().find_map(|cause| cause.downcast_ref::<std::io::Error>())?;
+        match cause.kind() {
+            ErrorKind::ReadOnlyFilesystem => Some(format!(
+                "remount the file system read-write: a node writes to keys/ and data/ in {home}; {SANDBOX_HINT}"
+            )),
+            ErrorKind::PermissionDenied => {
+                let user = rustix::process::geteuid().as_raw();
+                Some(match self.owner() {
+                    Some((owner, group)) if owner == user => {
+                        format!("chown -R {owner}:{group} {home} && chmod -R u+rwX {home}")
+                    }
+                    Some((owner, _)) => format!(
+                        "run this command as user {owner}, who owns {home}, or run `chown -R {user} {home}` \
+                         if the node is to run as user {user}"
+                    ),
+                    None => format!("give user {user} access to {home}"),
+                })
+            }
+            _ => None,
+        }
+    }
+
+    /// The folder of the LMDB files.
+    pub fn data(&self) -> PathBuf {
+        self.root.join("data")
+    }
+
+    pub fn keys(&self) -> PathBuf {
+        self.root.join("keys")
+    }
+
+    /// The file that identifies this node's most recent start. It is never backed up, so a mismatch between it and the
+    /// vote store reveals that the vote store was restored.
+    pub fn vote_generation_file(&self) -> PathBuf {
+        self.keys().join("vote-generation")
+    }
+
+    /// The file that records the newest epoch that this node has entered. It is created at the node's first epoch
+    /// boundary. Once it exists, the node's keys and peers no longer have to be listed in the network file.
+    pub(crate) fn changed_committee_marker(&self) -> PathBuf {
+        self.keys().join("committee-changed")
+    }
+
+    /// The file that names the epoch in which this node, as the only validator, was started from files that may be old.
+    pub(crate) fn doubted_epoch_marker(&self) -> PathBuf {
+        self.keys().join("doubted-epoch")
+    }
+
+    /// The file that a running node locks to claim its vote key.
+    pub fn vote_lock(&self) -> PathBuf {
+        self.keys().join("vote.lock")
+    }
+
+    /// The folder in which a running node creates backup sets.
+    pub fn backup(&self) -> PathBuf {
+        self.root.join("backup")
+    }
+
+    pub fn logs(&self) -> PathBuf {
+        self.root.join("logs")
+    }
+
+    pub(crate) fn operators_file(&self) -> PathBuf {
+        self.root.join("etc").join("operators.toml")
+    }
+
+    pub fn settings_file(&self) -> PathBuf {
+        self.root.join("etc").join("dgt.toml")
+    }
+
+    pub fn network_file(&self) -> PathBuf {
+        self.root.join("etc").join("network.toml")
+    }
+}
+
+/// Checks that this process may write to a file or folder, or may create it if it does not exist.
+fn check_access(path: &Path, is_folder: bool) -> std::io::Result<()> {
+    match path.metadata() {
+        Ok(found) if found.is_dir() != is_folder => {
+            Err(std::io::Error::other(if is_folder { "it is not a folder" } else { "it is a folder" }))
+        }
+        Ok(_) if is_folder => Ok(access(path, Access::READ_OK | Access::WRITE_OK | Access::EXEC_OK)?),
+        Ok(_) => Ok(access(path, Access::READ_OK | Access::WRITE_OK)?),
+        // A missing file is fine: the separate check of its folder shows whether it can be created.
+        Err(error) if error.kind() == ErrorKind::NotFound && !is_folder => Ok(()),
+        Err(error) if error.kind() == ErrorKind::NotFound => match path.parent() {
+            Some(parent) => check_access(parent, true),
+            None => Err(error),
+        },
+        Err(error) => Err(error),
+    }
+}

@@ -1,0 +1,48 @@
+//! Reads and writes network files.
+
+use std::io::Write as _;
+use std::path::Path;
+
+use anyhow::{Context as _, Result, bail};
+use genesis::NetworkFile;
+use ledger::durable::TempFile;
+
+use crate::clock;
+use crate::text_file::read_text_file;
+
+/// The years 2001 to 2100, in seconds since 1970. A `time_ms` in this range was probably given in seconds by mistake.
+const SECONDS: std::ops::Range<u64> = 1_000_000_000..4_102_444_800;
+
+pub fn read_network(path: &Path) -> Result<NetworkFile> {
+    let text = read_text_file(path)?;
+    NetworkFile::parse(&text).with_context(|| format!("{}", path.display()))
+}
+
+/// Refuses a new network whose `time_ms` was mistakenly given in seconds. Networks that are already running are exempt
+/// and keep their `time_ms`.
+pub fn check_time(file: &NetworkFile) -> Result<()> {
+    let time_ms = file.time_ms();
+    if SECONDS.contains(&time_ms) {
+        bail!(
+            "time_ms = {time_ms} is in seconds, not milliseconds: write {}, which is {}",
+            time_ms * 1000,
+            clock::utc(time_ms * 1000)
+        );
+    }
+    Ok(())
+}
+
+/// Replaces a file atomically.
+pub fn write_whole(path: &Path, text: &str) -> Result<()> {
+    write_with_mode(path, text, 0o666)
+}
+
+/// Like [`write_whole`], with the permissions `mode`.
+pub fn write_with_mode(path: &Path, text: &str, mode: u32) -> Result<()> {
+    let write = || {
+        let mut file = TempFile::create(path, mode)?;
+        file.write_all(text.as_bytes())?;
+        file.publish()
+    };
+    write().with_context(|| format!("writing {}", path.display()))
+}
