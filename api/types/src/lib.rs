@@ -1,0 +1,2 @@
+//! The requests, responses and error codes of a dgt node's REST interface.
+#![forbid(unsafe_code)]
