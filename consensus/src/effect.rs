@@ -43,6 +43,8 @@ pub enum Effect {
         /// Whether to build an empty block if no batch is pending. The purpose of an empty block is to make its parent
         /// final.
         allow_empty: bool,
+        /// How many views since the head's gave no block, although their leaders are reachable.
+        lost_views: u64,
     },
     /// Assemble a peer's block from the pool and execute it on its parent, which is executed already. Answer with
     /// `ProposalExecuted`, `ProposalMissing` or `ProposalFailed`.

@@ -12,6 +12,10 @@ use crate::effect::{Effect, Recipients};
 use crate::ignored::Ignored;
 use crate::message::{Message, Wanted};
 use crate::safety::Unsigned;
+use crate::views::ViewState;
+
+/// A leader looks this far back for lost views.
+const COUNTED_VIEWS: usize = 1_000;
 
 /// The leader's progress in building a proposal for the current view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,8 +71,19 @@ impl Core {
         self.building = Building::Asked { parent, time_ms, allow_empty, has_news: false };
         let view = self.view;
         let height = parent.height + 1;
-        self.effects.push(Effect::BuildProposal { view, parent: parent.block, height, time_ms, allow_empty });
+        let lost_views = self.lost_views();
+        let parent = parent.block;
+        self.effects.push(Effect::BuildProposal { view, parent, height, time_ms, allow_empty, lost_views });
         true
+    }
+
+    fn lost_views(&self) -> u64 {
+        let is_lost = |view: &u64| {
+            self.views.get(*view).and_then(ViewState::notarized).is_none()
+                && self.is_heard(self.committee.leader(*view))
+        };
+        let open = self.blocks.head().header.view.saturating_add(1)..self.view;
+        open.rev().take(COUNTED_VIEWS).filter(is_lost).count() as u64
     }
 
     /// The newest block that is both notarized and executed, or the head if there is none.

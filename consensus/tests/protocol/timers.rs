@@ -101,6 +101,24 @@ fn builds(node: &mut Subject) -> usize {
 }
 
 #[test]
+fn only_the_view_of_a_reachable_leader_counts_as_lost() {
+    for is_reachable in [false, true] {
+        let mut node = Subject::new(&[4], |committee, place| committee.leader(2) == place);
+        let leader = node.committee.leader(1);
+        let other = node.others().into_iter().find(|it| *it != leader).unwrap();
+        let sender = if is_reachable { leader } else { other };
+        node.hear(node.heartbeat(sender, 1, 0, 0));
+        node.hear_from(sender, node.certificate(Certified::Nullification { view: 1 }));
+        node.feed(Input::Pending { since_ms: Some(0) });
+        let lost = node.take_effects().into_iter().find_map(|effect| match effect {
+            Effect::BuildProposal { lost_views, .. } => Some(lost_views),
+            _ => None,
+        });
+        assert_eq!(lost, Some(u64::from(is_reachable)));
+    }
+}
+
+#[test]
 fn a_sole_validator_waits_for_its_build() {
     let mut node = Subject::new(&[1], |_, _| true);
     node.feed(Input::Pending { since_ms: Some(0) });

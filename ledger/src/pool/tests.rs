@@ -16,7 +16,8 @@ use crate::execute::{BUILD_MS, Pace, PendingBatch, Selection, Unhurried};
 use crate::store::StoreError;
 use crate::testing::{address, batch, build, build_of, build_on, commit, options, put, slot};
 
-const TURN: LeaderTurn = LeaderTurn { open_views: 0, is_parent_final: true, limit: usize::MAX };
+const TURN: LeaderTurn =
+    LeaderTurn { open_views: 0, lost_views: 0, is_parent_final: true, limit: usize::MAX };
 const ADMIN: u8 = 200;
 
 /// A pool with room for 80 batches, on a ledger at block 0.
@@ -467,13 +468,11 @@ fn so_does_the_signer_of_a_batch_that_took_all_the_time_of_a_block() {
 fn while_views_keep_failing_one_signer_after_the_other_is_left_out() {
     let site = Site::new();
     let [few, many, more] = [1, 2, 3].map(|number| by(number as u8 / 2, put(number, b"x")));
-    let count = |open_views| site.pool.draw(LeaderTurn { open_views, ..TURN }, 0).main.len();
+    let count = |lost_views| site.pool.draw(LeaderTurn { lost_views, ..TURN }, 0).main.len();
     site.post(&[&few], 0);
     assert_eq!(count(3), 1);
     site.post(&[&many, &more], 0);
     assert_eq!([0, 1, 2, 3].map(count), [3, 1, 2, 1]);
-    let on_open_parent = LeaderTurn { open_views: 1, is_parent_final: false, ..TURN };
-    assert_eq!(site.pool.draw(on_open_parent, 0).main.len(), 3);
 }
 
 #[test]
@@ -488,7 +487,7 @@ fn side_queues_take_turns_with_each_other_and_with_the_main_queue() {
     let sides: Vec<Vec<BatchId>> = (0..5).map(|_| site.draw(now_ms).0).collect();
     assert_eq!(sides, [vec![waiting.id], vec![], vec![slow.id], vec![], vec![waiting.id]]);
     let has_side = |open_views, is_parent_final| {
-        let turn = LeaderTurn { open_views, is_parent_final, ..TURN };
+        let turn = LeaderTurn { open_views, lost_views: 1, is_parent_final, ..TURN };
         (0..2).any(|_| !site.pool.draw(turn, now_ms).side.is_empty())
     };
     assert!(!has_side(1, true), "after a lost view, the main queue goes alone");

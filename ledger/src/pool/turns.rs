@@ -25,16 +25,11 @@ const STALLED_VIEWS: u64 = 3;
 pub struct LeaderTurn {
     /// How many views before this one are not final.
     pub open_views: u64,
+    /// How many of the open views a reachable leader has lost. Only that leader knows to which batch.
+    pub lost_views: u64,
     pub is_parent_final: bool,
     /// The maximum number of candidates.
     pub limit: usize,
-}
-
-impl LeaderTurn {
-    /// How many of the open views gave no block to build on. Nobody but their leaders knows which batch was the cause.
-    fn lost_views(self) -> u64 {
-        self.open_views.saturating_sub(u64::from(!self.is_parent_final))
-    }
 }
 
 #[derive(Default)]
@@ -53,11 +48,11 @@ pub(super) struct Turns {
 impl Turns {
     pub(super) fn draw(&mut self, queues: &PoolQueues, turn: LeaderTurn) -> Selection {
         self.draws += 1;
-        let main = self.main(queues, turn.limit, turn.lost_views());
+        let main = self.main(queues, turn.limit, turn.lost_views);
         let is_idle = main.is_empty() && turn.is_parent_final;
         // One batch can fill a block, so the main queue gets at least every other block for itself.
         let had_last_turn = self.served.values().any(|draw| draw + 1 == self.draws);
-        let can_main_wait = main.is_empty() || !had_last_turn && turn.lost_views() == 0;
+        let can_main_wait = main.is_empty() || !had_last_turn && turn.lost_views == 0;
         let is_open = is_idle || turn.open_views < STALLED_VIEWS && can_main_wait;
         let sides = self.awake(queues).filter(|queue| is_open && queue.is_side());
         let side = sides.min_by_key(|queue| self.served.get(queue)).map(|queue| {

@@ -157,9 +157,9 @@ impl Driver {
                     turn.persists.push(id);
                     turn.changes.extend(changes);
                 }
-                Effect::BuildProposal { view, parent, height: _, time_ms, allow_empty } => {
+                Effect::BuildProposal { view, parent, height: _, time_ms, allow_empty, lost_views } => {
                     let final_view = self.core.status().final_view;
-                    self.give(Task::Build { view, final_view, parent, time_ms, allow_empty })?;
+                    self.give(Task::Build { view, final_view, parent, time_ms, allow_empty, lost_views })?;
                 }
                 Effect::CheckProposal { header, scrutiny, refs, entries } => {
                     self.give(Task::Check { header, scrutiny, refs, entries })?;

@@ -27,7 +27,7 @@ const CANDIDATES_PER_BLOCK: usize = 4_000;
 
 pub(super) enum Task {
     /// Build this node's proposal. `final_view` is the newest view that is final.
-    Build { view: u64, final_view: u64, parent: BlockId, time_ms: u64, allow_empty: bool },
+    Build { view: u64, final_view: u64, parent: BlockId, time_ms: u64, allow_empty: bool, lost_views: u64 },
     /// The view has failed. If this node built its block, leave the slow batches behind.
     Blame { view: u64 },
     /// Assemble and check another validator's proposal. `refs` lists the proposal's entries (see `refs.rs`). `entries`
@@ -75,10 +75,11 @@ impl ExecutionThread {
 
     fn execute(&mut self, task: Task) -> Result<(), LedgerError> {
         match task {
-            Task::Build { view, final_view, parent, time_ms, allow_empty } => {
+            Task::Build { view, final_view, parent, time_ms, allow_empty, lost_views } => {
                 let begun = Instant::now();
                 let turn = LeaderTurn {
                     open_views: view.saturating_sub(final_view + 1),
+                    lost_views,
                     is_parent_final: parent == self.ledger.head().id,
                     limit: CANDIDATES_PER_BLOCK,
                 };

@@ -25,7 +25,7 @@ impl World {
     pub(super) fn perform(&mut self, node: usize, effects: Vec<Effect>) {
         for effect in effects {
             match effect {
-                Effect::BuildProposal { view, parent, height, time_ms, allow_empty } => {
+                Effect::BuildProposal { view, parent, height, time_ms, allow_empty, .. } => {
                     let answer = self.build(node, view, (parent, height), time_ms, allow_empty);
                     self.nodes[node].answers.push_back(answer);
                 }

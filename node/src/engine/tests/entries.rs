@@ -23,6 +23,7 @@ pub(super) fn propose(bench: &Bench, batches: &[Verified<Batch>]) -> (BlockHeade
     bench.admit(batches);
     let head = bench.ledger.head();
     let task = Task::Build {
+        lost_views: 0,
         view: 1,
         final_view: 0,
         parent: head.id,

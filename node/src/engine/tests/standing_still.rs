@@ -18,8 +18,14 @@ use crate::votes::LedgerVotes;
 #[test]
 fn a_request_to_build_on_an_abandoned_block_proposes_nothing() {
     let bench = Bench::new(4);
-    let build =
-        Task::Build { view: 3, final_view: 0, parent: BlockId([9; 64]), time_ms: 5, allow_empty: false };
+    let build = Task::Build {
+        lost_views: 0,
+        view: 3,
+        final_view: 0,
+        parent: BlockId([9; 64]),
+        time_ms: 5,
+        allow_empty: false,
+    };
     let heard = bench.execute(build);
     let [EngineEvent::Input(input)] = heard.as_slice() else { panic!("{} answers", heard.len()) };
     assert!(matches!(**input, Input::NothingToPropose { view: 3 }), "{input:?}");
@@ -39,6 +45,7 @@ fn after_a_slow_block_the_next_leader_proposes_a_smaller_one() {
             entries: Bytes::new(),
         };
         let build = Task::Build {
+            lost_views: 0,
             view: 2,
             final_view: 0,
             parent: header.parent,

@@ -21,8 +21,8 @@ const TRANSACTION_MS: u64 = 100;
 /// A task of the execution thread.
 #[derive(Debug)]
 pub(super) enum Task {
-    /// Builds a proposal; the flag allows an empty block.
-    Build(Order, bool),
+    /// Builds a proposal.
+    Build { order: Order, allow_empty: bool, lost_views: u64 },
     /// Leaves the slow batches behind that this node proposed in a view that has failed.
     Blame(u64),
     /// Assembles a peer's block from refs and received entries, and executes it.
@@ -85,11 +85,13 @@ impl Shell {
     pub(super) fn on_executed(&mut self, common: &mut Common) {
         let Some(task) = self.tasks.pop_front() else { return };
         let took_ms = common.now_ms - self.executor.began_ms;
-        let is_timed = matches!(task, Task::Build(..) | Task::Check(..) | Task::Finish(_));
+        let is_timed = matches!(task, Task::Build { .. } | Task::Check(..) | Task::Finish(_));
         let answer = match task {
             // A newer build task replaces an older one.
-            Task::Build(..) if self.tasks.iter().any(|it| matches!(it, Task::Build(..))) => None,
-            Task::Build(order, allow_empty) => self.build(common, order, allow_empty),
+            Task::Build { .. } if self.tasks.iter().any(|it| matches!(it, Task::Build { .. })) => None,
+            Task::Build { order, allow_empty, lost_views } => {
+                self.build(common, order, allow_empty, lost_views)
+            }
             Task::Blame(view) => self.blame(common, view),
             Task::Check(header, scrutiny, refs, entries) => {
                 self.check(common, &header, scrutiny, &refs, &entries)
@@ -141,13 +143,20 @@ impl Shell {
         Some(Input::Pending { since_ms: self.pool.pending.pending_since_ms() })
     }
 
-    fn build(&mut self, common: &mut Common, order: Order, allow_empty: bool) -> Option<Input> {
+    fn build(
+        &mut self,
+        common: &mut Common,
+        order: Order,
+        allow_empty: bool,
+        lost_views: u64,
+    ) -> Option<Input> {
         if self.pool.executed(&order.parent).is_none() {
             common.recorder.count("rule: built on a block that was abandoned");
         }
         let view = order.view;
         let turn = LeaderTurn {
             open_views: view.saturating_sub(self.core.as_ref()?.status().final_view + 1),
+            lost_views,
             is_parent_final: order.parent == self.disk.head().id,
             limit: usize::MAX,
         };

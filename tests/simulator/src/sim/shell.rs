@@ -188,9 +188,9 @@ impl Shell {
 
     fn perform(&mut self, common: &mut Common, effect: Effect) {
         match effect {
-            Effect::BuildProposal { view, parent, time_ms, allow_empty, height: _ } => {
+            Effect::BuildProposal { view, parent, time_ms, allow_empty, lost_views, height: _ } => {
                 let order = Order { view, proposer: self.place, parent, time_ms };
-                self.order(common, Task::Build(order, allow_empty));
+                self.order(common, Task::Build { order, allow_empty, lost_views });
             }
             Effect::CheckProposal { header, scrutiny, refs, entries } => {
                 self.order(common, Task::Check(header, scrutiny, refs, entries));

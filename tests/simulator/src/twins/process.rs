@@ -132,7 +132,7 @@ impl Process {
     fn perform(&mut self, now_ms: u64, effects: Vec<Effect>, acts: &mut Vec<Act>) {
         for effect in effects {
             match effect {
-                Effect::BuildProposal { view, parent, height, time_ms, allow_empty: _ } => {
+                Effect::BuildProposal { view, parent, height, time_ms, .. } => {
                     self.built =
                         self.build(view, parent, height, time_ms).map(|built| (now_ms + BUILD_MS, built));
                 }
