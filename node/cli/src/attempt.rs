@@ -44,13 +44,41 @@ pub(super) enum Run {
     Earlier,
 }
 
+pub(super) enum Token {
+    Made(String),
+    /// The user chose it, for this run or an unfinished one.
+    Given(String),
+}
+
+impl Token {
+    pub(super) fn text(&self) -> &str {
+        let (Self::Made(text) | Self::Given(text)) = self;
+        text
+    }
+
+    fn to_line(&self) -> String {
+        match self {
+            Self::Made(text) => text.clone(),
+            Self::Given(text) => format!("{GIVEN}{}", HEXLOWER.encode(text.as_bytes())),
+        }
+    }
+
+    fn from_line(line: &str) -> Option<Self> {
+        match line.strip_prefix(GIVEN) {
+            Some(hex) => String::from_utf8(HEXLOWER.decode(hex.as_bytes()).ok()?).ok().map(Self::Given),
+            None => line
+                .bytes()
+                .all(|it| it.is_ascii_alphanumeric() || it == b'-')
+                .then(|| Self::Made(line.to_owned())),
+        }
+    }
+}
+
 pub(super) struct Attempt {
-    pub(super) token: String,
+    pub(super) token: Token,
     /// Whether the token protects only a batch that is exactly the earlier run's.
     pub(super) must_be_equal: bool,
     is_given: bool,
-    /// The token as the note has it.
-    noted: String,
     /// The batches of unfinished runs.
     earlier: Vec<String>,
     note: Option<Note>,
@@ -70,31 +98,35 @@ impl Attempt {
             // Without a writable home folder, only the advice on interruption protects the user.
             Err(TryLockError::Error(_)) => None,
         };
-        let (noted, earlier) = note.as_ref().and_then(Note::read).unwrap_or((fresh.clone(), Vec::new()));
-        // A given token may be meant for this payment alone, so a run without it only follows its batch.
-        let was_given = noted.starts_with(GIVEN);
-        let token = if was_given { fresh } else { noted.clone() };
-        Ok(Self { token, must_be_equal: was_given, is_given: false, noted, earlier, note })
+        let (token, earlier) = note.as_ref().and_then(Note::read).unwrap_or((Token::Made(fresh), Vec::new()));
+        Ok(Self { token, must_be_equal: false, is_given: false, earlier, note })
     }
 
     /// Uses the token that the user has given. If it is that of an unfinished run, this run finishes it.
-    pub(super) fn with_token(intent: &str, token: &str) -> Result<Self> {
+    pub(super) fn with_token(intent: &str, given: &str) -> Result<Self> {
         let mut note = Note::open(intent).ok();
-        let fresh = || (format!("{GIVEN}{}", HEXLOWER.encode(token.as_bytes())), Vec::new());
-        let (noted, earlier) = note.as_ref().and_then(Note::read).unwrap_or_else(fresh);
-        let given = noted.strip_prefix(GIVEN).and_then(|hex| HEXLOWER.decode(hex.as_bytes()).ok());
-        let unfinished = given.map_or(noted.clone(), |bytes| String::from_utf8_lossy(&bytes).into_owned());
-        if unfinished != token {
-            note = None;
-            tell(format_args!(
-                "warning: an unfinished run of the same payment had the id {}, so this is a second payment; \
-                 see `dgt batch status {}`",
-                printable(&unfinished),
-                earlier.join(",")
-            ));
-            confirm("Pay a second time?")?;
+        let mut earlier = Vec::new();
+        match note.as_ref().and_then(Note::read) {
+            Some((noted, batches)) if noted.text() != given => {
+                note = None;
+                tell(format_args!(
+                    "warning: an unfinished run of the same payment had the id {}, so this is a second payment; \
+                     see `dgt batch status {}`",
+                    printable(noted.text()),
+                    batches.join(",")
+                ));
+                confirm("Pay a second time?")?;
+            }
+            Some((_, batches)) => earlier = batches,
+            None => {}
         }
-        Ok(Self { token: token.to_owned(), must_be_equal: false, is_given: true, noted, earlier, note })
+        Ok(Self {
+            token: Token::Given(given.to_owned()),
+            must_be_equal: false,
+            is_given: true,
+            earlier,
+            note,
+        })
     }
 
     /// Whether the next run will find the token by itself.
@@ -104,7 +136,7 @@ impl Attempt {
 
     /// Like [`submit::post`], unless an earlier run's batch is committed or pending.
     pub(super) fn post(
-        mut self,
+        self,
         out: &mut dyn Write,
         connection: &Connection,
         batch: proto::Batch,
@@ -138,7 +170,6 @@ impl Attempt {
                 !self.must_be_equal || is_over || self.earlier.contains(&id),
                 "the last run had other options, and may still be committed; repeat it unchanged, or, {otherwise}"
             );
-            self.noted.clone_from(&self.token);
         }
         self.record(&id);
         let posted = submit::post(out, connection, batch, what, wait);
@@ -178,7 +209,8 @@ impl Attempt {
 
     fn record(&self, id: &str) {
         let earlier = self.earlier.iter().map(String::as_str).filter(|it| *it != id).take(NOTED_BATCHES - 1);
-        let words = Vec::from_iter([self.noted.as_str()].into_iter().chain(earlier).chain([id]));
+        let token = self.token.to_line();
+        let words = Vec::from_iter([token.as_str()].into_iter().chain(earlier).chain([id]));
         if let Some(Err(error)) = self.note.as_ref().map(|note| note.write(&words.join("\n"))) {
             tell(format_args!(
                 "warning: cannot note the payment, so running it again may pay twice: {error}"
@@ -228,13 +260,11 @@ impl Note {
     }
 
     /// The token and the batches.
-    fn read(&self) -> Option<(String, Vec<String>)> {
+    fn read(&self) -> Option<(Token, Vec<String>)> {
         let mut text = String::new();
         File::open(&self.path).ok()?.take(NOTE_BYTES).read_to_string(&mut text).ok()?;
         let mut lines = text.lines().map(str::to_owned);
-        let is_plain =
-            |token: &String| token.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
-        let token = lines.next().filter(is_plain)?;
+        let token = Token::from_line(&lines.next()?)?;
         let batches = Vec::from_iter(lines.filter(|id| id.parse::<BatchId>().is_ok()));
         (!batches.is_empty() && self.age() < REMEMBERED).then_some((token, batches))
     }

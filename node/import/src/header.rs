@@ -20,11 +20,10 @@ const SEARCHED: usize = 20;
 /// A record with more cells is no header, even if most of them are to be ignored.
 const WIDEST: usize = 5 * COLUMNS;
 /// The most lines that a title is taken to have.
-const TITLE_LINES: usize = 6;
+const TITLE_LINES: usize = 10;
 /// Words that are headings far more often than values.
-const USUAL_HEADINGS: &str = "id key code name firstname lastname surname city country address street email phone \
-    type status category description customer supplier account product department role vorname nachname ort stadt \
-    land adresse kunde nom prenom ville pays nombre ciudad pais";
+const USUAL_HEADINGS: &str = "id key code name firstname lastname surname city country address street type status \
+    category description vorname nachname ort adresse nom prenom ville nombre ciudad";
 
 pub(crate) struct CsvHeader {
     pub(crate) separator: u8,
@@ -182,13 +181,14 @@ impl FileStart {
             let begins_block = follows_gap(at) && at + 1 < lines.len() && !follows_gap(at + 1);
             filled(record).count() >= filled(first).count()
                 && !filled(record).any(is_value)
-                && (usual(record) > usual(first) || usual(record) == usual(first) && begins_block)
+                && (usual(record) > usual(first) || begins_block && usual(first) < 2)
         };
         match (1..lines.len().min(TITLE_LINES + 1)).find(is_rival) {
             Some(rival) => {
                 let [first, rival] = [lines[0].line, lines[rival].line];
                 Err(format!(
-                    "the header may be line {first} or line {rival}; add --header-line {rival} or {first}"
+                    "the header may be line {first} or line {rival}; add --header-line {first}, or --header-line {rival} \
+                     to skip the lines above it"
                 ))
             }
             None => Ok(at),

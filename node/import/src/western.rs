@@ -26,7 +26,7 @@ pub(crate) struct Spelling {
     odd: usize,
     /// How many are an `è` at the end of a word, where the same byte is more often `č`.
     doubtful: usize,
-    /// How many are where Czech or Polish text from DOS has the same byte.
+    /// How many are odd, or where text from DOS has the same byte.
     like_dos: usize,
     has_controls: bool,
     /// Counted from 0. CR and LF each end a line.
@@ -55,7 +55,7 @@ impl Spelling {
                 let is_like_c =
                     it == 'è' && is_last && place.before.last().is_some_and(|it| !" 'f".contains(*it));
                 spelling.doubtful += usize::from(is_like_c);
-                spelling.like_dos += usize::from(place.is_like_dos());
+                spelling.like_dos += usize::from(is_odd || place.is_like_dos());
                 spelling.has_controls |= it.is_control();
             }
         }
@@ -157,18 +157,30 @@ impl LetterPlace<'_> {
         }
     }
 
-    /// Whether the same byte is a usual letter here in code page 852. Each comment gives an example.
+    /// Whether the same byte is a usual letter here in code page 850 or 852. Each comment gives an example.
     fn is_like_dos(&self) -> bool {
         let [left, right] = self.sides();
         let [previous, next] = [&left, &right].map(|side| side.first().map_or(' ', |it| lower(*it)));
         let has = |letters: &str| left.iter().chain(&right).any(|it| letters.contains(lower(*it)));
         match self.it {
-            // Luboń, Kamiński. Finnish has `ä` there only in words without these letters.
-            'ä' => "aeiouy".contains(previous) && " cks".contains(next) && has("aouwz"),
+            // Simões, Luboń, Kamiński. Finnish has `ä` there only in words without these letters.
+            'ä' => {
+                right == ['e', 's'] || "aeiouy".contains(previous) && " cks".contains(next) && has("aouwz")
+            }
             'å' => "aou".contains(previous) || previous != ' ' && (has("z") || "aou".contains(next)), // Plzeň
             'ç' => "eou".contains(previous) && next == ' ' || previous == 'u' && left.len() == 2,     // Miloš
-            'ì' => next == ' ' && left.len() > 2 && !"ds".contains(previous), // Novotný
-            'æ' | 'ü' => previous == ' ' && "aeiouktp".contains(next),        // Škoda, Řepa
+            'ì' => {
+                next == ' ' && left.len() > 2 && !matches!(left[..], ['d', 'e' | 'r', ..] | ['s', 'o', ..])
+            } // Novotný
+            'æ' => previous == ' ' && "aeiouktpv".contains(next),                                     // Škoda
+            'ü' => previous == ' ' && "aeiou".contains(next),                                         // Řepa
+            'à' => previous == ' ' && next != ' ',                                                    // Óscar
+            '…' => "lrt".contains(previous),                                                          // Città
+            '•' => previous != ' ', // Niccolò
+            '\u{a0}' => {
+                previous != ' '
+                    && self.after.first().is_none_or(|it| it.is_lowercase() || ",;\t|\" ".contains(*it))
+            } // Novák
             _ => false,
         }
     }

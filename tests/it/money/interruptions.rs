@@ -116,7 +116,8 @@ fn a_retry_that_drops_its_id_pays_once() {
         ("dgt bgt trans anna boris 10", "--nonce", "dgt bgt show boris | cut -d' ' -f2"),
     ] {
         let (_, first) = Stalled::start(&bank, &format!("{command} {flag} 2024-5")).end(Some(Signal::KILL));
-        has(&bank.refuses(command), "repeat it unchanged");
+        let (advice, _) = Stalled::start(&bank, command).end(Some(Signal::INT));
+        has(&advice, &format!("{flag} 2024-5"));
         bank.0.client(0).commit(&first);
         has(&bank.says(command), "already done by the last run");
         assert_eq!(bank.run(received).ok(), "10\n", "{command}");

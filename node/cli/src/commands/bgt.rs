@@ -151,10 +151,10 @@ impl Posting {
             Some(nonce) => Attempt::with_token(&intent, nonce)?,
             None => Attempt::begin(&intent, submit::nonce()?)?,
         };
-        let added = ["--nonce".to_owned(), attempt.token.clone()];
+        let added = ["--nonce".to_owned(), attempt.token.text().to_owned()];
         in_flight::repeat_with(if self.nonce.is_some() { &[] } else { &added });
         // Signing is deterministic, so the same nonce gives the same batch, which is committed at most once.
-        let batch = txfamilies::sign_batch(&key, &[payload.transaction().with_nonce(&attempt.token)]);
+        let batch = txfamilies::sign_batch(&key, &[payload.transaction().with_nonce(attempt.token.text())]);
         let ([verb, done], what) = words(payload);
         let wait = Duration::from_secs(self.signing.wait);
         let run = attempt.post(out, &self.signing.connection, batch, &format!("{verb} {what}"), wait)?;

@@ -26,7 +26,7 @@ fn one_western_word_is_enough() {
     let texts = "Müller|Größe|Straße|ÄRZTE|GRÖSSE|Öl|„Süd“|5 m³|20 °C|§ 12|Köln–Bonn|12,50 €|£5|Genève|à Noël|cœur|\
         créée|l’été|« août »|Besançon|fête|Muñoz|Ñandú|¿Qué?|Nº 5|1ª|Ibáñez|São João|informações|maçã|você|città|caffè|\
         così|però|Tromsø|Ærø|Færøerne|Åre|Malmö|Hämeenlinna|pääkäyttäjä|Škoda|Acme™|it—and|“ok”|5 µg|½|äöüß|ÆØÅ|\
-        pyöreä|pieniä|Diät|Umeå|Llorenç|lunedì|æble|übrig";
+        pyöreä|pieniä|Diät|Umeå|Llorenç|lunedì|æble|üppig";
     for text in texts.split('|') {
         assert_eq!(strings(&encoded("windows-1252", text), None), format!("1|{text}"));
     }
@@ -71,6 +71,14 @@ fn the_code_pages_of_dos_can_be_named() {
         ("cp852", b"\x9d\xa2d\xab", "Łódź"),
         ("cp852", b"Lubo\xe4", "Luboń"),
         ("cp852", b"Kami\xe4ski", "Kamiński"),
+        ("cp852", b"Nov\xa0k", "Novák"),
+        ("cp852", b"Svobodov\xa0", "Svobodová"),
+        ("cp852", b"Chud\xec", "Chudý"),
+        ("cp852", b"\xe6vec", "Švec"),
+        ("cp850", b"\xe0scar", "Óscar"),
+        ("cp850", b"Citt\x85", "Città"),
+        ("cp850", b"Niccol\x95", "Niccolò"),
+        ("cp850", b"Sim\xe4es", "Simões"),
         ("cp852", b"Plze\xe5", "Plzeň"),
         ("cp852", b"Milo\xe7", "Miloš"),
         ("cp852", b"Novotn\xec", "Novotný"),

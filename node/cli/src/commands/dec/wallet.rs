@@ -16,7 +16,7 @@ use super::transfers::{
     Payer, Stage, Transfer, approve_command, can_spare_id, check_own, check_twin, explain_use,
 };
 use crate::ask::tell;
-use crate::attempt::{AlreadyDone, Attempt, Run};
+use crate::attempt::{AlreadyDone, Attempt, Run, Token};
 use crate::commands::bgt::Signing;
 use crate::in_flight;
 use crate::submit::{self, NotCommitted};
@@ -146,15 +146,17 @@ impl<'a> Wallet<'a> {
             Some(true) => Attempt::begin(&intent, format!("auto-{}", &nonce[..16]))?,
             _ => Attempt::begin(&intent, format!("{}-{nonce}", payload.timestamp_ms))?,
         };
-        if let Some(time_ms) = attempt.token.split_once('-').and_then(|(time, _)| time.parse().ok()) {
-            (payload.timestamp_ms, *nonce) = (time_ms, attempt.token.clone());
+        if let Token::Made(token) = &attempt.token
+            && let Some(time_ms) = token.split_once('-').and_then(|(time, _)| time.parse().ok())
+        {
+            (payload.timestamp_ms, *nonce) = (time_ms, token.clone());
             attempt.must_be_equal = true;
             if attempt.is_noted() {
                 in_flight::repeat_with(&[]);
             }
         } else {
-            payload.tid = Some(attempt.token.parse()?);
-            in_flight::repeat_with(&["--tid".to_owned(), attempt.token.clone()]);
+            payload.tid = Some(attempt.token.text().parse()?);
+            in_flight::repeat_with(&["--tid".to_owned(), attempt.token.text().to_owned()]);
         }
         Ok(attempt)
     }
