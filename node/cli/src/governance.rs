@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use ledger_types::proto::client as proto;
-use ledger_types::{NetworkId, PrivateKey, Protocol, nonce};
+use ledger_types::{NetworkId, PrivateKey, Protocol, nonce, setting};
 use txfamilies::{UnsignedTransaction, sign_batch};
 
 use super::client::Connection;
@@ -16,6 +16,11 @@ const LIFETIME_MS: u64 = 15 * 60 * 1000;
 /// The network id that a node reports.
 pub(super) fn reported_network_id(connection: &Connection) -> Result<NetworkId> {
     Ok(text_at(&connection.get("/status", &[])?, "/data/node/network_id")?.parse()?)
+}
+
+/// The current value of one setting.
+pub(super) fn read_setting(connection: &Connection, key: &str) -> Result<Option<String>> {
+    Ok(connection.setting_value(key)?.and_then(|value| setting::value_of(key, &value)))
 }
 
 /// Signs a batch in which each transaction names the network of the node. A nonce that it has becomes the end of the new one.

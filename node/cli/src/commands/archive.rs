@@ -8,7 +8,7 @@ use anyhow::{Result, ensure};
 use clap::Args;
 use ledger_types::Epoch;
 
-use super::genesis::execute_block_0;
+use crate::block_0::execute_block_0;
 use crate::sources::{NetworkChoice, SourceTracker, check_copied};
 use dgt::runs::{self, ChainSource, RunReader, RunVerifier};
 

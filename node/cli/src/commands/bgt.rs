@@ -1,13 +1,10 @@
 //! `dgt bgt`: a client for wallets of demo tokens.
 
 use std::io::Write;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
-use ledger_types::PrivateKey;
-use ledger_types::signature::Curve;
 use serde_json::{Value, json};
 use txfamilies::bgt::{NAMESPACE, Payload, Verb, Wallets, address, decode_wallets};
 
@@ -18,8 +15,8 @@ use crate::history::HistoryOptions;
 use crate::item::bytes_at;
 use crate::output::{Cell, Column, DocumentFormat, List, ListStyle, Row, print_document, printable};
 use crate::pages::{Window, read_list};
+use crate::signing::Signing;
 use crate::{in_flight, submit};
-use dgt::home::keys::{KeyFiles, client_folder, generate, read_private};
 
 const COLUMNS: &[Column] = &[
     Column { key: "name", heading: "NAME" },
@@ -107,18 +104,6 @@ fn wallet(name: &str) -> Result<String, String> {
     if name.is_empty() { Err("a wallet needs a name".to_owned()) } else { Ok(name.to_owned()) }
 }
 
-#[derive(Debug, Args)]
-pub(super) struct Signing {
-    #[command(flatten)]
-    pub(super) connection: Connection,
-    /// The private key file [default: ~/.dgt/keys/default.priv, created if missing].
-    #[arg(long, value_name = "FILE")]
-    key: Option<PathBuf>,
-    /// Wait up to this many seconds for the batch to be committed; 0 means do not wait.
-    #[arg(long, default_value_t = 30, value_name = "SECONDS")]
-    pub(super) wait: u64,
-}
-
 impl Bgt {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self {
@@ -178,22 +163,6 @@ fn words(Payload { verb, name, value }: &Payload) -> ([&'static str; 2], String)
         Verb::Inc => (["add", "added"], format!("{value} to {name}")),
         Verb::Dec => (["remove", "removed"], format!("{value} from {name}")),
         Verb::Trans { to } => (["pay", "paid"], format!("{value} from {name} to {}", printable(to))),
-    }
-}
-
-impl Signing {
-    pub(super) fn private_key(&self) -> Result<PrivateKey> {
-        if let Some(path) = &self.key {
-            return read_private(path, Curve::Ed25519);
-        }
-        let files = KeyFiles::new(&client_folder()?, "default");
-        if let Some(key) = files.read(Curve::Ed25519)? {
-            return Ok(key);
-        }
-        let key = generate(Curve::Ed25519)?;
-        files.write(&key, false)?;
-        eprintln!("created a new key: {}", files.private.display());
-        Ok(key)
     }
 }
 

@@ -8,7 +8,7 @@ use clap::Args;
 use ledger::backup::{FileDigest, digest, digest_store};
 use ledger::store::{FileKind, FileLock, FileName};
 
-use super::dumps::lock_to_read;
+use crate::files::lock_to_read;
 use dgt::home::Home;
 
 #[derive(Debug, Args)]

@@ -14,9 +14,9 @@ use ledger_types::{Protocol, PublicKey, setting};
 use prost::Message;
 use txfamilies::identity::Payload;
 
-use super::settings::read_setting;
 use crate::admin_key::AdminKey;
 use crate::client::Connection;
+use crate::governance::read_setting;
 use crate::item::bytes_at;
 use crate::output::{Cell, Column, List, ListStyle, Row};
 use crate::pages::{Window, read_list};

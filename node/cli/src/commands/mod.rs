@@ -14,7 +14,7 @@ mod doctor;
 mod dumps;
 mod export;
 mod feed;
-pub(crate) mod genesis;
+mod genesis;
 mod identity;
 mod init;
 mod join;

@@ -12,13 +12,13 @@ use ledger::store::FileLock;
 use ledger_types::VoteKey;
 use txfamilies::topology::{Declaration, ROTATION_INTERVAL_MS, TopologyChange};
 
-use super::proposal::open_changes;
-use super::testnet::process::{holder, wait_until};
 use crate::client::{Connection, rest_url};
 use crate::membership::read_membership;
 use crate::membership::signer::NodeSigner;
 use crate::node_flags::settings_of;
 use crate::output::shell_word;
+use crate::process::{holder, wait_until};
+use crate::proposals::open_changes;
 use dgt::clock;
 use dgt::home::Home;
 

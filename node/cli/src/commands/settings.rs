@@ -5,7 +5,7 @@ use std::io::Write;
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
 use ledger_types::proto::families::Setting;
-use ledger_types::setting::{self, NAMESPACE, PROPOSALS};
+use ledger_types::setting::{NAMESPACE, PROPOSALS};
 use prost::Message as _;
 use serde_json::{Map, Value, json};
 
@@ -83,9 +83,4 @@ fn collect(value: &Value, filter: &str, found: &mut Vec<(String, String)>) -> Re
         setting.entries.into_iter().filter(|entry| entry.key != PROPOSALS && entry.key.starts_with(filter));
     found.extend(shown.map(|entry| (entry.key, entry.value)));
     Ok(())
-}
-
-/// The current value of one setting.
-pub(super) fn read_setting(connection: &Connection, key: &str) -> Result<Option<String>> {
-    Ok(connection.setting_value(key)?.and_then(|value| setting::value_of(key, &value)))
 }

@@ -8,13 +8,13 @@ use anyhow::{Result, ensure};
 use clap::Args;
 use serde_json::Value;
 
-use super::peer::{named_status, print_links};
-use super::testnet::ports::is_of_another_process;
-use super::testnet::process::{holder, is_free};
 use crate::client::Connection;
 use crate::item::{count_of, text_at};
 use crate::node_flags::settings_of;
+use crate::node_status::{named_status, network_state, print_links};
 use crate::output::{DocumentFormat, DocumentStyle, print_document, printable};
+use crate::ports::is_of_another_process;
+use crate::process::{holder, is_free};
 use dgt::home::Home;
 
 #[derive(Debug, Args)]
@@ -103,13 +103,6 @@ fn membership_lines(node: &Value) -> impl Iterator<Item = (&'static str, String)
     let transition =
         |name| Some((name, format!("{}: {}", node[name]["stage"].as_str()?, node[name]["detail"].as_str()?)));
     [text("epoch"), transition("joining"), transition("leaving"), text("change")].into_iter().flatten()
-}
-
-/// The status line that shows the network's state and how many more node failures the network can tolerate. Replicas
-/// and older versions of dgt do not report this state.
-pub(super) fn network_state(node: &Value) -> Option<(&'static str, String)> {
-    let may_fail = node["may_fail"].as_u64().map(|count| format!(", {count} more may fail"));
-    Some(("state", format!("{}{}", node["network_state"].as_str()?, may_fail.unwrap_or_default())))
 }
 
 /// Status lines for a follower: how far behind it is, then one line for each of its sources.

@@ -11,9 +11,9 @@ use ledger_types::{Lineage, NetworkId, Rollback};
 
 use super::create::open_existing;
 use super::report::{print_manifest, with_progress};
-use crate::commands::rollback::RestoredVotes;
-use crate::commands::verify::Verify;
 use crate::place::{Place, committee_in, next_start, read_network};
+use crate::verification::verify_files;
+use crate::void_votes::RestoredVotes;
 use dgt::backup;
 
 #[derive(Debug, Args)]
@@ -49,7 +49,8 @@ impl Restore {
         let notes = notes.with_context(|| self.failure())?;
         if !self.no_verify {
             // Verify before replacing any file, so that an invalid backup set leaves the node unchanged.
-            Verify::of(staged.folder().to_owned(), network_file).run(out).with_context(|| self.failure())?;
+            verify_files(out, staged.folder(), network_file.as_deref(), false)
+                .with_context(|| self.failure())?;
         }
         let manifest = staged.publish()?;
         writeln!(out, "{}: restored", data.display())?;

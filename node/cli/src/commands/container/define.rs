@@ -13,8 +13,8 @@ use txfamilies::container::{Alteration, Column, Identifier, TableOptions, TableS
 use super::edit::{pair, position};
 use super::names::new_name;
 use super::writer::ContainerWriter;
-use crate::commands::bgt::Signing;
 use crate::output::printable;
+use crate::signing::Signing;
 use dgt::home::keys::read_public;
 
 #[derive(Debug, Args)]

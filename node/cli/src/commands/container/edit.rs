@@ -11,7 +11,7 @@ use txfamilies::container::{Column, ColumnType, Identifier, Row, TableSchema, Va
 use super::omitted::{Omission, OmissionFlags};
 use super::remote;
 use super::writer::ContainerWriter;
-use crate::commands::bgt::Signing;
+use crate::signing::Signing;
 
 #[derive(Debug, Args)]
 pub(crate) struct PutRow {

@@ -7,7 +7,7 @@ use anyhow::Result;
 use clap::Args;
 
 use crate::client::{Connection, ErrorAnswer};
-use crate::commands::bgt::Signing;
+use crate::signing::Signing;
 use dgt::reason::reason;
 
 /// How long to wait before the next retry after all nodes have failed.

@@ -10,8 +10,8 @@ use txfamilies::container::{ColumnType, Definition, Identifier, Payload, Verb};
 
 use super::failover::Failover;
 use super::remote;
-use crate::commands::bgt::Signing;
 use crate::item::{number_at, text_at};
+use crate::signing::Signing;
 use crate::submit;
 
 /// How long a signed transaction stays valid. Anyone can resubmit a rejected transaction until it expires.

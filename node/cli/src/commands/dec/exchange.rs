@@ -17,7 +17,7 @@ use super::lookup::Lookup;
 use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
 use crate::client::Connection;
-use crate::commands::bgt::Signing;
+use crate::signing::Signing;
 use crate::{in_flight, submit};
 use dgt::clock::{utc, wall_ms};
 use dgt::text_file::read_text_file;

@@ -17,8 +17,8 @@ use super::transfers::{
 };
 use crate::ask::tell;
 use crate::attempt::{AlreadyDone, Attempt, Run};
-use crate::commands::bgt::Signing;
 use crate::in_flight;
+use crate::signing::Signing;
 use crate::submit::{self, NotCommitted};
 use dgt::clock::{utc, wall_ms};
 

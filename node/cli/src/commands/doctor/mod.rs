@@ -24,11 +24,11 @@ use ledger_types::Topology;
 use ledger_types::topology::NetKey;
 
 use self::report::{Finding, Report};
-use super::testnet::ports::is_of_another_process;
-use super::testnet::process::{Pid, holder};
 use crate::client::Connection;
 use crate::node_flags::{NodeFlags, environment};
 use crate::output::DocumentStyle;
+use crate::ports::is_of_another_process;
+use crate::process::{Pid, holder};
 use dgt::config::{Settings, unknown_variables};
 use dgt::home::Home;
 use dgt::home::identity::{Beginning, Identity, Seat};

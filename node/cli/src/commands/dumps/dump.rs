@@ -7,7 +7,7 @@ use anyhow::Result;
 use clap::Args;
 use ledger::backup::{Encoding, dump};
 
-use super::{lock_to_read, write_output};
+use crate::files::{lock_to_read, write_output};
 use crate::progress::Progress;
 
 #[derive(Debug, Args)]

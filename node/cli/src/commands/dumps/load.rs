@@ -7,7 +7,7 @@ use anyhow::Result;
 use clap::Args;
 use ledger::backup::{LoadReport, Replace, load, open_dump};
 
-use super::lock_to_write;
+use crate::files::lock_to_write;
 use crate::progress::Progress;
 
 #[derive(Debug, Args)]

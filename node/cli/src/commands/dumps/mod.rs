@@ -3,42 +3,5 @@
 mod dump;
 mod load;
 
-use std::path::Path;
-
-use anyhow::{Context as _, Result};
-use ledger::durable::TempFile;
-use ledger::store::{FileLock, FileName, LockError, is_open_somewhere};
-
 pub(super) use dump::Dump;
 pub(super) use load::Load;
-
-/// Writes an output file atomically.
-pub(super) fn write_output<T>(path: &Path, write: impl FnOnce(&mut TempFile) -> Result<T>) -> Result<T> {
-    let context = || format!("writing {}", path.display());
-    let mut file = TempFile::create(path, 0o666).with_context(context)?;
-    let written = write(&mut file)?;
-    file.publish().with_context(context)?;
-    Ok(written)
-}
-
-/// Locks the data folder that contains the file, so that no node runs while the file is read. Returns `None` if no lock
-/// is needed: no node has ever used this folder, or the running node has closed the file.
-pub(super) fn lock_to_read(file: &Path) -> Result<Option<FileLock>, LockError> {
-    let lock = file.with_file_name("node.lock");
-    match lock.exists().then(|| FileLock::take_to_read(&lock)).transpose() {
-        Err(LockError::Held { .. }) if is_closed(file) => Ok(None),
-        taken => taken,
-    }
-}
-
-/// Whether this file is closed: the file with the next number exists, and no process has this one open for writing.
-fn is_closed(file: &Path) -> bool {
-    let name = file.file_name().and_then(|name| FileName::parse(name.to_str()?));
-    name.is_some_and(|name| file.with_file_name(name.next().to_string()).exists())
-        && is_open_somewhere(file).is_ok_and(|is_open| !is_open)
-}
-
-/// Locks the folder that contains the file, so that no node starts while the file changes.
-pub(super) fn lock_to_write(file: &Path) -> Result<FileLock, LockError> {
-    FileLock::take(&file.with_file_name("node.lock"))
-}

@@ -14,7 +14,7 @@ use serde_json::Value;
 use self::sink::Sink;
 use self::source::{Running, Source, Stopped};
 use crate::client::Connection;
-use crate::commands::dumps::write_output;
+use crate::files::write_output;
 use crate::item::text_at;
 use crate::place::Place;
 use crate::progress::Progress;

@@ -7,7 +7,7 @@ use ledger_types::{Epoch, Lineage, PrivateKey};
 use mirror::connect::Destination;
 use mirror::{MirrorScope, RunRows};
 
-use crate::commands::genesis::with_block_0;
+use crate::block_0::with_block_0;
 use dgt::runs::{ChainSource, Cursor};
 
 pub(super) struct FeedPlan {

@@ -10,7 +10,6 @@ use anyhow::Result;
 use clap::Subcommand;
 
 use dgt::wiring;
-pub(super) use show::{execute_block_0, with_block_0};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Genesis {

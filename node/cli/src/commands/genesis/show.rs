@@ -2,16 +2,16 @@
 
 use std::io::Write;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use genesis::NetworkFile;
-use ledger::reader::Head;
 use ledger_types::Protocol;
 
+use crate::block_0::execute_block_0;
 use crate::output::printable;
 use crate::quorum::print_quorum;
 use crate::setting_slips::slip;
+use dgt::clock;
 use dgt::home::network_file::check_time;
-use dgt::{clock, wiring};
 
 pub(super) fn run(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     let genesis = network.genesis()?;
@@ -66,19 +66,4 @@ fn print_control(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
         eprintln!("warning: {slip}");
     }
     Ok(())
-}
-
-/// Executes block 0 of a network in a temporary folder.
-pub(crate) fn execute_block_0(genesis: &genesis::Genesis) -> Result<Head> {
-    with_block_0(genesis, |ledger| Ok(ledger.head()))
-}
-
-/// Calls `read` with a temporary ledger that contains only block 0.
-pub(crate) fn with_block_0<T>(
-    genesis: &genesis::Genesis,
-    read: impl FnOnce(&ledger::Ledger) -> Result<T>,
-) -> Result<T> {
-    let folder = tempfile::tempdir().context("creating a temporary folder")?;
-    let ledger = ledger::Ledger::open(&wiring::ledger_options(folder.path(), genesis))?;
-    read(&ledger)
 }

@@ -8,8 +8,8 @@ use ledger_types::setting::AUTHORIZED_KEYS;
 use txfamilies::topology::{ChangeStep, Membership, TopologyChange};
 
 use crate::client::Connection;
-use crate::commands::proposal::open_changes;
 use crate::output::{printable, shell_word};
+use crate::proposals::open_changes;
 
 /// Prints what the members must do to admit the node. `change` is `None` if the node is a validator already.
 pub(super) fn for_members(

@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result};
 use ledger::store::{self, Copying, FileOptions, pages};
 
 use super::{NO_PREVIOUS, Options, Tool};
-use crate::commands::dumps::lock_to_read;
+use crate::files::lock_to_read;
 
 pub(super) const TOOL: Tool = Tool {
     name: "mdb_copy",

@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result};
 use ledger::backup::{Encoding, dump};
 
 use super::{NO_NAMED, NO_PREVIOUS, Options, Tool};
-use crate::commands::dumps::lock_to_read;
+use crate::files::lock_to_read;
 
 pub(super) const TOOL: Tool = Tool {
     name: "mdb_dump",

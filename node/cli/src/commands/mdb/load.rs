@@ -7,7 +7,7 @@ use anyhow::Result;
 use ledger::backup::{Existing, merge, open_dump};
 
 use super::{NO_NAMED, Options, Tool};
-use crate::commands::dumps::lock_to_write;
+use crate::files::lock_to_write;
 
 pub(super) const TOOL: Tool = Tool {
     name: "mdb_load",

@@ -9,7 +9,7 @@ use ledger_types::{BlockHeader, BlockId, Epoch, NetworkId, Topology};
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use super::super::genesis::execute_block_0;
+use crate::block_0::execute_block_0;
 use crate::item::{bytes_at, number_at};
 
 /// A network as defined by its network file, plus the later epochs that have been proven so far.

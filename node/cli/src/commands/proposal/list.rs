@@ -5,12 +5,11 @@ use std::io::Write;
 use anyhow::Result;
 use ledger_types::proto::families::setting_vote::Vote;
 
-use super::open::{self, OpenProposal};
-use super::topology::change_in;
-use super::voter::Voters;
 use crate::client::Connection;
 use crate::membership::words;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, printable, terminal_width};
+use crate::proposals::open::{self, OpenProposal};
+use crate::proposals::{Voters, change_in};
 
 const COLUMNS: &[Column] = &[
     Column { key: "proposal_id", heading: "PROPOSAL_ID" },

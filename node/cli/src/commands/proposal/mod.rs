@@ -1,25 +1,15 @@
 //! `dgt proposal`: proposes new values for the network's settings and votes on them, like `sawset proposal`.
 
-mod checks;
-mod decided;
 mod list;
-mod open;
-mod topology;
-mod voter;
-mod voting;
 
 use std::io::Write;
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use clap::{Args, Subcommand, ValueEnum};
-use ledger_types::setting;
-use txfamilies::topology::TopologyChange;
 
-use self::checks::VoteChecks;
-pub(super) use self::open::open_changes;
-pub(super) use self::voting::Voting;
 use crate::client::Connection;
 use crate::output::ListStyle;
+use crate::proposals::{VoteChecks, Voting, open};
 
 #[derive(Debug, Args)]
 pub(super) struct Proposal {
@@ -103,22 +93,4 @@ impl Proposal {
             }
         }
     }
-}
-
-pub(super) fn propose_change(
-    out: &mut dyn Write,
-    connection: &Connection,
-    change: &TopologyChange,
-    how: &Voting,
-) -> Result<()> {
-    // Refuse to propose the same change twice, because that would split the votes.
-    if let Some(open) = open_changes(connection)?.iter().find(|open| open.change == *change) {
-        bail!(
-            "this change is already proposed and has {}; accept it with `{}`",
-            open.votes,
-            open.vote_command(connection)
-        );
-    }
-    topology::review(out, connection, change, false)?;
-    how.create(out, connection, &[(setting::TOPOLOGY.to_owned(), change.to_json())])
 }

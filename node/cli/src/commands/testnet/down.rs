@@ -7,9 +7,9 @@ use anyhow::{Result, bail};
 use clap::Args;
 use rustix::process::Signal;
 
-use super::process::{self, Pid};
 use super::site::{Member, Selection};
 use crate::output::{Cell, Column, List, ListStyle};
+use crate::process::{self, Pid};
 
 const COLUMNS: &[Column] =
     &[Column { key: "node", heading: "NODE" }, Column { key: "state", heading: "STATE" }];

@@ -10,8 +10,6 @@ mod compose;
 mod create;
 mod down;
 mod plan;
-pub(super) mod ports;
-pub(super) mod process;
 mod site;
 mod status;
 mod up;

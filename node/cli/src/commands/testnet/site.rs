@@ -7,8 +7,8 @@ use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use ledger_types::ValidatorId;
 
-use super::process;
 use crate::client::Connection;
+use crate::process;
 use dgt::config::{parse_validator, resolve};
 use dgt::home::Home;
 use dgt::network::Transport;

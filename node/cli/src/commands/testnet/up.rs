@@ -1,17 +1,19 @@
 //! `dgt testnet up`.
 
+use std::fs::{File, OpenOptions};
 use std::io::{Read as _, Seek as _, SeekFrom, Write};
 use std::path::Path;
-use std::process::Child;
+use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail};
 use clap::Args;
 
-use super::ports::is_taken;
-use super::process;
 use super::site::{Member, Selection};
 use crate::output::{Cell, Column, List, ListStyle, Row};
+use crate::ports::is_taken;
+use crate::process;
+use dgt::config::KEYS;
 
 const COLUMNS: &[Column] = &[
     Column { key: "node", heading: "NODE" },
@@ -55,7 +57,7 @@ impl Up {
         for member in members {
             let child = match member.process() {
                 Some(_) => None,
-                None => Some(process::start(&member)?),
+                None => Some(start(&member)?),
             };
             nodes.push(Starting { member, child, missing: Some("not checked yet".to_owned()) });
         }
@@ -159,4 +161,27 @@ fn tail(path: &Path) -> String {
     let lines: Vec<&str> = text.lines().collect();
     let last = lines.len().saturating_sub(TAIL_LINES);
     lines.iter().skip(last).map(|line| format!("    {line}")).collect::<Vec<_>>().join("\n")
+}
+
+/// Starts a node that keeps running after this command exits and the terminal is closed.
+fn start(member: &Member) -> Result<Child> {
+    use std::os::unix::process::CommandExt as _;
+
+    let path = member.log_file();
+    let log = || -> Result<File> {
+        let open = OpenOptions::new().create(true).append(true).open(&path);
+        open.with_context(|| format!("opening {}", path.display()))
+    };
+    let program = std::env::current_exe().context("finding the path of dgt")?;
+    let mut command = Command::new(&program);
+    command.arg("start").arg("--home").arg(member.home.path());
+    command.current_dir(member.home.path());
+    // Pass on only the logging settings from the environment. Any other setting would override each node's own settings
+    // file.
+    for key in KEYS.iter().filter(|key| !key.name.starts_with("log.")) {
+        command.env_remove(key.variable());
+    }
+    command.env_remove("DGT_CONFIG").env_remove("DGT_HOME");
+    command.stdin(Stdio::null()).stdout(log()?).stderr(log()?).process_group(0);
+    command.spawn().with_context(|| format!("starting {}", program.display()))
 }

@@ -13,12 +13,11 @@ use ledger_types::VoteKey;
 use ledger_types::topology::NetKey;
 use txfamilies::topology::{ChangeStep, Declaration, TopologyChange};
 
-pub(super) use self::show::names;
-use super::proposal::{Voting, propose_change};
 use crate::client::Connection;
 use crate::membership::signer::NodeSigner;
 use crate::membership::{evidence, read_changeable, read_membership};
 use crate::output::ListStyle;
+use crate::proposals::{Voting, propose_change};
 use crate::quorum::{QuorumBy, print_quorum};
 use dgt::config::parse_endpoint;
 use dgt::home::Home;

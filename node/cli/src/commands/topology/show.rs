@@ -1,19 +1,18 @@
 //! `dgt topology show`.
 
-use std::collections::BTreeMap;
 use std::io::Write;
 
 use anyhow::Result;
 use serde_json::Value;
 
 use crate::client::Connection;
-use crate::commands::proposal::open_changes;
-use crate::commands::status::network_state;
 use crate::item::{cell_at, text_at};
 use crate::membership::{read_membership, words};
+use crate::node_status::network_state;
 use crate::output::{
     Cell, Column, DocumentFormat, Format, List, ListStyle, Row, print_document, printable, terminal_width,
 };
+use crate::proposals::open_changes;
 use dgt::clock;
 
 const COLUMNS: &[Column] = &[
@@ -79,16 +78,6 @@ fn print_changes(out: &mut dyn Write, connection: &Connection) -> Result<()> {
         writeln!(out, "\nagreed    {}\n          {awaited}", words::summary(&agreed.change))?;
     }
     Ok(())
-}
-
-/// The name of each validator, by validator id.
-pub(crate) fn names(network: &Value) -> BTreeMap<String, String> {
-    let children = |node: &Value| node["children"].as_object().cloned().unwrap_or_default();
-    let validators = children(network).into_iter().flat_map(|(_, cluster)| children(&cluster));
-    let text = |validator: &Value, key: &str| validator[key].as_str().map(str::to_owned);
-    validators
-        .filter_map(|(_, validator)| Some((text(&validator, "validator")?, text(&validator, "name")?)))
-        .collect()
 }
 
 fn rows(network: &Value) -> Result<Vec<Row>> {

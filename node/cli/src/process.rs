@@ -1,17 +1,12 @@
-//! Starts, finds and signals node processes.
+//! Finds and signals node processes.
 
-use std::fs::{File, OpenOptions};
 use std::io::ErrorKind;
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use rustix::io::Errno;
 use rustix::process::{Signal, kill_process, test_kill_process};
-
-use super::site::Member;
-use dgt::config::KEYS;
 
 pub(crate) use rustix::process::Pid;
 
@@ -49,29 +44,6 @@ pub(super) fn send(pid: Pid, signal: Signal) -> Result<()> {
             Err(error).with_context(|| format!("sending a signal to process {}", pid.as_raw_nonzero()))
         }
     }
-}
-
-/// Starts a node that keeps running after this command exits and the terminal is closed.
-pub(super) fn start(member: &Member) -> Result<Child> {
-    use std::os::unix::process::CommandExt as _;
-
-    let path = member.log_file();
-    let log = || -> Result<File> {
-        let open = OpenOptions::new().create(true).append(true).open(&path);
-        open.with_context(|| format!("opening {}", path.display()))
-    };
-    let program = std::env::current_exe().context("finding the path of dgt")?;
-    let mut command = Command::new(&program);
-    command.arg("start").arg("--home").arg(member.home.path());
-    command.current_dir(member.home.path());
-    // Pass on only the logging settings from the environment. Any other setting would override each node's own settings
-    // file.
-    for key in KEYS.iter().filter(|key| !key.name.starts_with("log.")) {
-        command.env_remove(key.variable());
-    }
-    command.env_remove("DGT_CONFIG").env_remove("DGT_HOME");
-    command.stdin(Stdio::null()).stdout(log()?).stderr(log()?).process_group(0);
-    command.spawn().with_context(|| format!("starting {}", program.display()))
 }
 
 /// Polls until `is_over` returns true. Returns false if the deadline passes first.

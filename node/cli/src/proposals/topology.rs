@@ -13,7 +13,7 @@ use crate::membership::{cautions, evidence, read_changeable, read_membership, wo
 use crate::output::printable;
 
 /// The topology change that a proposal contains, if any.
-pub(super) fn change_in(key: &str, value: &str) -> Option<TopologyChange> {
+pub(crate) fn change_in(key: &str, value: &str) -> Option<TopologyChange> {
     TopologyChange::parse(value).ok().filter(|_| key == setting::TOPOLOGY)
 }
 

@@ -10,30 +10,30 @@ use txfamilies::topology::TopologyChange;
 use super::topology::change_in;
 use super::voter::Voters;
 use crate::client::Connection;
-use crate::commands::settings::read_setting;
+use crate::governance::read_setting;
 use crate::output::shell_word;
 
-pub(super) struct OpenProposal(SettingCandidate);
+pub(crate) struct OpenProposal(SettingCandidate);
 
 impl OpenProposal {
-    pub(super) fn id(&self) -> &str {
+    pub(crate) fn id(&self) -> &str {
         &self.0.proposal_id
     }
 
-    pub(super) fn key(&self) -> &str {
+    pub(crate) fn key(&self) -> &str {
         self.0.proposal.as_ref().map_or("", |proposal| &proposal.setting)
     }
 
-    pub(super) fn value(&self) -> &str {
+    pub(crate) fn value(&self) -> &str {
         self.0.proposal.as_ref().map_or("", |proposal| &proposal.value)
     }
 
-    pub(super) fn proposer(&self) -> &str {
+    pub(crate) fn proposer(&self) -> &str {
         proposer_of(&self.0).unwrap_or_default()
     }
 
     /// The public keys that have cast this vote.
-    pub(super) fn voters(&self, vote: Vote) -> Vec<&str> {
+    pub(crate) fn voters(&self, vote: Vote) -> Vec<&str> {
         let records = self.0.votes.iter().filter(|record| record.vote() == vote);
         records.map(|record| record.public_key.as_str()).collect()
     }
@@ -43,7 +43,7 @@ impl OpenProposal {
     }
 
     /// The tally as text, for example `1 of 2 required votes`.
-    pub(super) fn tally(&self, threshold: u64) -> String {
+    pub(crate) fn tally(&self, threshold: u64) -> String {
         let against = match self.voters(Vote::Reject).len() {
             0 => String::new(),
             rejected => format!(", {rejected} against"),
@@ -52,7 +52,7 @@ impl OpenProposal {
     }
 }
 
-pub(super) fn read(connection: &Connection) -> Result<Vec<OpenProposal>> {
+pub(crate) fn read(connection: &Connection) -> Result<Vec<OpenProposal>> {
     decode(read_setting(connection, setting::PROPOSALS)?)
 }
 
@@ -63,7 +63,7 @@ pub(super) fn decode(value: Option<String>) -> Result<Vec<OpenProposal>> {
 }
 
 /// The open proposal whose id begins with `id`.
-pub(super) fn find(connection: &Connection, id: &str) -> Result<OpenProposal> {
+pub(crate) fn find(connection: &Connection, id: &str) -> Result<OpenProposal> {
     let mut meant = read(connection)?.into_iter().filter(|proposal| proposal.id().starts_with(id));
     match (meant.next(), meant.next()) {
         (Some(proposal), None) if !id.is_empty() => Ok(proposal),

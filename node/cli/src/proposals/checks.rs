@@ -21,7 +21,7 @@ const UP_TO_PROTOCOL_2: &str = "0.1.0";
 const CROWDED: usize = OPEN_PROPOSALS / 4 * 3;
 
 #[derive(Debug, Args)]
-pub(super) struct VoteChecks {
+pub(crate) struct VoteChecks {
     /// Skip the safety checks. With this flag, you can vote for execution rules (dgt.protocol) that this version does
     /// not support; nodes that do not support them will stop. You can also vote to remove a validator even if the
     /// evidence against it is invalid, and are not asked about a setting that looks mistyped.
@@ -30,7 +30,7 @@ pub(super) struct VoteChecks {
 }
 
 impl VoteChecks {
-    pub(super) fn check(
+    pub(crate) fn check(
         &self,
         out: &mut dyn Write,
         connection: &Connection,

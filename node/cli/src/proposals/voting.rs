@@ -3,14 +3,15 @@
 use std::io::Write;
 use std::time::Duration;
 
-use anyhow::{Error, Result, anyhow, ensure};
+use anyhow::{Error, Result, anyhow, bail, ensure};
 use clap::Args;
 use ledger_types::{PrivateKey, Protocol, setting};
 use txfamilies::settings::{CHANGED_VOTE, proposal_id, propose, proposer_nonce, vote};
+use txfamilies::topology::TopologyChange;
 
 use super::checks::check_room;
 use super::decided::{Decided, decide};
-use super::open::OpenProposal;
+use super::open::{OpenProposal, open_changes};
 use super::topology::{self, change_in};
 use super::voter::Voters;
 use crate::admin_key::AdminKey;
@@ -45,7 +46,7 @@ struct Matter<'a> {
 }
 
 impl Voting {
-    pub(super) fn create(
+    pub(crate) fn create(
         &self,
         out: &mut dyn Write,
         connection: &Connection,
@@ -76,7 +77,7 @@ impl Voting {
         Ok(())
     }
 
-    pub(super) fn vote(
+    pub(crate) fn vote(
         &self,
         out: &mut dyn Write,
         connection: &Connection,
@@ -97,7 +98,7 @@ impl Voting {
         self.cast(out, connection, &signer, proposal, act, &voters)
     }
 
-    pub(super) fn withdraw(
+    pub(crate) fn withdraw(
         &self,
         out: &mut dyn Write,
         connection: &Connection,
@@ -133,6 +134,24 @@ impl Voting {
             None => Ok(writeln!(out, "sent; check the votes with `dgt proposal list`")?),
         }
     }
+}
+
+pub(crate) fn propose_change(
+    out: &mut dyn Write,
+    connection: &Connection,
+    change: &TopologyChange,
+    how: &Voting,
+) -> Result<()> {
+    // Refuse to propose the same change twice, because that would split the votes.
+    if let Some(open) = open_changes(connection)?.iter().find(|open| open.change == *change) {
+        bail!(
+            "this change is already proposed and has {}; accept it with `{}`",
+            open.votes,
+            open.vote_command(connection)
+        );
+    }
+    topology::review(out, connection, change, false)?;
+    how.create(out, connection, &[(setting::TOPOLOGY.to_owned(), change.to_json())])
 }
 
 fn require_protocol_3(connection: &Connection, action: &str, voters: &Voters) -> Result<()> {

@@ -1,0 +1,14 @@
+//! Reads the open proposals, and proposes and votes. For the commands that change settings or the committee.
+
+mod checks;
+mod decided;
+pub(super) mod open;
+mod topology;
+mod voter;
+mod voting;
+
+pub(super) use checks::VoteChecks;
+pub(super) use open::open_changes;
+pub(super) use topology::change_in;
+pub(super) use voter::Voters;
+pub(super) use voting::{Voting, propose_change};

@@ -1,0 +1,39 @@
+//! Flags of the commands that sign a batch with a client's key and post it.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::Args;
+use ledger_types::PrivateKey;
+use ledger_types::signature::Curve;
+
+use crate::client::Connection;
+use dgt::home::keys::{KeyFiles, client_folder, generate, read_private};
+
+#[derive(Debug, Args)]
+pub(super) struct Signing {
+    #[command(flatten)]
+    pub(super) connection: Connection,
+    /// The private key file [default: ~/.dgt/keys/default.priv, created if missing].
+    #[arg(long, value_name = "FILE")]
+    key: Option<PathBuf>,
+    /// Wait up to this many seconds for the batch to be committed; 0 means do not wait.
+    #[arg(long, default_value_t = 30, value_name = "SECONDS")]
+    pub(super) wait: u64,
+}
+
+impl Signing {
+    pub(super) fn private_key(&self) -> Result<PrivateKey> {
+        if let Some(path) = &self.key {
+            return read_private(path, Curve::Ed25519);
+        }
+        let files = KeyFiles::new(&client_folder()?, "default");
+        if let Some(key) = files.read(Curve::Ed25519)? {
+            return Ok(key);
+        }
+        let key = generate(Curve::Ed25519)?;
+        files.write(&key, false)?;
+        eprintln!("created a new key: {}", files.private.display());
+        Ok(key)
+    }
+}
