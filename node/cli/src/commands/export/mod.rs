@@ -1,5 +1,6 @@
 //! `dgt export`: writes the contents of a ledger in a format that other programs can read.
 
+mod choices;
 mod rows;
 mod sink;
 mod source;
@@ -8,9 +9,10 @@ use std::io::{BufWriter, Write};
 use std::path::PathBuf;
 
 use anyhow::{Result, ensure};
-use clap::{Args, ValueEnum};
+use clap::Args;
 use serde_json::Value;
 
+use self::choices::{Format, What};
 use self::sink::Sink;
 use self::source::{Running, Source, Stopped};
 use crate::client::Connection;
@@ -44,28 +46,6 @@ pub(super) struct Export {
     /// The output file [default: standard output]. The file appears only once it is complete.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum What {
-    /// Blocks with their batches and transactions.
-    Blocks,
-    /// Committed batches with their transactions.
-    Batches,
-    /// Committed transactions.
-    Transactions,
-    /// Addresses and their values.
-    State,
-    /// Receipts of transactions: state changes, events and data.
-    Receipts,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Format {
-    /// One JSON document per line, in the REST interface's format, plus the block number, the time and a summary.
-    Jsonl,
-    /// The main fields as comma-separated values with a header line.
-    Csv,
 }
 
 impl Export {

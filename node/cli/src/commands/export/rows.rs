@@ -3,7 +3,8 @@
 use anyhow::Result;
 use serde_json::Value;
 
-use super::{What, list};
+use super::choices::What;
+use super::list;
 use crate::item::{cell_at, count_of};
 use crate::output::{Cell, Column, Row};
 use crate::readable::{OUTCOME, SUMMARY, TIME};

@@ -5,7 +5,7 @@ use std::io::Write;
 use anyhow::Result;
 use serde_json::Value;
 
-use super::Format as Wanted;
+use super::choices::Format as Wanted;
 use crate::output::{Column, Format, List, Row};
 
 /// An output that writes each item as soon as it receives it.

@@ -10,7 +10,7 @@ use ledger_types::{PrivateKey, VoteKey};
 use txfamilies::topology::{TopologyChange, is_endpoint};
 use ureq::http::Uri;
 
-use super::Join;
+use super::flags::Join;
 use super::network::ServedNetwork;
 use crate::output::printable;
 use dgt::config::{FileValues, file_values, format_peers, has_password, parse_peers, template_with};

@@ -1,70 +1,26 @@
 //! `dgt join`: prepares a node's folder so that the node can become a validator of a running network.
 
+mod flags;
 mod folder;
 mod network;
 mod next_steps;
 
 use std::io::Write;
-use std::net::SocketAddr;
-use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use clap::Args;
-use ledger_types::{BlockId, NetworkId, Topology};
+use ledger_types::Topology;
 use txfamilies::topology::{ChangeStep, TopologyChange, check_name};
 
+pub(super) use self::flags::Join;
 use self::folder::MachineKeys;
 use self::network::ServedNetwork;
 use crate::client::{Connection, rest_url};
 use crate::membership::read_changeable;
 use crate::node_flags::settings_of;
 use crate::output::printable;
-use dgt::config::{parse_endpoint, parse_validator};
+use dgt::config::parse_validator;
 use dgt::home::Home;
 use dgt::home::unused;
-use dgt::runs::ChainSource;
-
-#[derive(Debug, Args)]
-pub(super) struct Join {
-    /// URLs of the nodes from which the new node will copy the chain, separated by commas. This command itself queries
-    /// only the first one.
-    #[arg(required = true, value_name = "URL", value_delimiter = ',', value_parser = node_url)]
-    urls: Vec<String>,
-    /// The network's id, which is used to verify the network file. Get the id from a member you trust; `dgt status`
-    /// shows it.
-    #[arg(long, value_name = "ID")]
-    network_id: NetworkId,
-    /// The id of a recent block, also from a member you trust. The node then copies only a chain that contains it,
-    /// which protects against one forged with the keys of former validators.
-    #[arg(long, value_name = "ID")]
-    block: Option<BlockId>,
-    /// The validator's name. If a validator with this name exists, this machine replaces it.
-    #[arg(long)]
-    name: String,
-    /// The cluster of a new validator [default: taken from the name (c2 for c2-1), otherwise the only cluster].
-    #[arg(long)]
-    cluster: Option<String>,
-    /// The address at which the other validators reach this node.
-    #[arg(long, value_name = "HOST:PORT", value_parser = parse_endpoint)]
-    address: String,
-    /// The address on which the node listens for validators [default: the port of --address, on all interfaces; or on
-    /// loopback only, if --address is a loopback address].
-    #[arg(long, value_name = "ADDRESS")]
-    listen: Option<SocketAddr>,
-    /// Address of the REST interface [default: loopback, with a port number 7 higher than that of --address].
-    #[arg(long, value_name = "ADDRESS", env = "DGT_API_ADDRESS")]
-    api: Option<SocketAddr>,
-    /// The node's folder. Existing keys and data are kept.
-    #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
-    home: PathBuf,
-}
-
-fn node_url(text: &str) -> Result<String, String> {
-    match text.parse()? {
-        ChainSource::Node(url) => Ok(url),
-        ChainSource::Folder(_) => Err("expected a URL such as http://node.example:8108".to_owned()),
-    }
-}
 
 impl Join {
     /// Runs the command. No file is written until all checks have passed.

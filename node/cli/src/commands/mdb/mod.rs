@@ -16,7 +16,7 @@ use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
 use ledger::store::lmdb_version;
 
-use options::Options;
+use options::{Options, Tool};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Mdb {
@@ -74,20 +74,6 @@ impl Mdb {
 }
 
 type Run = fn(&Options, &mut dyn Write) -> Result<()>;
-
-/// The arguments that a stock tool accepts.
-struct Tool {
-    name: &'static str,
-    usage: &'static str,
-    /// Options without a value.
-    flags: &'static str,
-    /// Options that take a value.
-    valued: &'static str,
-    /// Options of the stock tool that are refused, each with the reason.
-    refused: &'static [(char, &'static str)],
-    /// The minimum and maximum number of operands.
-    operands: (usize, usize),
-}
 
 const NO_NAMED: &str = "dgt files have no named databases; omit the option to use all records";
 const NO_PREVIOUS: &str = "only the current state of a file can be read";

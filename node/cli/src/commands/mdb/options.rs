@@ -6,7 +6,19 @@ use std::path::Path;
 
 use anyhow::{Result, bail};
 
-use super::Tool;
+/// The arguments that a stock tool accepts.
+pub(super) struct Tool {
+    pub(super) name: &'static str,
+    pub(super) usage: &'static str,
+    /// Options without a value.
+    pub(super) flags: &'static str,
+    /// Options that take a value.
+    pub(super) valued: &'static str,
+    /// Options of the stock tool that are refused, each with the reason.
+    pub(super) refused: &'static [(char, &'static str)],
+    /// The minimum and maximum number of operands.
+    pub(super) operands: (usize, usize),
+}
 
 /// The parsed arguments of a tool.
 #[derive(Debug, Default, PartialEq, Eq)]

@@ -9,6 +9,7 @@
 mod compose;
 mod create;
 mod down;
+mod keys;
 mod plan;
 mod site;
 mod status;

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 
-use super::create::make_keys;
+use super::keys::make_keys;
 use super::plan::Plan;
 use super::site;
 use dgt::home::Home;
