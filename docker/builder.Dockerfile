@@ -7,7 +7,7 @@ COPY . .
 RUN host=$(rustc -vV | sed -n 's/^host: //p') \
  && cargo build --release --locked -p dgt --bin dgt --target "$host" \
     --config "target.$host.rustflags=['-C', 'target-feature=+crt-static']" \
- && strip -o /dgt target/*/release/dgt
+ && strip --strip-debug -o /dgt target/*/release/dgt
 
 FROM scratch
 COPY --from=build /dgt /dgt
