@@ -74,7 +74,7 @@ const PRODUCTION: &[&str] = &[
 ];
 
 /// Folders that must have no import cycles between their files.
-const WITHOUT_LOOPS: [&str; 7] = [
+const WITHOUT_LOOPS: [&str; 8] = [
     "ledger/src",
     "api/src",
     "node/src/batches",
@@ -82,6 +82,7 @@ const WITHOUT_LOOPS: [&str; 7] = [
     "node/src/follower",
     "node/src/network",
     "node/src/runs",
+    "node/cli/src",
 ];
 
 /// The direct dependencies (normal, dev and build) of every crate in the workspace.
@@ -172,6 +173,19 @@ fn files_do_not_import_each_other_in_a_loop() {
         let files = import_loop(imports);
         assert!(files.is_empty(), "import cycle (each file imports the next one): {files:#?}");
     }
+}
+
+#[test]
+fn no_file_imports_from_another_command() {
+    let commands = Path::new("node/cli/src/commands");
+    let command = |file: &Path| Some(file.strip_prefix(commands).ok()?.iter().next()?.to_owned());
+    let dispatcher = commands.join("mod.rs");
+    let modules = Modules::of("node/cli/src");
+    let is_borrowed = |&(from, to): &(&Path, &Path)| {
+        from != dispatcher && command(to).is_some() && command(to) != command(from)
+    };
+    let borrowed: BTreeSet<_> = modules.imports().filter(is_borrowed).collect();
+    assert!(borrowed.is_empty(), "move what commands share into a module beside `commands`: {borrowed:#?}");
 }
 
 /// The files of one import cycle, each of which imports the next. Empty if there is no cycle.
