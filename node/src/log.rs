@@ -1,43 +1,23 @@
-//! Logging to standard error, as lines of text or JSON. The log level can change while the node runs.
-//!
-//! Nothing here blocks on standard error or standard output, because a terminal may be paused and a log collector may
-//! hang.
+//! The node's part of logging: the syntax of filters, the audit log, and a queue for lines. The program that runs the
+//! node decides where the log goes.
 
 mod audit;
 mod lines;
 
-use std::backtrace::{Backtrace, BacktraceStatus};
-use std::fs::File;
-use std::io::{self, IsTerminal as _, Write as _};
-use std::os::fd::AsFd;
-use std::panic::PanicHookInfo;
-use std::sync::OnceLock;
-use std::sync::mpsc::channel;
-use std::time::Duration;
+use std::sync::Arc;
 
-use anyhow::{Context as _, Result};
+use api::LogLevels;
 use tracing::level_filters::LevelFilter;
-use tracing_subscriber::layer::SubscriberExt as _;
-use tracing_subscriber::util::SubscriberInitExt as _;
-use tracing_subscriber::{EnvFilter, Layer as _, Registry, fmt, reload};
+use tracing_subscriber::EnvFilter;
 
-use crate::config::{LogFormat, LogSettings};
-use crate::thread;
-pub(crate) use audit::{AuditLog, audit_to};
-use lines::LogQueue;
+pub(crate) use audit::{AuditFiles, AuditLog};
+pub use lines::LogQueue;
 
 /// The maximum length of a log filter, in bytes.
 const LEVEL_BYTES: usize = 1024;
-/// How long to wait for the startup banner to be written, in case standard output is blocked.
-const GREETING: Duration = Duration::from_secs(1);
-
-/// The queue of log lines. It is initialized when logging starts.
-static LINES: OnceLock<LogQueue> = OnceLock::new();
-/// The audit log's queue. Set only if the audit log is written to its own files.
-static AUDIT_LINES: OnceLock<LogQueue> = OnceLock::new();
 
 /// Parses a log filter: a single level such as `warn`, or levels by target such as `info,consensus=debug`.
-pub(crate) fn parse_filter(text: &str) -> Result<EnvFilter, String> {
+pub fn parse_filter(text: &str) -> Result<EnvFilter, String> {
     let wrong =
         || "expected error, warn, info, debug, trace or off, or a list such as info,api=debug".to_owned();
     // Check the levels here, because `EnvFilter` would treat a misspelt level as the name of a target.
@@ -48,84 +28,28 @@ pub(crate) fn parse_filter(text: &str) -> Result<EnvFilter, String> {
     EnvFilter::try_new(text).map_err(|_| wrong())
 }
 
-/// Changes the log level while the node runs. Cheap to clone.
-#[derive(Clone)]
-pub struct LogLevel {
-    handle: reload::Handle<EnvFilter, Registry>,
+/// A node's access to the log of its process.
+pub struct ProcessLog {
+    /// Takes the lines of the audit log that go to no files. Without it, they become events with the target `audit`.
+    pub lines: Option<LogQueue>,
+    /// Lets the admin port show and change the filter.
+    pub levels: Arc<dyn LogLevels>,
 }
 
-impl LogLevel {
-    pub fn get(&self) -> String {
-        self.handle.with_current(ToString::to_string).unwrap_or_default()
-    }
-
-    /// Sets the level. On error, the old level stays in effect.
-    pub fn set(&self, level: &str) -> Result<(), String> {
-        let filter = parse_filter(level)?;
-        self.handle.reload(filter).map_err(|error| error.to_string())?;
-        tracing::info!(level, "log level changed");
-        Ok(())
+impl Default for ProcessLog {
+    fn default() -> Self {
+        Self { lines: None, levels: Arc::new(FixedLevels) }
     }
 }
 
-/// Starts logging. A process can do this only once.
-pub fn start(settings: &LogSettings) -> Result<LogLevel> {
-    let filter = parse_filter(&settings.level).map_err(anyhow::Error::msg)?;
-    let (filter, handle) = reload::Layer::new(filter);
-    let lines = LogQueue::to(unlocked(io::stderr())?).context("starting the thread that writes the log")?;
-    let written = lines.clone();
-    let layer = fmt::layer().with_writer(move || written.clone());
-    let layer = match settings.format {
-        LogFormat::Text => layer.with_ansi(io::stderr().is_terminal()).boxed(),
-        LogFormat::Json => layer.json().flatten_event(true).boxed(),
-    };
-    tracing_subscriber::registry().with(filter).with(layer).try_init().context("starting the log")?;
-    // Replace the default panic hook, which would block if the reader of standard error stalls.
-    std::panic::set_hook(Box::new(log_panic));
-    let _ = LINES.set(lines);
-    Ok(LogLevel { handle })
-}
+struct FixedLevels;
 
-fn log_panic(panic: &PanicHookInfo<'_>) {
-    let thread = std::thread::current();
-    let at = panic.location().map(ToString::to_string);
-    let message = thread::message(panic.payload());
-    tracing::error!(thread = thread.name(), at, "panic: {message}");
-    // A backtrace is captured only if RUST_BACKTRACE is set.
-    let backtrace = Backtrace::capture();
-    if backtrace.status() == BacktraceStatus::Captured {
-        tracing::error!("{backtrace}");
+impl LogLevels for FixedLevels {
+    fn filter(&self) -> String {
+        String::new()
     }
-}
 
-/// Prints why the process is exiting. The text goes to standard error, after any queued log lines.
-pub fn last_words(text: &str) {
-    match LINES.get() {
-        Some(lines) => lines.put(format!("{text}\n").as_bytes()),
-        // If standard error is closed, only the exit code shows the failure.
-        None => _ = writeln!(io::stderr(), "{text}"),
+    fn set_filter(&self, _filter: &str) -> Result<(), String> {
+        Err("this node is part of another program, which controls the log".to_owned())
     }
-}
-
-/// Flushes the log, with a short timeout in case the process that reads the log has stalled.
-pub fn flush() {
-    AUDIT_LINES.get().into_iter().chain(LINES.get()).for_each(LogQueue::flush);
-}
-
-/// Prints the startup banner to standard output. Waits only briefly for the write to finish.
-pub fn greet(greeting: Vec<u8>) -> io::Result<()> {
-    let mut stdout = unlocked(io::stdout())?;
-    let (tell, written) = channel();
-    thread::detach("greeting", move || {
-        let _ = stdout.write_all(&greeting);
-        let _ = tell.send(());
-    })?;
-    let _ = written.recv_timeout(GREETING);
-    Ok(())
-}
-
-/// Duplicates the file descriptor of stdout or stderr. This bypasses the standard library's lock, which a blocked
-/// writer may hold forever.
-fn unlocked(output: impl AsFd) -> io::Result<File> {
-    Ok(output.as_fd().try_clone_to_owned()?.into())
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, Result};
 use api::{ApiLimits, AuditSink, AuditedPort};
 use tokio::net::TcpListener;
-use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use crate::tls::PortsTls;
@@ -33,36 +33,31 @@ pub(crate) struct Servers {
     pub(crate) admin: (TcpListener, axum::Router),
 }
 
-/// The signals that stop a node gracefully.
-pub(crate) struct StopSignals {
-    terminate: Signal,
-    interrupt: Signal,
-}
+/// Asks a node to stop, from any thread. Cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Stopper(mpsc::Sender<String>);
 
-impl StopSignals {
-    /// Must be called within a tokio runtime.
-    pub(crate) fn install() -> std::io::Result<Self> {
-        Ok(Self { terminate: signal(SignalKind::terminate())?, interrupt: signal(SignalKind::interrupt())? })
+impl Stopper {
+    /// Also returns the receiver of the reasons.
+    pub(crate) fn new() -> (Self, mpsc::Receiver<String>) {
+        let (sender, reasons) = mpsc::channel(1);
+        (Self(sender), reasons)
+    }
+
+    /// Asks for a graceful stop, and returns at once. The node logs the reason. Further requests have no effect.
+    pub fn stop(&self, reason: &str) {
+        let _ = self.0.try_send(reason.to_owned());
     }
 }
 
-/// Keeps SIGHUP from ending the process. Tools that renew certificates send it, also while a node is still starting.
-pub(crate) fn ignore_hangups() -> Result<()> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
-    let _entered = runtime.enter();
-    // Tokio never removes a handler, so this one outlasts the runtime.
-    signal(SignalKind::hangup()).map(drop).context("handling SIGHUP")
-}
-
 impl Servers {
-    /// Serves until a stop signal arrives or a fatal fault occurs, then lets requests in progress finish.
+    /// Serves until a stop is requested or a fatal fault occurs, then lets requests in progress finish.
     pub(crate) async fn run(
         self,
         limits: &ApiLimits,
         fatal: impl Future<Output = String>,
-        signals: StopSignals,
+        mut stops: mpsc::Receiver<String>,
     ) -> Result<()> {
-        let StopSignals { mut terminate, mut interrupt } = signals;
         let stop = CancellationToken::new();
         let Self { api: (listener, router), tls, audit, admin: (admin, admin_router) } = self;
         let router = api::audited(router, AuditedPort::Rest, audit.clone());
@@ -79,8 +74,7 @@ impl Servers {
         tokio::pin!(serving);
         tokio::select! {
             served = &mut serving => return served.context("the REST interface"),
-            _ = terminate.recv() => tracing::info!("SIGTERM: stopping"),
-            _ = interrupt.recv() => tracing::info!("SIGINT: stopping"),
+            Some(reason) = stops.recv() => tracing::info!("{reason}: stopping"),
             reason = fatal => tracing::error!(reason, "stopping after a fault"),
         }
         stop.cancel();

@@ -3,13 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::{CatchingUp, FinalitySource, LogLevels, Obstacle, ObstacleKind, StatusSource};
+use api::{CatchingUp, FinalitySource, Obstacle, ObstacleKind, StatusSource};
 use ledger::Ledger;
 use ledger::reader::{FileUse, ReadError};
 use ledger_types::Topology;
 use ledger_types::certificate::Certificate;
 
-use crate::log::LogLevel;
 use crate::progress::CatchUpRate;
 use crate::votes;
 
@@ -64,15 +63,5 @@ pub(crate) struct Certificates(pub(crate) Arc<Ledger>);
 impl FinalitySource for Certificates {
     fn finalization(&self, height: u64) -> Result<Option<Certificate>, ReadError> {
         votes::finalization(self.0.consensus(), height)
-    }
-}
-
-impl LogLevels for LogLevel {
-    fn filter(&self) -> String {
-        self.get()
-    }
-
-    fn set_filter(&self, filter: &str) -> Result<(), String> {
-        self.set(filter)
     }
 }

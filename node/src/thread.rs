@@ -43,6 +43,19 @@ pub fn detach(name: &str, run: impl FnOnce() + Send + 'static) -> io::Result<()>
     Builder::new().name(name.to_owned()).spawn(run).map(drop)
 }
 
+/// Starts a thread whose result is wanted. [`join`] turns a panic into an error.
+pub(crate) fn spawn_for_result(
+    name: &str,
+    run: impl FnOnce() -> anyhow::Result<()> + Send + 'static,
+) -> io::Result<JoinHandle<anyhow::Result<()>>> {
+    Builder::new().name(name.to_owned()).spawn(run)
+}
+
+pub(crate) fn join(thread: JoinHandle<anyhow::Result<()>>) -> anyhow::Result<()> {
+    let name = thread.thread().name().unwrap_or_default().to_owned();
+    thread.join().map_err(|panic| anyhow::anyhow!("the thread {name} panicked: {}", message(&*panic)))?
+}
+
 /// Runs `work` at low priority and waits for it. On a busy CPU core, the work gets about a tenth of the time. A panic
 /// becomes an error. The work runs on a new thread, because a thread that has lowered its priority cannot raise it
 /// again.

@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io::Read as _;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
@@ -48,14 +48,18 @@ impl PortsTls {
     }
 
     /// Keeps the certificates current. The threads are never joined, because reading a file may hang.
-    pub fn watch(
+    pub(crate) fn watch(
         &self,
         metrics: &Arc<Metrics>,
         on_panic: impl FnOnce(String) + Clone + Send + 'static,
     ) -> Result<()> {
         for port in self.iter() {
-            let mut watch =
-                TlsWatch { port: port.clone(), metrics: metrics.clone(), failure: None, warned: None };
+            let mut watch = TlsWatch {
+                port: port.clone(),
+                metrics: Arc::downgrade(metrics),
+                failure: None,
+                warned: None,
+            };
             watch.report();
             thread::spawn("tls", (), move |()| watch.run(), on_panic.clone()).context("starting a thread")?;
         }
@@ -170,7 +174,8 @@ impl TlsFiles {
 /// The thread that follows the files of one port.
 struct TlsWatch {
     port: PortTls,
-    metrics: Arc<Metrics>,
+    /// The thread ends when the node has stopped and dropped them.
+    metrics: Weak<Metrics>,
     /// Why the files cannot be used.
     failure: Option<String>,
     /// The last warning about the dates, and its day. It is repeated daily.
@@ -179,7 +184,7 @@ struct TlsWatch {
 
 impl TlsWatch {
     fn run(mut self) {
-        loop {
+        while self.metrics.strong_count() > 0 {
             std::thread::sleep(INTERVAL);
             let failure = self.port.reload().err().map(|error| reason(&error));
             if let Some(reason) = failure.as_ref().filter(|_| failure != self.failure) {
@@ -198,6 +203,8 @@ impl TlsWatch {
         }
         self.warned = warning;
         let expiry_ms = self.port.served.validity().map(|validity| validity.end);
-        self.metrics.tls.set(port, expiry_ms, self.failure.is_some());
+        if let Some(metrics) = self.metrics.upgrade() {
+            metrics.tls.set(port, expiry_ms, self.failure.is_some());
+        }
     }
 }

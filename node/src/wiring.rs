@@ -4,7 +4,6 @@ use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::Result;
 use api::{AdminServices, ApiState, Metrics, NodeDescription, SeatStatus};
@@ -13,7 +12,7 @@ use genesis::Genesis;
 use ledger::store::FileLock;
 use ledger::{GenesisBlock, Ledger, OpenOptions};
 use ledger_types::Topology;
-use ledger_types::family::FamilyRegistry as _;
+use ledger_types::family::FamilyRegistry;
 use tokio::net::TcpListener;
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
@@ -28,24 +27,19 @@ use crate::follower::Follower;
 use crate::home::Home;
 use crate::home::file_system::FileSystemKind;
 use crate::home::identity::{Beginning, Identity, Seat};
-pub use crate::home::network_file::{read_network, write_whole};
 use crate::home::peers::endpoint;
-use crate::log::{self, AuditLog, LogLevel};
+use crate::log::{AuditFiles, AuditLog, ProcessLog};
 use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, RunServer};
-use crate::serving::{Servers, StopSignals, ignore_hangups, listen};
+use crate::serving::{Servers, Stopper, listen};
 use crate::sql::SqlService;
 use crate::status::{Certificates, log_obstacles};
 use crate::thread;
 use crate::tls::PortsTls;
 use crate::validator::RunningValidator;
 
-/// Timeout for a graceful shutdown after a fault.
-const STOPPING: Duration = Duration::from_secs(20);
-
-#[derive(Clone, Debug)]
-pub struct NodeSettings {
-    pub home: PathBuf,
+pub(crate) struct NodeSettings {
+    pub home: Home,
     /// The network file to use on the first start. If it is `None`, the first start creates a single-node network.
     pub network: Option<PathBuf>,
     /// Recompute state and receipts from the blocks.
@@ -54,10 +48,14 @@ pub struct NodeSettings {
     pub operator: Operator,
     /// This node's own settings, as opposed to the network's.
     pub own: Settings,
+    pub families: Arc<dyn FamilyRegistry>,
+    /// The program that answers queries. Without one, SQL is off.
+    pub sql_worker: Option<PathBuf>,
+    pub log: ProcessLog,
 }
 
 /// A node that is ready to run: its keys and network file are loaded, and its ledger is open.
-pub struct Node {
+pub(crate) struct OpenNode {
     home: Home,
     genesis: Genesis,
     /// `None` for a replica.
@@ -69,6 +67,10 @@ pub struct Node {
     admin: std::net::TcpListener,
     beginning: Beginning,
     operator: Operator,
+    families: Arc<dyn FamilyRegistry>,
+    sql_worker: Option<PathBuf>,
+    log: ProcessLog,
+    audit: Option<AuditFiles>,
     // Held while the node runs, so that no other process can use the vote key, even one with a different data folder.
     key_lock: FileLock,
 }
@@ -82,6 +84,7 @@ pub struct Started<'a> {
     pub seat: &'a SeatStatus,
     pub sources: &'a [ChainSource],
     pub api: SocketAddr,
+    pub admin: SocketAddr,
     pub scheme: &'static str,
     pub has_dashboard: bool,
     pub height: u64,
@@ -91,13 +94,13 @@ pub struct Started<'a> {
     pub is_quorum_heard: bool,
     /// Why the node is not taking part in consensus, or `None` if it is.
     pub refusal: Option<String>,
+    pub stopper: Stopper,
 }
 
-impl Node {
+impl OpenNode {
     /// Opens a node's folder. A first start without a network file creates keys and a single-node network.
-    pub fn open(settings: &NodeSettings) -> Result<Self> {
-        ignore_hangups()?;
-        let home = Home::new(&settings.home)?;
+    pub(crate) fn open(settings: NodeSettings) -> Result<Self> {
+        let home = settings.home;
         home.check_access()?;
         // `Identity::read` writes nothing, so a refused start leaves no new files behind.
         let identity = Identity::read(&home, &settings.own, settings.network.as_deref(), settings.operator)?;
@@ -111,47 +114,61 @@ impl Node {
         if let Some(warning) = admin::exposure(&home, &settings.own)? {
             tracing::warn!("{warning}");
         }
-        if let Some(folder) = &settings.own.log.audit {
-            log::audit_to(&home.path().join(folder))?;
+        if settings.own.query.enabled && settings.sql_worker.is_none() {
+            tracing::warn!("SQL is off: the program that runs this node has named no SQL worker");
         }
+        let open_audit = |folder| AuditFiles::open(&home.path().join(folder), settings.log.lines.clone());
+        let audit = settings.own.log.audit.as_deref().map(open_audit).transpose()?;
         // Bind before opening the ledger, which can be slow, so that a port conflict is reported immediately.
         let listener = listen(settings.own.api)?;
         let admin = listen(settings.own.admin)?;
         identity.settle(&home)?;
         let beginning = identity.beginning();
         let Identity { genesis, seat, .. } = identity;
-        raise_limit_of_open_files();
         let ledger = Ledger::open(&OpenOptions {
             map_bytes: settings.own.map_gib << 30,
             file_bytes: (settings.own.file_mib as u64) << 20,
             check_bytes: settings.own.check_bytes(),
             rebuild: settings.rebuild,
+            registry: settings.families.clone(),
             ..ledger_options(&home.data(), &genesis)
         })?;
         Ok(Self {
             home,
             genesis,
             seat,
-            settings: settings.own.clone(),
+            settings: settings.own,
             ledger,
             listener,
             admin,
             tls,
             beginning,
             operator: settings.operator,
+            families: settings.families,
+            sql_worker: settings.sql_worker,
+            log: settings.log,
+            audit,
             key_lock,
         })
     }
 
-    /// Runs until a signal or a fault, then shuts down gracefully. Calls `started` once the API is listening.
-    pub fn run(self, log_level: LogLevel, started: impl FnOnce(&Started<'_>)) -> Result<()> {
+    /// Runs until a request to stop or a fault, then shuts down gracefully. Calls `started` once the API is listening,
+    /// and `failing` before a shutdown that follows a fault.
+    pub(crate) fn run(
+        self,
+        started: impl FnOnce(&Started<'_>) -> Result<()>,
+        failing: impl FnOnce(),
+    ) -> Result<()> {
         let (mut node, service) = self.start()?;
-        let serving = || node.serve(service, log_level, started);
+        let serving = || node.serve(service, started);
         let served = catch_unwind(AssertUnwindSafe(serving)).unwrap_or_else(|panic| {
             let reason = format!("the main thread panicked: {}", thread::message(&*panic));
             node.fault.set_fatal(reason);
             Ok(())
         });
+        if node.fault.get().is_some() {
+            failing();
+        }
         let stopped = node.stop();
         served.and(stopped)
     }
@@ -198,9 +215,10 @@ impl Node {
         };
         self.tls.watch(&metrics, on_panic.clone())?;
         thread::spawn_task("obstacles", log_obstacles(status.clone()), on_panic.clone());
-        let start_sql =
-            || SqlService::start(self.settings.query, &self.home.data(), ledger.reader(), head.clone());
-        let sql = self.settings.query.enabled.then(start_sql).transpose()?;
+        let start_sql = |program| {
+            SqlService::start(self.settings.query, program, &self.home.data(), ledger.reader(), head.clone())
+        };
+        let sql = self.sql_worker.filter(|_| self.settings.query.enabled).map(start_sql).transpose()?;
         let state = ApiState {
             reader: ledger.reader(),
             intake,
@@ -217,11 +235,23 @@ impl Node {
                 lineage: self.genesis.lineage.clone(),
                 network_file: self.genesis.file.to_toml(),
                 epochs,
-                families: txfamilies::registry().describe_all(),
+                families: self.families.describe_all(),
             }),
         };
         drop(entered);
-        let node = RunningNode { runtime, check: None, role, fault, ledger, key_lock: self.key_lock };
+        let log = ProcessLog {
+            lines: self.audit.as_ref().map(AuditFiles::lines).or(self.log.lines),
+            levels: self.log.levels,
+        };
+        let node = RunningNode {
+            runtime,
+            check: None,
+            role,
+            fault,
+            ledger,
+            audit: self.audit,
+            key_lock: self.key_lock,
+        };
         let service = Service {
             home: self.home,
             genesis: self.genesis,
@@ -231,6 +261,7 @@ impl Node {
             tls: self.tls,
             admin,
             state,
+            log,
         };
         Ok((node, service))
     }
@@ -252,6 +283,8 @@ struct Service {
     tls: PortsTls,
     admin: TcpListener,
     state: ApiState,
+    /// Its lines are those of the audit files, if there are any.
+    log: ProcessLog,
 }
 
 /// A started node. Only [`Self::stop`] stops its threads in the right order.
@@ -261,29 +294,22 @@ struct RunningNode {
     role: Box<dyn RunningRole>,
     fault: Arc<Fault>,
     ledger: Arc<Ledger>,
+    audit: Option<AuditFiles>,
     key_lock: FileLock,
 }
 
 impl RunningNode {
-    /// Waits for recovery to finish, then serves requests until a stop signal arrives or a fatal fault occurs.
-    fn serve(
-        &mut self,
-        service: Service,
-        log_level: LogLevel,
-        started: impl FnOnce(&Started<'_>),
-    ) -> Result<()> {
+    /// Waits for recovery to finish, then serves requests until a stop is requested or a fatal fault occurs.
+    fn serve(&mut self, service: Service, started: impl FnOnce(&Started<'_>) -> Result<()>) -> Result<()> {
         // The links to peers are already up during recovery, because a block whose stored record is damaged must be
         // fetched from a peer.
         self.runtime.block_on(self.recovered(service.state.head.clone()))?;
         let check_bytes = service.settings.check_bytes();
         self.check = Some(FileCheck::start(self.ledger.clone(), check_bytes, self.fault.clone())?);
         let _sweeper = service.settings.sweep.then(|| self.start_sweeper(&service)).transpose()?;
-        // Install the handlers before reporting the node as up: after that report, a signal must cause a clean stop.
-        let signals = {
-            let _runtime = self.runtime.enter();
-            StopSignals::install()?
-        };
-        tracing::info!(address = %service.admin.local_addr()?, "admin port");
+        let (stopper, stops) = Stopper::new();
+        let admin = service.admin.local_addr()?;
+        tracing::info!(address = %admin, "admin port");
         let status = service.state.status.status();
         started(&Started {
             home: &service.home,
@@ -292,6 +318,7 @@ impl RunningNode {
             seat: &status.seat,
             sources: &service.settings.follow,
             api: service.listener.local_addr()?,
+            admin,
             scheme: if service.tls.api.is_some() { "https" } else { "http" },
             has_dashboard: service.settings.limits.dashboard,
             height: self.ledger.head().height,
@@ -299,22 +326,23 @@ impl RunningNode {
             heard: status.heard,
             is_quorum_heard: status.is_quorum_heard,
             refusal: status.fault().map(str::to_owned),
-        });
+            stopper,
+        })?;
         let limits = &service.settings.limits;
         let services = AdminServices {
-            levels: Arc::new(log_level),
+            levels: service.log.levels,
             operators: Arc::new(OperatorFile::of(&service.home)),
             backups: Arc::new(LiveBackups::new(service.home, self.ledger.clone(), service.genesis.lineage)),
         };
         let place = status.seat.place.map(|place| place.to_string());
         let node = place.unwrap_or_else(|| service.state.description.endpoint.clone());
         let servers = Servers {
-            audit: Arc::new(AuditLog { node }),
+            audit: Arc::new(AuditLog { node, lines: service.log.lines }),
             admin: (service.admin, api::admin_router(service.state.clone(), services)),
             api: (service.listener, api::router(service.state, limits.clone())),
             tls: service.tls,
         };
-        self.runtime.block_on(servers.run(limits, self.fault.fatal(), signals))
+        self.runtime.block_on(servers.run(limits, self.fault.fatal(), stops))
     }
 
     fn start_sweeper(&self, service: &Service) -> Result<Sweeper> {
@@ -336,10 +364,7 @@ impl RunningNode {
     /// # Errors
     /// Returns the fault that stopped the node, if any.
     fn stop(self) -> Result<()> {
-        let Self { runtime, check, role, fault, ledger, key_lock } = self;
-        if fault.get().is_some() {
-            end_soon();
-        }
+        let Self { runtime, check, role, fault, ledger, audit, key_lock } = self;
         role.disconnect();
         // Dropping the runtime ends all requests. They may still be reading the ledger, so they must end before the
         // ledger is closed.
@@ -352,33 +377,12 @@ impl RunningNode {
         drop(ledger);
         // Release the lock last, because another process can vote with this key as soon as the lock is free.
         drop(key_lock);
+        drop(audit);
         fault.map_or(Ok(()), |fault| Err(anyhow::anyhow!(fault)))
     }
 }
 
-/// Exits the process if a graceful shutdown takes too long: after a fault, joining a thread may hang.
-fn end_soon() {
-    let end = || {
-        std::thread::sleep(STOPPING);
-        tracing::error!("shutdown took more than {} s: exiting now", STOPPING.as_secs());
-        log::flush();
-        std::process::exit(1);
-    };
-    if let Err(error) = thread::detach("deadline", end) {
-        tracing::error!(%error, "cannot enforce the shutdown timeout");
-    }
-}
-
-/// Raises the soft limit on file descriptors to the hard limit. The node keeps every pair of block and receipts files
-/// open, even those that are no longer written, so the usual limit of 1,024 may not suffice.
-fn raise_limit_of_open_files() {
-    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-    let maximum = getrlimit(Resource::Nofile).maximum;
-    // Ignore a failure here: `dgt doctor` reports the limit if it is too low.
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
-}
-
-/// Returns the options for opening a ledger with no size limits and with this program's transaction families.
+/// Returns the options for opening a ledger with no size limits and with the built-in transaction families.
 pub fn ledger_options(directory: &Path, genesis: &Genesis) -> OpenOptions {
     OpenOptions {
         directory: directory.to_owned(),

@@ -29,6 +29,10 @@ fn version_and_help_succeed_and_invalid_arguments_give_exit_code_2() {
     for command in ["start", "keygen", "genesis", "bgt", "digest", "verify", "version"] {
         assert!(help.contains(&format!("\n  {command}")), "{command} is missing from {help}");
     }
+    assert!(help.contains("\n\nRun a node:\n  start ") && !help.contains("Commands:"), "{help}");
+    for same in [home.dgt(["help"]).ok(), home.dgt(["-h"]).ok(), home.dgt([""; 0]).stderr] {
+        assert_eq!(same, help);
+    }
     for wrong in [
         &["nonsense"][..],
         &[],

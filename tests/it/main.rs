@@ -25,6 +25,7 @@ mod docs;
 mod doctor;
 mod dumps;
 mod durability;
+mod embedded;
 mod epochs;
 mod execution;
 mod export;

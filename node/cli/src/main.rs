@@ -18,9 +18,11 @@ mod client;
 mod commands;
 mod files;
 mod governance;
+mod help;
 mod history;
 mod in_flight;
 mod item;
+mod log;
 mod membership;
 mod node_flags;
 mod node_status;
@@ -46,7 +48,7 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     // The panic hook has already reported the panic.
     std::panic::catch_unwind(commands::run).unwrap_or_else(|_panic| {
-        dgt::log::flush();
+        log::flush();
         ExitCode::FAILURE
     })
 }

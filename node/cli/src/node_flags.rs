@@ -5,8 +5,9 @@ use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use clap::Args;
+use clap::builder::PossibleValue;
 
-use dgt::config::{Flag, LogFormat, ResolvedSettings, Settings, resolve};
+use dgt::config::{Flag, ResolvedSettings, Settings, resolve};
 use dgt::home::Home;
 use dgt::http::masked;
 
@@ -33,8 +34,11 @@ pub(super) struct NodeFlags {
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=4096))]
     map_gib: Option<u16>,
     /// Format of the log [setting: log.format].
-    #[arg(long, value_enum, value_name = "FORMAT")]
-    log_format: Option<LogFormat>,
+    #[arg(long, value_name = "FORMAT", value_parser = [
+        PossibleValue::new("text").help("Human-readable lines"),
+        PossibleValue::new("json").help("One JSON object per line"),
+    ])]
+    log_format: Option<String>,
     /// Log level, or levels by target such as info,consensus=debug [setting: log.level].
     #[arg(long, value_name = "LEVEL")]
     log_level: Option<String>,
@@ -62,7 +66,7 @@ impl NodeFlags {
             flag("--admin", "admin.address", self.admin.map(|admin| admin.to_string())),
             flag("--follow", "network.follow", (!self.follow.is_empty()).then(|| self.follow.join(","))),
             flag("--map-gib", "store.map_gib", self.map_gib.map(|gib| gib.to_string())),
-            flag("--log-format", "log.format", self.log_format.map(|format| format.to_string())),
+            flag("--log-format", "log.format", self.log_format.clone()),
             flag("--log-level", "log.level", self.log_level.clone()),
         ];
         let mut flags = Vec::new();

@@ -9,8 +9,8 @@ use ledger::store::{FileLock, epochs};
 use ledger_types::Topology;
 
 use dgt::home::Home;
+use dgt::home::network_file;
 use dgt::home::unused;
-use dgt::{engine, wiring};
 
 #[derive(Debug, Args)]
 pub(super) struct Place {
@@ -39,7 +39,7 @@ impl Place {
 }
 
 pub(super) fn read_network(file: &Path) -> Result<Genesis> {
-    wiring::read_network(file)?.genesis().with_context(|| file.display().to_string())
+    network_file::read_network(file)?.genesis().with_context(|| file.display().to_string())
 }
 
 /// Predicts whether this stopped node will be unable to vote right after its next start, for example after a restore.
@@ -51,7 +51,7 @@ pub(super) fn next_start(data: &Path, genesis: &Genesis) -> Result<Option<String
     let _lock = FileLock::take(&data.join("node.lock"))?;
     let (votes, _) = unused::votes(data)?;
     let committee = committee_in(data, genesis)?;
-    engine::foresee(&votes, &Home::new(data.parent().unwrap_or(data))?, genesis.lineage.current(), &committee)
+    dgt::foresee(&votes, &Home::new(data.parent().unwrap_or(data))?, genesis.lineage.current(), &committee)
 }
 
 /// The newest committee that a stopped node's blocks name.

@@ -17,10 +17,10 @@ pub mod template;
 #[cfg(test)]
 mod tests;
 
+pub use crate::network::Transport;
 pub use file::{FileValues, file_values, has_password};
 pub use keys::KEYS;
 pub use layers::{Flag, ResolvedSettings, resolve, unknown_variables};
 pub use peers::{format_peers, parse_endpoint, parse_peers, parse_validator};
-pub(crate) use settings::LogSettings;
-pub use settings::{LogFormat, Settings};
+pub use settings::{LogFormat, LogSettings, Settings};
 pub use template::{template, template_with};

@@ -11,47 +11,64 @@ use tracing::{Level, enabled};
 use tracing_appender::rolling::{RollingFileAppender, Rotation};
 
 use super::lines::LogQueue;
-use super::{AUDIT_LINES, LINES};
 use crate::clock;
 
 const FILES_KEPT: usize = 30;
 
-/// Sends the audit log to daily files in a folder instead of standard error.
-pub(crate) fn audit_to(folder: &Path) -> Result<()> {
-    let context = || format!("log.audit: cannot write to {}", folder.display());
-    std::fs::create_dir_all(folder).with_context(context)?;
-    let appender = RollingFileAppender::builder()
-        .rotation(Rotation::DAILY)
-        .filename_prefix("audit")
-        .filename_suffix("jsonl")
-        .max_log_files(FILES_KEPT)
-        .build(folder)
-        .with_context(context)?;
-    let _ = AUDIT_LINES.set(LogQueue::to(AuditFiles(appender)).with_context(context)?);
-    Ok(())
+/// The daily files of one node's audit log. Dropping them writes the lines that still wait.
+pub(crate) struct AuditFiles(LogQueue);
+
+impl AuditFiles {
+    /// `log` is the queue of the ordinary log.
+    pub(crate) fn open(folder: &Path, log: Option<LogQueue>) -> Result<Self> {
+        let context = || format!("log.audit: cannot write to {}", folder.display());
+        std::fs::create_dir_all(folder).with_context(context)?;
+        let files = RollingFileAppender::builder()
+            .rotation(Rotation::DAILY)
+            .filename_prefix("audit")
+            .filename_suffix("jsonl")
+            .max_log_files(FILES_KEPT)
+            .build(folder)
+            .with_context(context)?;
+        Ok(Self(LogQueue::to(AuditWriter { files, log }).with_context(context)?))
+    }
+
+    pub(crate) fn lines(&self) -> LogQueue {
+        self.0.clone()
+    }
+}
+
+impl Drop for AuditFiles {
+    fn drop(&mut self) {
+        self.0.close();
+    }
 }
 
 /// The audit files. If a write fails, for example because the disk is full, the lines go to the ordinary log so that
 /// they are not lost.
-struct AuditFiles(RollingFileAppender);
+struct AuditWriter {
+    files: RollingFileAppender,
+    log: Option<LogQueue>,
+}
 
-impl Write for AuditFiles {
+impl Write for AuditWriter {
     fn write(&mut self, lines: &[u8]) -> io::Result<usize> {
-        if let Err(error) = self.0.write_all(lines) {
+        if let Err(error) = self.files.write_all(lines) {
             tracing::error!(%error, "cannot write to the audit log; writing its lines here instead");
-            LINES.get().into_iter().for_each(|log| log.put(lines));
+            self.log.as_ref().map_or_else(|| emit(lines), |log| log.put(lines));
         }
         Ok(lines.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.0.flush()
+        self.files.flush()
     }
 }
 
 pub(crate) struct AuditLog {
     /// Identifies this node when the logs of several nodes are merged.
     pub node: String,
+    pub lines: Option<LogQueue>,
 }
 
 #[derive(Serialize)]
@@ -80,6 +97,11 @@ impl AuditSink for AuditLog {
         let mut line = serde_json::to_vec(&line).expect("invariant: an audit event is always serializable");
         line.push(b'\n');
         let put = if event.has_operator() { LogQueue::put_important } else { LogQueue::put };
-        AUDIT_LINES.get().or(LINES.get()).into_iter().for_each(|log| put(log, &line));
+        self.lines.as_ref().map_or_else(|| emit(&line), |log| put(log, &line));
     }
+}
+
+/// Passes lines to the subscriber of a program that has a log of its own.
+fn emit(lines: &[u8]) {
+    String::from_utf8_lossy(lines).lines().for_each(|line| tracing::info!(target: "audit", "{line}"));
 }

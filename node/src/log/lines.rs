@@ -16,7 +16,7 @@ const PATIENCE: Duration = Duration::from_secs(1);
 
 /// The queue of the thread that writes the log. Cheap to clone.
 #[derive(Clone, Default)]
-pub(super) struct LogQueue(Arc<SharedQueue>);
+pub struct LogQueue(Arc<SharedQueue>);
 
 #[derive(Default)]
 struct SharedQueue {
@@ -29,6 +29,8 @@ struct Queue {
     waiting: Piece,
     /// Whether the thread is still writing the lines that it last dequeued.
     is_writing: bool,
+    /// Whether the thread ends once the queue is empty.
+    is_closed: bool,
 }
 
 /// Lines that are written together.
@@ -42,7 +44,7 @@ struct Piece {
 
 impl LogQueue {
     /// Starts the thread that writes to a file.
-    pub(super) fn to(mut file: impl Write + Send + 'static) -> io::Result<Self> {
+    pub fn to(mut file: impl Write + Send + 'static) -> io::Result<Self> {
         let lines = Self::default();
         let shared = lines.0.clone();
         // Restart the writer after a panic. Otherwise the panic message, which goes to this same log, would never be
@@ -53,7 +55,7 @@ impl LogQueue {
     }
 
     /// Queues a line, or drops it if the queue is full.
-    pub(super) fn put(&self, line: &[u8]) {
+    pub fn put(&self, line: &[u8]) {
         self.0.queue.lock().waiting.put(line);
         self.0.changed.notify_all();
     }
@@ -65,11 +67,18 @@ impl LogQueue {
         self.0.changed.notify_all();
     }
 
-    /// Waits until all lines are written, or until [`PATIENCE`] has elapsed.
-    pub(super) fn flush(&self) {
+    /// Waits until all lines are written, but for at most a second.
+    pub fn flush(&self) {
         let is_busy = |queue: &mut Queue| queue.is_writing || !queue.waiting.is_empty();
         let deadline = Instant::now() + PATIENCE;
         self.0.changed.wait_while_until(&mut self.0.queue.lock(), is_busy, deadline);
+    }
+
+    /// Flushes the queue, and lets its thread end.
+    pub(super) fn close(&self) {
+        self.0.queue.lock().is_closed = true;
+        self.0.changed.notify_all();
+        self.flush();
     }
 }
 
@@ -85,12 +94,11 @@ impl Write for LogQueue {
 }
 
 impl SharedQueue {
-    /// Writes lines as they come, for as long as the process runs.
+    /// Writes lines as they come, until the queue is closed.
     fn write_to(&self, file: &mut impl Write) {
         let mut lost = 0;
         let mut is_taken = true;
-        loop {
-            let piece = self.next();
+        while let Some(piece) = self.next() {
             lost += piece.dropped;
             if is_taken && lost > 0 {
                 // The queue is empty now, so this message appears exactly where the dropped lines would have been.
@@ -106,14 +114,14 @@ impl SharedQueue {
         }
     }
 
-    /// Waits until log lines are queued, then removes and returns all of them.
-    fn next(&self) -> Piece {
+    /// Waits until log lines are queued, then removes and returns all of them. `None` if no more will come.
+    fn next(&self) -> Option<Piece> {
         let mut queue = self.queue.lock();
         queue.is_writing = false;
         self.changed.notify_all();
-        self.changed.wait_while(&mut queue, |queue| queue.waiting.is_empty());
-        queue.is_writing = true;
-        std::mem::take(&mut queue.waiting)
+        self.changed.wait_while(&mut queue, |queue| queue.waiting.is_empty() && !queue.is_closed);
+        queue.is_writing = !queue.waiting.is_empty();
+        queue.is_writing.then(|| std::mem::take(&mut queue.waiting))
     }
 }
 
@@ -147,6 +155,6 @@ mod tests {
         queue.put(&vec![b'.'; WAITING_BYTES]);
         queue.put(b"ordinary");
         queue.put_important(b"important");
-        assert_eq!(&queue.0.next().bytes[WAITING_BYTES..], b"important");
+        assert_eq!(&queue.0.next().unwrap().bytes[WAITING_BYTES..], b"important");
     }
 }

@@ -1,7 +1,7 @@
 //! Runs: consecutive final blocks with their receipts (docs/replicas.md). A run carries its own proof, so it may come
 //! from any node, proxy or file.
 //!
-//! A [`RunServer`] reads runs from the ledger. A [`RunReader`] fetches runs from its sources, and returns a run only if
+//! A `RunServer` reads runs from the ledger. A [`RunReader`] fetches runs from its sources, and returns a run only if
 //! it passes verification and extends the reader's chain.
 
 mod archive;

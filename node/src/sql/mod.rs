@@ -24,6 +24,7 @@ use writer::SqlWriter;
 
 pub(crate) struct SqlService {
     settings: SqlSettings,
+    program: PathBuf,
     file: PathBuf,
     turns: Semaphore,
     idle_workers: Mutex<Vec<WorkerProcess>>,
@@ -33,12 +34,14 @@ pub(crate) struct SqlService {
 impl SqlService {
     pub(crate) fn start(
         settings: SqlSettings,
+        program: PathBuf,
         folder: &Path,
         reader: Reader,
         head: watch::Receiver<u64>,
     ) -> std::io::Result<Self> {
         Ok(Self {
             settings,
+            program,
             file: folder.join(query::FILE_NAME),
             turns: Semaphore::new(settings.concurrent),
             idle_workers: Mutex::default(),
@@ -95,7 +98,7 @@ impl SqlService {
     fn take_worker(&self) -> std::io::Result<WorkerProcess> {
         let mut idle = self.idle_workers.lock();
         idle.retain_mut(WorkerProcess::is_alive);
-        idle.pop().map_or_else(|| WorkerProcess::start(&self.file), Ok)
+        idle.pop().map_or_else(|| WorkerProcess::start(&self.program, &self.file), Ok)
     }
 }
 

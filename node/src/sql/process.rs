@@ -3,7 +3,7 @@
 use std::io;
 use std::os::fd::OwnedFd;
 use std::os::unix::process::CommandExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
 use api::SqlAnswer;
@@ -22,14 +22,15 @@ pub(super) struct WorkerProcess {
 }
 
 impl WorkerProcess {
-    pub(super) fn start(file: &Path) -> io::Result<Self> {
+    pub(super) fn start(program: &Path, file: &Path) -> io::Result<Self> {
         let (ours, theirs) = std::os::unix::net::UnixStream::pair()?;
         ours.set_nonblocking(true)?;
         let socket = BufReader::new(UnixStream::from_std(ours)?);
         let theirs = OwnedFd::from(theirs);
-        let mut command = Command::new(own_program()?);
+        let mut command = Command::new(program);
         command.arg0("dgt").args([COMMAND, "--"]).arg(file).env_clear();
-        let child = command.stdin(theirs.try_clone()?).stdout(theirs).stderr(Stdio::null()).spawn()?;
+        let child = command.stdin(theirs.try_clone()?).stdout(theirs).stderr(Stdio::null()).spawn();
+        let child = child.map_err(|error| io::Error::other(format!("{}: {error}", program.display())))?;
         Ok(Self { child: Some(child), socket })
     }
 
@@ -62,9 +63,4 @@ impl Drop for WorkerProcess {
         // Reap the process on another thread, because at its low priority it may take a while to exit.
         let _ = thread::detach("reap", move || drop(child.wait()));
     }
-}
-
-/// The path of this program. On Linux it refers to the running binary, even if an upgrade has replaced the file.
-fn own_program() -> io::Result<PathBuf> {
-    if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { std::env::current_exe() }
 }

@@ -1,5 +1,5 @@
-//! The worker process. It reads one [`SqlJob`] per line from standard input. For each job, it writes one line with the
-//! [`JobOutcome`], followed by the response body.
+//! The worker process. It reads one job per line from standard input. For each job, it writes one line with the
+//! outcome, followed by the response body.
 
 use std::io::{BufRead as _, Write, stdin};
 use std::path::Path;
@@ -30,13 +30,14 @@ pub(super) enum JobOutcome {
     Failed(SelectError),
 }
 
-pub fn serve(file: &Path, out: &mut dyn Write) -> Result<()> {
+/// Answers jobs on the SQL file `file`. `exit` must end the process, and is called from another thread.
+pub fn serve(file: &Path, out: &mut dyn Write, exit: fn() -> !) -> Result<()> {
     let (lines, jobs) = mpsc::channel();
     // Standard input closes when the node exits, even after kill -9. Exit when it closes, so that an endless query
     // cannot outlive the node.
     thread::detach("input", move || {
         let _ = stdin().lock().lines().map_while(Result::ok).try_for_each(|line| lines.send(line));
-        std::process::exit(0);
+        exit();
     })?;
     // Give the node priority when CPU or memory is scarce. Queries still work if these calls fail.
     use_idle_cpu_only();

@@ -9,7 +9,7 @@ mod founder;
 mod history;
 pub(crate) mod inbox;
 mod offenders;
-pub mod reached;
+pub(crate) mod reached;
 mod readiness;
 mod roster;
 mod seat;

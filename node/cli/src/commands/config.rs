@@ -9,9 +9,9 @@ use crate::node_flags::{NodeFlags, environment};
 use crate::output::{Cell, Column, List, ListStyle};
 use dgt::config::{KEYS, ResolvedSettings, Settings, unknown_variables};
 use dgt::home::Home;
+use dgt::home::network_file::read_network;
 use dgt::home::peers;
 use dgt::home::vote_keys::VoteKeys;
-use dgt::wiring::read_network;
 
 const COLUMNS: &[Column] = &[
     Column { key: "key", heading: "KEY" },

@@ -9,8 +9,8 @@ use clap::Args;
 use dgt::config::template;
 use dgt::home::Home;
 use dgt::home::member::Member;
+use dgt::home::network_file;
 use dgt::home::node_keys::NewNode;
-use dgt::wiring;
 
 #[derive(Debug, Args)]
 pub(super) struct Init {
@@ -39,8 +39,8 @@ impl Init {
         home.create()?;
         keys.write(&home)?;
         let member_file = Member::file(&home, &name);
-        wiring::write_whole(&member_file, &member.to_toml()?)?;
-        wiring::write_whole(&settings, &template())?;
+        network_file::write_whole(&member_file, &member.to_toml()?)?;
+        network_file::write_whole(&settings, &template())?;
         writeln!(out, "settings  {}", settings.display())?;
         writeln!(out, "keys      {}", home.keys().display())?;
         for (name, key) in [("vote", &keys.vote), ("net", &keys.net), ("admin", &keys.admin)] {

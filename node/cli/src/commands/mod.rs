@@ -44,21 +44,20 @@ use std::process::ExitCode;
 
 use anyhow::Result;
 use clap::error::{ContextKind, ContextValue};
-use clap::{CommandFactory as _, Parser, Subcommand};
+use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 
 use self::container::ContainerCommand;
 use self::proof::{VerifyCertificate, VerifyProof};
-use super::in_flight;
 use super::output::Stdout;
 use super::submit::NotCommitted;
+use super::{help, in_flight, log};
 use dgt::http::masked;
-use dgt::log;
 use dgt::reason::reason;
-use dgt::sql::worker;
+use dgt::sql_worker;
 
 /// A permissioned blockchain ledger node.
 #[derive(Debug, Parser)]
-#[command(name = "dgt", version, max_term_width = 100)]
+#[command(name = "dgt", version, max_term_width = help::WIDTH)]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -93,7 +92,7 @@ enum Command {
     /// Run a SQL query on containers.
     Query(query::Query),
     /// Answer queries for the node that started this process.
-    #[command(name = worker::COMMAND, hide = true)]
+    #[command(name = sql_worker::COMMAND, hide = true)]
     QueryWorker {
         /// The SQL file.
         file: PathBuf,
@@ -174,7 +173,7 @@ pub(crate) fn run() -> ExitCode {
     let command = match mdb::Mdb::named(&program, words.collect()) {
         Some(tool) => Command::Mdb(tool),
         // On invalid usage, --help or --version, clap exits here with its own exit code.
-        None => Cli::try_parse().unwrap_or_else(|error| without_passwords(error).exit()).command,
+        None => parse().unwrap_or_else(|error| without_passwords(error).exit()).command,
     };
     let mut out = Stdout::new();
     let done = execute(command, &mut out).and_then(|()| Ok(out.flush()?));
@@ -189,6 +188,12 @@ pub(crate) fn run() -> ExitCode {
     };
     log::flush();
     code
+}
+
+fn parse() -> Result<Cli, clap::Error> {
+    let mut program = help::grouped(Cli::command());
+    let mut matches = program.try_get_matches_from_mut(std::env::args_os())?;
+    Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))
 }
 
 /// Masks the passwords in the arguments that an error quotes.
@@ -223,7 +228,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Transaction(transaction) => transaction.run(out),
         Command::State(state) => state.run(out),
         Command::Query(query) => query.run(out),
-        Command::QueryWorker { file } => worker::serve(&file, out),
+        Command::QueryWorker { file } => sql_worker::serve(&file, out, || std::process::exit(0)),
         Command::Receipt(receipt) => receipt.run(out),
         Command::Peer(peer) => peer.run(out),
         Command::Settings(settings) => settings.run(out),
@@ -254,5 +259,24 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Completions(completions) => completions.run(out, Cli::command()),
         Command::Man(man) => man.run(out, Cli::command()),
         Command::Version => Ok(writeln!(out, "dgt {}", env!("CARGO_PKG_VERSION"))?),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory as _;
+
+    use super::Cli;
+    use crate::help::GROUPS;
+
+    #[test]
+    fn each_visible_command_is_in_exactly_one_group_of_the_help() {
+        let program = Cli::command();
+        let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
+        let mut visible: Vec<&str> = visible.map(clap::Command::get_name).chain(["help"]).collect();
+        let mut grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| names.split(' ')).collect();
+        visible.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(grouped, visible);
     }
 }

@@ -13,9 +13,9 @@ use crate::node_flags::NodeFlags;
 use crate::void_votes::VoidVotes;
 use dgt::home::Home;
 use dgt::home::names;
+use dgt::home::network_file::{read_network, write_whole};
 use dgt::home::vote_keys::VoteKeys;
 use dgt::text_file::read_text_file;
-use dgt::wiring::{read_network, write_whole};
 
 #[derive(Debug, Args)]
 pub(super) struct Rollback {

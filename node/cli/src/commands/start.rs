@@ -1,19 +1,25 @@
-//! `dgt start`.
+//! `dgt start`: runs a node, and takes care of the process around it: signals, limits and the log.
 
 use std::io::Write;
 use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result};
 use clap::Args;
 use consensus::Quorum;
-use consensus::store::Operator;
+use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+use signal_hook::iterator::Signals;
 
 use crate::client::reached;
+use crate::log;
 use crate::node_flags::NodeFlags;
 use dgt::home::identity::Beginning;
 use dgt::home::names;
-use dgt::log;
-use dgt::wiring::{Node, NodeSettings, Started};
+use dgt::{Node, Operator, Started, Stopper, thread};
+
+/// Timeout for a graceful shutdown after a fault.
+const STOPPING: Duration = Duration::from_secs(20);
 
 #[derive(Debug, Args)]
 pub(super) struct Start {
@@ -38,25 +44,76 @@ pub(super) struct Start {
 impl Start {
     pub(super) fn run(self) -> Result<()> {
         let own = self.node.resolve()?.settings;
-        let log_level = log::start(&own.log)?;
+        let process_log = log::start(&own.log)?;
         let operator = match (self.restored, self.trust_vote_store) {
             (true, _) => Operator::Restored,
             (_, true) => Operator::Trusts,
             _ => Operator::Silent,
         };
-        ensure!(
-            own.follow.is_empty() || operator == Operator::Silent,
-            "a replica has no votes to restore or trust; to make it a validator, remove --follow or network.follow"
-        );
-        let network = self.network;
-        let rebuild = self.rebuild;
-        let settings = NodeSettings { home: self.node.home, network, rebuild, operator, own };
-        Node::open(&settings)?.run(log_level, |started| {
+        ignore_hangups()?;
+        raise_limit_of_open_files();
+        let mut node = Node::builder(self.node.home)
+            .settings(own)
+            .rebuild(self.rebuild)
+            .operator(operator)
+            .sql_worker(own_program()?)
+            .log(process_log)
+            .on_failure(end_soon);
+        if let Some(file) = self.network {
+            node = node.network_file(file);
+        }
+        node.run(|started| {
+            // Install the handlers before reporting the node as up: after that report, a signal must cause a clean stop.
+            stop_at_signals(started.stopper.clone()).context("handling SIGTERM and SIGINT")?;
             let mut greeting = Vec::new();
             // The node keeps running even if the startup banner cannot be written.
             let _ = greet(&mut greeting, started).and_then(|()| log::greet(greeting));
+            Ok(())
         })
     }
+}
+
+/// Keeps SIGHUP from ending the process. Tools that renew certificates send it, also while a node is still starting.
+fn ignore_hangups() -> Result<()> {
+    signal_hook::flag::register(SIGHUP, Arc::default()).map(drop).context("handling SIGHUP")
+}
+
+fn stop_at_signals(stopper: Stopper) -> std::io::Result<()> {
+    let mut signals = Signals::new([SIGTERM, SIGINT])?;
+    thread::detach("signals", move || {
+        for signal in signals.forever() {
+            stopper.stop(if signal == SIGTERM { "SIGTERM" } else { "SIGINT" });
+        }
+    })
+}
+
+/// Exits the process if a graceful shutdown takes too long: after a fault, joining a thread may hang.
+fn end_soon() {
+    // The target of the node's other lines about its shutdown, which operators' filters name.
+    const TARGET: &str = "dgt::wiring";
+    let end = || {
+        std::thread::sleep(STOPPING);
+        tracing::error!(target: TARGET, "shutdown took more than {} s: exiting now", STOPPING.as_secs());
+        log::flush();
+        std::process::exit(1);
+    };
+    if let Err(error) = thread::detach("deadline", end) {
+        tracing::error!(target: TARGET, %error, "cannot enforce the shutdown timeout");
+    }
+}
+
+/// Raises the soft limit on file descriptors to the hard limit. The node keeps every pair of block and receipts files
+/// open, even those that are no longer written, so the usual limit of 1,024 may not suffice.
+fn raise_limit_of_open_files() {
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    // Ignore a failure here: `dgt doctor` reports the limit if it is too low.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
+}
+
+/// The path of this program. On Linux it refers to the running binary, even if an upgrade has replaced the file.
+fn own_program() -> std::io::Result<PathBuf> {
+    if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { std::env::current_exe() }
 }
 
 /// Prints the startup banner: the node's folders and addresses, and some commands to try.

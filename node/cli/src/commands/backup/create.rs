@@ -17,7 +17,7 @@ use super::report::{print_manifest, with_progress};
 use crate::admin_client::OptionalAdmin;
 use crate::output::printable;
 use crate::place::{Place, read_network};
-use dgt::{backup, clock, wiring};
+use dgt::{backup, clock};
 
 #[derive(Debug, Args)]
 #[command(group = ArgGroup::new("node").args(["url", "home", "directory"]))]
@@ -76,5 +76,5 @@ impl Create {
 /// Opens a ledger as a starting node would, but never creates one.
 pub(super) fn open_existing(data: &Path, genesis: &Genesis) -> Result<Ledger> {
     ensure!(data.join(FileKind::Block.file_name()).exists(), "there is no ledger in {}", data.display());
-    Ok(Ledger::open(&wiring::ledger_options(data, genesis))?)
+    Ok(Ledger::open(&dgt::ledger_options(data, genesis))?)
 }

@@ -10,9 +10,9 @@ use super::report::Finding;
 use dgt::admin;
 use dgt::clock::{utc, wall_ms};
 use dgt::config::Settings;
+use dgt::config::Transport;
 use dgt::home::Home;
 use dgt::home::file_system::FileSystemKind;
-use dgt::network::Transport;
 use dgt::reason::reason;
 
 /// Clock skew between nodes is reported only if it exceeds this many milliseconds.

@@ -33,6 +33,7 @@ use dgt::config::{Settings, unknown_variables};
 use dgt::home::Home;
 use dgt::home::identity::{Beginning, Identity, Seat};
 use dgt::home::names;
+use dgt::home::network_file::read_network;
 use dgt::home::node_keys::{ed25519, unreadable};
 use dgt::home::peers;
 use dgt::home::refusal::Subject;
@@ -40,7 +41,6 @@ use dgt::home::vote_keys::VoteKeys;
 use dgt::http;
 use dgt::reason::reason;
 use dgt::tls::{DateConcern, PortTls, PortsTls};
-use dgt::wiring::read_network;
 
 #[derive(Debug, Args)]
 pub(super) struct Doctor {

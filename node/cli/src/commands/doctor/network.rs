@@ -9,8 +9,8 @@ use ledger_types::{Topology, ValidatorId};
 use super::report::Finding;
 use dgt::clusters;
 use dgt::config::Settings;
+use dgt::config::Transport;
 use dgt::home::{names, peers};
-use dgt::network::Transport;
 
 /// Timeout for connecting to a peer.
 const PATIENCE: Duration = Duration::from_secs(2);

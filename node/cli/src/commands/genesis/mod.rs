@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use anyhow::Result;
 use clap::Subcommand;
 
-use dgt::wiring;
+use dgt::home::network_file;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Genesis {
@@ -26,7 +26,7 @@ impl Genesis {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self {
             Self::New(new) => new.run(out),
-            Self::Show { file } => show::run(out, &wiring::read_network(&file)?),
+            Self::Show { file } => show::run(out, &network_file::read_network(&file)?),
         }
     }
 }

@@ -11,10 +11,11 @@ use ledger_types::PublicKey;
 use ledger_types::topology::{Cluster, Validator};
 
 use crate::quorum::{QuorumChoice, print_quorum};
+use dgt::clock;
 use dgt::home::Home;
 use dgt::home::member::Member;
+use dgt::home::network_file;
 use dgt::home::node_keys::NewNode;
-use dgt::{clock, wiring};
 
 #[derive(Debug, Args)]
 pub(crate) struct New {
@@ -58,7 +59,7 @@ impl New {
         };
         // Before writing the file, check that it defines a valid block 0.
         network.genesis()?;
-        wiring::write_whole(&self.out, &network.to_toml())?;
+        network_file::write_whole(&self.out, &network.to_toml())?;
         let file = self.out.display();
         writeln!(out, "created {file}")?;
         writeln!(out, "network  {}", network.network_id())?;

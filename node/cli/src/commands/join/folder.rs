@@ -20,7 +20,6 @@ use dgt::home::network_file::{read_network, write_whole, write_with_mode};
 use dgt::home::node_keys::{self, ed25519};
 use dgt::home::{names, unused};
 use dgt::http;
-use dgt::validator::reached;
 
 /// How far the API port is above the network port. Test networks use the same offset: 8101 and 8108.
 const API_PORT_DISTANCE: u16 = 7;
@@ -95,7 +94,7 @@ pub(super) fn write(
     keys.write(home)?;
     if had_keys {
         // Whether or not these keys have a seat now, they may have had one earlier, which the node must not take again.
-        reached::raise(home, network.file.lineage().current(), network.epoch)?;
+        dgt::raise_reached_epoch(home, network.file.lineage().current(), network.epoch)?;
     }
     if values != stored {
         write_with_mode(&file, &template_with(&values), if has_password(&values) { 0o600 } else { 0o666 })?;

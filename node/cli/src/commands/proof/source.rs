@@ -10,8 +10,8 @@ use serde_json::Value;
 
 use super::anchor::Anchor;
 use dgt::home::Home;
+use dgt::home::network_file::read_network;
 use dgt::text_file::{read_text, read_text_file};
-use dgt::wiring::read_network;
 
 /// The maximum size of a response.
 const ANSWER_BYTES: u64 = 64 << 20;

@@ -14,7 +14,7 @@ use ledger_types::ValidatorId;
 
 use super::plan::Plan;
 use super::site;
-use dgt::wiring::write_whole;
+use dgt::home::network_file::write_whole;
 
 /// The user id in the image (`docker/Dockerfile`).
 const USER: u32 = 65_532;

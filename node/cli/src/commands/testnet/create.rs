@@ -14,7 +14,7 @@ use super::{compose, site, volumes};
 use crate::output::{Cell, Column, Format, List};
 use crate::quorum::{QuorumChoice, print_advice, tolerance};
 use dgt::home::Home;
-use dgt::wiring::write_whole;
+use dgt::home::network_file::write_whole;
 
 const COLUMNS: &[Column] = &[
     Column { key: "node", heading: "NODE" },

@@ -9,10 +9,10 @@ use ledger_types::ValidatorId;
 
 use crate::client::Connection;
 use crate::process;
+use dgt::config::Transport;
 use dgt::config::{parse_validator, resolve};
 use dgt::home::Home;
-use dgt::network::Transport;
-use dgt::wiring::read_network;
+use dgt::home::network_file::read_network;
 
 pub(super) fn network_file(root: &Path) -> PathBuf {
     root.join("network.toml")

@@ -10,7 +10,7 @@ use super::keys::make_keys;
 use super::plan::Plan;
 use super::site;
 use dgt::home::Home;
-use dgt::wiring::write_whole;
+use dgt::home::network_file::write_whole;
 
 /// Creates the keys and the network file in the volumes, unless an earlier run has already done so. No settings files
 /// are written, because the Docker containers have their own settings.
