@@ -13,31 +13,42 @@ mod admin_client;
 mod admin_key;
 mod ask;
 mod attempt;
+mod block_0;
 mod client;
 mod commands;
+mod files;
 mod governance;
+mod help;
 mod history;
 mod in_flight;
 mod item;
+mod log;
 mod membership;
 mod node_flags;
+mod node_status;
 mod output;
 mod pages;
 mod place;
+mod ports;
+mod process;
 mod progress;
+mod proposals;
 mod quorum;
 mod readable;
 mod setting_slips;
 mod short_ids;
+mod signing;
 mod sources;
 mod submit;
+mod verification;
+mod void_votes;
 
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
     // The panic hook has already reported the panic.
     std::panic::catch_unwind(commands::run).unwrap_or_else(|_panic| {
-        dgt::log::flush();
+        log::flush();
         ExitCode::FAILURE
     })
 }

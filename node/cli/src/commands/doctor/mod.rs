@@ -24,15 +24,16 @@ use ledger_types::Topology;
 use ledger_types::topology::NetKey;
 
 use self::report::{Finding, Report};
-use super::testnet::ports::is_of_another_process;
-use super::testnet::process::{Pid, holder};
 use crate::client::Connection;
 use crate::node_flags::{NodeFlags, environment};
 use crate::output::DocumentStyle;
+use crate::ports::is_of_another_process;
+use crate::process::{Pid, holder};
 use dgt::config::{Settings, unknown_variables};
 use dgt::home::Home;
 use dgt::home::identity::{Beginning, Identity, Seat};
 use dgt::home::names;
+use dgt::home::network_file::read_network;
 use dgt::home::node_keys::{ed25519, unreadable};
 use dgt::home::peers;
 use dgt::home::refusal::Subject;
@@ -40,7 +41,6 @@ use dgt::home::vote_keys::VoteKeys;
 use dgt::http;
 use dgt::reason::reason;
 use dgt::tls::{DateConcern, PortTls, PortsTls};
-use dgt::wiring::read_network;
 
 #[derive(Debug, Args)]
 pub(super) struct Doctor {

@@ -9,9 +9,8 @@
 mod compose;
 mod create;
 mod down;
+mod keys;
 mod plan;
-pub(super) mod ports;
-pub(super) mod process;
 mod site;
 mod status;
 mod up;
