@@ -305,7 +305,7 @@ mod tests {
 
     use super::{ApiError, ErrorKind};
 
-    /// Run with `DGT_BLESS=1` to update `docs/errors.md`. Review the diff before you commit it.
+    /// Run with `DGT_BLESS=1` to update `docs/reference/errors.md`. Review the diff before you commit it.
     #[test]
     fn the_error_page_matches_the_table() {
         let mut found = String::from(PAGE_HEAD);
@@ -314,12 +314,15 @@ mod tests {
             let message = if message.is_empty() { "(the reason)" } else { message };
             found += &format!("| {code} | {} | {title} | {} |\n", status.as_u16(), message.trim_end());
         }
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/errors.md");
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/errors.md");
         if std::env::var_os("DGT_BLESS").is_some() {
             std::fs::write(page, &found).unwrap();
         }
         let agreed = std::fs::read_to_string(page).unwrap_or_default();
-        assert!(found == agreed, "the errors have changed: run with DGT_BLESS=1 to update docs/errors.md");
+        assert!(
+            found == agreed,
+            "the errors have changed: run with DGT_BLESS=1 to update docs/reference/errors.md"
+        );
     }
 
     const PAGE_HEAD: &str = "\

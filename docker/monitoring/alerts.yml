@@ -1,5 +1,5 @@
 # Alerts with `severity: page` need immediate action; those with `severity: ticket` can wait until the morning.
-# docs/monitoring.md explains the metrics. A test checks that a node exports the metrics and labels used here.
+# docs/operate/monitoring.md explains the metrics. A test checks that a node exports the metrics and labels used here.
 groups:
   - name: dgt
     rules:
@@ -17,7 +17,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has stopped taking part in the network"
-          description: "`dgt status` shows the reason under `fault`. For the remedy, see Messages in docs/operating.md."
+          description: "`dgt status` shows the reason under `fault`. For the remedy, see Messages in docs/operate/node.md."
 
       - alert: DgtNoQuorum
         expr: dgt_quorum_heard == 0
@@ -41,7 +41,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} is not ready"
-          description: "`dgt status` and GET /readyz give the reason; see Obstacles in docs/operating.md."
+          description: "`dgt status` and GET /readyz give the reason; see Obstacles in docs/operate/node.md."
 
       - alert: DgtDiskFull
         expr: dgt_disk_free_bytes < 268435456
@@ -64,7 +64,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has proof that a validator signed two conflicting statements"
-          description: "See `offenders` in `dgt status`. The usual cause is a shared vote key; see docs/recovery.md, Faulty validators."
+          description: "See `offenders` in `dgt status`. The usual cause is a shared vote key; see docs/operate/recovery.md, Faulty validators."
 
       - alert: DgtLags
         expr: dgt_lag_blocks > 100
@@ -80,7 +80,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }} is not voting"
-          description: "`dgt status` shows the reason under `fault` or `obstacle`; see docs/recovery.md, Restored nodes."
+          description: "`dgt status` shows the reason under `fault` or `obstacle`; see docs/operate/recovery.md, Restored nodes."
 
       - alert: DgtLinkDown
         expr: dgt_link_up == 0

@@ -1,5 +1,5 @@
 //! Benchmarks long chains stored in numbered files: `cargo bench --bench numbered -- FOLDER CHAIN..`.
-//! `docs/benchmark.md` explains the method and the figures.
+//! `docs/internals/benchmark.md` explains the method and the figures.
 #![allow(clippy::print_stdout, reason = "a benchmark prints")]
 
 use std::path::{Path, PathBuf};

@@ -1,5 +1,5 @@
 //! Benchmarks reads of single state values: `cargo bench --bench reads [-- CONNECTIONS..]`.
-//! `docs/benchmark.md` explains the method and the figures.
+//! `docs/internals/benchmark.md` explains the method and the figures.
 #![allow(
     clippy::print_stdout,
     clippy::panic,

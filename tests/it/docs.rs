@@ -40,11 +40,11 @@ fn the_curl_command_posts_a_file() {
     let id = batch.header_signature.clone();
     let list = proto::BatchList { batches: vec![batch], ..proto::BatchList::default() };
     std::fs::write(home.scratch("batches.bin"), list.encode_to_vec()).unwrap();
-    let page = std::fs::read_to_string(workspace::root().join("docs/clients.md")).unwrap();
+    let page = std::fs::read_to_string(workspace::root().join("docs/build/clients.md")).unwrap();
     let line = page
         .lines()
         .find(|line| line.starts_with("curl --data-binary"))
-        .expect("docs/clients.md has no curl command");
+        .expect("docs/build/clients.md has no curl command");
     let line = line.replace("http://127.0.0.1:8108", node.client().url());
     let mut shell = Command::new("sh");
     run(shell.args(["-c", &line]).current_dir(home.scratch("")).env("no_proxy", "*")).ok();

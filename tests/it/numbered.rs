@@ -1,4 +1,4 @@
-//! Tests for ledgers that have several pairs of files, and for the recipes in docs/large-ledgers.md. Such ledgers are
+//! Tests for ledgers that have several pairs of files, and for the recipes in docs/operate/large-ledgers.md. Such ledgers are
 //! also covered by the tests for kills, power losses, damage, full disks and interrupted rollbacks.
 
 use ledger::Reader;
@@ -24,9 +24,9 @@ fn on_folder(home: &Home, command: &str) -> Ran {
     home.dgt(command.split(' ').chain(["--home", home.path().to_str().unwrap()]))
 }
 
-/// Returns the first code block under `heading` in docs/large-ledgers.md.
+/// Returns the first code block under `heading` in docs/operate/large-ledgers.md.
 fn recipe(heading: &str) -> String {
-    let page = std::fs::read_to_string(workspace::root().join("docs/large-ledgers.md")).unwrap();
+    let page = std::fs::read_to_string(workspace::root().join("docs/operate/large-ledgers.md")).unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with(heading)).unwrap();
     section.split("```").nth(1).unwrap().to_owned()
 }
@@ -134,8 +134,8 @@ fn nodes_with_different_files_agree_on_duplicates_digests_and_exports() {
     on_folder(&replica, "verify").ok();
 
     let digests = numbered.digests();
-    let load = loop_with("backup.md", "mdb_load");
-    for page in ["backup.md", "docker.md"] {
+    let load = loop_with("operate/backup.md", "mdb_load");
+    for page in ["operate/backup.md", "operate/docker.md"] {
         let dump = loop_with(page, "mdb_dump").replace("data/", "./");
         in_data_folder(numbered, &format!("{dump}; rm *.lmdb; {load}; rm *.dump"));
         assert_eq!(numbered.digests(), digests, "{page}");

@@ -1,4 +1,4 @@
-//! Tests SQL queries on a real node: `POST /query`, `dgt query`, the worker processes, and the examples in docs/sql.md.
+//! Tests SQL queries on a real node: `POST /query`, `dgt query`, the worker processes, and the examples in docs/build/sql.md.
 
 use std::io::Write as _;
 use std::net::TcpStream;
@@ -99,7 +99,7 @@ fn the_examples_print_what_the_page_shows() {
     tools::require("curl");
     let home = Home::new();
     let node = filled(&home);
-    let page = std::fs::read_to_string(workspace::root().join("docs/sql.md")).unwrap();
+    let page = std::fs::read_to_string(workspace::root().join("docs/build/sql.md")).unwrap();
     let examples: Vec<&str> =
         page.split("```").filter_map(|block| block.strip_prefix("console\n$ ")).collect();
     assert!(examples.len() >= 5);

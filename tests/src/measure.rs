@@ -1,5 +1,5 @@
 //! Measurement helpers for the benchmarks. They read the resource usage of other processes, measure the current speed
-//! of this machine, and compute medians. `docs/benchmark.md` explains the figures.
+//! of this machine, and compute medians. `docs/internals/benchmark.md` explains the figures.
 
 mod calibration;
 mod cpu;

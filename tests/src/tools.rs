@@ -40,7 +40,7 @@ pub fn python_with_sdk() -> PathBuf {
 /// Returns what was found, or fails the test with the name of the missing tool.
 pub(crate) fn expect<T>(tool: &str, found: Option<T>) -> T {
     assert_allowed(tool);
-    found.unwrap_or_else(|| panic!("this test needs {tool}; see \"Tools\" in docs/testing.md"))
+    found.unwrap_or_else(|| panic!("this test needs {tool}; see \"Tools\" in docs/internals/testing.md"))
 }
 
 fn assert_allowed(tool: &str) {

@@ -1,4 +1,4 @@
-//! Mirrors the ledger in PostgreSQL (docs/postgresql.md).
+//! Mirrors the ledger in PostgreSQL (docs/build/postgresql.md).
 //!
 //! Verified blocks become [`RunRows`], which a [`Mirror`] stores as history and as a journal of container changes. The
 //! SQL functions in `sql/` fill the containers' tables from that journal. In the other direction, the member inserts

@@ -121,7 +121,7 @@ fn the_template_shows_the_defaults() {
     }
 }
 
-/// Run with `DGT_BLESS=1` to update the table in `docs/settings.md`. Review the diff before committing.
+/// Run with `DGT_BLESS=1` to update the table in `docs/reference/settings.md`. Review the diff before committing.
 #[test]
 fn the_settings_page_matches_the_keys() {
     const HEAD: &str = "| setting | default | range | meaning |\n|---|---|---|---|\n";
@@ -136,16 +136,19 @@ fn the_settings_page_matches_the_keys() {
     };
     let table = KEYS.iter().map(&mut row).collect::<Vec<_>>().join("\n");
 
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/settings.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/settings.md");
     let page = std::fs::read_to_string(path).unwrap();
-    let (before, rest) = page.split_once(HEAD).expect("docs/settings.md has no table of settings");
+    let (before, rest) = page.split_once(HEAD).expect("docs/reference/settings.md has no table of settings");
     let (found, after) =
         rest.split_once("\n\n").expect("the table of settings should end with an empty line");
     if std::env::var_os("DGT_BLESS").is_some() {
         std::fs::write(path, format!("{before}{HEAD}{table}\n\n{after}")).unwrap();
         return;
     }
-    assert!(found == table, "the settings have changed: run with DGT_BLESS=1 to update docs/settings.md");
+    assert!(
+        found == table,
+        "the settings have changed: run with DGT_BLESS=1 to update docs/reference/settings.md"
+    );
 }
 
 #[test]

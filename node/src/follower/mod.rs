@@ -1,4 +1,4 @@
-//! The follower, which takes the place of the engine in a replica (docs/replicas.md).
+//! The follower, which takes the place of the engine in a replica (docs/operate/replicas.md).
 //!
 //! The `fetch` thread requests and verifies the next run while the `follow` thread executes and commits the previous
 //! one. Client batches are forwarded to a source.

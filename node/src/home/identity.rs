@@ -62,7 +62,7 @@ impl Seat {
         let own = place(&genesis.topology, home, &vote_key, &net_key)?;
         check_first_committee(settings, &genesis.topology, own, &net_key).map_err(|error| {
             let fix =
-                "correct etc/dgt.toml, or put the right net key into keys/ (docs/network.md, Addresses)";
+                "correct etc/dgt.toml, or put the right net key into keys/ (docs/operate/network.md, Addresses)";
             Refusal::new(Subject::Network, reason(&error), fix)
         })?;
         Ok(Self { own: Some(own), net_key })

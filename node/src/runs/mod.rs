@@ -1,4 +1,4 @@
-//! Runs: consecutive final blocks with their receipts (docs/replicas.md). A run carries its own proof, so it may come
+//! Runs: consecutive final blocks with their receipts (docs/operate/replicas.md). A run carries its own proof, so it may come
 //! from any node, proxy or file.
 //!
 //! A [`RunServer`] reads runs from the ledger. A [`RunReader`] fetches runs from its sources, and returns a run only if

@@ -1,5 +1,5 @@
 //! Benchmarks the throughput and latency of a network: `cargo bench --bench consortium [-- 1x4 2x4]`. To
-//! compare two builds: `cargo bench --bench consortium -- compare --base DGT --with DGT`. `docs/benchmark.md`
+//! compare two builds: `cargo bench --bench consortium -- compare --base DGT --with DGT`. `docs/internals/benchmark.md`
 //! explains the method and the figures.
 #![allow(
     clippy::print_stdout,

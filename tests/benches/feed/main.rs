@@ -1,4 +1,4 @@
-//! Benchmarks the PostgreSQL mirror: `cargo bench --bench feed`. `docs/benchmark.md` explains the figures.
+//! Benchmarks the PostgreSQL mirror: `cargo bench --bench feed`. `docs/internals/benchmark.md` explains the figures.
 #![allow(
     clippy::print_stdout,
     clippy::panic,

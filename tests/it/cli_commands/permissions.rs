@@ -176,7 +176,7 @@ fn mistakes_are_explained() {
 
 #[test]
 fn the_recipe_in_the_manual_works() {
-    let page = std::fs::read_to_string(workspace::root().join("docs/permissions.md")).unwrap();
+    let page = std::fs::read_to_string(workspace::root().join("docs/build/permissions.md")).unwrap();
     let scripts: Vec<&str> = page.split("```").skip(1).step_by(2).collect();
     let [authorize, restrict, try_guest, add_guest, open] = scripts.try_into().unwrap();
     let operator = Operator::start();

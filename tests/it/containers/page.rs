@@ -1,4 +1,4 @@
-//! Runs the examples in docs/containers.md and docs/import.md. Each `sh` block is a script. If a `text` block follows,
+//! Runs the examples in docs/build/containers.md and docs/build/import.md. Each `sh` block is a script. If a `text` block follows,
 //! the script's output must end with that text.
 
 use tests::node::Home;
@@ -12,7 +12,7 @@ const ANY_NODE: &str = "http://127.0.0.1:8111";
 #[ignore = "needs rsync"]
 fn every_recipe_prints_what_the_page_says() {
     tools::require("rsync");
-    let page = std::fs::read_to_string(workspace::root().join("docs/containers.md")).unwrap();
+    let page = std::fs::read_to_string(workspace::root().join("docs/build/containers.md")).unwrap();
     let mut blocks = page.split("```").skip(1).step_by(2).map(|block| block.split_once('\n').unwrap());
     // Skip the first code block, which starts a network. Instead, the harness creates the same network on free ports,
     // and stops it even if the test fails.
@@ -48,7 +48,7 @@ fn every_recipe_prints_what_the_page_says() {
 #[test]
 #[ignore = "slow"]
 fn every_import_prints_what_the_page_says() {
-    let page = std::fs::read_to_string(workspace::root().join("docs/import.md")).unwrap();
+    let page = std::fs::read_to_string(workspace::root().join("docs/build/import.md")).unwrap();
     let home = Home::new();
     let node = home.start();
     let user = User::new(&home, node.client());

@@ -55,7 +55,8 @@ fn the_first_screen_has_the_state_the_validators_and_the_chart() {
             pay_some([4, 6, 12, 20, 14, 9, 16][began.elapsed().as_secs() as usize / 13 % 7]);
             std::thread::sleep(Duration::from_millis(400));
         }
-        std::fs::write(workspace::root().join("docs/dashboard.png"), browser.picture(1280, 800)).unwrap();
+        std::fs::write(workspace::root().join("docs/operate/dashboard.png"), browser.picture(1280, 800))
+            .unwrap();
     }
 
     network.stop(3);

@@ -1,4 +1,4 @@
-//! Runs the recipe "Adding and removing nodes" from docs/docker.md under load.
+//! Runs the recipe "Adding and removing nodes" from docs/operate/docker.md under load.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -9,10 +9,10 @@ use tests::workspace;
 
 use crate::docker::{Over, new_batch};
 
-/// Returns the Compose file and commands from the section of `docs/docker.md` on adding and removing nodes, adapted to
+/// Returns the Compose file and commands from the section of `docs/operate/docker.md` on adding and removing nodes, adapted to
 /// the test's ports and project name.
 fn recipe<const N: usize>(network: &Containers, fifth_port: u16) -> (String, [String; N]) {
-    let page = std::fs::read_to_string(workspace::root().join("docs/docker.md")).unwrap();
+    let page = std::fs::read_to_string(workspace::root().join("docs/operate/docker.md")).unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with("Adding and removing")).unwrap();
     let section = section
         .replace("http://c1-1:8108", &network.client(0).url().replace("127.0.0.1", "c1-1"))

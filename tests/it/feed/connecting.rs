@@ -154,7 +154,7 @@ fn the_feed_connects_wherever_psql_does() {
     servers.check(&["Names", "Several hosts", "Services", "Passwords"]);
 
     let port = servers.site.postgres.port().to_string();
-    let page = include_str!("../../../docs/postgresql-connections.md");
+    let page = include_str!("../../../docs/build/postgresql-connections.md");
     let recipe = page.split("```").find_map(|block| block.strip_prefix("sh")).unwrap();
     let recipe = recipe.replace("db.example", "localhost").replace("5432", &port);
     let script = format!("cp $KEYS/ca.crt .{recipe}connect service=consortium");

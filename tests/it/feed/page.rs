@@ -1,4 +1,4 @@
-//! Runs the commands in docs/postgresql.md for four members, changing only the ports and the database names.
+//! Runs the commands in docs/build/postgresql.md for four members, changing only the ports and the database names.
 
 use std::process::Command;
 
@@ -12,7 +12,7 @@ use crate::feed::site::{assert_contains, digest};
 
 /// Finds the section whose heading starts with `heading`, and returns its code blocks that are tagged `language`.
 fn blocks<const N: usize>(heading: &str, language: &str) -> [String; N] {
-    let page = std::fs::read_to_string(workspace::root().join("docs/postgresql.md")).unwrap();
+    let page = std::fs::read_to_string(workspace::root().join("docs/build/postgresql.md")).unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with(heading)).unwrap();
     let blocks = section.split("```").skip(1).step_by(2).filter_map(|block| block.strip_prefix(language));
     Vec::from_iter(blocks.map(|block| block.trim().to_owned())).try_into().unwrap()

@@ -1,4 +1,4 @@
-//! `dgt feed partition`, with the configurations and commands of docs/partitions.md.
+//! `dgt feed partition`, with the configurations and commands of docs/build/partitions.md.
 
 use std::process::Command;
 
@@ -17,7 +17,7 @@ const KEYS: &str = "Keya KeyK KeyP KeyQ";
 const ODD_KEYS: &str = "K Key0 Key_ Key{ Keyl Keyz Key´ Keyµ KeyÉ Key銀 éééM";
 
 fn page_blocks<const N: usize>(language: &str) -> [&'static str; N] {
-    let blocks = include_str!("../../../docs/partitions.md").split("```");
+    let blocks = include_str!("../../../docs/build/partitions.md").split("```");
     Vec::from_iter(blocks.filter_map(|block| Some(block.strip_prefix(language)?.trim_start())))
         .try_into()
         .unwrap()
@@ -36,7 +36,7 @@ fn try_keys(configuration: impl AsRef<[u8]>, keys: &str) -> Ran {
     run(&mut shell(&Home::new(), configuration, &page_blocks::<2>("sh")[0].replace(KEYS, keys)))
 }
 
-/// Runs the partitioning command from docs/partitions.md, with `word` replaced by `replacement`.
+/// Runs the partitioning command from docs/build/partitions.md, with `word` replaced by `replacement`.
 fn partition_with(site: &Site, configuration: &str, (word, replacement): (&str, &str)) -> Ran {
     let script = page_blocks::<2>("sh")[1].replace(word, replacement).replace("consortium", MIRROR);
     let mut bash = shell(&site.home, configuration, &script);

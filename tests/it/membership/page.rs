@@ -1,4 +1,4 @@
-//! Runs the commands in docs/membership.md, changing only the ports.
+//! Runs the commands in docs/operate/membership.md, changing only the ports.
 
 use tests::node::Start;
 use tests::testnet::{Testnet, free_ports};
@@ -8,9 +8,9 @@ use crate::membership::common::{
     ADMIN, assert_says, batch, dgt, suggested, wait_all_vote_in, wait_for_words, wait_votes_in,
 };
 
-/// The commands in one section of docs/membership.md. The section's heading starts with `heading`.
+/// The commands in one section of docs/operate/membership.md. The section's heading starts with `heading`.
 pub(crate) fn recipe<const N: usize>(heading: &str) -> [String; N] {
-    let page = std::fs::read_to_string(workspace::root().join("docs/membership.md")).unwrap();
+    let page = std::fs::read_to_string(workspace::root().join("docs/operate/membership.md")).unwrap();
     let section = page.split("\n## ").find(|section| section.starts_with(heading)).unwrap();
     let lines = section.split("```").skip(1).step_by(2).flat_map(|block| block.trim().lines());
     lines.map(str::to_owned).collect::<Vec<_>>().try_into().unwrap()

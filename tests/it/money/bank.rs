@@ -9,7 +9,7 @@ use crate::money::network::{COIN, shell};
 pub(super) struct Bank(pub(super) Testnet);
 
 impl Bank {
-    /// Issues the coin of docs/money.md, and gives alice 1,000.
+    /// Issues the coin of docs/build/money.md, and gives alice 1,000.
     pub(super) fn new() -> Self {
         let bank = Self(Testnet::start(1, 1));
         std::fs::write(bank.0.home(0).scratch("coin.toml"), COIN).unwrap();

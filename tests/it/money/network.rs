@@ -1,4 +1,4 @@
-//! Runs the examples in docs/money.md on two clusters of four nodes, then puts the network under load.
+//! Runs the examples in docs/build/money.md on two clusters of four nodes, then puts the network under load.
 
 use std::process::Command;
 
@@ -13,7 +13,7 @@ use txfamilies::dec::{AccountId, Decimal};
 use crate::money::rest::check_schemas;
 use crate::money::vectors::{list, text};
 
-const PAGE: &str = include_str!("../../../docs/money.md");
+const PAGE: &str = include_str!("../../../docs/build/money.md");
 pub(super) const COIN: &str = include_str!("../../../node/cli/src/commands/dec/coin.toml");
 /// The index of a node in the second cluster.
 const FAR: usize = 6;
@@ -51,7 +51,7 @@ fn follow(net: &Testnet, transcript: &str) {
     }
 }
 
-/// An extra transcript that covers the commands for which docs/money.md has no example.
+/// An extra transcript that covers the commands for which docs/build/money.md has no example.
 const OTHER_COMMANDS: &str = "
 $ dgt dec hold second alice.pub 1 --until 1d --key bob.priv; dgt dec refund second --payer bob.pub --key alice.priv
 $ dgt dec hold third alice.pub 1 --until 1d --key bob.priv; dgt dec account show bob.pub

@@ -26,8 +26,8 @@ fn run_recipes(site: &Site, name: &str) -> String {
 fn the_recipes_for_backups_and_operators_work() {
     tools::require("curl");
     let site = Site::start();
-    assert_says(&run_recipes(&site, "backup.md"), "monday: deleted");
-    assert_says(&run_recipes(&site, "administration.md"), "audit=debug");
+    assert_says(&run_recipes(&site, "operate/backup.md"), "monday: deleted");
+    assert_says(&run_recipes(&site, "operate/admin-port.md"), "audit=debug");
     assert_eq!(names(&set_in(&site.home, "")), ["nightly", "tuesday"]);
     let file = site.home.path().join("etc/operators.toml").metadata().unwrap();
     assert_eq!(file.mode() & 0o777, 0o644, "the node must be able to read the file despite the umask");

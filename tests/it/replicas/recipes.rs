@@ -1,4 +1,4 @@
-//! Runs the commands in docs/replicas.md, changing only the ports. A local folder stands in for the host
+//! Runs the commands in docs/operate/replicas.md, changing only the ports. A local folder stands in for the host
 //! `stats.example`.
 
 use std::net::TcpListener;
@@ -30,9 +30,9 @@ impl Sites {
         Self { network, stats }
     }
 
-    /// Returns the commands under `heading` in docs/replicas.md, each as a shell script.
+    /// Returns the commands under `heading` in docs/operate/replicas.md, each as a shell script.
     fn recipe<const N: usize>(&self, heading: &str) -> [String; N] {
-        let page = std::fs::read_to_string(workspace::root().join("docs/replicas.md")).unwrap();
+        let page = std::fs::read_to_string(workspace::root().join("docs/operate/replicas.md")).unwrap();
         let section = page.split("\n## ").find(|section| section.starts_with(heading)).unwrap();
         let section = section.replace("127.0.0.1:8108", &self.network.client(0).url().replace("http://", ""));
         let section = section.replace("--api 127.0.0.1:8308", "--api 127.0.0.1:0");

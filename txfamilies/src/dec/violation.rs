@@ -235,7 +235,7 @@ mod tests {
     use super::TOPICS;
 
     const PAGE_HEAD: &str = "# Rules of the family dec\n\nA command that breaks a rule changes nothing. Its batch is \
-        INVALID, with the rule's error as the message. [Money](money.md) explains the commands.\n";
+        INVALID, with the rule's error as the message. [Money](../build/money.md) explains the commands.\n";
 
     /// `DGT_BLESS=1` updates the page. Review the diff before you commit it.
     #[test]
@@ -246,7 +246,7 @@ mod tests {
             expected += &format!("\n## {topic}\n| rule | error |\n|---|---|\n");
             expected.extend(rules.iter().map(|(rule, message)| format!("| {rule} | `{message}` |\n")));
         }
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/money-rules.md");
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/money-rules.md");
         if std::env::var_os("DGT_BLESS").is_some() {
             std::fs::write(page, &expected).unwrap();
         }

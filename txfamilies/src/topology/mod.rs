@@ -1,4 +1,4 @@
-//! The committee on the ledger (docs/membership.md).
+//! The committee on the ledger (docs/operate/membership.md).
 //!
 //! Members agree on a [`TopologyChange`] by a vote on the setting `dgt.topology`. The change waits in the
 //! [`Membership`] until the required nodes have declared themselves ready. Each [`Declaration`] is a transaction of the

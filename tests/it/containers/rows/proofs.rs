@@ -117,7 +117,7 @@ fn expired_and_dropped_rows_are_proven_absent_while_still_in_the_state() {
 fn the_recipe_for_auditors_prints_what_the_page_shows() {
     tools::require("curl");
     let site = shipments(12.5);
-    let page = std::fs::read_to_string(workspace::root().join("docs/auditors.md")).unwrap();
+    let page = std::fs::read_to_string(workspace::root().join("docs/build/proofs.md")).unwrap();
     let blocks: Vec<_> = page.split_once("## Proving a row").unwrap().1.split("```\n").collect();
     let script = blocks[1].replace("http://127.0.0.1:8108", site.client().url()).replace("dgt ", "\"$0\" ");
     std::fs::copy(site.home.path().join("etc/network.toml"), site.home.scratch("network.toml")).unwrap();

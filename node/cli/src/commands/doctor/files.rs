@@ -36,7 +36,7 @@ pub(super) fn files(
             FileKind::Merkle | FileKind::Receipts => {
                 "mount or restore it, or rebuild it: `dgt start --rebuild`"
             }
-            _ => "mount or restore it (docs/backup.md)",
+            _ => "mount or restore it (docs/operate/backup.md)",
         };
         Finding::error(format!("{} is not in {}", kind.file_name(), data.display()), fix)
     });
@@ -98,7 +98,7 @@ fn fix_of(error: &LedgerError) -> &'static str {
              network: restore whichever is wrong"
         }
         LedgerError::Store(StoreError::MissingFile { .. } | StoreError::Mismatch { .. }) => {
-            "put back this node's own file, or restore a backup (docs/large-ledgers.md)"
+            "put back this node's own file, or restore a backup (docs/operate/large-ledgers.md)"
         }
         LedgerError::Store(StoreError::UnknownVersion { .. }) => {
             "use the version of dgt that wrote it, or a newer one"
@@ -107,7 +107,7 @@ fn fix_of(error: &LedgerError) -> &'static str {
             "restore from a backup; state and receipts can be rebuilt with `dgt start --rebuild`"
         }
         LedgerError::Store(StoreError::HeldByStockTool { .. }) => "wait until the LMDB tool has finished",
-        _ => "see docs/operating.md, Messages",
+        _ => "see docs/operate/node.md, Messages",
     }
 }
 

@@ -137,7 +137,7 @@ fn numbered_files(data: &Path) -> Vec<Finding> {
         let what = format!(
             "the ledger uses {pairs} of {most} possible file pairs; the last possible pair is never closed"
         );
-        Finding::warning(what, "raise store.file_mib (docs/large-ledgers.md)")
+        Finding::warning(what, "raise store.file_mib (docs/operate/large-ledgers.md)")
     });
     moved.chain(few_left).collect()
 }
