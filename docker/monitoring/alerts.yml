@@ -17,7 +17,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has stopped taking part in the network"
-          description: "`dgt status` shows the reason under `fault`. For the remedy, see Messages in docs/operate/node.md."
+          description: "`dgt status` shows the reason under `fault`. For the remedy, see Messages in docs/operate/troubleshooting.md."
 
       - alert: DgtNoQuorum
         expr: dgt_quorum_heard == 0
@@ -41,7 +41,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} is not ready"
-          description: "`dgt status` and GET /readyz give the reason; see Obstacles in docs/operate/node.md."
+          description: "`dgt status` and GET /readyz give the reason; see Obstacles in docs/operate/troubleshooting.md."
 
       - alert: DgtDiskFull
         expr: dgt_disk_free_bytes < 268435456

@@ -107,7 +107,7 @@ fn fix_of(error: &LedgerError) -> &'static str {
             "restore from a backup; state and receipts can be rebuilt with `dgt start --rebuild`"
         }
         LedgerError::Store(StoreError::HeldByStockTool { .. }) => "wait until the LMDB tool has finished",
-        _ => "see docs/operate/node.md, Messages",
+        _ => "see docs/operate/troubleshooting.md, Messages",
     }
 }
 

@@ -66,12 +66,12 @@ pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
 /// Reports the node's own answer to why a write cannot be committed. What passes by itself is only a warning.
 fn obstacle(obstacle: &Value) -> Option<Finding> {
     let detail = obstacle["detail"].as_str()?;
-    let fix = "see docs/operate/node.md, Obstacles";
+    let fix = "see docs/operate/troubleshooting.md, Obstacles";
     Some(match ObstacleKind::named(&text(obstacle, "kind")) {
         Some(ObstacleKind::Fault | ObstacleKind::NotVoting | ObstacleKind::NoVoteKey) | None => {
             Finding::error(
                 format!("the node does not take part in its network: {detail}"),
-                "see docs/operate/node.md, Messages",
+                "see docs/operate/troubleshooting.md, Messages",
             )
         }
         Some(ObstacleKind::NoQuorum) => Finding::error(
@@ -89,7 +89,7 @@ fn obstacle(obstacle: &Value) -> Option<Finding> {
 /// Asks `/readyz`, for a node whose status cannot tell.
 pub(super) fn not_ready(node: &Connection) -> Option<Finding> {
     let error = node.probe("/readyz", PATIENCE).err()?;
-    Some(Finding::error(reason(&error), "see docs/operate/node.md, Obstacles"))
+    Some(Finding::error(reason(&error), "see docs/operate/troubleshooting.md, Obstacles"))
 }
 
 fn committee(url: &str) -> Option<Topology> {
@@ -129,7 +129,7 @@ fn sources(following: &Value) -> Vec<Finding> {
     let any_works = sources.iter().any(|source| source["trouble"].is_null());
     let finding = |source: &Value| {
         let what = format!("cannot follow {}: {}", text(source, "source"), source["trouble"].as_str()?);
-        let fix = "see docs/operate/replicas.md, Messages";
+        let fix = "see docs/operate/troubleshooting.md, Replicas";
         // One of the two is on a fork, whether or not other sources work.
         let is_harmless = any_works && !what.contains("another history");
         Some(if is_harmless { Finding::warning(what, fix) } else { Finding::error(what, fix) })
