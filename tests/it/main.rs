@@ -1,6 +1,7 @@
 //! The tests from outside, in one program. It is a test of the package `dgt`, so cargo builds the binary first.
 //!
-//! A test that needs a tool or takes long is ignored with that reason, and the gate runs it. See docs/internals/testing.md.
+//! A test that needs a tool or takes long is ignored with that reason, and the gate runs it.
+//! See docs/internals/testing.md.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "tests print their seeds and measurements")]
 #![allow(clippy::disallowed_methods, reason = "the list in node/clippy.toml is for the node's own code")]
@@ -51,6 +52,7 @@ mod partitions;
 mod power_loss;
 mod process;
 mod proposals;
+mod reference;
 mod replays;
 mod replicas;
 mod rollback;
