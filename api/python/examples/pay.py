@@ -1,0 +1,22 @@
+"""Pays an invoice once, however often it is run.
+
+Usage: python pay.py URL KEY_FILE ACCOUNT AMOUNT INVOICE
+"""
+
+import sys
+from decimal import Decimal
+
+import dgt
+
+url, key_file, payee, amount, invoice = sys.argv[1:]
+wallet = dgt.Wallet(dgt.Client(url), dgt.Key.load(key_file))
+
+try:
+    payment = wallet.pay(payee, Decimal(amount), transfer_id=invoice)
+except (dgt.Rejected, dgt.TransferIdUsed) as error:
+    sys.exit(f"not paid: {error}")
+except dgt.OutcomeUnknown as error:
+    sys.exit(f"{error}\nRun the same command again.")
+
+print("already paid" if payment.is_repeat else "paid", payment.amount, "to", payment.payee)
+print("balance", wallet.balance())

@@ -1,0 +1,36 @@
+"""A client for dgt, a permissioned ledger. Start with `Client`; `Wallet` pays, and `Container` holds rows."""
+
+from ._client import Client, Result
+from ._containers import Column, Container, Definition
+from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, TransferIdUsed, Unavailable
+from ._events import Block
+from ._keys import Curve, Key
+from ._money import BalanceChange, Payment, PendingApproval, Wallet, account_of
+from ._transactions import Batch, Transaction
+from ._values import Value
+
+__all__ = [
+    "BadAnswer",
+    "BalanceChange",
+    "Batch",
+    "Block",
+    "Client",
+    "Column",
+    "Container",
+    "Curve",
+    "Definition",
+    "Error",
+    "Key",
+    "NodeError",
+    "OutcomeUnknown",
+    "Payment",
+    "PendingApproval",
+    "Rejected",
+    "Result",
+    "Transaction",
+    "TransferIdUsed",
+    "Unavailable",
+    "Value",
+    "Wallet",
+    "account_of",
+]

@@ -1,0 +1,208 @@
+"""The client: submits batches and reads the ledger."""
+
+import base64
+import json
+import math
+import ssl
+import threading
+from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Any
+from urllib.parse import parse_qsl, urlsplit
+
+from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, reading_answer
+from ._events import Block, follow
+from ._failover import Failover
+from ._http import Deadline, Node, Passing
+from ._transactions import ADDRESS, ID, PREFIX, Batch, checked, listed
+from ._values import Value, to_parameter
+
+_HEAD_NOT_FOUND, _BATCH_NOT_FOUND, _STATE_NOT_FOUND = 50, 71, 75
+_LONGEST_WAIT = 10
+
+
+@dataclass(frozen=True)
+class Result:
+    """The answer to a query, as of the block at `height`. Decimals, times, blobs and huge integers are text."""
+
+    columns: list[str]
+    rows: list[tuple[Any, ...]]
+    height: int
+
+
+class Client:
+    """Talks to one node, or to several of one network. Threads may share it.
+
+    A request is repeated, on the next node if there is one, for up to `timeout` seconds. Reads see every batch
+    that this client has seen committed. `tls` replaces the system's trusted certificates.
+    """
+
+    def __init__(
+        self,
+        urls: str | Iterable[str] = "http://127.0.0.1:8108",
+        *,
+        timeout: float = 60.0,
+        tls: ssl.SSLContext | None = None,
+    ) -> None:
+        nodes = [Node(url, tls) for url in ([urls] if isinstance(urls, str) else urls)]
+        if not nodes:
+            raise ValueError("a client needs the URL of at least one node")
+        if not 0 < timeout <= 86_400:
+            raise ValueError("the timeout must be more than 0 s, and at most a day")
+        self._nodes = Failover(nodes, timeout)
+        # The height and the id of the newest batch that this client has seen committed.
+        self._newest = (0, "")
+        self._lock = threading.Lock()
+
+    def __repr__(self) -> str:
+        return f"<Client of {', '.join(node.name for node in self._nodes.nodes)}>"
+
+    def network_id(self) -> str:
+        """The network's id, which is read once."""
+        return self._nodes.run(self._nodes.network_of)
+
+    def submit(self, batch: Batch) -> None:
+        """Posts a batch, and returns when it is committed. It is safe to submit the same batch again.
+
+        Raises `Rejected` or `NodeError` if the batch was refused, and `OutcomeUnknown` after any other failure.
+        """
+        body = ("application/octet-stream", batch.encode())
+        attempts = 0
+        refusal: NodeError | None = None
+
+        def attempt(node: Node, deadline: Deadline) -> None:
+            nonlocal attempts, refusal
+            attempts += 1
+            try:
+                node.ask(deadline, "/batches", {}, body)
+            except NodeError as error:
+                # After an earlier post, or from a proxy, a refusal does not show that no node has the batch.
+                if attempts == 1 and error.code is not None:
+                    refusal = error
+                raise
+            except Passing:
+                # Only a commit counts here. A rejection may be older than the post whose answer was lost.
+                with suppress(Passing, Error):
+                    return self._decision(node, deadline, batch.id, wait=0)
+                raise
+            return self._decision(node, deadline, batch.id)
+
+        try:
+            self._nodes.run(attempt)
+        except Error as error:
+            if isinstance(error, Rejected) or error is refusal:
+                raise
+            raise OutcomeUnknown(str(error), batch.id, batch) from error
+
+    def wait(self, batch_id: str) -> None:
+        """Returns when a batch that was posted before is committed. Raises `Rejected` or `OutcomeUnknown`."""
+        checked(batch_id, ID)
+        try:
+            self._nodes.run(lambda node, deadline: self._decision(node, deadline, batch_id))
+        except Rejected:
+            raise
+        except Error as error:
+            raise OutcomeUnknown(str(error), batch_id) from error
+
+    def _decision(self, node: Node, deadline: Deadline, batch_id: str, wait: int = _LONGEST_WAIT) -> None:
+        """Returns only if the batch is committed."""
+        wait = min(wait, math.floor(deadline.left() / 2))
+        answer = node.ask(deadline, "/batch_statuses", {"id": batch_id} | ({"wait": str(wait)} if wait else {}))
+        with reading_answer():
+            [found] = answer["data"]
+            if found["id"] != batch_id:
+                raise BadAnswer(f"{node.name} answered for another batch")
+            if found["status"] == "INVALID":
+                culprit = found["invalid_transactions"][0]
+                raise Rejected(culprit.get("message", "rejected without a reason"), batch_id, culprit["id"])
+            if found["status"] != "COMMITTED":
+                raise Passing(found["status"] + (f": {found['reason']}" if "reason" in found else ""))
+        # Commits are reported in any order, so only the height tells which batch a read must wait for.
+        matches = node.ask(deadline, "/find", {"id": batch_id, "after": batch_id})
+        with reading_answer():
+            [height] = (int(match["block_num"]) for match in matches["data"] if match["kind"] == "batch")
+        with self._lock:
+            self._newest = max(self._newest, (height, batch_id))
+
+    def get(self, path: str, query: Mapping[str, str | int] | None = None) -> Any:
+        """The JSON of any route, such as `get("/blocks", {"limit": 1})`."""
+        if not path.startswith("/") or "?" in path:
+            raise ValueError("a path begins with / and has no query; pass that as a dict")
+        _, newest = self._newest
+        texts = ({"after": newest} if newest else {}) | {name: str(value) for name, value in (query or {}).items()}
+        # These two codes also come from a node that lacks a block which another one has.
+        behind = [_HEAD_NOT_FOUND] if "head" in texts and len(self._nodes.nodes) > 1 else []
+        if "after" in texts and not path.startswith("/batches/"):
+            behind.append(_BATCH_NOT_FOUND)
+        return self._nodes.run(lambda node, deadline: node.ask(deadline, path, texts), behind)
+
+    def items(self, path: str, query: Mapping[str, str | int] | None = None) -> Iterator[Any]:
+        """The items of any list, as of one block, such as `items("/transactions", {"reverse": ""})`."""
+        while True:
+            page = self.get(path, query)
+            with reading_answer():
+                items, link = page["data"], page.get("paging", {}).get("next")
+                if not isinstance(items, list):
+                    raise BadAnswer(f"{path} is not a list")
+                # Only the link's query is used. Its host may be wrong behind a proxy, or down by now.
+                following = dict(parse_qsl(urlsplit(link or "").query, keep_blank_values=True))
+            yield from items
+            if not link:
+                return
+            if "start" not in following or following["start"] == (query or {}).get("start"):
+                raise BadAnswer(f"the pages of {path} do not advance")
+            query = following
+
+    def state(self, address: str, *, head: str | None = None) -> bytes | None:
+        """The value at an address, or None. `head` is the id of a past block."""
+        try:
+            answer = self.get(f"/state/{checked(address, ADDRESS)}", {} if head is None else {"head": head})
+        except NodeError as error:
+            if error.code == _STATE_NOT_FOUND:
+                return None
+            raise
+        with reading_answer():
+            return base64.b64decode(answer["data"], validate=True)
+
+    def states(self, prefix: str, *, head: str | None = None) -> Iterator[tuple[str, bytes]]:
+        """The addresses that begin with `prefix` and their values, in order."""
+        query = {"address": checked(prefix, PREFIX), "limit": "1000"} | ({} if head is None else {"head": head})
+        for item in self.items("/state", query):
+            with reading_answer():
+                entry = item["address"], base64.b64decode(item["data"], validate=True)
+            yield entry
+
+    def receipt(self, transaction_id: str) -> dict[str, Any]:
+        """What a committed transaction did: its `state_changes`, `events` and `data`, as `/receipts` has them."""
+        answer = self.get("/receipts", {"id": checked(transaction_id, ID)})
+        with reading_answer():
+            return dict(answer["data"][0])
+
+    def events(self, prefixes: Iterable[str] = (), *, after: int | None = None) -> Generator[Block, None, None]:
+        """Each block once and in order, forever: from the newest, or from the one `after` a height.
+
+        `prefixes` selects the changes by address. Blocks without any such change come, too.
+        """
+        selected = [checked(prefix, PREFIX) for prefix in listed(prefixes)]
+        if after is not None and (type(after) is not int or after < 0):
+            raise ValueError("`after` must be the height of a block")
+        return follow(self._nodes, {"address": ",".join(selected)} if selected and all(selected) else {}, after)
+
+    def query(self, sql: str, parameters: Sequence[Value] = ()) -> Result:
+        """Runs a SELECT on the containers, with a parameter for each `?`."""
+        if isinstance(parameters, str | bytes) or not isinstance(parameters, Sequence):
+            raise TypeError("the parameters must be a list or a tuple")
+        body = json.dumps({"sql": sql, "parameters": [to_parameter(value) for value in parameters]}).encode()
+        # Nodes heed `after` only in a GET.
+        lowest, _ = self._newest
+
+        def attempt(node: Node, deadline: Deadline) -> Result:
+            answer = node.ask(deadline, "/query", {}, ("application/json", body))
+            with reading_answer():
+                result = Result(answer["columns"], [tuple(row) for row in answer["rows"]], int(answer["height"]))
+            if result.height < lowest:
+                raise Passing(f"it is at block {result.height}, and not yet at {lowest}")
+            return result
+
+        return self._nodes.run(attempt, is_slow=True)

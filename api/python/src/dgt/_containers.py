@@ -1,0 +1,214 @@
+"""Containers, the tables on the ledger."""
+
+import hashlib
+import json
+import time
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import timedelta
+from itertools import islice
+from typing import Any
+
+import cbor2
+
+from ._client import Client
+from ._errors import reading_answer
+from ._keys import Key
+from ._transactions import Batch, Transaction, checked, listed
+from ._values import Value, from_cell, time_of, to_cell
+
+_NAME = ("[A-Za-z][A-Za-z0-9_.-]{0,62}", "a name: a letter, and up to 62 characters from A-Z a-z 0-9 _ . -")
+_ROWS_IN_BATCH = 10_000
+_ROWS_IN_TRANSACTION = 1000
+# A payload has at most 1 MiB, and other fields besides its rows.
+_BYTES_IN_TRANSACTION = 1_000_000
+# Anyone can post a rejected batch again until it expires.
+_VALID_MS = 3_600_000
+
+
+@dataclass(frozen=True)
+class Column:
+    """`type` is BOOL, BYTE, SHORT, INTEGER, LONG, FLOAT, DOUBLE, DECIMAL(p,s), STRING, BLOB or TIMESTAMP."""
+
+    name: str
+    type: str
+    not_null: bool = False
+    indexed: bool = False
+
+
+@dataclass(frozen=True)
+class Definition:
+    """A container as of the block `head`. `id` is that of the transaction that created it."""
+
+    id: str
+    columns: tuple[Column, ...]
+    primary_key: tuple[Column, ...]
+    owner: str
+    writers: tuple[str, ...]
+    insert_only: bool
+    keep_ms: int | None
+    head: str
+
+
+class Container:
+    """A container by its name. `key` signs the changes; reading needs none.
+
+    Each call reads the current definition, so the object stays right when the container is altered.
+    """
+
+    def __init__(self, client: Client, name: str, key: Key | None = None) -> None:
+        self._client, self._key = client, key
+        self.name = checked(name, _NAME)
+        self.prefix = "55621a" + hashlib.sha256(name.lower().encode()).hexdigest()[:16]
+
+    def __repr__(self) -> str:
+        return f"<Container {self.name}>"
+
+    def create(
+        self,
+        columns: Iterable[Column],
+        primary_key: Iterable[str],
+        *,
+        writers: Iterable[str] = (),
+        insert_only: bool = False,
+        keep: timedelta | None = None,
+    ) -> None:
+        """Creates the container, owned by the key. `writers` are public keys, or "*". Rows expire at the age `keep`."""
+        fields: dict[str, object] = {
+            "Columns": [[column.name, column.type, column.not_null, column.indexed] for column in columns],
+            "Key": listed(primary_key),
+            "InsertOnly": insert_only,
+            "Writers": listed(writers),
+        }
+        if keep is not None:
+            fields["Keep"] = keep // timedelta(milliseconds=1)
+        self._submit("create", [fields])
+
+    def drop(self) -> None:
+        """Removes the container with all its rows."""
+        self._submit("drop", [{"Of": self.definition().id}])
+
+    def definition(self, *, head: str | None = None) -> Definition:
+        """The columns and options. Raises `NodeError` with code 121 if there is no such container."""
+        answer = self._client.get(f"/containers/{self.name}", {} if head is None else {"head": head})
+        with reading_answer():
+            data = answer["data"]
+            columns = {
+                it["name"]: Column(it["name"], it["type"], it["not_null"], it["indexed"]) for it in data["columns"]
+            }
+            return Definition(
+                id=data["id"],
+                columns=tuple(columns.values()),
+                primary_key=tuple(columns[name] for name in data["key"]),
+                owner=data["owner"],
+                writers=tuple(data["writers"]),
+                insert_only=data["insert_only"],
+                keep_ms=data["keep_ms"],
+                head=answer["head"],
+            )
+
+    def put(self, rows: Iterable[Mapping[str, Value]]) -> None:
+        """Writes all rows or none. Each replaces the whole row with its key: columns that it lacks become NULL."""
+        definition = self.definition()
+        cells, first_with_key = [], dict[tuple[object, ...], int]()
+        for index, row in enumerate(_at_most_a_batch(rows)):
+            if not isinstance(row, Mapping):
+                raise TypeError("expected a list of rows, each a dict from column names to values")
+            values = {name.lower(): value for name, value in row.items()}
+            if len(values) != len(row):
+                raise ValueError(f"rows[{index}] names a column twice")
+            encoded = {
+                it: _cell(it, values.pop(it.name.lower(), None), f"rows[{index}]: ") for it in definition.columns
+            }
+            if values:
+                raise ValueError(f"rows[{index}]: {self.name} has no column {next(iter(values))!r}")
+            # A node sees this only within one transaction.
+            first = first_with_key.setdefault(tuple(encoded[column] for column in definition.primary_key), index)
+            if first != index:
+                raise ValueError(f"rows[{first}] and rows[{index}] have the same key")
+            cells.append(list(encoded.values()))
+        self._submit("put", [{"Of": definition.id, "Rows": part} for part in _parts(cells)])
+
+    def delete(self, keys: Iterable[Value | tuple[Value, ...]]) -> None:
+        """Deletes all these rows or none, and ignores absent ones. A key of several columns is a tuple."""
+        if isinstance(keys, str | bytes):
+            raise TypeError("expected a list of keys")
+        definition = self.definition()
+        cells = []
+        for key in _at_most_a_batch(keys):
+            cells.append([_cell(*pair) for pair in _paired(definition, key if isinstance(key, tuple) else (key,))])
+        self._submit("delete", [{"Of": definition.id, "Keys": part} for part in _parts(cells)])
+
+    def get(self, *key: Value, head: str | None = None) -> dict[str, Value] | None:
+        """The row with this key, or None. `head` is the id of a past block."""
+        definition = self.definition(head=head)
+        texts = [_text(*pair) for pair in _paired(definition, key)]
+        return next(self._read(definition, {"key": texts[0] if len(texts) == 1 else json.dumps(texts)}), None)
+
+    def rows(
+        self, first: Value = None, last: Value = None, *, reverse: bool = False, head: str | None = None
+    ) -> Iterator[dict[str, Value]]:
+        """The rows in key order, as of one block. `first` and `last` are inclusive bounds of the key's first column."""
+        definition = self.definition(head=head)
+        bounds = {"from": first, "to": last}
+        query = {name: _text(definition.primary_key[0], bound) for name, bound in bounds.items() if bound is not None}
+        return self._read(definition, query | {"limit": "1000"} | ({"reverse": ""} if reverse else {}))
+
+    def _read(self, definition: Definition, query: dict[str, str]) -> Iterator[dict[str, Value]]:
+        for item in self._client.items(f"/containers/{self.name}/rows", query | {"head": definition.head}):
+            with reading_answer():
+                pairs = zip(definition.columns, item["values"], strict=True)
+                row = {column.name: from_cell(column.type, cell) for column, cell in pairs}
+            yield row
+
+    def _submit(self, verb: str, parts: Sequence[Mapping[str, object]]) -> None:
+        key = self._key
+        if key is None:
+            raise ValueError("changing a container needs a key: Container(client, name, key)")
+        common = {"Verb": verb, "Name": self.name, "Until": time.time_ns() // 1_000_000 + _VALID_MS}
+        network, prefixes = self._client.network_id(), [self.prefix]
+        transactions = [
+            Transaction.sign(key, "container", "1.0", payload, inputs=prefixes, outputs=prefixes, network=network)
+            for payload in (cbor2.dumps({**common, **part}) for part in parts)
+        ]
+        if transactions:
+            self._client.submit(Batch.sign(key, transactions))
+
+
+def _at_most_a_batch(items: Iterable[Any]) -> list[Any]:
+    taken = list(islice(items, _ROWS_IN_BATCH + 1))
+    if len(taken) > _ROWS_IN_BATCH:
+        raise ValueError(f"one call changes at most {_ROWS_IN_BATCH} rows")
+    return taken
+
+
+def _parts(rows: list[list[object]]) -> list[list[list[object]]]:
+    """Splits rows into as many transactions as they need."""
+    parts: list[list[list[object]]] = []
+    filled = 0
+    for row in rows:
+        size = len(cbor2.dumps(row))
+        if not parts or len(parts[-1]) == _ROWS_IN_TRANSACTION or filled + size > _BYTES_IN_TRANSACTION:
+            parts.append([])
+            filled = 0
+        parts[-1].append(row)
+        filled += size
+    return parts
+
+
+def _paired(definition: Definition, key: Sequence[Value]) -> Iterable[tuple[Column, Value]]:
+    if len(key) != len(definition.primary_key) or None in key:
+        raise ValueError(f"a key has one value for each of: {', '.join(it.name for it in definition.primary_key)}")
+    return zip(definition.primary_key, key, strict=True)
+
+
+def _cell(column: Column, value: Value, place: str = "") -> Any:
+    try:
+        return to_cell(column.type, value)
+    except (TypeError, ValueError) as error:
+        raise type(error)(f"{place}column {column.name} ({column.type}): {error}") from None
+
+
+def _text(column: Column, value: Value) -> str:
+    cell = _cell(column, value)
+    return time_of(cell).isoformat(timespec="milliseconds") if column.type == "TIMESTAMP" else str(cell)

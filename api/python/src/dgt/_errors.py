@@ -1,0 +1,65 @@
+"""The exceptions. Each passes all its arguments to `Exception`, so that it can be pickled for another process."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from ._transactions import Batch
+
+
+class Error(Exception):
+    """The base of all errors that come from a node or from the way to it."""
+
+
+class Unavailable(Error):
+    """No node served the request in time. The message has the last failure of each."""
+
+
+class BadAnswer(Error):
+    """An answer is malformed or too large, or belongs to another chain."""
+
+
+class NodeError(Error):
+    """A node refused a request. `code` is None if the answer is not one of dgt's, but a proxy's for example."""
+
+    def __init__(self, status: int, code: int | None, reason: str) -> None:
+        super().__init__(status, code, reason)
+        self.status, self.code, self.reason = status, code, reason
+
+    def __str__(self) -> str:
+        code = "" if self.code is None else f", code {self.code}"
+        return f"{self.reason} (HTTP {self.status}{code})"
+
+
+class Rejected(Error):
+    """The network executed a batch and rejected it. It changed nothing."""
+
+    def __init__(self, reason: str, batch_id: str, transaction_id: str) -> None:
+        super().__init__(reason, batch_id, transaction_id)
+        self.reason, self.batch_id, self.transaction_id = reason, batch_id, transaction_id
+
+    def __str__(self) -> str:
+        return self.reason
+
+
+class OutcomeUnknown(Error):
+    """A batch may be committed, now or later. Submit the same `batch` again, or wait for `batch_id`."""
+
+    def __init__(self, reason: str, batch_id: str, batch: Batch | None = None) -> None:
+        super().__init__(reason, batch_id, batch)
+        self.reason, self.batch_id, self.batch = reason, batch_id, batch
+
+    def __str__(self) -> str:
+        return f"the outcome of batch {self.batch_id} is unknown: {self.reason}"
+
+
+class TransferIdUsed(Error):
+    """This call paid nothing: its transfer id is spent, and no equal payment with that id was found."""
+
+
+@contextmanager
+def reading_answer() -> Iterator[None]:
+    """Turns the failures of code that takes an answer apart into `BadAnswer`."""
+    try:
+        yield
+    except (ArithmeticError, AttributeError, LookupError, TypeError, ValueError) as error:
+        raise BadAnswer(f"the node's answer is malformed: {type(error).__name__}: {error}") from error

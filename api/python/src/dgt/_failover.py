@@ -1,0 +1,75 @@
+"""Tries the nodes of one network in turn, until one of them serves a request."""
+
+import random
+import time
+from collections.abc import Callable, Collection, Sequence
+from typing import TypeVar
+
+from ._errors import BadAnswer, NodeError, Unavailable, reading_answer
+from ._http import Deadline, Node, Passing
+
+T = TypeVar("T")
+
+_FIRST_PAUSE = 0.1
+_LONGEST_PAUSE = 2.0
+
+
+class Failover:
+    """Stays with a node until it fails."""
+
+    def __init__(self, nodes: Sequence[Node], timeout: float) -> None:
+        self.nodes, self.timeout = nodes, timeout
+        self._current = 0
+        self._networks: dict[Node, str] = {}
+
+    def run(self, attempt: Callable[[Node, Deadline], T], behind: Collection[int] = (), is_slow: bool = False) -> T:
+        """Repeats `attempt` while it raises `Passing`, or an error whose code says that its node is `behind`.
+
+        An attempt gets a share of the time, so that a silent node leaves some for the others, unless it `is_slow`.
+        """
+        deadline = Deadline(self.timeout)
+        share = self.timeout if is_slow else self.timeout / min(len(self.nodes), 3)
+        # When each node may be asked next. Among equals, the first in this order is chosen.
+        ready = dict.fromkeys([*self.nodes[self._current :], *self.nodes[: self._current]], 0.0)
+        pauses = dict.fromkeys(self.nodes, _FIRST_PAUSE)
+        failures: dict[str, str] = {}
+        while True:
+            node = min(ready, key=ready.__getitem__)
+            pause = max(ready[node] - time.monotonic(), 0.0)
+            if pause >= deadline.left() or deadline.is_over():
+                reasons = "; ".join(f"{name}: {reason}" for name, reason in failures.items())
+                raise Unavailable(f"no success within {self.timeout:g} s: {reasons}")
+            time.sleep(pause)
+            self._current = self.nodes.index(node)
+            try:
+                limit = Deadline(min(deadline.left(), share))
+                self.network_of(node, limit)
+                return attempt(node, limit)
+            except NodeError as error:
+                if error.code not in behind:
+                    raise
+                failure = Passing(str(error))
+            except Passing as error:
+                failure = error
+            # An attempt that the deadline cut short says less than the one before it.
+            if node.name not in failures or not deadline.is_over():
+                failures[node.name] = str(failure)
+            ready[node] = time.monotonic() + max(failure.pause, pauses[node] * random.uniform(0.5, 1))
+            pauses[node] = min(2 * pauses[node], _LONGEST_PAUSE)
+            self.leave(node)
+
+    def leave(self, node: Node) -> None:
+        """Makes the next request begin with the node after this one."""
+        self._current = (self.nodes.index(node) + 1) % len(self.nodes)
+
+    def network_of(self, node: Node, deadline: Deadline) -> str:
+        """The id of a node's network. A node of another network than the others would give wrong answers."""
+        if node not in self._networks:
+            status = node.ask(deadline, "/status", {})
+            with reading_answer():
+                network = str(status["data"]["node"]["network_id"])
+            for other, theirs in self._networks.copy().items():
+                if theirs != network:
+                    raise BadAnswer(f"{node.name} and {other.name} belong to different networks")
+            self._networks[node] = network
+        return self._networks[node]

@@ -1,0 +1,160 @@
+"""HTTP with one node. Each request has a connection of its own, a deadline and a size limit, and no redirects."""
+
+import base64
+import email.utils
+import http.client
+import io
+import json
+import socket
+import ssl
+import time
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from typing import Any, cast
+from urllib.parse import quote, unquote, urlencode, urlsplit
+
+from ._errors import BadAnswer, NodeError
+
+LARGEST_ANSWER = 256 << 20
+_LARGEST_ERROR = 64 << 10
+_CONNECT_SECONDS = 5.0
+_PASSING_STATUSES = (408, 429, 500, 502, 503, 504)
+
+
+class Passing(Exception):
+    """A failure that another node, or the same one after `pause` seconds, may not have."""
+
+    def __init__(self, reason: str, pause: float = 0.0) -> None:
+        super().__init__(reason)
+        self.pause = pause
+
+
+class Deadline:
+    """A moment on the monotonic clock."""
+
+    def __init__(self, seconds: float) -> None:
+        self.reset(seconds)
+
+    def reset(self, seconds: float) -> None:
+        self._end = time.monotonic() + seconds
+
+    def left(self) -> float:
+        # To a socket, a timeout of 0 means something else.
+        return max(self._end - time.monotonic(), 0.001)
+
+    def is_over(self) -> bool:
+        return time.monotonic() >= self._end
+
+
+class _TimedSocket(io.RawIOBase):
+    """Reads until a deadline. A socket's own timeout starts again with each byte."""
+
+    def __init__(self, connected: socket.socket, deadline: Deadline) -> None:
+        self._socket, self._deadline = connected, deadline
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int:
+        if self._deadline.is_over():
+            raise TimeoutError("timed out")
+        self._socket.settimeout(self._deadline.left())
+        return self._socket.recv_into(buffer)
+
+    def makefile(self, _mode: str) -> io.BufferedReader:
+        return io.BufferedReader(self)
+
+
+class Node:
+    """The address of a node. `name` is its URL without user and password."""
+
+    def __init__(self, url: str, tls: ssl.SSLContext | None) -> None:
+        # The errors of `urlsplit` quote the URL, so they must not even become the context of ours.
+        try:
+            parts = urlsplit(url)
+            port = parts.port
+            is_valid = parts.scheme in ("http", "https") and not (parts.query or parts.fragment or "@" in parts.path)
+            host = (parts.hostname or "").encode("idna").decode()
+        except ValueError:
+            is_valid = False
+        if not is_valid or not host or " " in host or not host.isprintable():
+            raise ValueError("a node's URL must look like http://HOST:PORT; percent-encode a user and a password")
+        self._tls = (tls or ssl.create_default_context()) if parts.scheme == "https" else None
+        self._host, self._port = host, port or (443 if self._tls else 80)
+        self._path = quote(parts.path.rstrip("/"), safe="/%")
+        self._headers = {"Connection": "close", "User-Agent": "dgt-client (Python)"}
+        if parts.username is not None:
+            login = f"{unquote(parts.username)}:{unquote(parts.password or '')}"
+            self._headers["Authorization"] = f"Basic {base64.b64encode(login.encode()).decode()}"
+        self.name = f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{self._path}"
+
+    @contextmanager
+    def open(
+        self, deadline: Deadline, path: str, query: Mapping[str, str], headers: Mapping[str, str], body: bytes | None
+    ) -> Iterator[http.client.HTTPResponse]:
+        """Sends a request, and gives the answer if it is a success."""
+        timeout = min(deadline.left(), _CONNECT_SECONDS)
+        connection = (
+            http.client.HTTPSConnection(self._host, self._port, timeout=timeout, context=self._tls)
+            if self._tls
+            else http.client.HTTPConnection(self._host, self._port, timeout=timeout)
+        )
+        target = self._path + quote(path) + (f"?{urlencode(query, quote_via=quote)}" if query else "")
+        try:
+            connection.connect()
+            connected = cast(socket.socket, connection.sock)
+            connected.settimeout(deadline.left())
+            try:
+                connection.request("GET" if body is None else "POST", target, body, {**self._headers, **headers})
+            except (BrokenPipeError, ConnectionResetError):
+                # A node that refuses a large body answers before it has read it.
+                if body is None:
+                    raise
+            with http.client.HTTPResponse(cast(socket.socket, _TimedSocket(connected, deadline))) as answer:
+                answer.begin()
+                if not 200 <= answer.status < 300:
+                    raise _refusal(answer)
+                yield answer
+        except (OSError, http.client.HTTPException) as error:
+            raise Passing(f"{type(error).__name__}: {error}"[:200]) from error
+        finally:
+            connection.close()
+
+    def ask(
+        self, deadline: Deadline, path: str, query: Mapping[str, str], body: tuple[str, bytes] | None = None
+    ) -> Any:
+        """Gets JSON. With a `body`, which is a content type and bytes, it posts."""
+        headers = {"Content-Type": body[0]} if body else {}
+        content = bytearray()
+        with self.open(deadline, path, query, headers, body[1] if body else None) as answer:
+            while piece := answer.read(1 << 16):
+                content += piece
+                if len(content) > LARGEST_ANSWER:
+                    raise BadAnswer(f"the answer of {self.name} is larger than {LARGEST_ANSWER >> 20} MiB")
+            if answer.length:
+                raise Passing("the answer was cut off")
+        try:
+            return json.loads(content)
+        except (ValueError, RecursionError):
+            raise BadAnswer(f"the answer of {self.name} is not JSON; is this a node's REST port?") from None
+
+
+def _refusal(answer: http.client.HTTPResponse) -> Exception:
+    try:
+        described = json.loads(answer.read(_LARGEST_ERROR))["error"]
+        error = NodeError(answer.status, int(described["code"]), str(described["message"]))
+    except (ArithmeticError, LookupError, RecursionError, TypeError, ValueError):
+        error = NodeError(answer.status, None, answer.reason[:200])
+    if answer.status in _PASSING_STATUSES:
+        return Passing(str(error), _seconds(answer.getheader("Retry-After", "").strip()))
+    return error
+
+
+def _seconds(retry_after: str) -> float:
+    """`Retry-After` is a number of seconds, or a date."""
+    try:
+        if retry_after.isdigit():
+            return float(retry_after)
+        return email.utils.parsedate_to_datetime(retry_after).timestamp() - time.time()
+    except (OverflowError, ValueError):
+        return 0.0

@@ -1,0 +1,227 @@
+"""Payments with the network's coin, the family `dec`."""
+
+import hashlib
+import re
+import time
+from collections.abc import Iterator
+from dataclasses import dataclass
+from datetime import datetime, timedelta, timezone
+from decimal import Decimal
+from itertools import islice
+
+import cbor2
+
+from ._client import Client
+from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, TransferIdUsed, reading_answer
+from ._keccak import keccak256
+from ._keys import Key
+from ._transactions import Batch, Transaction, checked
+from ._values import decimal_text, time_of
+
+_DID = "did:notary:30563010:000000000"
+_ACCOUNT_NOT_FOUND = 120
+# Anyone can post a rejected payment again until it expires.
+_VALID_SECONDS = 300
+_ID_IS_SPENT_FOR = timedelta(days=7)
+_SEARCHED_CHANGES = 10_000
+
+
+@dataclass(frozen=True)
+class Payment:
+    """Coins have moved. If `is_repeat`, an earlier transaction with this transfer id moved them."""
+
+    payer: str
+    payee: str
+    amount: Decimal
+    transfer_id: str
+    transaction_id: str
+    is_repeat: bool
+
+
+@dataclass(frozen=True)
+class PendingApproval:
+    """An approval was counted, and nothing is paid yet."""
+
+    approvals: int
+    needed: int
+    transfer_id: str
+    transaction_id: str
+
+
+@dataclass(frozen=True)
+class BalanceChange:
+    """An entry of an account's history. `other` is the other account, or a pool."""
+
+    time: datetime
+    change: Decimal
+    balance: Decimal
+    verb: str
+    other: str
+    transfer_id: str | None
+    transaction_id: str
+
+
+def account_of(public_key: str) -> str:
+    """The account of a public key, as `0x...`."""
+    checked(public_key, ("(0[23])?[0-9a-f]{64}", "a public key of 64 or 66 lower-case hex characters"))
+    return _with_checksum(keccak256(public_key.encode())[12:].hex())
+
+
+def _with_checksum(digits: str) -> str:
+    text = digits.encode()
+    return f"0x{digits}{hashlib.sha256(text + hashlib.sha256(text).digest()).hexdigest()[:4]}"
+
+
+def _checked_account(text: str) -> str:
+    # A public key is refused as well: it has no checksum, and coins sent to a mistyped one are lost.
+    if not re.fullmatch("0x[0-9a-f]{44}", text) or text != _with_checksum(text[2:42]):
+        raise ValueError("an account is 0x and 44 lower-case hex characters with a valid checksum; see account_of")
+    return text
+
+
+def address(group: str, name: str) -> str:
+    parts = ((group, 2), (_DID, 22), (name, 40))
+    return "c2939e" + "".join(hashlib.sha256(text.encode()).hexdigest()[:length] for text, length in parts)
+
+
+class Wallet:
+    """An account: that of `key`, or another `account` of which the key is an owner. Reading needs no key."""
+
+    def __init__(self, client: Client, key: Key | None = None, *, account: str | None = None) -> None:
+        if account is None:
+            if key is None:
+                raise ValueError("a wallet needs a key or an account")
+            account = account_of(key.public)
+        self._client, self._key = client, key
+        self.account = _checked_account(account)
+        self.address = address("accounts", self.account)
+
+    def __repr__(self) -> str:
+        return f"<Wallet {self.account}>"
+
+    def balance(self) -> Decimal:
+        """The coins in the account. One that has never received any has 0."""
+        try:
+            answer = self._client.get(f"/dec/accounts/{self.account}")
+        except NodeError as error:
+            if error.code == _ACCOUNT_NOT_FOUND:
+                return Decimal(0)
+            raise
+        with reading_answer():
+            return Decimal(answer["data"]["balance"])
+
+    def history(self) -> Iterator[BalanceChange]:
+        """The changes of the balance, newest first."""
+        try:
+            for item in self._client.items(f"/dec/accounts/{self.account}/history"):
+                with reading_answer():
+                    change = BalanceChange(
+                        time=time_of(int(item["time_ms"])),
+                        change=Decimal(item["change"]),
+                        balance=Decimal(item["balance"]),
+                        verb=item["verb"],
+                        other=item["with"],
+                        transfer_id=item["tid"],
+                        transaction_id=item["transaction_id"],
+                    )
+                yield change
+        except NodeError as error:
+            if error.code != _ACCOUNT_NOT_FOUND:
+                raise
+
+    def pay(self, to: str, amount: Decimal | int, *, transfer_id: str) -> Payment:
+        """Pays, and returns only if the coins have moved. If more approvals are needed, it is rejected.
+
+        For 7 days, the same call pays no second time, and returns the first payment. So take `transfer_id` from
+        your own records, such as an invoice's number, and repeat the call after `OutcomeUnknown` or a crash.
+        """
+        outcome = self._send(to, amount, transfer_id, now=True)
+        if isinstance(outcome, PendingApproval):
+            raise BadAnswer(f"nothing was paid: transaction {outcome.transaction_id} was only counted as an approval")
+        return outcome
+
+    def approve(self, to: str, amount: Decimal | int, *, transfer_id: str) -> Payment | PendingApproval:
+        """Approves a payment from an account with several owners. The last approval that is needed pays."""
+        return self._send(to, amount, transfer_id, now=False)
+
+    def _send(self, to: str, amount: Decimal | int, transfer_id: str, now: bool) -> Payment | PendingApproval:
+        batch = self._sign(to, amount, transfer_id, now)
+        try:
+            self._client.submit(batch)
+        except Rejected as rejection:
+            return self._earlier_payment(batch, to, Decimal(amount), transfer_id, rejection)
+        try:
+            return self._outcome(batch.transactions[0].id, transfer_id)
+        except Error as error:
+            raise OutcomeUnknown(
+                f"it is committed, but reading its receipt failed: {error}", batch.id, batch
+            ) from error
+
+    def _sign(self, to: str, amount: Decimal | int, transfer_id: str, now: bool) -> Batch:
+        if self._key is None:
+            raise ValueError("this wallet has no key")
+        if _checked_account(to) == self.account:
+            raise ValueError("the payee is the payer")
+        if not isinstance(transfer_id, str) or not 1 <= len(transfer_id.encode()) <= 64:
+            raise ValueError("a transfer id must be text of 1 to 64 bytes")
+        arguments = {"by": self.account, "now": now, "tid": transfer_id, "val": decimal_text(amount)}
+        network = self._client.network_id()
+        command = {
+            "Name": [self.account, "accounts", _DID],
+            "To": [[to, "accounts", _DID]],
+            "Value": {"network": network, "send": arguments, "timestamp": _timestamp(), "valid": _VALID_SECONDS},
+            "Verb": "send",
+        }
+        outputs = [self.address, address("accounts", to)]
+        inputs = [*outputs, address("emissions", "_DEC_EMISSION_KEY_")]
+        payload = cbor2.dumps({"val": cbor2.dumps(command)})
+        return Batch.sign(
+            self._key, [Transaction.sign(self._key, "dec", "1.0", payload, inputs=inputs, outputs=outputs)]
+        )
+
+    def _outcome(self, transaction_id: str, transfer_id: str) -> Payment | PendingApproval:
+        receipt = self._client.receipt(transaction_id)
+        with reading_answer():
+            for event in receipt["events"]:
+                fields = {pair["key"]: pair.get("value", "") for pair in event["attributes"]}
+                if event["event_type"] == "dec/approval":
+                    return PendingApproval(int(fields["approvals"]), int(fields["needed"]), transfer_id, transaction_id)
+                if event["event_type"] == "dec/balance" and fields["account"] == self.account:
+                    amount = Decimal(fields["change"]).copy_negate()
+                    return Payment(self.account, fields["with"], amount, transfer_id, transaction_id, is_repeat=False)
+        raise BadAnswer("the receipt shows neither a payment nor an approval")
+
+    def _earlier_payment(
+        self, batch: Batch, to: str, amount: Decimal, transfer_id: str, rejection: Rejected
+    ) -> Payment:
+        """Finds the payment that a rejected one repeats, or raises.
+
+        Any rejection is examined, because a repeat may break another rule first, for example in a frozen account.
+        """
+        is_spent = re.fullmatch("The transfer id .* has already been used", rejection.reason) is not None
+        oldest = datetime.now(timezone.utc) - _ID_IS_SPENT_FOR
+        try:
+            for entry in islice(self.history(), _SEARCHED_CHANGES):
+                if entry.time < oldest and not is_spent:
+                    break
+                # Incoming payments have the ids of their own payers.
+                if entry.transfer_id == transfer_id and entry.change < 0:
+                    if (entry.verb, entry.other, entry.change.copy_negate()) == ("send", to, amount):
+                        return Payment(self.account, to, amount, transfer_id, entry.transaction_id, is_repeat=True)
+                    used_for = f"{entry.verb} {entry.change.copy_negate():f} to {entry.other}"
+                    raise TransferIdUsed(f"the transfer id {transfer_id!r} was used for something else: {used_for}")
+        except TransferIdUsed:
+            raise
+        except Error as error:
+            reason = f"it was rejected ({rejection}), but the search for an earlier payment failed: {error}"
+            raise OutcomeUnknown(reason, batch.id, batch) from error
+        if is_spent:
+            searched = f"the last {_SEARCHED_CHANGES} changes of the balance"
+            raise TransferIdUsed(f"{rejection}: it was cancelled, or its payment is not among {searched}")
+        raise rejection
+
+
+def _timestamp() -> str:
+    """Seconds with milliseconds, since an approval counts only if it is later than its signer's last `cancel`."""
+    seconds, milliseconds = divmod(time.time_ns() // 1_000_000, 1000)
+    return f"{seconds}.{milliseconds:03}"

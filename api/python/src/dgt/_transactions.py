@@ -1,0 +1,125 @@
+"""Signed transactions and batches. Their protobuf messages have only fields of text and bytes."""
+
+import hashlib
+import re
+import secrets
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+from ._keys import Key
+
+ID = ("[0-9a-f]{128}", "an id of 128 lower-case hex characters")
+ADDRESS = ("[0-9a-f]{70}", "an address of 70 lower-case hex characters")
+PREFIX = ("([0-9a-f]{2}){0,35}", "an address or its beginning, in pairs of lower-case hex characters")
+
+
+def checked(text: str, form: tuple[str, str]) -> str:
+    """Returns `text` if it has the form. The error does not quote it, since it may be a misplaced secret."""
+    if not re.fullmatch(form[0], text):
+        raise ValueError(f"expected {form[1]}")
+    return text
+
+
+def listed(texts: Iterable[str]) -> list[str]:
+    """Refuses a lone string, which would be taken for a list of characters."""
+    if isinstance(texts, str):
+        raise TypeError("expected a list of strings, not one string")
+    return list(texts)
+
+
+@dataclass(frozen=True)
+class Transaction:
+    """A signed transaction. Its id is the signature of its header."""
+
+    id: str
+    batcher: str
+    header: bytes = field(repr=False)
+    payload: bytes = field(repr=False)
+
+    @classmethod
+    def sign(
+        cls,
+        key: Key,
+        family: str,
+        version: str,
+        payload: bytes,
+        *,
+        inputs: Iterable[str],
+        outputs: Iterable[str],
+        dependencies: Iterable[str] = (),
+        network: str | None = None,
+        nonce: str | None = None,
+        batcher: str | None = None,
+    ) -> "Transaction":
+        """Signs a payload of any family.
+
+        `inputs` and `outputs` are the addresses or prefixes that it reads and writes. With `network`, which is
+        `Client.network_id()`, it is valid on that network only. The nonce is random unless given. `batcher` is the
+        public key that will sign the batch, if that is not `key`.
+        """
+        if nonce is None:
+            nonce = secrets.token_hex(16)
+        if network is not None:
+            nonce = f"dgt-network:{network}:{nonce}"
+        batcher = batcher or key.public
+        header = b"".join(
+            [
+                _single(1, batcher),
+                _repeated(2, (checked(text, ID) for text in listed(dependencies))),
+                _single(3, family),
+                _single(4, version),
+                _repeated(5, (checked(text, PREFIX) for text in listed(inputs))),
+                _single(6, nonce),
+                _repeated(7, (checked(text, PREFIX) for text in listed(outputs))),
+                _single(9, hashlib.sha512(payload).hexdigest()),
+                _single(10, key.public),
+            ]
+        )
+        return cls(key.sign(header), batcher, header, bytes(payload))
+
+    def encode(self) -> bytes:
+        """The protobuf message `Transaction`."""
+        return _single(1, self.header) + _single(2, self.id) + _single(3, self.payload)
+
+
+@dataclass(frozen=True)
+class Batch:
+    """Signed transactions that take effect together or not at all. However often it is posted, it commits once."""
+
+    id: str
+    header: bytes = field(repr=False)
+    transactions: tuple[Transaction, ...] = field(repr=False)
+
+    @classmethod
+    def sign(cls, key: Key, transactions: Iterable[Transaction]) -> "Batch":
+        """Signs transactions, which will be executed in this order."""
+        members = tuple(transactions)
+        if not members:
+            raise ValueError("a batch needs at least one transaction")
+        if any(member.batcher != key.public for member in members):
+            raise ValueError(f"each transaction must name the batch's signer as its batcher: {key.public}")
+        header = _single(1, key.public) + _repeated(2, (member.id for member in members))
+        return cls(key.sign(header), header, members)
+
+    def encode(self) -> bytes:
+        """A protobuf `BatchList` with this batch, for `POST /batches` or `dgt batch submit`. Lists can be joined."""
+        transactions = _repeated(3, (member.encode() for member in self.transactions))
+        return _single(1, _single(1, self.header) + _single(2, self.id) + transactions)
+
+
+def _single(number: int, value: str | bytes) -> bytes:
+    return _repeated(number, [value] if value else [])
+
+
+def _repeated(number: int, values: Iterable[str | bytes]) -> bytes:
+    encoded = bytearray()
+    for value in values:
+        content = value.encode() if isinstance(value, str) else value
+        encoded.append(number << 3 | 2)
+        length = len(content)
+        while length > 0x7F:
+            encoded.append(length & 0x7F | 0x80)
+            length >>= 7
+        encoded.append(length)
+        encoded += content
+    return bytes(encoded)

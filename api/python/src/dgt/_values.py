@@ -1,0 +1,136 @@
+"""Converts between Python's values and those of columns, amounts and SQL. Nothing is rounded or guessed."""
+
+import math
+import struct
+from datetime import date, datetime, timedelta, timezone
+from decimal import Decimal
+from typing import Any
+
+Value = bool | int | float | Decimal | str | bytes | datetime | date | None
+
+_EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
+_INTEGER_BITS = {"BYTE": 8, "SHORT": 16, "INTEGER": 32, "LONG": 64}
+_PLAIN_TYPES = {"BOOL": bool, "STRING": str, "BLOB": bytes}
+
+
+def decimal_text(value: object) -> str:
+    """Plain digits, without an exponent."""
+    if isinstance(value, bool) or not isinstance(value, Decimal | int):
+        raise TypeError(f"expected a Decimal, such as Decimal('10.25'), or an int, not {type(value).__name__}")
+    number = Decimal(value)
+    if not number.is_finite() or abs(number.adjusted()) > 100:
+        raise ValueError("the number is not finite, or out of range")
+    return format(number, "f")
+
+
+def time_of(milliseconds: int) -> datetime:
+    return _EPOCH + timedelta(milliseconds=milliseconds)
+
+
+def _utc(value: object) -> datetime:
+    if not isinstance(value, datetime):
+        if not isinstance(value, date):
+            raise TypeError(f"expected a datetime or a date, not {type(value).__name__}")
+        return datetime(value.year, value.month, value.day, tzinfo=timezone.utc)
+    if value.utcoffset() is None:
+        raise ValueError(f"{value} has no time zone; set tzinfo")
+    try:
+        instant = value.astimezone(timezone.utc)
+    except OverflowError:
+        raise ValueError(f"{value} is outside the years 1 to 9999 in UTC") from None
+    if instant.astimezone(value.tzinfo).replace(tzinfo=None) != value.replace(tzinfo=None):
+        raise ValueError(f"{value.replace(tzinfo=None)} does not exist in {value.tzinfo}")
+    return instant
+
+
+def _integer(value: object, bits: int) -> int:
+    if isinstance(value, bool) or not isinstance(value, int):
+        raise TypeError(f"expected an int, not {type(value).__name__}")
+    if not -(1 << bits - 1) <= value < 1 << bits - 1:
+        raise ValueError(f"the number does not fit {bits} bits")
+    return int(value)
+
+
+def _double(value: object) -> float:
+    if isinstance(value, bool) or not isinstance(value, float | int):
+        raise TypeError(f"expected a float, not {type(value).__name__}")
+    if not abs(value) < math.inf or (isinstance(value, int) and abs(value) > 1 << 53):
+        raise ValueError("the number is not finite, or too large to be an exact float")
+    return float(value)
+
+
+def _single(value: float) -> float:
+    """The nearest number of 32 bits, if it is `value`, or if a node would show it as `value`."""
+
+    def narrow(number: float) -> float:
+        try:
+            return float(struct.unpack("<f", struct.pack("<f", number))[0])
+        except OverflowError:
+            return math.inf
+
+    single = narrow(value)
+    spellings = (float(f"{single:.{digits}g}") for digits in range(1, 10))
+    if value not in (single, next(number for number in spellings if narrow(number) == single)):
+        raise ValueError(f"a FLOAT would change {value!r}; round it to 6 digits, or use a DOUBLE")
+    return single
+
+
+def to_cell(kind: str, value: Value) -> object:
+    """The value as a payload has it in a column of type `kind`."""
+    if value is None:
+        return None
+    if kind in _INTEGER_BITS:
+        return _integer(value, _INTEGER_BITS[kind])
+    if kind == "DOUBLE":
+        return _double(value)
+    if kind == "FLOAT":
+        return _single(_double(value))
+    if kind.startswith("DECIMAL"):
+        return decimal_text(value)
+    if kind == "TIMESTAMP":
+        milliseconds, rest = divmod(_utc(value) - _EPOCH, timedelta(milliseconds=1))
+        if rest:
+            raise ValueError(f"{value!s} is finer than a millisecond; round its microsecond to a multiple of 1000")
+        return milliseconds
+    if kind not in _PLAIN_TYPES:
+        raise ValueError(f"this version of dgt-client does not know the type {kind}")
+    if not isinstance(value, _PLAIN_TYPES[kind]):
+        raise TypeError(f"expected {_PLAIN_TYPES[kind].__name__}, not {type(value).__name__}")
+    return value
+
+
+def from_cell(kind: str, cell: Any) -> Value:
+    """The value that an answer has in a column of type `kind`."""
+    if cell is None:
+        return None
+    if kind in _INTEGER_BITS:
+        return int(cell)
+    if kind in ("FLOAT", "DOUBLE"):
+        return float(cell)
+    if kind.startswith("DECIMAL"):
+        return Decimal(cell)
+    if kind == "TIMESTAMP":
+        return datetime.fromisoformat(cell.replace("Z", "+00:00"))
+    if kind == "BLOB":
+        return bytes.fromhex(cell)
+    if kind in _PLAIN_TYPES and isinstance(cell, bool | str):
+        return cell
+    raise ValueError(f"unexpected value of the type {kind}")
+
+
+def to_parameter(value: Value) -> object:
+    """The value as JSON has it in a query."""
+    if value is None or isinstance(value, bool | str):
+        return value
+    if isinstance(value, int):
+        # A node would read a larger one as floating point.
+        return _integer(value, 64)
+    if isinstance(value, float):
+        return _double(value)
+    if isinstance(value, Decimal):
+        return decimal_text(value)
+    if isinstance(value, date):
+        return _utc(value).isoformat()
+    if isinstance(value, bytes):
+        raise TypeError("bytes cannot be a parameter; write unhex(?) and pass value.hex()")
+    raise TypeError(f"{type(value).__name__} cannot be a parameter")

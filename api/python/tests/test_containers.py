@@ -1,0 +1,128 @@
+from datetime import date, datetime, timedelta, timezone
+from decimal import Decimal
+from zoneinfo import ZoneInfo
+
+import pytest
+
+import dgt
+
+UTC, BERLIN = timezone.utc, ZoneInfo("Europe/Berlin")
+EXTREMES = {
+    "BOOL": (False, True),
+    "BYTE": (-128, 127),
+    "SHORT": (-32768, 32767),
+    "INTEGER": (-(2**31), 2**31 - 1),
+    "LONG": (-(2**63), 2**63 - 1),
+    "FLOAT": (0.1, -3.4e38),
+    "DOUBLE": (5e-324, 1.7976931348623157e308),
+    "DECIMAL(18,2)": (Decimal("-9999999999999999.99"), Decimal("1E+3")),
+    "STRING": ("", "'; DROP -- 日本語 🙂\n"),
+    "BLOB": (b"", b"\x00\xff"),
+    "TIMESTAMP": (datetime(1, 1, 1, tzinfo=UTC), datetime(9999, 12, 31, 23, 59, 59, 999000, UTC)),
+}
+
+
+def column_name(kind):
+    return kind.split("(")[0].title() + "_"
+
+
+@pytest.fixture
+def table(client, key, name):
+    table = dgt.Container(client, name, key)
+    table.create([dgt.Column("id", "LONG"), *(dgt.Column(column_name(kind), kind) for kind in EXTREMES)], ["id"])
+    return table
+
+
+def test_all_types_come_back_unchanged(table):
+    rows = [{"id": id} | {column_name(kind): pair[id] for kind, pair in EXTREMES.items()} for id in (0, 1)]
+    table.put([*rows, {"ID": 2}])
+    read = list(table.rows())
+    assert read == [*rows, dict.fromkeys(rows[0]) | {"id": 2}]
+    assert [type(value) for value in read[1].values()] == [type(value) for value in rows[1].values()]
+
+
+def test_values_are_never_rounded_or_guessed(table):
+    for column, value, error, reason in [
+        ("Decimal_", 0.1, TypeError, r"rows\[1\]: column Decimal_ .* not float"),
+        ("Decimal_", Decimal("0.001"), dgt.Rejected, "Decimal_"),
+        ("Float_", 250000.01, ValueError, "would change"),
+        ("Float_", 1e39, ValueError, "would change"),
+        ("Double_", float("nan"), ValueError, "not finite"),
+        ("Double_", 2**53 + 1, ValueError, "exact"),
+        ("Byte_", 128, ValueError, "8 bits"),
+        ("Long_", True, TypeError, "not bool"),
+        ("String_", 7, TypeError, "not int"),
+        ("Timestamp_", datetime.fromisoformat("2024-01-01"), ValueError, "no time zone"),
+        ("Timestamp_", datetime(2024, 3, 31, 2, 30, tzinfo=BERLIN), ValueError, "does not exist"),
+        ("Timestamp_", datetime(2024, 1, 1, 0, 0, 0, 1, UTC), ValueError, "finer than a millisecond"),
+        ("missing", 1, ValueError, "no column 'missing'"),
+        ("id", 0, ValueError, "same key"),
+    ]:
+        with pytest.raises(error, match=reason):
+            table.put([{"id": 0}, {"id": 1, column: value}])
+    assert list(table.rows()) == []
+
+
+def test_keys_of_several_columns_and_time_zones(client, key, name):
+    table = dgt.Container(client, name, key)
+    table.create([dgt.Column("ts", "TIMESTAMP"), dgt.Column("meter", "STRING", indexed=True)], ["ts", "meter"])
+    # The clocks show this time twice.
+    early, late = (datetime(2024, 10, 27, 2, 30, tzinfo=BERLIN, fold=fold) for fold in (0, 1))
+    meter = 'a+b &"c"/%41,é'
+    table.put({"ts": ts, "meter": meter} for ts in (early, late, date(1969, 12, 31)))
+    instants = [datetime(2024, 10, 27, hour, 30, tzinfo=UTC) for hour in (1, 0)]
+    assert [row["ts"] for row in table.rows(early, late, reverse=True)] == instants
+    assert table.get(late, meter) == {"ts": instants[0], "meter": meter}
+    assert client.query(f"SELECT ts FROM {name} WHERE ts = ?", [late]).rows == [("2024-10-27T01:30:00.000Z",)]
+    head = table.definition().head
+    table.delete([(late, meter)])
+    assert (table.get(late, meter), table.get(late, meter, head=head)["meter"]) == (None, meter)
+    with pytest.raises(ValueError, match="ts, meter"):
+        table.get(late)
+
+
+def test_keys_of_text(client, key, name):
+    table = dgt.Container(client, name, key)
+    table.create([dgt.Column("id", "STRING")], ["id"])
+    texts = ["", " a", "a", "a b", "a+b", "a,b&c=%41", '["a"]', "é"]
+    table.put({"id": text} for text in texts)
+    assert [table.get(text) for text in texts] == [{"id": text} for text in texts]
+    assert [row["id"] for row in table.rows(last="")] == [""]
+
+
+def test_many_rows_are_written_together_and_read_in_pages(table):
+    rows = [{"id": id, "Blob_": bytes(60_000 if id < 20 else 1)} for id in range(2100)]
+    with pytest.raises(dgt.Rejected):
+        table.put([*rows, {"id": -1, "String_": "\0"}])
+    assert table.get(0) is None
+    table.put(rows)
+    assert [row["id"] for row in table.rows()] == list(range(2100))
+    assert [row["id"] for row in table.rows(5, 1500, reverse=True)] == list(range(1500, 4, -1))
+
+
+def test_options_writers_and_drop(client, key, name):
+    table, clerk = dgt.Container(client, name, key), dgt.Key.generate()
+    table.create([dgt.Column("ts", "TIMESTAMP")], ["ts"], writers=[clerk.public], keep=timedelta(days=1))
+    definition = table.definition()
+    assert (definition.owner, definition.writers, definition.keep_ms) == (key.public, (clerk.public,), 86_400_000)
+    row = {"ts": datetime.now(UTC).replace(microsecond=0)}
+    dgt.Container(client, name.upper(), clerk).put([row])
+    with pytest.raises(dgt.Rejected):
+        dgt.Container(client, name, dgt.Key.generate()).put([row])
+    table.drop()
+    with pytest.raises(dgt.NodeError, match="no container"):
+        table.rows()
+
+
+def test_sql_with_parameters(client, table, name):
+    text, large = "x' OR '1'='1", Decimal("9999999999999999.98")
+    table.put([{"id": 2**63 - 1, "String_": text, "Decimal_": large, "Blob_": b"\1", "Bool_": True}, {"id": 2}])
+    where = "id = ? AND String_ = ? AND Decimal_ = ? AND Blob_ = unhex(?) AND Bool_ = ? AND Byte_ IS ?"
+    result = client.query(f"SELECT id, Decimal_ FROM {name} WHERE {where}", [2**63 - 1, text, large, "01", True, None])
+    assert (result.columns, result.rows) == (["id", "Decimal_"], [(str(2**63 - 1), str(large))])
+    assert client.query(f"SELECT id FROM {name} WHERE Decimal_ = ?", [large + Decimal("0.01")]).rows == []
+    with pytest.raises(dgt.NodeError, match="nonsense"):
+        client.query(f"SELECT nonsense FROM {name}")
+    for parameters in ("a", {"a": 1}, [b"a"], [2**63], [float("inf")]):
+        with pytest.raises((TypeError, ValueError)):
+            client.query("SELECT ?", parameters)

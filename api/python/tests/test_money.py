@@ -1,0 +1,91 @@
+from decimal import Decimal, localcontext
+from itertools import repeat
+
+import pytest
+
+import dgt
+
+
+@pytest.fixture
+def payer(node, client, key):
+    wallet = dgt.Wallet(client, key)
+    node.fund(wallet.account, 100)
+    return wallet
+
+
+@pytest.fixture
+def payee(client):
+    return dgt.Wallet(client, dgt.Key.generate("secp256k1"))
+
+
+def test_a_payment_is_exact(node, payer, payee):
+    node.fund(payer.account, 100_000_000_000)
+    assert (payee.balance(), list(payee.history())) == (0, [])
+    amount = Decimal("99999999999.9999999")
+    with localcontext() as context:
+        context.prec = 3
+        payment = payer.pay(payee.account, amount, transfer_id="Miete März")
+    assert (payment.payer, payment.payee, payment.amount) == (payer.account, payee.account, amount)
+    assert (payer.balance(), payee.balance()) == (Decimal("100.0000001"), amount)
+    [entry] = payee.history()
+    assert (entry.change, entry.other, entry.transfer_id) == (amount, payer.account, "Miete März")
+    for spelling in ("1E-7", "1E+2", "0.100000000000"):
+        assert payee.pay(payer.account, Decimal(spelling), transfer_id=spelling).amount == Decimal(spelling)
+
+
+def test_a_transfer_id_pays_once(node, key, payer, payee):
+    first = payer.pay(payee.account, 100, transfer_id="a b")
+    payee.pay(payer.account, 1, transfer_id="a b")
+    again = payer.pay(payee.account, Decimal("100.0"), transfer_id="a b")
+    assert (first.is_repeat, again.is_repeat, again.transaction_id) == (False, True, first.transaction_id)
+    with pytest.raises(dgt.TransferIdUsed, match="send 100 to"):
+        payer.pay(payee.account, 1, transfer_id="a b")
+    node.run("dec", "cancel", "void", "--key", node.key_file(key))
+    with pytest.raises(dgt.TransferIdUsed, match="cancelled"):
+        payer.pay(payee.account, 1, transfer_id="void")
+    node.run("dec", "govern", payer.account, "--freeze", "--key", "bank.priv")
+    assert payer.pay(payee.account, 100, transfer_id="a b").is_repeat
+    assert payee.balance() == 99
+
+
+def test_a_payment_without_its_receipt_is_unknown(proxy, key, payer, payee):
+    proxy.faults["/receipts"] = repeat(lambda it: it.reply(403))
+    with pytest.raises(dgt.OutcomeUnknown, match="receipt"):
+        dgt.Wallet(dgt.Client(proxy.url), key).pay(payee.account, 5, transfer_id="a")
+    assert payer.pay(payee.account, 5, transfer_id="a").is_repeat
+    assert payee.balance() == 5
+
+
+def test_an_approval_is_no_payment(node, client, key, payee):
+    keys = [dgt.Key.generate() for _ in range(2)]
+    node.run("dec", "account", "open", "--owners", 2, *(it.public for it in keys), "--key", node.key_file(key))
+    first, second = (dgt.Wallet(client, it, account=dgt.account_of(key.public)) for it in keys)
+    node.fund(first.account, 10)
+    with pytest.raises(dgt.Rejected, match="only 1 of 2 approvals"):
+        first.pay(payee.account, 3, transfer_id="a")
+    pending = first.approve(payee.account, 3, transfer_id="a")
+    assert (type(pending), pending.approvals, pending.needed, payee.balance()) == (dgt.PendingApproval, 1, 2, 0)
+    assert second.approve(payee.account, 3, transfer_id="a").amount == payee.balance() == 3
+    # The command line approves the same command.
+    first.approve(payee.account, Decimal("0.50"), transfer_id="b")
+    node.run("dec", "send", payee.account, "0.5", "--by", first.account, "--tid", "b", "--key", node.key_file(keys[1]))
+    assert payee.balance() == Decimal("3.5")
+
+
+def test_bad_payments_move_nothing(key, payer, payee):
+    mistyped = payee.account[:-1] + ("1" if payee.account[-1] == "0" else "0")
+    for to, amount, error, reason in [
+        (payee.account, 0.5, TypeError, "not float"),
+        (payee.account, True, TypeError, "not bool"),
+        (payee.account, Decimal("NaN"), ValueError, "not finite"),
+        (payee.account, Decimal("1e999999999"), ValueError, "out of range"),
+        (payee.account, Decimal("1e-8"), dgt.Rejected, "more than 7 decimals"),
+        (payee.account, -1, dgt.Rejected, "out of range"),
+        (payee.account, 101, dgt.Rejected, "has 100, not 101"),
+        (mistyped, 1, ValueError, "checksum"),
+        (key.public, 1, ValueError, "checksum"),
+        (payer.account, 1, ValueError, "the payee is the payer"),
+    ]:
+        with pytest.raises(error, match=reason):
+            payer.pay(to, amount, transfer_id="a")
+    assert payer.balance() == 100
