@@ -51,6 +51,7 @@ mod partitions;
 mod power_loss;
 mod process;
 mod proposals;
+mod python;
 mod replays;
 mod replicas;
 mod rollback;
