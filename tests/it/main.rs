@@ -53,6 +53,7 @@ mod partitions;
 mod power_loss;
 mod process;
 mod proposals;
+mod python;
 mod reference;
 mod replays;
 mod replicas;
