@@ -143,6 +143,8 @@ async fn a_read_with_after_waits_until_the_batch_is_committed() {
     let path = format!("/state/{}?after={}", address(1), batch.id);
     assert_eq!(node.get(&path).await.error(), (404, 71), "the wait for an uncommitted batch must time out");
     assert_eq!(node.get("/blocks?after=x").await.error(), (400, 60));
+    let query = node.post(&format!("/query?after={}", batch.id), "text/plain", b"SELECT 1").await;
+    assert_eq!(query.error(), (404, 71));
 
     let node = Node::start().await;
     let address = node.address;
