@@ -26,7 +26,10 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("api", "types ledger txfamilies dashboard api-types"),
     ("client", "types txfamilies genesis api-types"),
     ("node", "types ledger txfamilies consensus genesis api api-types client sql"),
-    ("dgt", "types ledger txfamilies consensus genesis api api-types client sql import mirror node simulator tests"),
+    (
+        "dgt",
+        "types ledger txfamilies consensus genesis api api-types client sql import mirror node simulator tests",
+    ),
     ("tests", "types ledger txfamilies consensus genesis api api-types client sql import mirror simulator"),
     ("simulator", "types ledger consensus"),
     ("mutants", "types ledger mutated-consensus"),

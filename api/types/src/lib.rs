@@ -1,2 +1,53 @@
-//! The requests, responses and error codes of a dgt node's REST interface.
+#![doc = include_str!("../README.md")]
 #![forbid(unsafe_code)]
+
+mod activity;
+mod admin;
+mod chain;
+mod coin;
+mod containers;
+mod envelopes;
+mod error;
+mod name;
+mod network;
+mod obstacle;
+mod proofs;
+mod query;
+mod role;
+mod scalars;
+mod status;
+mod streams;
+
+pub use activity::{Interval, LiveBlocks, Percentiles, Speed, TimedVertex, View, ViewOutcome};
+pub use admin::{
+    BackupProgress, BackupRequest, BackupSummary, CreatedBackup, LogFilter, OperatorAccount, OperatorToken,
+};
+pub use chain::{
+    Attribute, Batch, BatchHeader, BatchState, BatchStatus, Block, BlockHeader, ChangeKind, Event,
+    InvalidTransaction, Match, MatchKind, Outcome, Receipt, Rejection, Revision, RevisionList, StateChange,
+    StateValue, Transaction, TransactionHeader, Vertex,
+};
+pub use coin::{
+    Account, AccountSummary, Alias, Aliases, BalanceChange, Coin, Hold, Holding, Pools, Signers, TokenKind,
+};
+pub use containers::{Column, Container, ContainerKind, ResultSet, Row, RowProof, RowStatus, SqlRequest};
+pub use envelopes::{Accepted, Answer, Data, List, Paging, Pinned};
+pub use error::{ErrorAnswer, ErrorDetail, ErrorKind};
+pub use name::SafeName;
+pub use network::{
+    Activity, Cluster, ClusterTag, Family, Gate, LegacyGate, Network, NetworkTag, Validator, ValidatorRole,
+    ValidatorTag,
+};
+pub use obstacle::{Obstacle, ObstacleKind};
+pub use proofs::{
+    CastVote, Certificate, Epoch, FinalBlock, History, Inclusion, ProvenValue, Rollback, RootKind, Section,
+    StateProof, Statement, Vote, VoteKind,
+};
+pub use query::{Query, run_headers};
+pub use role::OperatorRole;
+pub use scalars::{Base64, U64};
+pub use status::{
+    CatchingUp, FollowedSource, Following, Health, NetworkState, NodeRole, NodeState, Offender, Peer,
+    PeerLink, Status, Transition, TransitionStage, VotingState,
+};
+pub use streams::{BlockCommit, DeltaChange, StateDelta, SubscriptionMessage, SubscriptionRequest};

@@ -1,0 +1,83 @@
+//! The requests and responses of the admin port.
+
+use std::num::NonZeroUsize;
+
+use ledger_types::NetworkId;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::name::SafeName;
+use crate::role::OperatorRole;
+use crate::scalars::Hex;
+
+/// The log filter, for example `info,ledger=debug`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct LogFilter {
+    pub filter: String,
+}
+
+/// An operator, in the list of operators or in a request to add one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct OperatorAccount {
+    pub name: SafeName,
+    pub role: OperatorRole,
+}
+
+/// The only copy of a new operator's token. It has no `Debug`, so that it cannot end up in a log.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct OperatorToken {
+    pub token: String,
+}
+
+/// A request to create a backup set.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BackupRequest {
+    pub name: SafeName,
+    #[serde(default)]
+    pub compress: bool,
+    /// Makes the backup incremental: only blocks added since the named backup set are written.
+    pub since: Option<SafeName>,
+    /// After the backup, keep only this many sets.
+    pub keep: Option<NonZeroUsize>,
+}
+
+/// A backup set as an item of a list.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct BackupSummary {
+    /// The size of all files, including those shared with other sets.
+    pub bytes: u64,
+    pub height: u64,
+    pub name: String,
+    #[schemars(with = "Hex<64>")]
+    pub network_id: NetworkId,
+    pub time: String,
+}
+
+/// A new backup set. The ledger defines the manifest: a program that has it may use its type for `M`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct CreatedBackup<M = Value> {
+    /// The folders of the older sets that were deleted.
+    pub deleted: Vec<String>,
+    pub folder: String,
+    /// The size of the files shared with an earlier set.
+    pub linked_bytes: u64,
+    pub manifest: M,
+    pub written_bytes: u64,
+}
+
+/// How far a running backup has come.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct BackupProgress {
+    pub done: u64,
+    /// The current step, for example `writing merkle-01.lmdb`.
+    pub task: String,
+    pub total: u64,
+    pub unit: String,
+}

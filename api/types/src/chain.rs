@@ -1,0 +1,267 @@
+//! Blocks, batches, transactions, receipts and state values.
+
+use ledger_types::{Address, BatchId, BlockId, Hash, TransactionId, VoteKey};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::envelopes::Paging;
+use crate::scalars::{Base64, Hex, U64, words};
+
+/// A block with its committed batches.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Block {
+    pub batches: Vec<Batch>,
+    pub header: BlockHeader,
+    /// The block's id.
+    #[schemars(with = "Hex<128>")]
+    pub header_signature: BlockId,
+    /// The block's time, in milliseconds since 1970.
+    #[schemars(with = "U64")]
+    pub time_ms: Option<U64>,
+}
+
+/// Exactly the fields of Sawtooth's block header.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct BlockHeader {
+    #[schemars(with = "Vec<Hex<128>>")]
+    pub batch_ids: Vec<BatchId>,
+    pub block_num: U64,
+    pub consensus: Base64,
+    /// 16 zeros in the first block.
+    pub previous_block_id: String,
+    /// The vote key of the block's proposer.
+    #[schemars(with = "Hex<64>")]
+    pub signer_public_key: VoteKey,
+    #[schemars(with = "Hex<64>")]
+    pub state_root_hash: Hash,
+}
+
+/// Transactions that are committed together or not at all.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Batch {
+    pub header: BatchHeader,
+    /// The batch's id.
+    #[schemars(with = "Hex<128>")]
+    pub header_signature: BatchId,
+    /// Always false, as in Sawtooth: the signature does not cover this field, and nodes do not store it.
+    pub trace: bool,
+    pub transactions: Vec<Transaction>,
+}
+
+/// What a batch's signature covers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct BatchHeader {
+    pub signer_public_key: String,
+    #[schemars(with = "Vec<Hex<128>>")]
+    pub transaction_ids: Vec<TransactionId>,
+}
+
+/// A signed payload for a transaction family.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Transaction {
+    pub header: TransactionHeader,
+    /// The transaction's id.
+    #[schemars(with = "Hex<128>")]
+    pub header_signature: TransactionId,
+    pub payload: Base64,
+}
+
+/// What a transaction's signature covers.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct TransactionHeader {
+    pub batcher_public_key: String,
+    pub dependencies: Vec<String>,
+    pub family_name: String,
+    pub family_version: String,
+    pub inputs: Vec<String>,
+    pub nonce: String,
+    pub outputs: Vec<String>,
+    pub payload_sha512: String,
+    pub signer_public_key: String,
+}
+
+/// What has become of a batch.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct BatchStatus {
+    #[schemars(with = "Hex<128>")]
+    pub id: BatchId,
+    pub invalid_transactions: Vec<InvalidTransaction>,
+    /// Why the batch is still PENDING, or why it was dropped and is UNKNOWN, if that is known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    pub status: BatchState,
+}
+
+words! {
+    /// The status of a batch in one word.
+    BatchState {
+        Committed = "COMMITTED",
+        Invalid = "INVALID",
+        Pending = "PENDING",
+        Unknown = "UNKNOWN",
+    }
+}
+
+/// The transaction that made a batch invalid.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct InvalidTransaction {
+    #[schemars(with = "Hex<128>")]
+    pub id: TransactionId,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub message: String,
+}
+
+/// A batch that a block rejected.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct Rejection {
+    #[schemars(with = "Hex<128>")]
+    pub batch_id: BatchId,
+    pub message: String,
+    pub reason: u16,
+    #[schemars(with = "Hex<128>")]
+    pub transaction_id: TransactionId,
+}
+
+/// What a transaction did. As in Sawtooth, empty texts and bytes are omitted.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Receipt {
+    pub data: Vec<Base64>,
+    pub events: Vec<Event>,
+    #[schemars(with = "Hex<128>")]
+    pub id: TransactionId,
+    pub state_changes: Vec<StateChange>,
+}
+
+/// When a transaction was committed, and the events of its receipt.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Outcome {
+    pub block_num: U64,
+    pub events: Vec<Event>,
+    #[schemars(with = "Hex<128>")]
+    pub id: TransactionId,
+    pub time_ms: U64,
+}
+
+/// An event that a transaction emitted.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct Event {
+    pub attributes: Vec<Attribute>,
+    #[serde(default, skip_serializing_if = "Base64::is_empty")]
+    pub data: Base64,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub event_type: String,
+}
+
+/// A named value of an event.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct Attribute {
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub key: String,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub value: String,
+}
+
+/// A write to the state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct StateChange {
+    #[schemars(with = "Hex<70>")]
+    pub address: Address,
+    #[serde(rename = "type")]
+    pub kind: ChangeKind,
+    #[serde(default, skip_serializing_if = "Base64::is_empty")]
+    pub value: Base64,
+}
+
+words! {
+    /// Whether a value was written or deleted.
+    ChangeKind {
+        Set = "SET",
+        Delete = "DELETE",
+    }
+}
+
+/// A value in the state.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "Value")]
+pub struct StateValue {
+    #[schemars(with = "Hex<70>")]
+    pub address: Address,
+    pub data: Base64,
+}
+
+/// The value of an address after a block that wrote to it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Revision {
+    #[schemars(with = "Hex<128>")]
+    pub block_id: BlockId,
+    pub block_num: U64,
+    pub time_ms: U64,
+    /// The block's transactions that wrote to the address.
+    #[schemars(with = "Vec<Hex<128>>")]
+    pub transactions: Vec<TransactionId>,
+    pub value: Option<Base64>,
+}
+
+/// One page of the revisions of an address.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RevisionList {
+    pub data: Vec<Revision>,
+    #[schemars(with = "Hex<128>")]
+    pub head: BlockId,
+    pub link: String,
+    /// The lowest height whose state is still kept.
+    pub oldest_state: U64,
+    pub paging: Paging,
+}
+
+/// A block without its batches, with the ids of its neighbours.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Vertex {
+    pub block_num: U64,
+    #[schemars(with = "Vec<Hex<128>>")]
+    pub children: Vec<BlockId>,
+    /// The number of committed and rejected batches.
+    pub entries: u32,
+    #[schemars(with = "Hex<128>")]
+    pub id: BlockId,
+    #[schemars(with = "Vec<Hex<128>>")]
+    pub parents: Vec<BlockId>,
+    pub proposer: String,
+    pub proposer_name: Option<String>,
+    #[schemars(with = "Hex<64>")]
+    pub state_root_hash: Hash,
+    pub time_ms: U64,
+    pub transactions: u32,
+    pub view: U64,
+}
+
+/// An item whose id has the prefix that was searched for. A pending batch has no block.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct Match {
+    #[schemars(with = "Option<Hex<128>>")]
+    pub block_id: Option<BlockId>,
+    pub block_num: Option<U64>,
+    #[schemars(with = "Hex<128>")]
+    pub id: String,
+    pub kind: MatchKind,
+}
+
+words! {
+    /// What an id belongs to.
+    MatchKind {
+        Block = "block",
+        Batch = "batch",
+        Transaction = "transaction",
+        Rejected = "rejected",
+        Pending = "pending",
+    } else Other
+}

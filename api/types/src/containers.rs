@@ -1,0 +1,118 @@
+//! Containers, their rows, and SQL on them.
+
+use ledger_types::{Address, BlockId, TransactionId};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::proofs::{FinalBlock, ProvenValue};
+use crate::scalars::{Hex, schema, words};
+
+/// The definition of a container.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Container {
+    #[schemars(with = "Hex<70>")]
+    pub address: Address,
+    pub columns: Vec<Column>,
+    /// The transaction that created the container.
+    #[schemars(with = "Hex<128>")]
+    pub id: TransactionId,
+    pub insert_only: bool,
+    pub keep_ms: Option<u64>,
+    /// The names of the key's columns.
+    pub key: Vec<String>,
+    pub kind: ContainerKind,
+    pub name: String,
+    pub owner: String,
+    /// Public keys, or `*` for anyone.
+    pub writers: Vec<String>,
+}
+
+words! {
+    /// The kind of a container.
+    ContainerKind {
+        Collection = "COLLECTION",
+        TimeSeries = "TIME_SERIES",
+    } else Other
+}
+
+/// A column of a container.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Column {
+    pub indexed: bool,
+    pub name: String,
+    pub not_null: bool,
+    #[serde(rename = "type")]
+    #[schemars(with = "ColumnType")]
+    pub kind: String,
+}
+
+/// A row, with one value for each column.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Row {
+    #[schemars(with = "Hex<70>")]
+    pub address: Address,
+    #[schemars(with = "Vec<Cell>")]
+    pub values: Vec<Value>,
+}
+
+/// The result of looking up a key in a container, with its proof.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RowProof {
+    pub block: FinalBlock,
+    pub columns: Vec<String>,
+    pub container: String,
+    pub key: String,
+    /// The state values that determine the result.
+    pub state: Vec<ProvenValue>,
+    pub status: RowStatus,
+    #[schemars(with = "Option<Vec<Cell>>")]
+    pub values: Option<Vec<Value>>,
+}
+
+words! {
+    /// Whether a container has a row.
+    RowStatus {
+        Present = "PRESENT",
+        Absent = "ABSENT",
+        /// The row has expired but is still in the state.
+        Expired = "EXPIRED",
+        NoContainer = "NO_CONTAINER",
+    } else Other
+}
+
+/// A SELECT, and the values of its parameters.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(inline)]
+pub struct SqlRequest {
+    pub sql: String,
+    #[serde(default)]
+    pub parameters: Vec<Value>,
+}
+
+/// The result of a SELECT, and the block at which it was read.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ResultSet {
+    pub columns: Vec<String>,
+    #[schemars(with = "Hex<128>")]
+    pub head: BlockId,
+    pub height: u64,
+    #[schemars(with = "Vec<Vec<SqlCell>>")]
+    pub rows: Vec<Vec<Value>>,
+}
+
+struct Cell;
+schema!(named Cell {
+    "type": ["boolean", "number", "string", "null"],
+    "description": "A TIMESTAMP is ISO 8601 text, a BLOB is hex, and a DECIMAL or an integer beyond 2^53 is decimal text.",
+});
+
+struct SqlCell;
+schema!(SqlCell {"type": ["boolean", "null", "number", "string"]});
+
+struct ColumnType;
+schema!(ColumnType {
+    "type": "string",
+    "pattern": r"^(BOOL|BYTE|SHORT|INTEGER|LONG|FLOAT|DOUBLE|DECIMAL\([0-9]+,[0-9]+\)|STRING|BLOB|TIMESTAMP)$",
+});

@@ -1,0 +1,233 @@
+//! The state of a node and its peers.
+
+use ledger_types::{BlockId, NetworkId};
+use schemars::{JsonSchema, Schema};
+use serde::{Deserialize, Serialize};
+
+use self::TransitionStage::{Done, Follows, Ready, Serves, Waits};
+use crate::obstacle::Obstacle;
+use crate::scalars::{Hex, U64, words};
+
+/// The response to a probe: `ok` or `ready`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Health {
+    pub status: String,
+}
+
+/// A node's status. `endpoint` and `peers` are Sawtooth's fields. The fields specific to dgt are under `node`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "Node")]
+pub struct Status {
+    pub endpoint: String,
+    pub node: NodeState,
+    pub peers: Vec<Peer>,
+}
+
+/// A connected peer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct Peer {
+    pub endpoint: String,
+}
+
+/// The state of a node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct NodeState {
+    pub catching_up: Option<CatchingUp>,
+    /// Why an agreed committee change has not taken effect yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub change: Option<String>,
+    pub disk_free_bytes: Option<U64>,
+    pub duty: VotingState,
+    #[serde(default)]
+    pub epoch: U64,
+    /// The fault that prevents the node from participating, if any.
+    pub fault: Option<String>,
+    pub final_height: U64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub following: Option<Following>,
+    #[schemars(with = "Hex<128>")]
+    pub head: BlockId,
+    /// How many validators have been heard from recently, including this one.
+    pub heard: usize,
+    pub height: U64,
+    pub is_quorum_heard: bool,
+    #[schemars(with = "bool")]
+    pub is_ready: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = stages(&[Waits, Follows, Ready]))]
+    pub joining: Option<Transition>,
+    /// How many final blocks are not yet readable on this node.
+    pub lag: U64,
+    pub leader: String,
+    pub leader_name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(transform = stages(&[Serves, Done]))]
+    pub leaving: Option<Transition>,
+    pub links: Vec<PeerLink>,
+    /// How many more validators can fail, in the worst case, without loss of the quorum.
+    pub may_fail: Option<usize>,
+    /// The node's place. Its name is in `validator_name`.
+    pub name: String,
+    #[schemars(with = "Hex<64>")]
+    pub network_id: NetworkId,
+    pub network_state: Option<NetworkState>,
+    pub obstacle: Option<Obstacle>,
+    pub offenders: Vec<Offender>,
+    pub pool_batches: usize,
+    pub quorum: u32,
+    pub role: NodeRole,
+    pub time_ms: U64,
+    #[schemars(with = "u32")]
+    pub uptime_seconds: Option<u32>,
+    pub validator_name: Option<String>,
+    pub validators: usize,
+    pub version: String,
+    pub view: U64,
+    /// How many of the validators counted in `heard` are allowed to vote.
+    #[schemars(with = "usize")]
+    pub voting: Option<usize>,
+}
+
+/// The link to another validator.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct PeerLink {
+    /// How far the validator's clock is ahead of this node's. Unknown while the link is down.
+    pub clock_offset_ms: Option<i64>,
+    pub disk_free_bytes: Option<U64>,
+    pub endpoint: String,
+    /// The height of the validator's newest final block. Unknown while the link is down.
+    pub final_height: Option<U64>,
+    pub is_up: bool,
+    pub is_voting: Option<bool>,
+    pub name: Option<String>,
+    pub trouble: Option<String>,
+    pub uptime_seconds: Option<u32>,
+    pub validator: String,
+    pub version: Option<String>,
+}
+
+/// The progress of a node that lags.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct CatchingUp {
+    /// The average rate since the node began to catch up.
+    pub blocks_per_second: u64,
+    /// The remaining time at this rate, if it is known.
+    pub remaining_seconds: Option<u64>,
+}
+
+/// The state of a replica.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct Following {
+    /// An upper bound on the replica's lag: it has every final block that is more than this many milliseconds old.
+    pub behind_ms: u64,
+    pub sources: Vec<FollowedSource>,
+}
+
+/// Where a replica gets blocks.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct FollowedSource {
+    /// A URL or a folder.
+    pub source: String,
+    /// The error of the last request to this source, if it failed.
+    pub trouble: Option<String>,
+}
+
+/// A faulty validator that signed two conflicting statements.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct Offender {
+    /// The epoch in which the statements were signed.
+    #[serde(default)]
+    pub epoch: U64,
+    /// Both statements in hex, encoded as in the vote store (SPEC 3.9).
+    #[serde(default)]
+    pub evidence: String,
+    /// The validator's name in that epoch.
+    #[serde(default)]
+    pub name: String,
+    /// The validator's id as in `/topology`, for example `c1-1`.
+    pub validator: String,
+    /// The view number in the first of the two conflicting statements.
+    pub view: U64,
+}
+
+/// How far a node has come in joining or leaving the committee.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct Transition {
+    /// A human-readable description of what the transition is still waiting for.
+    pub detail: String,
+    pub stage: TransitionStage,
+}
+
+/// Narrows the schema of a [`Transition`] to the stages of joining or of leaving.
+fn stages(stages: &'static [TransitionStage]) -> impl FnMut(&mut Schema) {
+    move |schema| {
+        if let Some(words) = schema.pointer_mut("/properties/stage/enum") {
+            *words = stages.iter().map(|stage| stage.name()).collect();
+        }
+    }
+}
+
+words! {
+    /// A step in joining or leaving the committee.
+    TransitionStage {
+        /// Joining: the node has no seat and is not yet part of any agreed change.
+        Waits = "waits",
+        /// Joining: the node is still missing some blocks or some links to its peers.
+        Follows = "follows",
+        /// Joining: the node has declared itself ready and is waiting for other nodes to do so.
+        Ready = "ready",
+        /// Leaving: the next committee may still need blocks from the node.
+        Serves = "serves",
+        /// Leaving: it is now safe to shut the node down.
+        Done = "done",
+    } else Other
+}
+
+words! {
+    /// Whether a node may vote. The rollback guard forbids voting if the node may have lost vote history (SPEC 3.10).
+    VotingState {
+        Votes = "votes",
+        /// The node has just started and is asking its peers which votes it last cast.
+        Asks = "asks",
+        /// The node may have lost vote history. It signs nothing until its peers have reported the highest view it voted in.
+        Forgot = "forgot",
+        /// The node does not vote in the current view, because it may already have voted in it and lost the record.
+        Silent = "silent",
+        /// The node is a replica, or is catching up to the block that its network rolled back to.
+        Follows = "follows",
+        /// The node's vote store is damaged. It signs nothing until the operator acts.
+        Observes = "observes",
+    } else Other
+}
+
+words! {
+    /// A node's role in the current view.
+    NodeRole {
+        Leader = "leader",
+        Validator = "validator",
+        /// The node follows the chain without voting.
+        Observer = "observer",
+    } else Other
+}
+
+words! {
+    /// The state of the network in one word.
+    NetworkState {
+        /// No quorum has been heard since the node started.
+        InitWait = "INIT_WAIT",
+        /// All validators vote.
+        Stable = "STABLE",
+        /// A quorum votes, but some validators do not.
+        Unstable = "UNSTABLE",
+        /// No block can become final.
+        Wait = "WAIT",
+    } else Other
+}
