@@ -6,6 +6,19 @@ use ledger::Reader;
 use ledger::reader::ReadError;
 use ledger_types::{Block, BlockHeader};
 
+/// The state after the block at `height`.
+#[derive(Clone, Copy)]
+pub struct StateAtHeight<'a> {
+    pub reader: &'a Reader,
+    pub height: u64,
+}
+
+impl StateAtHeight<'_> {
+    pub fn block_time_ms(&self) -> Result<u64, ReadError> {
+        Ok(header_at(self.reader, self.height)?.time_ms)
+    }
+}
+
 /// The block at a committed height.
 pub(crate) fn block_at(reader: &Reader, height: u64) -> Result<Block, ReadError> {
     reader.block(height)?.ok_or_else(|| missing(&format_args!("block {height}")))

@@ -3,17 +3,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
+use dgt_api_types::{Base64, BlockCommit, ChangeKind, DeltaChange, StateDelta, U64};
 use ledger::Reader;
 use ledger::reader::ReadError;
 use ledger_types::{Address, BlockId, Hash};
-use serde::Serialize;
 use tokio::sync::Mutex;
 
 use crate::committed::block_at;
 use crate::error::ApiResult;
+use crate::json::to_line;
 use crate::shapes::previous_block_id;
 
 /// The approximate JSON size of a state change in bytes, excluding its value.
@@ -92,14 +91,14 @@ impl BlockDelta {
 
     /// Builds the message that lists the changes at addresses matching `prefixes`.
     pub(crate) fn message(&self, prefixes: &[String]) -> String {
-        let change = |(address, value): &(Address, Option<Bytes>)| ChangeShape {
+        let change = |(address, value): &(Address, Option<Bytes>)| DeltaChange {
             address: *address,
-            kind: if value.is_some() { "SET" } else { "DELETE" },
-            value: value.as_ref().map_or_else(String::new, |value| STANDARD.encode(value)),
+            kind: if value.is_some() { ChangeKind::Set } else { ChangeKind::Delete },
+            value: Base64(value.clone().unwrap_or_default()),
         };
-        to_line(&DeltaShape {
+        to_line(&StateDelta {
             block_id: self.id,
-            block_num: self.height.to_string(),
+            block_num: U64(self.height),
             previous_block_id: previous_block_id(self.height, &self.parent),
             state_changes: self.changes(prefixes).map(change).collect(),
         })
@@ -107,41 +106,11 @@ impl BlockDelta {
 
     /// The message that announces the block's commit. It does not list the state changes.
     pub(crate) fn commit(&self) -> String {
-        to_line(&CommitShape {
+        to_line(&BlockCommit {
             block_id: self.id,
-            block_num: self.height.to_string(),
+            block_num: U64(self.height),
             previous_block_id: previous_block_id(self.height, &self.parent),
             state_root_hash: self.state_root,
         })
     }
-}
-
-/// Serializes `value` as a single line of JSON.
-fn to_line(value: &impl Serialize) -> String {
-    serde_json::to_string(value).expect("invariant: response types have string keys and always serialize")
-}
-
-#[derive(Serialize)]
-struct DeltaShape {
-    block_id: BlockId,
-    block_num: String,
-    previous_block_id: String,
-    state_changes: Vec<ChangeShape>,
-}
-
-#[derive(Serialize)]
-struct ChangeShape {
-    address: Address,
-    #[serde(rename = "type")]
-    kind: &'static str,
-    /// The new value. Empty if the change is a deletion.
-    value: String,
-}
-
-#[derive(Serialize)]
-struct CommitShape {
-    block_id: BlockId,
-    block_num: String,
-    previous_block_id: String,
-    state_root_hash: Hash,
 }

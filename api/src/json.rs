@@ -17,6 +17,11 @@ pub(crate) fn response(status: StatusCode, value: &impl Serialize) -> Response {
     (status, [(CONTENT_TYPE, content_type)], text).into_response()
 }
 
+/// Serializes `value` as a single line of JSON, for a stream.
+pub(crate) fn to_line(value: &impl Serialize) -> String {
+    serde_json::to_string(value).expect("invariant: response types have string keys and always serialize")
+}
+
 /// Fails only if the value's `Serialize` implementation fails, which never happens for this crate's response types.
 fn to_text(value: &impl Serialize) -> serde_json::Result<Vec<u8>> {
     let mut text = Vec::with_capacity(1024);

@@ -5,21 +5,20 @@
 //! that clients can consume.
 //!
 //! Four modules work together to produce each response: `call` reads the request line and headers, a handler in
-//! `routes` reads the ledger, `shapes` defines the JSON form of the values, and `json` writes them like Python's
-//! `json.dumps`.
+//! `routes` reads the ledger, `shapes` converts the values to the types of [`dgt_api_types`], and `json` writes them
+//! like Python's `json.dumps`.
 #![forbid(unsafe_code)]
 
 mod admin;
 mod after;
+mod aliases;
 mod answers;
 mod audit;
 mod body;
 mod call;
 mod closing;
-mod coin;
 mod committed;
 mod connection;
-mod containers;
 mod cors;
 mod deltas;
 mod envelope;
@@ -34,7 +33,6 @@ mod link;
 mod listing;
 mod metrics;
 mod node;
-mod obstacle;
 mod openapi;
 mod paging;
 mod query;
@@ -42,6 +40,7 @@ pub mod render;
 mod router;
 mod routes;
 mod runs;
+pub mod scan;
 mod shapes;
 mod shared;
 mod socket;
@@ -50,24 +49,26 @@ mod tls;
 mod wire;
 
 pub use admin::{
-    AdminError, AdminServices, Authentication, BackupProgress, BackupRequest, BackupStore, BackupSummary,
-    CreatedBackup, LogLevels, OperatorAccount, OperatorRole, OperatorStore, SafeName, admin_router,
+    AdminError, AdminServices, Authentication, BackupStore, CreatedBackup, LogLevels, OperatorStore,
+    admin_router,
 };
 pub use audit::{AuditCategory, AuditEvent, AuditSink, AuditedPort, audited};
-pub use coin::{AccountChange, CoinError, CoinSource, StateAtHeight};
+pub use committed::StateAtHeight;
 pub use connection::serve;
-pub use containers::{ContainerError, ContainerSource, JsonPage, PageBounds, RowClaim, RowSelection};
+pub use dgt_api_types::{
+    BackupProgress, BackupRequest, BackupSummary, CatchingUp, FollowedSource, NodeRole, Obstacle,
+    ObstacleKind, Offender, OperatorAccount, OperatorRole, SafeName, SqlRequest, Transition, TransitionStage,
+    U64, VotingState, run_headers,
+};
 pub use intake::{BatchIntake, ForwardMark, IntakeError, Submission};
 pub use limits::{ApiLimits, Cors};
 pub use metrics::{CommitContents, Metrics, Pipeline, Stage, ViewEnd, ViewLog, ViewRecord};
 pub use node::{
-    CatchingUp, FinalitySource, FollowedSource, Following, Link, LinkTraffic, NodeDescription, NodeRole,
-    NodeStatus, Offender, PeerReport, SeatStatus, StatusSource, Transition, TransitionStage, Vitals,
-    VotingState,
+    FinalitySource, Following, Link, LinkTraffic, NodeDescription, NodeStatus, PeerReport, SeatStatus,
+    StatusSource, Vitals,
 };
-pub use obstacle::{Obstacle, ObstacleKind};
 pub use router::router;
-pub use runs::{PreparedRun, RunError, RunSource, run_headers};
+pub use runs::{PreparedRun, RunError, RunSource};
 pub use shared::ApiState;
-pub use sql::{SqlAnswer, SqlError, SqlFormat, SqlFuture, SqlRequest, SqlSource};
+pub use sql::{SqlAnswer, SqlError, SqlFormat, SqlFuture, SqlSource};
 pub use tls::{Tls, TlsCertificate, TlsError};

@@ -3,7 +3,6 @@
 
 use std::fmt::Display;
 use std::str::FromStr;
-use std::sync::Arc;
 
 use ledger::Reader;
 use ledger::reader::ReadError;
@@ -13,6 +12,7 @@ use crate::committed::{block_at, missing};
 use crate::error::{ApiResult, ErrorKind};
 use crate::paging::{ListFilter, Listed, Page};
 use crate::query::{PageRequest, SortOrder};
+use crate::shapes::batches_in;
 use crate::shared::Pin;
 
 /// An item in a block: a batch or a transaction.
@@ -125,14 +125,7 @@ impl InBlock for Batch {
     }
 
     fn all_of(block: Block) -> Vec<Self> {
-        block
-            .entries
-            .into_iter()
-            .filter_map(|entry| match entry {
-                ledger_types::Entry::Batch(batch) => Some(Arc::unwrap_or_clone(batch)),
-                ledger_types::Entry::Rejection(_) => None,
-            })
-            .collect()
+        batches_in(block.entries).collect()
     }
 
     fn height_of(reader: &Reader, id: &BatchId) -> Result<Option<u64>, ReadError> {

@@ -1,14 +1,13 @@
 //! The node's description and status, and the traits through which it reports them.
 
+use dgt_api_types::{CatchingUp, FollowedSource, NodeRole, Obstacle, Offender, Transition, VotingState};
 use ledger::Epochs;
 use ledger::reader::{FileUse, ReadError};
 use ledger_types::certificate::Certificate;
 use ledger_types::family::FamilyDescription;
 use ledger_types::{Lineage, ValidatorId};
-use serde::Serialize;
 
 use crate::metrics::Pipeline;
-use crate::obstacle::Obstacle;
 
 /// The properties of a node that do not change while it runs, and a handle for reading its epochs.
 #[derive(Clone)]
@@ -106,14 +105,6 @@ impl NodeStatus {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub struct CatchingUp {
-    /// The average rate since the node began to catch up.
-    pub blocks_per_second: u64,
-    /// The remaining time at this rate, if it is known.
-    pub remaining_seconds: Option<u64>,
-}
-
 /// Whether a node is in the committee, or is joining or leaving it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SeatStatus {
@@ -133,46 +124,15 @@ impl SeatStatus {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Transition {
-    /// A human-readable description of what the transition is still waiting for.
-    pub detail: String,
-    pub stage: TransitionStage,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum TransitionStage {
-    /// Joining: the node has no seat and is not yet part of any agreed change.
-    Waits,
-    /// Joining: the node is still missing some blocks or some links to its peers.
-    Follows,
-    /// Joining: the node has declared itself ready and is waiting for other nodes to do so.
-    Ready,
-    /// Leaving: the next committee may still need blocks from the node.
-    Serves,
-    /// Leaving: it is now safe to shut the node down.
-    Done,
-}
-
 /// The state of a replica.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Following {
     /// An upper bound on the replica's lag: the replica has every final block that is more than this many milliseconds
     /// old.
     pub behind_ms: u64,
     /// Whether a source has ever confirmed that the replica had the newest block.
-    #[serde(skip)]
     pub is_confirmed: bool,
     pub sources: Vec<FollowedSource>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct FollowedSource {
-    /// A URL or a folder.
-    pub source: String,
-    /// The error of the last request to this source, if it failed.
-    pub trouble: Option<String>,
 }
 
 /// The link to another validator.
@@ -226,47 +186,4 @@ pub struct LinkTraffic {
     pub received_bytes: u64,
     /// The number of frames that were not sent because the peer was too slow.
     pub dropped_frames: u64,
-}
-
-/// Whether a node may vote. The rollback guard forbids voting if the node may have lost vote history (SPEC 3.10).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum VotingState {
-    Votes,
-    /// The node has just started and is asking its peers which votes it last cast.
-    Asks,
-    /// The node may have lost vote history. It signs nothing until its peers have reported the highest view it voted
-    /// in.
-    Forgot,
-    /// The node does not vote in the current view, because it may already have voted in it and lost the record.
-    Silent,
-    /// The node is a replica, or is catching up to the block that its network rolled back to.
-    Follows,
-    /// The node's vote store is damaged. It signs nothing until the operator acts.
-    Observes,
-}
-
-/// A faulty validator that signed two conflicting statements.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Offender {
-    /// The epoch in which the statements were signed.
-    pub epoch: String,
-    /// Both statements in hex, encoded as in the vote store (SPEC 3.9).
-    pub evidence: String,
-    /// The validator's name in that epoch.
-    pub name: String,
-    /// The validator's id as in `/topology`, for example `c1-1`.
-    pub validator: String,
-    /// The view number in the first of the two conflicting statements.
-    pub view: String,
-}
-
-/// A node's role in the current view.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum NodeRole {
-    Leader,
-    Validator,
-    /// The node follows the chain without voting.
-    Observer,
 }

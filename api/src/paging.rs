@@ -2,13 +2,14 @@
 
 use std::time::{Duration, Instant};
 
-use axum::response::Response;
+use dgt_api_types::{List, Paging};
 use ledger::reader::ReadError;
 use ledger_types::BlockId;
 use serde::Serialize;
 
 use crate::call::Call;
-use crate::envelope::{Envelope, Paging};
+use crate::envelope;
+use crate::error::ApiResult;
 use crate::query::PageRequest;
 
 /// A filter for the items of a list.
@@ -103,35 +104,27 @@ impl<T> Page<T> {
         &self.items
     }
 
-    /// Builds the response for this page. `shapes` contains the page's items in their JSON form.
+    /// Builds the response for this page. `shape` converts an item to its JSON form.
     pub(crate) fn respond<S: Serialize>(
-        &self,
-        shapes: Vec<S>,
+        self,
         call: &Call,
         request: &PageRequest,
         head: BlockId,
-    ) -> Response {
-        self.envelope(shapes, call, request, head).ok()
+        shape: impl FnMut(T) -> ApiResult<S>,
+    ) -> ApiResult {
+        let List { data, head, link, paging } = self.into_list(call, request, head);
+        let data = data.into_iter().map(shape).collect::<ApiResult<_>>()?;
+        Ok(envelope::ok(&List { data, head, link, paging }))
     }
 
-    pub(crate) fn envelope<S: Serialize>(
-        &self,
-        shapes: S,
-        call: &Call,
-        request: &PageRequest,
-        head: BlockId,
-    ) -> Envelope<S> {
+    pub(crate) fn into_list(self, call: &Call, request: &PageRequest, head: BlockId) -> List<T> {
         let head_text = head.to_string();
         let limit = self.limit.to_string();
         let link = call.link(&[("head", &head_text), ("start", &self.start), ("limit", &limit)]);
         let next = self.next.as_deref().map(|next| call.link(&[("head", &head_text), ("start", next)]));
-        let paging = Paging {
-            limit: request.limit,
-            next,
-            next_position: self.next.clone(),
-            start: request.start.clone(),
-        };
-        Envelope::data(shapes).head(head).link(link).paging(paging)
+        let paging =
+            Paging { limit: request.limit, next, next_position: self.next, start: request.start.clone() };
+        List { data: self.items, head, link, paging }
     }
 }
 

@@ -8,16 +8,6 @@ use bytes::Bytes;
 use ledger::reader::ReadError;
 use thiserror::Error;
 
-/// The response headers of `GET /runs/{height}`. The run in the body carries a proof, but the header values do not.
-pub mod run_headers {
-    /// The height of the node's newest block.
-    pub const HEIGHT: &str = "dgt-height";
-    /// The id of the node's newest block.
-    pub const HEAD: &str = "dgt-head";
-    /// Milliseconds since the node was last known to be up to date with the network. Absent if unknown.
-    pub const BEHIND_MS: &str = "dgt-behind-ms";
-}
-
 pub type PreparedRun<'a> = Pin<Box<dyn Future<Output = Result<Option<Bytes>, RunError>> + Send + 'a>>;
 
 pub trait RunSource: Send + Sync + 'static {

@@ -8,8 +8,8 @@ use ledger::reader::Head;
 use ledger_types::BlockId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
-use crate::coin::{CoinSource, StateAtHeight};
-use crate::containers::ContainerSource;
+use crate::aliases::AliasFinder;
+use crate::committed::StateAtHeight;
 use crate::deltas::{BlockDelta, Deltas};
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::intake::BatchIntake;
@@ -32,8 +32,6 @@ pub struct ApiState {
     pub head: watch::Receiver<u64>,
     pub finality: Arc<dyn FinalitySource>,
     pub runs: Arc<dyn RunSource>,
-    pub coin: Arc<dyn CoinSource>,
-    pub containers: Arc<dyn ContainerSource>,
     pub status: Arc<dyn StatusSource>,
     /// `None` if SQL is turned off.
     pub sql: Option<Arc<dyn SqlSource>>,
@@ -46,6 +44,7 @@ pub(crate) struct ApiContext {
     pub(crate) api: ApiState,
     pub(crate) limits: ApiLimits,
     pub(crate) permissions: HeadPermissions,
+    pub(crate) aliases: AliasFinder,
     /// The memory budget for request bodies. Each permit represents [`PERMIT_BYTES`] bytes.
     bodies: Arc<Semaphore>,
     /// Limits the memory used by responses that clients have not read yet. Each permit stands for [`PERMIT_BYTES`]
@@ -70,6 +69,7 @@ impl ApiContext {
         let semaphore = |permits| Arc::new(Semaphore::new(permits));
         Self {
             permissions: HeadPermissions::new(api.reader.clone()),
+            aliases: AliasFinder::default(),
             api,
             limits,
             bodies: semaphore(bodies),

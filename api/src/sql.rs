@@ -3,9 +3,9 @@
 use std::future::Future;
 use std::pin::Pin;
 
+use dgt_api_types::SqlRequest;
 use ledger_types::BlockId;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use crate::error::{ApiError, ErrorKind};
 
@@ -21,14 +21,6 @@ pub trait SqlSource: Send + Sync + 'static {
 
     /// The height of the newest block in the SQL file, or `None` if the file is unavailable.
     fn height(&self) -> Option<u64>;
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct SqlRequest {
-    pub sql: String,
-    #[serde(default)]
-    pub parameters: Vec<Value>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

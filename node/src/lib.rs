@@ -6,12 +6,10 @@
 )]
 
 pub mod admin;
-mod aliases;
 pub mod backup;
 mod batches;
 pub mod clock;
 pub mod clusters;
-mod coin;
 pub mod config;
 pub mod containers;
 pub mod engine;

@@ -19,9 +19,8 @@ use tokio::runtime::Runtime;
 use tokio::sync::watch;
 
 use crate::admin::{self, LiveBackups, OperatorFile};
-use crate::coin::DecRecords;
 use crate::config::Settings;
-use crate::containers::{ContainerRecords, Sweeper};
+use crate::containers::Sweeper;
 use crate::fault::Fault;
 use crate::file_check::FileCheck;
 use crate::follower::Follower;
@@ -206,8 +205,6 @@ impl Node {
             intake,
             head,
             finality: Arc::new(Certificates(ledger.clone())),
-            coin: Arc::new(DecRecords::default()),
-            containers: Arc::new(ContainerRecords),
             runs: Arc::new(RunServer::start(ledger.clone(), self.genesis.lineage.origin(), on_panic)?),
             status,
             metrics,

@@ -7,10 +7,10 @@ use axum::http::header::{AUTHORIZATION, HOST, ORIGIN, WWW_AUTHENTICATE};
 use axum::http::uri::Authority;
 use axum::middleware::Next;
 use axum::response::IntoResponse as _;
+use dgt_api_types::{OperatorAccount, OperatorRole};
 
 use super::context::AdminContext;
-use super::role::OperatorRole;
-use super::services::{AdminError, AdminServices, Authentication, OperatorAccount};
+use super::services::{AdminError, AdminServices, Authentication};
 use crate::audit::AuditNote;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::tls::OverTls;

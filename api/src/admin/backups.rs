@@ -2,22 +2,22 @@
 
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
+use dgt_api_types::BackupRequest;
 use tokio::sync::oneshot;
 
 use super::context::{AdminContext, invalid};
-use super::services::BackupRequest;
 use crate::audit::AuditNote;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::ApiResult;
 
 /// `GET /backups`.
 pub(super) async fn list(State(admin): State<AdminContext>) -> ApiResult {
-    Ok(Envelope::data(admin.call(|node| node.backups.list()).await?).ok())
+    Ok(envelope::data(admin.call(|node| node.backups.list()).await?, None))
 }
 
 /// `GET /backup_progress`.
 pub(super) async fn progress(State(admin): State<AdminContext>) -> Response {
-    Envelope::data(admin.services.backups.progress()).ok()
+    envelope::data(admin.services.backups.progress(), None)
 }
 
 /// `POST /backups`. Responds only when the backup has finished, so that the HTTP status shows whether it succeeded.
@@ -34,12 +34,12 @@ pub(super) async fn create(State(admin): State<AdminContext>, request: Request) 
     let created = admin.call(move |node| node.backups.create(&request, &|| client.is_closed())).await?;
     let deleted = created.deleted.iter().filter_map(|folder| folder.rsplit('/').next());
     note.detail(&deleted.fold(detail, |detail, name| format!("{detail}, deleted {name}")));
-    Ok(Envelope::data(created).ok())
+    Ok(envelope::data(created, None))
 }
 
 /// `DELETE /backups/{name}`.
 pub(super) async fn delete(State(admin): State<AdminContext>, Path(name): Path<String>) -> ApiResult {
     let name = name.parse().map_err(invalid)?;
     admin.call(move |node| node.backups.delete(&name)).await?;
-    Ok(Envelope::data(()).ok())
+    Ok(envelope::data((), None))
 }

@@ -2,17 +2,17 @@
 
 use axum::extract::{Request, State};
 use axum::response::Response;
-use serde_json::json;
+use dgt_api_types::LogFilter;
 
 use super::context::AdminContext;
 use crate::audit::AuditNote;
 use crate::body;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::{ApiError, ApiResult};
 
 /// `GET /log`.
 pub(super) async fn show(State(admin): State<AdminContext>) -> Response {
-    Envelope::data(json!({"filter": admin.services.levels.filter()})).ok()
+    envelope::data(LogFilter { filter: admin.services.levels.filter() }, None)
 }
 
 /// `PUT /log`, with the filter as plain text.

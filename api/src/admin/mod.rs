@@ -4,17 +4,12 @@ mod access;
 mod backups;
 mod context;
 mod log;
-mod name;
 mod operators;
-mod role;
 mod services;
 mod sql;
 
-pub use name::SafeName;
-pub use role::OperatorRole;
 pub use services::{
-    AdminError, AdminServices, Authentication, BackupProgress, BackupRequest, BackupStore, BackupSummary,
-    CreatedBackup, LogLevels, OperatorAccount, OperatorStore,
+    AdminError, AdminServices, Authentication, BackupStore, CreatedBackup, LogLevels, OperatorStore,
 };
 
 use std::sync::Arc;
@@ -22,6 +17,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::middleware::from_fn_with_state;
 use axum::routing::{delete, get, post, put};
+use dgt_api_types::OperatorRole;
 use tower_http::catch_panic::CatchPanicLayer;
 
 use crate::error;

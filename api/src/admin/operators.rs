@@ -1,17 +1,16 @@
 //! `/operators`: lists, adds and removes operators.
 
 use axum::extract::{Path, Request, State};
-use serde_json::json;
+use dgt_api_types::{OperatorAccount, OperatorToken};
 
 use super::context::{AdminContext, invalid};
-use super::services::OperatorAccount;
 use crate::audit::AuditNote;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::ApiResult;
 
 /// `GET /operators`.
 pub(super) async fn list(State(admin): State<AdminContext>) -> ApiResult {
-    Ok(Envelope::data(admin.call(|node| node.operators.list()).await?).ok())
+    Ok(envelope::data(admin.call(|node| node.operators.list()).await?, None))
 }
 
 /// `POST /operators`. The response has the only copy of the token.
@@ -20,12 +19,12 @@ pub(super) async fn add(State(admin): State<AdminContext>, request: Request) -> 
     let account: OperatorAccount = admin.read_json(request).await?;
     note.detail(&format!("{}, role {}", account.name, account.role));
     let token = admin.call(|node| node.operators.add(account)).await?;
-    Ok(Envelope::data(json!({"token": token})).ok())
+    Ok(envelope::data(OperatorToken { token }, None))
 }
 
 /// `DELETE /operators/{name}`.
 pub(super) async fn remove(State(admin): State<AdminContext>, Path(name): Path<String>) -> ApiResult {
     let name = name.parse().map_err(invalid)?;
     admin.call(move |node| node.operators.remove(&name)).await?;
-    Ok(Envelope::data(()).ok())
+    Ok(envelope::data((), None))
 }

@@ -1,15 +1,13 @@
-//! The services that the admin port needs from the node, and the port's request and response types.
+//! The services that the admin port needs from the node.
 
-use std::num::NonZeroUsize;
 use std::sync::Arc;
 
+use dgt_api_types::{BackupProgress, BackupRequest, BackupSummary, OperatorAccount, SafeName};
 use ledger::backup::Manifest;
-use ledger_types::NetworkId;
-use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
-use super::name::SafeName;
-use super::role::OperatorRole;
+/// A new backup set, with the ledger's manifest.
+pub type CreatedBackup = dgt_api_types::CreatedBackup<Manifest>;
 
 /// The services that the node provides through the admin port. Cheap to clone.
 #[derive(Clone)]
@@ -49,12 +47,6 @@ pub trait OperatorStore: Send + Sync + 'static {
     fn remove(&self, name: &SafeName) -> Result<(), AdminError>;
 }
 
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct OperatorAccount {
-    pub name: SafeName,
-    pub role: OperatorRole,
-}
-
 #[derive(Clone, Debug)]
 pub enum Authentication {
     /// No operators have been set up.
@@ -80,46 +72,4 @@ pub trait BackupStore: Send + Sync + 'static {
     fn progress(&self) -> Option<BackupProgress>;
 
     fn delete(&self, name: &SafeName) -> Result<(), AdminError>;
-}
-
-#[derive(Clone, Debug, Deserialize, Serialize)]
-#[serde(deny_unknown_fields)]
-pub struct BackupRequest {
-    pub name: SafeName,
-    #[serde(default)]
-    pub compress: bool,
-    /// Makes the backup incremental: only blocks added since the named backup set are written.
-    pub since: Option<SafeName>,
-    /// After the backup, keep only this many sets.
-    pub keep: Option<NonZeroUsize>,
-}
-
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct BackupSummary {
-    /// The size of all files, including those shared with other sets.
-    pub bytes: u64,
-    pub height: u64,
-    pub name: String,
-    pub network_id: NetworkId,
-    pub time: String,
-}
-
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct CreatedBackup {
-    /// The folders of the older sets that were deleted.
-    pub deleted: Vec<String>,
-    pub folder: String,
-    /// The size of the files shared with an earlier set.
-    pub linked_bytes: u64,
-    pub manifest: Manifest,
-    pub written_bytes: u64,
-}
-
-#[derive(Clone, Debug, Deserialize, Serialize)]
-pub struct BackupProgress {
-    pub done: u64,
-    /// The current step, for example `writing merkle-01.lmdb`.
-    pub task: String,
-    pub total: u64,
-    pub unit: String,
 }

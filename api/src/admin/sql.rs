@@ -3,10 +3,10 @@
 use axum::extract::State;
 
 use super::context::AdminContext;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::{ApiResult, ErrorKind};
 
 pub(super) async fn reindex(State(admin): State<AdminContext>) -> ApiResult {
     let source = admin.shared.api.sql.as_ref().ok_or(ErrorKind::SqlDisabled)?;
-    Ok(Envelope::data(source.reindex().await?).ok())
+    Ok(envelope::data(source.reindex().await?, None))
 }

@@ -2,6 +2,7 @@
 
 use std::sync::atomic::AtomicU64;
 
+use dgt_api_types::{ObstacleKind, VotingState};
 use ledger::reader::FileUse;
 use ledger_types::Topology;
 use prometheus_client::encoding::EncodeLabelSet;
@@ -11,8 +12,7 @@ use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::{Registry, Unit};
 
 use super::common::{PREFIX, ValidatorLabels};
-use crate::node::{Link, LinkTraffic, NodeDescription, NodeStatus, StatusSource, VotingState};
-use crate::obstacle::ObstacleKind;
+use crate::node::{Link, LinkTraffic, NodeDescription, NodeStatus, StatusSource};
 
 /// The node's state at the time of a scrape.
 struct NodeState {

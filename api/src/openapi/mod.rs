@@ -1,16 +1,16 @@
-//! The OpenAPI 3.1 description of the interface, built from the operations, the table of errors and the schemas. Tests
+//! The OpenAPI 3.1 description of the interface, built from the operations, the table of errors and the types. Tests
 //! compare it with `tests/golden/openapi.json`, and check that every path is served and responds as described.
 
+mod components;
 mod operations;
-mod schemas;
 
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 
 use crate::error::ErrorKind;
+use components::reference;
 use operations::{Body, OPERATIONS, Operation, Parameter};
-use schemas::reference;
 
 pub(crate) fn document() -> Value {
     let mut paths: BTreeMap<&str, Map<String, Value>> = BTreeMap::new();
@@ -28,7 +28,7 @@ pub(crate) fn document() -> Value {
         },
         "servers": [{"url": "/"}],
         "paths": paths,
-        "components": {"schemas": schemas::all()},
+        "components": {"schemas": components::all()},
     })
 }
 
@@ -55,7 +55,7 @@ fn describe(operation: &Operation) -> Value {
         "responses": responses,
     });
     if let Some(Body { media, schema, description }) = operation.body {
-        let content = json!({media: {"schema": schemas::body(schema)}});
+        let content = json!({media: {"schema": components::body(schema)}});
         described["requestBody"] = json!({"required": true, "description": description, "content": content});
     }
     described
@@ -66,7 +66,7 @@ fn errors(kinds: &[ErrorKind]) -> Map<String, Value> {
     let mut by_status: BTreeMap<u16, Vec<String>> = BTreeMap::new();
     for kind in kinds.iter().chain([&ErrorKind::UnknownValidatorError]) {
         let (code, status, title, _) = kind.row();
-        by_status.entry(status.as_u16()).or_default().push(format!("{code} {title}"));
+        by_status.entry(status).or_default().push(format!("{code} {title}"));
     }
     let describe = |codes: Vec<String>| {
         let content = json!({"application/json": {"schema": reference("Error")}});

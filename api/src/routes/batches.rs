@@ -11,11 +11,11 @@ use prost::Message as _;
 use crate::audit::AuditNote;
 use crate::body::{self, has_content_type};
 use crate::call::Call;
-use crate::envelope::{self, Envelope};
+use crate::envelope;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::intake::{ForwardMark, IntakeError};
 use crate::listing::{page_of_chain, page_of_ids};
-use crate::shapes::BatchShape;
+use crate::shapes;
 use crate::shared::ApiContext;
 use crate::wire::submessages;
 
@@ -157,8 +157,7 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
                 Some(ids) => page_of_ids::<Batch>(reader, &ids, pin, order, &request, None)?,
                 None => page_of_chain::<Batch>(reader, pin, order, &request, None)?,
             };
-            let shapes = page.items().iter().map(BatchShape::of).collect();
-            Ok(page.respond(shapes, &call, &request, pin.id))
+            page.respond(&call, &request, pin.id, |batch| Ok(shapes::batch(batch)))
         })
         .await
 }
@@ -167,7 +166,7 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
 pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let id = call.path_id()?;
     let batch = shared.api.reader.batch(&id)?.ok_or(ErrorKind::BatchNotFound)?;
-    Ok(Envelope::data(BatchShape::of(&batch)).link(call.link(&[])).ok_unless_known(&call, &id))
+    Ok(envelope::unless_known(shapes::batch(batch), &call, &id))
 }
 
 #[cfg(test)]

@@ -3,17 +3,16 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use axum::response::Response;
 use ledger_types::{Block, BlockId};
 
 use crate::call::Call;
 use crate::committed::block_at;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::{ApiResult, ErrorKind};
 use crate::heights::page_of_heights;
 use crate::paging::{Listed, Page};
 use crate::query::PageRequest;
-use crate::shapes::BlockShape;
+use crate::shapes;
 use crate::shared::{ApiContext, Pin};
 
 /// `GET /blocks`.
@@ -31,24 +30,14 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
                     page_of_heights(pin, order, &request, |height| block_at(&shared.api.reader, height))?
                 }
             };
-            respond(shared, &page, &call, &request, pin)
+            page.respond(&call, &request, pin.id, |block| shape(shared, block))
         })
         .await
 }
 
-fn respond(
-    shared: &ApiContext,
-    page: &Page<Block>,
-    call: &Call,
-    request: &PageRequest,
-    pin: Pin,
-) -> ApiResult<Response> {
-    let epochs = page.items().iter().map(|block| shared.api.description.epochs.get(block.header.epoch));
-    let epochs = epochs.collect::<Result<Vec<_>, _>>()?;
-    let shapes =
-        page.items().iter().zip(&epochs).map(|(block, epoch)| BlockShape::of(block, &epoch.topology));
-    let shapes = shapes.collect::<ApiResult<Vec<_>>>()?;
-    Ok(page.respond(shapes, call, request, pin.id))
+fn shape(shared: &ApiContext, block: Block) -> ApiResult<dgt_api_types::Block> {
+    let epoch = shared.api.description.epochs.get(block.header.epoch)?;
+    shapes::block(block, &epoch.topology)
 }
 
 /// The blocks with these ids, in the order requested. Unknown ids are skipped. As in Sawtooth, the result is not paged.
@@ -92,7 +81,5 @@ pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> 
     let id = call.path_id()?;
     let height = shared.api.reader.height_of(&id)?.ok_or(ErrorKind::BlockNotFound)?;
     let block = block_at(&shared.api.reader, height)?;
-    let epoch = shared.api.description.epochs.get(block.header.epoch)?;
-    let shape = BlockShape::of(&block, &epoch.topology)?;
-    Ok(Envelope::data(shape).link(call.link(&[])).ok_unless_known(&call, &id))
+    Ok(envelope::unless_known(shape(&shared, block)?, &call, &id))
 }

@@ -3,16 +3,15 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use ledger_types::certificate::{Candidate, Certificate, CertificateVote, Section, VoteKind};
-use ledger_types::{BlockHeader, BlockId, Topology, ValidatorId, VoteKey};
-use serde::Serialize;
+use dgt_api_types::{self as shape, CastVote, Epoch, Statement, U64, Vote};
+use ledger_types::certificate::{Certificate, CertificateVote, Section, VoteKind};
+use ledger_types::{BlockHeader, Topology, ValidatorId};
 
 use crate::call::Call;
-use crate::envelope::Envelope;
-use crate::epochs::EpochShape;
+use crate::envelope;
+use crate::epochs;
 use crate::error::{ApiResult, ErrorKind};
 use crate::finality::FinalityProof;
-use crate::shapes::Base64;
 use crate::shared::ApiContext;
 
 /// `GET /blocks/{id}/certificate`.
@@ -24,9 +23,9 @@ pub(crate) async fn of_block(State(shared): State<Arc<ApiContext>>, call: Call) 
             let FinalityProof { certificate, headers } = FinalityProof::of(shared, height)?;
             let certificate = certificate.ok_or(ErrorKind::CertificateNotFound)?;
             let epoch = shared.api.description.epochs.get(certificate.epoch())?;
-            let epochs = EpochShape::list(shared, call.query.first_epoch()?..=epoch.number)?;
-            let shape = CertificateShape::of(&certificate, &headers, &epoch.topology, epochs)?;
-            Ok(Envelope::data(shape).link(call.link(&[])).ok())
+            let epochs = epochs::list(shared, call.query.first_epoch()?..=epoch.number)?;
+            let shape = certificate_shape(&certificate, &headers, &epoch.topology, epochs)?;
+            Ok(envelope::answer(shape, &call))
         })
         .await
 }
@@ -39,172 +38,97 @@ pub(crate) async fn by_height(State(shared): State<Arc<ApiContext>>, call: Call)
             let certificate = FinalityProof::of(shared, height)?.certificate;
             let certificate = certificate.ok_or(ErrorKind::CertificateNotFound)?;
             let epoch = shared.api.description.epochs.get(certificate.epoch())?;
-            let votes = CastVoteShape::all_of(&certificate, &epoch.topology)?;
-            Ok(Envelope::data(votes).link(call.link(&[])).ok())
+            let votes = cast_votes(&certificate, &epoch.topology)?;
+            Ok(envelope::answer(votes, &call))
         })
         .await
 }
 
-/// A finalization certificate. As in all responses, 64-bit numbers are strings.
-#[derive(Serialize)]
-struct CertificateShape<'a> {
-    /// The canonical encoding, which `dgt verify-certificate` reads.
-    certificate: Base64<Vec<u8>>,
-    epoch: String,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    epochs: Vec<EpochShape>,
-    /// The header of the requested block, followed by the headers of its descendants up to the certified block.
-    headers: Vec<Base64<Vec<u8>>>,
-    sections: Vec<SectionShape<'a>>,
-    statement: StatementShape,
-}
-
-#[derive(Serialize)]
-struct StatementShape {
-    block_id: BlockId,
-    block_num: String,
-    kind: &'static str,
-    view: String,
-}
-
-#[derive(Serialize)]
-struct SectionShape<'a> {
-    cluster: u16,
-    name: &'a str,
-    signers: Vec<VoteShape<'a>>,
-}
-
-#[derive(Serialize)]
-struct VoteShape<'a> {
-    from_view: String,
-    kind: &'static str,
-    name: &'a str,
-    signature: String,
-    validator: String,
-    vote_key: VoteKey,
-}
-
-/// A standalone vote. Unlike a vote in a certificate, it includes its block and the signer's cluster.
-#[derive(Serialize)]
-struct CastVoteShape<'a> {
-    block_id: BlockId,
-    block_num: String,
-    cluster: &'a str,
-    from_view: String,
-    kind: &'static str,
-    name: &'a str,
-    signature: String,
-    validator: String,
-    view: String,
-    vote_key: VoteKey,
-}
-
-impl<'a> CertificateShape<'a> {
-    fn of(
-        certificate: &Certificate,
-        headers: &[BlockHeader],
-        topology: &'a Topology,
-        epochs: Vec<EpochShape>,
-    ) -> ApiResult<Self> {
-        let candidate = certificate.certified().candidate().ok_or(ErrorKind::CertificateNotFound)?;
-        let kind = certificate.certified().kind();
-        let sections = certificate.sections();
-        Ok(Self {
-            certificate: Base64(certificate.to_bytes()),
-            epoch: certificate.epoch().to_string(),
-            epochs,
-            headers: headers.iter().map(|header| Base64(header.encode())).collect(),
-            sections: sections
-                .iter()
-                .map(|section| SectionShape::of(kind, section, topology))
-                .collect::<ApiResult<_>>()?,
-            statement: StatementShape {
-                block_id: candidate.block,
-                block_num: candidate.height.to_string(),
-                kind: kind_name(kind),
-                view: candidate.view.to_string(),
-            },
-        })
-    }
-}
-
-impl<'a> SectionShape<'a> {
-    fn of(kind: VoteKind, section: &Section, topology: &'a Topology) -> ApiResult<Self> {
-        let cluster = topology.clusters().get(usize::from(section.cluster));
-        let signers = section.votes.iter().map(|(node, vote)| {
-            VoteShape::of(kind, ValidatorId { cluster: section.cluster, node: *node }, vote, topology)
-        });
-        Ok(Self {
-            cluster: section.cluster,
-            name: &cluster.ok_or(ErrorKind::ResourceHeaderInvalid)?.name,
+fn certificate_shape(
+    certificate: &Certificate,
+    headers: &[BlockHeader],
+    topology: &Topology,
+    epochs: Vec<Epoch>,
+) -> ApiResult<shape::Certificate> {
+    let candidate = certificate.certified().candidate().ok_or(ErrorKind::CertificateNotFound)?;
+    let kind = kind_of(certificate);
+    let section = |&Section { cluster, ref votes, .. }: &Section| {
+        let signers = votes
+            .iter()
+            .map(|(node, vote)| vote_shape(kind, ValidatorId { cluster, node: *node }, vote, topology));
+        Ok(shape::Section {
+            cluster,
+            name: cluster_name(topology, cluster)?,
             signers: signers.collect::<ApiResult<_>>()?,
         })
-    }
-}
-
-impl<'a> VoteShape<'a> {
-    /// # Errors
-    /// `ResourceHeaderInvalid` if the signer is not in the topology.
-    fn of(
-        kind: VoteKind,
-        signer: ValidatorId,
-        vote: &CertificateVote,
-        topology: &'a Topology,
-    ) -> ApiResult<Self> {
-        let validator = topology.validator(signer).ok_or(ErrorKind::ResourceHeaderInvalid)?;
-        Ok(Self {
-            from_view: vote.from_view.to_string(),
-            kind: kind_name(kind),
-            name: &validator.name,
-            signature: vote.signature.to_string(),
-            validator: signer.to_string(),
-            vote_key: validator.vote_key,
-        })
-    }
-}
-
-impl<'a> CastVoteShape<'a> {
-    /// The votes of a finalization, in the topology's order.
-    ///
-    /// # Errors
-    /// `CertificateNotFound` if the certificate names no block, `ResourceHeaderInvalid` if a signer is not in the
-    /// topology.
-    fn all_of(certificate: &Certificate, topology: &'a Topology) -> ApiResult<Vec<Self>> {
-        let candidate = certificate.certified().candidate().ok_or(ErrorKind::CertificateNotFound)?;
-        let kind = certificate.certified().kind();
-        let shape = |(signer, vote)| Self::of(&candidate, kind, signer, &vote, topology);
-        certificate.votes().map(shape).collect()
-    }
-
-    fn of(
-        candidate: &Candidate,
-        kind: VoteKind,
-        signer: ValidatorId,
-        vote: &CertificateVote,
-        topology: &'a Topology,
-    ) -> ApiResult<Self> {
-        let cluster = topology.clusters().get(usize::from(signer.cluster));
-        let VoteShape { from_view, kind, name, signature, validator, vote_key } =
-            VoteShape::of(kind, signer, vote, topology)?;
-        Ok(Self {
+    };
+    Ok(shape::Certificate {
+        certificate: certificate.to_bytes().into(),
+        epoch: U64(certificate.epoch()),
+        epochs,
+        headers: headers.iter().map(|header| header.encode().into()).collect(),
+        sections: certificate.sections().iter().map(section).collect::<ApiResult<_>>()?,
+        statement: Statement {
             block_id: candidate.block,
-            block_num: candidate.height.to_string(),
-            cluster: &cluster.ok_or(ErrorKind::ResourceHeaderInvalid)?.name,
+            block_num: U64(candidate.height),
+            kind,
+            view: U64(candidate.view),
+        },
+    })
+}
+
+/// # Errors
+/// `ResourceHeaderInvalid` if the signer is not in the topology.
+fn vote_shape(
+    kind: shape::VoteKind,
+    signer: ValidatorId,
+    vote: &CertificateVote,
+    topology: &Topology,
+) -> ApiResult<Vote> {
+    let validator = topology.validator(signer).ok_or(ErrorKind::ResourceHeaderInvalid)?;
+    Ok(Vote {
+        from_view: U64(vote.from_view),
+        kind,
+        name: validator.name.clone(),
+        signature: vote.signature,
+        validator: signer.to_string(),
+        vote_key: validator.vote_key,
+    })
+}
+
+/// The votes of a finalization, in the topology's order.
+///
+/// # Errors
+/// `CertificateNotFound` if the certificate names no block, `ResourceHeaderInvalid` if a signer is not in the topology.
+fn cast_votes(certificate: &Certificate, topology: &Topology) -> ApiResult<Vec<CastVote>> {
+    let candidate = certificate.certified().candidate().ok_or(ErrorKind::CertificateNotFound)?;
+    let cast = |(signer, vote)| {
+        let Vote { from_view, kind, name, signature, validator, vote_key } =
+            vote_shape(kind_of(certificate), signer, &vote, topology)?;
+        Ok(CastVote {
+            block_id: candidate.block,
+            block_num: U64(candidate.height),
+            cluster: cluster_name(topology, signer.cluster)?,
             from_view,
             kind,
             name,
             signature,
             validator,
-            view: candidate.view.to_string(),
+            view: U64(candidate.view),
             vote_key,
         })
-    }
+    };
+    certificate.votes().map(cast).collect()
 }
 
-fn kind_name(kind: VoteKind) -> &'static str {
-    match kind {
-        VoteKind::Notarize => "NOTARIZE",
-        VoteKind::Finalize => "FINALIZE",
-        VoteKind::Nullify => "NULLIFY",
+fn cluster_name(topology: &Topology, cluster: u16) -> ApiResult<String> {
+    Ok(topology.clusters().get(usize::from(cluster)).ok_or(ErrorKind::ResourceHeaderInvalid)?.name.clone())
+}
+
+fn kind_of(certificate: &Certificate) -> shape::VoteKind {
+    match certificate.certified().kind() {
+        VoteKind::Notarize => shape::VoteKind::Notarize,
+        VoteKind::Finalize => shape::VoteKind::Finalize,
+        VoteKind::Nullify => shape::VoteKind::Nullify,
     }
 }

@@ -1,18 +1,23 @@
 //! `/containers`: definitions, rows, and proofs of rows.
 
+mod page;
+mod range;
+mod records;
+
 use std::sync::Arc;
 
 use axum::extract::State;
-use axum::response::Response;
+use dgt_api_types::{RowProof, RowStatus};
+use txfamilies::container::{RowClaim, row_claim};
 
 use crate::call::Call;
-use crate::containers::{ContainerError, JsonPage, PageBounds, RowSelection};
-use crate::envelope::Envelope;
+use crate::committed::StateAtHeight;
+use crate::envelope;
 use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::paging::Page;
-use crate::query::{PageRequest, Query, SortOrder};
-use crate::routes::proofs;
+use crate::query::{Query, SortOrder};
+use crate::routes::proofs::{final_block, proven_value};
 use crate::shared::{ApiContext, Pin};
+use records::RowSelection;
 
 /// `GET /containers`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
@@ -20,7 +25,7 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
         .heavy(move |shared| {
             let request = call.query.page(&shared.limits)?;
             let (pin, state) = shared.state_at(call.query.head()?)?;
-            Ok(respond(shared.api.containers.list(state, bounds(&request))?, &call, &request, pin))
+            records::list(state, &request)?.respond(&call, &request, pin.id, Ok)
         })
         .await
 }
@@ -30,8 +35,8 @@ pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> 
     shared
         .heavy(move |shared| {
             let (pin, state) = shared.state_at(call.query.head()?)?;
-            let definition = shared.api.containers.definition(state, call.last_segment())?;
-            Ok(Envelope::data(definition).head(pin.id).link(call.link(&[("head", &pin.id.to_string())])).ok())
+            let definition = records::existing(state, call.last_segment())?;
+            Ok(envelope::pinned(records::shape(&definition), &call, pin.id))
         })
         .await
 }
@@ -45,15 +50,14 @@ fn read_rows(shared: &ApiContext, call: &Call) -> ApiResult {
     let request = call.query.page(&shared.limits)?;
     let (pin, state) = shared.state_at(call.query.head()?)?;
     let name: String = call.id_before_last()?;
-    let containers = &shared.api.containers;
     let linked = call.percent_encoded();
     match (selection(&call.query)?, call.query.asks_for("proof")) {
         (RowSelection::Key(key), true) => {
-            proofs::of_row(shared, &linked, containers.claim(state, &name, key)?, pin)
+            Ok(envelope::pinned(prove(shared, &linked, state, pin, name, key)?, &linked, pin.id))
         }
         (RowSelection::Range { .. }, true) => Err(invalid_key("'proof' requires 'key'")),
         (selection, false) => {
-            Ok(respond(containers.rows(state, &name, selection, bounds(&request))?, &linked, &request, pin))
+            records::rows(state, &name, selection, &request)?.respond(&linked, &request, pin.id, Ok)
         }
     }
 }
@@ -67,27 +71,32 @@ fn selection(query: &Query) -> ApiResult<RowSelection<'_>> {
     }
 }
 
-fn bounds(request: &PageRequest) -> PageBounds<'_> {
-    PageBounds { start: request.start(), items: request.items, bytes: request.bytes }
-}
-
-fn respond(page: JsonPage, call: &Call, request: &PageRequest, pin: Pin) -> Response {
-    let page = Page::of(page.items, page.next, request);
-    page.envelope(page.items(), call, request, pin.id).ok()
+/// The result of looking up a key, with a proof of each state value that the result depends on.
+fn prove(
+    shared: &ApiContext,
+    call: &Call,
+    state: StateAtHeight<'_>,
+    pin: Pin,
+    container: String,
+    key: &str,
+) -> ApiResult<RowProof> {
+    let mut addresses = Vec::new();
+    let RowClaim { columns, status, values } =
+        row_claim(&container, key, state.block_time_ms()?, |address| {
+            addresses.push(address);
+            records::read(state, address)
+        })?;
+    Ok(RowProof {
+        state: addresses.into_iter().map(|it| proven_value(shared, it, pin)).collect::<ApiResult<_>>()?,
+        block: final_block(shared, call, pin.height)?,
+        columns,
+        container,
+        key: key.to_owned(),
+        status: RowStatus::named(status).ok_or(ErrorKind::UnknownValidatorError)?,
+        values,
+    })
 }
 
 fn invalid_key(reason: &str) -> ApiError {
     ApiError::with_reason(ErrorKind::RowKeyInvalid, reason)
-}
-
-impl From<ContainerError> for ApiError {
-    fn from(error: ContainerError) -> Self {
-        match error {
-            ContainerError::NotFound(name) => Self::with_reason(ErrorKind::ContainerNotFound, name),
-            ContainerError::InvalidName(reason) => Self::with_reason(ErrorKind::ContainerNameInvalid, reason),
-            ContainerError::InvalidKey(reason) => invalid_key(&reason),
-            ContainerError::InvalidStart => ErrorKind::PagingInvalid.into(),
-            ContainerError::Read(error) => error.into(),
-        }
-    }
 }

@@ -1,18 +1,20 @@
 //! `/dec`: the coin, its accounts and their histories, for wallets.
 
+mod records;
+
 use std::iter::successors;
 use std::sync::Arc;
 
 use axum::extract::State;
+use dgt_api_types::{Alias, Aliases, U64};
 use ledger::reader::ReadError;
 use ledger_types::TransactionId;
-use serde_json::Value;
+use txfamilies::dec::{AccountId, BalanceChange, RecordGroup};
 
 use crate::call::Call;
-use crate::coin::{AccountChange, CoinError, CoinSource, StateAtHeight};
-use crate::committed::{header_at, missing};
-use crate::envelope::Envelope;
-use crate::error::{ApiError, ApiResult, ErrorKind};
+use crate::committed::{StateAtHeight, header_at, missing};
+use crate::envelope;
+use crate::error::{ApiResult, ErrorKind};
 use crate::paging::{Listed, Page};
 use crate::routes::state::page_under;
 use crate::shared::ApiContext;
@@ -22,13 +24,17 @@ const ENTRY_BYTES: usize = 400;
 
 /// `GET /dec`.
 pub(crate) async fn coin(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
-    document(&shared, &call, CoinSource::coin)
+    let (pin, state) = shared.state_at(call.query.head()?)?;
+    Ok(envelope::pinned(records::coin_shape(state)?, &call, pin.id))
 }
 
 /// `GET /dec/accounts/{account}`.
 pub(crate) async fn account(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     shared
-        .heavy(move |shared| document(shared, &call, |coin, state| coin.account(state, call.last_segment())))
+        .heavy(move |shared| {
+            let (pin, state) = shared.state_at(call.query.head()?)?;
+            Ok(envelope::pinned(records::account_shape(state, call.last_segment())?, &call, pin.id))
+        })
         .await
 }
 
@@ -36,11 +42,24 @@ pub(crate) async fn account(State(shared): State<Arc<ApiContext>>, call: Call) -
 pub(crate) async fn aliases(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     shared
         .heavy(move |shared| {
-            let accounts = Vec::from_iter(call.query.get("account").into_iter().flat_map(|it| it.split(',')));
+            let names = call.query.get("account").into_iter().flat_map(|it| it.split(','));
             let (pin, state) = shared.state_at(call.query.head()?)?;
-            let (aliases, is_truncated) = shared.api.coin.aliases(state, &accounts)?;
+            let accounts = names.map(records::parse_account).collect::<Result<_, _>>()?;
+            let found = shared.aliases.of_accounts(state, &accounts)?;
+            let shapes = found.aliases.iter().filter_map(|(alias, name)| {
+                Some(Alias {
+                    account: alias.account?.to_string(),
+                    id: alias.id.to_string(),
+                    name: name.as_ref().map(records::text),
+                })
+            });
             let link = call.link(&[("head", &pin.id.to_string())]);
-            Ok(Envelope::data(aliases).head(pin.id).link(link).truncated(is_truncated).ok())
+            Ok(envelope::ok(&Aliases {
+                data: shapes.collect(),
+                head: pin.id,
+                link,
+                truncated: found.is_truncated,
+            }))
         })
         .await
 }
@@ -51,10 +70,10 @@ pub(crate) async fn accounts(State(shared): State<Arc<ApiContext>>, call: Call) 
         .heavy(move |shared| {
             let request = call.query.page(&shared.limits)?;
             let (pin, _) = shared.state_at(call.query.head()?)?;
-            let coin = &shared.api.coin;
-            let page = page_under(shared, &call, coin.accounts_prefix(), None, pin, &request)?;
-            let shapes = page.items().iter().map(|(_, value)| coin.account_summary(value));
-            Ok(page.respond(shapes.collect::<Result<_, _>>()?, &call, &request, pin.id))
+            let page = page_under(shared, &call, RecordGroup::Accounts.prefix(), None, pin, &request)?;
+            page.respond(&call, &request, pin.id, |(_, value)| {
+                Ok(records::summary(&records::decode(&value)?))
+            })
         })
         .await
 }
@@ -72,9 +91,9 @@ fn page_of_history(shared: &ApiContext, call: &Call) -> ApiResult {
         return Err(ErrorKind::SortInvalid.into());
     }
     let (pin, state) = shared.state_at(call.query.head()?)?;
-    let account: String = call.id_before_last()?;
-    let newest = shared.api.coin.last_change(state, &account)?;
-    let find = |id| BalanceEntry::find(&*shared.api.coin, state, &account, id);
+    let account = records::account(state, &call.id_before_last::<String>()?)?;
+    let newest = account.last_transaction.map(TransactionId);
+    let find = |id| BalanceEntry::find(state, account.id, id);
     let linked = |id| find(id)?.ok_or_else(|| missing(&id));
     let first = match request.start() {
         None => newest.map(linked),
@@ -83,62 +102,49 @@ fn page_of_history(shared: &ApiContext, call: &Call) -> ApiResult {
             Some(Ok(find(id)?.ok_or(ErrorKind::PagingInvalid)?))
         }
     };
-    let entries = successors(first, |entry| entry.as_ref().ok()?.change.previous.map(linked));
-    let page = Page::collect(entries, &request)?;
-    Ok(page.respond(page.items().iter().map(|entry| &entry.change.fields).collect(), call, &request, pin.id))
-}
-
-fn document(
-    shared: &ApiContext,
-    call: &Call,
-    read: impl FnOnce(&dyn CoinSource, StateAtHeight<'_>) -> Result<Value, CoinError>,
-) -> ApiResult {
-    let (pin, state) = shared.state_at(call.query.head()?)?;
-    let link = call.link(&[("head", &pin.id.to_string())]);
-    Ok(Envelope::data(read(&*shared.api.coin, state)?).head(pin.id).link(link).ok())
+    let entries = successors(first, |entry| entry.as_ref().ok()?.previous.map(linked));
+    Page::collect(entries, &request)?.respond(call, &request, pin.id, |entry| Ok(entry.shape))
 }
 
 struct BalanceEntry {
-    id: TransactionId,
-    change: AccountChange,
+    shape: dgt_api_types::BalanceChange,
+    /// The transaction that created the previous entry in the account's history.
+    previous: Option<TransactionId>,
 }
 
 impl BalanceEntry {
     /// Returns `None` unless the transaction changed the account's balance in a block at or below `state.height`.
     fn find(
-        coin: &dyn CoinSource,
         state: StateAtHeight<'_>,
-        account: &str,
+        account: AccountId,
         id: TransactionId,
     ) -> Result<Option<Self>, ReadError> {
         let height = state.reader.transaction_place(&id)?.map(|place| place.batch.height);
         let Some(height) = height.filter(|height| *height <= state.height) else { return Ok(None) };
         let receipt = state.reader.receipt(&id)?.ok_or_else(|| missing(&id))?;
-        let Some(mut change) = coin.change(&receipt, account) else { return Ok(None) };
-        change.fields["block_num"] = height.to_string().into();
-        change.fields["time_ms"] = header_at(state.reader, height)?.time_ms.to_string().into();
-        change.fields["transaction_id"] = id.to_string().into();
-        Ok(Some(Self { id, change }))
+        let Some(found) = BalanceChange::find(&receipt, account) else { return Ok(None) };
+        let BalanceChange { change, balance, with, verb, tid, previous, .. } = found;
+        let time_ms = U64(header_at(state.reader, height)?.time_ms);
+        let shape = dgt_api_types::BalanceChange {
+            balance,
+            block_num: U64(height),
+            change,
+            tid,
+            time_ms,
+            transaction_id: id,
+            verb,
+            with,
+        };
+        Ok(Some(Self { shape, previous }))
     }
 }
 
 impl Listed for BalanceEntry {
     fn position(&self) -> String {
-        self.id.to_string()
+        self.shape.transaction_id.to_string()
     }
 
     fn content_bytes(&self) -> usize {
         ENTRY_BYTES
-    }
-}
-
-impl From<CoinError> for ApiError {
-    fn from(error: CoinError) -> Self {
-        match error {
-            CoinError::NoCoin => ErrorKind::CoinNotFound.into(),
-            CoinError::InvalidAccount => ErrorKind::AccountInvalid.into(),
-            CoinError::NoAccount => ErrorKind::AccountNotFound.into(),
-            CoinError::Read(error) => error.into(),
-        }
     }
 }

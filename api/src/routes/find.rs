@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use axum::extract::State;
+use dgt_api_types::{Match, MatchKind, U64};
 use ledger::Reader;
 use ledger::reader::{IdPrefix, ItemId, ReadError};
-use ledger_types::{BatchId, BlockId};
-use serde::Serialize;
+use ledger_types::BatchId;
 
 use crate::call::Call;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::{ApiResult, ErrorKind};
 use crate::shared::ApiContext;
 
@@ -26,33 +26,23 @@ pub(crate) async fn by_prefix(State(shared): State<Arc<ApiContext>>, call: Call)
             let mut decided = reader.search(&prefix, MATCHES)?;
             pending.retain(|id| decided.iter().all(|(item, _)| *item != ItemId::Batch(*id)));
             decided.retain(|(item, _)| !matches!(item, ItemId::Rejected(id) if pending.contains(id)));
-            let decided = decided.into_iter().map(|(item, height)| MatchShape::decided(reader, item, height));
-            let matches = decided.chain(pending.iter().map(MatchShape::pending).map(Ok)).take(MATCHES);
-            Ok(Envelope::data(matches.collect::<Result<Vec<_>, _>>()?).link(call.link(&[])).ok())
+            let decided = decided.into_iter().map(|(item, height)| decided_match(reader, item, height));
+            let matches = decided.chain(pending.iter().map(pending_match).map(Ok)).take(MATCHES);
+            Ok(envelope::answer(matches.collect::<Result<Vec<_>, _>>()?, &call))
         })
         .await
 }
 
-#[derive(Serialize)]
-struct MatchShape {
-    block_id: Option<BlockId>,
-    block_num: Option<String>,
-    id: String,
-    kind: &'static str,
+fn decided_match(reader: &Reader, item: ItemId, height: u64) -> Result<Match, ReadError> {
+    let (kind, id) = match item {
+        ItemId::Block(id) => (MatchKind::Block, id.to_string()),
+        ItemId::Batch(id) => (MatchKind::Batch, id.to_string()),
+        ItemId::Transaction(id) => (MatchKind::Transaction, id.to_string()),
+        ItemId::Rejected(id) => (MatchKind::Rejected, id.to_string()),
+    };
+    Ok(Match { block_id: reader.block_id(height)?, block_num: Some(U64(height)), id, kind })
 }
 
-impl MatchShape {
-    fn decided(reader: &Reader, item: ItemId, height: u64) -> Result<Self, ReadError> {
-        let (kind, id) = match item {
-            ItemId::Block(id) => ("block", id.to_string()),
-            ItemId::Batch(id) => ("batch", id.to_string()),
-            ItemId::Transaction(id) => ("transaction", id.to_string()),
-            ItemId::Rejected(id) => ("rejected", id.to_string()),
-        };
-        Ok(Self { block_id: reader.block_id(height)?, block_num: Some(height.to_string()), id, kind })
-    }
-
-    fn pending(id: &BatchId) -> Self {
-        Self { block_id: None, block_num: None, id: id.to_string(), kind: "pending" }
-    }
+fn pending_match(id: &BatchId) -> Match {
+    Match { block_id: None, block_num: None, id: id.to_string(), kind: MatchKind::Pending }
 }

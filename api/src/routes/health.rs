@@ -3,28 +3,22 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use axum::http::StatusCode;
 use axum::response::Response;
-use serde::Serialize;
+use dgt_api_types::Health;
 
+use crate::envelope;
 use crate::error::{ApiError, ApiResult};
-use crate::json;
 use crate::shared::ApiContext;
 
 /// `GET /healthz`: 200 as long as the process responds.
 pub(crate) async fn alive() -> Response {
-    json::response(StatusCode::OK, &ReadinessShape { status: "ok" })
+    envelope::ok(&Health { status: "ok".to_owned() })
 }
 
 /// `GET /readyz`: 200 if a write to this node can be committed, otherwise 503 with the reason. Reads work in both cases.
 pub(crate) async fn ready(State(shared): State<Arc<ApiContext>>) -> ApiResult {
     match shared.api.status.status().not_ready() {
-        None => Ok(json::response(StatusCode::OK, &ReadinessShape { status: "ready" })),
+        None => Ok(envelope::ok(&Health { status: "ready".to_owned() })),
         Some(reason) => Err(ApiError::not_ready(reason)),
     }
-}
-
-#[derive(Serialize)]
-struct ReadinessShape {
-    status: &'static str,
 }

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::extract::State;
-use ledger_types::{BlockId, ConfigHash, NetworkId, Topology, setting};
-use serde::Serialize;
+use dgt_api_types::{History, Rollback, U64};
+use ledger_types::{Topology, setting};
 
 use crate::call::Call;
-use crate::envelope::Envelope;
-use crate::epochs::EpochShape;
+use crate::envelope;
+use crate::epochs;
 use crate::error::ApiResult;
 use crate::shared::ApiContext;
 
@@ -22,30 +22,30 @@ pub(crate) async fn network(State(shared): State<Arc<ApiContext>>, call: Call) -
             let description = &shared.api.description;
             let first = description.epochs.get(0)?;
             let current = description.epochs.current();
-            let rollbacks = description.lineage.rollbacks().iter().map(|(rollback, id)| RollbackShape {
+            let rollbacks = description.lineage.rollbacks().iter().map(|(rollback, id)| Rollback {
                 block_id: rollback.block,
-                height: rollback.height.to_string(),
+                height: U64(rollback.height),
                 network_id: *id,
             });
-            let shape = HistoryShape {
+            let shape = History {
                 addresses: addresses(shared, &current.topology)?,
                 cfg_hash: first.topology.cfg_hash(),
-                epoch: current.number.to_string(),
-                epochs: EpochShape::list(shared, from_epoch..=current.number)?,
+                epoch: U64(current.number),
+                epochs: epochs::list(shared, from_epoch..=current.number)?,
                 first_network_id: description.lineage.first(),
-                network_file: &description.network_file,
+                network_file: description.network_file.clone(),
                 network_id: description.lineage.current(),
                 rollbacks: rollbacks.collect(),
-                topology: &first.topology,
+                topology: first.topology.clone(),
             };
-            Ok(Envelope::data(shape).link(call.link(&[])).ok())
+            Ok(envelope::answer(shape, &call))
         })
         .await
 }
 
 /// Maps each validator's name to its `HOST:PORT`. Prefers the address recorded on the ledger, and falls back to the
 /// address that this node uses for that validator. Validators without a known address are omitted.
-fn addresses<'a>(shared: &ApiContext, committee: &'a Topology) -> ApiResult<BTreeMap<&'a str, String>> {
+fn addresses(shared: &ApiContext, committee: &Topology) -> ApiResult<BTreeMap<String, String>> {
     let api = &shared.api;
     let stored = api.reader.state(&setting::address(setting::TOPOLOGY), api.reader.head().height)?;
     let json = stored.and_then(|value| setting::value_of(setting::TOPOLOGY_ADDRESSES, &value));
@@ -58,31 +58,7 @@ fn addresses<'a>(shared: &ApiContext, committee: &'a Topology) -> ApiResult<BTre
     let known = committee.validators().filter_map(|(place, validator)| {
         let in_use = || Some(endpoints.get(&place)?.split_once("://")?.1.to_owned());
         let address = declared.remove(&validator.name).or_else(in_use).filter(|it| !it.is_empty())?;
-        Some((validator.name.as_str(), address))
+        Some((validator.name.clone(), address))
     });
     Ok(known.collect())
-}
-
-#[derive(Serialize)]
-struct HistoryShape<'a> {
-    addresses: BTreeMap<&'a str, String>,
-    /// The hash of `topology`.
-    cfg_hash: ConfigHash,
-    /// The current epoch. If the `epochs` list stops short of it, the client requests the remaining epochs.
-    epoch: String,
-    epochs: Vec<EpochShape>,
-    first_network_id: NetworkId,
-    network_file: &'a str,
-    network_id: NetworkId,
-    rollbacks: Vec<RollbackShape>,
-    /// The committee of epoch 0.
-    topology: &'a Topology,
-}
-
-#[derive(Serialize)]
-struct RollbackShape {
-    block_id: BlockId,
-    height: String,
-    /// The network's id after the rollback.
-    network_id: NetworkId,
 }

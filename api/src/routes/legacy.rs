@@ -5,24 +5,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::extract::State;
-use serde::Serialize;
+use dgt_api_types::{Answer, Gate, LegacyGate};
+use txfamilies::dec::AccountId;
 
-use super::network::{CommitteeState, GateShape};
+use super::network::{CommitteeState, gate_shape};
 use crate::call::Call;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::ApiResult;
 use crate::shared::ApiContext;
-
-#[derive(Serialize)]
-struct LegacyGateShape<'a> {
-    addr: String,
-    /// The same fields as in `/gates`. `None` for a replica.
-    #[serde(flatten)]
-    gate: Option<GateShape<'a>>,
-    /// Marks the responding node. Omitted if false, because the client only checks whether the key is present.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    this: bool,
-}
 
 /// `GET /legacy/gates`: the delegates and this node, keyed by name.
 pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
@@ -33,16 +23,19 @@ pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> 
     for (id, validator) in epoch.topology.validators() {
         let this = seat.place == Some(id);
         if this || validator.delegate {
-            let gate = GateShape::of(&epoch.topology, id, validator, &view);
-            let addr = shared.api.coin.account_of(&validator.vote_key);
-            let name = format!("{}.{}", gate.cluster, validator.name);
-            gates.insert(name, LegacyGateShape { addr, gate: Some(gate), this });
+            let Gate { cluster, gate } = gate_shape(&epoch.topology, id, validator, &view);
+            let addr = AccountId::of_text(&validator.vote_key.to_string()).to_string();
+            let name = format!("{cluster}.{}", validator.name);
+            gates.insert(name, LegacyGate { addr, cluster: Some(cluster), gate: Some(gate), this });
         }
     }
     // A replica has no account and is not listed above. The client fails unless the responding node is listed, so add a
     // placeholder.
     if !gates.values().any(|gate| gate.this) {
-        gates.insert("replica".to_owned(), LegacyGateShape { addr: String::new(), gate: None, this: true });
+        gates.insert(
+            "replica".to_owned(),
+            LegacyGate { addr: String::new(), cluster: None, gate: None, this: true },
+        );
     }
-    Ok(Envelope::data(gates).link(call.link_to("/legacy/gates", &[])).ok())
+    Ok(envelope::ok(&Answer { data: gates, link: call.link_to("/legacy/gates", &[]) }))
 }

@@ -1,16 +1,18 @@
 //! `/topology`, `/gates` and `/tx_families`: the node's network, and the transaction families that the node executes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::extract::State;
+use dgt_api_types::{
+    Activity, Cluster, ClusterTag, Family, Gate, Network, NetworkTag, ValidatorRole, ValidatorTag,
+};
 use ledger_types::limits::VALIDATORS_PER_CLUSTER;
-use ledger_types::topology::{NetKey, Validator};
-use ledger_types::{ConfigHash, Topology, ValidatorId, VoteKey};
-use serde::Serialize;
+use ledger_types::topology::Validator;
+use ledger_types::{Topology, ValidatorId};
 
 use crate::call::Call;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::ApiResult;
 use crate::shared::ApiContext;
 
@@ -23,19 +25,20 @@ pub(crate) async fn topology(State(shared): State<Arc<ApiContext>>, call: Call) 
             let children = topology
                 .validators()
                 .filter(|(id, _)| id.cluster == cluster)
-                .map(|(id, validator)| (validator.name.as_str(), ValidatorShape::of(id, validator, &view)));
-            let shape = ClusterShape {
+                .map(|(id, validator)| (validator.name.clone(), validator_shape(id, validator, &view)));
+            let shape = Cluster {
                 children: children.collect(),
                 maxpeer: VALIDATORS_PER_CLUSTER,
-                name: &members.name,
+                name: members.name.clone(),
                 segment: segment(cluster).to_string(),
-                kind: "cluster",
+                kind: ClusterTag::Cluster,
             };
-            (members.name.as_str(), shape)
+            (members.name.clone(), shape)
         },
     );
-    let shape = NetworkShape { cfg_hash: topology.cfg_hash(), children: clusters.collect(), kind: "network" };
-    Ok(Envelope::data(shape).link(call.link(&[])).ok())
+    let shape =
+        Network { cfg_hash: topology.cfg_hash(), children: clusters.collect(), kind: NetworkTag::Network };
+    Ok(envelope::answer(shape, &call))
 }
 
 /// `GET /gates`: the delegates, which are the validators designated to relay votes between clusters. Relaying is not
@@ -44,20 +47,21 @@ pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> 
     let topology = &shared.api.description.epochs.current().topology;
     let view = CommitteeState::of(&shared);
     let delegates = topology.validators().filter(|(_, validator)| validator.delegate);
-    let gates = delegates.map(|(id, validator)| GateShape::of(topology, id, validator, &view));
-    Ok(Envelope::data(gates.collect::<Vec<_>>()).link(call.link(&[])).ok())
+    let gates = delegates.map(|(id, validator)| gate_shape(topology, id, validator, &view));
+    Ok(envelope::answer(gates.collect::<Vec<_>>(), &call))
 }
 
 /// `GET /tx_families`.
 pub(crate) async fn families(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
-    let families = shared.api.description.families.iter().map(|family| FamilyShape {
-        commands: family.commands,
-        name: family.names.first().copied().unwrap_or_default(),
-        names: family.names,
-        namespaces: family.namespaces,
-        version: family.version,
+    let texts = |texts: &[&str]| texts.iter().copied().map(str::to_owned).collect();
+    let families = shared.api.description.families.iter().map(|family| Family {
+        commands: texts(family.commands),
+        name: family.names.first().copied().unwrap_or_default().to_owned(),
+        names: texts(family.names),
+        namespaces: texts(family.namespaces),
+        version: family.version.to_owned(),
     });
-    Ok(Envelope::data(families.collect::<Vec<_>>()).link(call.link(&[])).ok())
+    Ok(envelope::answer(families.collect::<Vec<_>>(), &call))
 }
 
 /// The current state of the committee, as seen by this node.
@@ -76,82 +80,34 @@ impl CommitteeState {
     }
 }
 
-#[derive(Serialize)]
-struct NetworkShape<'a> {
-    cfg_hash: ConfigHash,
-    children: BTreeMap<&'a str, ClusterShape<'a>>,
-    #[serde(rename = "type")]
-    kind: &'static str,
-}
-
-#[derive(Serialize)]
-struct ClusterShape<'a> {
-    children: BTreeMap<&'a str, ValidatorShape<'a>>,
-    maxpeer: usize,
-    name: &'a str,
-    segment: String,
-    #[serde(rename = "type")]
-    kind: &'static str,
-}
-
-#[derive(Serialize)]
-struct ValidatorShape<'a> {
-    delegate: bool,
-    /// The validator's segment, cluster and number, for example `AA.aa1`.
-    mnemonic: String,
-    name: &'a str,
-    net_key: NetKey,
-    node_state: &'static str,
-    role: &'static str,
-    #[serde(rename = "type")]
-    kind: &'static str,
-    /// The validator's place, for example `c1-1`.
-    validator: String,
-    vote_key: VoteKey,
-}
-
-#[derive(Serialize)]
-pub(super) struct GateShape<'a> {
-    pub(super) cluster: &'a str,
-    gate: ValidatorShape<'a>,
-}
-
-#[derive(Serialize)]
-struct FamilyShape {
-    commands: &'static [&'static str],
-    name: &'static str,
-    names: &'static [&'static str],
-    namespaces: &'static [&'static str],
-    version: &'static str,
-}
-
-impl<'a> GateShape<'a> {
-    pub(super) fn of(
-        topology: &'a Topology,
-        id: ValidatorId,
-        validator: &'a Validator,
-        view: &CommitteeState,
-    ) -> Self {
-        Self {
-            cluster: topology.clusters().get(usize::from(id.cluster)).map_or("", |cluster| &cluster.name),
-            gate: ValidatorShape::of(id, validator, view),
-        }
+pub(super) fn gate_shape(
+    topology: &Topology,
+    id: ValidatorId,
+    validator: &Validator,
+    view: &CommitteeState,
+) -> Gate {
+    let cluster = topology.clusters().get(usize::from(id.cluster));
+    Gate {
+        cluster: cluster.map(|it| it.name.clone()).unwrap_or_default(),
+        gate: validator_shape(id, validator, view),
     }
 }
 
-impl<'a> ValidatorShape<'a> {
-    fn of(id: ValidatorId, validator: &'a Validator, view: &CommitteeState) -> Self {
-        Self {
-            delegate: validator.delegate,
-            mnemonic: mnemonic(id),
-            name: &validator.name,
-            net_key: validator.net_key,
-            node_state: if view.active.contains(&id) { "active" } else { "inactive" },
-            role: if id == view.leader { "leader" } else { "plink" },
-            kind: "peer",
-            validator: id.to_string(),
-            vote_key: validator.vote_key,
-        }
+fn validator_shape(
+    id: ValidatorId,
+    validator: &Validator,
+    view: &CommitteeState,
+) -> dgt_api_types::Validator {
+    dgt_api_types::Validator {
+        delegate: validator.delegate,
+        mnemonic: mnemonic(id),
+        name: validator.name.clone(),
+        net_key: validator.net_key,
+        node_state: if view.active.contains(&id) { Activity::Active } else { Activity::Inactive },
+        role: if id == view.leader { ValidatorRole::Leader } else { ValidatorRole::Plink },
+        kind: ValidatorTag::Peer,
+        validator: id.to_string(),
+        vote_key: validator.vote_key,
     }
 }
 

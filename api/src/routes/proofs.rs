@@ -5,28 +5,24 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::response::Response;
-use bytes::Bytes;
+use dgt_api_types::{Base64, FinalBlock, ProvenValue, RootKind, StateProof, U64};
 use ledger::Reader;
 use ledger::reader::{Inclusion, ReadError};
 use ledger::roots::{ENTRIES, RECEIPTS};
-use ledger_types::{Address, BlockId, Hash, TransactionId};
-use serde::Serialize;
-use serde_json::{Value, json};
+use ledger_types::{Address, TransactionId};
 
 use crate::call::Call;
-use crate::containers::RowClaim;
-use crate::envelope::Envelope;
-use crate::epochs::EpochShape;
+use crate::envelope;
+use crate::epochs;
 use crate::error::{ApiResult, ErrorKind};
 use crate::finality::FinalityProof;
-use crate::shapes::Base64;
 use crate::shared::{ApiContext, Pin};
 
 /// `GET /transactions/{id}/proof`.
 pub(crate) async fn of_transaction(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let kind = InclusionKind {
         domain: ENTRIES,
-        root: "entries_root",
+        root: RootKind::Entries,
         missing: ErrorKind::TransactionNotFound,
         read: Reader::transaction_proof,
     };
@@ -37,7 +33,7 @@ pub(crate) async fn of_transaction(State(shared): State<Arc<ApiContext>>, call: 
 pub(crate) async fn of_receipt(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let kind = InclusionKind {
         domain: RECEIPTS,
-        root: "receipts_root",
+        root: RootKind::Receipts,
         missing: ErrorKind::ReceiptNotFound,
         read: Reader::receipt_proof,
     };
@@ -47,7 +43,7 @@ pub(crate) async fn of_receipt(State(shared): State<Arc<ApiContext>>, call: Call
 /// The parameters that distinguish a transaction's inclusion proof from a receipt's.
 struct InclusionKind {
     domain: &'static [u8],
-    root: &'static str,
+    root: RootKind,
     missing: ErrorKind,
     read: fn(&Reader, &TransactionId) -> Result<Option<Inclusion>, ReadError>,
 }
@@ -58,8 +54,8 @@ async fn of_inclusion(shared: Arc<ApiContext>, call: Call, kind: InclusionKind) 
         .heavy(move |shared| {
             let inclusion = (kind.read)(&shared.api.reader, &id)?.ok_or(kind.missing)?;
             let height = inclusion.place.batch.height;
-            let shape = InclusionShape {
-                block: FinalBlockShape::of(shared, &call, height)?,
+            let shape = dgt_api_types::Inclusion {
+                block: final_block(shared, &call, height)?,
                 content: Base64(inclusion.content),
                 domain: String::from_utf8_lossy(kind.domain).into_owned(),
                 id,
@@ -69,7 +65,7 @@ async fn of_inclusion(shared: Arc<ApiContext>, call: Call, kind: InclusionKind) 
                 root: kind.root,
                 transaction_index: inclusion.place.index,
             };
-            Ok(Envelope::data(shape).link(call.link(&[])).ok())
+            Ok(envelope::answer(shape, &call))
         })
         .await
 }
@@ -81,71 +77,32 @@ pub(crate) async fn of_state(
     address: Address,
     pin: Pin,
 ) -> ApiResult<Response> {
-    shared.heavy(move |shared| respond_at(shared, &call, proven_value(shared, address, pin)?, pin)).await
-}
-
-/// `GET /containers/{name}/rows?key=...&proof=true`: the claimed result of the row lookup, with a proof of each state
-/// value that the result depends on.
-pub(super) fn of_row(shared: &ApiContext, call: &Call, claim: RowClaim, pin: Pin) -> ApiResult {
-    let RowClaim { mut fields, addresses } = claim;
-    fields["state"] =
-        addresses.into_iter().map(|address| proven_value(shared, address, pin)).collect::<ApiResult<_>>()?;
-    respond_at(shared, call, fields, pin)
-}
-
-fn proven_value(shared: &ApiContext, address: Address, pin: Pin) -> ApiResult<Value> {
-    let reader = &shared.api.reader;
-    Ok(json!({
-        "address": address,
-        "proof": Base64(reader.state_proof(&address, pin.height)?.encode()),
-        "value": reader.state(&address, pin.height)?.map(Base64),
-    }))
-}
-
-/// Responds with a proof about the state, and the evidence that its block is final.
-fn respond_at(shared: &ApiContext, call: &Call, mut proof: Value, pin: Pin) -> ApiResult {
-    proof["block"] = json!(FinalBlockShape::of(shared, call, pin.height)?);
-    Ok(Envelope::data(proof).head(pin.id).link(call.link(&[("head", &pin.id.to_string())])).ok())
-}
-
-/// The header of the block that a proof refers to, and the evidence that the block is final.
-#[derive(Serialize)]
-struct FinalBlockShape {
-    block_num: String,
-    certificate: Option<Base64<Vec<u8>>>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    epochs: Vec<EpochShape>,
-    /// The block's header, followed by the headers of its descendants up to the certified block.
-    headers: Vec<Base64<Vec<u8>>>,
-    id: BlockId,
-}
-
-impl FinalBlockShape {
-    fn of(shared: &ApiContext, call: &Call, height: u64) -> ApiResult<Self> {
-        let FinalityProof { certificate, headers } = FinalityProof::of(shared, height)?;
-        let block = headers.first().ok_or(ErrorKind::BlockNotFound)?;
-        Ok(Self {
-            block_num: height.to_string(),
-            certificate: certificate.map(|certificate| Base64(certificate.to_bytes())),
-            epochs: EpochShape::list(shared, call.query.first_epoch()?..=block.epoch)?,
-            id: block.id(),
-            headers: headers.iter().map(|header| Base64(header.encode())).collect(),
+    shared
+        .heavy(move |shared| {
+            let ProvenValue { address, proof, value } = proven_value(shared, address, pin)?;
+            let block = final_block(shared, &call, pin.height)?;
+            Ok(envelope::pinned(StateProof { address, block, proof, value }, &call, pin.id))
         })
-    }
+        .await
 }
 
-#[derive(Serialize)]
-struct InclusionShape {
-    block: FinalBlockShape,
-    /// The encoded entry or receipt, whose hash is the leaf.
-    content: Base64<Bytes>,
-    domain: String,
-    id: TransactionId,
-    leaf_count: usize,
-    leaf_index: usize,
-    path: Vec<Hash>,
-    /// The name of the block header field that contains the Merkle root.
-    root: &'static str,
-    /// The transaction's index in its batch.
-    transaction_index: u32,
+pub(super) fn proven_value(shared: &ApiContext, address: Address, pin: Pin) -> ApiResult<ProvenValue> {
+    let reader = &shared.api.reader;
+    Ok(ProvenValue {
+        address,
+        proof: reader.state_proof(&address, pin.height)?.encode().into(),
+        value: reader.state(&address, pin.height)?.map(Base64),
+    })
+}
+
+pub(super) fn final_block(shared: &ApiContext, call: &Call, height: u64) -> ApiResult<FinalBlock> {
+    let FinalityProof { certificate, headers } = FinalityProof::of(shared, height)?;
+    let block = headers.first().ok_or(ErrorKind::BlockNotFound)?;
+    Ok(FinalBlock {
+        block_num: U64(height),
+        certificate: certificate.map(|certificate| certificate.to_bytes().into()),
+        epochs: epochs::list(shared, call.query.first_epoch()?..=block.epoch)?,
+        id: block.id(),
+        headers: headers.iter().map(|header| header.encode().into()).collect(),
+    })
 }

@@ -5,15 +5,16 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::response::Response;
 use bytes::Bytes;
+use dgt_api_types::{Outcome, U64};
 use ledger_types::TransactionId;
 use ledger_types::receipt::Receipt;
 
 use crate::body;
 use crate::call::Call;
 use crate::committed::{header_at, missing};
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::{ApiResult, ErrorKind};
-use crate::shapes::{OutcomeShape, ReceiptShape};
+use crate::shapes;
 use crate::shared::ApiContext;
 
 /// A request may read this many times the bytes that it may return. That suffices for the receipts of a page of
@@ -42,16 +43,17 @@ pub(crate) async fn outcomes(State(shared): State<Arc<ApiContext>>, call: Call) 
             let reader = &shared.api.reader;
             let brief = |receipt| Receipt { state_changes: Vec::new(), data: Vec::new(), ..receipt };
             let receipts = receipts(shared, &ids, brief)?;
-            let shapes = receipts.iter().map(|receipt| {
-                let id = &receipt.transaction;
-                let place = reader.transaction_place(id)?.ok_or_else(|| missing(id))?;
-                Ok(OutcomeShape::of(
-                    receipt,
-                    place.batch.height,
-                    header_at(reader, place.batch.height)?.time_ms,
-                ))
+            let outcomes = receipts.into_iter().map(|Receipt { transaction: id, events, .. }| {
+                let height = reader.transaction_place(&id)?.ok_or_else(|| missing(&id))?.batch.height;
+                let events = events.into_iter().map(shapes::event).collect();
+                Ok(Outcome {
+                    block_num: U64(height),
+                    events,
+                    id,
+                    time_ms: U64(header_at(reader, height)?.time_ms),
+                })
             });
-            Ok(Envelope::data(shapes.collect::<ApiResult<Vec<_>>>()?).link(call.link(&[])).ok())
+            Ok(envelope::answer(outcomes.collect::<ApiResult<Vec<_>>>()?, &call))
         })
         .await
 }
@@ -64,8 +66,7 @@ async fn answer(
     shared
         .heavy(move |shared| {
             let receipts = receipts(shared, &ids, |receipt| receipt)?;
-            let envelope = Envelope::data(receipts.iter().map(ReceiptShape::of).collect::<Vec<_>>());
-            Ok(envelope.optional_link(link).ok())
+            Ok(envelope::data(Vec::from_iter(receipts.into_iter().map(shapes::receipt)), link))
         })
         .await
 }

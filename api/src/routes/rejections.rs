@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use ledger_types::{BatchId, TransactionId};
-use serde::Serialize;
+use dgt_api_types::Rejection;
 
 use crate::call::Call;
 use crate::committed::block_at;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::{ApiResult, ErrorKind};
 use crate::shared::ApiContext;
 
@@ -19,21 +18,13 @@ pub(crate) async fn of_block(State(shared): State<Arc<ApiContext>>, call: Call) 
         .heavy(move |shared| {
             let height = shared.api.reader.height_of(&id)?.ok_or(ErrorKind::BlockNotFound)?;
             let block = block_at(&shared.api.reader, height)?;
-            let shapes = block.rejections().map(|rejection| RejectionShape {
+            let shapes = block.rejections().map(|rejection| Rejection {
                 batch_id: rejection.batch,
-                message: &rejection.message,
+                message: rejection.message.clone(),
                 reason: rejection.reason as u16,
                 transaction_id: rejection.transaction,
             });
-            Ok(Envelope::data(shapes.collect::<Vec<_>>()).link(call.link(&[])).ok())
+            Ok(envelope::answer(shapes.collect::<Vec<_>>(), &call))
         })
         .await
-}
-
-#[derive(Serialize)]
-struct RejectionShape<'a> {
-    batch_id: BatchId,
-    message: &'a str,
-    reason: u16,
-    transaction_id: TransactionId,
 }

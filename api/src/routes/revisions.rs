@@ -3,19 +3,18 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use bytes::Bytes;
+use dgt_api_types::{Base64, List, Revision, RevisionList, U64};
 use ledger::Reader;
 use ledger::reader::ReadError;
-use ledger_types::{Address, BlockId, TransactionId};
-use serde::Serialize;
+use ledger_types::{Address, TransactionId};
 
 use crate::call::Call;
 use crate::committed::header_at;
+use crate::envelope;
 use crate::error::{ApiResult, ErrorKind};
 use crate::heights::start_height;
 use crate::paging::{Listed, Page};
 use crate::query::SortOrder;
-use crate::shapes::Base64;
 use crate::shared::ApiContext;
 
 const DEFAULT_REVISIONS: usize = 20;
@@ -37,45 +36,38 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
             let pin = shared.pin(call.query.head()?, ErrorKind::HeadNotFound)?;
             let mut next = Some(start_height(pin, &request)?.unwrap_or(pin.height));
             let revisions = std::iter::from_fn(|| {
-                let revision = RevisionShape::at(reader, &address, next?).transpose()?;
-                Some(revision.inspect(|revision| next = revision.height.checked_sub(1)))
+                let revision = revision_at(reader, &address, next?).transpose()?;
+                Some(revision.inspect(|revision| next = revision.block_num.0.checked_sub(1)))
             });
-            let page = Page::collect(revisions, &request)?;
-            Ok(page.envelope(page.items(), &call, &request, pin.id).oldest_state(reader.oldest_state()?).ok())
+            let List { data, head, link, paging } =
+                Page::collect(revisions, &request)?.into_list(&call, &request, pin.id);
+            Ok(envelope::ok(&RevisionList {
+                data,
+                head,
+                link,
+                oldest_state: U64(reader.oldest_state()?),
+                paging,
+            }))
         })
         .await
 }
 
-#[derive(Serialize)]
-struct RevisionShape {
-    block_id: BlockId,
-    block_num: String,
-    #[serde(skip)]
-    height: u64,
-    time_ms: String,
-    transactions: Vec<TransactionId>,
-    value: Option<Base64<Bytes>>,
+/// The newest revision at or below `height`.
+fn revision_at(reader: &Reader, address: &Address, height: u64) -> Result<Option<Revision>, ReadError> {
+    let Some(revision) = reader.revision(address, height)? else { return Ok(None) };
+    let header = header_at(reader, revision.height)?;
+    Ok(Some(Revision {
+        block_id: header.id(),
+        block_num: U64(header.height),
+        time_ms: U64(header.time_ms),
+        transactions: reader.writers(address, header.height)?,
+        value: revision.value.map(Base64),
+    }))
 }
 
-impl RevisionShape {
-    /// The newest revision at or below `height`.
-    fn at(reader: &Reader, address: &Address, height: u64) -> Result<Option<Self>, ReadError> {
-        let Some(revision) = reader.revision(address, height)? else { return Ok(None) };
-        let header = header_at(reader, revision.height)?;
-        Ok(Some(Self {
-            block_id: header.id(),
-            block_num: header.height.to_string(),
-            height: header.height,
-            time_ms: header.time_ms.to_string(),
-            transactions: reader.writers(address, header.height)?,
-            value: revision.value.map(Base64),
-        }))
-    }
-}
-
-impl Listed for RevisionShape {
+impl Listed for Revision {
     fn position(&self) -> String {
-        format!("{:#018x}", self.height)
+        format!("{:#018x}", self.block_num.0)
     }
 
     fn content_bytes(&self) -> usize {

@@ -6,12 +6,13 @@ use axum::Extension;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{AppendHeaders, IntoResponse as _};
+use dgt_api_types::run_headers;
 use tokio::time::{Instant, timeout_at};
 
 use crate::call::Call;
 use crate::closing::Closing;
 use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::runs::{RunError, run_headers};
+use crate::runs::RunError;
 use crate::shared::{ApiContext, ApiState};
 
 /// `GET /runs/{height}?wait=`.

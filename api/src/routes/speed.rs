@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use serde_json::json;
+use dgt_api_types::{Interval, Speed};
 
 use crate::call::Call;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::ApiResult;
 use crate::metrics::{INTERVAL_SECONDS, SpeedSample};
 use crate::routes::views::milliseconds;
@@ -16,13 +16,13 @@ use crate::shared::ApiContext;
 pub(crate) async fn recent(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let shape = |sample: SpeedSample| {
         let mean = sample.total.checked_div(sample.timed_blocks);
-        json!({
-            "longest_ms": mean.map(|_| milliseconds(sample.longest)),
-            "mean_ms": mean.map(milliseconds),
-            "transactions": sample.transactions,
-        })
+        Interval {
+            longest_ms: mean.map(|_| milliseconds(sample.longest)),
+            mean_ms: mean.map(milliseconds),
+            transactions: sample.transactions,
+        }
     };
     let intervals = Vec::from_iter(shared.api.metrics.pipeline().speed().into_iter().map(shape));
-    let data = json!({"interval_seconds": INTERVAL_SECONDS, "intervals": intervals});
-    Ok(Envelope::data(data).link(call.link(&[])).ok())
+    let data = Speed { interval_seconds: INTERVAL_SECONDS, intervals };
+    Ok(envelope::answer(data, &call))
 }

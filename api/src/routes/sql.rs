@@ -5,13 +5,13 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::header::ACCEPT;
 use axum::response::IntoResponse as _;
+use dgt_api_types::{SqlRequest, run_headers};
 
 use crate::audit::AuditNote;
 use crate::body;
 use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::runs::run_headers;
 use crate::shared::ApiContext;
-use crate::sql::{SqlFormat, SqlRequest};
+use crate::sql::SqlFormat;
 
 /// `POST /query`.
 pub(crate) async fn select(State(shared): State<Arc<ApiContext>>, request: Request) -> ApiResult {

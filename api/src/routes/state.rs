@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use bytes::Bytes;
+use dgt_api_types::{Base64, StateValue};
 use ledger::reader::{ReadError, StateQuery};
 use ledger_types::{Address, AddressPrefix};
 
 use crate::call::Call;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::{ApiResult, ErrorKind};
 use crate::paging::{Listed, Page};
 use crate::query::{PageRequest, SortOrder, parse_prefix};
 use crate::routes::proofs;
-use crate::shapes::{Base64, StateShape};
 use crate::shared::{ApiContext, Pin};
 
 /// How many values are read from the ledger at a time. Kept small, because a value may be as large as 1 MiB and a page
@@ -32,12 +32,9 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
             let from = call.query.get("from").map(str::parse).transpose();
             let from = from.map_err(|_| ErrorKind::InvalidStateAddress)?;
             let page = page_under(shared, &call, prefix, from, pin, &request)?;
-            let shape = |(address, value): &AddressedValue| StateShape {
-                address: *address,
-                data: Base64(value.clone()),
-            };
-            let shapes = page.items().iter().map(shape).collect();
-            Ok(page.respond(shapes, &call, &request, pin.id))
+            page.respond(&call, &request, pin.id, |(address, value)| {
+                Ok(StateValue { address, data: Base64(value) })
+            })
         })
         .await
 }
@@ -90,8 +87,7 @@ pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> 
         return proofs::of_state(shared, call, address, pin).await;
     }
     let value = shared.api.reader.proven_state(&address, pin.height)?.ok_or(ErrorKind::StateNotFound)?;
-    let link = call.link(&[("head", &pin.id.to_string())]);
-    Ok(Envelope::data(Base64(value)).head(pin.id).link(link).ok())
+    Ok(envelope::pinned(Base64(value), &call, pin.id))
 }
 
 impl Listed for AddressedValue {

@@ -4,13 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::{Request, State};
-use ledger_types::{BatchId, Rejection, TransactionId};
-use serde::Serialize;
+use dgt_api_types::{BatchState, BatchStatus, InvalidTransaction};
+use ledger_types::{BatchId, Rejection};
 use tokio::time::{Instant, timeout_at};
 
 use crate::body;
 use crate::call::Call;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::{ApiResult, ErrorKind};
 use crate::shared::ApiContext;
 
@@ -23,7 +23,7 @@ const ARRIVAL: Duration = Duration::from_secs(3);
 pub(crate) async fn by_query(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let ids = call.query.ids(&shared.limits)?.ok_or(ErrorKind::StatusIdQueryInvalid)?;
     let statuses = await_statuses(&shared, ids, call.query.wait(&shared.limits)).await?;
-    Ok(Envelope::data(statuses).link(call.link(&[])).ok())
+    Ok(envelope::data(statuses, Some(call.link(&[]))))
 }
 
 /// `POST /batch_statuses?wait=`.
@@ -32,7 +32,7 @@ pub(crate) async fn by_body(State(shared): State<Arc<ApiContext>>, request: Requ
     let invalid = ErrorKind::StatusBodyInvalid;
     let (call, ids) = body::read_ids(&shared, request, wrong_type, invalid).await?;
     let statuses = await_statuses(&shared, ids, call.query.wait(&shared.limits)).await?;
-    Ok(Envelope::data(statuses).ok())
+    Ok(envelope::data(statuses, None))
 }
 
 /// Returns the statuses once no batch is PENDING, or when `wait` expires. An UNKNOWN batch may be in transit from
@@ -41,7 +41,7 @@ async fn await_statuses(
     shared: &Arc<ApiContext>,
     ids: Vec<BatchId>,
     wait: Option<Duration>,
-) -> ApiResult<Vec<BatchStatusShape>> {
+) -> ApiResult<Vec<BatchStatus>> {
     let mut head = shared.api.head.clone();
     let begun = Instant::now();
     let wait = wait.unwrap_or_default();
@@ -51,7 +51,7 @@ async fn await_statuses(
     let mut is_over = false;
     loop {
         let any = |wanted| statuses.iter().any(|status| status.status == wanted);
-        let patience = match (any(BatchStatus::Pending), any(BatchStatus::Unknown)) {
+        let patience = match (any(BatchState::Pending), any(BatchState::Unknown)) {
             (true, _) => wait,
             (false, true) => wait.min(ARRIVAL),
             (false, false) => return Ok(statuses),
@@ -63,67 +63,39 @@ async fn await_statuses(
         // time. An error from `changed` means that the node is stopping and will publish no more heads.
         is_over = matches!(timeout_at(begun + patience, head.changed()).await, Ok(Err(_)));
         head.mark_unchanged();
-        let open = |status: &&mut BatchStatusShape| status.status != BatchStatus::Committed;
+        let open = |status: &&mut BatchStatus| status.status != BatchState::Committed;
         let ids = statuses.iter_mut().filter(open).map(|status| status.id).collect();
         let found = look_up(shared, ids).await?;
         statuses.iter_mut().filter(open).zip(found).for_each(|(status, found)| *status = found);
     }
 }
 
-async fn look_up(shared: &Arc<ApiContext>, ids: Vec<BatchId>) -> ApiResult<Vec<BatchStatusShape>> {
+async fn look_up(shared: &Arc<ApiContext>, ids: Vec<BatchId>) -> ApiResult<Vec<BatchStatus>> {
     let are_few = ids.len() <= INLINE_IDS;
-    let all = move |shared: &ApiContext| ids.iter().map(|id| BatchStatusShape::of(shared, id)).collect();
+    let all = move |shared: &ApiContext| ids.iter().map(|id| status_of(shared, id)).collect();
     if are_few { all(shared) } else { Arc::clone(shared).heavy(all).await }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "UPPERCASE")]
-enum BatchStatus {
-    Committed,
-    Invalid,
-    Pending,
-    Unknown,
-}
-
-#[derive(Serialize)]
-struct BatchStatusShape {
-    id: BatchId,
-    invalid_transactions: Vec<InvalidShape>,
-    /// Why the batch is still PENDING, or why it was dropped and is UNKNOWN, if that is known.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    reason: Option<String>,
-    status: BatchStatus,
-}
-
-#[derive(Serialize)]
-struct InvalidShape {
-    id: TransactionId,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    message: String,
-}
-
-impl BatchStatusShape {
-    /// Looks up the status of a batch. A commit or a new submission takes precedence over an earlier rejection.
-    ///
-    /// `is_pending` must be called before the ledger lookup. A batch stays pending until its block is readable, so this
-    /// order cannot miss a batch that is decided between the two calls.
-    fn of(shared: &ApiContext, id: &BatchId) -> ApiResult<Self> {
-        let api = &shared.api;
-        let is_pending = api.intake.is_pending(id);
-        let mut rejection = None;
-        let status = if api.reader.batch_place(id)?.is_some() {
-            BatchStatus::Committed
-        } else if is_pending {
-            BatchStatus::Pending
-        } else {
-            rejection = api.reader.rejection(id)?;
-            if rejection.is_some() { BatchStatus::Invalid } else { BatchStatus::Unknown }
-        };
-        let is_open = matches!(status, BatchStatus::Pending | BatchStatus::Unknown);
-        let reason = is_open.then(|| api.intake.reason(id)).flatten();
-        let invalid =
-            |rejection: Rejection| InvalidShape { id: rejection.transaction, message: rejection.message };
-        let invalid_transactions = rejection.into_iter().map(invalid).collect();
-        Ok(Self { id: *id, invalid_transactions, reason, status })
-    }
+/// Looks up the status of a batch. A commit or a new submission takes precedence over an earlier rejection.
+///
+/// `is_pending` must be called before the ledger lookup. A batch stays pending until its block is readable, so this
+/// order cannot miss a batch that is decided between the two calls.
+fn status_of(shared: &ApiContext, id: &BatchId) -> ApiResult<BatchStatus> {
+    let api = &shared.api;
+    let is_pending = api.intake.is_pending(id);
+    let mut rejection = None;
+    let status = if api.reader.batch_place(id)?.is_some() {
+        BatchState::Committed
+    } else if is_pending {
+        BatchState::Pending
+    } else {
+        rejection = api.reader.rejection(id)?;
+        if rejection.is_some() { BatchState::Invalid } else { BatchState::Unknown }
+    };
+    let is_open = matches!(status, BatchState::Pending | BatchState::Unknown);
+    let reason = is_open.then(|| api.intake.reason(id)).flatten();
+    let invalid =
+        |rejection: Rejection| InvalidTransaction { id: rejection.transaction, message: rejection.message };
+    let invalid_transactions = rejection.into_iter().map(invalid).collect();
+    Ok(BatchStatus { id: *id, invalid_transactions, reason, status })
 }

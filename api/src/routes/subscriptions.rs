@@ -13,14 +13,14 @@ use axum::extract::ws::{CloseFrame, Message, WebSocket, WebSocketUpgrade, close_
 use axum::http::HeaderMap;
 use axum::response::Response;
 use bytes::Bytes;
+use dgt_api_types::{SubscriptionMessage, SubscriptionRequest};
 use ledger_types::BlockId;
-use serde::Deserialize;
-use serde_json::json;
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::{Instant, interval_at, timeout};
 
 use crate::closing::Closing;
 use crate::error::{ApiResult, ErrorKind};
+use crate::json::to_line;
 use crate::shared::ApiContext;
 
 /// `GET /subscriptions`.
@@ -45,15 +45,6 @@ pub(crate) async fn upgrade(
         let close = Message::Close(Some(CloseFrame { code, reason: "".into() }));
         let _ = timeout(subscriber.shared.limits.write_timeout, subscriber.socket.send(close)).await;
     }))
-}
-
-/// A client's message.
-#[derive(Deserialize)]
-struct SubscriptionRequest {
-    action: Option<String>,
-    block_id: Option<String>,
-    /// If this is absent or `null`, the subscription covers all addresses.
-    address_prefixes: Option<Vec<String>>,
 }
 
 struct Subscription {
@@ -140,7 +131,8 @@ impl Subscriber {
         let next = self.shared.api.reader.head().height;
         self.subscription = Some(Subscription { prefixes, next });
         if self.shared.api.status.status().fault().is_some() {
-            self.send_json(&json!({"warning": "Validator unavailable"})).await?;
+            self.send_json(&SubscriptionMessage::Warning { warning: "Validator unavailable".to_owned() })
+                .await?;
         }
         self.send_next().await
     }
@@ -175,11 +167,11 @@ impl Subscriber {
     }
 
     async fn send_error(&mut self, text: &str) -> Result<(), Gone> {
-        self.send_json(&json!({"error": text})).await
+        self.send_json(&SubscriptionMessage::Error { error: text.to_owned() }).await
     }
 
-    async fn send_json(&mut self, value: &serde_json::Value) -> Result<(), Gone> {
-        self.send(Message::text(value.to_string())).await
+    async fn send_json(&mut self, message: &SubscriptionMessage) -> Result<(), Gone> {
+        self.send(Message::text(to_line(message))).await
     }
 
     async fn send(&mut self, message: Message) -> Result<(), Gone> {

@@ -7,11 +7,11 @@ use axum::extract::State;
 use ledger_types::{Transaction, TransactionId};
 
 use crate::call::Call;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::{ApiResult, ErrorKind};
 use crate::listing::{page_of_chain, page_of_ids};
 use crate::paging::ListFilter;
-use crate::shapes::TransactionShape;
+use crate::shapes;
 use crate::shared::ApiContext;
 
 /// The time limit for one request that filters by signer or family. Neither field is indexed, so filtering is a scan.
@@ -38,8 +38,7 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
                 Some(ids) => page_of_ids::<Transaction>(reader, &ids, pin, order, &request, filter.as_ref())?,
                 None => page_of_chain::<Transaction>(reader, pin, order, &request, filter.as_ref())?,
             };
-            let shapes = page.items().iter().map(TransactionShape::of).collect();
-            Ok(page.respond(shapes, &call, &request, pin.id))
+            page.respond(&call, &request, pin.id, |transaction| Ok(shapes::transaction(transaction)))
         })
         .await
 }
@@ -53,5 +52,5 @@ fn checked_signer(key: &str) -> Result<&str, ErrorKind> {
 pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let id = call.path_id()?;
     let transaction = shared.api.reader.transaction(&id)?.ok_or(ErrorKind::TransactionNotFound)?;
-    Ok(Envelope::data(TransactionShape::of(&transaction)).link(call.link(&[])).ok_unless_known(&call, &id))
+    Ok(envelope::unless_known(shapes::transaction(transaction), &call, &id))
 }

@@ -1,15 +1,13 @@
 //! `/views`: the timeline of the newest views, as this node observed it.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::extract::State;
-use ledger_types::BlockId;
-use serde::Serialize;
+use dgt_api_types::{U64, View, ViewOutcome};
 
 use crate::call::Call;
-use crate::envelope::Envelope;
+use crate::envelope;
 use crate::error::ApiResult;
 use crate::metrics::ViewRecord;
 use crate::shared::ApiContext;
@@ -21,53 +19,34 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
     let request = call.query.page(&shared.limits)?.bounded(DEFAULT_VIEWS, usize::MAX);
     shared
         .heavy(move |shared| {
-            let views = shared.api.metrics.pipeline().views().newest(request.items, ViewShape::of);
-            Ok(Envelope::data(views).link(call.link(&[])).ok())
+            let views = shared.api.metrics.pipeline().views().newest(request.items, view_shape);
+            Ok(envelope::answer(views, &call))
         })
         .await
 }
 
-/// The timeline of a view. Times are relative to the arrival of the proposal, or of the first vote if no proposal
-/// arrived.
-#[derive(Serialize)]
-pub(crate) struct ViewShape {
-    block_id: Option<BlockId>,
-    block_num: Option<String>,
-    certified_ms: Option<f64>,
-    epoch: String,
-    final_ms: Option<f64>,
-    leader: String,
-    notarized_ms: Option<f64>,
-    nullified_ms: Option<f64>,
-    outcome: &'static str,
-    view: String,
-    votes: BTreeMap<String, [Option<f64>; 3]>,
-}
-
-impl ViewShape {
-    /// Returns `None` if this node saw neither the proposal nor a vote, for example because it fetched the block later.
-    pub(crate) fn of(record: &ViewRecord) -> Option<Self> {
-        let began = record.began()?;
-        let ms = |at: Option<Instant>| at.map(|at| milliseconds(at.duration_since(began)));
-        Some(Self {
-            block_id: record.block.map(|(_, id)| id),
-            block_num: record.block.map(|(height, _)| height.to_string()),
-            certified_ms: ms(record.certified),
-            epoch: record.epoch.to_string(),
-            final_ms: ms(record.finalized),
-            leader: record.leader.to_string(),
-            notarized_ms: ms(record.notarized),
-            nullified_ms: ms(record.nullified),
-            outcome: match record {
-                ViewRecord { finalized: Some(_), .. } => "FINAL",
-                ViewRecord { nullified: Some(_), .. } => "NULLIFIED",
-                ViewRecord { notarized: Some(_), .. } => "NOTARIZED",
-                _ => "OPEN",
-            },
-            view: record.view.to_string(),
-            votes: record.votes.iter().map(|(signer, votes)| (signer.to_string(), votes.map(ms))).collect(),
-        })
-    }
+/// Returns `None` if this node saw neither the proposal nor a vote, for example because it fetched the block later.
+pub(crate) fn view_shape(record: &ViewRecord) -> Option<View> {
+    let began = record.began()?;
+    let ms = |at: Option<Instant>| at.map(|at| milliseconds(at.duration_since(began)));
+    Some(View {
+        block_id: record.block.map(|(_, id)| id),
+        block_num: record.block.map(|(height, _)| U64(height)),
+        certified_ms: ms(record.certified),
+        epoch: U64(record.epoch),
+        final_ms: ms(record.finalized),
+        leader: record.leader.to_string(),
+        notarized_ms: ms(record.notarized),
+        nullified_ms: ms(record.nullified),
+        outcome: match record {
+            ViewRecord { finalized: Some(_), .. } => ViewOutcome::Final,
+            ViewRecord { nullified: Some(_), .. } => ViewOutcome::Nullified,
+            ViewRecord { notarized: Some(_), .. } => ViewOutcome::Notarized,
+            _ => ViewOutcome::Open,
+        },
+        view: U64(record.view),
+        votes: record.votes.iter().map(|(signer, votes)| (signer.to_string(), votes.map(ms))).collect(),
+    })
 }
 
 /// Converts a duration to milliseconds. The fraction is kept, because many votes arrive within one millisecond.

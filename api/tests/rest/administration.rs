@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use api::{ApiLimits, CommitContents, Cors, Offender, Stage, ViewEnd};
+use dgt_api_types::U64;
 use ledger_types::ValidatorId;
 use serde_json::json;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -87,11 +88,11 @@ async fn metrics_count_requests_by_route_and_not_by_path() {
     let memory = answer.body.lines().find_map(|line| line.strip_prefix("dgt_memory_bytes "));
     assert!(memory.unwrap().parse::<u64>().unwrap() > 1 << 20, "{memory:?}");
     node.engine.status.lock().offenders.push(Offender {
-        epoch: "0".into(),
+        epoch: U64(0),
         evidence: "ab".into(),
         name: "n3".into(),
         validator: "c1-3".into(),
-        view: "12".into(),
+        view: U64(12),
     });
     assert!(node.get("/metrics").await.body.contains("\ndgt_offenders 1\n"));
     assert_eq!(

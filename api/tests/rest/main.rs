@@ -20,4 +20,5 @@ mod schema;
 mod serving;
 mod signing;
 mod subscriptions;
+mod types;
 mod typescript;

@@ -243,8 +243,6 @@ impl Node {
             metrics: Arc::new(metrics),
             finality: engine.clone(),
             runs: engine.clone(),
-            coin: Arc::new(crate::coin::NotIssued),
-            containers: Arc::new(crate::containers::NoContainers),
             status: engine.clone(),
             sql: None,
             description: Arc::new(NodeDescription {

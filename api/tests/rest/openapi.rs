@@ -34,7 +34,7 @@ async fn every_get_response_matches_its_schema() {
     let head = node.ledger.head().id;
     let transaction = batch.transactions[0].id;
     let mut document = node.get("/openapi.json").await.json();
-    // This node lacks the transaction families behind these routes. The `money` and `containers` tests cover them.
+    // This ledger has neither a coin nor containers. The `money` and `containers` tests cover them.
     document["paths"]
         .as_object_mut()
         .unwrap()

@@ -46,7 +46,7 @@ fn matches(document: &Value, schema: &Value, value: &Value) -> bool {
     let is_const = schema.get("const").is_none_or(|one| one == value);
     let fields = value.as_object();
     let has_required = schema["required"].as_array().is_none_or(|required| {
-        required.iter().all(|name| fields.is_some_and(|fields| fields.contains_key(name.as_str().unwrap())))
+        required.iter().all(|name| fields.is_none_or(|fields| fields.contains_key(name.as_str().unwrap())))
     });
     let is_closed = schema["additionalProperties"] == Value::Bool(false);
     let has_no_other = !is_closed

@@ -197,7 +197,8 @@ words! {
         Votes = "votes",
         /// The node has just started and is asking its peers which votes it last cast.
         Asks = "asks",
-        /// The node may have lost vote history. It signs nothing until its peers have reported the highest view it voted in.
+        /// The node may have lost vote history. It signs nothing until its peers have reported the highest view it
+        /// voted in.
         Forgot = "forgot",
         /// The node does not vote in the current view, because it may already have voted in it and lost the record.
         Silent = "silent",

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use api::ApiState;
+use api::scan::{ALL_ADDRESSES, ScannedState, ascending, slots};
 use ledger::permissions::HeadPermissions;
 use ledger_types::signature::Curve;
 use ledger_types::{Address, Batch, PrivateKey};
@@ -16,7 +17,6 @@ use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{DefinitionSlot, Identifier, Payload, RowSuffix, Value, Verb};
 use txfamilies::sign_batch;
 
-use super::scan::{ALL_ADDRESSES, ScannedState, ascending, slots};
 use super::sweepable::sweepable;
 use crate::clock::wall_ms;
 use crate::home::Home;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::Offender;
+use api::{Offender, U64};
 use consensus::Record;
 use consensus::evidence::Evidence;
 use consensus::store::VoteStore as _;
@@ -18,11 +18,11 @@ pub(super) fn describe(evidence: &Evidence, epoch: u64, topology: &Topology) -> 
     let mut encoded = Encoder::new();
     evidence.encode(&mut encoded);
     Offender {
-        epoch: epoch.to_string(),
+        epoch: U64(epoch),
         evidence: HEXLOWER.encode(&encoded.finish()),
         name: topology.validator(evidence.offender()).map(|it| it.name.clone()).unwrap_or_default(),
         validator: evidence.offender().to_string(),
-        view: evidence.view().to_string(),
+        view: U64(evidence.view()),
     }
 }
 

@@ -5,16 +5,18 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use dgt_api_types::{LiveBlocks, Percentiles, TimedVertex, U64};
 use serde::Serialize;
 use serde_json::json;
 use tokio::sync::watch;
 
 use crate::error::{ApiResult, ErrorKind};
+use crate::json::to_line;
 use crate::metrics::ViewRecord;
 use crate::node::NodeStatus;
-use crate::routes::dag::{Vertex, VertexShape};
-use crate::routes::status::NodeStatusShape;
-use crate::routes::views::{ViewShape, milliseconds};
+use crate::routes::dag::vertex_at;
+use crate::routes::status::status_shape;
+use crate::routes::views::{milliseconds, view_shape};
 use crate::shared::{ApiContext, ApiState};
 
 /// The interval between `blocks` events.
@@ -67,7 +69,7 @@ pub(super) async fn publish(shared: Arc<ApiContext>, channel: watch::Sender<Live
             let status = api.status.status();
             let compared = Some((without_clocks(status.clone()), height));
             if compared != last_status || tick.is_multiple_of(KEEP_ALIVE) {
-                events.status = event("status", &NodeStatusShape::of(&status, api));
+                events.status = event("status", &status_shape(&status, api));
             }
             last_status = compared;
             events.view = view_event(api).unwrap_or(events.view);
@@ -99,22 +101,16 @@ fn blocks_event(shared: &ApiContext) -> ApiResult<Bytes> {
     let by_height: HashMap<u64, Duration> = times.iter().copied().collect();
     let pin = shared.pin(None, ErrorKind::HeadNotFound)?;
     let block = |height| {
-        let vertex = VertexShape::of(&Vertex::at(shared, height, pin)?);
-        Ok(TimedVertexShape { final_ms: by_height.get(&height).copied().map(milliseconds), vertex })
+        let vertex = vertex_at(shared, height, pin)?;
+        Ok(TimedVertex { final_ms: by_height.get(&height).copied().map(milliseconds), vertex })
     };
-    let data = json!({
-        "blocks": (0..=pin.height).rev().take(BLOCKS).map(block).collect::<ApiResult<Vec<_>>>()?,
-        "finality_ms": {"p50": percentile(50), "p99": percentile(99)},
-        "transactions_total": pipeline.transactions().to_string(),
-    });
-    Ok(event("blocks", &data))
-}
-
-#[derive(Serialize)]
-struct TimedVertexShape {
-    final_ms: Option<f64>,
-    #[serde(flatten)]
-    vertex: VertexShape,
+    let data = LiveBlocks {
+        blocks: (0..=pin.height).rev().take(BLOCKS).map(block).collect::<ApiResult<_>>()?,
+        finality_ms: Percentiles { p50: percentile(50), p99: percentile(99) },
+        transactions_total: U64(pipeline.transactions()),
+    };
+    // A `Value` sorts `final_ms` in among the fields of the vertex.
+    Ok(event("blocks", &json!(data)))
 }
 
 fn view_event(api: &ApiState) -> Option<Bytes> {
@@ -122,13 +118,11 @@ fn view_event(api: &ApiState) -> Option<Bytes> {
     let settled = |record: &ViewRecord| {
         let is_settled =
             is_older(record.finalized.or(record.nullified), LATE_VOTES) || is_older(record.proposed, STUCK);
-        is_settled.then(|| ViewShape::of(record))?
+        is_settled.then(|| view_shape(record))?
     };
     api.metrics.pipeline().views().newest(1, settled).first().map(|view| event("view", view))
 }
 
 fn event(name: &str, data: &impl Serialize) -> Bytes {
-    let data =
-        serde_json::to_string(data).expect("invariant: response types have string keys and always serialize");
-    format!("event: {name}\ndata: {data}\n\n").into()
+    format!("event: {name}\ndata: {}\n\n", to_line(data)).into()
 }

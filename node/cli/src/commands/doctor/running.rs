@@ -68,12 +68,13 @@ fn obstacle(obstacle: &Value) -> Option<Finding> {
     let detail = obstacle["detail"].as_str()?;
     let fix = "see docs/operating.md, Obstacles";
     Some(match ObstacleKind::named(&text(obstacle, "kind")) {
-        Some(ObstacleKind::Fault | ObstacleKind::NotVoting | ObstacleKind::NoVoteKey) | None => {
-            Finding::error(
-                format!("the node does not take part in its network: {detail}"),
-                "see docs/operating.md, Messages",
-            )
-        }
+        Some(
+            ObstacleKind::Fault | ObstacleKind::NotVoting | ObstacleKind::NoVoteKey | ObstacleKind::Other,
+        )
+        | None => Finding::error(
+            format!("the node does not take part in its network: {detail}"),
+            "see docs/operating.md, Messages",
+        ),
         Some(ObstacleKind::NoQuorum) => Finding::error(
             format!("no block can become final: {detail}"),
             "start the validators whose links are down; if they run, see the warnings about their links",

@@ -6,9 +6,9 @@ use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
 use ledger_types::{Address, BlockHeader};
 use serde_json::{Value, json};
+use txfamilies::container::{find_definition, row_claim};
 
 use crate::item::text_at;
-use dgt::containers::{find_definition, row_claim};
 
 /// Repeats the node's row lookup, using only the proven state values. Every row field in the response must match the
 /// result of this lookup, because users may read the row directly from the response.
@@ -21,7 +21,8 @@ pub(super) fn check_row(
     let key = text_at(answer, "/key")?;
     let read =
         |address| proven.get(&address).cloned().context("the proof belongs to another container or key");
-    let found = row_claim(name, key, header.time_ms, read)?;
+    let claim = row_claim(name, key, header.time_ms, read)?;
+    let found = json!({"columns": claim.columns, "status": claim.status, "values": claim.values});
     for (field, value) in found.as_object().into_iter().flatten() {
         ensure!(agrees(&answer[field], value), "the response field `{field}` does not match the proof");
     }

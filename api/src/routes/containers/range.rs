@@ -7,15 +7,17 @@
 use std::iter::Peekable;
 use std::ops::RangeInclusive;
 
-use api::{ContainerError, JsonPage, PageBounds};
 use bytes::Bytes;
+use dgt_api_types::Row;
 use ledger::reader::ReadError;
 use ledger_types::Address;
-use txfamilies::container::{Definition, StoredRow, Value};
+use txfamilies::container::{Definition, StoredRow, Value, row_to_json};
 
-use super::json;
-use super::page::{EXAMINED_VALUES, PageBuilder};
-use super::scan::{ALL_ADDRESSES, ScannedState, ScannedValue, ascending, damaged, descending};
+use super::page::{EXAMINED_VALUES, PageBuilder, row_bytes};
+use crate::error::{ApiResult, ErrorKind};
+use crate::paging::Page;
+use crate::query::PageRequest;
+use crate::scan::{ALL_ADDRESSES, ScannedState, ScannedValue, ascending, damaged, descending};
 
 pub(super) struct RowRange<'a> {
     pub(super) definition: &'a Definition,
@@ -27,16 +29,12 @@ pub(super) struct RowRange<'a> {
 }
 
 impl RowRange<'_> {
-    pub(super) fn page(
-        &self,
-        state: ScannedState<'_>,
-        bounds: PageBounds<'_>,
-    ) -> Result<JsonPage, ContainerError> {
+    pub(super) fn page(&self, state: ScannedState<'_>, bounds: &PageRequest) -> ApiResult<Page<Row>> {
         let prefix = self.definition.rows_prefix();
         let addresses = self.addresses();
-        let (group, row) = bounds.start.map(parse_position).transpose()?.unzip();
+        let (group, row) = bounds.start().map(parse_position).transpose()?.unzip();
         if group.is_some_and(|group| !prefix.covers(&group)) {
-            return Err(ContainerError::InvalidStart);
+            return Err(ErrorKind::PagingInvalid.into());
         }
         let (low, high) = addresses.into_inner();
         if self.reverse {
@@ -61,8 +59,8 @@ impl RowRange<'_> {
         &self,
         values: impl Iterator<Item = ScannedValue>,
         mut first_row: Option<Address>,
-        bounds: PageBounds<'_>,
-    ) -> Result<JsonPage, ContainerError> {
+        bounds: &PageRequest,
+    ) -> ApiResult<Page<Row>> {
         let mut values = values.peekable();
         let mut page = PageBuilder::new(bounds);
         let mut budget = ScanBudget::FULL;
@@ -71,9 +69,11 @@ impl RowRange<'_> {
             let Some(rows) = rows else { return Ok(page.finish(Some(group.to_string()))) };
             let skipped =
                 first_row.take().map_or(Some(0), |first| rows.iter().position(|row| row.address == first));
-            for KeyedRow { address, stored, .. } in &rows[skipped.ok_or(ContainerError::InvalidStart)?..] {
+            for KeyedRow { address, stored, .. } in &rows[skipped.ok_or(ErrorKind::PagingInvalid)?..] {
                 let row = StoredRow::decode(stored).map_err(damaged)?;
-                if !page.try_add(json::row(&self.definition.schema, *address, &row.values)) {
+                let row =
+                    Row { address: *address, values: row_to_json(&self.definition.schema, &row.values) };
+                if !page.try_add(row_bytes(&row), row) {
                     return Ok(page.finish(Some(format!("{group}-{address}"))));
                 }
             }
@@ -164,8 +164,8 @@ impl ScanBudget {
 
 /// Parses a paging position, `GROUP` or `GROUP-ROW`. `GROUP` is the address at which a group begins. `ROW` is the
 /// address of the next row, if the page resumes inside that group.
-fn parse_position(text: &str) -> Result<(Address, Option<Address>), ContainerError> {
-    let parse = |text: &str| text.parse().map_err(|_| ContainerError::InvalidStart);
+fn parse_position(text: &str) -> Result<(Address, Option<Address>), ErrorKind> {
+    let parse = |text: &str| text.parse().map_err(|_| ErrorKind::PagingInvalid);
     match text.split_once('-') {
         Some((group, row)) => Ok((parse(group)?, Some(parse(row)?))),
         None => Ok((parse(text)?, None)),

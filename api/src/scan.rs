@@ -3,26 +3,31 @@
 use std::iter::from_fn;
 use std::ops::RangeInclusive;
 
-use api::StateAtHeight;
 use bytes::Bytes;
 use ledger::Reader;
 use ledger::reader::{ReadError, StateQuery};
 use ledger_types::{Address, AddressPrefix};
 use txfamilies::container::{DefinitionSlot, NAMESPACE, next_definition_address};
 
-pub(super) const ALL_ADDRESSES: RangeInclusive<Address> = Address::ZERO..=Address([0xff; Address::LEN]);
+use crate::committed::StateAtHeight;
 
-pub(super) type ScannedValue = Result<(Address, Bytes), ReadError>;
+/// The range of a scan without bounds.
+pub const ALL_ADDRESSES: RangeInclusive<Address> = Address::ZERO..=Address([0xff; Address::LEN]);
 
+/// An address and its value.
+pub type ScannedValue = Result<(Address, Bytes), ReadError>;
+
+/// The state that a scan reads.
 #[derive(Clone, Copy)]
-pub(super) enum ScannedState<'a> {
+pub enum ScannedState<'a> {
     Pinned(StateAtHeight<'a>),
     /// Each value is read at the head, so a slow scan does not fail when old states are pruned.
     Newest(&'a Reader),
 }
 
 impl<'a> ScannedState<'a> {
-    pub(super) fn current(self) -> StateAtHeight<'a> {
+    /// The state that the next value would be read from.
+    pub fn current(self) -> StateAtHeight<'a> {
         match self {
             Self::Pinned(state) => state,
             Self::Newest(reader) => StateAtHeight { reader, height: reader.head().height },
@@ -31,7 +36,7 @@ impl<'a> ScannedState<'a> {
 }
 
 /// The container definitions at or after the address `start`, including those of dropped containers. No rows are read.
-pub(super) fn slots(
+pub fn slots(
     state: ScannedState<'_>,
     start: Address,
 ) -> impl Iterator<Item = Result<DefinitionSlot, ReadError>> {
@@ -41,7 +46,7 @@ pub(super) fn slots(
 }
 
 /// The values whose addresses start with `prefix` and are within `range`, in ascending order of address.
-pub(super) fn ascending(
+pub fn ascending(
     state: ScannedState<'_>,
     prefix: AddressPrefix,
     range: RangeInclusive<Address>,
@@ -52,7 +57,7 @@ pub(super) fn ascending(
 
 /// Like [`ascending`], but in reverse order. Looks up the lowest address in use first, so that the scan can stop there.
 /// In a time series, a seek below that address would have to skip over every row that was ever swept.
-pub(super) fn descending(
+pub(crate) fn descending(
     state: ScannedState<'_>,
     prefix: AddressPrefix,
     range: RangeInclusive<Address>,
@@ -94,6 +99,6 @@ fn adjacent(address: &Address, operation: fn(u8, u8) -> (u8, bool)) -> Option<Ad
     None
 }
 
-pub(super) fn damaged(reason: String) -> ReadError {
+pub(crate) fn damaged(reason: String) -> ReadError {
     ReadError::damaged("state", "of the container family", reason)
 }

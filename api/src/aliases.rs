@@ -5,10 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::StateAtHeight;
 use ledger::reader::{ReadError, StateQuery};
 use parking_lot::Mutex;
 use txfamilies::dec::{AccountId, Alias, DecRecord, Label, RecordGroup, RecordName};
+
+use crate::committed::StateAtHeight;
 
 /// In a nonce, the name follows this text.
 const NAME_MARK: &str = ":alias=";

@@ -1,0 +1,108 @@
+//! The schemas of the description, derived from the types of [`dgt_api_types`].
+
+use std::collections::BTreeMap;
+
+use dgt_api_types::{
+    Accepted, Account, AccountSummary, Aliases, Answer, BalanceChange, Base64, Batch, BatchStatus, Block,
+    CastVote, Certificate, Coin, Container, Data, ErrorAnswer, Family, Gate, Health, History, Inclusion,
+    LegacyGate, List, LiveBlocks, Match, Network, Outcome, Pinned, Receipt, Rejection, ResultSet,
+    RevisionList, Row, RowProof, Speed, SqlRequest, StateProof, StateValue, Status, Transaction, Vertex,
+    View,
+};
+use schemars::generate::SchemaSettings;
+use schemars::transform::RecursiveTransform;
+use schemars::{Schema, SchemaGenerator};
+use serde_json::{Map, Value, json};
+
+/// The schemas of all responses and their parts, by name.
+pub(super) fn all() -> Map<String, Value> {
+    let mut generator = settings().for_serialize().into_generator();
+    macro_rules! of {
+        ($shape:ty) => {
+            generator.subschema_for::<$shape>().to_value()
+        };
+    }
+    // These types have names of their own, and are defined by being mentioned.
+    let _ = [of!(Accepted), of!(Aliases), of!(ErrorAnswer), of!(Health), of!(ResultSet), of!(RevisionList)];
+    let answers = [
+        ("AccountAnswer", of!(Pinned<Account>)),
+        ("AccountList", of!(List<AccountSummary>)),
+        ("BalanceChangeList", of!(List<BalanceChange>)),
+        ("BatchAnswer", of!(Answer<Batch>)),
+        ("BatchList", of!(List<Batch>)),
+        ("BatchStatuses", of!(Data<Vec<BatchStatus>>)),
+        ("BlockAnswer", of!(Answer<Block>)),
+        ("BlockList", of!(List<Block>)),
+        ("CertificateAnswer", of!(Answer<Certificate>)),
+        ("CoinAnswer", of!(Pinned<Coin>)),
+        ("ContainerAnswer", of!(Pinned<Container>)),
+        ("ContainerList", of!(List<Container>)),
+        ("Families", of!(Answer<Vec<Family>>)),
+        ("Gates", of!(Answer<Vec<Gate>>)),
+        ("HistoryAnswer", of!(Answer<History>)),
+        ("InclusionAnswer", of!(Answer<Inclusion>)),
+        ("LegacyGates", of!(Answer<BTreeMap<String, LegacyGate>>)),
+        ("Matches", of!(Answer<Vec<Match>>)),
+        ("Outcomes", of!(Answer<Vec<Outcome>>)),
+        ("Peers", of!(Answer<Vec<String>>)),
+        ("Receipts", of!(Data<Vec<Receipt>>)),
+        ("Rejections", of!(Answer<Vec<Rejection>>)),
+        ("RowList", of!(List<Row>)),
+        ("Speed", of!(Answer<Speed>)),
+        ("StateList", of!(List<StateValue>)),
+        ("Status", of!(Answer<Status>)),
+        ("TopologyAnswer", of!(Answer<Network>)),
+        ("TransactionAnswer", of!(Answer<Transaction>)),
+        ("TransactionList", of!(List<Transaction>)),
+        ("VertexAnswer", of!(Pinned<Vertex>)),
+        ("VertexList", of!(List<Vertex>)),
+        ("Views", of!(Answer<Vec<View>>)),
+        ("Votes", of!(Answer<Vec<CastVote>>)),
+        ("Any", json!({"type": "object"})),
+        ("LiveEvent", json!({"oneOf": [of!(Status), of!(LiveBlocks), of!(View)]})),
+        ("RowsAnswer", json!({"oneOf": [reference("RowList"), of!(Pinned<RowProof>)]})),
+        ("ValueAnswer", json!({"oneOf": [of!(Pinned<Base64>), of!(Pinned<StateProof>)]})),
+    ];
+    generator.definitions_mut().extend(answers.map(|(name, schema)| (name.to_owned(), schema)));
+    generator.take_definitions(true)
+}
+
+/// The schema of a request's body. An empty name means a binary body.
+pub(super) fn body(name: &str) -> Value {
+    let id = json!({"type": "string", "pattern": "^[0-9a-f]{128}$"});
+    match name {
+        "Ids" => json!({"type": "array", "items": id, "minItems": 1, "maxItems": 1000}),
+        "Sql" => SchemaGenerator::new(settings()).subschema_for::<SqlRequest>().to_value(),
+        _ => json!({"type": "string", "format": "binary"}),
+    }
+}
+
+pub(super) fn reference(schema: &str) -> Value {
+    json!({"$ref": format!("#/components/schemas/{schema}")})
+}
+
+fn settings() -> SchemaSettings {
+    SchemaSettings::draft2020_12()
+        .with(|settings| settings.definitions_path = "/components/schemas".into())
+        .with_transform(RecursiveTransform(as_sent))
+}
+
+/// The types also read the responses of other versions. This narrows a schema to what this version sends.
+fn as_sent(schema: &mut Schema) {
+    schema.remove("default");
+    // OpenAPI does not know most of the formats, which are Rust's types of numbers.
+    schema.remove("format");
+    let mut required = schema.get("required").and_then(Value::as_array).cloned().unwrap_or_default();
+    let Some(properties) = schema.get_mut("properties").and_then(Value::as_object_mut) else { return };
+    // A property that may be omitted is never null.
+    for (_, optional) in properties.iter_mut().filter(|(name, _)| !required.iter().any(|it| it == *name)) {
+        if let Some(some) = optional.pointer("/anyOf/0") {
+            *optional = some.clone();
+        } else if let Some(kind) = optional.pointer("/type/0") {
+            optional["type"] = kind.clone();
+        }
+    }
+    required.sort_by(|left, right| left.as_str().cmp(&right.as_str()));
+    schema.insert("required".to_owned(), required.into());
+    schema.insert("additionalProperties".to_owned(), false.into());
+}

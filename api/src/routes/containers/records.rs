@@ -1,0 +1,119 @@
+//! Reads definitions and rows from the state, and converts them to their JSON forms.
+
+use bytes::Bytes;
+use dgt_api_types::{Column, Container, ContainerKind, Row};
+use ledger_types::Address;
+use serde_json::json;
+use txfamilies::container::{
+    Definition, DefinitionSlot, Identifier, LookupError, RowLookup, find_definition, find_row,
+    parse_key_value, row_to_json,
+};
+
+use super::page::{EXAMINED_VALUES, PageBuilder, response_bytes};
+use super::range::RowRange;
+use crate::committed::StateAtHeight;
+use crate::error::{ApiError, ApiResult, ErrorKind};
+use crate::paging::Page;
+use crate::query::PageRequest;
+use crate::scan::{ScannedState, damaged, slots};
+
+#[derive(Clone, Copy, Debug)]
+pub(super) enum RowSelection<'a> {
+    Key(&'a str),
+    /// The bounds are inclusive, and apply to the key's first column.
+    Range {
+        from: Option<&'a str>,
+        to: Option<&'a str>,
+        reverse: bool,
+    },
+}
+
+pub(super) fn list(state: StateAtHeight<'_>, request: &PageRequest) -> ApiResult<Page<Container>> {
+    let start =
+        request.start().map(str::parse::<Identifier>).transpose().map_err(|_| ErrorKind::PagingInvalid)?;
+    let mut page = PageBuilder::new(request);
+    let slots = slots(ScannedState::Pinned(state), start.map_or(Address::ZERO, |name| name.address()));
+    for (examined, slot) in slots.enumerate() {
+        let slot = slot?;
+        let ends_page = match &slot {
+            _ if examined == EXAMINED_VALUES => true,
+            DefinitionSlot::Live(definition) => {
+                let container = shape(definition);
+                !page.try_add(response_bytes(&json!(container)), container)
+            }
+            DefinitionSlot::Dropped { .. } => false,
+        };
+        if ends_page {
+            return Ok(page.finish(Some(slot.name().to_string())));
+        }
+    }
+    Ok(page.finish(None))
+}
+
+pub(super) fn shape(definition: &Definition) -> Container {
+    let Definition { name, schema, options, .. } = definition;
+    let columns = schema.columns().iter().map(|column| Column {
+        indexed: column.indexed,
+        name: column.name.as_str().to_owned(),
+        not_null: column.not_null,
+        kind: column.kind.to_string(),
+    });
+    Container {
+        address: name.address(),
+        columns: columns.collect(),
+        id: definition.id,
+        insert_only: options.insert_only,
+        keep_ms: options.keep_ms,
+        key: schema.key_columns().map(|column| column.name.as_str().to_owned()).collect(),
+        kind: if schema.is_time_series() { ContainerKind::TimeSeries } else { ContainerKind::Collection },
+        name: name.as_str().to_owned(),
+        owner: definition.owner.to_string(),
+        writers: options.writers.to_texts(),
+    }
+}
+
+pub(super) fn rows(
+    state: StateAtHeight<'_>,
+    name: &str,
+    selection: RowSelection<'_>,
+    request: &PageRequest,
+) -> ApiResult<Page<Row>> {
+    let definition = &existing(state, name)?;
+    let schema = &definition.schema;
+    let block_time_ms = state.block_time_ms()?;
+    match selection {
+        RowSelection::Key(key) => {
+            let items = match find_row(definition, key, block_time_ms, |address| read(state, address))? {
+                RowLookup::Present(address, row) => vec![Row { address, values: row_to_json(schema, &row) }],
+                RowLookup::Expired | RowLookup::Absent => Vec::new(),
+            };
+            Ok(Page::of(items, None, request))
+        }
+        RowSelection::Range { from, to, reverse } => {
+            let parse = |text| parse_key_value(&schema.columns()[schema.key()[0]], text);
+            let from = from.map(parse).transpose()?;
+            let to = to.map(parse).transpose()?;
+            RowRange { definition, block_time_ms, from, to, reverse }
+                .page(ScannedState::Pinned(state), request)
+        }
+    }
+}
+
+pub(super) fn existing(state: StateAtHeight<'_>, name: &str) -> ApiResult<Definition> {
+    find_definition(name, |address| read(state, address))?
+        .ok_or_else(|| ApiError::with_reason(ErrorKind::ContainerNotFound, name))
+}
+
+pub(super) fn read(state: StateAtHeight<'_>, address: Address) -> ApiResult<Option<Bytes>> {
+    Ok(state.reader.proven_state(&address, state.height)?)
+}
+
+impl From<LookupError> for ApiError {
+    fn from(error: LookupError) -> Self {
+        match error {
+            LookupError::InvalidName(reason) => Self::with_reason(ErrorKind::ContainerNameInvalid, reason),
+            LookupError::InvalidKey(reason) => Self::with_reason(ErrorKind::RowKeyInvalid, reason),
+            LookupError::Damaged(reason) => damaged(reason).into(),
+        }
+    }
+}

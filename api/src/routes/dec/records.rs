@@ -1,0 +1,135 @@
+//! Reads the records of the dec family, and converts them to their JSON forms.
+
+use dgt_api_types::{self as shape, AccountSummary, Pools, Signers, U64};
+use ledger::reader::{ReadError, StateQuery};
+use txfamilies::dec::{
+    Account, AccountId, Board, Coin, CoinPool, DecRecord, Hold, Holding, Label, RecordGroup, RecordKind,
+    RecordName, TokenKind,
+};
+
+use crate::committed::StateAtHeight;
+use crate::error::{ApiResult, ErrorKind};
+
+/// The response for an account lists at most this many holds and this many tokens. A limit is needed because anyone can
+/// send an account any number of different tokens.
+const LISTED: usize = 1_000;
+
+pub(super) fn coin_shape(state: StateAtHeight<'_>) -> ApiResult<shape::Coin> {
+    let coin = coin(state)?;
+    let charter = &coin.charter;
+    let amount = |units| coin.amount(units).to_string();
+    let supply = coin.total - coin.burnt;
+    let [foundation, minting, sale] = CoinPool::ALL.map(|pool| amount(coin.pool(pool)));
+    Ok(shape::Coin {
+        admin: charter.admin.to_string(),
+        burns_left: coin.burns_left,
+        burnt: amount(coin.burnt),
+        circulating: amount(supply - coin.pools.iter().sum::<u64>()),
+        consortium: charter.consortium.to_string(),
+        decimals: charter.decimals,
+        issued_ms: U64(coin.issued_ms),
+        issuers: signers(&coin.issuers),
+        limit: charter.limit.to_string(),
+        name: text(&charter.name),
+        pools: Pools { foundation, minting, sale },
+        signers: signers(&coin.signers),
+        spend_period: charter.spend_period,
+        supply: amount(supply),
+        symbol: charter.details.symbol.as_ref().map(text),
+        total: amount(coin.total),
+    })
+}
+
+pub(super) fn account_shape(state: StateAtHeight<'_>, name: &str) -> ApiResult<shape::Account> {
+    let account = account(state, name)?;
+    let holds: Vec<Hold> = records_of(state, RecordGroup::Holds, account.id)?;
+    let holdings: Vec<Holding> = records_of(state, RecordGroup::Holdings, account.id)?;
+    let AccountSummary { account: id, address, balance, frozen, limit, on, spend_period } = summary(&account);
+    // Filter by owner: an address prefix contains only 88 bits of the account id, so an attacker could craft two
+    // accounts with the same prefix.
+    let own_holds = holds.iter().take(LISTED).filter(|it| it.payer == account.id);
+    let own_holdings = holdings.iter().take(LISTED).filter(|it| it.account == account.id);
+    Ok(shape::Account {
+        account: id,
+        address,
+        balance,
+        frozen,
+        holds: own_holds.map(|it| hold(it, &account)).collect(),
+        limit,
+        on,
+        owners: signers(&account.signers(|| coin(state))?),
+        spend_period,
+        tokens: own_holdings.map(holding).collect(),
+        truncated: holds.len().max(holdings.len()) > LISTED,
+    })
+}
+
+pub(super) fn summary(account: &Account) -> AccountSummary {
+    AccountSummary {
+        account: account.id.to_string(),
+        address: RecordName::Account(account.id).address(),
+        balance: account.amount(account.balance).to_string(),
+        frozen: account.is_frozen,
+        limit: account.amount(account.limits.limit).to_string(),
+        on: account.is_on,
+        spend_period: account.limits.spend_period,
+    }
+}
+
+fn hold(hold: &Hold, payer: &Account) -> shape::Hold {
+    shape::Hold {
+        amount: payer.amount(hold.units).to_string(),
+        arbiter: hold.arbiter.map(|arbiter| arbiter.to_string()),
+        name: text(&hold.name),
+        payee: hold.payee.to_string(),
+        until_ms: U64(hold.until_ms),
+    }
+}
+
+fn holding(holding: &Holding) -> shape::Holding {
+    let kind = match holding.kind {
+        TokenKind::Fungible { .. } => shape::TokenKind::Fungible,
+        TokenKind::Unique => shape::TokenKind::Unique,
+    };
+    shape::Holding { amount: holding.amount().to_string(), kind, token: holding.token.to_string() }
+}
+
+fn signers(signers: &Board) -> Signers {
+    Signers { members: signers.terms.keys().map(AccountId::to_string).collect(), needed: signers.needed }
+}
+
+pub(super) fn text(label: &Label) -> String {
+    label.as_str().to_owned()
+}
+
+fn coin(state: StateAtHeight<'_>) -> ApiResult<Coin> {
+    Ok(record(state, &RecordName::Coin)?.ok_or(ErrorKind::CoinNotFound)?)
+}
+
+pub(super) fn account(state: StateAtHeight<'_>, name: &str) -> ApiResult<Account> {
+    Ok(record(state, &RecordName::Account(parse_account(name)?))?.ok_or(ErrorKind::AccountNotFound)?)
+}
+
+pub(super) fn parse_account(name: &str) -> Result<AccountId, ErrorKind> {
+    name.parse().map_err(|_| ErrorKind::AccountInvalid)
+}
+
+fn record<T: RecordKind>(state: StateAtHeight<'_>, name: &RecordName) -> Result<Option<T>, ReadError> {
+    state.reader.proven_state(&name.address(), state.height)?.map(|value| decode(&value)).transpose()
+}
+
+/// Reads an account's records in `group`. Returns up to `LISTED + 1` of them, so that the caller can tell whether the
+/// list is truncated.
+fn records_of<T: RecordKind>(
+    state: StateAtHeight<'_>,
+    group: RecordGroup,
+    account: AccountId,
+) -> Result<Vec<T>, ReadError> {
+    let prefix = group.prefix_within(&account);
+    let query = StateQuery { prefix, height: state.height, start: None, reverse: false, limit: LISTED + 1 };
+    state.reader.state_range(&query)?.iter().map(|(_, value)| decode(value)).collect()
+}
+
+pub(super) fn decode<T: RecordKind>(value: &[u8]) -> Result<T, ReadError> {
+    DecRecord::decode_as(value).map_err(|error| ReadError::damaged("state", "of the dec family", error))
+}
