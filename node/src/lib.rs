@@ -18,9 +18,7 @@
     allow(clippy::disallowed_methods, reason = "a panic in a test's own thread fails the test")
 )]
 
-mod aliases;
 mod batches;
-mod coin;
 mod engine;
 mod families;
 mod fault;

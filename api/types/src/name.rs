@@ -3,16 +3,18 @@
 use std::fmt;
 use std::str::FromStr;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 const MAX_CHARS: usize = 64;
 
 /// A name that needs no escaping as a file name, in a URL or in a log line.
-#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(try_from = "String")]
 pub struct SafeName(String);
 
 impl SafeName {
+    /// The name as text.
     pub fn as_str(&self) -> &str {
         &self.0
     }

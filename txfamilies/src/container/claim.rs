@@ -5,43 +5,55 @@
 //! types of the columns. Second, the definition is needed to recognize expired rows and rows of dropped containers,
 //! which stay in the state until they are swept.
 
-use api::ContainerError;
 use bytes::Bytes;
 use ledger_types::Address;
-use serde_json::{Value as Json, json};
-use txfamilies::container::{Definition, DefinitionSlot, Row, StoredRow};
+use serde_json::Value as Json;
 
-use super::json::{parse_key, parse_name, values};
-use super::scan::damaged;
+use super::definition::Definition;
+use super::json::{LookupError, parse_key, parse_name, row_to_json};
+use super::stored::{DefinitionSlot, StoredRow};
+use super::value::Row;
 
-pub(super) enum RowLookup {
+/// What the state has for a key.
+pub enum RowLookup {
     Present(Address, Row),
     /// The row has expired but is still in the state. Once it is swept, the result is `Absent`.
     Expired,
     Absent,
 }
 
-/// Looks up `key` in the container and returns the result as the JSON fields of a proof. `read` returns the state value
-/// at an address.
-pub fn row_claim<E: From<ContainerError>>(
+/// The result of a lookup, as a proof states it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RowClaim {
+    /// The names of the container's columns.
+    pub columns: Vec<String>,
+    /// `PRESENT`, `ABSENT`, `EXPIRED` or `NO_CONTAINER`.
+    pub status: &'static str,
+    /// One value for each column, if the row is present.
+    pub values: Option<Vec<Json>>,
+}
+
+/// Looks up `key` in the container `name`. `read` returns the state value at an address.
+pub fn row_claim<E: From<LookupError>>(
     name: &str,
     key: &str,
     block_time_ms: u64,
     mut read: impl FnMut(Address) -> Result<Option<Bytes>, E>,
-) -> Result<Json, E> {
-    let claim = |status: &str, columns: &[&str], values: Json| json!({"columns": columns, "container": name, "key": key, "status": status, "values": values});
+) -> Result<RowClaim, E> {
     let Some(definition) = find_definition(name, &mut read)? else {
-        return Ok(claim("NO_CONTAINER", &[], Json::Null));
+        return Ok(RowClaim { columns: Vec::new(), status: "NO_CONTAINER", values: None });
     };
-    let columns: Vec<&str> = definition.schema.columns().iter().map(|column| column.name.as_str()).collect();
-    Ok(match find_row(&definition, key, block_time_ms, read)? {
-        RowLookup::Present(_, row) => claim("PRESENT", &columns, values(&definition.schema, &row)),
-        RowLookup::Expired => claim("EXPIRED", &columns, Json::Null),
-        RowLookup::Absent => claim("ABSENT", &columns, Json::Null),
-    })
+    let columns = definition.schema.columns().iter().map(|column| column.name.as_str().to_owned()).collect();
+    let (status, values) = match find_row(&definition, key, block_time_ms, read)? {
+        RowLookup::Present(_, row) => ("PRESENT", Some(row_to_json(&definition.schema, &row))),
+        RowLookup::Expired => ("EXPIRED", None),
+        RowLookup::Absent => ("ABSENT", None),
+    };
+    Ok(RowClaim { columns, status, values })
 }
 
-pub fn find_definition<E: From<ContainerError>>(
+/// The definition of the container `name`, if there is one.
+pub fn find_definition<E: From<LookupError>>(
     name: &str,
     read: impl FnOnce(Address) -> Result<Option<Bytes>, E>,
 ) -> Result<Option<Definition>, E> {
@@ -50,7 +62,8 @@ pub fn find_definition<E: From<ContainerError>>(
     Ok(slot.and_then(|slot| slot.definition_of(&name)))
 }
 
-pub(super) fn find_row<E: From<ContainerError>>(
+/// Looks up a key, given as in the REST interface.
+pub fn find_row<E: From<LookupError>>(
     definition: &Definition,
     key: &str,
     block_time_ms: u64,
@@ -70,6 +83,6 @@ pub(super) fn find_row<E: From<ContainerError>>(
 fn decoded<T>(
     value: Option<Bytes>,
     decode: fn(&[u8]) -> Result<T, String>,
-) -> Result<Option<T>, ContainerError> {
-    Ok(value.map(|value| decode(&value)).transpose().map_err(damaged)?)
+) -> Result<Option<T>, LookupError> {
+    value.map(|value| decode(&value)).transpose().map_err(LookupError::Damaged)
 }
