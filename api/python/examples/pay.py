@@ -1,4 +1,4 @@
-"""Pays an invoice once, however often it is run.
+"""Pays an invoice once, however often it is run within 7 days.
 
 Usage: python pay.py URL KEY_FILE ACCOUNT AMOUNT INVOICE
 """

@@ -73,7 +73,7 @@ def started(folder, *options):
         process = subprocess.Popen(command, cwd=folder, env={"HOME": str(folder)}, stdout=output, stderr=output)
     try:
         end = time.monotonic() + 60
-        while not (found := re.search(r"API +(http://\S+)\n", log.read_text())):
+        while not (found := re.search(r"API +(https?://\S+)\n", log.read_text())):
             assert process.poll() is None, log.read_text()
             assert time.monotonic() < end, log.read_text()
             time.sleep(0.02)

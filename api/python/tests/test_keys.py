@@ -46,7 +46,8 @@ def test_the_curve_is_never_guessed_and_the_secret_never_shown(tmp_path, key):
         assert secret[:20] not in repr(caught.value)
 
     refused(public, "holds a public key")
-    refused(secret, "expected the path")
+    for spelling in (secret, f"0x{secret}", f'"{secret}"\n'):
+        refused(spelling, "expected the path")
     public.write_text(dgt.Key.generate().public)
     refused(private, "is not the private key of")
     public.unlink()

@@ -16,7 +16,7 @@ from ._events import Block, follow
 from ._failover import Failover
 from ._http import Deadline, Node, Passing
 from ._transactions import ADDRESS, ID, PREFIX, Batch, checked, listed
-from ._values import Value, to_parameter
+from ._values import Value, to_parameter, to_query
 
 _HEAD_NOT_FOUND, _BATCH_NOT_FOUND, _STATE_NOT_FOUND = 50, 71, 75
 _LONGEST_WAIT = 10
@@ -115,7 +115,10 @@ class Client:
                 raise BadAnswer(f"{node.name} answered for another batch")
             if found["status"] == "INVALID":
                 culprit = found["invalid_transactions"][0]
-                raise Rejected(culprit.get("message", "rejected without a reason"), batch_id, culprit["id"])
+                reason = str(culprit.get("message", "rejected without a reason"))
+                matches = node.ask(deadline, "/find", {"id": batch_id})["data"]
+                block_id = next((match["block_id"] for match in matches if match["kind"] == "rejected"), None)
+                raise Rejected(reason, batch_id, culprit["id"], block_id)
             if found["status"] != "COMMITTED":
                 raise Passing(found["status"] + (f": {found['reason']}" if "reason" in found else ""))
         # Commits are reported in any order, so only the height tells which batch a read must wait for.
@@ -130,7 +133,8 @@ class Client:
         if not path.startswith("/") or "?" in path:
             raise ValueError("a path begins with / and has no query; pass that as a dict")
         _, newest = self._newest
-        texts = ({"after": newest} if newest else {}) | {name: str(value) for name, value in (query or {}).items()}
+        texts = {"after": newest} if newest else {}
+        texts |= {name: to_query(value) for name, value in (query or {}).items()}
         # These two codes also come from a node that lacks a block which another one has.
         behind = [_HEAD_NOT_FOUND] if "head" in texts and len(self._nodes.nodes) > 1 else []
         if "after" in texts and not path.startswith("/batches/"):
@@ -139,6 +143,8 @@ class Client:
 
     def items(self, path: str, query: Mapping[str, str | int] | None = None) -> Iterator[Any]:
         """The items of any list, as of one block, such as `items("/transactions", {"reverse": ""})`."""
+        starts = {(query or {}).get("start")}
+        patience = Deadline(self._nodes.timeout)
         while True:
             page = self.get(path, query)
             with reading_answer():
@@ -150,8 +156,11 @@ class Client:
             yield from items
             if not link:
                 return
-            if "start" not in following or following["start"] == (query or {}).get("start"):
+            if items:
+                patience.reset(self._nodes.timeout)
+            if "start" not in following or following["start"] in starts or patience.is_over():
                 raise BadAnswer(f"the pages of {path} do not advance")
+            starts.add(following["start"])
             query = following
 
     def state(self, address: str, *, head: str | None = None) -> bytes | None:
@@ -177,12 +186,16 @@ class Client:
         """What a committed transaction did: its `state_changes`, `events` and `data`, as `/receipts` has them."""
         answer = self.get("/receipts", {"id": checked(transaction_id, ID)})
         with reading_answer():
-            return dict(answer["data"][0])
+            [receipt] = answer["data"]
+            if receipt["id"] != transaction_id:
+                raise BadAnswer("the node answered with the receipt of another transaction")
+            return dict(receipt)
 
     def events(self, prefixes: Iterable[str] = (), *, after: int | None = None) -> Generator[Block, None, None]:
-        """Each block once and in order, forever: from the newest, or from the one `after` a height.
+        """Each block once and in order: from the newest at this call, or from the one `after` a height.
 
         `prefixes` selects the changes by address. Blocks without any such change come, too.
+        It ends only with an error, such as `Unavailable` when no node has served it for `timeout` seconds.
         """
         selected = [checked(prefix, PREFIX) for prefix in listed(prefixes)]
         if after is not None and (type(after) is not int or after < 0):

@@ -13,7 +13,7 @@ import cbor2
 
 from ._client import Client
 from ._errors import reading_answer
-from ._keys import Key
+from ._keys import Key, checked_key
 from ._transactions import Batch, Transaction, checked, listed
 from ._values import Value, from_cell, time_of, to_cell
 
@@ -57,7 +57,7 @@ class Container:
     """
 
     def __init__(self, client: Client, name: str, key: Key | None = None) -> None:
-        self._client, self._key = client, key
+        self._client, self._key = client, checked_key(key)
         self.name = checked(name, _NAME)
         self.prefix = "55621a" + hashlib.sha256(name.lower().encode()).hexdigest()[:16]
 
@@ -131,7 +131,7 @@ class Container:
 
     def delete(self, keys: Iterable[Value | tuple[Value, ...]]) -> None:
         """Deletes all these rows or none, and ignores absent ones. A key of several columns is a tuple."""
-        if isinstance(keys, str | bytes):
+        if isinstance(keys, str | bytes | Mapping):
             raise TypeError("expected a list of keys")
         definition = self.definition()
         cells = []

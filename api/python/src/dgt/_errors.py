@@ -31,11 +31,11 @@ class NodeError(Error):
 
 
 class Rejected(Error):
-    """The network executed a batch and rejected it. It changed nothing."""
+    """The network executed a batch and rejected it. It changed nothing. `block_id` is the block that says so."""
 
-    def __init__(self, reason: str, batch_id: str, transaction_id: str) -> None:
-        super().__init__(reason, batch_id, transaction_id)
-        self.reason, self.batch_id, self.transaction_id = reason, batch_id, transaction_id
+    def __init__(self, reason: str, batch_id: str, transaction_id: str, block_id: str | None = None) -> None:
+        super().__init__(reason, batch_id, transaction_id, block_id)
+        self.reason, self.batch_id, self.transaction_id, self.block_id = reason, batch_id, transaction_id, block_id
 
     def __str__(self) -> str:
         return self.reason
@@ -61,5 +61,5 @@ def reading_answer() -> Iterator[None]:
     """Turns the failures of code that takes an answer apart into `BadAnswer`."""
     try:
         yield
-    except (ArithmeticError, AttributeError, LookupError, TypeError, ValueError) as error:
+    except (ArithmeticError, AttributeError, LookupError, RecursionError, TypeError, ValueError) as error:
         raise BadAnswer(f"the node's answer is malformed: {type(error).__name__}: {error}") from error

@@ -4,13 +4,13 @@ import base64
 import json
 import time
 from collections.abc import Generator, Mapping
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, field
 from http.client import HTTPResponse
 
-from ._errors import BadAnswer, reading_answer
+from ._errors import BadAnswer, Unavailable, reading_answer
 from ._failover import Failover
-from ._http import LARGEST_ANSWER, Deadline, Node, Passing
+from ._http import Deadline, Node, Passing
 
 # A node sends a comment after 20 s without a block.
 _SILENCE_SECONDS = 45.0
@@ -29,7 +29,22 @@ class Block:
 
 
 def follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Generator[Block, None, None]:
+    """Without `after`, the first block is read at once, so that none is missed before the caller begins to iterate."""
+    blocks = _follow(nodes, query, after)
+    first = [next(blocks)] if after is None else []
+
+    def joined() -> Generator[Block, None, None]:
+        with closing(blocks):
+            yield from first
+            yield from blocks
+
+    return joined()
+
+
+def _follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Generator[Block, None, None]:
     last_id = None
+    # It runs while streams end without a sign of life.
+    patience: Deadline | None = None
 
     def connect(node: Node, deadline: Deadline) -> tuple[Node, Deadline, HTTPResponse]:
         headers = {} if after is None else {"Last-Event-ID": str(after)}
@@ -40,37 +55,47 @@ def follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Gene
 
     while True:
         with suppress(Passing), ExitStack() as stream:
-            # Once a node has sent a block, one that refuses its height is only behind.
-            node, deadline, answer = nodes.run(connect, behind=[_INVALID_HEIGHT] if last_id else [])
+            # A node that refuses the height may only be behind the one that sent it, also to an earlier process.
+            may_lag = last_id or len(nodes.nodes) > 1
+            node, deadline, answer = nodes.run(connect, behind=[_INVALID_HEIGHT] if may_lag else [])
+            # A node that is cut off from its peers still serves streams, so each new stream goes to the next node.
+            stream.callback(nodes.leave, node)
             for block in _blocks(answer, deadline):
+                patience = None
+                if block is None:
+                    # An idle node cannot be told from one that is cut off, except by asking another.
+                    if len(nodes.nodes) > 1:
+                        break
+                    continue
                 if after is not None and block.height != after + 1:
                     raise BadAnswer(f"{node.name} sent block {block.height} after block {after}")
                 if last_id not in (None, block.previous_id):
                     raise BadAnswer(f"block {block.height} of {node.name} continues another chain than the last block")
                 after, last_id = block.height, block.id
                 yield block
-        # A node that is cut off from its peers still serves streams, so each new stream goes to the next node.
-        nodes.leave(node)
+        patience = patience or Deadline(nodes.timeout)
+        if patience.is_over():
+            raise Unavailable(f"for {nodes.timeout:g} s, each stream ended without an event; the last: {node.name}")
         time.sleep(_RECONNECT_SECONDS)
 
 
-def _blocks(answer: HTTPResponse, deadline: Deadline) -> Generator[Block, None, None]:
+def _blocks(answer: HTTPResponse, deadline: Deadline) -> Generator[Block | None, None, None]:
+    """The blocks of one stream, and None for each comment, by which an idle node shows that it is alive."""
     kind, data = b"", b""
-    while True:
-        deadline.reset(_SILENCE_SECONDS)
-        line = answer.readline(LARGEST_ANSWER)
-        if len(line) >= LARGEST_ANSWER:
-            raise BadAnswer(f"an event is larger than {LARGEST_ANSWER >> 20} MiB")
-        if not line.endswith(b"\n"):
-            return
+    deadline.reset(_SILENCE_SECONDS)
+    while (line := answer.readline()).endswith(b"\n"):
         name, _, value = line.partition(b":")
         if name == b"event":
             kind = value.strip()
         elif name == b"data":
             data = value
+        elif not name:
+            yield None
+            deadline.reset(_SILENCE_SECONDS)
         elif not line.strip():
             if kind == b"state-delta":
                 yield _block(data)
+                deadline.reset(_SILENCE_SECONDS)
             kind, data = b"", b""
 
 

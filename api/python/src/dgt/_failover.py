@@ -45,7 +45,12 @@ class Failover:
                 limit = Deadline(min(deadline.left(), share))
                 self.network_of(node, limit)
                 return attempt(node, limit)
+            except BadAnswer:
+                self.leave(node)
+                raise
             except NodeError as error:
+                if error.code is None:
+                    self.leave(node)
                 if error.code not in behind:
                     raise
                 failure = Passing(str(error))

@@ -5,6 +5,7 @@ import email.utils
 import http.client
 import io
 import json
+import math
 import socket
 import ssl
 import time
@@ -15,7 +16,7 @@ from urllib.parse import quote, unquote, urlencode, urlsplit
 
 from ._errors import BadAnswer, NodeError
 
-LARGEST_ANSWER = 256 << 20
+_LARGEST_ANSWER = 256 << 20
 _LARGEST_ERROR = 64 << 10
 _CONNECT_SECONDS = 5.0
 _PASSING_STATUSES = (408, 429, 500, 502, 503, 504)
@@ -30,13 +31,14 @@ class Passing(Exception):
 
 
 class Deadline:
-    """A moment on the monotonic clock."""
+    """A moment on the monotonic clock, and a count of the bytes received on the way to it."""
 
     def __init__(self, seconds: float) -> None:
         self.reset(seconds)
 
     def reset(self, seconds: float) -> None:
         self._end = time.monotonic() + seconds
+        self.received = 0
 
     def left(self) -> float:
         # To a socket, a timeout of 0 means something else.
@@ -47,7 +49,10 @@ class Deadline:
 
 
 class _TimedSocket(io.RawIOBase):
-    """Reads until a deadline. A socket's own timeout starts again with each byte."""
+    """Reads until a deadline or the size limit.
+
+    A socket's own timeout starts again with each byte, and `http.client` reads a chunk of size -1 without any limit.
+    """
 
     def __init__(self, connected: socket.socket, deadline: Deadline) -> None:
         self._socket, self._deadline = connected, deadline
@@ -59,7 +64,11 @@ class _TimedSocket(io.RawIOBase):
         if self._deadline.is_over():
             raise TimeoutError("timed out")
         self._socket.settimeout(self._deadline.left())
-        return self._socket.recv_into(buffer)
+        count = self._socket.recv_into(buffer)
+        self._deadline.received += count
+        if self._deadline.received > _LARGEST_ANSWER:
+            raise BadAnswer(f"the node's answer is larger than {_LARGEST_ANSWER >> 20} MiB")
+        return count
 
     def makefile(self, _mode: str) -> io.BufferedReader:
         return io.BufferedReader(self)
@@ -69,16 +78,20 @@ class Node:
     """The address of a node. `name` is its URL without user and password."""
 
     def __init__(self, url: str, tls: ssl.SSLContext | None) -> None:
+        if not isinstance(url, str) or not isinstance(tls, ssl.SSLContext | None):
+            raise TypeError("a URL must be a str, and `tls` a context such as ssl.create_default_context(cafile=...)")
         # The errors of `urlsplit` quote the URL, so they must not even become the context of ours.
         try:
-            parts = urlsplit(url)
+            parts = urlsplit(url.strip())
             port = parts.port
             is_valid = parts.scheme in ("http", "https") and not (parts.query or parts.fragment or "@" in parts.path)
             host = (parts.hostname or "").encode("idna").decode()
         except ValueError:
             is_valid = False
-        if not is_valid or not host or " " in host or not host.isprintable():
+        if not is_valid or not host or port == 0 or " " in host or not host.isprintable():
             raise ValueError("a node's URL must look like http://HOST:PORT; percent-encode a user and a password")
+        if tls and parts.scheme != "https":
+            raise ValueError("with `tls`, each URL must begin with https://, or it would not be encrypted")
         self._tls = (tls or ssl.create_default_context()) if parts.scheme == "https" else None
         self._host, self._port = host, port or (443 if self._tls else 80)
         self._path = quote(parts.path.rstrip("/"), safe="/%")
@@ -115,7 +128,12 @@ class Node:
                 if not 200 <= answer.status < 300:
                     raise _refusal(answer)
                 yield answer
-        except (OSError, http.client.HTTPException) as error:
+        except ssl.SSLCertVerificationError as error:
+            # Waiting does not make a certificate trusted.
+            raise Passing(f"its certificate is not trusted: {error.verify_message}; see `tls`", math.inf) from error
+        except (OSError, ValueError, http.client.HTTPException) as error:
+            if type(error) is http.client.BadStatusLine:
+                raise Passing("the answer is not HTTP; is this a REST port, and does it need https://?") from None
             raise Passing(f"{type(error).__name__}: {error}"[:200]) from error
         finally:
             connection.close()
@@ -129,8 +147,6 @@ class Node:
         with self.open(deadline, path, query, headers, body[1] if body else None) as answer:
             while piece := answer.read(1 << 16):
                 content += piece
-                if len(content) > LARGEST_ANSWER:
-                    raise BadAnswer(f"the answer of {self.name} is larger than {LARGEST_ANSWER >> 20} MiB")
             if answer.length:
                 raise Passing("the answer was cut off")
         try:

@@ -46,7 +46,7 @@ class Key:
     @classmethod
     def load(cls, path: str | os.PathLike[str], curve: Curve | None = None) -> "Key":
         """Reads NAME.priv. NAME.pub beside it tells the curve; without that file, `curve` must."""
-        if re.fullmatch(r"\s*[0-9a-fA-F]{64}\s*", os.fspath(path)):
+        if re.fullmatch(r"[\s'\"]*(0x)?[0-9a-fA-F]{64}[\s'\"]*", os.fspath(path)):
             # The error for a missing file would quote the key.
             raise ValueError("expected the path of a key file; for a key in hex, use Key(bytes.fromhex(...), curve)")
         private = Path(path).expanduser()
@@ -94,6 +94,12 @@ class Key:
 
     def __repr__(self) -> str:
         return f"<Key {self.curve}, public {self.public}>"
+
+
+def checked_key(key: Key | None) -> Key | None:
+    if not isinstance(key, Key | None):
+        raise TypeError(f"expected a Key, such as Key.load(path), not {type(key).__name__}")
+    return key
 
 
 def _read_hex(path: Path, pattern: str, expected: str) -> bytes:

@@ -3,6 +3,7 @@
 import hashlib
 import re
 import time
+import unicodedata
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
@@ -14,9 +15,9 @@ import cbor2
 from ._client import Client
 from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, TransferIdUsed, reading_answer
 from ._keccak import keccak256
-from ._keys import Key
+from ._keys import Key, checked_key
 from ._transactions import Batch, Transaction, checked
-from ._values import decimal_text, time_of
+from ._values import decimal_of, decimal_text, plain, time_of
 
 _DID = "did:notary:30563010:000000000"
 _ACCOUNT_NOT_FOUND = 120
@@ -74,9 +75,20 @@ def _with_checksum(digits: str) -> str:
 
 def _checked_account(text: str) -> str:
     # A public key is refused as well: it has no checksum, and coins sent to a mistyped one are lost.
-    if not re.fullmatch("0x[0-9a-f]{44}", text) or text != _with_checksum(text[2:42]):
-        raise ValueError("an account is 0x and 44 lower-case hex characters with a valid checksum; see account_of")
-    return text
+    form = "an account: 0x and 44 lower-case hex characters with a valid checksum; see account_of"
+    account = checked(text, ("0x[0-9a-f]{44}", form))
+    if account != _with_checksum(account[2:42]):
+        raise ValueError(f"expected {form}")
+    return account
+
+
+def _checked_transfer_id(text: str) -> str:
+    if not isinstance(text, str) or not 1 <= len(text.encode()) <= 64:
+        raise ValueError("a transfer id must be text of 1 to 64 bytes")
+    # Two ids that look the same would pay twice.
+    if text != text.strip() or not text.isprintable() or not unicodedata.is_normalized("NFC", text):
+        raise ValueError(f"a transfer id must be printable, in Unicode's form NFC, and have no outer spaces: {text!a}")
+    return plain(text)
 
 
 def address(group: str, name: str) -> str:
@@ -88,11 +100,11 @@ class Wallet:
     """An account: that of `key`, or another `account` of which the key is an owner. Reading needs no key."""
 
     def __init__(self, client: Client, key: Key | None = None, *, account: str | None = None) -> None:
+        self._client, self._key = client, checked_key(key)
         if account is None:
             if key is None:
                 raise ValueError("a wallet needs a key or an account")
             account = account_of(key.public)
-        self._client, self._key = client, key
         self.account = _checked_account(account)
         self.address = address("accounts", self.account)
 
@@ -108,17 +120,18 @@ class Wallet:
                 return Decimal(0)
             raise
         with reading_answer():
-            return Decimal(answer["data"]["balance"])
+            return decimal_of(answer["data"]["balance"])
 
-    def history(self) -> Iterator[BalanceChange]:
-        """The changes of the balance, newest first."""
+    def history(self, *, head: str | None = None) -> Iterator[BalanceChange]:
+        """The changes of the balance, newest first. `head` is the id of a past block."""
+        query = {} if head is None else {"head": head}
         try:
-            for item in self._client.items(f"/dec/accounts/{self.account}/history"):
+            for item in self._client.items(f"/dec/accounts/{self.account}/history", query):
                 with reading_answer():
                     change = BalanceChange(
                         time=time_of(int(item["time_ms"])),
-                        change=Decimal(item["change"]),
-                        balance=Decimal(item["balance"]),
+                        change=decimal_of(item["change"]),
+                        balance=decimal_of(item["balance"]),
                         verb=item["verb"],
                         other=item["with"],
                         transfer_id=item["tid"],
@@ -145,13 +158,14 @@ class Wallet:
         return self._send(to, amount, transfer_id, now=False)
 
     def _send(self, to: str, amount: Decimal | int, transfer_id: str, now: bool) -> Payment | PendingApproval:
+        to, transfer_id = _checked_account(to), _checked_transfer_id(transfer_id)
         batch = self._sign(to, amount, transfer_id, now)
         try:
             self._client.submit(batch)
         except Rejected as rejection:
             return self._earlier_payment(batch, to, Decimal(amount), transfer_id, rejection)
         try:
-            return self._outcome(batch.transactions[0].id, transfer_id)
+            return self._outcome(batch.transactions[0].id, to, Decimal(amount), transfer_id)
         except Error as error:
             raise OutcomeUnknown(
                 f"it is committed, but reading its receipt failed: {error}", batch.id, batch
@@ -160,10 +174,8 @@ class Wallet:
     def _sign(self, to: str, amount: Decimal | int, transfer_id: str, now: bool) -> Batch:
         if self._key is None:
             raise ValueError("this wallet has no key")
-        if _checked_account(to) == self.account:
+        if to == self.account:
             raise ValueError("the payee is the payer")
-        if not isinstance(transfer_id, str) or not 1 <= len(transfer_id.encode()) <= 64:
-            raise ValueError("a transfer id must be text of 1 to 64 bytes")
         arguments = {"by": self.account, "now": now, "tid": transfer_id, "val": decimal_text(amount)}
         network = self._client.network_id()
         command = {
@@ -179,7 +191,7 @@ class Wallet:
             self._key, [Transaction.sign(self._key, "dec", "1.0", payload, inputs=inputs, outputs=outputs)]
         )
 
-    def _outcome(self, transaction_id: str, transfer_id: str) -> Payment | PendingApproval:
+    def _outcome(self, transaction_id: str, to: str, amount: Decimal, transfer_id: str) -> Payment | PendingApproval:
         receipt = self._client.receipt(transaction_id)
         with reading_answer():
             for event in receipt["events"]:
@@ -187,9 +199,10 @@ class Wallet:
                 if event["event_type"] == "dec/approval":
                     return PendingApproval(int(fields["approvals"]), int(fields["needed"]), transfer_id, transaction_id)
                 if event["event_type"] == "dec/balance" and fields["account"] == self.account:
-                    amount = Decimal(fields["change"]).copy_negate()
-                    return Payment(self.account, fields["with"], amount, transfer_id, transaction_id, is_repeat=False)
-        raise BadAnswer("the receipt shows neither a payment nor an approval")
+                    paid = decimal_of(fields["change"]).copy_negate()
+                    if (fields["with"], paid) == (to, amount):
+                        return Payment(self.account, to, paid, transfer_id, transaction_id, is_repeat=False)
+        raise BadAnswer("the receipt shows neither this payment nor an approval")
 
     def _earlier_payment(
         self, batch: Batch, to: str, amount: Decimal, transfer_id: str, rejection: Rejected
@@ -201,7 +214,10 @@ class Wallet:
         is_spent = re.fullmatch("The transfer id .* has already been used", rejection.reason) is not None
         oldest = datetime.now(timezone.utc) - _ID_IS_SPENT_FOR
         try:
-            for entry in islice(self.history(), _SEARCHED_CHANGES):
+            # A node that is behind the rejection would deny the payment, and the caller would pay under another id.
+            if is_spent and rejection.block_id is None:
+                raise BadAnswer("the node does not have the block of the rejection")
+            for entry in islice(self.history(head=rejection.block_id), _SEARCHED_CHANGES):
                 if entry.time < oldest and not is_spent:
                     break
                 # Incoming payments have the ids of their own payers.

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from ._keys import Key
+from ._values import plain
 
 ID = ("[0-9a-f]{128}", "an id of 128 lower-case hex characters")
 ADDRESS = ("[0-9a-f]{70}", "an address of 70 lower-case hex characters")
@@ -15,9 +16,11 @@ PREFIX = ("([0-9a-f]{2}){0,35}", "an address or its beginning, in pairs of lower
 
 def checked(text: str, form: tuple[str, str]) -> str:
     """Returns `text` if it has the form. The error does not quote it, since it may be a misplaced secret."""
+    if not isinstance(text, str):
+        raise TypeError(f"expected {form[1]}, not {type(text).__name__}")
     if not re.fullmatch(form[0], text):
         raise ValueError(f"expected {form[1]}")
-    return text
+    return plain(text)
 
 
 def listed(texts: Iterable[str]) -> list[str]:

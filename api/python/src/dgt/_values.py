@@ -1,6 +1,7 @@
 """Converts between Python's values and those of columns, amounts and SQL. Nothing is rounded or guessed."""
 
 import math
+import re
 import struct
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
@@ -21,6 +22,29 @@ def decimal_text(value: object) -> str:
     if not number.is_finite() or abs(number.adjusted()) > 100:
         raise ValueError("the number is not finite, or out of range")
     return format(number, "f")
+
+
+def decimal_of(text: str) -> Decimal:
+    """A decimal of an answer. `Decimal` alone would also take a float and NaN."""
+    if not re.fullmatch(r"[+-]?[0-9]{1,100}(\.[0-9]{1,100})?", text):
+        raise ValueError("expected a decimal")
+    return Decimal(text)
+
+
+def plain(text: str) -> str:
+    """The characters of a string. `str` and f-strings would give the name of a member of an enum."""
+    return str.__str__(text)
+
+
+def to_query(value: object) -> str:
+    """The value as a URL's query has it."""
+    if isinstance(value, str):
+        return plain(value)
+    if isinstance(value, bool):
+        return str(value).lower()
+    if not isinstance(value, int):
+        raise TypeError(f"expected a str or an int in the query, not {type(value).__name__}")
+    return str(int(value))
 
 
 def time_of(milliseconds: int) -> datetime:
@@ -96,7 +120,7 @@ def to_cell(kind: str, value: Value) -> object:
         raise ValueError(f"this version of dgt-client does not know the type {kind}")
     if not isinstance(value, _PLAIN_TYPES[kind]):
         raise TypeError(f"expected {_PLAIN_TYPES[kind].__name__}, not {type(value).__name__}")
-    return value
+    return plain(value) if isinstance(value, str) else value
 
 
 def from_cell(kind: str, cell: Any) -> Value:
@@ -104,16 +128,16 @@ def from_cell(kind: str, cell: Any) -> Value:
     if cell is None:
         return None
     if kind in _INTEGER_BITS:
-        return int(cell)
+        return _integer(int(cell) if isinstance(cell, str) else cell, _INTEGER_BITS[kind])
     if kind in ("FLOAT", "DOUBLE"):
-        return float(cell)
+        return _double(cell)
     if kind.startswith("DECIMAL"):
-        return Decimal(cell)
+        return decimal_of(cell)
     if kind == "TIMESTAMP":
-        return datetime.fromisoformat(cell.replace("Z", "+00:00"))
+        return _utc(datetime.fromisoformat(cell.replace("Z", "+00:00")))
     if kind == "BLOB":
         return bytes.fromhex(cell)
-    if kind in _PLAIN_TYPES and isinstance(cell, bool | str):
+    if kind in _PLAIN_TYPES and isinstance(cell, bool | str) and type(cell) is _PLAIN_TYPES[kind]:
         return cell
     raise ValueError(f"unexpected value of the type {kind}")
 
