@@ -19,7 +19,6 @@ mod fault;
 mod file_check;
 mod follower;
 pub mod home;
-pub mod http;
 pub mod log;
 pub mod network;
 pub mod progress;

@@ -1,9 +1,10 @@
-//! A blocking client for the REST interface.
+//! The tests' view of [`dgt_client`]: it returns responses as they are, and asserts what tests expect.
 
 use std::time::Duration;
 
+use dgt_client::api::{BatchState, BatchStatus};
+use dgt_client::{Error, Request};
 use ledger_types::proto::client as proto;
-use prost::Message as _;
 use serde_json::Value;
 
 /// How long a test waits for a batch to be committed or rejected.
@@ -12,10 +13,7 @@ const DECISION_SECONDS: u64 = 60;
 const IDS_PER_REQUEST: usize = 1_000;
 
 #[derive(Clone, Debug)]
-pub struct Client {
-    url: String,
-    agent: ureq::Agent,
-}
+pub struct Client(dgt_client::Client);
 
 /// An HTTP response, successful or not.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,35 +57,39 @@ impl Client {
     }
 
     fn patient(url: &str, patience: Duration) -> Self {
-        let config =
-            ureq::Agent::config_builder().http_status_as_error(false).timeout_global(Some(patience)).build();
-        Self { url: url.to_owned(), agent: config.into() }
+        Self(dgt_client::Client::builder(url).timeout(patience).build().expect("a valid URL"))
     }
 
     /// Creates a client for the same node with a different timeout.
     #[must_use]
     pub fn within(&self, patience: Duration) -> Self {
-        Self::patient(&self.url, patience)
+        Self::patient(self.url(), patience)
     }
 
     pub fn url(&self) -> &str {
-        &self.url
+        self.0.url()
     }
 
     /// # Errors
     /// If there is no response.
-    pub fn try_get(&self, path: &str) -> Result<Answer, ureq::Error> {
-        read(self.agent.get(format!("{}{path}", self.url)).call()?)
+    pub fn try_get(&self, path: &str) -> Result<Answer, Error> {
+        self.send(&Request::get(path))
     }
 
     /// Posts the batches in a single request.
     ///
     /// # Errors
     /// If there is no response.
-    pub fn try_submit(&self, batches: &[proto::Batch]) -> Result<Answer, ureq::Error> {
-        let list = proto::BatchList { batches: batches.to_vec(), ..proto::BatchList::default() };
-        let request = self.agent.post(format!("{}/batches", self.url));
-        read(request.header("Content-Type", "application/octet-stream").send(&list.encode_to_vec()[..])?)
+    pub fn try_submit(&self, batches: &[proto::Batch]) -> Result<Answer, Error> {
+        self.send(&Request::batches(batches))
+    }
+
+    fn send(&self, request: &Request) -> Result<Answer, Error> {
+        let response = self.0.send(request)?;
+        Ok(Answer {
+            status: response.status.as_u16(),
+            text: String::from_utf8_lossy(&response.body).into_owned(),
+        })
     }
 
     /// Requests the statuses of batches and returns them in order. The node delays its response for up to
@@ -95,17 +97,17 @@ impl Client {
     ///
     /// # Errors
     /// If there is no response.
-    pub fn try_outcomes(&self, ids: &[String], wait_seconds: u64) -> Result<Vec<Outcome>, ureq::Error> {
+    pub fn try_outcomes(&self, ids: &[String], wait_seconds: u64) -> Result<Vec<Outcome>, Error> {
         let mut outcomes = Vec::with_capacity(ids.len());
         for ids in ids.chunks(IDS_PER_REQUEST) {
-            let request = self.agent.post(format!("{}/batch_statuses?wait={wait_seconds}", self.url));
-            let body = serde_json::json!(ids).to_string();
-            let answer = read(request.header("Content-Type", "application/json").send(&body)?)?;
-            assert_eq!(answer.status, 200, "{answer:?}");
-            let answer = answer.json();
-            let statuses = answer["data"].as_array().expect("data should be a list of statuses");
-            assert!(statuses.iter().map(|status| &status["id"]).eq(ids.iter()), "{answer}");
-            outcomes.extend(statuses.iter().map(outcome));
+            let statuses = self.0.statuses(ids, Duration::from_secs(wait_seconds)).inspect_err(|error| {
+                assert!(matches!(error, Error::NoAnswer { .. } | Error::BrokenAnswer { .. }), "{error}");
+            })?;
+            assert!(
+                statuses.iter().map(|status| status.id.to_string()).eq(ids.iter().cloned()),
+                "{statuses:?}"
+            );
+            outcomes.extend(statuses.into_iter().map(outcome));
         }
         Ok(outcomes)
     }
@@ -141,33 +143,24 @@ impl Client {
     }
 
     pub fn head(&self) -> HeadBlock {
-        let blocks = self.get("/blocks?limit=1");
-        let text = |value: &Value| value.as_str().unwrap_or_else(|| panic!("{blocks}")).to_owned();
-        let block = &blocks["data"][0];
+        let newest = self.0.blocks().at_most(1).next().expect("every ledger has a block");
+        let block = newest.unwrap_or_else(|error| panic!("/blocks: {error}"));
         HeadBlock {
-            id: text(&block["header_signature"]),
-            height: text(&block["header"]["block_num"]).parse().expect("a height"),
-            state_root: text(&block["header"]["state_root_hash"]),
+            id: block.header_signature.to_string(),
+            height: block.header.block_num.0,
+            state_root: block.header.state_root_hash.to_string(),
         }
     }
 }
 
-fn read(mut response: ureq::http::Response<ureq::Body>) -> Result<Answer, ureq::Error> {
-    let status = response.status().as_u16();
-    let text = response.body_mut().with_config().limit(64 << 20).read_to_string()?;
-    Ok(Answer { status, text })
-}
-
-fn outcome(status: &Value) -> Outcome {
-    let first = &status["invalid_transactions"][0];
-    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-    match status["status"].as_str() {
-        Some("COMMITTED") => Outcome::Committed,
-        Some("PENDING") => Outcome::Pending,
-        Some("UNKNOWN") => Outcome::Unknown,
-        Some("INVALID") => {
-            Outcome::Invalid { transaction: text(&first["id"]), message: text(&first["message"]) }
+fn outcome(status: BatchStatus) -> Outcome {
+    match status.status {
+        BatchState::Committed => Outcome::Committed,
+        BatchState::Pending => Outcome::Pending,
+        BatchState::Unknown => Outcome::Unknown,
+        BatchState::Invalid => {
+            let first = status.invalid_transactions.into_iter().next().expect("an invalid transaction");
+            Outcome::Invalid { transaction: first.id.to_string(), message: first.message }
         }
-        _ => panic!("unknown status: {status}"),
     }
 }

@@ -1,2 +1,29 @@
-//! A client for the dgt ledger: submit and wait, read, follow, and verify proofs.
+#![doc = include_str!("../README.md")]
 #![forbid(unsafe_code)]
+
+mod client;
+mod error;
+mod items;
+mod node;
+pub mod proof;
+mod reads;
+mod request;
+mod runs;
+mod signing;
+mod submit;
+mod subscription;
+mod transport;
+pub mod url;
+
+pub use bytes::Bytes;
+pub use ureq::http::{Method, StatusCode};
+pub use {dgt_api_types as api, genesis, ledger_types as types, serde_json as json, txfamilies as families};
+
+pub use client::{Builder, Client};
+pub use error::{Error, Refusal, Result, TransportError};
+pub use items::{Items, Page};
+pub use request::{Request, Response};
+pub use runs::Run;
+pub use signing::{new_key, new_nonce, parse_key, sign};
+pub use submit::Pipeline;
+pub use subscription::{BlockEvent, Subscription};

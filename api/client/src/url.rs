@@ -1,12 +1,20 @@
-//! The `USER:PASSWORD@` in a URL, which is for a proxy with Basic authentication.
+//! A node's URL, and the `USER:PASSWORD@` in it, which is for a proxy with Basic authentication.
 //!
-//! Nothing here uses a URL parser, because a password must stay hidden even if the URL is malformed. Whatever precedes
-//! the last `@` counts as credentials.
+//! No URL parser sees the credentials, because a password must stay hidden even if the URL is malformed. Whatever
+//! precedes the last `@` counts as credentials.
+
+use std::net::IpAddr;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use percent_encoding::percent_decode_str;
-use ureq::http::HeaderValue;
+use ureq::http::{HeaderValue, Uri};
+
+/// A node's URL in the form to which paths are appended. Users may omit the scheme, or add a trailing slash.
+pub fn base(url: &str) -> String {
+    let scheme = if url.contains("://") { "" } else { "http://" };
+    format!("{scheme}{}", url.trim_end_matches('/'))
+}
 
 /// Splits a node's URL into its scheme with `://`, its credentials, and the rest.
 fn split(url: &str) -> (&str, Option<&str>, &str) {
@@ -22,6 +30,11 @@ fn split(url: &str) -> (&str, Option<&str>, &str) {
 pub fn without_password(url: &str) -> String {
     let (scheme, _, rest) = split(url);
     format!("{scheme}{rest}")
+}
+
+/// The parts of a node's URL, apart from its credentials.
+pub fn parsed(url: &str) -> Option<Uri> {
+    without_password(url).parse().ok()
 }
 
 /// Hides the credentials in a value that an error quotes. The value may be anything, such as a list of URLs.
@@ -49,7 +62,7 @@ pub fn check_credentials(url: &str) -> Result<(), &'static str> {
 }
 
 /// The `Authorization` header for the credentials in a URL. ureq would send them without decoding them.
-pub(super) fn authorization(url: &str) -> Option<HeaderValue> {
+pub(crate) fn authorization(url: &str) -> Option<HeaderValue> {
     let credentials = split(url).1?;
     let mut decoded = Vec::from_iter(percent_decode_str(credentials));
     if !credentials.contains(':') {
@@ -60,9 +73,18 @@ pub(super) fn authorization(url: &str) -> Option<HeaderValue> {
     Some(header)
 }
 
+/// Whether a URL refers to this machine. Such a URL must bypass the proxy, because on the proxy, `localhost` means a
+/// different machine.
+pub fn is_own_machine(url: &str) -> bool {
+    let url = parsed(url);
+    let Some(host) = url.as_ref().and_then(Uri::host) else { return false };
+    let is_own = |address: IpAddr| address.is_loopback() || address.is_unspecified();
+    host.eq_ignore_ascii_case("localhost") || host.trim_matches(['[', ']']).parse().is_ok_and(is_own)
+}
+
 #[cfg(test)]
 mod tests {
-    use super::{check_credentials, masked, without_password};
+    use super::{check_credentials, is_own_machine, masked, without_password};
 
     #[test]
     fn passwords_are_removed_even_from_malformed_urls() {
@@ -93,6 +115,24 @@ mod tests {
         }
         for unclear in ["http://ann:12/abc@node", "http://ann:a#b@node", "http://ann:abc"] {
             assert!(check_credentials(unclear).is_err(), "{unclear}");
+        }
+    }
+
+    #[test]
+    fn requests_to_this_machine_use_no_proxy() {
+        for own in [
+            "http://127.0.0.1:8108",
+            "http://127.9.9.9",
+            "http://[::1]:1",
+            "http://LocalHost:1",
+            "http://0.0.0.0:1",
+        ] {
+            assert!(is_own_machine(own), "{own}");
+        }
+        for other in
+            ["http://192.0.2.1:8108", "http://localhost.example", "http://127.0.0.1.example", "no url"]
+        {
+            assert!(!is_own_machine(other), "{other}");
         }
     }
 }

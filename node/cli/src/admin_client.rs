@@ -1,19 +1,17 @@
 //! A client for a node's admin port, and the flags that specify its URL and the operator token.
 
 use std::path::PathBuf;
-use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
+use dgt_client::api::{Data, ErrorAnswer};
+use dgt_client::{Client, Method, Request, Response, StatusCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-use ureq::Agent;
-use ureq::http::{Method, Request, StatusCode, header};
 
-use super::client::{Answer, PATIENCE, join_url};
+use super::client::PATIENCE;
 use super::output::printable;
-use dgt::http;
 use dgt::text_file::read_text_file;
 
 const TOKEN_VARIABLE: &str = "DGT_TOKEN";
@@ -51,14 +49,10 @@ impl OptionalAdmin {
 
 impl AdminConnection {
     pub(super) fn client(&self) -> Result<AdminClient> {
-        let url = join_url(&self.url, "");
         let token = self.token()?;
-        ensure!(
-            token.is_none() || url.starts_with("https:") || http::is_own_machine(&url),
-            "{}: https is required to send a token to another machine",
-            http::without_password(&url)
-        );
-        Ok(AdminClient { url, token })
+        let builder = Client::builder(&self.url).timeout(PATIENCE).no_redirects();
+        let client = token.iter().fold(builder, |builder, token| builder.token(token)).build()?;
+        Ok(AdminClient { client, has_token: token.is_some() })
     }
 
     fn token(&self) -> Result<Option<String>> {
@@ -77,55 +71,41 @@ impl AdminConnection {
 
 /// A client for the admin port. Its requests return the `data` field of the response.
 pub(super) struct AdminClient {
-    url: String,
-    token: Option<String>,
+    client: Client,
+    has_token: bool,
 }
 
 impl AdminClient {
     pub(super) fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T> {
-        self.send(Method::GET, path, "", Some(PATIENCE))
+        self.send(&Request::get(path))
     }
 
     pub(super) fn put<T: DeserializeOwned>(&self, path: &str, text: &str) -> Result<T> {
-        self.send(Method::PUT, path, text, Some(PATIENCE))
+        self.send(&Request::new(Method::PUT, path).body(text))
     }
 
     /// Sends a POST request and waits indefinitely for the response.
     pub(super) fn post<T: DeserializeOwned>(&self, path: &str, document: &impl Serialize) -> Result<T> {
-        self.send(Method::POST, path, &serde_json::to_string(document)?, None)
+        self.send(&Request::new(Method::POST, path).body(serde_json::to_string(document)?).timeout(None))
     }
 
     pub(super) fn delete(&self, path: &str) -> Result<()> {
-        self.send(Method::DELETE, path, "", None)
+        self.send(&Request::new(Method::DELETE, path).timeout(None))
     }
 
-    fn send<T: DeserializeOwned>(
-        &self,
-        method: Method,
-        path: &str,
-        body: &str,
-        timeout: Option<Duration>,
-    ) -> Result<T> {
-        let config = http::config(&self.url).timeout_connect(Some(PATIENCE));
-        let agent: Agent = config.timeout_global(timeout).build().into();
-        let mut request = Request::builder().method(method);
-        if let Some(token) = &self.token {
-            request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
-        }
-        let answer = Answer::fetch(&self.url, path, |url| agent.run(request.uri(url).body(body)?))?;
-        let data = self.data_of(answer)?;
+    fn send<T: DeserializeOwned>(&self, request: &Request) -> Result<T> {
+        let data = self.data_of(self.client.send(request)?)?;
         serde_json::from_value(data).context("unexpected response; is --url a node's admin port?")
     }
 
-    fn data_of(&self, Answer { url, status, json, .. }: Answer) -> Result<Value> {
-        let json = json.unwrap_or_default();
-        match (status, json.get("data"), json["error"]["message"].as_str()) {
-            (_, Some(data), _) if status.is_success() => Ok(data.clone()),
-            (StatusCode::UNAUTHORIZED, ..) if self.token.is_some() => bail!("{url}: the token was rejected"),
+    fn data_of(&self, Response { url, status, body }: Response) -> Result<Value> {
+        match (status, serde_json::from_slice(&body), serde_json::from_slice(&body)) {
+            (_, Ok(Data { data, .. }), _) if status.is_success() => Ok(data),
+            (StatusCode::UNAUTHORIZED, ..) if self.has_token => bail!("{url}: the token was rejected"),
             (StatusCode::UNAUTHORIZED, ..) => {
                 bail!("{url} requires an operator's token: set {TOKEN_VARIABLE} or pass --token-file")
             }
-            (.., Some(message)) => bail!("{}", printable(message)),
+            (.., Ok(ErrorAnswer { error })) => bail!("{}", printable(&error.message)),
             _ => bail!("{url}: {status}; --url must be a node's admin port (setting admin.address)"),
         }
     }

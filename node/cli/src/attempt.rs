@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use anyhow::{Result, bail, ensure};
 use data_encoding::HEXLOWER;
+use dgt_client::api::BatchState;
 use ledger_types::BatchId;
 use ledger_types::hash::sha256;
 use ledger_types::proto::client as proto;
@@ -19,8 +20,7 @@ use super::ask::{confirm, tell};
 use super::client::Connection;
 use super::in_flight;
 use super::output::printable;
-use super::submit::{self, NotCommitted};
-use crate::commands::batch::statuses;
+use super::submit::{self, NotCommitted, statuses};
 use dgt::home::keys::client_folder;
 
 /// Within this time, the same command is a retry, and succeeds if the earlier run has paid. Later it may as well be
@@ -124,16 +124,16 @@ impl Attempt {
             let otherwise = format!("to pay a second time, remove {}", note.path.display());
             // If the node cannot tell, the token still keeps the payment from being made twice.
             let known = statuses(connection, &self.earlier, Duration::ZERO).unwrap_or_default();
-            let find = |wanted| self.earlier.iter().zip(&known).find(|(_, it)| it["status"] == wanted);
+            let find = |wanted| self.earlier.iter().zip(&known).find(|(_, it)| it.status == wanted);
             let [committed, pending] =
-                ["COMMITTED", "PENDING"].map(|word| find(word).map(|(id, _)| id.clone()));
+                [BatchState::Committed, BatchState::Pending].map(|word| find(word).map(|(id, _)| id.clone()));
             if let Some(committed) = committed.as_ref().filter(|_| note.age() >= RETRY) {
                 bail!(AlreadyDone(format!("{what} (batch {committed})\n{otherwise}")));
             }
             if let Some(earlier) = committed.or(pending) {
                 return self.follow(out, connection, earlier, what, wait);
             }
-            let is_over = !known.is_empty() && known.iter().all(|it| it["status"] == "INVALID");
+            let is_over = !known.is_empty() && known.iter().all(|it| it.status == BatchState::Invalid);
             ensure!(
                 !self.must_be_equal || is_over || self.earlier.contains(&id),
                 "the last run had other options, and may still be committed; repeat it unchanged, or, {otherwise}"
@@ -193,7 +193,7 @@ impl Attempt {
 }
 
 fn is_any_committed(connection: &Connection, ids: &[String]) -> Result<bool> {
-    Ok(statuses(connection, ids, Duration::ZERO)?.iter().any(|status| status["status"] == "COMMITTED"))
+    Ok(statuses(connection, ids, Duration::ZERO)?.iter().any(|status| status.status == BatchState::Committed))
 }
 
 /// The file of one intent, locked as long as its command runs.

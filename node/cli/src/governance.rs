@@ -1,12 +1,12 @@
 //! Signs governance transactions, so that they are valid on one network only, and not for long.
 
 use anyhow::Result;
+use dgt_client::api::History;
 use ledger_types::proto::client as proto;
 use ledger_types::{NetworkId, PrivateKey, Protocol, nonce, setting};
 use txfamilies::{UnsignedTransaction, sign_batch};
 
 use super::client::Connection;
-use super::item::text_at;
 use super::submit;
 use dgt::clock::wall_ms;
 
@@ -15,7 +15,7 @@ const LIFETIME_MS: u64 = 15 * 60 * 1000;
 
 /// The network id that a node reports.
 pub(super) fn reported_network_id(connection: &Connection) -> Result<NetworkId> {
-    Ok(text_at(&connection.get("/status", &[])?, "/data/node/network_id")?.parse()?)
+    Ok(connection.node_state()?.network_id)
 }
 
 /// The current value of one setting.
@@ -45,5 +45,5 @@ pub(super) fn sign(
 }
 
 fn was_rolled_back(connection: &Connection) -> bool {
-    connection.get("/network", &[]).is_ok_and(|network| !network["data"]["rollbacks"][0].is_null())
+    connection.data("/network", &[]).is_ok_and(|network: History| !network.rollbacks.is_empty())
 }

@@ -4,14 +4,15 @@ use std::io::Write;
 
 use anyhow::{Context as _, Result};
 use clap::Args;
-use serde_json::{Value, json};
-use txfamilies::bgt;
+use dgt_client::api::{Revision, StateChange, Transaction};
+use ledger_types::TransactionId;
+use txfamilies::{bgt, describe};
 
 use super::client::Connection;
-use super::item::{bytes_at, id_at, text_at};
 use super::output::{Cell, Column, List, ListStyle, Row};
 use super::pages::{Window, path_of, read_list};
-use super::readable::{summary_of, summary_of_value, time_of};
+use super::readable::summary_of;
+use dgt::clock::utc;
 
 const BLOCK: Column = Column { key: "block_num", heading: "BLOCK" };
 const TIME: Column = Column { key: "time", heading: "TIME" };
@@ -48,29 +49,24 @@ pub(super) struct HistoryOptions {
 
 /// A transaction and what it wrote to the address.
 struct Written {
-    transaction: Value,
-    /// SET or DELETE.
-    kind: String,
-    /// The value, in the format of a `/state` item.
-    value: Value,
+    transaction: Transaction,
+    change: StateChange,
 }
 
 impl HistoryOptions {
     pub(super) fn of_value(self, out: &mut dyn Write, connection: &Connection, address: &str) -> Result<()> {
-        self.print(out, connection, address, OF_VALUE, |Written { kind, value, .. }| {
-            Ok([
-                Cell::Text(kind),
-                Cell::Bytes { bytes: bytes_at(&value, "/data")?, summary: summary_of_value(&value) },
-            ])
+        self.print(out, connection, address, OF_VALUE, |Written { change, .. }| {
+            let summary = describe::state(&change.address, &change.value.0);
+            Ok([Cell::shown(&change.kind), Cell::Bytes { bytes: change.value.0.into(), summary }])
         })
     }
 
     pub(super) fn of_wallet(self, out: &mut dyn Write, connection: &Connection, name: &str) -> Result<()> {
-        let address = bgt::address(name).to_string();
+        let address = bgt::address(name);
         let missing = || format!("there is no wallet {name:?}");
-        connection.find(&path_of("state", &address)?, &[])?.with_context(missing)?;
-        self.print(out, connection, &address, OF_WALLET, |Written { transaction, value, .. }| {
-            let wallets = bgt::decode_wallets(&bytes_at(&value, "/data")?)?;
+        connection.state(&address)?.with_context(missing)?;
+        self.print(out, connection, &address.to_string(), OF_WALLET, |Written { transaction, change }| {
+            let wallets = bgt::decode_wallets(&change.value.0)?;
             let balance = wallets.get(name).with_context(missing)?.decimals;
             Ok([Cell::Number(balance.into()), Cell::Text(summary_of(&transaction).unwrap_or_default())])
         })
@@ -85,23 +81,23 @@ impl HistoryOptions {
         columns: &'static [Column],
         details: impl Fn(Written) -> Result<[Cell; 2]>,
     ) -> Result<()> {
-        let row = |(revision, id): (&Value, &Value)| -> Result<Row> {
-            let written = Written::read(connection, text_at(id, "")?, address)?;
+        let row = |(revision, id): (&Revision, &TransactionId)| -> Result<Row> {
+            let written = Written::read(connection, id, address)?;
             let common = [
-                Cell::Number(text_at(revision, "/block_num")?.parse()?),
-                Cell::Text(time_of(revision).unwrap_or_default()),
-                id_at(id, "")?,
-                id_at(&written.transaction, "/header/signer_public_key")?,
+                Cell::Number(revision.block_num.0),
+                Cell::Text(utc(revision.time_ms.0)),
+                Cell::id(id),
+                Cell::id(&written.transaction.header.signer_public_key),
             ];
             Ok(common.into_iter().chain(details(written)?).collect())
         };
         let path = path_of("state", address)? + "/history";
         let window = Window::starting(self.start, self.limit).printed(self.style.format);
         let mut list = List::new(out, self.style.format, columns);
-        let end = read_list(connection, &path, &[], &window, &mut |revisions| {
-            let writers = revisions.iter().flat_map(|revision| {
-                revision["transactions"].as_array().into_iter().flatten().rev().map(move |id| (revision, id))
-            });
+        let end = read_list(connection, &path, &[], &window, &mut |revisions: &[Revision]| {
+            let writers = revisions
+                .iter()
+                .flat_map(|revision| revision.transactions.iter().rev().map(move |id| (revision, id)));
             list.print(&writers.map(row).collect::<Result<Vec<_>>>()?)
         })?;
         list.finish(None)?;
@@ -113,15 +109,10 @@ impl HistoryOptions {
 impl Written {
     /// Reads the value from the transaction's receipt, not from the state, because a later transaction in the same
     /// block may have overwritten it.
-    fn read(connection: &Connection, id: &str, address: &str) -> Result<Self> {
-        let receipts = connection.get("/receipts", &[("id", id)])?;
-        let mut changes = receipts["data"][0]["state_changes"].as_array().into_iter().flatten();
-        let change = changes.find(|change| change["address"] == address);
+    fn read(connection: &Connection, id: &TransactionId, address: &str) -> Result<Self> {
+        let mut changes = connection.ask(|node| node.receipt(id))?.state_changes.into_iter();
+        let change = changes.find(|change| change.address.to_string() == address);
         let change = change.with_context(|| format!("the receipt of {id} has no change to {address}"))?;
-        Ok(Self {
-            transaction: connection.get(&path_of("transactions", id)?, &[])?["data"].take(),
-            kind: text_at(change, "/type")?.to_owned(),
-            value: json!({"address": address, "data": change["value"].as_str().unwrap_or_default()}),
-        })
+        Ok(Self { transaction: connection.ask(|node| node.transaction(id))?, change })
     }
 }

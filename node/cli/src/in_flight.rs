@@ -7,13 +7,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context as _, Result};
+use dgt_client::url::masked;
 use parking_lot::Mutex;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
 use super::ask::tell;
 use super::output::{printable, shell_word};
-use dgt::http::masked;
 use dgt::thread;
 
 /// How many batches the advice names.

@@ -20,7 +20,6 @@ mod files;
 mod governance;
 mod history;
 mod in_flight;
-mod item;
 mod membership;
 mod node_flags;
 mod node_status;

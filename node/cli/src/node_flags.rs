@@ -5,10 +5,10 @@ use std::path::PathBuf;
 
 use anyhow::{Result, bail};
 use clap::Args;
+use dgt_client::url::masked;
 
 use dgt::config::{Flag, LogFormat, ResolvedSettings, Settings, resolve};
 use dgt::home::Home;
-use dgt::http::masked;
 
 /// A node's folder, and flags that override its settings file.
 #[derive(Clone, Debug, Args)]

@@ -1,14 +1,13 @@
 //! Reads lists from the REST interface, page by page.
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Result, bail};
 use clap::Args;
-use serde_json::Value;
+use dgt_client::{Client, Page};
+use serde::de::DeserializeOwned;
 
-use super::client::Connection;
+use super::client::{Connection, request};
 use super::output::{Format, terminal_width};
 
-/// Items per request.
-const PAGE: u64 = 100;
 /// How many items are shown by default when the output is a terminal.
 const SHOWN: u64 = 20;
 
@@ -62,7 +61,7 @@ pub(super) struct End {
     /// The value to pass as `--start` to get the rest of the list.
     next: Option<String>,
     /// For a history query, the height below which the state was pruned.
-    oldest_state: Option<String>,
+    oldest_state: Option<u64>,
 }
 
 impl End {
@@ -77,40 +76,31 @@ impl End {
 }
 
 /// Reads a list and passes the items of each page to `take`. All pages are read as of the same block as the first page.
-pub(super) fn read_list(
+pub(super) fn read_list<T: DeserializeOwned>(
     connection: &Connection,
     path: &str,
     query: &[(&str, &str)],
     window: &Window,
-    take: &mut dyn FnMut(&[Value]) -> Result<()>,
+    take: &mut dyn FnMut(&[T]) -> Result<()>,
 ) -> Result<End> {
-    let mut end = End { head: window.head.clone(), next: window.start.clone(), oldest_state: None };
-    let mut left = window.limit.unwrap_or(u64::MAX);
-    loop {
-        let limit = left.clamp(1, PAGE).to_string();
-        let mut query = query.to_vec();
-        query.push(("limit", &limit));
-        query.extend(window.reverse.then_some(("reverse", "")));
-        query.extend(end.head.as_deref().map(|head| ("head", head)));
-        query.extend(end.next.as_deref().map(|start| ("start", start)));
-        let page = connection.get(path, &query)?;
-        let items = page["data"].as_array().with_context(|| format!("{path}: the response has no list"))?;
-        // With a limit of 0, the caller wants only the head, so discard the items.
-        take(if left == 0 { &[] } else { items })?;
-        left = left.saturating_sub(items.len() as u64);
-        let start = end.next;
+    let mut query = query.to_vec();
+    query.extend(window.reverse.then_some(("reverse", "")));
+    query.extend(window.head.as_deref().map(|head| ("head", head)));
+    query.extend(window.start.as_deref().map(|start| ("start", start)));
+    let list = |node: &Client| Ok(node.list(request(path, &query)).at_most(window.limit.unwrap_or(u64::MAX)));
+    let mut pages = connection.ask(list)?;
+    let mut end = End { head: None, next: None, oldest_state: None };
+    while let Some(Page { items, head, next, oldest_state }) =
+        connection.ask(|_| pages.next_page().transpose())?
+    {
+        take(&items)?;
         end = End {
-            head: text(&page["head"]),
-            next: text(&page["paging"]["next_position"]),
-            oldest_state: text(&page["oldest_state"]).filter(|height| height != "0"),
+            head: Some(head.to_string()),
+            next,
+            oldest_state: oldest_state.filter(|height| *height > 0),
         };
-        if left == 0 || end.next.is_none() {
-            return Ok(end);
-        }
-        if end.next == start {
-            bail!("{path}: the response does not advance to the next page");
-        }
     }
+    Ok(end)
 }
 
 /// The URL path of an item. An id that is not alphanumeric is refused, because it could make the URL point to a
@@ -120,8 +110,4 @@ pub(super) fn path_of(resource: &str, id: &str) -> Result<String> {
         true => Ok(format!("/{resource}/{id}")),
         false => bail!("{id:?} is not a valid id"),
     }
-}
-
-pub(super) fn text(value: &Value) -> Option<String> {
-    value.as_str().map(str::to_owned)
 }

@@ -1,13 +1,12 @@
 //! Adds human-readable fields to JSON documents: times in UTC, and summaries of payloads and state values.
 
-use anyhow::{Result, ensure};
-use ledger_types::Address;
+use anyhow::{Result, bail, ensure};
+use dgt_client::api::{self, Receipt, Transaction, U64};
 use ledger_types::receipt::Event;
 use serde_json::Value;
 use txfamilies::{dec, describe};
 
-use super::item::{bytes_at, text_at};
-use crate::commands::receipt::ReceiptSource;
+use super::client::{Connection, typed};
 use dgt::clock::utc;
 
 /// The name of the field that holds the summary of a payload or a state value.
@@ -16,35 +15,66 @@ pub(super) const SUMMARY: &str = "summary";
 pub(super) const TIME: &str = "time";
 /// The name of the field that says whether a command of the family dec was executed.
 pub(super) const OUTCOME: &str = "outcome";
+/// Receipts per request.
+const RECEIPTS: usize = 20;
+
+pub(crate) trait ReceiptSource {
+    /// The receipts of committed transactions, in the order of `ids`.
+    fn receipts(&self, ids: &[String]) -> Result<Vec<Value>>;
+}
+
+impl ReceiptSource for Connection {
+    fn receipts(&self, ids: &[String]) -> Result<Vec<Value>> {
+        let mut receipts = Vec::new();
+        for some in ids.chunks(RECEIPTS) {
+            match self.data::<Vec<Value>>("/receipts", &[("id", &some.join(","))]) {
+                Ok(found) => receipts.extend(found),
+                // Together, several large receipts may exceed the response size limit, so request them one at a time.
+                Err(_) if some.len() > 1 => {
+                    for id in some {
+                        receipts.extend(self.receipts(std::slice::from_ref(id))?);
+                    }
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(receipts)
+    }
+}
 
 /// Adds the time, summary and outcome fields to committed blocks, batches or transactions, and to everything nested in
 /// them.
 pub(super) fn annotate(documents: &mut [Value], source: &dyn ReceiptSource) -> Result<()> {
     let mut commands = Vec::new();
     documents.iter_mut().for_each(|document| annotate_by_payload(document, &mut commands));
-    let ids =
-        commands.iter().map(|(transaction, _)| text_at(transaction, "/header_signature").map(str::to_owned));
-    let receipts = source.receipts(&ids.collect::<Result<Vec<_>>>()?)?;
+    let receipts = source.receipts(&Vec::from_iter(commands.iter().map(|(_, id, _)| id.clone())))?;
     ensure!(receipts.len() == commands.len(), "/receipts: the response lacks a receipt");
-    for ((transaction, command), receipt) in commands.into_iter().zip(&receipts) {
-        add_outcome(transaction, &command, tally_of(receipt));
+    for ((transaction, _, command), receipt) in commands.into_iter().zip(&receipts) {
+        add_outcome(transaction, &command, tally_of(&events_of(typed(receipt)?)));
     }
     Ok(())
 }
 
-/// Leaves the transactions whose receipts are needed in `undecided`.
-fn annotate_by_payload<'a>(document: &'a mut Value, undecided: &mut Vec<(&'a mut Value, dec::Payload)>) {
+/// Leaves the transactions whose receipts are needed, with their ids, in `undecided`.
+fn annotate_by_payload<'a>(
+    document: &'a mut Value,
+    undecided: &mut Vec<(&'a mut Value, String, dec::Payload)>,
+) {
     if let Some(time) = time_of(document) {
         document[TIME] = time.into();
     }
-    match document.get("header").and_then(|header| dec_command(header, document)) {
-        Some(command) if command.may_be_approval() => return undecided.push((document, command)),
-        Some(command) => add_outcome(document, &command, None),
-        None => {
-            if let Some(summary) = summary_of(document) {
-                document[SUMMARY] = summary.into();
+    if let Some(transaction) = document.get("payload").and_then(|_| typed::<Transaction>(document).ok()) {
+        let Transaction { header, header_signature: id, payload } = &transaction;
+        match describe::dec_command(&header.family_name, &header.family_version, &payload.0) {
+            Some(command) if command.may_be_approval() => undecided.push((document, id.to_string(), command)),
+            Some(command) => add_outcome(document, &command, None),
+            None => {
+                if let Some(summary) = summary_of(&transaction) {
+                    document[SUMMARY] = summary.into();
+                }
             }
         }
+        return;
     }
     let fields = document.as_object_mut().into_iter().flatten();
     let parts = fields.filter(|(name, _)| ["batches", "transactions"].contains(&name.as_str()));
@@ -53,52 +83,41 @@ fn annotate_by_payload<'a>(document: &'a mut Value, undecided: &mut Vec<(&'a mut
     }
 }
 
-/// The command in a transaction's payload, if `header` names the family dec.
-pub(super) fn dec_command(header: &Value, transaction: &Value) -> Option<dec::Payload> {
-    let (family, version) = (header["family_name"].as_str()?, header["family_version"].as_str()?);
-    describe::dec_command(family, version, &bytes_at(transaction, "/payload").ok()?)
-}
-
 pub(super) fn add_outcome(transaction: &mut Value, command: &dec::Payload, tally: Option<dec::Tally>) {
     transaction[SUMMARY] = command.summary(tally).into();
     transaction[OUTCOME] = command.outcome(tally).into();
 }
 
-/// The approvals so far, if the receipt is that of an approval that executed nothing.
-pub(super) fn tally_of(receipt: &Value) -> Option<dec::Tally> {
-    events_of(receipt).iter().find_map(dec::Tally::of_event)
+/// The approvals so far, if the events are those of an approval that executed nothing.
+pub(super) fn tally_of(events: &[Event]) -> Option<dec::Tally> {
+    events.iter().find_map(dec::Tally::of_event)
 }
 
-/// The events of a receipt, without their data.
-pub(super) fn events_of(receipt: &Value) -> Vec<Event> {
-    let text = |item: &Value, name: &str| item[name].as_str().unwrap_or_default().to_owned();
-    let events = receipt["events"].as_array().into_iter().flatten().map(|event| {
-        let attributes = event["attributes"].as_array().into_iter().flatten();
-        Event {
-            event_type: text(event, "event_type"),
-            attributes: attributes.map(|pair| (text(pair, "key"), text(pair, "value"))).collect(),
-            data: bytes::Bytes::new(),
-        }
-    });
-    events.collect()
+/// The events of a receipt, as the families read them.
+pub(super) fn events_of(receipt: Receipt) -> Vec<Event> {
+    let event = |api::Event { attributes, data, event_type }| Event {
+        event_type,
+        attributes: attributes.into_iter().map(|pair| (pair.key, pair.value)).collect(),
+        data: data.0,
+    };
+    receipt.events.into_iter().map(event).collect()
 }
 
 /// A block's time in UTC, or `None` if the node runs an older version that does not report the time.
 pub(super) fn time_of(block: &Value) -> Option<String> {
-    block.get("time_ms")?.as_str()?.parse().ok().map(utc)
+    typed(block.get("time_ms")?).ok().map(|U64(ms)| utc(ms))
 }
 
 /// What a transaction asks for, if its family is known.
-pub(super) fn summary_of(transaction: &Value) -> Option<String> {
-    let header = transaction.get("header")?;
-    let text = |name: &str| header.get(name)?.as_str();
-    let family = text("family_name")?;
-    let version = text("family_version")?;
-    describe::transaction(family, version, &bytes_at(transaction, "/payload").ok()?)
+pub(super) fn summary_of(Transaction { header, payload, .. }: &Transaction) -> Option<String> {
+    describe::transaction(&header.family_name, &header.family_version, &payload.0)
 }
 
-/// A human-readable description of a state value, if its family is known.
-pub(super) fn summary_of_value(value: &Value) -> Option<String> {
-    let address: Address = text_at(value, "/address").ok()?.parse().ok()?;
-    describe::state(&address, &bytes_at(value, "/data").ok()?)
+/// Returns the field `key` of a document or of its header. If `key` is `None`, returns the whole document.
+pub(super) fn part(document: &Value, key: Option<&str>) -> Result<Value> {
+    let Some(key) = key else { return Ok(document.clone()) };
+    match document.get(key).or_else(|| document["header"].get(key)) {
+        Some(value) => Ok(value.clone()),
+        None => bail!("there is no key {key:?} in the document or its header"),
+    }
 }

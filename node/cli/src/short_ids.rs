@@ -1,10 +1,10 @@
 //! Expands abbreviated ids, such as those that tables show when they are printed to a terminal.
 
 use anyhow::{Result, bail};
-use serde_json::Value;
+use dgt_client::api::{Batch, StateValue, Transaction, Vertex};
+use serde::de::DeserializeOwned;
 
 use super::client::Connection;
-use super::item::text_at;
 use super::pages::{Window, read_list};
 
 /// The length of an unabbreviated id of a block, batch or transaction.
@@ -22,19 +22,6 @@ pub(super) enum Kind {
     Transaction,
 }
 
-impl Kind {
-    /// Returns the REST path to search, the JSON pointer to an item's id, and the name used for the id in error
-    /// messages.
-    fn list(self) -> (&'static str, &'static str, &'static str) {
-        match self {
-            // `/dag` lists block ids without the blocks' contents.
-            Self::Block => ("/dag", "/id", "block id"),
-            Self::Batch => ("/batches", "/header_signature", "batch id"),
-            Self::Transaction => ("/transactions", "/header_signature", "transaction id"),
-        }
-    }
-}
-
 /// Expands the abbreviated id of a committed item. Any other text is returned unchanged.
 ///
 /// # Errors
@@ -43,11 +30,17 @@ pub(super) fn whole_id(connection: &Connection, kind: Kind, given: &str) -> Resu
     if !is_beginning(given, ID_CHARS) {
         return Ok(given.to_owned());
     }
-    let (list, id, name) = kind.list();
-    let mut found = Vec::new();
-    read_list(connection, list, &[], &Window::first(SEARCHED), &mut |items| {
-        collect(items, id, given, &mut found)
-    })?;
+    let (found, name) = match kind {
+        // `/dag` lists block ids without the blocks' contents.
+        Kind::Block => (search(connection, "/dag", given, |it: &Vertex| it.id.to_string())?, "block id"),
+        Kind::Batch => {
+            (search(connection, "/batches", given, |it: &Batch| it.header_signature.to_string())?, "batch id")
+        }
+        Kind::Transaction => {
+            let id = |it: &Transaction| it.header_signature.to_string();
+            (search(connection, "/transactions", given, id)?, "transaction id")
+        }
+    };
     the_one(found, name, given, &format!(" among the newest {SEARCHED}"))
 }
 
@@ -61,10 +54,9 @@ pub(super) fn whole_address(connection: &Connection, given: &str, head: Option<&
     }
     let mut query = vec![("address", given), ("limit", "2")];
     query.extend(head.map(|head| ("head", head)));
-    let page = connection.get("/state", &query)?;
-    let items = page["data"].as_array().map(Vec::as_slice).unwrap_or_default();
-    let mut found = Vec::new();
-    collect(items, "/address", given, &mut found)?;
+    let values: Vec<StateValue> = connection.data("/state", &query)?;
+    let found =
+        values.iter().map(|value| value.address.to_string()).filter(|it| it.starts_with(given)).collect();
     the_one(found, "address", given, "")
 }
 
@@ -73,14 +65,19 @@ fn is_beginning(given: &str, whole: usize) -> bool {
     (FEWEST_CHARS..whole).contains(&given.len()) && given.bytes().all(is_hex)
 }
 
-fn collect(items: &[Value], id: &str, given: &str, found: &mut Vec<String>) -> Result<()> {
-    for item in items {
-        let id = text_at(item, id)?;
-        if id.starts_with(given) {
-            found.push(id.to_owned());
-        }
-    }
-    Ok(())
+/// The ids that begin with `given`, among the newest items of a list.
+fn search<T: DeserializeOwned>(
+    connection: &Connection,
+    list: &str,
+    given: &str,
+    id: fn(&T) -> String,
+) -> Result<Vec<String>> {
+    let mut found = Vec::new();
+    read_list(connection, list, &[], &Window::first(SEARCHED), &mut |items: &[T]| {
+        found.extend(items.iter().map(id).filter(|id| id.starts_with(given)));
+        Ok(())
+    })?;
+    Ok(found)
 }
 
 fn the_one(mut found: Vec<String>, name: &str, given: &str, searched: &str) -> Result<String> {

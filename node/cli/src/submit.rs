@@ -5,21 +5,26 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
+use dgt_client::api::{BatchState, BatchStatus};
+use dgt_client::{Error, Request};
 use ledger_types::limits::BATCHES_PER_LIST;
 use ledger_types::proto::client as proto;
 use prost::Message as _;
 use serde_json::Value;
 
 use super::ask::tell;
-use super::client::{Connection, ErrorAnswer, PATIENCE};
+use super::client::{Connection, PATIENCE, typed};
 use super::in_flight;
-use crate::commands::batch::statuses;
 
 /// The maximum total size of the batches in one request. It is below a node's default limit on request bodies.
 const REQUEST_BYTES: usize = 8 << 20;
 const POLL: Duration = Duration::from_secs(2);
 /// Size limit of the input file.
 const FILE_BYTES: u64 = 1 << 30;
+/// Batch ids per status request.
+const IDS_PER_REQUEST: usize = 100;
+/// The longest wait of one status request, in seconds.
+const LONGEST_WAIT: u128 = 300;
 
 /// Submits the batches in a file and prints the status and id of each.
 pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wait: Duration) -> Result<()> {
@@ -38,7 +43,7 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wai
     for batches in requests(list.batches) {
         let count = batches.len();
         settle(connection, previous, wait.max(PATIENCE))
-            .and_then(|()| submit(connection, batches))
+            .and_then(|()| submit(connection, &batches))
             .with_context(|| {
                 format!("{accepted} of {} batches were accepted before this error", ids.len())
             })?;
@@ -47,7 +52,7 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wai
     }
     if wait.is_zero() {
         for (at, id) in ids.iter().enumerate() {
-            let is_committed = known.get(at).is_some_and(|status| status["status"] == "COMMITTED");
+            let is_committed = known.get(at).is_some_and(|status| status.status == BatchState::Committed);
             writeln!(out, "{} {id}", if is_committed { "COMMITTED" } else { "PENDING" })?;
         }
         return Ok(());
@@ -59,8 +64,8 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wai
 /// that wait for a dependency do not count, since the next request may bring it.
 fn settle(connection: &Connection, ids: &[String], patience: Duration) -> Result<()> {
     let start = Instant::now();
-    let is_due = |status: &Value| {
-        matches!(status["status"].as_str(), Some("PENDING" | "UNKNOWN")) && status["reason"].is_null()
+    let is_due = |status: &BatchStatus| {
+        matches!(status.status, BatchState::Pending | BatchState::Unknown) && status.reason.is_none()
     };
     while statuses(connection, ids, POLL)?.iter().any(is_due) {
         if start.elapsed() >= patience {
@@ -76,31 +81,51 @@ fn settle(connection: &Connection, ids: &[String], patience: Duration) -> Result
 
 /// A random string that makes otherwise identical transactions distinct.
 pub(super) fn nonce() -> Result<String> {
-    let mut nonce = [0; 16];
-    getrandom::fill(&mut nonce)
-        .map_err(|error| anyhow::anyhow!("reading random bytes from the system: {error}"))?;
-    Ok(data_encoding::HEXLOWER.encode(&nonce))
+    Ok(dgt_client::new_nonce()?)
 }
 
 /// Submits batches in one request. From now on, a command that ends early says that they may still be committed.
-pub(super) fn submit(connection: &Connection, batches: Vec<proto::Batch>) -> Result<()> {
+pub(super) fn submit(connection: &Connection, batches: &[proto::Batch]) -> Result<()> {
     let new = in_flight::add(batches.iter().map(|batch| batch.header_signature.clone()), connection.flag())?;
-    let list = proto::BatchList { batches, ..proto::BatchList::default() };
-    let submitted = connection.submit(&list.encode_to_vec());
-    if submitted.as_ref().is_err_and(|error| !may_have_arrived(error)) {
+    let submitted = connection.ask(|node| node.deliver(&Request::batches(batches)));
+    if submitted.as_ref().is_err_and(|error| !error.downcast_ref().is_some_and(Error::may_have_arrived)) {
         new.iter().for_each(|id| in_flight::remove(id));
     }
     submitted
 }
 
-/// Whether a node may have accepted a request that failed with this error.
-fn may_have_arrived(error: &anyhow::Error) -> bool {
-    match (error.downcast_ref::<ErrorAnswer>(), error.downcast_ref::<ureq::Error>()) {
-        (Some(answer), _) => answer.status.is_server_error() && answer.status.as_u16() != 503,
-        (_, Some(ureq::Error::Io(error))) => error.kind() != ErrorKind::ConnectionRefused,
-        (_, Some(ureq::Error::HostNotFound | ureq::Error::BadUri(_))) | (_, None) => false,
-        (_, Some(_)) => true,
+/// Fetches the statuses of any number of batches. `wait` limits the total time spent waiting for them to be decided.
+pub(super) fn statuses(connection: &Connection, ids: &[String], wait: Duration) -> Result<Vec<BatchStatus>> {
+    raw_statuses(connection, ids, wait)?.iter().map(typed).collect()
+}
+
+/// Like [`statuses`], but as the node sent them.
+pub(super) fn raw_statuses(connection: &Connection, ids: &[String], wait: Duration) -> Result<Vec<Value>> {
+    let start = Instant::now();
+    let mut statuses = Vec::with_capacity(ids.len());
+    for some in ids.chunks(IDS_PER_REQUEST) {
+        loop {
+            // A node waits whole seconds.
+            let left = wait.saturating_sub(start.elapsed()).as_millis().div_ceil(1_000).min(LONGEST_WAIT);
+            let found: Vec<Value> =
+                connection.ask(|node| node.statuses_as(some, Duration::from_secs(left as u64)))?;
+            let mut is_pending = false;
+            for (id, status) in some.iter().zip(&found) {
+                match typed::<BatchStatus>(status)?.status {
+                    BatchState::Committed | BatchState::Invalid => in_flight::remove(id),
+                    BatchState::Pending => is_pending = true,
+                    BatchState::Unknown => {}
+                }
+            }
+            // The node may respond before the requested wait is over, so poll again if time remains.
+            if is_pending && start.elapsed() < wait {
+                continue;
+            }
+            statuses.extend(found);
+            break;
+        }
     }
+    Ok(statuses)
 }
 
 /// Names a batch and `what` it is to do, submits it, and [reports](report) its status. The id comes first, so that it is
@@ -114,7 +139,7 @@ pub(super) fn post(
 ) -> Result<()> {
     let id = batch.header_signature.clone();
     tell(format_args!("posting batch {id}: {what}"));
-    submit(connection, vec![batch])?;
+    submit(connection, &[batch])?;
     report(out, connection, &[id], wait)
 }
 
@@ -129,12 +154,12 @@ pub(super) struct BatchRejected(pub(super) String);
 /// [`BatchRejected`] if the batch is rejected, or another error if the outcome is unknown.
 pub(super) fn commit(connection: &Connection, batch: proto::Batch, wait: Duration) -> Result<()> {
     let id = batch.header_signature.clone();
-    submit(connection, vec![batch])?;
+    submit(connection, &[batch])?;
     let start = Instant::now();
-    let status = statuses(connection, std::slice::from_ref(&id), wait)?.pop().unwrap_or_default();
-    match status["status"].as_str() {
-        Some("COMMITTED") => Ok(()),
-        Some("INVALID") => Err(BatchRejected(reason(&status).to_owned()).into()),
+    let status = statuses(connection, std::slice::from_ref(&id), wait)?.remove(0);
+    match status.status {
+        BatchState::Committed => Ok(()),
+        BatchState::Invalid => Err(BatchRejected(reason(&status).to_owned()).into()),
         _ => bail!("not committed after {} s", start.elapsed().as_secs()),
     }
 }
@@ -172,35 +197,42 @@ pub(super) fn report(
     wait: Duration,
 ) -> Result<()> {
     if wait.is_zero() {
-        return print(out, ids.iter().map(|id| ("PENDING", id)));
+        return print(out, ids.iter().map(|id| (BatchState::Pending, id)));
     }
     let start = Instant::now();
     let statuses = statuses(connection, ids, wait)?;
-    let words = || statuses.iter().map(|status| status["status"].as_str().unwrap_or("UNKNOWN")).zip(ids);
+    let words = || statuses.iter().map(|status| status.status).zip(ids);
     let printed = print(out, words());
     let failures = Vec::from_iter(words().zip(&statuses).filter_map(|((word, id), status)| match word {
-        "COMMITTED" => None,
-        "INVALID" => Some(format!("INVALID: {} (batch {id})", reason(status))),
+        BatchState::Committed => None,
+        BatchState::Invalid => Some(format!("INVALID: {} (batch {id})", reason(status))),
         _ => Some(format!("batch {id} is {word} after {} s", start.elapsed().as_secs())),
     }));
     if failures.is_empty() {
         return printed;
     }
     let rejection =
-        statuses.iter().find(|status| status["status"] == "INVALID").map(|it| reason(it).to_owned());
+        statuses.iter().find(|status| status.status == BatchState::Invalid).map(|it| reason(it).to_owned());
     Err(NotCommitted { text: failures.join("\n"), rejection }.into())
 }
 
 /// Prints statuses and ids. That nobody reads them is no reason to fail a command that has taken effect.
-fn print<'a>(out: &mut dyn Write, mut statuses: impl Iterator<Item = (&'a str, &'a String)>) -> Result<()> {
+fn print<'a>(
+    out: &mut dyn Write,
+    mut statuses: impl Iterator<Item = (BatchState, &'a String)>,
+) -> Result<()> {
     match statuses.try_for_each(|(word, id)| writeln!(out, "{word} {id}")) {
         Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(error.into()),
         _ => Ok(()),
     }
 }
 
-pub(super) fn reason(status: &Value) -> &str {
-    status["invalid_transactions"][0]["message"].as_str().unwrap_or("no reason given")
+fn reason(status: &BatchStatus) -> &str {
+    status
+        .invalid_transactions
+        .first()
+        .filter(|it| !it.message.is_empty())
+        .map_or("no reason given", |it| &it.message)
 }
 
 fn read_file(file: &Path) -> Result<Vec<u8>> {

@@ -2,10 +2,10 @@
 
 use std::path::PathBuf;
 
+use dgt_client::url::masked;
 use thiserror::Error;
 
 use super::source::SettingSource;
-use crate::http::masked;
 
 #[derive(Debug, Error)]
 pub enum ConfigError {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::Path;
 
+use dgt_client::url::masked;
 use toml::de::{DeTable, DeValue};
 
 use super::error::ConfigError;
@@ -11,7 +12,6 @@ use super::field::Field;
 use super::keys::SettingKey;
 use super::settings::Settings;
 use super::source::SettingSource;
-use crate::http::masked;
 use crate::text_file::read_text;
 
 /// Size limit of a settings file, in bytes. Real files are far smaller.

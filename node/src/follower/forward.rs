@@ -8,19 +8,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use api::{BatchIntake, ForwardMark, IntakeError, Submission};
+use dgt_client::StatusCode;
 use ledger::reader::IdPrefix;
 use ledger_types::limits::REST_BODY_BYTES;
-use ledger_types::proto::client::BatchList;
 use ledger_types::{Batch, BatchId};
 use parking_lot::Mutex;
-use prost::Message as _;
 use tokio::sync::{Semaphore, oneshot};
-use ureq::http::StatusCode;
 
 use super::pending::ForwardedBatches;
 use super::status::FollowerStatus;
-use crate::reason::reason;
-use crate::runs::{ChainSource, RemoteNode, error_message};
+use crate::runs::{ChainSource, RemoteNode};
 use crate::thread;
 
 /// Maximum number of submissions with the same number of hops that are forwarded concurrently. Further ones wait.
@@ -153,25 +150,22 @@ fn failed(error: impl std::fmt::Display) -> IntakeError {
 
 /// Tries the targets in order until one accepts the batches or refuses them as invalid.
 fn post(targets: &[ForwardTarget], batches: &[Batch], mark: ForwardMark) -> Result<(), IntakeError> {
-    let list = BatchList { batches: batches.iter().map(Batch::to_proto).collect(), ..BatchList::default() };
-    let list = list.encode_to_vec();
     let mut refusal = None;
     for ForwardTarget { name, node, led_back, .. } in targets {
-        let answer =
-            node.submit(&list, Some(mark)).map(|response| (response.status(), error_message(response)));
-        let is_circle = answer.as_ref().is_ok_and(|(_, message)| message.ends_with(SEEN));
+        let answer = node.submit(batches, Some(mark));
+        let is_circle = answer.as_ref().is_err_and(|failure| failure.message.ends_with(SEEN));
         led_back.store(is_circle, Ordering::Relaxed);
-        refusal = Some(match answer {
-            Ok((StatusCode::ACCEPTED, _)) => return Ok(()),
-            Ok((StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE, message)) => {
-                let reason = message.split_once("Reason: ").map_or(&*message, |(_, reason)| reason);
+        let Err(failure) = answer else { return Ok(()) };
+        let message = &failure.message;
+        refusal = Some(match failure.status {
+            _ if failure.is_final() => {
+                let reason = message.split_once("Reason: ").map_or(message.as_str(), |(_, reason)| reason);
                 return Err(IntakeError::InvalidList(reason.to_owned()));
             }
-            Ok((StatusCode::TOO_MANY_REQUESTS, _)) => IntakeError::QueueFull,
+            Some(StatusCode::TOO_MANY_REQUESTS) => IntakeError::QueueFull,
             // Any other refusal tells the client more.
-            Ok(_) if is_circle && refusal.is_some() => continue,
-            Ok((_, message)) => failed(format!("{name}: {message}")),
-            Err(error) => failed(format!("{name}: {}", reason(&error))),
+            _ if is_circle && refusal.is_some() => continue,
+            _ => failed(format!("{name}: {message}")),
         });
     }
     Err(refusal.unwrap_or_else(|| failed("none of its sources works; `dgt status` says why")))

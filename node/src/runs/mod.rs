@@ -25,7 +25,7 @@ pub use checkpoint::Checkpoint;
 pub(crate) use export::export_runs;
 pub(crate) use linked::{FollowerFrame, LinkAnswer, LinkedSource};
 pub use reader::{Fetched, RunReader};
-pub use remote::{RemoteNode, error_message};
+pub use remote::{RemoteNode, SourceFailure};
 pub(crate) use server::RunServer;
 pub use source::ChainSource;
 pub use verify::{Cursor, RunVerifier, VerifiedRun};

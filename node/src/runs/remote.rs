@@ -1,18 +1,15 @@
-//! An HTTP client that reads from a source node. It does not trust any of the node's responses.
+//! Reads from a source node, and posts to it. It does not trust any of the node's responses.
 
 use std::io::Read as _;
-use std::str::FromStr;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail, ensure};
-use api::{ForwardMark, run_headers};
-use serde_json::Value;
-use ureq::http::{Response, StatusCode};
-use ureq::{Agent, Body};
+use anyhow::{Result, anyhow, bail, ensure};
+use api::ForwardMark;
+use dgt_client::{Client, Error, Request, StatusCode};
+use ledger_types::Batch;
 
 use super::format::EncodedRun;
 use super::verify::Cursor;
-use crate::http;
 
 const CONNECT: Duration = Duration::from_secs(3);
 /// How long to wait for a source that has stopped responding.
@@ -22,11 +19,9 @@ const REQUEST: Duration = Duration::from_secs(150);
 /// Size limit of an error response.
 const ERROR_BYTES: u64 = 4096;
 
+/// A client for one source, or why its URL cannot be used.
 #[derive(Clone)]
-pub struct RemoteNode {
-    url: String,
-    agent: Agent,
-}
+pub struct RemoteNode(Result<Client, String>);
 
 pub(super) struct RunAnswer {
     pub(super) run: Option<EncodedRun>,
@@ -36,69 +31,75 @@ pub(super) struct RunAnswer {
     pub(super) behind: Option<Duration>,
 }
 
+/// Why a source did not do what was asked.
+pub struct SourceFailure {
+    /// The HTTP status, if it responded with an error.
+    pub status: Option<StatusCode>,
+    /// Has no control characters.
+    pub message: String,
+}
+
 impl RemoteNode {
     pub fn new(url: &str) -> Self {
-        let config = http::config(url)
-            .timeout_resolve(Some(SILENCE))
-            .timeout_connect(Some(CONNECT))
-            .timeout_per_read(Some(SILENCE))
-            .timeout_per_write(Some(SILENCE))
-            .timeout_global(Some(REQUEST));
-        Self { url: http::without_password(url), agent: config.build().into() }
+        // A source must not be able to direct a node to other hosts.
+        let client = Client::builder(url)
+            .no_redirects()
+            .connect_timeout(CONNECT)
+            .silence_timeout(SILENCE)
+            .timeout(REQUEST)
+            .response_bytes(ERROR_BYTES);
+        Self(client.build().map_err(|error| error.to_string()))
     }
 
     /// Requests the run that starts at `height`. The source waits up to `wait` for that block. If `limit` is set, it
     /// replaces the default timeout for the whole request.
     pub(super) fn run(&self, height: u64, wait: Duration, limit: Option<Duration>) -> Result<RunAnswer> {
-        let url = format!("{}/runs/{height}?wait={}", self.url, wait.as_secs());
-        let mut response = self
-            .agent
-            .get(url)
-            .config()
-            .timeout_global(limit.or(Some(REQUEST)))
-            .build()
-            .call()
-            .context("no answer")?;
-        let run = match response.status() {
-            StatusCode::OK => {
-                let mut body = response.body_mut().as_reader();
-                let run = EncodedRun::read(&mut body)?;
-                ensure!(body.read(&mut [0])? == 0, "invalid run: unexpected trailing bytes");
-                Some(run)
-            }
-            StatusCode::NO_CONTENT => None,
-            StatusCode::NOT_FOUND => {
+        let answer = match self.ask(|client| client.run(height, wait, limit.unwrap_or(REQUEST))) {
+            Err(SourceFailure { status: Some(StatusCode::NOT_FOUND), .. }) => {
                 bail!("it has no /runs: it is an older dgt, or not a node's REST interface")
             }
-            _ => bail!(error_message(response)),
+            answer => answer.map_err(|failure| anyhow!(failure.message))?,
         };
-        let head = header(&response, run_headers::HEIGHT).zip(header(&response, run_headers::HEAD));
-        let behind = header(&response, run_headers::BEHIND_MS).map(Duration::from_millis);
-        Ok(RunAnswer { run, head: head.map(|(height, block)| Cursor { height, block }), behind })
+        let run = answer.body.map(|mut body| {
+            let run = EncodedRun::read(&mut body)?;
+            ensure!(body.read(&mut [0])? == 0, "invalid run: unexpected trailing bytes");
+            Ok(run)
+        });
+        let head = answer.head.map(|(height, block)| Cursor { height, block });
+        Ok(RunAnswer { run: run.transpose()?, head, behind: answer.behind })
     }
 
-    /// Posts an encoded `BatchList`. A list that this node only passes on has a `mark`.
-    pub fn submit(&self, list: &[u8], mark: Option<ForwardMark>) -> Result<Response<Body>> {
-        let mut request = self.agent.post(format!("{}/batches", self.url));
-        if let Some(mark) = mark {
-            request = request.header(ForwardMark::HEADER, mark.to_string());
-        }
-        request.content_type("application/octet-stream").send(list).context("no answer")
+    /// Posts batches. Those that this node only passes on have a `mark`.
+    pub fn submit(&self, batches: &[Batch], mark: Option<ForwardMark>) -> Result<(), SourceFailure> {
+        let request = Request::batches(&Vec::from_iter(batches.iter().map(Batch::to_proto)));
+        let request =
+            mark.into_iter().fold(request, |request, mark| request.header(ForwardMark::HEADER, mark));
+        self.ask(|client| client.deliver(&request))
+    }
+
+    fn ask<T>(&self, request: impl FnOnce(&Client) -> Result<T, Error>) -> Result<T, SourceFailure> {
+        let client = self.0.as_ref().map_err(|why| SourceFailure { status: None, message: why.clone() })?;
+        request(client).map_err(SourceFailure::of)
     }
 }
 
-fn header<T: FromStr>(response: &Response<Body>, name: &str) -> Option<T> {
-    response.headers().get(name)?.to_str().ok()?.parse().ok()
-}
+impl SourceFailure {
+    /// Leaves out the URL, because messages name the source themselves.
+    fn of(error: Error) -> Self {
+        let status = error.status();
+        let message = match error {
+            Error::Refused(refusal) => refusal.message,
+            Error::Http { status, .. } => format!("it responded with {status}"),
+            Error::NoAnswer { cause, .. } => format!("no answer: {cause}"),
+            Error::Proxy { problem, .. } => format!("no answer: {problem}"),
+            Error::Unexpected { problem, .. } => problem,
+            error => error.to_string(),
+        };
+        Self { status, message: message.replace(char::is_control, " ") }
+    }
 
-/// Returns the message in an error response, without control characters. Falls back to the HTTP status.
-pub fn error_message(mut response: Response<Body>) -> String {
-    let body = response.body_mut().with_config().limit(ERROR_BYTES).read_to_vec().unwrap_or_default();
-    let document: Value = serde_json::from_slice(&body).unwrap_or_default();
-    match document["error"]["message"].as_str() {
-        Some(message) => message.replace(char::is_control, " "),
-        None => {
-            http::redirection(&response).unwrap_or_else(|| format!("it responded with {}", response.status()))
-        }
+    /// Whether the source found the batches invalid or too large, as any other would.
+    pub fn is_final(&self) -> bool {
+        matches!(self.status, Some(StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE))
     }
 }

@@ -4,9 +4,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use ureq::http::Uri;
-
-use crate::http;
+use dgt_client::url::{check_credentials, masked, parsed, without_password};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ChainSource {
@@ -21,6 +19,7 @@ impl FromStr for ChainSource {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let text = text.trim();
+        let start = text.split('/').next().unwrap_or(text);
         let is_endpoint = |(host, port): (&str, &str)| !host.contains('/') && port.parse::<u16>().is_ok();
         let url = match text.trim_end_matches('/') {
             "" => return Err("expected a URL or a folder".to_owned()),
@@ -33,23 +32,19 @@ impl FromStr for ChainSource {
             url if url.rsplit_once(':').is_some_and(is_endpoint) => format!("http://{url}"),
             // Do not treat a mistyped URL as a folder name: folder names are logged in full, which could reveal a
             // password in the URL.
-            url if text.contains(":/") || has_password(text) => url.to_owned(),
+            url if text.contains(":/") || masked(start) != start => url.to_owned(),
             _ => return Ok(Self::Folder(text.into())),
         };
-        http::check_credentials(&url)?;
-        let is_base = |url: Uri| matches!(url.scheme_str(), Some("http" | "https")) && url.query().is_none();
-        match http::without_password(&url).parse().is_ok_and(is_base) {
+        check_credentials(&url)?;
+        match parsed(&url)
+            .is_some_and(|url| matches!(url.scheme_str(), Some("http" | "https")) && url.query().is_none())
+        {
             true => Ok(Self::Node(url)),
             false => {
                 Err("expected an http or https URL such as http://127.0.0.1:8108, or a folder".to_owned())
             }
         }
     }
-}
-
-/// Whether the text begins with `USER:PASSWORD@`.
-fn has_password(text: &str) -> bool {
-    text.split_once('@').is_some_and(|(user, _)| user.contains(':') && !user.contains('/'))
 }
 
 /// Whether the text looks like the `REST@HOST` that remains when a list of sources is split inside a password.
@@ -63,7 +58,7 @@ impl fmt::Display for ChainSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Folder(path) => path.display().fmt(f),
-            Self::Node(url) => f.write_str(&http::without_password(url)),
+            Self::Node(url) => f.write_str(&without_password(url)),
         }
     }
 }

@@ -1,88 +1,122 @@
 //! The trust anchor: a light client that follows the succession of committees, starting from the network file, and
 //! checks whether a block is final (SPEC 3.16 E10).
 
-use anyhow::{Context as _, Result, bail, ensure};
-use consensus::{Committee, Ed25519Verifier, certificates};
+use bytes::Bytes;
+use dgt_api_types::{self as api, Base64};
 use genesis::{Genesis, NetworkFile};
 use ledger_types::certificate::{Certificate, Certified};
-use ledger_types::{BlockHeader, BlockId, Epoch, NetworkId, Topology};
-use serde::Deserialize as _;
-use serde_json::Value;
+use ledger_types::codec::Encoder;
+use ledger_types::{BlockHeader, BlockId, Epoch, NetworkId, PublicKey, Quorum};
 
-use crate::block_0::execute_block_0;
-use crate::item::{bytes_at, number_at};
+use super::error::{ProofError, Result, ensure};
+
+/// The prefix of everything that a vote key signs (SPEC 3.4).
+const SIGNING_DOMAIN: &[u8] = b"FBFT1";
 
 /// A network as defined by its network file, plus the later epochs that have been proven so far.
-#[derive(Clone)]
-pub(crate) struct Anchor {
+#[derive(Clone, Debug)]
+pub struct Anchor {
     genesis: Genesis,
+    block_0: Option<BlockId>,
     /// Indexed by epoch number.
     epochs: Vec<Epoch>,
 }
 
-#[derive(Debug)]
-pub(crate) struct Final {
-    pub(crate) header: BlockHeader,
+/// A block that is proven to be final.
+#[derive(Clone, Debug)]
+pub struct Final {
+    pub header: BlockHeader,
     /// The names of the validators whose votes finalized the block or one of its descendants. Empty if the network file
     /// defines the block or one of its descendants, so that no certificate is needed.
-    pub(super) signers: Vec<String>,
+    pub signers: Vec<String>,
 }
 
 impl Anchor {
-    pub(super) fn of(genesis: Genesis) -> Self {
+    /// Trusts a network file.
+    pub fn of(genesis: Genesis) -> Self {
         // Pass a zero block id. The id only determines the order of leaders, which does not affect certificates.
-        Self { epochs: vec![Epoch::first(genesis.topology.clone(), BlockId::ZERO)], genesis }
+        Self { epochs: vec![Epoch::first(genesis.topology.clone(), BlockId::ZERO)], block_0: None, genesis }
     }
 
-    pub(crate) fn file(&self) -> &NetworkFile {
-        &self.genesis.file
+    /// Trusts only the network's current id. The text of the network file may come from anybody.
+    pub fn with_id(trusted: NetworkId, network_file: &str) -> Result<Self> {
+        let genesis = NetworkFile::parse(network_file).and_then(|file| file.genesis());
+        let genesis =
+            genesis.map_err(|error| ProofError::malformed("network file in the node's response", &error))?;
+        let lineage = &genesis.lineage;
+        let is_former = (0..lineage.rollbacks().len()).any(|count| lineage.up_to(count).current() == trusted);
+        ensure(!is_former, ProofError::RolledBack(trusted))?;
+        ensure(
+            lineage.current() == trusted,
+            ProofError::OtherNetworkFile { found: lineage.current(), trusted },
+        )?;
+        Ok(Self::of(genesis))
+    }
+
+    /// Trusts the id of block 0, which `dgt genesis show` prints. Only proofs about that block need it: nobody votes on
+    /// it, and computing its id takes a ledger.
+    pub fn trust_block_0(&mut self, id: BlockId) {
+        self.block_0 = Some(id);
+    }
+
+    /// What the network file defines.
+    pub fn genesis(&self) -> &Genesis {
+        &self.genesis
     }
 
     /// The network's current id.
-    pub(super) fn network_id(&self) -> NetworkId {
+    pub fn network_id(&self) -> NetworkId {
         self.genesis.lineage.current()
     }
 
     /// The newest epoch that has been proven.
-    pub(crate) fn newest(&self) -> &Epoch {
+    pub fn newest(&self) -> &Epoch {
         self.epochs.last().expect("invariant: epoch 0 is always known")
     }
 
-    /// Verifies the `data` field of a certificate response, or the `block` field of a proof. Also verifies any epoch
-    /// proofs that the field contains.
-    pub(crate) fn check_answer(&mut self, answer: &Value) -> Result<Final> {
-        self.follow(answer)?;
-        let count = answer["headers"].as_array().map_or(0, Vec::len);
-        let headers = (0..count).map(|at| bytes_at(answer, &format!("/headers/{at}")));
-        self.check(certificate_of(answer)?, &headers.collect::<Result<Vec<_>>>()?)
+    /// An epoch, if it has been proven.
+    pub fn epoch(&self, number: u64) -> Option<&Epoch> {
+        self.epochs.get(usize::try_from(number).ok()?)
     }
 
-    /// Verifies each entry in a response's `epochs` and adds it to the known epochs. Skips epochs that are already
-    /// known.
-    pub(super) fn follow(&mut self, answer: &Value) -> Result<()> {
-        for proof in answer["epochs"].as_array().into_iter().flatten() {
-            let number = number_at(proof, "/epoch")?;
+    /// Verifies that the block of a certificate response is final.
+    pub fn verify_certificate(&mut self, proof: &api::Certificate) -> Result<Final> {
+        self.follow(&proof.epochs)?;
+        self.check(Some(&proof.certificate), &proof.headers)
+    }
+
+    /// Verifies that the block of a proof is final.
+    pub fn verify_block(&mut self, proof: &api::FinalBlock) -> Result<Final> {
+        self.follow(&proof.epochs)?;
+        self.check(proof.certificate.as_ref(), &proof.headers)
+    }
+
+    /// Verifies each proof of an epoch and adds it to the known epochs. Skips epochs that are already known.
+    pub fn follow(&mut self, proofs: &[api::Epoch]) -> Result<()> {
+        for proof in proofs {
+            let number = proof.epoch.0;
             if number > self.newest().number {
-                let epoch = self.check_epoch(number, proof);
-                self.epochs.push(epoch.with_context(|| format!("invalid proof of epoch {number}"))?);
+                let epoch = self.check_epoch(proof);
+                self.epochs.push(epoch.map_err(|cause| ProofError::Epoch { number, cause: cause.into() })?);
             }
         }
         Ok(())
     }
 
-    fn check_epoch(&self, number: u64, proof: &Value) -> Result<Epoch> {
-        let boundary = self.check(certificate_of(proof)?, &[bytes_at(proof, "/header")?])?.header;
-        let topology = Topology::deserialize(&proof["topology"]).context("invalid topology")?;
-        let epoch = Epoch::after(&boundary, topology).context("the block does not name this committee")?;
-        ensure!(epoch.number == number, "the block begins epoch {}", epoch.number);
+    fn check_epoch(&self, proof: &api::Epoch) -> Result<Epoch> {
+        let boundary = self.check(proof.certificate.as_ref(), std::slice::from_ref(&proof.header))?.header;
+        let epoch = Epoch::after(&boundary, proof.topology.clone()).ok_or(ProofError::UnnamedCommittee)?;
+        ensure(epoch.number == proof.epoch.0, ProofError::OtherEpoch(epoch.number))?;
         Ok(epoch)
     }
 
     /// Checks that the first of `headers` is final. Each header must be the parent of the next, and the certificate
     /// must be a finalization of the last one. A block defined by the network file needs no certificate.
-    pub(super) fn check(&self, certificate: Option<Vec<u8>>, headers: &[Vec<u8>]) -> Result<Final> {
-        let headers = headers.iter().map(|bytes| BlockHeader::decode(bytes.clone().into()));
-        let headers: Vec<BlockHeader> = headers.collect::<Result<_, _>>().context("invalid block header")?;
+    pub fn check(&self, certificate: Option<&Base64>, headers: &[Base64]) -> Result<Final> {
+        let headers = headers.iter().map(|bytes| BlockHeader::decode(bytes.0.clone()));
+        let headers: Vec<BlockHeader> = headers
+            .collect::<Result<_, _>>()
+            .map_err(|error| ProofError::malformed("block header", &error))?;
         for header in &headers {
             self.check_network(header)?;
             self.check_committee(header)?;
@@ -91,13 +125,11 @@ impl Anchor {
             let follows = pair[1].parent == pair[0].id()
                 && pair[0].height.checked_add(1) == Some(pair[1].height)
                 && pair[0].next_epoch() == pair[1].epoch;
-            ensure!(follows, "the headers are not consecutive");
+            ensure(follows, ProofError::NotConsecutive)?;
         }
-        let (Some(first), Some(last)) = (headers.first(), headers.last()) else {
-            bail!("there are no headers")
-        };
+        let (first, last) = headers.first().zip(headers.last()).ok_or(ProofError::NoHeaders)?;
         let signers = match certificate {
-            Some(certificate) => self.check_certificate(certificate, last)?,
+            Some(certificate) => self.check_certificate(certificate.0.clone(), last)?,
             None => self.check_defined(last).map(|()| Vec::new())?,
         };
         Ok(Final { header: first.clone(), signers })
@@ -105,40 +137,63 @@ impl Anchor {
 
     fn check_network(&self, header: &BlockHeader) -> Result<()> {
         let lineage = &self.genesis.lineage;
-        ensure!(
-            header.network_id == lineage.of_height(header.height),
-            "the block belongs to another network, or was rolled back"
-        );
-        ensure!(
+        ensure(header.network_id == lineage.of_height(header.height), ProofError::OtherNetwork)?;
+        ensure(
             lineage.agreed(header.height).is_none_or(|agreed| agreed == header.id()),
-            "the block is not the one that the members agreed on in a rollback"
-        );
-        Ok(())
+            ProofError::NotAgreed,
+        )
     }
 
     /// Checks that a block is within its epoch. A committee's keys could sign any block, but the committee may decide
     /// only the blocks of its own epoch.
     fn check_committee(&self, header: &BlockHeader) -> Result<()> {
         let epoch = self.epoch_of(header)?;
-        ensure!(header.cfg_hash == epoch.topology.cfg_hash(), "the block belongs to another committee");
+        ensure(header.cfg_hash == epoch.topology.cfg_hash(), ProofError::OtherCommittee)?;
         let has_begun = epoch.number == 0 || header.height > epoch.height;
         let next = self.epoch(epoch.number + 1);
         let has_ended = next.is_some_and(|next| header.height >= next.height && header.id() != next.block);
-        ensure!(has_begun && !has_ended, "block {} is outside epoch {}", header.height, epoch.number);
-        Ok(())
+        ensure(
+            has_begun && !has_ended,
+            ProofError::OutsideEpoch { height: header.height, epoch: epoch.number },
+        )
     }
 
-    fn check_certificate(&self, bytes: Vec<u8>, header: &BlockHeader) -> Result<Vec<String>> {
+    fn check_certificate(&self, bytes: Bytes, header: &BlockHeader) -> Result<Vec<String>> {
         let epoch = self.epoch_of(header)?;
-        let committee = Committee::of(self.genesis.lineage.clone(), epoch);
-        let certificate = Certificate::from_bytes(bytes.into()).context("invalid certificate")?;
-        certificates::check_history(&certificate, &committee, &Ed25519Verifier)
-            .context("invalid certificate")?;
-        let is_finalization = matches!(certificate.certified(), Certified::Finalization(_));
-        ensure!(is_finalization, "the certificate is not a finalization");
-        ensure!(certificate.finalizes(header), "the certificate belongs to another block");
-        let name = |id| epoch.topology.validator(id).map_or_else(String::new, |it| it.name.clone());
-        Ok(certificate.signers().map(name).collect())
+        let certificate =
+            Certificate::from_bytes(bytes).map_err(|error| ProofError::malformed("certificate", &error))?;
+        let signers = self.check_votes(&certificate, epoch)?;
+        ensure(matches!(certificate.certified(), Certified::Finalization(_)), ProofError::NotFinalization)?;
+        ensure(certificate.finalizes(header), ProofError::OtherBlock)?;
+        Ok(signers)
+    }
+
+    /// Checks that a quorum of the epoch's committee has signed, and returns the signers' names.
+    fn check_votes(&self, certificate: &Certificate, epoch: &Epoch) -> Result<Vec<String>> {
+        let (found, expected) = (certificate.epoch(), epoch.number);
+        ensure(found == expected, ProofError::CertificateEpoch { found, expected })?;
+        let validator = |id| epoch.topology.validator(id).ok_or(ProofError::UnknownSigner(id));
+        let signers = certificate.signers().map(validator).collect::<Result<Vec<_>>>()?;
+        ensure(Quorum::of(&epoch.topology).is_met_by(certificate.signers()), ProofError::NoQuorum)?;
+        // The block may predate a rollback, so use the id that the network had at its height.
+        let certified = certificate.certified();
+        let network =
+            certified.candidate().map_or(self.network_id(), |it| self.genesis.lineage.of_height(it.height));
+        let cfg_hash = epoch.topology.cfg_hash();
+        for ((id, vote), signer) in certificate.votes().zip(&signers) {
+            let statement = certified.statement(vote.from_view).ok_or(ProofError::BadSignature(id))?;
+            let mut signed = Encoder::new();
+            signed
+                .raw(SIGNING_DOMAIN)
+                .u8(statement.kind() as u8)
+                .raw(&network.0)
+                .u64(expected)
+                .raw(&cfg_hash.0);
+            statement.encode_fields(&mut signed);
+            let verified = PublicKey::Ed25519(signer.vote_key.0).verify(signed.as_bytes(), &vote.signature);
+            ensure(verified.is_ok(), ProofError::BadSignature(id))?;
+        }
+        Ok(signers.iter().map(|signer| signer.name.clone()).collect())
     }
 
     /// Checks that this block is one that the network file defines: either block 0 or the target of a rollback.
@@ -146,23 +201,12 @@ impl Anchor {
         if self.genesis.lineage.agreed(header.height) == Some(header.id()) {
             return Ok(());
         }
-        ensure!(header.height == 0, "there is no certificate");
-        ensure!(execute_block_0(&self.genesis)?.id == header.id(), "this is not block 0 of the network file");
-        Ok(())
-    }
-
-    pub(crate) fn epoch(&self, number: u64) -> Option<&Epoch> {
-        self.epochs.get(usize::try_from(number).ok()?)
+        ensure(header.height == 0, ProofError::NoCertificate)?;
+        ensure(self.block_0.ok_or(ProofError::NeedsBlock0)? == header.id(), ProofError::OtherBlock0)
     }
 
     fn epoch_of(&self, header: &BlockHeader) -> Result<&Epoch> {
-        self.epoch(header.epoch).with_context(|| {
-            let missing = self.epochs.len();
-            format!("the block is in epoch {}, but the proof of epoch {missing} is missing", header.epoch)
-        })
+        let missing = self.newest().number + 1;
+        self.epoch(header.epoch).ok_or(ProofError::MissingEpoch { epoch: header.epoch, missing })
     }
-}
-
-fn certificate_of(answer: &Value) -> Result<Option<Vec<u8>>> {
-    (!answer["certificate"].is_null()).then(|| bytes_at(answer, "/certificate")).transpose()
 }

@@ -2,36 +2,42 @@
 
 use std::collections::BTreeMap;
 
-use anyhow::{Context as _, Result, ensure};
-use bytes::Bytes;
-use ledger_types::{Address, BlockHeader};
-use serde_json::{Value, json};
+use dgt_api_types::{ProvenValue, RowProof};
+use serde_json::Value;
+use txfamilies::container::{Definition, RowClaim, find_definition, row_claim};
 
-use crate::item::text_at;
-use dgt::containers::{find_definition, row_claim};
+use super::anchor::Anchor;
+use super::claim::{Proven, proven_value};
+use super::error::{ProofError, Result, ensure};
 
-/// Repeats the node's row lookup, using only the proven state values. Every row field in the response must match the
-/// result of this lookup, because users may read the row directly from the response.
-pub(super) fn check_row(
-    answer: &Value,
-    header: &BlockHeader,
-    proven: &BTreeMap<Address, Option<Bytes>>,
-) -> Result<Value> {
-    let name = text_at(answer, "/container")?;
-    let key = text_at(answer, "/key")?;
-    let read =
-        |address| proven.get(&address).cloned().context("the proof belongs to another container or key");
-    let found = row_claim(name, key, header.time_ms, read)?;
-    for (field, value) in found.as_object().into_iter().flatten() {
-        ensure!(agrees(&answer[field], value), "the response field `{field}` does not match the proof");
+/// What a container has for a key.
+#[derive(Clone, Debug)]
+pub struct ProvenRow {
+    pub row: RowClaim,
+    /// `None` if there is no such container. Check its owner: anyone can create a new container with the name of a
+    /// dropped one.
+    pub container: Option<Definition>,
+}
+
+impl Anchor {
+    /// Verifies the row `proof.key` of `proof.container`, or its absence.
+    ///
+    /// This repeats the node's row lookup, using only the proven state values. Every row field in the response must
+    /// match the result of this lookup, because users may read the row directly from the response.
+    pub fn verify_row(&mut self, proof: &RowProof) -> Result<Proven<ProvenRow>> {
+        let block = self.verify_block(&proof.block)?;
+        let mut proven = BTreeMap::new();
+        for ProvenValue { address, proof, value } in &proof.state {
+            proven.insert(*address, proven_value(address, value.as_ref(), proof, &block.header)?);
+        }
+        let read = |address| proven.get(&address).cloned().ok_or(ProofError::OtherRow);
+        let row = row_claim(&proof.container, &proof.key, block.header.time_ms, read)?;
+        ensure(proof.columns == row.columns, ProofError::OtherField("columns"))?;
+        ensure(proof.status.name() == row.status, ProofError::OtherField("status"))?;
+        let [shown, found] = [&proof.values, &row.values].map(|values| Value::from(values.clone()));
+        ensure(agrees(&shown, &found), ProofError::OtherField("values"))?;
+        Ok(Proven { fact: ProvenRow { row, container: find_definition(&proof.container, read)? }, block })
     }
-    let columns = found["columns"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    let row = found["values"].as_array().map(|values| columns.zip(values.iter().cloned()).collect::<Value>());
-    // Report the owner too, because anyone can create a new container with the name of a dropped one.
-    let owner = find_definition(name, read)?.map(|definition| definition.owner.to_string());
-    Ok(
-        json!({"container": name, "key": key, "kind": "row", "owner": owner, "row": row, "status": found["status"]}),
-    )
 }
 
 /// Whether two values are equal. A float such as `1.0` also matches `1`, because browsers and `jq` drop the `.0`.

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
+use dgt_client::api::StateValue;
+use serde_json::json;
 use txfamilies::bgt::{NAMESPACE, Payload, Verb, Wallets, address, decode_wallets};
 
 use crate::ask::tell;
 use crate::attempt::{Attempt, Run};
 use crate::client::Connection;
 use crate::history::HistoryOptions;
-use crate::item::bytes_at;
 use crate::output::{Cell, Column, DocumentFormat, List, ListStyle, Row, print_document, printable};
 use crate::pages::{Window, read_list};
 use crate::signing::Signing;
@@ -167,8 +167,8 @@ fn words(Payload { verb, name, value }: &Payload) -> ([&'static str; 2], String)
 }
 
 fn show(out: &mut dyn Write, connection: &Connection, name: &str, format: DocumentFormat) -> Result<()> {
-    let found = connection.find(&format!("/state/{}", address(name)), &[])?;
-    let wallets = found.as_ref().map(wallets_of).transpose()?.unwrap_or_default();
+    let found = connection.state(&address(name))?;
+    let wallets = found.as_deref().map(wallets_of).transpose()?.unwrap_or_default();
     let wallet = wallets.get(name).with_context(|| format!("there is no wallet {name:?}"))?;
     match format {
         DocumentFormat::Default => writeln!(out, "{name} {}", wallet.decimals)?,
@@ -182,10 +182,11 @@ fn show(out: &mut dyn Write, connection: &Connection, name: &str, format: Docume
 
 fn list(out: &mut dyn Write, connection: &Connection, window: &Window, style: ListStyle) -> Result<()> {
     let mut list = List::new(out, style.format, COLUMNS);
-    let end = read_list(connection, "/state", &[("address", NAMESPACE)], window, &mut |items| {
-        let rows = items.iter().map(|item| Ok(rows(&wallets_of(item)?)));
-        list.print(&rows.collect::<Result<Vec<_>>>()?.concat())
-    })?;
+    let end =
+        read_list(connection, "/state", &[("address", NAMESPACE)], window, &mut |items: &[StateValue]| {
+            let rows = items.iter().map(|item| Ok(rows(&wallets_of(&item.data.0)?)));
+            list.print(&rows.collect::<Result<Vec<_>>>()?.concat())
+        })?;
     list.finish(None)?;
     end.hint();
     Ok(())
@@ -202,7 +203,6 @@ fn rows(wallets: &Wallets) -> Vec<Row> {
     cells.collect()
 }
 
-/// Decodes the wallets in the `data` field of a `/state` list item or a `/state/{address}` response.
-fn wallets_of(item: &Value) -> Result<Wallets> {
-    decode_wallets(&bytes_at(item, "/data")?).map_err(|error| anyhow::anyhow!("{error}"))
+fn wallets_of(value: &[u8]) -> Result<Wallets> {
+    decode_wallets(value).map_err(|error| anyhow::anyhow!("{error}"))
 }

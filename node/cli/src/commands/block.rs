@@ -4,14 +4,16 @@ use std::io::Write;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::{Args, Subcommand};
+use dgt_client::Client;
+use dgt_client::api::{self, CastVote};
 use serde_json::Value;
 
-use crate::client::Connection;
-use crate::item::{cell_at, count_of, id_at, part, text_at};
+use crate::client::{Connection, typed};
 use crate::output::{Cell, Column, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::pages::{Window, path_of, read_list};
-use crate::readable::{annotate, time_of};
+use crate::readable::{annotate, part};
 use crate::short_ids::{Kind, whole_id};
+use dgt::clock::utc;
 
 const COLUMNS: &[Column] = &[
     Column { key: "num", heading: "NUM" },
@@ -74,7 +76,7 @@ impl Block {
                 let window = window.printed(style.format);
                 let mut list = List::new(out, style.format, COLUMNS);
                 let end = read_list(&self.connection, "/blocks", &[], &window, &mut |blocks| {
-                    list.print(&blocks.iter().map(row).collect::<Result<Vec<_>>>()?)
+                    list.print(&Vec::from_iter(blocks.iter().map(row)))
                 })?;
                 list.finish(None)?;
                 end.hint();
@@ -88,12 +90,11 @@ impl Block {
             Command::Votes { block, style } => {
                 let height = match number_of(&block) {
                     Some(height) => height,
-                    None => height_of(&find(&self.connection, &block)?)?,
+                    None => typed::<api::Block>(&find(&self.connection, &block)?)?.header.block_num.0,
                 };
-                let found = self.connection.get("/votes", &[("height", &height.to_string())])?;
-                let votes = found["data"].as_array().map(Vec::as_slice).unwrap_or_default();
+                let votes = self.connection.ask(|node| node.votes(height))?;
                 let mut list = List::new(out, style.format, VOTE_COLUMNS);
-                list.print(&votes.iter().map(vote_row).collect::<Result<Vec<_>>>()?)?;
+                list.print(&Vec::from_iter(votes.iter().map(vote_row)))?;
                 list.finish(None)
             }
         }
@@ -113,34 +114,28 @@ fn number_of(block: &str) -> Option<u64> {
 fn find(connection: &Connection, block: &str) -> Result<Value> {
     let Some(height) = number_of(block) else {
         let id = whole_id(connection, Kind::Block, block)?;
-        return Ok(connection.get(&path_of("blocks", &id)?, &[])?["data"].clone());
+        return connection.data(&path_of("blocks", &id)?, &[]);
     };
-    let newest = connection.get("/blocks", &[("limit", "1")])?;
-    let newest = height_of(&newest["data"][0])?;
+    let newest = connection.ask(Client::head)?.block_num.0;
     ensure!(height <= newest, "there is no block {height}; the newest is {newest}");
     let start = format!("{height:#018x}");
-    let page = connection.get("/blocks", &[("start", &start), ("limit", "1")])?;
-    Ok(page["data"][0].clone())
+    let mut page: Vec<Value> = connection.data("/blocks", &[("start", &start), ("limit", "1")])?;
+    page.pop().with_context(|| format!("/blocks: no block {height}"))
 }
 
-/// Parses a block's height. The REST interface returns 64-bit numbers as strings.
-fn height_of(block: &Value) -> Result<u64> {
-    text_at(block, "/header/block_num")?.parse().context("block_num is not a number")
+fn row(block: &api::Block) -> Row {
+    vec![
+        Cell::Number(block.header.block_num.0),
+        Cell::id(&block.header_signature),
+        Cell::count(block.batches.len()),
+        Cell::count(block.batches.iter().map(|batch| batch.transactions.len()).sum()),
+        Cell::id(&block.header.signer_public_key),
+        Cell::Text(block.time_ms.map(|ms| utc(ms.0)).unwrap_or_default()),
+    ]
 }
 
-fn row(block: &Value) -> Result<Row> {
-    let batches = block["batches"].as_array().map(Vec::as_slice).unwrap_or_default();
-    Ok(vec![
-        Cell::Number(height_of(block)?),
-        id_at(block, "/header_signature")?,
-        Cell::Number(batches.len() as u64),
-        Cell::Number(batches.iter().map(|batch| count_of(batch, "transactions")).sum()),
-        id_at(block, "/header/signer_public_key")?,
-        Cell::Text(time_of(block).unwrap_or_default()),
-    ])
-}
-
-fn vote_row(vote: &Value) -> Result<Row> {
-    let texts = ["/validator", "/name", "/cluster", "/view", "/block_num"].into_iter();
-    texts.map(|path| cell_at(vote, path)).chain([id_at(vote, "/vote_key")]).collect()
+fn vote_row(vote: &CastVote) -> Row {
+    let texts = [&vote.validator, &vote.name, &vote.cluster].map(Cell::shown);
+    let numbers = [&vote.view, &vote.block_num].map(Cell::shown);
+    texts.into_iter().chain(numbers).chain([Cell::id(&vote.vote_key)]).collect()
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
+use dgt_client::api::StateValue;
 use ledger_types::family::FamilyRegistry as _;
 use ledger_types::identity::{self, ALLOWED_KEYS, ANY_KEY, POLICY_PREFIX, ROLE_PREFIX};
 use ledger_types::proto::families::policy::EntryType;
@@ -17,7 +18,6 @@ use txfamilies::identity::Payload;
 use crate::admin_key::AdminKey;
 use crate::client::Connection;
 use crate::governance::read_setting;
-use crate::item::bytes_at;
 use crate::output::{Cell, Column, List, ListStyle, Row};
 use crate::pages::{Window, read_list};
 use crate::{governance, submit};
@@ -134,7 +134,7 @@ impl Signing {
         let key = self.key.among(&allowed_keys(connection)?, "change policies and roles")?;
         let batch = governance::sign(connection, &key, [payload.transaction()])?;
         let id = batch.header_signature.clone();
-        submit::submit(connection, vec![batch])?;
+        submit::submit(connection, &[batch])?;
         submit::report(out, connection, &[id], Duration::from_secs(self.wait))
     }
 }
@@ -197,11 +197,17 @@ fn role_rows(connection: &Connection) -> Result<Vec<Row>> {
 /// Reads the lists stored at all addresses that start with `prefix`, and merges them into one.
 fn read_merged<L: Message + Default>(connection: &Connection, prefix: &str) -> Result<L> {
     let mut list = L::default();
-    read_list(connection, "/state", &[("address", prefix)], &Window::default(), &mut |values| {
-        values.iter().try_for_each(|value| {
-            list.merge(&bytes_at(value, "/data")?[..]).context("the value is not a list of policies or roles")
-        })
-    })?;
+    read_list(
+        connection,
+        "/state",
+        &[("address", prefix)],
+        &Window::default(),
+        &mut |values: &[StateValue]| {
+            values.iter().try_for_each(|value| {
+                list.merge(&value.data.0[..]).context("the value is not a list of policies or roles")
+            })
+        },
+    )?;
     Ok(list)
 }
 

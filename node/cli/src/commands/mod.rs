@@ -45,13 +45,13 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::error::{ContextKind, ContextValue};
 use clap::{CommandFactory as _, Parser, Subcommand};
+use dgt_client::url::masked;
 
 use self::container::ContainerCommand;
 use self::proof::{VerifyCertificate, VerifyProof};
 use super::in_flight;
 use super::output::Stdout;
 use super::submit::NotCommitted;
-use dgt::http::masked;
 use dgt::log;
 use dgt::reason::reason;
 use dgt::sql::worker;

@@ -4,7 +4,6 @@ use std::io::Write;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
-use serde_json::Value;
 
 use crate::client::Connection;
 use crate::node_status::{named_status, print_links};
@@ -31,12 +30,10 @@ impl Peer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let Command::List { style } = self.command;
         if style.format == Format::Default {
-            return print_links(out, &named_status(&self.connection)?);
+            return print_links(out, &named_status(&self.connection)?.status.node.links);
         }
         // The machine-readable formats match the output of the `sawtooth` command.
-        let answer = self.connection.get("/peers", &[])?;
-        let peers = answer["data"].as_array().map(Vec::as_slice).unwrap_or_default();
-        let mut peers: Vec<&str> = peers.iter().filter_map(Value::as_str).collect();
+        let mut peers: Vec<String> = self.connection.data("/peers", &[])?;
         peers.sort_unstable();
         match style.format {
             Format::Default | Format::Csv => writeln!(out, "{}", peers.join(","))?,

@@ -5,8 +5,8 @@ use std::io::Write;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
-use query::ResultSet;
-use serde_json::{Value, json};
+use dgt_client::api::ResultSet;
+use serde_json::Value;
 use txfamilies::container::{Identifier, timestamp};
 
 use crate::admin_client::AdminConnection;
@@ -54,8 +54,8 @@ impl Query {
         };
 
         let parameters: Vec<Value> = self.parameters.into_iter().map(parameter).collect();
-        let answer = Connection::new(self.url).query(&json!({"sql": sql, "parameters": parameters}))?;
-        print(serde_json::from_value(answer).context("unexpected response")?, self.style.format, out)
+        let answer = Connection::new(self.url).ask(|node| node.query(&sql, &parameters))?;
+        print(answer, self.style.format, out)
     }
 }
 

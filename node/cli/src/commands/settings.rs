@@ -4,13 +4,13 @@ use std::io::Write;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
+use dgt_client::api::StateValue;
 use ledger_types::proto::families::Setting;
 use ledger_types::setting::{NAMESPACE, PROPOSALS};
 use prost::Message as _;
 use serde_json::{Map, Value, json};
 
 use crate::client::Connection;
-use crate::item::bytes_at;
 use crate::output::{Cell, Column, DocumentFormat, Format, List, ListStyle, print_document, printable};
 use crate::pages::{Window, read_list};
 
@@ -46,7 +46,9 @@ impl Settings {
             "/state",
             &[("address", NAMESPACE)],
             &Window::default(),
-            &mut |values| values.iter().try_for_each(|value| collect(value, &filter, &mut found)),
+            &mut |values: &[StateValue]| {
+                values.iter().try_for_each(|value| collect(value, &filter, &mut found))
+            },
         )?;
         found.sort();
         match style.format {
@@ -74,9 +76,8 @@ impl Settings {
     }
 }
 
-fn collect(value: &Value, filter: &str, found: &mut Vec<(String, String)>) -> Result<()> {
-    let setting =
-        Setting::decode(&bytes_at(value, "/data")?[..]).context("the value is not an encoded setting")?;
+fn collect(value: &StateValue, filter: &str, found: &mut Vec<(String, String)>) -> Result<()> {
+    let setting = Setting::decode(&value.data.0[..]).context("the value is not an encoded setting")?;
     // Skip the setting that stores the open proposals. Its value is encoded, and `dgt proposal list` shows the
     // proposals.
     let shown =

@@ -2,17 +2,19 @@
 
 use std::io::Write;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Result, bail};
 use clap::{Args, Subcommand};
-use serde_json::{Value, json};
+use dgt_client::Error;
+use dgt_client::api::{Base64, ErrorKind, Pinned, StateValue};
+use serde_json::json;
+use txfamilies::describe;
 
 use crate::client::Connection;
 use crate::history::HistoryOptions;
-use crate::item::{bytes_at, id_at, text_at};
 use crate::output::DocumentFormat;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, print_document, python_bytes};
 use crate::pages::{Window, path_of, read_list};
-use crate::readable::{SUMMARY, summary_of_value};
+use crate::readable::SUMMARY;
 use crate::short_ids::whole_address;
 
 const COLUMNS: &[Column] = &[
@@ -73,19 +75,23 @@ impl State {
             Command::Show { address, head, format } => {
                 let address = whole_address(&self.connection, &address, head.as_deref())?;
                 let head: Vec<_> = head.iter().map(|head| ("head", head.as_str())).collect();
-                let found = self.connection.find(&path_of("state", &address)?, &head)?;
-                let found = found.with_context(|| format!("no data at {address}"))?;
-                let value = bytes_at(&found, "/data")?;
-                let head = text_at(&found, "/head")?;
+                let is_missing = |error: &Error| error.is(ErrorKind::StateNotFound);
+                let Pinned::<Base64> { data, head, .. } =
+                    match self.connection.get(&path_of("state", &address)?, &head) {
+                        Err(error) if error.downcast_ref().is_some_and(is_missing) => {
+                            bail!("no data at {address}")
+                        }
+                        found => found?,
+                    };
                 match format {
                     DocumentFormat::Default => {
-                        writeln!(out, "DATA: \"{}\"", python_bytes(&value))?;
+                        writeln!(out, "DATA: \"{}\"", python_bytes(&data.0))?;
                         writeln!(out, "HEAD: \"{head}\"")?;
                         Ok(())
                     }
                     format => {
-                        let mut document = json!({"address": address, "data": found["data"], "head": head});
-                        if let Some(summary) = summary_of_value(&document) {
+                        let mut document = json!({"address": address, "data": data, "head": head});
+                        if let Some(summary) = describe::state(&address.parse()?, &data.0) {
                             document[SUMMARY] = summary.into();
                         }
                         print_document(out, format, &document)
@@ -105,16 +111,14 @@ fn list(
 ) -> Result<()> {
     let mut list = List::new(out, format, COLUMNS).with_head();
     let end = read_list(connection, "/state", &[("address", subtree)], window, &mut |values| {
-        list.print(&values.iter().map(row).collect::<Result<Vec<_>>>()?)
+        list.print(&Vec::from_iter(values.iter().map(row)))
     })?;
     list.finish(end.head.as_deref())?;
     end.hint();
     Ok(())
 }
 
-fn row(item: &Value) -> Result<Row> {
-    let value = bytes_at(item, "/data")?;
-    let size = Cell::Number(value.len() as u64);
-    let summary = summary_of_value(item);
-    Ok(vec![id_at(item, "/address")?, size, Cell::Bytes { bytes: value, summary }])
+fn row(StateValue { address, data }: &StateValue) -> Row {
+    let summary = describe::state(address, &data.0);
+    vec![Cell::id(address), Cell::count(data.0.len()), Cell::Bytes { bytes: data.0.to_vec(), summary }]
 }

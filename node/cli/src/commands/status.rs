@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use clap::Args;
-use serde_json::Value;
+use dgt_client::Client;
+use dgt_client::api::{Following, NodeState, Offender, Transition};
 
 use crate::client::Connection;
-use crate::item::{count_of, text_at};
 use crate::node_flags::settings_of;
-use crate::node_status::{named_status, network_state, print_links};
+use crate::node_status::{NamedStatus, named_status, network_state, print_links};
 use crate::output::{DocumentFormat, DocumentStyle, print_document, printable};
 use crate::ports::is_of_another_process;
 use crate::process::{holder, is_free};
@@ -29,37 +29,33 @@ impl Status {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self.style.format {
             DocumentFormat::Default => print_status(out, &named_status(&self.connection)?),
-            format => print_document(out, format, &self.connection.get("/status", &[])?["data"]),
+            format => print_document(out, format, &self.connection.data("/status", &[])?),
         }
     }
 }
 
 /// Prints a node's status as text: one line per field, followed by a table of links if the node has peers.
-fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
-    let node = &status["node"];
-    let text = |name: &str| text_at(node, name);
-    let count = |name: &str| node[name].as_u64().unwrap_or_default();
+fn print_status(out: &mut dyn Write, NamedStatus { status, has_epochs }: &NamedStatus) -> Result<()> {
+    let node = &status.node;
     let lines = [
-        ("node", format!("{} at {}", text("/name")?, text_at(status, "/endpoint")?)),
-        ("network", text("/network_id")?.to_owned()),
-        (
-            "height",
-            format!("{}, {} behind the newest final block{}", text("/height")?, text("/lag")?, going(node)),
-        ),
-        ("head", text("/head")?.to_owned()),
-        ("view", format!("{}, led by {}", text("/view")?, text("/leader")?)),
-        ("role", format!("{}, {}", text("/role")?, text("/duty")?)),
+        ("node", format!("{} at {}", node.name, status.endpoint)),
+        ("network", node.network_id.to_string()),
+        ("height", format!("{}, {} behind the newest final block{}", node.height, node.lag, going(node))),
+        ("head", node.head.to_string()),
+        ("view", format!("{}, led by {}", node.view, node.leader)),
+        ("role", format!("{}, {}", node.role, node.duty)),
     ];
-    let of_role = match node.get("following") {
-        Some(following) => following_lines(following)?,
+    let of_role = match &node.following {
+        Some(following) => following_lines(following),
         None => vec![
             ("quorum", quorum(node)),
-            ("pool", format!("{} batches", count("pool_batches"))),
-            ("offenders", offenders(node)?),
+            ("pool", format!("{} batches", node.pool_batches)),
+            ("offenders", offenders(node, *has_epochs)),
         ],
     };
     for (name, line) in lines
         .into_iter()
+        .chain(has_epochs.then(|| ("epoch", node.epoch.to_string())))
         .chain(membership_lines(node))
         .chain(network_state(node))
         .chain(of_role)
@@ -67,19 +63,18 @@ fn print_status(out: &mut dyn Write, status: &Value) -> Result<()> {
     {
         writeln!(out, "{name:<9}  {}", printable(&line))?;
     }
-    if count_of(node, "links") > 0 {
+    if !node.links.is_empty() {
         writeln!(out)?;
-        print_links(out, status)?;
+        print_links(out, &node.links)?;
     }
     Ok(())
 }
 
-fn quorum(node: &Value) -> String {
-    let [heard, all, must_vote] =
-        ["heard", "validators", "quorum"].map(|name| node[name].as_u64().unwrap_or_default());
-    let is_heard = node["is_quorum_heard"] == true;
-    let voting = node["voting"].as_u64().filter(|voting| *voting < heard);
-    let is_reached = is_heard && (voting.is_none() || node["may_fail"].is_u64());
+fn quorum(node: &NodeState) -> String {
+    let NodeState { heard, validators: all, is_quorum_heard: is_heard, .. } = *node;
+    let must_vote = node.quorum as usize;
+    let voting = node.voting.filter(|voting| *voting < heard);
+    let is_reached = is_heard && (voting.is_none() || node.may_fail.is_some());
     let voting = voting.map(|voting| format!(", {voting} of {all} can vote")).unwrap_or_default();
     let clusters = match !is_heard && heard >= must_vote {
         true => ", but a cluster lacks its own quorum: see the links below",
@@ -90,50 +85,49 @@ fn quorum(node: &Value) -> String {
 }
 
 /// Status lines that say whether a write can be committed, and if not, why. Older releases report only the fault.
-fn readiness(node: &Value) -> impl Iterator<Item = (&'static str, String)> {
-    let ready = node["is_ready"].as_bool().map(|is_ready| ("ready", if is_ready { "yes" } else { "no" }));
-    let fault = node["fault"].as_str().map(|fault| ("fault", fault));
-    let why = fault.or_else(|| Some(("obstacle", node["obstacle"]["detail"].as_str()?)));
+fn readiness(node: &NodeState) -> impl Iterator<Item = (&'static str, String)> {
+    let ready = node.is_ready.map(|is_ready| ("ready", if is_ready { "yes" } else { "no" }));
+    let fault = node.fault.as_deref().map(|fault| ("fault", fault));
+    let why = fault.or_else(|| Some(("obstacle", node.obstacle.as_ref()?.detail.as_str())));
     ready.into_iter().chain(why).map(|(name, line)| (name, line.to_owned()))
 }
 
-/// Status lines for the epoch and for a pending committee change. Nodes that run an older release omit these fields.
-fn membership_lines(node: &Value) -> impl Iterator<Item = (&'static str, String)> {
-    let text = |name| Some((name, node[name].as_str()?.to_owned()));
-    let transition =
-        |name| Some((name, format!("{}: {}", node[name]["stage"].as_str()?, node[name]["detail"].as_str()?)));
-    [text("epoch"), transition("joining"), transition("leaving"), text("change")].into_iter().flatten()
+/// Status lines for a pending committee change.
+fn membership_lines(node: &NodeState) -> impl Iterator<Item = (&'static str, String)> {
+    let shown = |Transition { stage, detail }: &Transition| format!("{stage}: {detail}");
+    let lines = [
+        ("joining", node.joining.as_ref().map(shown)),
+        ("leaving", node.leaving.as_ref().map(shown)),
+        ("change", node.change.clone()),
+    ];
+    lines.into_iter().filter_map(|(name, line)| Some((name, line?)))
 }
 
 /// Status lines for a follower: how far behind it is, then one line for each of its sources.
-fn following_lines(following: &Value) -> Result<Vec<(&'static str, String)>> {
-    let seconds = following["behind_ms"].as_u64().unwrap_or_default().div_ceil(1000);
-    let mut lines = vec![("behind", format!("at most {seconds} s"))];
-    for source in following["sources"].as_array().into_iter().flatten() {
-        let trouble = source["trouble"].as_str().map(|trouble| format!(": {trouble}")).unwrap_or_default();
-        lines.push(("follows", format!("{}{trouble}", text_at(source, "/source")?)));
+fn following_lines(following: &Following) -> Vec<(&'static str, String)> {
+    let mut lines = vec![("behind", format!("at most {} s", following.behind_ms.div_ceil(1000)))];
+    for source in &following.sources {
+        let trouble = source.trouble.as_ref().map(|trouble| format!(": {trouble}")).unwrap_or_default();
+        lines.push(("follows", format!("{}{trouble}", source.source)));
     }
-    Ok(lines)
+    lines
 }
 
 /// Formats the catch-up rate and the remaining time. Empty unless the node is catching up.
-fn going(node: &Value) -> String {
-    let going = &node["catching_up"];
-    let rate = going["blocks_per_second"].as_u64().map(|rate| format!(": {rate} blocks per second"));
-    let remaining = going["remaining_seconds"].as_u64().map(|seconds| format!(", {seconds} s left"));
-    rate.unwrap_or_default() + &remaining.unwrap_or_default()
+fn going(node: &NodeState) -> String {
+    let Some(going) = &node.catching_up else { return String::new() };
+    let remaining = going.remaining_seconds.map(|seconds| format!(", {seconds} s left"));
+    format!(": {} blocks per second{}", going.blocks_per_second, remaining.unwrap_or_default())
 }
 
 /// The validators proven to have equivocated.
-fn offenders(node: &Value) -> Result<String> {
-    let offenders = node["offenders"].as_array().map(Vec::as_slice).unwrap_or_default();
-    let shown = |offender: &Value| {
-        let name = text_at(offender, "/name").or_else(|_| text_at(offender, "/validator"))?;
-        let epoch = offender["epoch"].as_str().map(|epoch| format!(" of epoch {epoch}")).unwrap_or_default();
-        Ok(format!("{name} in view {}{epoch}", text_at(offender, "/view")?))
+fn offenders(node: &NodeState, has_epochs: bool) -> String {
+    let shown = |Offender { epoch, name, validator, view, .. }: &Offender| match has_epochs {
+        true => format!("{name} in view {view} of epoch {epoch}"),
+        false => format!("{validator} in view {view}"),
     };
-    let shown = offenders.iter().map(shown).collect::<Result<Vec<_>>>()?;
-    Ok(if shown.is_empty() { "none".to_owned() } else { shown.join(", ") })
+    let shown = Vec::from_iter(node.offenders.iter().map(shown));
+    if shown.is_empty() { "none".to_owned() } else { shown.join(", ") }
 }
 
 #[derive(Debug, Args)]
@@ -161,7 +155,7 @@ impl Healthcheck {
         };
         let home = || self.home.or(variable("DGT_HOME").map(PathBuf::from));
         let connection = url.map(Connection::new).map_or_else(|| local_admin(home()), Ok)?;
-        connection.probe("/readyz", Duration::from_secs(self.timeout))?;
+        connection.probe(Duration::from_secs(self.timeout), Client::ready)?;
         writeln!(out, "ready")?;
         Ok(())
     }
@@ -189,11 +183,12 @@ fn local_admin(home: Option<PathBuf>) -> Result<Connection> {
 mod tests {
     use serde_json::{Value, json};
 
-    use super::print_status;
+    use super::{NamedStatus, print_status};
+    use crate::client::typed;
 
     fn printed(status: &Value) -> String {
         let mut out = Vec::new();
-        print_status(&mut out, status).unwrap();
+        print_status(&mut out, &NamedStatus { status: typed(status).unwrap(), has_epochs: false }).unwrap();
         String::from_utf8(out).unwrap()
     }
 
@@ -201,10 +196,10 @@ mod tests {
         json!({
             "endpoint": "tcp://127.0.0.1:8101",
             "node": {
-                "duty": "votes", "final_height": "9", "head": "beef", "heard": 1, "height": "7", "is_quorum_heard": false,
+                "duty": "votes", "final_height": "9", "head": "beef".repeat(32), "heard": 1, "height": "7", "is_quorum_heard": false,
                 "lag": "2", "leader": "c1-2", "links": [{"endpoint": "tcp://127.0.0.1:8102", "is_up": false, "validator": "c1-2"}],
-                "name": "c1-1", "network_id": "cafe", "offenders": [{"validator": "c1-2", "view": "3"}], "pool_batches": 4,
-                "quorum": 2, "role": "validator", "validators": 2, "view": "11",
+                "name": "c1-1", "network_id": "cafe".repeat(16), "offenders": [{"validator": "c1-2", "view": "3"}], "pool_batches": 4,
+                "quorum": 2, "role": "validator", "time_ms": "1", "validators": 2, "version": "0.1.0", "view": "11",
             },
             "peers": [],
         })
@@ -226,6 +221,7 @@ offenders  c1-2 in view 3
 VALIDATOR  ENDPOINT              STATE  WHY
 c1-2       tcp://127.0.0.1:8102  down
 ";
+        let expected = expected.replace("beef", &"beef".repeat(32)).replace("cafe", &"cafe".repeat(16));
         assert_eq!(printed(&status()), expected);
     }
 

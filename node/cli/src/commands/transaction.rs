@@ -5,14 +5,14 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
+use dgt_client::api;
 use serde_json::Value;
 
 use super::proof::fetch_proof;
-use crate::client::Connection;
-use crate::item::{bytes_at, cell_at, id_at, part};
+use crate::client::{Connection, typed};
 use crate::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::pages::{Window, path_of, read_list};
-use crate::readable::{SUMMARY, annotate};
+use crate::readable::{SUMMARY, annotate, part};
 use crate::short_ids::{Kind, whole_id};
 
 const COLUMNS: &[Column] = &[
@@ -76,19 +76,24 @@ impl Transaction {
                     filters.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
                 let window = window.printed(style.format);
                 let mut list = List::new(out, style.format, COLUMNS);
-                let end =
-                    read_list(&self.connection, "/transactions", &query, &window, &mut |transactions| {
+                let end = read_list(
+                    &self.connection,
+                    "/transactions",
+                    &query,
+                    &window,
+                    &mut |transactions: &[Value]| {
                         let mut transactions = transactions.to_vec();
                         annotate(&mut transactions, &self.connection)?;
                         list.print(&transactions.iter().map(row).collect::<Result<Vec<_>>>()?)
-                    })?;
+                    },
+                )?;
                 list.finish(None)?;
                 end.hint();
                 Ok(())
             }
             Command::Show { transaction_id, key, style } => {
                 let id = whole_id(&self.connection, Kind::Transaction, &transaction_id)?;
-                let mut found = self.connection.get(&path_of("transactions", &id)?, &[])?["data"].take();
+                let mut found = self.connection.data(&path_of("transactions", &id)?, &[])?;
                 annotate(std::slice::from_mut(&mut found), &self.connection)?;
                 print_document(out, style.format, &part(&found, key.as_deref())?)
             }
@@ -105,12 +110,12 @@ impl Transaction {
 }
 
 fn row(transaction: &Value) -> Result<Row> {
-    let payload = bytes_at(transaction, "/payload")?;
+    let api::Transaction { header, header_signature, payload } = typed(transaction)?;
     Ok(vec![
-        id_at(transaction, "/header_signature")?,
-        cell_at(transaction, "/header/family_name")?,
-        cell_at(transaction, "/header/family_version")?,
-        Cell::Number(payload.len() as u64),
-        Cell::Bytes { bytes: payload, summary: transaction[SUMMARY].as_str().map(str::to_owned) },
+        Cell::id(&header_signature),
+        Cell::Text(header.family_name),
+        Cell::Text(header.family_version),
+        Cell::count(payload.0.len()),
+        Cell::Bytes { bytes: payload.0.into(), summary: transaction[SUMMARY].as_str().map(str::to_owned) },
     ])
 }

@@ -5,7 +5,6 @@ use std::io::Write;
 
 use anyhow::{Result, bail};
 use ledger_types::{Quorum, Topology};
-use serde_json::Value;
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
 use crate::client::Connection;
@@ -56,10 +55,9 @@ pub(crate) fn print_absent(
     current: &Topology,
     next: &Topology,
 ) -> Result<()> {
-    let status = connection.get("/status", &[])?;
-    let links = status["data"]["node"]["links"].as_array().map(Vec::as_slice).unwrap_or_default();
-    let is_out = |link: &&Value| link["is_up"] == false || link["is_voting"] == false;
-    let absent = links.iter().filter(is_out).filter_map(|link| parse_validator(link["validator"].as_str()?));
+    let links = connection.node_state()?.links;
+    let out_now = links.iter().filter(|link| !link.is_up || link.is_voting == Some(false));
+    let absent = out_now.filter_map(|link| parse_validator(&link.validator));
     let remains =
         |id: &_| current.validator(*id).is_some_and(|it| next.find_by_net_key(&it.net_key).is_some());
     let absent: Vec<_> = absent.filter(remains).collect();

@@ -10,22 +10,18 @@ use ledger_types::codec::Decoder;
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
 use crate::client::Connection;
-use crate::commands::proof::NetworkHistory;
 use crate::governance::reported_network_id;
-use crate::item::text_at;
 use crate::output::printable;
 
 /// Asks a node for its most recent proof that the named validator equivocated.
 pub(crate) fn fetch(connection: &Connection, name: &str) -> Result<String> {
-    let status = connection.get("/status", &[])?;
-    let offenders = status["data"]["node"]["offenders"].as_array().into_iter().flatten();
-    let newest = offenders
-        .filter(|offender| offender["name"] == name)
-        .max_by_key(|offender| offender["epoch"].as_str().and_then(|epoch| epoch.parse::<u64>().ok()));
+    let offenders = connection.node_state()?.offenders;
+    let newest =
+        offenders.iter().filter(|offender| offender.name == name).max_by_key(|offender| offender.epoch);
     let newest = newest.with_context(|| {
         format!("this node has no evidence against {name}; use --url with a node whose `dgt status` lists it under offenders")
     })?;
-    Ok(format!("{}:{}", text_at(newest, "/epoch")?, text_at(newest, "/evidence")?))
+    Ok(format!("{}:{}", newest.epoch, newest.evidence))
 }
 
 /// Verifies each proof in a change and returns a description of what it proves.
@@ -44,9 +40,10 @@ pub(crate) fn verify_all(
 fn verify(connection: &Connection, current: &Topology, name: &str, proof: &str) -> Result<String> {
     let (epoch, evidence) =
         decode(proof).context("the proof is not EPOCH:HEX, where HEX encodes two conflicting statements")?;
-    let anchor = NetworkHistory::fetch(connection, reported_network_id(connection)?)?.anchor;
+    let network = reported_network_id(connection)?;
+    let anchor = connection.ask(|node| node.history(network))?.anchor;
     let proven = anchor.epoch(epoch).with_context(|| format!("epoch {epoch} is unknown to the node"))?;
-    let lineage = anchor.file().lineage();
+    let lineage = &anchor.genesis().lineage;
     // The statements may have been signed before a rollback, so try every id that the network has had.
     let is_true = (0..=lineage.rollbacks().len()).any(|rollbacks| {
         let committee = Committee::of(lineage.up_to(rollbacks), proven);

@@ -42,6 +42,19 @@ pub(super) fn short_id(id: &str) -> String {
 }
 
 impl Cell {
+    pub(crate) fn shown(value: &impl ToString) -> Self {
+        Self::Text(value.to_string())
+    }
+
+    pub(crate) fn id(value: &impl ToString) -> Self {
+        Self::Id(value.to_string())
+    }
+
+    /// A length.
+    pub(crate) fn count(count: usize) -> Self {
+        Self::Number(count as u64)
+    }
+
     /// The cell's text as shown in a terminal.
     pub(super) fn short_text(&self) -> String {
         match self {

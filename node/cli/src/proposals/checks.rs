@@ -69,7 +69,7 @@ impl VoteChecks {
             return Ok(());
         }
         ensure!(
-            connection.get("/status", &[])?["data"]["node"]["version"] != UP_TO_PROTOCOL_2,
+            connection.node_state()?.version != UP_TO_PROTOCOL_2,
             "the node has version {UP_TO_PROTOCOL_2}, which does not support {key}={number}, so it would stop at the \
              next block. Upgrade all nodes first, or use --force"
         );

@@ -3,16 +3,15 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
+use dgt_client::api::Receipt;
 use ledger_types::{PrivateKey, setting};
-use serde_json::Value;
 use txfamilies::UnsignedTransaction;
 use txfamilies::settings::CLOSED_EVENT;
 
 use super::open::{self, OpenProposal};
 use crate::client::Connection;
 use crate::governance;
-use crate::item::bytes_at;
 use crate::submit::{commit, submit};
 
 pub(super) struct Decided {
@@ -38,7 +37,7 @@ pub(super) fn decide(
 ) -> Result<Option<Vec<Decided>>> {
     let batch = governance::sign(connection, key, transactions)?;
     if wait.is_zero() {
-        return submit(connection, vec![batch]).map(|()| None);
+        return submit(connection, &[batch]).map(|()| None);
     }
     let signed = batch.transactions.clone();
     commit(connection, batch, wait)?;
@@ -47,18 +46,13 @@ pub(super) fn decide(
 
 impl Decided {
     fn read(connection: &Connection, transaction: &str) -> Result<Self> {
-        let found = connection.get("/receipts", &[("id", transaction)])?;
-        let receipt = &found["data"][0];
-        let list =
-            |name: &str| receipt[name].as_array().with_context(|| format!("the receipt has no {name}"));
-        let ballot = setting::address(setting::PROPOSALS).to_string();
-        let ballot = list("state_changes")?.iter().find(|change| change["address"] == *ballot);
-        let ballot = ballot.map(|change| bytes_at(change, "/value")).transpose()?;
-        let ballot = ballot.and_then(|value| setting::value_of(setting::PROPOSALS, &value));
-        let events = list("events")?;
+        let [receipt]: [Receipt; 1] = connection.data("/receipts", &[("id", transaction)])?;
+        let ballot = setting::address(setting::PROPOSALS);
+        let ballot = receipt.state_changes.iter().find(|change| change.address == ballot);
+        let ballot = ballot.and_then(|change| setting::value_of(setting::PROPOSALS, &change.value.0));
         let subjects = |kind: &str| -> Vec<String> {
-            let subject = |event: &Value| event["attributes"][0]["value"].as_str().map(str::to_owned);
-            events.iter().filter(|event| event["event_type"] == kind).filter_map(subject).collect()
+            let events = receipt.events.iter().filter(|event| event.event_type == kind);
+            events.filter_map(|event| Some(event.attributes.first()?.value.clone())).collect()
         };
         Ok(Self {
             open: open::decode(ballot)?,

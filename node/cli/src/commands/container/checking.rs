@@ -1,6 +1,7 @@
 //! The first phase of an import: decides which rows to send. Nothing here writes to the ledger.
 
 use anyhow::{Error, Result, bail, ensure};
+use dgt_client::Client;
 use import::{SourceRow, StagedRow, StagedRows, Staging};
 use ledger_types::Address;
 use txfamilies::container::{Definition, Row, RowError, StoredRow};
@@ -177,7 +178,7 @@ impl<'a> RowChecker<'a> {
         while let Some(from) = next {
             let page = nodes.retry(|node| {
                 // Require a ready node: one that is catching up may return outdated rows.
-                node.get("/readyz", &[])?;
+                node.ask(Client::ready)?;
                 remote::values(node, prefix, from, limit)
             })?;
             let mut shared = 0;

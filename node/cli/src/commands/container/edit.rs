@@ -77,8 +77,8 @@ impl DeleteRow {
         let definition = writer.definition(&self.name)?;
         let key = key(&definition.schema, &self.row)?;
         // Check that the row exists. Deleting a missing row succeeds, which would hide a mistyped key.
-        let path = format!("/state/{}", definition.row_address(&key));
-        writer.nodes.retry(|node| node.find(&path, &[]))?.with_context(|| no_row(&self.name, &self.row))?;
+        let address = definition.row_address(&key);
+        writer.nodes.retry(|node| node.state(&address))?.with_context(|| no_row(&self.name, &self.row))?;
         writer.send(out, &writer.payload_for(&definition, Verb::Delete(vec![key])))
     }
 }

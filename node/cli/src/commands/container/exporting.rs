@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Error, Result, ensure};
 use clap::{Args, ValueEnum};
+use dgt_client::api::Container;
 use import::WorkbookWriter;
 
-use super::read::{ChosenRows, ListedContainer, list_for};
+use super::read::{ChosenRows, list_for};
 use crate::output::{Cell, Format};
 use crate::pages::Window;
 
@@ -63,8 +64,8 @@ impl ExportRows {
         }
     }
 
-    fn write_workbook(&self, out: &mut dyn Write, container: ListedContainer, window: &Window) -> Result<()> {
-        let columns = container.columns.into_iter().map(|column| Ok((column.name, column.r#type.parse()?)));
+    fn write_workbook(&self, out: &mut dyn Write, container: Container, window: &Window) -> Result<()> {
+        let columns = container.columns.into_iter().map(|column| Ok((column.name, column.kind.parse()?)));
         let columns = columns.collect::<Result<_, String>>().map_err(Error::msg)?;
         let mut workbook = WorkbookWriter::new(&container.name, columns).map_err(Error::msg)?;
         self.chosen.read(window, |rows| {

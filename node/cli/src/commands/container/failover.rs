@@ -1,17 +1,14 @@
 //! Retries requests while nodes are down or busy.
 
-use std::cell::Cell;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
+use dgt_client::api::NodeState;
+use dgt_client::{Client, Error};
 
-use crate::client::{Connection, ErrorAnswer};
+use crate::client::Connection;
 use crate::signing::Signing;
-use dgt::reason::reason;
-
-/// How long to wait before the next retry after all nodes have failed.
-const PAUSE: Duration = Duration::from_millis(250);
 
 // The options of commands that send many batches.
 #[derive(Debug, Args)]
@@ -27,54 +24,27 @@ pub(super) struct BulkSigning {
     pub(super) fallback: Vec<String>,
 }
 
-#[derive(Debug, thiserror::Error)]
-#[error("the batch {0} is not committed yet")]
-pub(super) struct StillPending(pub(super) String);
-
 /// Connections to several nodes of the same network. One is used at a time.
 pub(super) struct Failover {
-    nodes: Vec<Connection>,
-    current: Cell<usize>,
-    patience: Duration,
+    pub(super) client: Client,
+    /// How long to go on without progress.
+    pub(super) patience: Duration,
 }
 
 impl Failover {
     /// Connects to the first node that responds, and also returns its status. If no node responds, the URL is probably
     /// wrong, so this fails without retrying.
-    pub(super) fn connect(signing: &Signing, fallbacks: &[String]) -> Result<(Self, serde_json::Value)> {
-        let mut nodes = vec![signing.connection.clone()];
-        nodes.extend(fallbacks.iter().cloned().map(Connection::new));
-        let impatient = Self { nodes, current: Cell::new(0), patience: Duration::ZERO };
-        let status = impatient.retry(|node| node.get("/status", &[]))?;
+    pub(super) fn connect(signing: &Signing, fallbacks: &[String]) -> Result<(Self, NodeState)> {
+        let nodes = fallbacks.iter().fold(signing.connection.builder()?, |nodes, url| nodes.fallback(url));
+        let client = nodes.on_retry(|error| eprintln!("warning: {error}; trying again")).build()?;
+        let impatient = Self { client, patience: Duration::ZERO };
+        let status = impatient.retry(Connection::node_state)?;
         Ok((Self { patience: Duration::from_secs(signing.wait), ..impatient }, status))
     }
 
     /// Tries one node after another until the request succeeds, fails permanently, or times out.
     pub(super) fn retry<T>(&self, mut request: impl FnMut(&Connection) -> Result<T>) -> Result<T> {
-        let start = Instant::now();
-        let first = self.current.get();
-        let mut has_warned = false;
-        loop {
-            let error = match request(&self.nodes[self.current.get()]) {
-                Err(error) if is_temporary(&error) => error,
-                result => return result,
-            };
-            self.current.set((self.current.get() + 1) % self.nodes.len());
-            if self.current.get() == first {
-                if start.elapsed() >= self.patience {
-                    return Err(error);
-                }
-                std::thread::sleep(PAUSE);
-            }
-            if !has_warned && !error.is::<StillPending>() {
-                eprintln!("warning: {}; trying again", reason(&error));
-                has_warned = true;
-            }
-        }
+        let client = self.client.retrying_for(self.patience);
+        client.retry(anyhow::Error::downcast_ref::<Error>, |node| request(&Connection::of(node)))
     }
-}
-
-fn is_temporary(error: &anyhow::Error) -> bool {
-    let is_overloaded = |answer: &ErrorAnswer| matches!(answer.status.as_u16(), 408 | 429 | 502..=504);
-    error.is::<ureq::Error>() || error.is::<StillPending>() || error.downcast_ref().is_some_and(is_overloaded)
 }

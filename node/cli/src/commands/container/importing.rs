@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Error, Result, bail, ensure};
 use clap::Args;
+use dgt_client::api::Row;
 use import::{CsvTable, InferredSchema, TableFile};
 use txfamilies::container::{Identifier, TableOptions};
 
@@ -157,8 +158,9 @@ impl ImportRows {
         // Rows are sorted by the first column of the key.
         if target.definition.schema.key() == [at] {
             let path = format!("/containers/{}/rows", target.definition.name);
-            let page = writer.nodes.retry(|node| node.get(&path, &[("reverse", ""), ("limit", "1")]))?;
-            next = page["data"][0]["values"][at].as_i64().and_then(|last| last.checked_add(1));
+            let rows: Vec<Row> =
+                writer.nodes.retry(|node| node.data(&path, &[("reverse", ""), ("limit", "1")]))?;
+            next = rows.first().and_then(|last| last.values.get(at)?.as_i64()?.checked_add(1));
         }
         let next = next.map_or("NUMBER".to_owned(), |next| next.to_string());
         Ok(Some(format!(

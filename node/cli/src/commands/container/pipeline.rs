@@ -1,24 +1,21 @@
 //! Keeps several batches in flight, and tracks each until it is committed.
 //!
-//! A batch commits only once, no matter how often it is posted, so after a failure the same signed batches are simply
-//! posted again. Batches may commit in any order, so two batches must never write the same row.
+//! Batches may commit in any order, so two batches must never write the same row.
 
 use std::collections::VecDeque;
-use std::time::Duration;
 
-use anyhow::{Error, Result, bail};
+use anyhow::{Error, Result};
+use dgt_client::Pipeline;
 use ledger_types::proto::client as proto;
 use txfamilies::container::{Definition, Payload, Verb};
 
-use super::failover::StillPending;
 use super::writer::ContainerWriter;
 use crate::client::Connection;
-use crate::submit::{self, BatchRejected};
+use crate::in_flight;
 
 /// The maximum number of batches in flight. This is enough to fill three blocks, so that the network never waits for
 /// the client, and still leaves room in the pool for other clients.
 const WINDOW: usize = 30;
-const POLL: Duration = Duration::from_secs(5);
 /// When a `Put` is retried, it omits rows that will expire within this time, so that it is not rejected again.
 const EXPIRY_MARGIN_MS: u64 = 5_000;
 
@@ -26,14 +23,16 @@ pub(super) struct BatchPipeline<'a> {
     writer: &'a ContainerWriter,
     /// The container that the rows are written to.
     target: Option<&'a Definition>,
-    /// The batches in flight, oldest first, each with its row count.
-    pending: VecDeque<(proto::Batch, usize)>,
+    batches: Pipeline,
+    /// The row count of each batch in flight, oldest first.
+    pending: VecDeque<usize>,
     pub(super) committed_rows: u64,
 }
 
 impl<'a> BatchPipeline<'a> {
     pub(super) fn new(writer: &'a ContainerWriter, target: Option<&'a Definition>) -> Self {
-        Self { writer, target, pending: VecDeque::new(), committed_rows: 0 }
+        let batches = writer.nodes.client.pipeline(writer.nodes.patience);
+        Self { writer, target, batches, pending: VecDeque::new(), committed_rows: 0 }
     }
 
     pub(super) fn commit_one(writer: &'a ContainerWriter, payload: &Payload) -> Result<()> {
@@ -53,8 +52,13 @@ impl<'a> BatchPipeline<'a> {
             _ => 0,
         };
         let batch = self.writer.sign(payload)?;
-        self.writer.nodes.retry(|node| submit::submit(node, vec![batch.clone()]))?;
-        self.pending.push_back((batch, rows));
+        self.note(&batch)?;
+        let posted = self.batches.push(&batch);
+        if posted.as_ref().is_err_and(|error| !error.may_have_arrived()) {
+            in_flight::remove(&batch.header_signature);
+        }
+        posted.map_err(last_failure)?;
+        self.pending.push_back(rows);
         Ok(())
     }
 
@@ -68,32 +72,26 @@ impl<'a> BatchPipeline<'a> {
     }
 
     fn settle_oldest(&mut self) -> Result<()> {
-        let Some((batch, rows)) = self.pending.pop_front() else { return Ok(()) };
-        match self.writer.nodes.retry(|node| self.poll(node, &batch)) {
-            Ok(()) => self.committed_rows += rows as u64,
-            Err(error) if error.is::<BatchRejected>() => {
+        let Some(((batch, outcome), rows)) = self.batches.settle().zip(self.pending.pop_front()) else {
+            return Ok(());
+        };
+        if let Ok(_) | Err(dgt_client::Error::Rejected { .. }) = outcome {
+            in_flight::remove(&batch.header_signature);
+        }
+        match outcome {
+            Ok(_) => self.committed_rows += rows as u64,
+            Err(error @ dgt_client::Error::Rejected { .. }) => {
                 self.push(&self.without_expired_rows(&batch)?.ok_or(error)?)?;
             }
-            Err(error) => return Err(error),
+            Err(error) => return Err(last_failure(error)),
         }
         Ok(())
     }
 
-    fn poll(&self, node: &Connection, batch: &proto::Batch) -> Result<()> {
-        let id = &batch.header_signature;
-        let status = &node.statuses(std::slice::from_ref(id), POLL)?[0];
-        match status["status"].as_str() {
-            Some("COMMITTED") => return Ok(()),
-            Some("INVALID") => bail!(BatchRejected(submit::reason(status).to_owned())),
-            Some("PENDING") => {}
-            // The node does not know the batch: the node has lost its pool, or the client has failed over to another
-            // node. Resubmit all batches in flight.
-            _ => {
-                let mut all = std::iter::once(batch).chain(self.pending.iter().map(|(batch, _)| batch));
-                all.try_for_each(|batch| submit::submit(node, vec![batch.clone()]))?;
-            }
-        }
-        bail!(StillPending(id.clone()))
+    /// From now on, a command that ends early says that the batch may still be committed.
+    fn note(&self, batch: &proto::Batch) -> Result<()> {
+        let url_flag = Connection::of(&self.writer.nodes.client).flag();
+        in_flight::add([batch.header_signature.clone()].into_iter(), url_flag).map(drop)
     }
 
     /// Rebuilds a rejected `Put` without the rows that have expired or are about to expire, since one expired row
@@ -105,5 +103,13 @@ impl<'a> BatchPipeline<'a> {
         let soon_ms = self.writer.now_ms().saturating_add(EXPIRY_MARGIN_MS);
         rows.retain(|row| !definition.has_expired(row, soon_ms));
         Ok((rows.len() < count).then(|| self.writer.payload_for(definition, Verb::Put(rows))))
+    }
+}
+
+/// Names only what went wrong, because the advice on batches in flight follows.
+fn last_failure(error: dgt_client::Error) -> Error {
+    match error {
+        dgt_client::Error::Undecided { cause: Some(cause), .. } => (*cause).into(),
+        error => error.into(),
     }
 }

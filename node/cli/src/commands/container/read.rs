@@ -4,13 +4,12 @@ use std::io::Write;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
-use serde::Deserialize;
+use dgt_client::api::{self, Container, Pinned};
 use serde_json::Value;
 use txfamilies::container::Identifier;
 
 use super::edit::no_row;
-use crate::client::Connection;
-use crate::item::text_at;
+use crate::client::{Connection, typed};
 use crate::output::{
     Cell, Column, DocumentFormat, DocumentStyle, Format, List, ListStyle, Row, print_document, printable,
 };
@@ -24,62 +23,40 @@ const CONTAINERS: &[Column] = &[
     Column { key: "owner", heading: "OWNER" },
 ];
 
-/// A container's description, as returned by the REST interface.
-#[derive(Deserialize)]
-pub(super) struct ListedContainer {
-    pub(super) name: String,
-    kind: String,
-    owner: String,
-    writers: Vec<String>,
-    pub(super) columns: Vec<ListedColumn>,
-    key: Vec<String>,
-    keep_ms: Option<u64>,
-    insert_only: bool,
+/// How long rows are kept, in the largest unit that gives a whole number.
+fn keep(container: &Container) -> String {
+    let Some(ms) = container.keep_ms else { return "forever".to_owned() };
+    let units = [(86_400_000, "d"), (3_600_000, "h"), (60_000, "min"), (1_000, "s")];
+    let (size, unit) = units.into_iter().find(|(size, _)| ms % size == 0).unwrap_or((1, "ms"));
+    format!("{}{unit}", ms / size)
 }
 
-#[derive(Deserialize)]
-pub(super) struct ListedColumn {
-    pub(super) name: String,
-    pub(super) r#type: String,
-    not_null: bool,
-    indexed: bool,
+fn row(container: &Container) -> Row {
+    let Container { name, kind, columns, owner, .. } = container;
+    vec![
+        Cell::shown(name),
+        Cell::shown(kind),
+        Cell::count(columns.len()),
+        Cell::Text(keep(container)),
+        Cell::id(owner),
+    ]
 }
 
-impl ListedContainer {
-    fn of(item: &Value) -> Result<Self> {
-        Self::deserialize(item).context("the response does not describe a container")
+fn print(out: &mut dyn Write, container: &Container) -> Result<()> {
+    let mut line = |label: &str, text: &str| writeln!(out, "{label:<8}{}", printable(text));
+    let flag = |is_set, text| if is_set { text } else { "" };
+    line("name", &container.name)?;
+    line("kind", &format!("{}{}", container.kind, flag(container.insert_only, ", insert-only")))?;
+    for api::Column { name, kind, not_null, indexed } in &container.columns {
+        line(
+            "column",
+            &format!("{name} {kind}{}{}", flag(*not_null, " NOT NULL"), flag(*indexed, ", indexed")),
+        )?;
     }
-
-    /// How long rows are kept, in the largest unit that gives a whole number.
-    fn keep(&self) -> String {
-        let Some(ms) = self.keep_ms else { return "forever".to_owned() };
-        let units = [(86_400_000, "d"), (3_600_000, "h"), (60_000, "min"), (1_000, "s")];
-        let (size, unit) = units.into_iter().find(|(size, _)| ms % size == 0).unwrap_or((1, "ms"));
-        format!("{}{unit}", ms / size)
-    }
-
-    fn row(self) -> Row {
-        let columns = Cell::Number(self.columns.len() as u64);
-        let keep = Cell::Text(self.keep());
-        vec![Cell::Text(self.name), Cell::Text(self.kind), columns, keep, Cell::Id(self.owner)]
-    }
-
-    fn print(&self, out: &mut dyn Write) -> Result<()> {
-        let mut line = |label: &str, text: &str| writeln!(out, "{label:<8}{}", printable(text));
-        let flag = |is_set, text| if is_set { text } else { "" };
-        line("name", &self.name)?;
-        line("kind", &format!("{}{}", self.kind, flag(self.insert_only, ", insert-only")))?;
-        for ListedColumn { name, r#type: kind, not_null, indexed } in &self.columns {
-            line(
-                "column",
-                &format!("{name} {kind}{}{}", flag(*not_null, " NOT NULL"), flag(*indexed, ", indexed")),
-            )?;
-        }
-        line("key", &self.key.join(", "))?;
-        line("keep", &self.keep())?;
-        line("owner", &self.owner)?;
-        Ok(self.writers.iter().try_for_each(|writer| line("writer", writer))?)
-    }
+    line("key", &container.key.join(", "))?;
+    line("keep", &keep(container))?;
+    line("owner", &container.owner)?;
+    Ok(container.writers.iter().try_for_each(|writer| line("writer", writer))?)
 }
 
 #[derive(Debug, Args)]
@@ -93,11 +70,9 @@ pub(crate) struct ListContainers {
 impl ListContainers {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let mut by_name = std::collections::BTreeMap::new();
-        read_list(&self.connection, "/containers", &[], &Window::default(), &mut |items| {
-            for item in items {
-                let container = ListedContainer::of(item)?;
-                by_name.insert(container.name.to_ascii_lowercase(), container.row());
-            }
+        read_list(&self.connection, "/containers", &[], &Window::default(), &mut |items: &[Container]| {
+            by_name
+                .extend(items.iter().map(|container| (container.name.to_ascii_lowercase(), row(container))));
             Ok(())
         })?;
         let mut list = List::new(out, self.style.format, CONTAINERS);
@@ -118,10 +93,10 @@ pub(crate) struct ShowContainer {
 
 impl ShowContainer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let answer = self.connection.get(&format!("/containers/{}", self.name), &[])?;
+        let answer: Value = self.connection.data(&format!("/containers/{}", self.name), &[])?;
         match self.style.format {
-            DocumentFormat::Default => ListedContainer::of(&answer["data"])?.print(out),
-            format => print_document(out, format, &answer["data"]),
+            DocumentFormat::Default => print(out, &typed(&answer)?),
+            format => print_document(out, format, &answer),
         }
     }
 }
@@ -142,10 +117,10 @@ pub(super) struct ChosenRows {
 
 impl ChosenRows {
     /// Fetches the container's description. Also returns the id of the block whose state was read.
-    pub(super) fn container(&self, head: Option<&str>) -> Result<(ListedContainer, String)> {
+    pub(super) fn container(&self, head: Option<&str>) -> Result<(Container, String)> {
         let query = Vec::from_iter(head.map(|head| ("head", head)));
-        let answer = self.connection.get(&format!("/containers/{}", self.name), &query)?;
-        Ok((ListedContainer::of(&answer["data"])?, text_at(&answer, "/head")?.to_owned()))
+        let answer: Pinned<Container> = self.connection.get(&format!("/containers/{}", self.name), &query)?;
+        Ok((answer.data, answer.head.to_string()))
     }
 
     fn path(&self) -> String {
@@ -158,7 +133,7 @@ impl ChosenRows {
         let query: Vec<_> =
             bounds.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?))).collect();
         read_list(&self.connection, &self.path(), &query, window, &mut |items| {
-            each(&items.iter().map(cells).collect::<Result<Vec<_>>>()?)
+            each(&Vec::from_iter(items.iter().map(cells)))
         })
     }
 
@@ -170,13 +145,12 @@ impl ChosenRows {
     }
 }
 
-pub(super) fn list_for(out: &mut dyn Write, format: Format, container: ListedContainer) -> List<'_> {
+pub(super) fn list_for(out: &mut dyn Write, format: Format, container: Container) -> List<'_> {
     List::named(out, format, container.columns.into_iter().map(|column| column.name).collect())
 }
 
-fn cells(item: &Value) -> Result<Row> {
-    let values = item["values"].as_array().context("the response has a row without values")?;
-    Ok(values.iter().cloned().map(Cell::Json).collect())
+fn cells(row: &api::Row) -> Row {
+    row.values.iter().cloned().map(Cell::Json).collect()
 }
 
 #[derive(Debug, Args)]
@@ -212,12 +186,16 @@ impl ListRows {
         let key = if let [only] = &row[..] { only.clone() } else { serde_json::to_string(&row)? };
         let mut query = vec![("key", key.as_str()), ("head", &head)];
         query.extend(proof.then_some(("proof", "true")));
-        let answer = chosen.connection.get(&chosen.path(), &query)?;
         if proof {
-            return print_document(out, DocumentFormat::Json, &answer);
+            return print_document(
+                out,
+                DocumentFormat::Json,
+                &chosen.connection.get(&chosen.path(), &query)?,
+            );
         }
+        let found: Vec<api::Row> = chosen.connection.data(&chosen.path(), &query)?;
         let mut list = list_for(out, format, container);
-        list.print(&[cells(answer["data"].get(0).with_context(|| no_row(&chosen.name, &row))?)?])?;
+        list.print(&[cells(found.first().with_context(|| no_row(&chosen.name, &row))?)])?;
         list.finish(None)
     }
 }

@@ -1,18 +1,19 @@
 //! Reads container definitions and stored rows from a node's state.
 
-use anyhow::{Context as _, Error, Result, ensure};
+use anyhow::{Error, Result, ensure};
+use dgt_client::Client;
+use dgt_client::api::{List, StateValue};
 use ledger_types::{Address, AddressPrefix};
 use txfamilies::container::{Definition, DefinitionSlot, Identifier, StoredRow};
 
 use crate::client::Connection;
-use crate::item::{bytes_at, text_at};
 
 /// The largest number of values that a node returns per page, with its default settings.
 pub(super) const LARGEST_PAGE: usize = 1_000;
 
 pub(super) fn slot(node: &Connection, name: &Identifier) -> Result<Option<DefinitionSlot>> {
-    let found = node.find(&format!("/state/{}", name.address()), &[])?;
-    found.map(|found| DefinitionSlot::decode(&bytes_at(&found, "/data")?).map_err(Error::msg)).transpose()
+    let found = node.state(&name.address())?;
+    found.map(|found| DefinitionSlot::decode(&found).map_err(Error::msg)).transpose()
 }
 
 pub(super) fn find(node: &Connection, name: &Identifier) -> Result<Option<Definition>> {
@@ -21,9 +22,9 @@ pub(super) fn find(node: &Connection, name: &Identifier) -> Result<Option<Defini
 
 /// Fetches a row from a node that is ready: one that is catching up may return an outdated row.
 pub(super) fn row(node: &Connection, address: &Address) -> Result<Option<StoredRow>> {
-    node.get("/readyz", &[])?;
-    let found = node.find(&format!("/state/{address}"), &[])?;
-    found.map(|found| StoredRow::decode(&bytes_at(&found, "/data")?).map_err(Error::msg)).transpose()
+    node.ask(Client::ready)?;
+    let found = node.state(address)?;
+    found.map(|found| StoredRow::decode(&found).map_err(Error::msg)).transpose()
 }
 
 pub(super) fn unknown(name: &Identifier) -> String {
@@ -45,10 +46,10 @@ pub(super) fn values(
     let prefix = prefix.to_string();
     let start = from.to_string();
     let limit = limit.to_string();
-    let page = node.get("/state", &[("address", &prefix), ("from", &start), ("limit", &limit)])?;
-    let items = page["data"].as_array().context("/state: the response has no list")?;
-    let values = items.iter().map(|item| Ok((text_at(item, "/address")?.parse()?, bytes_at(item, "/data")?)));
-    let next: Option<Address> = page["paging"]["next_position"].as_str().map(str::parse).transpose()?;
+    let page: List<StateValue> =
+        node.get("/state", &[("address", &prefix), ("from", &start), ("limit", &limit)])?;
+    let values = page.data.into_iter().map(|item| (item.address, item.data.0.into()));
+    let next: Option<Address> = page.paging.next_position.as_deref().map(str::parse).transpose()?;
     ensure!(next.is_none_or(|next| next > from), "/state: the response's next_position does not advance");
-    Ok(ValuePage { values: values.collect::<Result<_>>()?, next })
+    Ok(ValuePage { values: values.collect(), next })
 }

@@ -4,6 +4,7 @@ use std::io::Write;
 
 use anyhow::{Context as _, Error, Result};
 use clap::Args;
+use dgt_client::Client;
 use ledger_types::{Address, AddressPrefix};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{DefinitionSlot, Identifier, NAMESPACE, Verb, next_definition_address};
@@ -13,7 +14,6 @@ use super::failover::{BulkSigning, Failover};
 use super::pipeline::BatchPipeline;
 use super::writer::ContainerWriter;
 use super::{edit, remote};
-use crate::item::number_at;
 use crate::progress::Progress;
 use dgt::containers::sweepable;
 
@@ -68,8 +68,8 @@ fn sweep(writer: &ContainerWriter, slot: &DefinitionSlot) -> Result<u64> {
     // Rows expire by block time, which does not advance on an idle network. Submit an empty sweep to get a new block
     // with the current time.
     BatchPipeline::commit_one(writer, &writer.payload(slot.name(), Verb::Sweep(Vec::new())))?;
-    let newest = writer.nodes.retry(|node| node.get("/dag", &[("limit", "1")]))?;
-    let mut due = due_at(number_at(&newest, "/data/0/time_ms")?).peekable();
+    let newest = writer.nodes.retry(|node| node.ask(Client::head))?;
+    let mut due = due_at(newest.time_ms.0).peekable();
     let mut pipeline = BatchPipeline::new(writer, None);
     let mut progress = Progress::default();
     while due.peek().is_some() {

@@ -10,7 +10,6 @@ use txfamilies::container::{ColumnType, Definition, Identifier, Payload, Verb};
 
 use super::failover::Failover;
 use super::remote;
-use crate::item::{number_at, text_at};
 use crate::signing::Signing;
 use crate::submit;
 
@@ -31,12 +30,11 @@ pub(super) struct ContainerWriter {
 impl ContainerWriter {
     pub(super) fn connect(signing: &Signing, fallbacks: &[String]) -> Result<Self> {
         let (nodes, status) = Failover::connect(signing, fallbacks)?;
-        let clock = (number_at(&status, "/data/node/time_ms")?, Instant::now());
-        let network = text_at(&status, "/data/node/network_id")?.parse()?;
+        let clock = (status.time_ms.0, Instant::now());
         Ok(Self {
             nodes,
             key: signing.private_key()?,
-            network,
+            network: status.network_id,
             wait: Duration::from_secs(signing.wait),
             clock,
         })
@@ -107,7 +105,7 @@ impl ContainerWriter {
         Payload::decode(&payload.encode()).map_err(Error::msg)?;
         let batch = self.sign(payload)?;
         self.nodes.retry(|node| {
-            submit::submit(node, vec![batch.clone()])?;
+            submit::submit(node, std::slice::from_ref(&batch))?;
             submit::report(out, node, std::slice::from_ref(&batch.header_signature), self.wait)
         })
     }

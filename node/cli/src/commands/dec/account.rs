@@ -4,13 +4,12 @@ use std::io::Write;
 
 use anyhow::{Result, ensure};
 use clap::{Args, Subcommand};
-use serde_json::Value;
+use dgt_client::api::AccountSummary;
 use txfamilies::dec::{AccountOptions, Command, Decimal, Order};
 
 use super::reports::{Listing, Whose};
 use super::wallet::{AsKey, AsOwner};
 use crate::client::Connection;
-use crate::item::cell_at;
 use crate::output::{Cell, Column, DocumentStyle, Row, print_document};
 
 const COLUMNS: &[Column] = &[
@@ -91,8 +90,8 @@ impl Accounts {
                 owner.wallet()?.send(out, Order::Options(options))
             }
             Self::Show { whose, style } => {
-                let answer = whose.connection.get(&format!("/dec/accounts/{}", whose.id()?), &[])?;
-                print_document(out, style.format, &answer["data"])
+                let answer = whose.connection.data(&format!("/dec/accounts/{}", whose.id()?), &[])?;
+                print_document(out, style.format, &answer)
             }
             Self::Id(whose) => Ok(writeln!(out, "{}", whose.id()?)?),
             Self::List { connection, listing } => {
@@ -102,11 +101,11 @@ impl Accounts {
     }
 }
 
-fn row(account: &Value) -> Result<Row> {
-    let status = match (account["frozen"] == true, account["on"] == true) {
+fn row(account: &AccountSummary) -> Row {
+    let status = match (account.frozen, account.on) {
         (true, _) => "frozen",
         (false, true) => "on",
         (false, false) => "off",
     };
-    Ok(vec![cell_at(account, "/account")?, cell_at(account, "/balance")?, Cell::Text(status.to_owned())])
+    vec![Cell::shown(&account.account), Cell::shown(&account.balance), Cell::Text(status.to_owned())]
 }

@@ -11,6 +11,7 @@ use clap::{Args, Subcommand};
 use ledger_types::Transaction;
 use ledger_types::proto::client as proto;
 use prost::Message as _;
+use serde::de::IgnoredAny;
 use txfamilies::dec::{Decimal, Offer, Order};
 
 use super::lookup::Lookup;
@@ -151,8 +152,8 @@ fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {
     let offer = Offer::read(Transaction::from_proto(transfer.clone())?, node.network()?, wall_ms());
     let offer = offer.map_err(|problem| anyhow!("the offer is refused: {problem}"))?;
     // Refuse a transfer that is already committed. Otherwise a seller could pass off an earlier delivery as a new one.
-    let committed = node.0.get("/transactions", &[("id", &transfer.header_signature)])?;
-    ensure!(committed["data"][0].is_null(), "the offer is refused: its tokens have already been transferred");
+    let committed: Vec<IgnoredAny> = node.0.data("/transactions", &[("id", &transfer.header_signature)])?;
+    ensure!(committed.is_empty(), "the offer is refused: its tokens have already been transferred");
     Ok(offer)
 }
 

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
+use dgt_client::api::StateValue;
 use ledger_types::{AddressPrefix, NetworkId, PublicKey};
 use txfamilies::dec::{
     AccountId, Alias, Coin, DecRecord, RecordKind, RecordName, Signers, Target, Token, TokenId, Violation,
@@ -10,7 +11,6 @@ use txfamilies::dec::{
 
 use crate::ask::{confirm, tell};
 use crate::client::Connection;
-use crate::item::{bytes_at, text_at};
 use crate::pages::{End, Window, read_list};
 use dgt::home::keys::read_public;
 
@@ -24,8 +24,8 @@ impl Lookup<'_> {
     }
 
     pub(super) fn any_record(self, name: &RecordName) -> Result<Option<DecRecord>> {
-        let found = self.0.find(&format!("/state/{}", name.address()), &[])?;
-        found.map(|answer| Ok(DecRecord::decode(&bytes_at(&answer, "/data")?)?)).transpose()
+        let found = self.0.state(&name.address())?;
+        found.map(|value| Ok(DecRecord::decode(&value)?)).transpose()
     }
 
     pub(super) fn has_account(self, id: AccountId) -> Result<bool> {
@@ -39,10 +39,16 @@ impl Lookup<'_> {
         window: &Window,
         mut take: impl FnMut(&[DecRecord]) -> Result<()>,
     ) -> Result<End> {
-        read_list(self.0, "/state", &[("address", &prefix.to_string())], window, &mut |items| {
-            let records = items.iter().map(|item| Ok(DecRecord::decode(&bytes_at(item, "/data")?)?));
-            take(&records.collect::<Result<Vec<_>>>()?)
-        })
+        read_list(
+            self.0,
+            "/state",
+            &[("address", &prefix.to_string())],
+            window,
+            &mut |items: &[StateValue]| {
+                let records = items.iter().map(|item| Ok(DecRecord::decode(&item.data.0)?));
+                take(&records.collect::<Result<Vec<_>>>()?)
+            },
+        )
     }
 
     pub(super) fn coin(self) -> Result<Coin> {
@@ -54,7 +60,7 @@ impl Lookup<'_> {
     }
 
     pub(super) fn network(self) -> Result<NetworkId> {
-        Ok(text_at(&self.0.get("/status", &[])?, "/data/node/network_id")?.parse()?)
+        Ok(self.0.node_state()?.network_id)
     }
 
     /// Resolves an account id (0x...), a public key, a `.pub` file or an alias.

@@ -1,12 +1,12 @@
 //! Says who pays whom how much: before a command is posted, and from its receipt afterwards.
 
 use anyhow::Result;
+use dgt_client::api::Receipt;
 use ledger_types::proto::client as proto;
 use ledger_types::{PublicKey, Transaction, TransactionId};
 use txfamilies::dec::{AccountId, BalanceChange, Command, Order, Payload, Settlement, Tally};
 
 use super::lookup::Lookup;
-use crate::item::{bytes_at, text_at};
 use crate::readable::events_of;
 use dgt::clock::utc;
 
@@ -34,9 +34,9 @@ impl SignedCommand {
     }
 
     pub(super) fn fetch(node: Lookup<'_>, id: TransactionId) -> Result<Self> {
-        let found = node.0.get(&format!("/transactions/{id}"), &[])?;
-        let signer = text_at(&found, "/data/header/signer_public_key")?.parse()?;
-        Self::new(id, &bytes_at(&found, "/data/payload")?, &signer)
+        let found = node.0.ask(|node| node.transaction(&id))?;
+        let signer = found.header.signer_public_key.parse()?;
+        Self::new(id, &found.payload.0, &signer)
     }
 
     fn new(id: TransactionId, payload: &[u8], signer: &PublicKey) -> Result<Self> {
@@ -59,9 +59,8 @@ impl SignedCommand {
         let id = self.id.to_string();
         let query =
             Vec::from_iter([("id", id.as_str())].into_iter().chain(after.map(|batch| ("after", batch))));
-        let receipts = node.0.get("/receipts", &query)?;
-        anyhow::ensure!(receipts["data"][0].is_object(), "/receipts: the response lacks the receipt");
-        let events = events_of(&receipts["data"][0]);
+        let [receipt]: [Receipt; 1] = node.0.data("/receipts", &query)?;
+        let events = events_of(receipt);
         if let Some(tally) = events.iter().find_map(Tally::of_event) {
             return Ok(Outcome::Approval(tally));
         }

@@ -5,13 +5,14 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::{Args, Subcommand};
+use dgt_client::api::BalanceChange;
 use ledger_types::signature::Curve;
-use serde_json::{Value, json};
+use serde::de::DeserializeOwned;
+use serde_json::json;
 use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply};
 
 use super::lookup::Lookup;
 use crate::client::Connection;
-use crate::item::{cell_at, id_at, text_at};
 use crate::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::pages::{Window, read_list};
 use dgt::clock::utc;
@@ -87,17 +88,17 @@ pub(crate) struct Listing {
 }
 
 impl Listing {
-    pub(super) fn print(
+    pub(super) fn print<T: DeserializeOwned>(
         self,
         out: &mut dyn Write,
         connection: &Connection,
         path: &str,
         columns: &'static [Column],
-        row: fn(&Value) -> Result<Row>,
+        row: fn(&T) -> Row,
     ) -> Result<()> {
         let mut list = List::new(out, self.style.format, columns);
         let end = read_list(connection, path, &[], &self.window.printed(self.style.format), &mut |items| {
-            list.print(&items.iter().map(row).collect::<Result<Vec<_>>>()?)
+            list.print(&Vec::from_iter(items.iter().map(row)))
         })?;
         list.finish(None)?;
         end.hint();
@@ -117,7 +118,7 @@ impl Reports {
                 check_supply(out, Lookup(&connection), style.format)
             }
             Self::Supply { check: false, connection, style } => {
-                print_document(out, style.format, &connection.get("/dec", &[])?["data"])
+                print_document(out, style.format, &connection.data("/dec", &[])?)
             }
         }
     }
@@ -134,15 +135,10 @@ fn balance(out: &mut dyn Write, whose: &Whose, format: DocumentFormat) -> Result
     }
 }
 
-fn history_row(entry: &Value) -> Result<Row> {
-    Ok(vec![
-        Cell::Text(utc(text_at(entry, "/time_ms")?.parse()?)),
-        cell_at(entry, "/change")?,
-        cell_at(entry, "/balance")?,
-        cell_at(entry, "/verb")?,
-        cell_at(entry, "/with")?,
-        id_at(entry, "/transaction_id")?,
-    ])
+fn history_row(entry: &BalanceChange) -> Row {
+    let texts =
+        [&utc(entry.time_ms.0), &entry.change, &entry.balance, &entry.verb, &entry.with].map(Cell::shown);
+    texts.into_iter().chain([Cell::id(&entry.transaction_id)]).collect()
 }
 
 fn check_supply(out: &mut dyn Write, node: Lookup<'_>, format: DocumentFormat) -> Result<()> {

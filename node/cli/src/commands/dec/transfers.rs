@@ -4,6 +4,7 @@ use std::fmt;
 use std::io::{IsTerminal as _, stdin};
 
 use anyhow::{Result, bail};
+use dgt_client::api::{List, Revision};
 use ledger_types::TransactionId;
 use txfamilies::dec::{
     Account, AccountId, Approvals, Board, Coin, Command, DecRecord, Label, PendingCommand, RecordGroup,
@@ -13,9 +14,8 @@ use txfamilies::dec::{
 use super::lookup::Lookup;
 use super::outcome::{Outcome, SignedCommand, as_typed};
 use crate::ask::{confirm, tell};
-use crate::item::{bytes_at, number_at, text_at};
 use crate::output::shell_word;
-use crate::pages::{Window, text};
+use crate::pages::Window;
 use dgt::clock::{utc, wall_ms};
 
 /// How many accounts a payment searches for its transfer id. No index leads from a key to the accounts it signs for.
@@ -271,29 +271,29 @@ pub(super) fn explain_use(
 /// The command that used up an id, and its time. It is in the oldest block after which the payer's record has the id.
 fn last_use(node: Lookup<'_>, payer: Payer, tid: &Label) -> Result<Option<(SignedCommand, u64)>> {
     let (coin, path) = (node.coin()?, format!("/state/{}/history", payer.record(tid).address()));
-    let (mut oldest, mut start) = (None, None);
+    let (mut oldest, mut start) = (None, None::<String>);
     'pages: for _ in 0..SEARCHED_PAGES {
         let query = [("limit", "100")].into_iter().chain(start.as_deref().map(|start| ("start", start)));
-        let page = node.0.get(&path, &Vec::from_iter(query))?;
-        for revision in page["data"].as_array().into_iter().flatten() {
-            let record = DecRecord::decode(&bytes_at(revision, "/value")?)?;
+        let page: List<Revision> = node.0.get(&path, &Vec::from_iter(query))?;
+        for revision in page.data {
+            let record = DecRecord::decode(&revision.value.clone().unwrap_or_default().0)?;
             match Transfer::within(&record, &coin, tid) {
-                Some(Transfer { stage: Stage::Used, .. }) => oldest = Some(revision.clone()),
+                Some(Transfer { stage: Stage::Used, .. }) => oldest = Some(revision),
                 _ => break 'pages,
             }
         }
-        start = text(&page["paging"]["next_position"]);
+        start = page.paging.next_position;
         if start.is_none() {
             break;
         }
     }
     let Some(revision) = oldest else { return Ok(None) };
     // Earlier transactions of the block with this id were only approvals.
-    for id in revision["transactions"].as_array().into_iter().flatten().rev() {
-        let signed = SignedCommand::fetch(node, text_at(id, "")?.parse()?)?;
+    for id in revision.transactions.into_iter().rev() {
+        let signed = SignedCommand::fetch(node, id)?;
         let is_payer = Payer::of(&signed.payload.command, signed.account) == Some(payer);
         if is_payer && signed.payload.tid.as_ref() == Some(tid) {
-            return Ok(Some((signed, number_at(&revision, "/time_ms")?)));
+            return Ok(Some((signed, revision.time_ms.0)));
         }
     }
     Ok(None)

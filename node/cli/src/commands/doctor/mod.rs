@@ -18,6 +18,7 @@ use std::path::PathBuf;
 use anyhow::{Result, bail};
 use clap::Args;
 use consensus::store::Operator;
+use dgt_client::url::without_password;
 use genesis::Genesis;
 use ledger::store::FileKind;
 use ledger_types::Topology;
@@ -37,7 +38,6 @@ use dgt::home::node_keys::{ed25519, unreadable};
 use dgt::home::peers;
 use dgt::home::refusal::Subject;
 use dgt::home::vote_keys::VoteKeys;
-use dgt::http;
 use dgt::reason::reason;
 use dgt::tls::{DateConcern, PortTls, PortsTls};
 use dgt::wiring::read_network;
@@ -145,7 +145,7 @@ impl Doctor {
             None => examine_stopped(&mut report, &home, &settings, &genesis, seat.as_ref()),
         }
         for url in &self.other {
-            report.add("other", http::without_password(url), running::other(url, &genesis));
+            report.add("other", without_password(url), running::other(url, &genesis));
         }
         Ok(report)
     }

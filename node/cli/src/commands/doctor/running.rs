@@ -2,20 +2,19 @@
 
 use std::time::Duration;
 
-use api::ObstacleKind;
+use dgt_client::Client;
+use dgt_client::api::{FollowedSource, Following, NodeState, Obstacle, ObstacleKind, Offender, PeerLink};
+use dgt_client::url::without_password;
 use genesis::Genesis;
 use ledger_types::{Topology, setting};
-use serde_json::Value;
 use txfamilies::topology::Membership;
 
 use super::machine::{CLOCK_FIX, CLOCK_MS};
 use super::report::Finding;
 use crate::client::{Connection, reached};
-use crate::item::bytes_at;
 use dgt::clock::wall_ms;
 use dgt::config::Settings;
 use dgt::home::names::with_place;
-use dgt::http::without_password;
 use dgt::reason::reason;
 
 /// The timeout for a request.
@@ -40,95 +39,94 @@ pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
         }
     };
     let mut findings = of_network(&node, genesis, "the running node");
-    if node["version"].as_str().is_some_and(|version| version != VERSION) {
-        let what =
-            format!("the running node has version {}, but this dgt is {VERSION}", text(&node, "version"));
+    if node.version != VERSION {
+        let what = format!("the running node has version {}, but this dgt is {VERSION}", node.version);
         findings.push(Finding::warning(what, "restart the node to run this version"));
     }
-    findings.extend(node.get("following").map(sources).unwrap_or_default());
+    findings.extend(node.following.as_ref().map(sources).unwrap_or_default());
     findings.extend(transitions(&node));
-    findings.extend(match node.get("obstacle") {
-        Some(found) => obstacle(found),
+    findings.extend(match node.is_ready {
+        Some(_) => node.obstacle.as_ref().map(obstacle),
         // An older release gives its reason only at `/readyz`.
         None => not_ready(&Connection::new(url.to_owned())),
     });
-    let lag: u64 = text(&node, "lag").parse().unwrap_or(0);
+    let lag = node.lag.0;
     if lag > LAG {
         let fix = "wait: `dgt status` shows the remaining time; if the lag grows, the machine is too slow";
         findings
             .push(Finding::warning(format!("the node is {lag} blocks behind the newest final block"), fix));
     }
     findings.extend(offenders(&node, url));
-    findings.extend(links(&node));
+    findings.extend(links(&node.links));
     findings
 }
 
 /// Reports the node's own answer to why a write cannot be committed. What passes by itself is only a warning.
-fn obstacle(obstacle: &Value) -> Option<Finding> {
-    let detail = obstacle["detail"].as_str()?;
+fn obstacle(obstacle: &Obstacle) -> Finding {
+    let detail = obstacle.detail.as_str();
     let fix = "see docs/operating.md, Obstacles";
-    Some(match ObstacleKind::named(&text(obstacle, "kind")) {
-        Some(ObstacleKind::Fault | ObstacleKind::NotVoting | ObstacleKind::NoVoteKey) | None => {
+    match obstacle.kind {
+        ObstacleKind::Fault | ObstacleKind::NotVoting | ObstacleKind::NoVoteKey | ObstacleKind::Other => {
             Finding::error(
                 format!("the node does not take part in its network: {detail}"),
                 "see docs/operating.md, Messages",
             )
         }
-        Some(ObstacleKind::NoQuorum) => Finding::error(
+        ObstacleKind::NoQuorum => Finding::error(
             format!("no block can become final: {detail}"),
             "start the validators whose links are down; if they run, see the warnings about their links",
         ),
-        Some(ObstacleKind::TooFewVote | ObstacleKind::Stalled) => Finding::error(detail, fix),
-        Some(ObstacleKind::CutOff | ObstacleKind::Starting | ObstacleKind::Behind) => {
+        ObstacleKind::TooFewVote | ObstacleKind::Stalled => Finding::error(detail, fix),
+        ObstacleKind::CutOff | ObstacleKind::Starting | ObstacleKind::Behind => {
             Finding::warning(format!("the node is not ready: {detail}"), fix)
         }
-        Some(ObstacleKind::PoolFull) => Finding::warning(detail, fix),
-    })
+        ObstacleKind::PoolFull => Finding::warning(detail, fix),
+    }
 }
 
 /// Asks `/readyz`, for a node whose status cannot tell.
 pub(super) fn not_ready(node: &Connection) -> Option<Finding> {
-    let error = node.probe("/readyz", PATIENCE).err()?;
+    let error = node.probe(PATIENCE, Client::ready).err()?;
     Some(Finding::error(reason(&error), "see docs/operating.md, Obstacles"))
 }
 
 fn committee(url: &str) -> Option<Topology> {
-    let path = format!("/state/{}", setting::address(setting::TOPOLOGY));
-    let answer = Connection::new(url.to_owned()).probe(&path, PATIENCE).ok()?;
-    Some(Membership::decode(&bytes_at(&answer, "/data").ok()?)?.committee)
+    let address = setting::address(setting::TOPOLOGY);
+    let value = Connection::new(url.to_owned()).probe(PATIENCE, |node| node.state(&address)).ok()??;
+    Some(Membership::decode(&value)?.committee)
 }
 
 /// Reports a finding if the node is joining or leaving the committee, or if an agreed change has not taken effect yet.
-fn transitions(node: &Value) -> impl Iterator<Item = Finding> {
+fn transitions(node: &NodeState) -> impl Iterator<Item = Finding> {
     let details = [
-        ("the node has not joined yet", &node["joining"]["detail"]),
-        ("the node has left the committee", &node["leaving"]["detail"]),
-        ("an agreed change has not taken effect", &node["change"]),
+        ("the node has not joined yet", node.joining.as_ref().map(|it| &it.detail)),
+        ("the node has left the committee", node.leaving.as_ref().map(|it| &it.detail)),
+        ("an agreed change has not taken effect", node.change.as_ref()),
     ];
     details.into_iter().filter_map(|(what, detail)| {
-        Some(Finding::warning(format!("{what}: {}", detail.as_str()?), "see docs/membership.md"))
+        Some(Finding::warning(format!("{what}: {}", detail?), "see docs/membership.md"))
     })
 }
 
 /// Reports faulty validators, except those that have been removed from the committee.
-fn offenders(node: &Value, url: &str) -> Vec<Finding> {
-    let finding = |offender: &Value| {
-        let name = offender["name"].as_str().or(offender["validator"].as_str())?;
-        let is_removed = offender["epoch"] != node["epoch"]
-            && committee(url).is_some_and(|it| it.validators().all(|(_, validator)| validator.name != name));
+fn offenders(node: &NodeState, url: &str) -> Vec<Finding> {
+    let finding = |offender: &Offender| {
+        let name = if offender.name.is_empty() { &offender.validator } else { &offender.name };
+        let is_removed = offender.epoch != node.epoch
+            && committee(url).is_some_and(|it| it.validators().all(|(_, validator)| validator.name != *name));
         let fix = "contact its operator: two nodes probably share a vote key. To propose removing the validator, \
                    run `dgt topology remove NAME --evidence`";
         (!is_removed).then(|| Finding::warning(format!("{name} signed conflicting statements"), fix))
     };
-    node["offenders"].as_array().into_iter().flatten().filter_map(finding).collect()
+    node.offenders.iter().filter_map(finding).collect()
 }
 
 /// Checks the sources of a replica. A failing source is only a warning as long as another source works.
-fn sources(following: &Value) -> Vec<Finding> {
-    let sources = following["sources"].as_array().map(Vec::as_slice).unwrap_or_default();
-    let any_works = sources.iter().any(|source| source["trouble"].is_null());
-    let finding = |source: &Value| {
-        let what = format!("cannot follow {}: {}", text(source, "source"), source["trouble"].as_str()?);
+fn sources(following: &Following) -> Vec<Finding> {
+    let sources = &following.sources;
+    let any_works = sources.iter().any(|source| source.trouble.is_none());
+    let finding = |source: &FollowedSource| {
+        let what = format!("cannot follow {}: {}", source.source, source.trouble.as_ref()?);
         let fix = "see docs/replicas.md, Messages";
         // One of the two is on a fork, whether or not other sources work.
         let is_harmless = any_works && !what.contains("another history");
@@ -138,27 +136,26 @@ fn sources(following: &Value) -> Vec<Finding> {
 }
 
 /// Checks the links of a node and the clocks of its peers.
-fn links(node: &Value) -> Vec<Finding> {
-    let links = node["links"].as_array().map(Vec::as_slice).unwrap_or_default();
+fn links(links: &[PeerLink]) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for link in links.iter().filter(|link| link["is_up"] == Value::Bool(false)) {
-        let why = link["trouble"].as_str().unwrap_or("unknown reason");
-        let what = format!("no link to {} at {}: {why}", validator(link), text(link, "endpoint"));
+    for link in links.iter().filter(|link| !link.is_up) {
+        let why = link.trouble.as_deref().unwrap_or("unknown reason");
+        let what = format!("no link to {} at {}: {why}", validator(link), link.endpoint);
         let fix = "ask its operator whether the peer is up and has the same network file; if so, correct network.peers";
         findings.push(Finding::warning(what, fix));
     }
-    for link in links.iter().filter(|link| link["is_up"] == Value::Bool(true)) {
-        if link["is_voting"] == Value::Bool(false) {
+    for link in links.iter().filter(|link| link.is_up) {
+        if link.is_voting == Some(false) {
             let what = format!("{} is linked, but does not vote", validator(link));
             findings.push(Finding::warning(what, "ask its operator what `dgt status` says there"));
         }
-        if let Some(trouble) = link["trouble"].as_str() {
+        if let Some(trouble) = link.trouble.as_deref() {
             let what =
                 format!("{} can connect to this node, but not the reverse: {trouble}", validator(link));
             findings.push(Finding::warning(what, "correct network.peers"));
         }
     }
-    let told = |link: &Value| Some((validator(link), link["clock_offset_ms"].as_i64()?));
+    let told = |link: &PeerLink| Some((validator(link), link.clock_offset_ms?));
     let clocks: Vec<(String, i64)> = links.iter().filter_map(told).collect();
     let off: Vec<_> = clocks.iter().filter(|(_, ms)| ms.unsigned_abs() > CLOCK_MS).collect();
     let all = |sign: fn(i64) -> bool| off.iter().filter(|(_, ms)| sign(*ms)).count();
@@ -197,23 +194,23 @@ pub(super) fn other(url: &str, genesis: &Genesis) -> Vec<Finding> {
     };
     let url = &without_password(url);
     let mut findings = of_network(&node, genesis, url);
-    if node["version"].as_str().is_some_and(|version| version != VERSION) {
-        let what = format!("{url} has version {}, but this dgt is {VERSION}", text(&node, "version"));
+    if node.version != VERSION {
+        let what = format!("{url} has version {}, but this dgt is {VERSION}", node.version);
         findings.push(Finding::warning(
             what,
             "run the same version on all nodes; CHANGELOG.md lists the changes",
         ));
     }
-    if let Some(offset_ms) = offset_ms.filter(|ms| ms.unsigned_abs() > CLOCK_MS) {
+    if offset_ms.unsigned_abs() > CLOCK_MS {
         let what = format!("compared with this machine's clock, the clock of {url} is {}", offset(offset_ms));
         findings.push(Finding::error(what, CLOCK_FIX));
     }
     findings
 }
 
-fn of_network(node: &Value, genesis: &Genesis, who: &str) -> Vec<Finding> {
-    let found = text(node, "network_id");
-    let own = genesis.lineage.current().to_string();
+fn of_network(node: &NodeState, genesis: &Genesis, who: &str) -> Vec<Finding> {
+    let found = node.network_id;
+    let own = genesis.lineage.current();
     let finding = (found != own).then(|| {
         let what = format!("{who} belongs to network {found}, but the network file here belongs to {own}");
         let fix = "compare etc/network.toml and its [[rollback]] tables with those of the other members \
@@ -225,18 +222,17 @@ fn of_network(node: &Value, genesis: &Genesis, who: &str) -> Vec<Finding> {
 
 /// Returns a node's status, and how many milliseconds its clock is ahead of this machine's. Request latency makes the
 /// offset uncertain, so this returns the offset closest to zero that is consistent with the measurement.
-fn status(url: &str) -> Result<(Value, Option<i64>), String> {
+fn status(url: &str) -> Result<(NodeState, i64), String> {
     let before_ms = wall_ms();
-    let answer = Connection::new(url.to_owned()).probe("/status", PATIENCE);
+    let answer = Connection::new(url.to_owned()).probe(PATIENCE, Client::status);
     let after_ms = wall_ms();
-    let node = answer.map_err(|error| reason(&error))?["data"]["node"].take();
-    let Some(theirs_ms) = text(&node, "time_ms").parse().ok() else { return Ok((node, None)) };
+    let node = answer.map_err(|error| reason(&error))?.node;
     // The node read its clock at some point between `before_ms` and `after_ms`.
-    let offset_ms = match theirs_ms {
+    let offset_ms = match node.time_ms.0 {
         theirs_ms if theirs_ms < before_ms => -i64::try_from(before_ms - theirs_ms).unwrap_or(i64::MAX),
         theirs_ms => i64::try_from(u64::saturating_sub(theirs_ms, after_ms)).unwrap_or(i64::MAX),
     };
-    Ok((node, Some(offset_ms)))
+    Ok((node, offset_ms))
 }
 
 /// Formats the difference between two clocks, for example as `2.0 s behind` or `400 days ahead`.
@@ -251,33 +247,34 @@ fn offset(ms: i64) -> String {
 }
 
 /// The validator at the other end of a link. Older releases report only its place.
-fn validator(link: &Value) -> String {
-    let place = text(link, "validator");
-    with_place(link["name"].as_str().unwrap_or(&place), &place)
-}
-
-/// A text field of a document, or an empty string if the field is missing.
-fn text(document: &Value, name: &str) -> String {
-    document[name].as_str().unwrap_or_default().to_owned()
+fn validator(link: &PeerLink) -> String {
+    with_place(link.name.as_deref().unwrap_or(&link.validator), &link.validator)
 }
 
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, json};
 
-    use super::{links, offset};
+    use super::offset;
+    use crate::client::typed;
     use crate::commands::doctor::report::Severity;
+
+    fn links(links: &Value) -> Vec<super::Finding> {
+        super::links(&typed::<Vec<_>>(links).unwrap())
+    }
 
     fn found(offsets: &[Option<i64>]) -> Vec<(Severity, String)> {
         let link = |offset: &Option<i64>| json!({"validator": "c1-2", "endpoint": "tcp://h:1", "is_up": true, "clock_offset_ms": offset});
-        let node: Value = json!({"links": offsets.iter().map(link).collect::<Vec<_>>()});
-        links(&node).into_iter().map(|finding| (finding.severity, finding.what)).collect()
+        links(&offsets.iter().map(link).collect())
+            .into_iter()
+            .map(|finding| (finding.severity, finding.what))
+            .collect()
     }
 
     #[test]
     fn a_wrong_address_is_reported_although_the_peer_has_connected() {
         let found = links(
-            &json!({"links": [{"validator": "c1-2", "is_up": true, "trouble": "another node answers"}]}),
+            &json!([{"validator": "c1-2", "endpoint": "tcp://h:1", "is_up": true, "trouble": "another node answers"}]),
         );
         assert_eq!(found[0].what, "c1-2 can connect to this node, but not the reverse: another node answers");
     }

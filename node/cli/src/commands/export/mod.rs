@@ -10,17 +10,18 @@ use std::path::PathBuf;
 
 use anyhow::{Result, ensure};
 use clap::Args;
+use dgt_client::api::{Batch, StateValue};
 use serde_json::Value;
+use txfamilies::describe;
 
 use self::choices::{Format, What};
 use self::sink::Sink;
 use self::source::{Running, Source, Stopped};
-use crate::client::Connection;
+use crate::client::{Connection, typed};
 use crate::files::write_output;
-use crate::item::text_at;
 use crate::place::Place;
 use crate::progress::Progress;
-use crate::readable::{SUMMARY, TIME, annotate, summary_of_value, time_of};
+use crate::readable::{SUMMARY, TIME, annotate, time_of};
 
 /// The name of the field that contains an item's block number.
 const BLOCK_NUM: &str = "block_num";
@@ -85,7 +86,8 @@ fn state(source: &dyn Source, height: u64, sink: &mut Sink<'_>) -> Result<()> {
     let written = source.state(height, &mut |mut value| {
         done += 1;
         progress.show("state", "values", done, None);
-        if let Some(summary) = summary_of_value(&value) {
+        let StateValue { address, data } = typed(&value)?;
+        if let Some(summary) = describe::state(&address, &data.0) {
             value[SUMMARY] = summary.into();
         }
         sink.put(&value, || rows::state(&value))
@@ -136,16 +138,16 @@ fn put_block(source: &dyn Source, what: What, mut block: Value, sink: &mut Sink<
             sink.put(&batch, || rows::batch(&batch))?;
             continue;
         }
-        let mut transactions = taken(&mut batch, "transactions");
+        let Batch { header, header_signature: id, .. } = typed(&batch)?;
         if what == What::Transactions {
-            for transaction in &mut transactions {
+            for transaction in &mut taken(&mut batch, "transactions") {
                 position.give(transaction);
-                sink.put(transaction, || rows::transaction(&batch, transaction))?;
+                sink.put(transaction, || rows::transaction(&id, transaction))?;
             }
             continue;
         }
-        let ids = transactions.iter().map(|one| text_at(one, "/header_signature").map(str::to_owned));
-        for mut receipt in source.receipts(&ids.collect::<Result<Vec<_>>>()?)? {
+        let ids = Vec::from_iter(header.transaction_ids.iter().map(ToString::to_string));
+        for mut receipt in source.receipts(&ids)? {
             position.give(&mut receipt);
             sink.put(&receipt, || rows::receipt(&receipt))?;
         }
@@ -159,8 +161,4 @@ fn taken(item: &mut Value, name: &str) -> Vec<Value> {
         Value::Array(items) => items,
         _ => Vec::new(),
     }
-}
-
-fn list<'a>(item: &'a Value, name: &str) -> &'a [Value] {
-    item[name].as_array().map(Vec::as_slice).unwrap_or_default()
 }

@@ -1,11 +1,12 @@
 //! The columns and rows of a CSV export.
 
 use anyhow::Result;
+use dgt_client::api::{Batch, Block, Receipt, StateValue, Transaction};
+use ledger_types::BatchId;
 use serde_json::Value;
 
 use super::choices::What;
-use super::list;
-use crate::item::{cell_at, count_of};
+use crate::client::typed;
 use crate::output::{Cell, Column, Row};
 use crate::readable::{OUTCOME, SUMMARY, TIME};
 
@@ -43,62 +44,67 @@ pub(super) fn columns(what: What) -> &'static [Column] {
     }
 }
 
-pub(super) fn block(block: &Value) -> Result<Row> {
-    let batches = list(block, "batches");
+pub(super) fn block(item: &Value) -> Result<Row> {
+    let Block { batches, header, header_signature, .. } = typed(item)?;
     Ok(vec![
-        cell_at(block, "/header/block_num")?,
-        cell_at(block, "/header_signature")?,
-        cell_at(block, "/header/previous_block_id")?,
-        cell_at(block, "/header/state_root_hash")?,
-        cell_at(block, "/header/signer_public_key")?,
-        Cell::Number(batches.len() as u64),
-        Cell::Number(batches.iter().map(|batch| count_of(batch, "transactions")).sum()),
-        text_of(block, TIME),
+        Cell::shown(&header.block_num),
+        Cell::shown(&header_signature),
+        Cell::Text(header.previous_block_id),
+        Cell::shown(&header.state_root_hash),
+        Cell::shown(&header.signer_public_key),
+        Cell::count(batches.len()),
+        Cell::count(batches.iter().map(|batch| batch.transactions.len()).sum()),
+        text_of(item, TIME),
     ])
 }
 
-/// Reads a text field that may be missing: older nodes do not report times, and not every payload has a summary.
+/// Reads a text field that the export has added. It may be missing: older nodes do not report times, and not every
+/// payload has a summary.
 fn text_of(item: &Value, name: &str) -> Cell {
     Cell::Text(item[name].as_str().unwrap_or_default().to_owned())
 }
 
-pub(super) fn batch(batch: &Value) -> Result<Row> {
+pub(super) fn batch(item: &Value) -> Result<Row> {
+    let Batch { header, header_signature, transactions, .. } = typed(item)?;
     Ok(vec![
-        cell_at(batch, "/block_num")?,
-        cell_at(batch, "/header_signature")?,
-        cell_at(batch, "/header/signer_public_key")?,
-        Cell::Number(count_of(batch, "transactions")),
-        text_of(batch, TIME),
+        text_of(item, "block_num"),
+        Cell::shown(&header_signature),
+        Cell::Text(header.signer_public_key),
+        Cell::count(transactions.len()),
+        text_of(item, TIME),
     ])
 }
 
-pub(super) fn transaction(batch: &Value, transaction: &Value) -> Result<Row> {
+pub(super) fn transaction(batch: &BatchId, item: &Value) -> Result<Row> {
+    let Transaction { header, header_signature, payload } = typed(item)?;
     Ok(vec![
-        cell_at(transaction, "/block_num")?,
-        cell_at(batch, "/header_signature")?,
-        cell_at(transaction, "/header_signature")?,
-        cell_at(transaction, "/header/family_name")?,
-        cell_at(transaction, "/header/family_version")?,
-        cell_at(transaction, "/header/signer_public_key")?,
+        text_of(item, "block_num"),
+        Cell::shown(batch),
+        Cell::shown(&header_signature),
+        Cell::Text(header.family_name),
+        Cell::Text(header.family_version),
+        Cell::Text(header.signer_public_key),
         // Bytes stay in base64, as in JSON.
-        cell_at(transaction, "/payload")?,
-        text_of(transaction, TIME),
-        text_of(transaction, SUMMARY),
-        text_of(transaction, OUTCOME),
+        Cell::shown(&payload),
+        text_of(item, TIME),
+        text_of(item, SUMMARY),
+        text_of(item, OUTCOME),
     ])
 }
 
-pub(super) fn state(value: &Value) -> Result<Row> {
-    Ok(vec![cell_at(value, "/address")?, cell_at(value, "/data")?, text_of(value, SUMMARY)])
+pub(super) fn state(item: &Value) -> Result<Row> {
+    let StateValue { address, data } = typed(item)?;
+    Ok(vec![Cell::shown(&address), Cell::shown(&data), text_of(item, SUMMARY)])
 }
 
-pub(super) fn receipt(receipt: &Value) -> Result<Row> {
+pub(super) fn receipt(item: &Value) -> Result<Row> {
+    let Receipt { data, events, id, state_changes } = typed(item)?;
     Ok(vec![
-        cell_at(receipt, "/block_num")?,
-        cell_at(receipt, "/id")?,
-        Cell::Number(count_of(receipt, "state_changes")),
-        Cell::Number(count_of(receipt, "events")),
-        Cell::Number(count_of(receipt, "data")),
-        text_of(receipt, TIME),
+        text_of(item, "block_num"),
+        Cell::shown(&id),
+        Cell::count(state_changes.len()),
+        Cell::count(events.len()),
+        Cell::count(data.len()),
+        text_of(item, TIME),
     ])
 }

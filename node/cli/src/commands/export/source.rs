@@ -1,16 +1,17 @@
 //! The sources of exported items: the ledger's files, or a running node. Both sources return the same documents.
 
 use anyhow::{Context as _, Result, bail};
+use dgt_client::Client;
+use dgt_client::api::Block;
 use ledger::reader::StateQuery;
 use ledger::{Epochs, LedgerError, Reader};
 use ledger_types::AddressPrefix;
 use serde_json::Value;
 
-use crate::client::Connection;
-use crate::commands::receipt::ReceiptSource;
-use crate::item::text_at;
+use crate::client::{Connection, typed};
 use crate::pages::{Window, read_list};
 use crate::place::{Place, read_network};
+use crate::readable::ReceiptSource;
 
 /// How many state values are read from the files at a time.
 const VALUES: usize = 100;
@@ -98,25 +99,19 @@ pub(super) struct Running {
 
 impl Running {
     pub(super) fn new(connection: Connection) -> Result<Self> {
-        let newest = connection.get("/blocks", &[("limit", "1")])?;
-        let newest = newest["data"].get(0).context("/blocks: the response contains no block")?;
-        let head = text_at(newest, "/header_signature")?.to_owned();
-        Ok(Self { connection, newest: height_of(newest)?, head })
+        let newest = connection.ask(Client::head)?;
+        Ok(Self { connection, newest: newest.block_num.0, head: newest.id.to_string() })
     }
 
     /// The id of the block at a height.
     fn id_at(&self, height: u64) -> Result<String> {
         let mut id = None;
         self.blocks(height, height, &mut |block| {
-            id = Some(text_at(&block, "/header_signature")?.to_owned());
+            id = Some(typed::<Block>(&block)?.header_signature.to_string());
             Ok(())
         })?;
         id.with_context(|| format!("/blocks: no block {height}"))
     }
-}
-
-fn height_of(block: &Value) -> Result<u64> {
-    text_at(block, "/header/block_num")?.parse().context("block_num is not a number")
 }
 
 impl ReceiptSource for Running {
@@ -135,14 +130,18 @@ impl Source for Running {
         let limit = to - from + 1;
         let window = Window::reversed(Some(start), Some(limit), self.head.clone());
         let mut take_all = |blocks: Vec<Value>| blocks.into_iter().try_for_each(&mut *take);
-        read_list(&self.connection, "/blocks", &[], &window, &mut |blocks| take_all(blocks.to_vec()))?;
+        read_list(&self.connection, "/blocks", &[], &window, &mut |blocks: &[Value]| {
+            take_all(blocks.to_vec())
+        })?;
         Ok(())
     }
 
     fn state(&self, height: u64, take: Take<'_>) -> Result<()> {
         let window = Window::at(self.id_at(height)?);
         let mut take_all = |values: Vec<Value>| values.into_iter().try_for_each(&mut *take);
-        read_list(&self.connection, "/state", &[], &window, &mut |values| take_all(values.to_vec()))?;
+        read_list(&self.connection, "/state", &[], &window, &mut |values: &[Value]| {
+            take_all(values.to_vec())
+        })?;
         Ok(())
     }
 }

@@ -1,14 +1,10 @@
 //! The thread that posts the member's batches.
 
 use anyhow::{Context as _, Result};
-use ledger_types::proto::client::BatchList;
 use ledger_types::{Batch, BatchId};
-use prost::Message as _;
 use tokio::sync::mpsc;
-use ureq::http::StatusCode;
 
-use dgt::reason::reason;
-use dgt::runs::{ChainSource, RemoteNode, error_message};
+use dgt::runs::{ChainSource, RemoteNode};
 use dgt::thread;
 
 struct PostRequest {
@@ -67,17 +63,12 @@ impl Poster {
 
 /// Tries the nodes in order until one accepts or refuses the batch.
 fn post<'a>(nodes: impl Iterator<Item = &'a (String, RemoteNode)>, batch: &Batch) -> PostResult {
-    let list = BatchList { batches: vec![batch.to_proto()], ..BatchList::default() }.encode_to_vec();
     let mut trouble = "no working node is available".to_owned();
     for (name, node) in nodes {
-        trouble = match node.submit(&list, None).map(|response| (response.status(), error_message(response)))
-        {
-            Ok((StatusCode::ACCEPTED, _)) => return PostResult::Accepted,
-            Ok((StatusCode::BAD_REQUEST | StatusCode::PAYLOAD_TOO_LARGE, message)) => {
-                return PostResult::Refused(message);
-            }
-            Ok((_, message)) => format!("{name}: {message}"),
-            Err(error) => format!("{name}: {}", reason(&error)),
+        trouble = match node.submit(std::slice::from_ref(batch), None) {
+            Ok(()) => return PostResult::Accepted,
+            Err(failure) if failure.is_final() => return PostResult::Refused(failure.message),
+            Err(failure) => format!("{name}: {}", failure.message),
         };
     }
     PostResult::Failed(trouble)

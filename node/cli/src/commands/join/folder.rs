@@ -8,7 +8,6 @@ use ledger_types::signature::Curve;
 use ledger_types::topology::NetKey;
 use ledger_types::{PrivateKey, VoteKey};
 use txfamilies::topology::{TopologyChange, is_endpoint};
-use ureq::http::Uri;
 
 use super::flags::Join;
 use super::network::ServedNetwork;
@@ -19,7 +18,6 @@ use dgt::home::keys::{KeyFiles, generate};
 use dgt::home::network_file::{read_network, write_whole, write_with_mode};
 use dgt::home::node_keys::{self, ed25519};
 use dgt::home::{names, unused};
-use dgt::http;
 use dgt::validator::reached;
 
 /// How far the API port is above the network port. Test networks use the same offset: 8101 and 8108.
@@ -173,7 +171,7 @@ fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>)
 fn dialable(address: &str, url: &str) -> Option<String> {
     let address = match address.parse::<SocketAddr>() {
         Ok(socket) if socket.ip().is_unspecified() => {
-            format!("{}:{}", http::without_password(url).parse::<Uri>().ok()?.host()?, socket.port())
+            format!("{}:{}", dgt_client::url::parsed(url)?.host()?, socket.port())
         }
         _ => address.to_owned(),
     };

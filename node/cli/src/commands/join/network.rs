@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
+use dgt_client::proof::NetworkHistory;
 use genesis::NetworkFile;
 use ledger_types::{BlockId, NetworkId, Topology};
-use serde::Deserialize as _;
 
 use crate::client::Connection;
-use crate::commands::proof::NetworkHistory;
 use dgt::runs::{Checkpoint, Cursor};
 
 pub(super) struct ServedNetwork {
@@ -25,25 +24,22 @@ impl ServedNetwork {
     /// Fetches the network's details from `node` and verifies them against the network id. If `block` is given, the
     /// node must also prove that this block is final in its chain.
     pub(super) fn fetch(node: &Connection, id: NetworkId, block: Option<BlockId>) -> Result<Self> {
-        let NetworkHistory { mut anchor, answer } = NetworkHistory::fetch(node, id)?;
+        let NetworkHistory { mut anchor, answer } = node.ask(|node| node.history(id))?;
         let mut checkpoint = None;
         if let Some(block) = block {
-            let certificate = node.get(&format!("/blocks/{block}/certificate"), &[]);
-            let proven = certificate.and_then(|it| anchor.check_answer(&it["data"]));
+            let proven = node.ask(|node| Ok(anchor.verify_certificate(&node.certificate(&block)?)?));
             let proven = proven.context("--block: the node cannot prove that this block is final")?;
             ensure!(proven.header.id() == block, "--block: the node sent a proof for a different block");
             let block = Cursor { height: proven.header.height, block };
-            checkpoint = Some(Checkpoint { block, network: Some(anchor.file().lineage().current()) });
+            checkpoint = Some(Checkpoint { block, network: Some(anchor.network_id()) });
         }
-        let addresses =
-            BTreeMap::deserialize(&answer["addresses"]).context("the node sent invalid addresses")?;
         let newest = anchor.newest();
         Ok(Self {
-            file: anchor.file().clone(),
+            file: anchor.genesis().file.clone(),
             epoch: newest.number,
             committee: newest.topology.clone(),
             checkpoint,
-            addresses,
+            addresses: answer.addresses,
         })
     }
 }

@@ -6,6 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use serde_json::json;
 
+use super::answer::final_block;
 use super::source::{Kind, Source};
 use crate::output::{DocumentStyle, print_document};
 use dgt::clock::utc;
@@ -21,7 +22,7 @@ pub(crate) struct VerifyCertificate {
 impl VerifyCertificate {
     pub(crate) fn run(self, out: &mut dyn Write) -> Result<()> {
         let (document, mut anchor) = self.source.read(Kind::Certificate)?;
-        let found = anchor.check_answer(&document["data"])?;
+        let found = final_block(&mut anchor, &document["data"])?;
         let document = json!({
             "block_id": found.header.id().to_string(),
             "block_num": found.header.height,

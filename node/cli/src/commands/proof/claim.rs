@@ -3,23 +3,18 @@
 use std::io::Write;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
-use bytes::Bytes;
 use clap::Args;
-use data_encoding::HEXLOWER;
+use dgt_client::api::{Base64, Inclusion, RootKind, RowProof, StateProof};
+use dgt_client::proof::{Anchor, Proven, ProvenRow};
+use ledger_types::Transaction;
 use ledger_types::receipt::{Receipt, StateChange};
-use ledger_types::{Address, BlockHeader, Entry, Transaction, TransactionId};
 use serde_json::{Value, json};
 use txfamilies::describe;
 
-use super::anchor::Anchor;
-use super::check::{Digest, Place, check_inclusion, check_state};
-use super::row::check_row;
+use super::answer::{proof, with_block_0};
 use super::source::{Kind, RECEIPT, Source};
-use crate::item::{bytes_at, text_at};
 use crate::output::{DocumentStyle, print_document};
-use crate::readable::{OUTCOME, SUMMARY, add_outcome, dec_command, tally_of};
+use crate::readable::{OUTCOME, SUMMARY, add_outcome, tally_of};
 use dgt::clock::utc;
 
 /// The field for scripts that says whether a command of the family dec was executed. It is null if that is not proven.
@@ -43,30 +38,39 @@ impl VerifyProof {
     }
 }
 
+/// What the statement of a proof is derived from.
+enum Fact {
+    Transaction(Box<Transaction>),
+    Receipt(Receipt),
+    State,
+}
+
 /// Verifies a saved response, or the output of `dgt transaction proof`, and returns the statement that it proves.
 pub(super) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<Value> {
-    let mut claim = proven(anchor, &document["data"])?;
+    let (mut claim, fact) = proven(anchor, &document["data"])?;
+    let mut events = None;
     if !document[RECEIPT].is_null() {
-        let receipt = proven(anchor, &document[RECEIPT]).context("invalid proof of the receipt")?;
-        ensure!(
-            claim["kind"] == "transaction" && receipt["kind"] == "receipt",
-            "the file must prove a transaction under \"data\", and its receipt under \"{RECEIPT}\""
-        );
-        ensure!(
-            receipt["transaction_id"] == claim["transaction_id"],
-            "the receipt belongs to another transaction"
-        );
-        claim["changes"] = receipt["summary"].clone();
-        claim["receipt"] = receipt["receipt"].clone();
+        let (said, other) = proven(anchor, &document[RECEIPT]).context("invalid proof of the receipt")?;
+        let (Fact::Transaction(transaction), Fact::Receipt(receipt)) = (&fact, other) else {
+            bail!("the file must prove a transaction under \"data\", and its receipt under \"{RECEIPT}\"")
+        };
+        ensure!(receipt.transaction == transaction.id, "the receipt belongs to another transaction");
+        claim["changes"] = said["summary"].clone();
+        claim["receipt"] = said["receipt"].clone();
+        events = Some(receipt.events);
     }
-    if let Some(command) = dec_command(&claim, &claim) {
-        if command.may_be_approval() && claim["receipt"].is_null() {
+    let Fact::Transaction(transaction) = fact else { return Ok(claim) };
+    let header = &transaction.header;
+    if let Some(command) =
+        describe::dec_command(&header.family_name, &header.family_version, &transaction.payload)
+    {
+        if command.may_be_approval() && events.is_none() {
             // Whoever hands out the proof of an approval could simply remove its receipt.
             claim[SUMMARY] = format!("dec: {UNPROVEN}: {command}").into();
             claim[OUTCOME] = UNPROVEN.into();
             claim[EXECUTED] = Value::Null;
         } else {
-            let tally = tally_of(&claim["receipt"]);
+            let tally = tally_of(&events.unwrap_or_default());
             add_outcome(&mut claim, &command, tally);
             claim[EXECUTED] = tally.is_none().into();
         }
@@ -89,16 +93,24 @@ pub(super) fn warn_unless_executed(claim: &Value) {
 }
 
 /// Verifies a node's response and returns the statement that it proves.
-pub(super) fn proven(anchor: &mut Anchor, answer: &Value) -> Result<Value> {
-    let found = anchor.check_answer(&answer["block"])?;
-    let mut claim = match answer["root"].as_str() {
-        _ if !answer["container"].is_null() => {
-            let state = answer["state"].as_array().context("the response has no state values")?;
-            let values = state.iter().map(|proof| proven_value(proof, &found.header));
-            check_row(answer, &found.header, &values.collect::<Result<_>>()?)?
+fn proven(anchor: &mut Anchor, answer: &Value) -> Result<(Value, Fact)> {
+    let (mut claim, fact, found) = if !answer["container"].is_null() {
+        let proof: RowProof = proof(answer)?;
+        let Proven { fact, block } = with_block_0(anchor, |anchor| anchor.verify_row(&proof))?;
+        (row(&proof, fact), Fact::State, block)
+    } else if answer["root"].is_string() {
+        let proof: Inclusion = proof(answer)?;
+        if proof.root == RootKind::Entries {
+            let Proven { fact, block } = with_block_0(anchor, |anchor| anchor.verify_transaction(&proof))?;
+            (order(&fact), Fact::Transaction(fact.into()), block)
+        } else {
+            let Proven { fact, block } = with_block_0(anchor, |anchor| anchor.verify_receipt(&proof))?;
+            (changes(&fact), Fact::Receipt(fact), block)
         }
-        None => state_claim(answer, &found.header)?,
-        Some(root) => inclusion_claim(answer, root, &found.header)?,
+    } else {
+        let proof: StateProof = proof(answer)?;
+        let block = with_block_0(anchor, |anchor| anchor.verify_state(&proof))?.block;
+        (value(&proof), Fact::State, block)
     };
     claim["block_id"] = found.header.id().to_string().into();
     claim["block_num"] = found.header.height.into();
@@ -107,55 +119,22 @@ pub(super) fn proven(anchor: &mut Anchor, answer: &Value) -> Result<Value> {
     claim["signers"] = found.signers.into();
     claim["time"] = utc(found.header.time_ms).into();
     claim["valid"] = true.into();
-    Ok(claim)
+    Ok((claim, fact))
 }
 
-fn proven_value(answer: &Value, header: &BlockHeader) -> Result<(Address, Option<Bytes>)> {
-    let address: Address = text_at(answer, "/address")?.parse().context("invalid address")?;
-    let value = match &answer["value"] {
-        Value::Null => None,
-        _ => Some(bytes_at(answer, "/value")?),
-    };
-    let proof = bytes_at(answer, "/proof")?;
-    check_state(&proof, &header.state_root.0, &address.0, value.as_deref())?;
-    Ok((address, value.map(Bytes::from)))
-}
-
-fn state_claim(answer: &Value, header: &BlockHeader) -> Result<Value> {
-    let (address, value) = proven_value(answer, header)?;
-    let summary = match &value {
+fn value(StateProof { address, value, .. }: &StateProof) -> Value {
+    let summary = match value {
         None => Some("there is no value".to_owned()),
-        Some(value) => describe::state(&address, value),
+        Some(value) => describe::state(address, &value.0),
     };
-    Ok(json!({"address": address.to_string(), "kind": "state", "summary": summary, "value": answer["value"]}))
+    json!({"address": address, "kind": "state", "summary": summary, "value": value})
 }
 
-fn inclusion_claim(answer: &Value, root: &str, header: &BlockHeader) -> Result<Value> {
-    let id: TransactionId = text_at(answer, "/id")?.parse().context("invalid transaction id")?;
-    let content = bytes_at(answer, "/content")?;
-    let (kind, domain, root, count) = match root {
-        "entries_root" => ("transaction", &b"dgt-entries"[..], header.entries_root, header.entry_count),
-        "receipts_root" => ("receipt", &b"dgt-receipts"[..], header.receipts_root, header.receipt_count),
-        _ => bail!("block headers have no field {root:?}"),
-    };
-    let index = answer["leaf_index"].as_u64().context("the response has no leaf_index")?;
-    check_inclusion(&content, Place { domain, index, count: count.into() }, &path_of(answer)?, &root.0)?;
-    let content = Bytes::from(content);
-    let said = match kind {
-        "receipt" => {
-            Some(Receipt::decode(content)?).filter(|receipt| receipt.transaction == id).map(|it| changes(&it))
-        }
-        _ => match Entry::decode(content)? {
-            Entry::Batch(batch) => {
-                batch.transactions.iter().find(|transaction| transaction.id == id).map(order)
-            }
-            Entry::Rejection(_) => None,
-        },
-    };
-    let mut claim = said.context("the proof belongs to another transaction")?;
-    claim["kind"] = kind.into();
-    claim["transaction_id"] = id.to_string().into();
-    Ok(claim)
+fn row(proof: &RowProof, ProvenRow { row, container }: ProvenRow) -> Value {
+    let values = row.values.map(|values| row.columns.into_iter().zip(values).collect::<Value>());
+    // Report the owner too, because anyone can create a new container with the name of a dropped one.
+    let owner = container.map(|definition| definition.owner.to_string());
+    json!({"container": proof.container, "key": proof.key, "kind": "row", "owner": owner, "row": values, "status": row.status})
 }
 
 /// The payload and the signer of a transaction.
@@ -164,9 +143,11 @@ fn order(transaction: &Transaction) -> Value {
     json!({
         "family_name": header.family_name,
         "family_version": header.family_version,
-        "payload": BASE64_STANDARD.encode(&transaction.payload),
+        "kind": "transaction",
+        "payload": Base64(transaction.payload.clone()),
         "signer_public_key": header.signer_public_key,
         "summary": describe::transaction(&header.family_name, &header.family_version, &transaction.payload),
+        "transaction_id": transaction.id,
     })
 }
 
@@ -178,14 +159,5 @@ fn changes(receipt: &Receipt) -> Value {
     };
     let known: Vec<String> = receipt.state_changes.iter().filter_map(change).collect();
     let summary = Some(known.join("; ")).filter(|_| known.len() == receipt.state_changes.len());
-    json!({"receipt": api::render::receipt(receipt), "summary": summary})
-}
-
-fn path_of(answer: &Value) -> Result<Vec<Digest>> {
-    let hashes = answer["path"].as_array().context("the response has no path")?;
-    let digest = |hash: &Value| {
-        let bytes = HEXLOWER.decode(hash.as_str()?.as_bytes()).ok()?;
-        Digest::try_from(bytes).ok()
-    };
-    hashes.iter().map(|hash| digest(hash).context("the path contains an invalid hash")).collect()
+    json!({"kind": "receipt", "receipt": api::render::receipt(receipt), "summary": summary, "transaction_id": receipt.transaction})
 }

@@ -4,11 +4,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
+use dgt_client::api::Epoch;
+use dgt_client::proof::Anchor;
 use genesis::NetworkFile;
 use ledger_types::NetworkId;
 use serde_json::Value;
 
-use super::anchor::Anchor;
+use crate::client::typed;
 use dgt::home::Home;
 use dgt::text_file::{read_text, read_text_file};
 use dgt::wiring::read_network;
@@ -63,7 +65,8 @@ impl Source {
         for path in &self.epochs {
             let page = &read_json(path)?["data"];
             ensure!(page["epochs"].is_array(), "{} is not a GET /network response", path.display());
-            anchor.follow(page).with_context(|| path.display().to_string())?;
+            let epochs: Vec<Epoch> = typed(&page["epochs"]).with_context(|| path.display().to_string())?;
+            anchor.follow(&epochs).with_context(|| path.display().to_string())?;
         }
         Ok((answer, anchor))
     }

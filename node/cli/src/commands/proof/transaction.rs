@@ -3,30 +3,28 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, bail};
+use dgt_client::api::{Batch, History};
+use dgt_client::proof::{Anchor, NetworkHistory};
 use genesis::NetworkFile;
+use ledger_types::NetworkId;
 use serde_json::{Value, json};
 
-use super::anchor::Anchor;
 use super::claim::{proven_document, warn_unless_executed};
-use super::history::NetworkHistory;
 use super::source::{NETWORK, RECEIPT};
-use crate::client::Connection;
-use crate::item::text_at;
+use crate::client::{Connection, typed};
 use crate::pages::path_of;
 use dgt::text_file::read_text_file;
 
 /// Fetches and verifies the proof of a transaction. `id` may also be the id of a batch with one transaction. The proof
 /// includes the file `network`, or else the node's network file.
 pub(crate) fn fetch_proof(node: &Connection, id: &str, network: Option<&Path>) -> Result<Value> {
-    let fetch = |resource, id: &str| {
-        Ok::<_, anyhow::Error>(node.get(&(path_of(resource, id)? + "/proof"), &[])?["data"].take())
-    };
+    let fetch = |resource, id: &str| node.data::<Value>(&(path_of(resource, id)? + "/proof"), &[]);
     let (id, mut transaction) = match fetch("transactions", id) {
         Ok(transaction) => (id.to_owned(), transaction),
         Err(error) => {
-            let batch = node.get(&path_of("batches", id)?, &[]).map_err(|_| error)?;
+            let batch = node.data(&path_of("batches", id)?, &[]).map_err(|_| error)?;
             let id = only_transaction(&batch)?;
-            (id.to_owned(), fetch("transactions", id)?)
+            (id.clone(), fetch("transactions", &id)?)
         }
     };
     let (source, text) = network_text(node, network)?;
@@ -34,7 +32,7 @@ pub(crate) fn fetch_proof(node: &Connection, id: &str, network: Option<&Path>) -
         NetworkFile::parse(&text).and_then(|file| file.genesis()).with_context(|| source.clone())?;
     // The proof's list of epochs may be truncated, so replace it with the full history.
     if let Some(epochs) = transaction.pointer_mut("/block/epochs") {
-        *epochs = NetworkHistory::fetch(node, genesis.lineage.current())?.answer["epochs"].take();
+        *epochs = all_epochs(node, genesis.lineage.current())?.into();
     }
     let proof = json!({"data": transaction, NETWORK: text, RECEIPT: fetch("receipts", &id)?});
     let claim = proven_document(&mut Anchor::of(genesis), &proof).with_context(|| {
@@ -50,13 +48,26 @@ fn network_text(node: &Connection, given: Option<&Path>) -> Result<(String, Stri
     if let Some(path) = given {
         return Ok((path.display().to_string(), read_text_file(path)?));
     }
-    let answer = node.get("/network", &[]).context("the node sent no network file; pass --network FILE")?;
-    Ok(("the node's network file".to_owned(), text_at(&answer, "/data/network_file")?.to_owned()))
+    let answer: History =
+        node.data("/network", &[]).context("the node sent no network file; pass --network FILE")?;
+    Ok(("the node's network file".to_owned(), answer.network_file))
 }
 
-fn only_transaction(batch: &Value) -> Result<&str> {
-    match batch["data"]["transactions"].as_array().map_or(0, Vec::len) {
-        1 => text_at(batch, "/data/transactions/0/header_signature"),
+/// The verified proofs of all epochs, as the node sent them.
+fn all_epochs(node: &Connection, network: NetworkId) -> Result<Vec<Value>> {
+    let mut epochs = Vec::new();
+    let page = |from: u64| {
+        let page: Value = node.data("/network", &[("from_epoch", &from.to_string())])?;
+        epochs.extend(page["epochs"].as_array().into_iter().flatten().cloned());
+        typed(&page)
+    };
+    NetworkHistory::of_pages(page, network)?;
+    Ok(epochs)
+}
+
+fn only_transaction(batch: &Batch) -> Result<String> {
+    match batch.transactions.len() {
+        1 => Ok(batch.transactions[0].header_signature.to_string()),
         count => bail!(
             "this is the id of a batch with {count} transactions; pass the id of one of them, which `dgt batch \
              show` prints"

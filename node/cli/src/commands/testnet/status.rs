@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clap::Args;
-use serde_json::Value;
+use dgt_client::Client;
 
 use super::site::{Member, Selection};
 use crate::output::{Cell, Column, List, ListStyle, Row};
@@ -49,36 +49,18 @@ impl Status {
 
 fn row(member: &Member) -> Row {
     let pid = member.process();
-    let answer = pid.and_then(|_| member.connection().probe("/status", PATIENCE).ok());
+    let answer = pid.and_then(|_| member.connection().probe(PATIENCE, Client::status).ok());
     let state = match (&pid, &answer) {
         (None, _) => "down",
         (Some(_), None) => "no answer",
         (Some(_), Some(_)) => "up",
     };
-    let node = answer.map(|answer| answer["data"]["node"].clone()).unwrap_or_default();
-    let heard = match (shown(&node["heard"]), shown(&node["quorum"])) {
-        (heard, quorum) if heard.is_empty() && quorum.is_empty() => String::new(),
-        (heard, quorum) => format!("{heard}/{quorum}"),
-    };
-    let texts = [
-        member.validator.to_string(),
-        pid.map(|pid| pid.as_raw_nonzero().to_string()).unwrap_or_default(),
-        member.url.clone(),
-        shown(&node["height"]),
-        shown(&node["view"]),
-        shown(&node["role"]),
-        shown(&node["duty"]),
-        heard,
-        state.to_owned(),
-    ];
-    texts.map(Cell::Text).to_vec()
-}
-
-/// Formats a JSON string or number without quotes. Returns an empty string for null.
-fn shown(value: &Value) -> String {
-    match value {
-        Value::Null => String::new(),
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
+    let reported = answer.map(|status| {
+        let node = status.node;
+        let heard = format!("{}/{}", node.heard, node.quorum);
+        [node.height.to_string(), node.view.to_string(), node.role.to_string(), node.duty.to_string(), heard]
+    });
+    let pid = pid.map(|pid| pid.as_raw_nonzero().to_string()).unwrap_or_default();
+    let texts = [member.validator.to_string(), pid, member.url.clone()].into_iter();
+    texts.chain(reported.unwrap_or_default()).chain([state.to_owned()]).map(Cell::Text).collect()
 }

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
+use dgt_client::api::Health;
+use dgt_client::{Client, Request};
 
 use super::site::{Member, Selection};
 use crate::output::{Cell, Column, List, ListStyle, Row};
@@ -113,10 +115,11 @@ impl Starting {
         if self.member.process().is_none() {
             return Some("the node has not locked its keys yet".to_owned());
         }
-        let error = self.member.admin().probe(path, PROBE).err()?;
+        let error =
+            self.member.admin().probe(PROBE, |node| node.call::<Health>(&Request::get(path))).err()?;
         // Do not wait for a node that has left the committee, since it may never be ready again.
-        let status = self.member.connection().probe("/status", PROBE).unwrap_or_default();
-        status["data"]["node"]["leaving"].is_null().then(|| format!("{error:#}"))
+        let status = self.member.connection().probe(PROBE, Client::status);
+        (!status.is_ok_and(|status| status.node.leaving.is_some())).then(|| format!("{error:#}"))
     }
 
     fn has_ended(&mut self) -> bool {

@@ -3,10 +3,10 @@
 use std::io::Write;
 
 use anyhow::Result;
+use dgt_client::api::Network;
 use serde_json::Value;
 
-use crate::client::Connection;
-use crate::item::{cell_at, text_at};
+use crate::client::{Connection, typed};
 use crate::membership::{read_membership, words};
 use crate::node_status::network_state;
 use crate::output::{
@@ -27,7 +27,7 @@ const COLUMNS: &[Column] = &[
 ];
 
 pub(super) fn run(out: &mut dyn Write, connection: &Connection, style: ListStyle) -> Result<()> {
-    let network = &connection.get("/topology", &[])?["data"];
+    let network: &Value = &connection.data("/topology", &[])?;
     match style.format {
         Format::Json => print_document(out, DocumentFormat::Json, network),
         Format::Yaml => print_document(out, DocumentFormat::Yaml, network),
@@ -45,22 +45,16 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, style: ListStyle
 }
 
 fn print_state(out: &mut dyn Write, connection: &Connection) -> Result<()> {
-    let node = &connection.get("/status", &[])?["data"]["node"];
+    let node = &connection.node_state()?;
     if let Some((_, state)) = network_state(node) {
-        writeln!(
-            out,
-            "{}; {} of {} validators heard\n",
-            printable(&state),
-            node["heard"],
-            node["validators"]
-        )?;
+        writeln!(out, "{}; {} of {} validators heard\n", printable(&state), node.heard, node.validators)?;
     }
     Ok(())
 }
 
 fn print_validators(out: &mut dyn Write, format: Format, network: &Value) -> Result<()> {
     let mut list = List::new(out, format, COLUMNS);
-    list.print(&rows(network)?)?;
+    list.print(&rows(&typed(network)?))?;
     list.finish(None)
 }
 
@@ -80,23 +74,21 @@ fn print_changes(out: &mut dyn Write, connection: &Connection) -> Result<()> {
     Ok(())
 }
 
-fn rows(network: &Value) -> Result<Vec<Row>> {
-    let children = |node: &Value| node["children"].as_object().cloned().unwrap_or_default();
+fn rows(network: &Network) -> Vec<Row> {
     let mut rows = Vec::new();
-    for (_, cluster) in children(network) {
-        for (_, validator) in children(&cluster) {
-            let is_delegate = validator["delegate"].as_bool().unwrap_or_default();
+    for cluster in network.children.values() {
+        for validator in cluster.children.values() {
             rows.push(vec![
-                cell_at(&cluster, "/name")?,
-                cell_at(&validator, "/validator")?,
-                cell_at(&validator, "/mnemonic")?,
-                cell_at(&validator, "/role")?,
-                cell_at(&validator, "/node_state")?,
-                Cell::Text(if is_delegate { "yes" } else { "no" }.to_owned()),
-                Cell::Text(text_at(&validator, "/vote_key")?.to_owned()),
-                cell_at(&validator, "/name")?,
+                Cell::shown(&cluster.name),
+                Cell::shown(&validator.validator),
+                Cell::shown(&validator.mnemonic),
+                Cell::shown(&validator.role),
+                Cell::shown(&validator.node_state),
+                Cell::Text(if validator.delegate { "yes" } else { "no" }.to_owned()),
+                Cell::shown(&validator.vote_key),
+                Cell::shown(&validator.name),
             ]);
         }
     }
-    Ok(rows)
+    rows
 }

@@ -1,10 +1,13 @@
 //! Tests how finality is verified with a network file as the trust anchor.
 
+use dgt_client::api::Base64;
+use dgt_client::proof::Final;
 use ledger_types::certificate::{Candidate, Certified};
 use ledger_types::{BlockHeader, BlockId, NetworkId};
 use proptest::prelude::*;
 use proptest::sample::Index;
 
+use super::super::answer::with_block_0;
 use super::network::{ANCHOR, GENESIS, QUORUM, certificate, header};
 
 fn candidate(header: &BlockHeader) -> Candidate {
@@ -24,11 +27,17 @@ fn encode(headers: &[BlockHeader]) -> Vec<Vec<u8>> {
     headers.iter().map(BlockHeader::encode).collect()
 }
 
+fn verdict(certificate: Option<Vec<u8>>, headers: &[Vec<u8>]) -> anyhow::Result<Final> {
+    let certificate = certificate.map(Base64::from);
+    let headers = Vec::from_iter(headers.iter().cloned().map(Base64::from));
+    with_block_0(&mut ANCHOR.clone(), |anchor| anchor.check(certificate.as_ref(), &headers))
+}
+
 /// Creates a finalization of the last header from the votes of `signers`, then verifies the headers against it.
 fn checked(headers: &[BlockHeader], signers: &[usize]) -> Result<u64, String> {
     let last = candidate(&headers[headers.len() - 1]);
     let certificate = certificate(Certified::Finalization(last), signers);
-    let found = ANCHOR.check(Some(certificate), &encode(headers));
+    let found = verdict(Some(certificate), &encode(headers));
     found.map(|found| found.header.height).map_err(|error| format!("{error:#}"))
 }
 
@@ -49,7 +58,7 @@ fn only_a_finalization_of_the_last_header_with_a_quorum_is_accepted() {
     let last = candidate(&chain[2]);
     let refusal = |certified, headers: &[BlockHeader]| {
         let certificate = certificate(certified, &QUORUM);
-        format!("{:#}", ANCHOR.check(Some(certificate), &encode(headers)).unwrap_err())
+        format!("{:#}", verdict(Some(certificate), &encode(headers)).unwrap_err())
     };
     assert!(refusal(Certified::Notarization(last), &chain).contains("not a finalization"));
     assert!(refusal(Certified::Nullification { view: 9 }, &chain).contains("not a finalization"));
@@ -75,7 +84,7 @@ fn headers_of_other_networks_and_gaps_are_refused() {
 #[test]
 fn without_a_certificate_only_the_networks_own_block_0_is_final() {
     let check =
-        |headers: &[BlockHeader]| ANCHOR.check(None, &encode(headers)).map_err(|error| format!("{error:#}"));
+        |headers: &[BlockHeader]| verdict(None, &encode(headers)).map_err(|error| format!("{error:#}"));
     let folder = tempfile::tempdir().unwrap();
     let ledger = ledger::Ledger::open(&dgt::wiring::ledger_options(folder.path(), &GENESIS)).unwrap();
     let block_0 = ledger.reader().header(0).unwrap().unwrap();
@@ -92,12 +101,12 @@ proptest! {
         let chain = chain();
         let mut certificate = certificate(Certified::Finalization(candidate(&chain[2])), &QUORUM);
         let mut headers = encode(&chain);
-            prop_assert!(ANCHOR.check(Some(certificate.clone()), &headers).is_ok());
+            prop_assert!(verdict(Some(certificate.clone()), &headers).is_ok());
         let header = at.index(3);
         let bytes = if in_header { &mut headers[header] } else { &mut certificate };
         let len = bytes.len();
         bytes[at.index(len)] ^= 1 << bit;
-        prop_assert!(ANCHOR.check(Some(certificate), &headers).is_err());
+        prop_assert!(verdict(Some(certificate), &headers).is_err());
     }
 
     #[test]
@@ -105,6 +114,6 @@ proptest! {
         certificate in prop::option::of(prop::collection::vec(any::<u8>(), 0..300)),
         headers in prop::collection::vec(prop::collection::vec(any::<u8>(), 0..400), 0..3),
     ) {
-        prop_assert!(ANCHOR.check(certificate, &headers).is_err());
+        prop_assert!(verdict(certificate, &headers).is_err());
     }
 }

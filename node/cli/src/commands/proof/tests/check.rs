@@ -4,14 +4,13 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use dgt_client::proof::check::{Digest, PathError, Place, check_inclusion, check_state};
 use ledger::roots;
 use ledger::state::{StateProof, tree};
 use ledger_types::hash::sha256;
 use ledger_types::{Address, Hash};
 use proptest::prelude::*;
 use proptest::sample::Index;
-
-use super::super::check::{Digest, Place, Refusal, check_inclusion, check_state};
 
 /// The test address numbered `n`. The hashes of some of these addresses share a prefix.
 fn address(n: u8) -> Address {
@@ -41,10 +40,10 @@ proptest! {
         let value = content.get(&address).map(|value| &value[..]);
         prop_assert_eq!(check_state(&proof, &root.0, &address.0, value), Ok(()));
         let kind = if value.is_some() { None } else { Some(&[other][..]) };
-        prop_assert_eq!(check_state(&proof, &root.0, &address.0, kind), Err(Refusal::OtherKind));
+        prop_assert_eq!(check_state(&proof, &root.0, &address.0, kind), Err(PathError::OtherKind));
         if let Some(value) = value {
             let changed = [value, &[other]].concat();
-            prop_assert_eq!(check_state(&proof, &root.0, &address.0, Some(&changed)), Err(Refusal::OtherRoot));
+            prop_assert_eq!(check_state(&proof, &root.0, &address.0, Some(&changed)), Err(PathError::OtherRoot));
         }
         prop_assert!(check_state(&proof, &sha256(&[&root.0]).0, &address.0, value).is_err());
     }
@@ -130,7 +129,7 @@ proptest! {
 #[test]
 fn an_empty_list_contains_no_item() {
     let place = Place { domain: b"list", index: 0, count: 0 };
-    assert_eq!(check_inclusion(b"", place, &[], &roots::root(&[]).0), Err(Refusal::OtherShape));
+    assert_eq!(check_inclusion(b"", place, &[], &roots::root(&[]).0), Err(PathError::OtherShape));
 }
 
 #[test]
@@ -145,5 +144,5 @@ fn a_leaf_off_the_path_does_not_prove_absence() {
     forged.extend_from_slice(&sha256(&[&there.0]).0);
     forged.extend_from_slice(&sha256(&[b"y"]).0);
     forged.extend_from_slice(&proof[1..]);
-    assert_eq!(check_state(&forged, &root.0, &here.0, None), Err(Refusal::OffPath));
+    assert_eq!(check_state(&forged, &root.0, &here.0, None), Err(PathError::OffPath));
 }

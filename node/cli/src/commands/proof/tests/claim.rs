@@ -12,7 +12,7 @@ use ledger_types::receipt::Receipt;
 use ledger_types::{Address, BlockHeader, BlockId, TransactionId};
 use serde_json::{Value, json};
 
-use super::super::claim::proven;
+use super::super::claim::proven_document;
 use super::network::{ANCHOR, QUORUM, certificate, header};
 
 fn base64(bytes: &[u8]) -> Value {
@@ -26,8 +26,12 @@ fn block(header: &BlockHeader) -> Value {
     json!({"certificate": base64(&certificate), "headers": [base64(&header.encode())]})
 }
 
+fn proven(answer: &Value) -> anyhow::Result<Value> {
+    proven_document(&mut ANCHOR.clone(), &json!({"data": answer}))
+}
+
 fn refusal(answer: &Value) -> String {
-    format!("{:#}", proven(&mut ANCHOR.clone(), answer).unwrap_err())
+    format!("{:#}", proven(answer).unwrap_err())
 }
 
 /// A node's response to a request for `address`, from a state that contains a single value.
@@ -46,7 +50,7 @@ fn state_answer(address: Address) -> Value {
 fn a_value_and_its_absence_are_proven() {
     for address in [Address([1; 35]), Address([2; 35])] {
         let mut answer = state_answer(address);
-        let claim = proven(&mut ANCHOR.clone(), &answer).unwrap();
+        let claim = proven(&answer).unwrap();
         assert_eq!((claim["valid"].as_bool(), claim["block_num"].as_u64()), (Some(true), Some(3)));
         assert_eq!((&claim["value"], &claim["address"]), (&answer["value"], &answer["address"]));
         answer["value"] = if answer["value"].is_null() { base64(b"value") } else { Value::Null };
@@ -59,7 +63,7 @@ fn a_value_and_its_absence_are_proven() {
     assert!(refusal(&answer).contains("no certificate"));
     answer["block"] = Value::Null;
     assert!(refusal(&answer).contains("no headers"));
-    assert!(refusal(&json!({})).contains("no headers"));
+    assert!(refusal(&json!({})).contains("missing field `address`"));
 }
 
 #[test]
@@ -79,17 +83,20 @@ fn a_receipt_is_proven_under_its_own_root() {
         "block": block(&header), "content": base64(&contents[1]), "id": TransactionId([1; 64]).to_string(),
         "leaf_index": 1, "path": path, "root": "receipts_root",
     });
-    let claim = proven(&mut ANCHOR.clone(), &answer).unwrap();
+    let claim = proven(&answer).unwrap();
     assert_eq!((&claim["kind"], &claim["transaction_id"]), (&"receipt".into(), &answer["id"]));
+    let mut garbled = answer.clone();
+    (garbled["leaf_count"], garbled["block"]["id"]) = (json!("many"), json!(7));
+    assert_eq!(proven(&garbled).unwrap(), claim, "no proof covers these fields");
     for (key, value, words) in [
         ("id", Value::from(TransactionId([2; 64]).to_string()), "another transaction"),
         ("content", base64(&contents[2]), "another root"),
         ("leaf_index", 2.into(), "does not match"),
         ("leaf_index", u64::MAX.into(), "does not match"),
-        ("leaf_index", Value::Null, "leaf_index"),
-        ("path", json!(["zz"]), "invalid hash"),
+        ("leaf_index", Value::Null, "invalid proof"),
+        ("path", json!(["zz"]), "invalid proof"),
         ("root", "entries_root".into(), "does not match"),
-        ("root", "state_root".into(), "have no field"),
+        ("root", "state_root".into(), "unknown variant"),
     ] {
         let mut changed = answer.clone();
         changed[key] = value;

@@ -2,12 +2,14 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use dgt_client::proof::NetworkHistory;
 use ledger_types::certificate::{Candidate, Certified};
 use ledger_types::{BlockHeader, BlockId, NetworkId, Topology};
 use serde_json::{Value, json};
 
-use super::super::history::NetworkHistory;
+use super::super::answer::final_block;
 use super::network::{ANCHOR, GENESIS, certificate_in, header};
+use crate::client::typed;
 
 /// The committee of an epoch. Epoch 0 has both clusters. Later epochs alternate between the two clusters, so that from
 /// epoch 1 onward, consecutive committees share no key.
@@ -46,9 +48,7 @@ fn proof(epoch: u64) -> Value {
 fn signers(header: &BlockHeader, epochs: &[Value]) -> Result<usize, String> {
     let certificate = finalization(header, header.view, header.epoch);
     let answer = json!({"certificate": certificate, "epochs": epochs, "headers": [BASE64_STANDARD.encode(header.encode())]});
-    ANCHOR
-        .clone()
-        .check_answer(&answer)
+    final_block(&mut ANCHOR.clone(), &answer)
         .map(|found| found.signers.len())
         .map_err(|error| format!("{error:#}"))
 }
@@ -77,7 +77,7 @@ fn every_epoch_must_be_proven_by_the_one_before() {
         ("certificate", json!(finalization(&block(1, 20), 20, 1)), "another block"),
         ("certificate", Value::Null, "there is no certificate"),
         ("topology", json!(committee(0)), "does not name this committee"),
-        ("topology", json!({"clusters": []}), "invalid topology"),
+        ("topology", json!({"clusters": []}), "invalid certificate response"),
         ("epoch", json!("3"), "the block begins epoch 2"),
     ] {
         let mut changed = proof(2);
@@ -89,13 +89,18 @@ fn every_epoch_must_be_proven_by_the_one_before() {
 
 #[test]
 fn a_history_is_read_page_by_page_and_must_have_the_trusted_id() {
-    let page =
-        |from| Ok(json!({"epoch": "3", "epochs": [proof(from)], "network_file": GENESIS.file.to_toml()}));
-    let history = NetworkHistory::of_pages(page, GENESIS.lineage.current()).unwrap();
+    let id = GENESIS.lineage.current();
+    let page = |from| {
+        typed(&json!({
+            "addresses": {}, "cfg_hash": GENESIS.cfg_hash, "epoch": "3", "epochs": [proof(from)], "first_network_id": id,
+            "network_file": GENESIS.file.to_toml(), "network_id": id, "rollbacks": [], "topology": GENESIS.topology,
+        }))
+    };
+    let history = NetworkHistory::of_pages(page, id).unwrap();
     assert_eq!(history.anchor.newest().block, boundary(3).id());
-    assert_eq!(history.answer["epochs"], json!([proof(1), proof(2), proof(3)]));
+    assert_eq!(json!(history.answer.epochs), json!([proof(1), proof(2), proof(3)]));
     let foreign = NetworkHistory::of_pages(page, NetworkId::ZERO).err().unwrap();
     assert!(foreign.to_string().starts_with("the node belongs to network"), "{foreign}");
-    let stuck = NetworkHistory::of_pages(|_| page(1), GENESIS.lineage.current()).err().unwrap();
+    let stuck = NetworkHistory::of_pages(|_| page(1), id).err().unwrap();
     assert_eq!(stuck.to_string(), "the node sent no proof of epoch 2");
 }

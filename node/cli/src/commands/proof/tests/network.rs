@@ -3,13 +3,12 @@
 use std::sync::LazyLock;
 
 use consensus::Committee;
+use dgt_client::proof::Anchor;
 use genesis::{Genesis, NetworkFile};
 use ledger_types::certificate::{Certificate, CertificateVote, Certified, Statement};
 use ledger_types::hash::sha256;
 use ledger_types::signature::Curve;
 use ledger_types::{BlockHeader, BlockId, Hash, PrivateKey, Topology, ValidatorId};
-
-use super::super::anchor::Anchor;
 
 /// A minimal quorum: three validators from each cluster.
 pub(super) const QUORUM: [usize; 6] = [0, 1, 2, 4, 5, 6];

@@ -1,0 +1,244 @@
+//! The client, its options, and failover between nodes.
+
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use ledger_types::{BatchId, BlockId};
+use serde::de::DeserializeOwned;
+
+use crate::error::{Error, Result};
+use crate::node::{Node, Rules};
+use crate::request::{Request, Response};
+
+/// How long to wait before the next retry after all nodes have failed.
+pub(crate) const PAUSE: Duration = Duration::from_millis(250);
+
+type RetryHook = Arc<dyn Fn(&Error) + Send + Sync>;
+
+/// A blocking client for one or more nodes of a network.
+///
+/// It uses one node at a time, and goes on to the next when a request fails [temporarily](Error::is_temporary). Clones
+/// are cheap, share their connections, and may be used by many threads.
+#[derive(Clone)]
+pub struct Client {
+    /// Never empty.
+    nodes: Arc<[Node]>,
+    current: Arc<AtomicUsize>,
+    patience: Duration,
+    on_retry: Option<RetryHook>,
+    head: Option<BlockId>,
+    after: Option<BatchId>,
+}
+
+/// The options of a [`Client`].
+#[must_use]
+pub struct Builder {
+    urls: Vec<String>,
+    rules: Rules,
+    on_retry: Option<RetryHook>,
+}
+
+impl Client {
+    /// A client for the node at `url`, such as `http://127.0.0.1:8108`. It connects with the first request.
+    ///
+    /// The URL may have `USER:PASSWORD@` for a proxy with Basic authentication. HTTPS trusts the system's certificates,
+    /// or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`. Other machines are reached through the environment's proxy.
+    pub fn new(url: &str) -> Result<Self> {
+        Self::builder(url).build()
+    }
+
+    /// Like [`Client::new`], with more nodes or other options.
+    pub fn builder(url: &str) -> Builder {
+        let rules = Rules {
+            timeout: Duration::from_secs(30),
+            connect_timeout: None,
+            silence: None,
+            response_bytes: 64 << 20,
+            follows_redirects: true,
+            uses_proxy: true,
+            verifies_certificate: true,
+            token: None,
+        };
+        Builder { urls: vec![url.to_owned()], rules, on_retry: None }
+    }
+
+    /// A client that keeps trying its nodes in turn for this long. By default, a request tries each node once.
+    #[must_use]
+    pub fn retrying_for(&self, patience: Duration) -> Self {
+        Self { patience, ..self.clone() }
+    }
+
+    /// A client that reads lists and state as of this block, instead of the newest one.
+    #[must_use]
+    pub fn as_of(&self, block: BlockId) -> Self {
+        Self { head: Some(block), ..self.clone() }
+    }
+
+    /// A client whose reads see this batch: a node that has not committed it yet waits for it, for up to 10 s. Nodes
+    /// commit the same block at slightly different times.
+    #[must_use]
+    pub fn after(&self, batch: BatchId) -> Self {
+        Self { after: Some(batch), ..self.clone() }
+    }
+
+    /// The URL of the node in use, without any password.
+    pub fn url(&self) -> &str {
+        &self.node().url
+    }
+
+    /// Sends a request to any route, with failover, and parses the JSON response.
+    pub fn call<T: DeserializeOwned>(&self, request: &Request) -> Result<T> {
+        self.on_any(|client| client.send(request)?.json())
+    }
+
+    /// Sends a request once, to the node in use. Any HTTP status counts as a response.
+    pub fn send(&self, request: &Request) -> Result<Response> {
+        self.node().open(request, None)?.read()
+    }
+
+    /// Failover for several requests that must go to the same node. `attempt` gets a client for a single node, and is
+    /// repeated if it fails with an error in which `cause` finds a temporary [`Error`].
+    pub fn retry<T, E>(
+        &self,
+        cause: impl Fn(&E) -> Option<&Error>,
+        mut attempt: impl FnMut(&Self) -> Result<T, E>,
+    ) -> Result<T, E> {
+        let start = Instant::now();
+        let first = self.current.load(Ordering::Relaxed);
+        let mut on_retry = self.on_retry.as_deref();
+        let mut at = first;
+        loop {
+            let nodes = Arc::from([self.nodes[at].clone()]);
+            let single =
+                Self { nodes, current: Arc::default(), patience: Duration::ZERO, on_retry: None, ..*self };
+            let error = match attempt(&single) {
+                Err(error) => error,
+                done => return done,
+            };
+            let Some(cause) = cause(&error).filter(|cause| cause.is_temporary()) else { return Err(error) };
+            at = self.leave(at);
+            if at == first && start.elapsed() >= self.patience {
+                return Err(error);
+            }
+            if let Some(hook) = on_retry.take_if(|_| !matches!(cause, Error::Undecided { .. })) {
+                hook(cause);
+            }
+            if at == first {
+                std::thread::sleep(PAUSE);
+            }
+        }
+    }
+
+    pub(crate) fn on_any<T>(&self, attempt: impl FnMut(&Self) -> Result<T>) -> Result<T> {
+        self.retry(|error| Some(error), attempt)
+    }
+
+    /// A GET request with the parameters of [`Client::as_of`] and [`Client::after`].
+    pub(crate) fn reading(&self, path: impl Into<String>) -> Request {
+        let request = self.head.iter().fold(Request::get(path), |request, head| request.query("head", head));
+        self.after.iter().fold(request, |request, batch| request.query("after", batch))
+    }
+
+    pub(crate) fn unexpected(&self, path: &str, problem: &str) -> Error {
+        Error::Unexpected { url: format!("{}{path}", self.url()), problem: problem.to_owned() }
+    }
+
+    pub(crate) fn node(&self) -> &Node {
+        &self.nodes[self.current.load(Ordering::Relaxed)]
+    }
+
+    /// Goes on from the node in use to the next one.
+    pub(crate) fn fail_over(&self) {
+        self.leave(self.current.load(Ordering::Relaxed));
+    }
+
+    fn leave(&self, failed: usize) -> usize {
+        let next = (failed + 1) % self.nodes.len();
+        self.current.store(next, Ordering::Relaxed);
+        next
+    }
+}
+
+impl fmt::Debug for Client {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Client").field(&self.nodes).finish()
+    }
+}
+
+impl Builder {
+    /// Adds a node to use when those before it fail. It must belong to the same network: a signed batch is valid in any
+    /// network, unless its nonces name one.
+    pub fn fallback(mut self, url: &str) -> Self {
+        self.urls.push(url.to_owned());
+        self
+    }
+
+    /// Calls `hook` when an operation has failed for the first time and is tried again.
+    pub fn on_retry(self, hook: impl Fn(&Error) + Send + Sync + 'static) -> Self {
+        Self { on_retry: Some(Arc::new(hook)), ..self }
+    }
+
+    /// Limits a whole request, not counting the time that it asks the node to wait. The default is 30 s.
+    pub fn timeout(mut self, limit: Duration) -> Self {
+        self.rules.timeout = limit;
+        self
+    }
+
+    /// Limits connecting. The default is the timeout.
+    pub fn connect_timeout(mut self, limit: Duration) -> Self {
+        self.rules.connect_timeout = Some(limit);
+        self
+    }
+
+    /// Limits each read, write and name lookup, also while the node was asked to wait.
+    pub fn silence_timeout(mut self, limit: Duration) -> Self {
+        self.rules.silence = Some(limit);
+        self
+    }
+
+    /// Limits the size of a response that is read into memory. The default is 64 MiB.
+    pub fn response_bytes(mut self, limit: u64) -> Self {
+        self.rules.response_bytes = limit;
+        self
+    }
+
+    /// Sends an operator's token, for a node's admin port. Other machines then need HTTPS.
+    pub fn token(mut self, token: &str) -> Self {
+        self.rules.token = Some(token.to_owned());
+        self
+    }
+
+    /// Keeps reads from following redirects. Other requests never do.
+    pub fn no_redirects(mut self) -> Self {
+        self.rules.follows_redirects = false;
+        self
+    }
+
+    /// Ignores the environment's proxy.
+    pub fn no_proxy(mut self) -> Self {
+        self.rules.uses_proxy = false;
+        self
+    }
+
+    /// Accepts any TLS certificate, so that anybody on the way can read and change requests. This is for probing a port
+    /// of the own machine.
+    pub fn danger_accept_any_certificate(mut self) -> Self {
+        self.rules.verifies_certificate = false;
+        self
+    }
+
+    /// Checks the URLs and creates the client.
+    pub fn build(self) -> Result<Client> {
+        let nodes = self.urls.iter().map(|url| Node::new(url, self.rules.clone())).collect::<Result<_>>()?;
+        Ok(Client {
+            nodes,
+            current: Arc::default(),
+            patience: Duration::ZERO,
+            on_retry: self.on_retry,
+            head: None,
+            after: None,
+        })
+    }
+}

@@ -1,0 +1,158 @@
+//! Why a request failed, and what follows from that for the caller.
+
+use std::fmt;
+use std::io::ErrorKind as IoErrorKind;
+
+use dgt_api_types::ErrorKind;
+use ureq::http::StatusCode;
+
+use crate::proof::ProofError;
+
+/// The text that precedes the reason in an error message.
+const REASON: &str = "Reason: ";
+
+/// The result of a request.
+pub type Result<T, E = Error> = std::result::Result<T, E>;
+
+/// Why a request failed. The text is complete, and has no password or token.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// The URL cannot be used. It is not shown, because the part that is wrong may be a password.
+    #[error("invalid URL of a node: {0}")]
+    InvalidUrl(&'static str),
+    /// The token would cross the network unencrypted.
+    #[error("{url}: https is required to send a token to another machine")]
+    ExposedToken { url: String },
+    /// The environment names a proxy that cannot be used.
+    #[error("{url}: {problem}")]
+    Proxy { url: String, problem: String },
+    /// The connection failed, or the time ran out.
+    #[error("no answer from {url} ({}): {cause}", cause.hint(url))]
+    NoAnswer { url: String, cause: TransportError },
+    /// The response broke off, or is too large.
+    #[error("reading the response from {url}: {cause}")]
+    BrokenAnswer { url: String, cause: TransportError },
+    /// The node answered with an error.
+    #[error(transparent)]
+    Refused(Refusal),
+    /// An HTTP error that is not a node's: from a proxy, say, or for a route that does not exist.
+    #[error("{url}: {status}: {text}")]
+    Http { url: String, status: StatusCode, text: String },
+    /// The response is not what the route promises.
+    #[error("{url}: {problem}")]
+    Unexpected { url: String, problem: String },
+    /// The network has decided that the batch is invalid. Nothing of it took effect.
+    #[error("rejected: {reason}")]
+    Rejected { batch: String, reason: String },
+    /// The batch may still be committed. It is safe to post the same batch again, but a newly signed one may take
+    /// effect a second time. `cause` is the last failure, unless the batch was simply pending.
+    #[error("the batch {batch} is not committed yet{}", cause.as_ref().map_or(String::new(), |it| format!(": {it}")))]
+    Undecided { batch: String, cause: Option<Box<Error>> },
+    /// What the node sent does not prove what it claims.
+    #[error(transparent)]
+    Proof(#[from] ProofError),
+}
+
+impl Error {
+    /// Whether the node answered with this kind of error.
+    pub fn is(&self, kind: ErrorKind) -> bool {
+        matches!(self, Self::Refused(refusal) if refusal.code == kind.code())
+    }
+
+    /// The HTTP status, if the response was an error.
+    pub fn status(&self) -> Option<StatusCode> {
+        match self {
+            Self::Refused(Refusal { status, .. }) | Self::Http { status, .. } => Some(*status),
+            _ => None,
+        }
+    }
+
+    /// Whether the same request may succeed later, or at another node.
+    pub fn is_temporary(&self) -> bool {
+        matches!(self, Self::NoAnswer { .. } | Self::BrokenAnswer { .. } | Self::Undecided { .. })
+            || self.status().is_some_and(|status| matches!(status.as_u16(), 408 | 429 | 502..=504))
+    }
+
+    /// Whether a node may have accepted the batches of a request that failed with this error.
+    pub fn may_have_arrived(&self) -> bool {
+        match self {
+            Self::NoAnswer { cause, .. } => match &*cause.0 {
+                ureq::Error::Io(error) => error.kind() != IoErrorKind::ConnectionRefused,
+                ureq::Error::HostNotFound | ureq::Error::BadUri(_) => false,
+                _ => true,
+            },
+            Self::BrokenAnswer { .. } | Self::Undecided { .. } => true,
+            _ => {
+                self.status().is_some_and(|it| it.is_server_error() && it != StatusCode::SERVICE_UNAVAILABLE)
+            }
+        }
+    }
+}
+
+/// A node's error response.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Refusal {
+    pub status: StatusCode,
+    /// The code of an [`ErrorKind`]. A newer node may have others.
+    pub code: u16,
+    pub title: String,
+    pub message: String,
+}
+
+impl Refusal {
+    /// The message, without the generic text with which some begin.
+    pub fn reason(&self) -> &str {
+        self.message.split_once(REASON).map_or(&self.message, |(_, reason)| reason)
+    }
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.message.contains(REASON) || self.code == ErrorKind::ValidatorNotReady.code() {
+            true => f.write_str(self.reason()),
+            false => write!(f, "{}: {}", self.title, self.message),
+        }
+    }
+}
+
+impl std::error::Error for Refusal {}
+
+/// A failure of the connection, of TLS or of HTTP itself.
+#[derive(Debug, thiserror::Error)]
+#[error(transparent)]
+pub struct TransportError(Box<ureq::Error>);
+
+impl TransportError {
+    pub(crate) fn new(error: impl Into<ureq::Error>) -> Self {
+        Self(Box::new(error.into()))
+    }
+
+    fn hint(&self, url: &str) -> &'static str {
+        match *self.0 {
+            _ if url.starts_with("https:") => "is the node running, and is its certificate trusted?",
+            ureq::Error::Protocol(_) => "is this the node's REST port, and does it need https?",
+            _ => "is the node running?",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Refusal, StatusCode};
+
+    fn shown(code: u16, title: &str, message: &str) -> String {
+        Refusal { status: StatusCode::BAD_REQUEST, code, title: title.into(), message: message.into() }
+            .to_string()
+    }
+
+    #[test]
+    fn an_error_with_a_reason_shows_only_the_reason() {
+        let old = "The validator has no genesis block, and is not yet ready to be queried. Try your request again later. \
+                   Reason: the disk is full";
+        for message in [old, "the disk is full"] {
+            assert_eq!(shown(15, "Validator Not Ready", message), "the disk is full");
+        }
+        assert_eq!(shown(70, "Block Not Found", "There is none."), "Block Not Found: There is none.");
+    }
+}

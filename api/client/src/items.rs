@@ -1,0 +1,125 @@
+//! Reads lists page by page.
+
+use std::fmt::Display;
+
+use dgt_api_types::{Paging, Query, U64};
+use ledger_types::BlockId;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+
+use crate::client::Client;
+use crate::error::Result;
+use crate::request::Request;
+
+/// Items per request, unless the query has a limit.
+const PAGE: u64 = 100;
+
+/// An iterator over a list, which fetches pages as they are needed. All are read as of the same block as the first one,
+/// so nothing moves between them. It ends after an error.
+#[derive(Debug)]
+#[must_use = "nothing is fetched until the items are read"]
+pub struct Items<T> {
+    client: Client,
+    request: Request,
+    page_size: u64,
+    left: u64,
+    is_over: bool,
+    unread: std::vec::IntoIter<T>,
+}
+
+/// One page of a list. It may be short or empty and still have a next one.
+#[derive(Clone, Debug)]
+pub struct Page<T> {
+    pub items: Vec<T>,
+    /// The block at which the list was read.
+    pub head: BlockId,
+    /// Where the rest of the list begins, for [`Items::starting_at`].
+    pub next: Option<String>,
+    /// For the history of an address, the lowest height whose state is still kept.
+    pub oldest_state: Option<u64>,
+}
+
+/// What `List` and `RevisionList` have between them.
+#[derive(Deserialize)]
+struct AnyList<T> {
+    data: Vec<T>,
+    head: BlockId,
+    oldest_state: Option<U64>,
+    paging: Paging,
+}
+
+impl Client {
+    /// The items of any route that has pages.
+    pub fn list<T>(&self, request: Request) -> Items<T> {
+        let unread = Vec::new().into_iter();
+        Items { client: self.clone(), request, page_size: PAGE, left: u64::MAX, is_over: false, unread }
+    }
+}
+
+impl<T> Items<T> {
+    /// Reverses the order.
+    pub fn reversed(self) -> Self {
+        Self { request: self.request.query("reverse", ""), ..self }
+    }
+
+    /// Begins at an id, an address, or the position that a page has given.
+    pub fn starting_at(self, position: impl Display) -> Self {
+        Self { request: self.request.query("start", position), ..self }
+    }
+
+    /// Ends after this many items, and asks the node for no more.
+    pub fn at_most(self, count: u64) -> Self {
+        Self { left: count, ..self }
+    }
+
+    /// Adds the route's other parameters, such as `signer` or `from`. A `limit` is the size of a page.
+    pub fn matching(self, query: &Query) -> Self {
+        let request = query.pairs().into_iter().fold(self.request, |it, (name, value)| it.query(name, value));
+        Self { request, page_size: query.limit.unwrap_or(self.page_size).max(1), ..self }
+    }
+}
+
+impl<T: DeserializeOwned> Items<T> {
+    /// Fetches the next page. Use either this or the iterator.
+    pub fn next_page(&mut self) -> Option<Result<Page<T>>> {
+        if self.is_over {
+            return None;
+        }
+        let page = self.fetch();
+        self.is_over = self.left == 0 || !page.as_ref().is_ok_and(|page| page.next.is_some());
+        Some(page)
+    }
+
+    fn fetch(&mut self) -> Result<Page<T>> {
+        let request = self.request.clone().query("limit", self.left.clamp(1, self.page_size));
+        let AnyList { mut data, head, oldest_state, paging } = self.client.call(&request)?;
+        // With a limit of 0, the caller wants only the head, so discard the items.
+        data.truncate(usize::try_from(self.left).unwrap_or(usize::MAX));
+        self.left -= data.len() as u64;
+        if let Some(next) = paging.next_position.as_ref().filter(|_| self.left > 0) {
+            if request.query.get("start") == Some(next) {
+                return Err(self
+                    .client
+                    .unexpected(&request.path, "the response does not advance to the next page"));
+            }
+            self.request = request.query("head", head).query("start", next);
+        }
+        Ok(Page { items: data, head, next: paging.next_position, oldest_state: oldest_state.map(|it| it.0) })
+    }
+}
+
+impl<T: DeserializeOwned> Iterator for Items<T> {
+    type Item = Result<T>;
+
+    fn next(&mut self) -> Option<Result<T>> {
+        loop {
+            if let Some(item) = self.unread.next() {
+                return Some(Ok(item));
+            }
+            match self.next_page()? {
+                Ok(page) => self.unread = page.items.into_iter(),
+                Err(error) => return Some(Err(error)),
+            }
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! One request to one node.
+
+use std::fmt;
+use std::str::FromStr;
+use std::time::Duration;
+
+use ureq::http::header::AUTHORIZATION;
+use ureq::http::{self, Method};
+use ureq::{Agent, AsSendBody, Body};
+
+use crate::error::{Error, Result, TransportError};
+use crate::request::{Request, Response, TimeLimit};
+use crate::transport;
+use crate::url::{base, check_credentials, is_own_machine, without_password};
+
+/// How many redirects a read follows.
+const REDIRECTS: u32 = 10;
+
+/// How a client treats each of its nodes. [`Builder`](crate::Builder) describes the fields.
+#[derive(Clone)]
+pub(crate) struct Rules {
+    pub(crate) timeout: Duration,
+    pub(crate) connect_timeout: Option<Duration>,
+    pub(crate) silence: Option<Duration>,
+    pub(crate) response_bytes: u64,
+    pub(crate) follows_redirects: bool,
+    pub(crate) uses_proxy: bool,
+    pub(crate) verifies_certificate: bool,
+    pub(crate) token: Option<String>,
+}
+
+#[derive(Clone)]
+pub(crate) struct Node {
+    /// Without credentials, which only the agent has.
+    pub(crate) url: String,
+    agent: Agent,
+    rules: Rules,
+}
+
+/// A response whose body is not read yet.
+pub(crate) struct Opened {
+    /// The URL to show in messages.
+    pub(crate) url: String,
+    pub(crate) response: http::Response<Body>,
+    limit: u64,
+}
+
+impl Node {
+    pub(crate) fn new(given: &str, rules: Rules) -> Result<Self> {
+        check_credentials(given).map_err(Error::InvalidUrl)?;
+        let whole = base(given);
+        let url = without_password(&whole);
+        if rules.token.is_some() && !url.starts_with("https:") && !is_own_machine(&url) {
+            return Err(Error::ExposedToken { url });
+        }
+        let config =
+            if rules.uses_proxy { transport::config(&whole) } else { transport::direct_config(&whole) };
+        let mut config = config
+            .timeout_resolve(rules.silence)
+            .timeout_connect(Some(rules.connect_timeout.unwrap_or(rules.timeout)))
+            .timeout_per_write(rules.silence);
+        if !rules.verifies_certificate {
+            config = config.tls_config(transport::tls().disable_verification(true).build());
+        }
+        Ok(Self { url, agent: config.build().into(), rules })
+    }
+
+    /// Sends a request and reads the response's head. `silence` applies unless the rules have a limit.
+    pub(crate) fn open(&self, request: &Request, silence: Option<Duration>) -> Result<Opened> {
+        let url = format!("{}{}", self.url, request.path);
+        let silence = self.rules.silence.or(silence);
+        let response = match request.method {
+            Method::GET => self.run(request, (), silence),
+            _ => self.run(request, &request.body, silence),
+        };
+        let response = match response {
+            Ok(response) => response,
+            Err(ureq::Error::Other(obstacle)) => {
+                return Err(Error::Proxy { url, problem: obstacle.to_string() });
+            }
+            Err(error) => return Err(Error::NoAnswer { url, cause: TransportError::new(error) }),
+        };
+        match transport::redirection(&response) {
+            Some(problem) => Err(Error::Unexpected { url, problem }),
+            None => Ok(Opened { url, response, limit: self.rules.response_bytes }),
+        }
+    }
+
+    fn run(
+        &self,
+        request: &Request,
+        body: impl AsSendBody,
+        silence: Option<Duration>,
+    ) -> Result<http::Response<Body>, ureq::Error> {
+        let mut head =
+            http::Request::builder().method(&request.method).uri(self.url.clone() + &request.target());
+        for (name, value) in &request.headers {
+            head = head.header(*name, value);
+        }
+        if let Some(token) = &self.rules.token {
+            head = head.header(AUTHORIZATION, format!("Bearer {token}"));
+        }
+        let is_read = request.method == Method::GET;
+        let time = match request.time {
+            TimeLimit::After(wait) => Some(self.rules.timeout.saturating_add(wait)),
+            TimeLimit::Exactly(limit) => limit,
+        };
+        let configured = self
+            .agent
+            .configure_request(head.body(body)?)
+            .timeout_global(time)
+            .timeout_per_read(silence)
+            .max_redirects(if is_read && self.rules.follows_redirects { REDIRECTS } else { 0 });
+        self.agent.run(configured.build())
+    }
+}
+
+impl fmt::Debug for Node {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.url)
+    }
+}
+
+impl Opened {
+    pub(crate) fn header<T: FromStr>(&self, name: &str) -> Option<T> {
+        self.response.headers().get(name)?.to_str().ok()?.parse().ok()
+    }
+
+    /// Reads the body. An error keeps its status even if its body cannot be read.
+    pub(crate) fn read(self) -> Result<Response> {
+        let Self { url, mut response, limit } = self;
+        let status = response.status();
+        match response.body_mut().with_config().limit(limit).read_to_vec() {
+            Err(error) if status.is_success() => {
+                Err(Error::BrokenAnswer { url, cause: TransportError::new(error) })
+            }
+            body => Ok(Response { url, status, body: body.unwrap_or_default() }),
+        }
+    }
+
+    /// The error for a response that has another status than `expected`.
+    pub(crate) fn refuse(self, expected: &str) -> Error {
+        let status = self.response.status();
+        if status.is_success() {
+            let problem =
+                format!("the answer was {status} instead of {expected}; is this a node's REST interface?");
+            return Error::Unexpected { url: self.url, problem };
+        }
+        self.read().map_or_else(|error| error, Response::into_error)
+    }
+}

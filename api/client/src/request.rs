@@ -1,0 +1,142 @@
+//! A request to any route, and its response. The typed methods of [`Client`](crate::Client) are built on these.
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::time::Duration;
+
+use dgt_api_types::{ErrorAnswer, ErrorDetail};
+use ledger_types::proto::client::{Batch, BatchList};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, utf8_percent_encode};
+use prost::Message as _;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use ureq::http::{Method, StatusCode};
+
+use crate::error::{Error, Refusal, Result};
+
+/// All but the characters that RFC 3986 calls unreserved.
+const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+
+/// A request for [`Client::call`](crate::Client::call) or [`Client::send`](crate::Client::send).
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Request {
+    pub(crate) method: Method,
+    /// What messages show of the request.
+    pub(crate) path: String,
+    pub(crate) query: BTreeMap<String, String>,
+    pub(crate) headers: Vec<(&'static str, String)>,
+    pub(crate) body: Vec<u8>,
+    pub(crate) time: TimeLimit,
+}
+
+/// How long a request may take as a whole.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum TimeLimit {
+    /// The client's timeout, after the node has waited this long.
+    After(Duration),
+    Exactly(Option<Duration>),
+}
+
+impl Request {
+    /// `path` begins with a slash, and is sent as it is.
+    pub fn new(method: Method, path: impl Into<String>) -> Self {
+        let time = TimeLimit::After(Duration::ZERO);
+        Self {
+            method,
+            path: path.into(),
+            query: BTreeMap::new(),
+            headers: Vec::new(),
+            body: Vec::new(),
+            time,
+        }
+    }
+
+    /// A GET request.
+    pub fn get(path: impl Into<String>) -> Self {
+        Self::new(Method::GET, path)
+    }
+
+    /// A POST request with a JSON body.
+    pub fn post(path: impl Into<String>, document: &Value) -> Self {
+        Self::new(Method::POST, path).header("content-type", "application/json").body(document.to_string())
+    }
+
+    /// A request to `POST /batches`, for [`Client::deliver`](crate::Client::deliver).
+    pub fn batches(batches: &[Batch]) -> Self {
+        let list = BatchList { batches: batches.to_vec(), ..BatchList::default() };
+        Self::new(Method::POST, "/batches")
+            .header("content-type", "application/octet-stream")
+            .body(list.encode_to_vec())
+    }
+
+    /// Sets a query parameter. It is percent-encoded when it is sent.
+    pub fn query(mut self, name: &str, value: impl Display) -> Self {
+        self.query.insert(name.to_owned(), value.to_string());
+        self
+    }
+
+    /// Adds a header.
+    pub fn header(mut self, name: &'static str, value: impl Display) -> Self {
+        self.headers.push((name, value.to_string()));
+        self
+    }
+
+    /// Sets the body.
+    pub fn body(self, body: impl Into<Vec<u8>>) -> Self {
+        Self { body: body.into(), ..self }
+    }
+
+    /// Replaces the client's timeout. With `None`, only connecting has a time limit.
+    pub fn timeout(self, limit: Option<Duration>) -> Self {
+        Self { time: TimeLimit::Exactly(limit), ..self }
+    }
+
+    pub(crate) fn target(&self) -> String {
+        self.query.iter().fold(self.path.clone(), |target, (name, value)| {
+            let separator = if target.contains('?') { '&' } else { '?' };
+            format!("{target}{separator}{}={}", encoded(name), encoded(value))
+        })
+    }
+}
+
+pub(crate) fn encoded(text: &str) -> PercentEncode<'_> {
+    utf8_percent_encode(text, RESERVED)
+}
+
+/// An HTTP response, successful or not.
+#[derive(Clone, Debug)]
+pub struct Response {
+    /// The URL to show in messages, without any password.
+    pub url: String,
+    pub status: StatusCode,
+    pub body: Vec<u8>,
+}
+
+impl Response {
+    /// Parses the body of a successful response. Otherwise fails with the node's error.
+    pub fn json<T: DeserializeOwned>(self) -> Result<T> {
+        if !self.status.is_success() {
+            return Err(self.into_error());
+        }
+        serde_json::from_slice(&self.body).map_err(|error| {
+            let is_json = serde_json::from_slice::<serde::de::IgnoredAny>(&self.body).is_ok();
+            let problem = match is_json {
+                true => format!("unexpected response: {error}"),
+                false => "the response is not JSON".to_owned(),
+            };
+            Error::Unexpected { url: self.url, problem }
+        })
+    }
+
+    /// The error for a response whose status is not a success.
+    pub fn into_error(self) -> Error {
+        let Self { url, status, body } = self;
+        match serde_json::from_slice(&body) {
+            Ok(ErrorAnswer { error: ErrorDetail { code, message, title } }) => {
+                Error::Refused(Refusal { status, code, title, message })
+            }
+            Err(_) => Error::Http { url, status, text: String::from_utf8_lossy(&body).trim().to_owned() },
+        }
+    }
+}

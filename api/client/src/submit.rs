@@ -1,0 +1,149 @@
+//! Posts batches and waits for their outcome.
+//!
+//! A batch commits only once, no matter how often it is posted, so after a failure the same signed batches are simply
+//! posted again.
+
+use std::collections::VecDeque;
+use std::fmt::Display;
+use std::slice;
+use std::time::{Duration, Instant};
+
+use dgt_api_types::{BatchState, BatchStatus, Data};
+use ledger_types::BatchId;
+use ledger_types::proto::client::Batch;
+use serde::de::DeserializeOwned;
+use ureq::http::StatusCode;
+
+use crate::client::Client;
+use crate::error::{Error, Result};
+use crate::request::{Request, TimeLimit};
+
+/// How long one node is asked to wait for a decision before the next one is asked.
+const POLL: Duration = Duration::from_secs(5);
+
+impl Client {
+    /// Posts a batch and waits until it is committed. While nodes fail or lose the batch, it is posted again. After
+    /// `patience`, the current round of the nodes is finished, in which each may wait 5 s.
+    ///
+    /// # Errors
+    /// [`Error::Undecided`] if the batch may still be committed. After any other error, such as [`Error::Rejected`],
+    /// this call has had no effect.
+    pub fn commit(&self, batch: &Batch, patience: Duration) -> Result<BatchId> {
+        let start = Instant::now();
+        self.retrying_for(patience).submit(slice::from_ref(batch))?;
+        self.retrying_for(patience.saturating_sub(start.elapsed())).settle(batch, &VecDeque::new())
+    }
+
+    /// Posts batches in one request. Success means only that a node has them in its memory.
+    ///
+    /// # Errors
+    /// [`Error::Undecided`], with the first batch, if a node may have accepted them all the same.
+    pub fn submit(&self, batches: &[Batch]) -> Result<()> {
+        let request = Request::batches(batches);
+        let mut is_open = false;
+        let posted = self.on_any(|node| {
+            node.deliver(&request).inspect_err(|error| {
+                // A replica also answers 503 if it has forwarded the batches and its source has not answered.
+                is_open |=
+                    error.may_have_arrived() || error.status() == Some(StatusCode::SERVICE_UNAVAILABLE);
+            })
+        });
+        posted.map_err(|error| match batches.first() {
+            Some(batch) if is_open => undecided(batch, Some(error)),
+            _ => error,
+        })
+    }
+
+    /// Sends a [`Request::batches`] once, to the node in use. Only 202 counts as success.
+    pub fn deliver(&self, request: &Request) -> Result<()> {
+        let opened = self.node().open(request, None)?;
+        if opened.response.status() != StatusCode::ACCEPTED {
+            return Err(opened.refuse("202 Accepted"));
+        }
+        // The body has only a link. Reading it lets the connection be used again.
+        let _ = opened.read();
+        Ok(())
+    }
+
+    /// The statuses of up to 1,000 batches, in order. If any is pending, the node delays its response for up to `wait`.
+    pub fn statuses(&self, ids: &[impl Display], wait: Duration) -> Result<Vec<BatchStatus>> {
+        self.statuses_as(ids, wait)
+    }
+
+    /// Like [`Client::statuses`], but parses each status as a `T`.
+    pub fn statuses_as<T: DeserializeOwned>(&self, ids: &[impl Display], wait: Duration) -> Result<Vec<T>> {
+        let path = format!("/batch_statuses?wait={}", wait.as_secs());
+        let mut request = Request::post(&path, &ids.iter().map(ToString::to_string).collect());
+        request.time = TimeLimit::After(wait);
+        match self.call::<Data<Vec<T>>>(&request)?.data {
+            statuses if statuses.len() == ids.len() => Ok(statuses),
+            _ => Err(self.unexpected(&path, "expected one status per batch in the response")),
+        }
+    }
+
+    /// Keeps several batches in flight. Each step gives up after `patience`.
+    pub fn pipeline(&self, patience: Duration) -> Pipeline {
+        Pipeline { client: self.retrying_for(patience), pending: VecDeque::new() }
+    }
+
+    /// Waits for a batch that was posted. `others` are in flight, too.
+    fn settle(&self, batch: &Batch, others: &VecDeque<Batch>) -> Result<BatchId> {
+        let id = &batch.header_signature;
+        let settled = self.on_any(|node| {
+            let status = node.statuses(slice::from_ref(id), POLL)?.remove(0);
+            match status.status {
+                BatchState::Committed => return Ok(status.id),
+                BatchState::Invalid => {
+                    let mut reasons = status.invalid_transactions.into_iter().map(|it| it.message);
+                    let reason =
+                        reasons.find(|it| !it.is_empty()).unwrap_or_else(|| "no reason given".to_owned());
+                    return Err(Error::Rejected { batch: id.clone(), reason });
+                }
+                BatchState::Pending => {}
+                // The node has lost its pool, or the client has failed over to another node.
+                BatchState::Unknown => {
+                    let mut all = std::iter::once(batch).chain(others);
+                    all.try_for_each(|batch| node.deliver(&Request::batches(slice::from_ref(batch))))?;
+                }
+            }
+            Err(undecided(batch, None))
+        });
+        settled.map_err(|error| match error {
+            Error::Rejected { .. } | Error::Undecided { .. } => error,
+            error => undecided(batch, Some(error)),
+        })
+    }
+}
+
+fn undecided(batch: &Batch, cause: Option<Error>) -> Error {
+    Error::Undecided { batch: batch.header_signature.clone(), cause: cause.map(Box::new) }
+}
+
+/// Batches in flight, each of which is tracked as by [`Client::commit`]. They may commit in any order.
+#[derive(Debug)]
+pub struct Pipeline {
+    client: Client,
+    /// Oldest first.
+    pending: VecDeque<Batch>,
+}
+
+impl Pipeline {
+    /// Posts a batch. If that fails, the batch is not tracked.
+    pub fn push(&mut self, batch: &Batch) -> Result<()> {
+        self.client.submit(slice::from_ref(batch))?;
+        self.pending.push_back(batch.clone());
+        Ok(())
+    }
+
+    /// The number of batches that are posted and not settled.
+    pub fn in_flight(&self) -> usize {
+        self.pending.len()
+    }
+
+    /// Waits for the oldest batch, and returns it with its outcome. Returns `None` if no batch is in flight.
+    pub fn settle(&mut self) -> Option<(Batch, Result<BatchId>)> {
+        let batch = self.pending.pop_front()?;
+        let outcome = self.client.settle(&batch, &self.pending);
+        Some((batch, outcome))
+    }
+}

@@ -1,0 +1,159 @@
+//! Follows the chain through the server-sent events of `GET /events`.
+
+use std::io::{BufRead as _, BufReader, Read};
+use std::time::Duration;
+
+use dgt_api_types::{BlockCommit, DeltaChange, StateDelta};
+use ledger_types::{AddressPrefix, BlockId};
+use ureq::http::StatusCode;
+
+use crate::client::{Client, PAUSE};
+use crate::error::{Error, Result};
+use crate::request::Request;
+
+const PATH: &str = "/events";
+/// A node sends a comment after 20 s without a block, so a stream that is silent for this long is broken.
+const SILENCE: Duration = Duration::from_secs(50);
+/// Size limit of an event. A block's writes stay far below it.
+const LINE_BYTES: u64 = 256 << 20;
+
+/// A committed block, and what it changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BlockEvent {
+    pub block: BlockCommit,
+    /// The last change to each address under the subscription's prefixes.
+    pub changes: Vec<DeltaChange>,
+}
+
+/// An iterator that waits for each block, in order and without gaps or repeats. When a connection ends, it resumes at
+/// the next block, also at another node.
+///
+/// It yields a [temporary](Error::is_temporary) error if no node can be reached, and may then be asked again. It ends
+/// only after any other error, for example when a node has another chain after a rollback.
+#[must_use = "nothing is fetched until the events are read"]
+pub struct Subscription {
+    client: Client,
+    prefixes: Vec<String>,
+    /// The block before the next one. Its id is known once this subscription has delivered it.
+    last: Option<(u64, Option<BlockId>)>,
+    stream: Option<Stream>,
+    is_over: bool,
+}
+
+type Stream = BufReader<Box<dyn Read + Send>>;
+
+impl Client {
+    /// Follows the chain, beginning with the block that is the newest when the first event is read.
+    pub fn subscribe(&self) -> Subscription {
+        Subscription { client: self.clone(), prefixes: Vec::new(), last: None, stream: None, is_over: false }
+    }
+}
+
+impl Subscription {
+    /// Begins with the block after this height. Store the height of each block that you have handled, and pass it here
+    /// after a restart.
+    pub fn after(self, height: u64) -> Self {
+        Self { last: Some((height, None)), stream: None, ..self }
+    }
+
+    /// Reports only changes under this prefix, or under those of other calls. Every block is still reported.
+    pub fn under(mut self, prefix: AddressPrefix) -> Self {
+        self.prefixes.push(prefix.to_string());
+        Self { stream: None, ..self }
+    }
+
+    fn read(&mut self) -> Result<BlockEvent> {
+        loop {
+            let mut stream = match self.stream.take() {
+                Some(stream) => stream,
+                None => self.client.on_any(|node| self.open(node))?,
+            };
+            if let Some(event) = self.read_block(&mut stream)? {
+                self.stream = Some(stream);
+                return self.advance(event);
+            }
+            // A node ends a stream after some minutes. One that breaks every stream must not keep the subscriber.
+            self.client.fail_over();
+            std::thread::sleep(PAUSE);
+        }
+    }
+
+    fn open(&self, node: &Client) -> Result<Stream> {
+        let mut request = Request::get(PATH).timeout(None);
+        if !self.prefixes.is_empty() && !self.prefixes.iter().any(String::is_empty) {
+            request = request.query("address", self.prefixes.join(","));
+        }
+        if let Some((height, _)) = self.last {
+            request = request.header("last-event-id", height);
+        }
+        let opened = node.node().open(&request, Some(SILENCE))?;
+        let is_stream =
+            opened.header("content-type").is_some_and(|it: String| it.starts_with("text/event-stream"));
+        if opened.response.status() != StatusCode::OK || !is_stream {
+            return Err(opened.refuse("a stream of events"));
+        }
+        Ok(BufReader::new(Box::new(opened.response.into_body().into_reader())))
+    }
+
+    /// Reads the two events of a block. Returns `None` if the stream ends or breaks before both are complete.
+    fn read_block(&self, stream: &mut Stream) -> Result<Option<BlockEvent>> {
+        let invalid = |error| self.unexpected(&format!("invalid event: {error}"));
+        let mut name = Vec::new();
+        let mut block: Option<BlockCommit> = None;
+        loop {
+            let mut line = Vec::new();
+            let is_read = stream.by_ref().take(LINE_BYTES).read_until(b'\n', &mut line).is_ok();
+            if line.len() as u64 == LINE_BYTES {
+                return Err(self.unexpected("an event is too large"));
+            }
+            if !is_read || !line.ends_with(b"\n") {
+                return Ok(None);
+            }
+            if let Some(event) = line.strip_prefix(b"event:") {
+                name = event.trim_ascii().to_vec();
+            }
+            match (&name[..], line.strip_prefix(b"data:")) {
+                (b"block-commit", Some(data)) => block = Some(serde_json::from_slice(data).map_err(invalid)?),
+                (b"state-delta", Some(data)) => {
+                    let delta: StateDelta = serde_json::from_slice(data).map_err(invalid)?;
+                    let block = block.filter(|block| block.block_id == delta.block_id);
+                    let block =
+                        block.ok_or_else(|| self.unexpected("a state delta came without its block"))?;
+                    return Ok(Some(BlockEvent { block, changes: delta.state_changes }));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn advance(&mut self, event: BlockEvent) -> Result<BlockEvent> {
+        let BlockCommit { block_id, block_num, previous_block_id, .. } = &event.block;
+        if let Some((height, id)) = self.last {
+            let is_child = id.is_none_or(|id| id.to_string() == *previous_block_id);
+            if height.checked_add(1) != Some(block_num.0) || !is_child {
+                return Err(self.unexpected(&format!(
+                    "block {block_num} does not follow block {height}: the node has another chain, or was rolled back"
+                )));
+            }
+        }
+        self.last = Some((block_num.0, Some(*block_id)));
+        Ok(event)
+    }
+
+    fn unexpected(&self, problem: &str) -> Error {
+        self.client.unexpected(PATH, problem)
+    }
+}
+
+impl Iterator for Subscription {
+    type Item = Result<BlockEvent>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        if self.is_over {
+            return None;
+        }
+        let event = self.read();
+        self.is_over = event.as_ref().is_err_and(|error| !error.is_temporary());
+        Some(event)
+    }
+}
