@@ -11,6 +11,7 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::client::PATIENCE;
+use super::local_node::{HomeFlag, Port};
 use super::output::printable;
 use dgt::text_file::read_text_file;
 
@@ -20,6 +21,8 @@ const TOKEN_VARIABLE: &str = "DGT_TOKEN";
 /// reveal the token.
 #[derive(Clone, Debug, Args)]
 pub(super) struct AdminConnection {
+    #[command(flatten)]
+    home: HomeFlag,
     /// URL of the node's admin port.
     #[arg(long, env = "DGT_ADMIN_URL", hide_env_values = true, default_value = "http://127.0.0.1:8115")]
     url: String,
@@ -42,7 +45,8 @@ pub(super) struct OptionalAdmin {
 
 impl OptionalAdmin {
     pub(super) fn client(&self) -> Result<Option<AdminClient>> {
-        let connection = |url| AdminConnection { url, token_file: self.token_file.clone() };
+        let connection =
+            |url| AdminConnection { home: HomeFlag::default(), url, token_file: self.token_file.clone() };
         self.url.clone().map(|url| connection(url).client()).transpose()
     }
 }
@@ -50,7 +54,8 @@ impl OptionalAdmin {
 impl AdminConnection {
     pub(super) fn client(&self) -> Result<AdminClient> {
         let token = self.token()?;
-        let builder = Client::builder(&self.url).timeout(PATIENCE).no_redirects();
+        let builder =
+            Client::builder(&self.home.url_or(Port::Admin, &self.url)?).timeout(PATIENCE).no_redirects();
         let client = token.iter().fold(builder, |builder, token| builder.token(token)).build()?;
         Ok(AdminClient { client, has_token: token.is_some() })
     }
@@ -113,15 +118,18 @@ impl AdminClient {
 
 #[cfg(test)]
 mod tests {
-    use super::AdminConnection;
+    use super::{AdminConnection, HomeFlag};
 
     #[test]
     fn a_token_never_leaves_the_machine_unencrypted() {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&file, "test-token").unwrap();
         let urls = ["http://node.example", "node.example:1", "https://node.example", "localhost:1"];
-        let connections =
-            urls.map(|url| AdminConnection { url: url.into(), token_file: Some(file.path().into()) });
+        let connections = urls.map(|url| AdminConnection {
+            home: HomeFlag::default(),
+            url: url.into(),
+            token_file: Some(file.path().into()),
+        });
         assert_eq!(connections.map(|connection| connection.client().is_ok()), [false, false, true, true]);
     }
 }

@@ -1,6 +1,5 @@
 //! The node that a command talks to.
 
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow};
@@ -12,26 +11,13 @@ use ledger_types::{Address, Protocol, setting};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use super::local_node::{HomeFlag, Port};
 use super::output::shell_word;
 use dgt::config::Settings;
 
-pub(super) const DEFAULT_URL: &str = "http://127.0.0.1:8108";
+const DEFAULT_URL: &str = "http://127.0.0.1:8108";
 /// The request timeout. If a request asks the node to wait, the waiting time is added to this timeout.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
-
-/// The address at which local clients reach a node that listens on `api`. A wildcard address becomes loopback.
-pub(super) fn reached(mut api: SocketAddr) -> SocketAddr {
-    if api.ip().is_unspecified() {
-        api.set_ip(if api.is_ipv6() { Ipv6Addr::LOCALHOST.into() } else { Ipv4Addr::LOCALHOST.into() });
-    }
-    api
-}
-
-/// The URL at which a client on the same machine can reach a node's REST interface.
-pub(super) fn rest_url(settings: &Settings) -> String {
-    let scheme = if settings.tls_certificate.is_some() { "https" } else { "http" };
-    format!("{scheme}://{}", reached(settings.api))
-}
 
 /// Interprets JSON that a command keeps as it is, to print it with the fields that it does not know.
 pub(super) fn typed<T: DeserializeOwned>(document: &Value) -> Result<T> {
@@ -43,12 +29,27 @@ pub(super) fn request(path: &str, query: &[(&str, &str)]) -> Request {
     query.iter().fold(Request::get(path), |request, (name, value)| request.query(name, value))
 }
 
-/// Arguments of all commands that talk to a node.
+// The flag `--url` alone, for commands that have subcommands whose `--home` names only a folder with keys.
 #[derive(Clone, Debug, Args)]
-pub(super) struct Connection {
+pub(super) struct UrlFlag {
     /// URL of the node's REST interface.
     #[arg(long, env = "DGT_API_URL", hide_env_values = true, default_value = DEFAULT_URL, global = true)]
     url: String,
+}
+
+impl UrlFlag {
+    pub(super) fn or(&self, home: HomeFlag) -> Connection {
+        Connection { home, ..Connection::new(self.url.clone()) }
+    }
+}
+
+/// Arguments of all commands that talk to a node.
+#[derive(Clone, Debug, Args)]
+pub(super) struct Connection {
+    #[command(flatten)]
+    home: HomeFlag,
+    #[command(flatten)]
+    given: UrlFlag,
     #[arg(skip)]
     accepts_any_certificate: bool,
     /// The client to use instead of a new one.
@@ -58,7 +59,12 @@ pub(super) struct Connection {
 
 impl Connection {
     pub(super) fn new(url: String) -> Self {
-        Self { url, accepts_any_certificate: false, client: None }
+        Self {
+            home: HomeFlag::default(),
+            given: UrlFlag { url },
+            accepts_any_certificate: false,
+            client: None,
+        }
     }
 
     /// A connection to the node that `client` uses now.
@@ -69,21 +75,24 @@ impl Connection {
     /// A connection for probing the admin port of a node on this machine. The TLS certificate is not verified: it is
     /// rarely valid for the local address, and a probe sends no secrets.
     pub(super) fn local_admin(settings: &Settings) -> Self {
-        let scheme = if settings.admin_tls_certificate.is_some() { "https" } else { "http" };
-        Self { accepts_any_certificate: true, ..Self::new(format!("{scheme}://{}", reached(settings.admin))) }
+        Self { accepts_any_certificate: true, ..Self::new(Port::Admin.url(settings)) }
     }
 
     /// Returns ` --url URL`, without any password, for appending to a command that is suggested to the user. Returns an
     /// empty string for the default URL.
     pub(super) fn flag(&self) -> String {
-        match url::base(&self.url) {
+        match url::base(&self.url().unwrap_or_else(|_| self.given.url.clone())) {
             url if url == DEFAULT_URL => String::new(),
             url => format!(" --url {}", shell_word(&url::without_password(&url))),
         }
     }
 
+    fn url(&self) -> Result<String> {
+        self.home.url_or(Port::Rest, &self.given.url)
+    }
+
     pub(super) fn builder(&self) -> Result<Builder> {
-        Ok(Client::builder(&self.url).timeout(PATIENCE))
+        Ok(Client::builder(&self.url()?).timeout(PATIENCE))
     }
 
     /// Makes requests, and explains their failure in the words of the command line.
@@ -151,18 +160,5 @@ fn explained(error: Error, client: &Client) -> anyhow::Error {
             anyhow!("{base} is a node's admin port; --url needs its REST interface (setting api.address)")
         }
         _ => anyhow!("{url}: not found; is this a node's REST interface?"),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::reached;
-
-    #[test]
-    fn a_node_that_listens_everywhere_is_reached_over_loopback() {
-        let reached = |listens: &str| listens.parse().map(reached).map(|api| api.to_string());
-        assert_eq!(reached("0.0.0.0:8108").as_deref(), Ok("127.0.0.1:8108"));
-        assert_eq!(reached("[::]:1").as_deref(), Ok("[::1]:1"));
-        assert_eq!(reached("192.0.2.1:8109").as_deref(), Ok("192.0.2.1:8109"));
     }
 }

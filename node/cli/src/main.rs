@@ -20,6 +20,7 @@ mod files;
 mod governance;
 mod history;
 mod in_flight;
+mod local_node;
 mod membership;
 mod node_flags;
 mod node_status;

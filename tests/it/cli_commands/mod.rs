@@ -3,6 +3,7 @@
 
 mod batches;
 mod config;
+mod homes;
 mod permissions;
 mod proofs;
 mod reads;

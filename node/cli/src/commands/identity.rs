@@ -16,8 +16,9 @@ use prost::Message;
 use txfamilies::identity::Payload;
 
 use crate::admin_key::AdminKey;
-use crate::client::Connection;
+use crate::client::{Connection, UrlFlag};
 use crate::governance::read_setting;
+use crate::local_node::HomeFlag;
 use crate::output::{Cell, Column, List, ListStyle, Row};
 use crate::pages::{Window, read_list};
 use crate::{governance, submit};
@@ -33,7 +34,7 @@ const ROLE_COLUMNS: &[Column] =
 #[derive(Debug, Args)]
 pub(super) struct Identity {
     #[command(flatten)]
-    connection: Connection,
+    url: UrlFlag,
     #[command(subcommand)]
     command: Command,
 }
@@ -63,7 +64,12 @@ enum PolicyCommand {
         signing: Signing,
     },
     /// List the entries of all policies, in the order in which they are checked.
-    List(ListStyle),
+    List {
+        #[command(flatten)]
+        home: HomeFlag,
+        #[command(flatten)]
+        style: ListStyle,
+    },
 }
 
 #[derive(Debug, Subcommand)]
@@ -81,7 +87,12 @@ enum RoleCommand {
         signing: Signing,
     },
     /// List all roles with their policies.
-    List(ListStyle),
+    List {
+        #[command(flatten)]
+        home: HomeFlag,
+        #[command(flatten)]
+        style: ListStyle,
+    },
 }
 
 #[derive(Debug, Args)]
@@ -109,7 +120,7 @@ fn entry(text: &str) -> Result<(EntryType, String), String> {
 
 impl Identity {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let connection = &self.connection;
+        let connection = &self.url.or(HomeFlag::default());
         match self.command {
             Command::Policy(PolicyCommand::Create { name, entries, signing }) => {
                 signing.submit(out, connection, &Payload::policy(&name, entries))
@@ -118,11 +129,11 @@ impl Identity {
                 warn_unless_enforced(&name);
                 signing.submit(out, connection, &Payload::role(&name, &policy))
             }
-            Command::Policy(PolicyCommand::List(style)) => {
-                print(out, style, POLICY_COLUMNS, &policy_rows(connection)?)
+            Command::Policy(PolicyCommand::List { home, style }) => {
+                print(out, style, POLICY_COLUMNS, &policy_rows(&self.url.or(home))?)
             }
-            Command::Role(RoleCommand::List(style)) => {
-                print(out, style, ROLE_COLUMNS, &role_rows(connection)?)
+            Command::Role(RoleCommand::List { home, style }) => {
+                print(out, style, ROLE_COLUMNS, &role_rows(&self.url.or(home))?)
             }
         }
     }

@@ -10,7 +10,7 @@ use serde_json::Value;
 use txfamilies::container::{Identifier, timestamp};
 
 use crate::admin_client::AdminConnection;
-use crate::client::{Connection, DEFAULT_URL};
+use crate::client::Connection;
 use crate::output::{Cell, Format, List, ListStyle, printable};
 use dgt::text_file::read_text;
 
@@ -19,6 +19,8 @@ const SQL_BYTES: u64 = 1 << 20;
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
+// A global `--url` would clash with the `--url` of `reindex`.
+#[command(mut_arg("url", |url| url.global(false)))]
 pub(super) struct Query {
     /// A SELECT statement, or - to read it from standard input.
     #[arg(required = true)]
@@ -27,10 +29,8 @@ pub(super) struct Query {
     /// such as 007 or 10.50 is a number beside a number, and keeps its digits beside a STRING.
     #[arg(short, long = "parameter", value_name = "VALUE", allow_hyphen_values = true)]
     parameters: Vec<String>,
-    /// URL of the node's REST interface.
-    // `Connection` is not used here, because its `--url` flag is global and would clash with the `--url` of `reindex`.
-    #[arg(long, env = "DGT_API_URL", hide_env_values = true, default_value = DEFAULT_URL)]
-    url: String,
+    #[command(flatten)]
+    connection: Connection,
     #[command(flatten)]
     style: ListStyle,
     #[command(subcommand)]
@@ -54,7 +54,7 @@ impl Query {
         };
 
         let parameters: Vec<Value> = self.parameters.into_iter().map(parameter).collect();
-        let answer = Connection::new(self.url).ask(|node| node.query(&sql, &parameters))?;
+        let answer = self.connection.ask(|node| node.query(&sql, &parameters))?;
         print(answer, self.style.format, out)
     }
 }

@@ -12,7 +12,8 @@ use ledger::store::FileLock;
 use ledger_types::VoteKey;
 use txfamilies::topology::{Declaration, ROTATION_INTERVAL_MS, TopologyChange};
 
-use crate::client::{Connection, rest_url};
+use crate::client::Connection;
+use crate::local_node::Port;
 use crate::membership::read_membership;
 use crate::membership::signer::NodeSigner;
 use crate::node_flags::settings_of;
@@ -47,7 +48,7 @@ impl Rotate {
         let _lock = FileLock::take(&home.keys().join("rotate.lock"))?;
         let connection = Connection::new(match &self.url {
             Some(url) => url.clone(),
-            None => rest_url(&settings_of(&home)?),
+            None => Port::Rest.url(&settings_of(&home)?),
         });
         let signer = NodeSigner::read(&home, &connection)?;
         if self.forget {

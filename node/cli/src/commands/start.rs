@@ -8,7 +8,7 @@ use clap::Args;
 use consensus::Quorum;
 use consensus::store::Operator;
 
-use crate::client::reached;
+use crate::local_node::reached;
 use crate::node_flags::NodeFlags;
 use dgt::home::identity::Beginning;
 use dgt::home::names;

@@ -4,17 +4,15 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use clap::Args;
 use dgt_client::Client;
 use dgt_client::api::{Following, NodeState, Offender, Transition};
 
 use crate::client::Connection;
-use crate::node_flags::settings_of;
+use crate::local_node::Port;
 use crate::node_status::{NamedStatus, named_status, network_state, print_links};
 use crate::output::{DocumentFormat, DocumentStyle, print_document, printable};
-use crate::ports::is_of_another_process;
-use crate::process::{holder, is_free};
 use dgt::home::Home;
 
 #[derive(Debug, Args)]
@@ -165,18 +163,7 @@ impl Healthcheck {
 fn local_admin(home: Option<PathBuf>) -> Result<Connection> {
     let is_named = home.is_some();
     let home = Home::new(&home.unwrap_or_else(|| PathBuf::from("dgt_clust/c1/dgt1")))?;
-    let settings = settings_of(&home)?;
-    let admin = settings.admin;
-    // Check that this node is running. Otherwise, the response could come from another node that uses the same port.
-    let is_stopped = (is_named || home.path().exists()) && is_free(&home.vote_lock());
-    ensure!(!is_stopped, "no node is running in {}", home.path().display());
-    ensure!(
-        admin.port() > 0,
-        "admin.address has port 0, so the system chose the port; pass the URL with --url"
-    );
-    let is_foreign = holder(&home.vote_lock()).is_some_and(|pid| is_of_another_process(admin.port(), pid));
-    ensure!(!is_foreign, "{admin} belongs to another process; pass the address of this node with --url");
-    Ok(Connection::local_admin(&settings))
+    Ok(Connection::local_admin(&Port::Admin.owned_by(&home, is_named)?))
 }
 
 #[cfg(test)]

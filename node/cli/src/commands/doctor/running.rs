@@ -11,7 +11,8 @@ use txfamilies::topology::Membership;
 
 use super::machine::{CLOCK_FIX, CLOCK_MS};
 use super::report::Finding;
-use crate::client::{Connection, reached};
+use crate::client::Connection;
+use crate::local_node::reached;
 use dgt::clock::wall_ms;
 use dgt::config::Settings;
 use dgt::home::names::with_place;

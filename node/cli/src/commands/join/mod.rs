@@ -14,7 +14,8 @@ use txfamilies::topology::{ChangeStep, TopologyChange, check_name};
 pub(super) use self::flags::Join;
 use self::folder::MachineKeys;
 use self::network::ServedNetwork;
-use crate::client::{Connection, rest_url};
+use crate::client::Connection;
+use crate::local_node::Port;
 use crate::membership::read_changeable;
 use crate::node_flags::settings_of;
 use crate::output::printable;
@@ -34,7 +35,7 @@ impl Join {
         let change = self.change(&network.committee, &keys)?;
         folder::write(&home, &self, &network, &keys, change.as_ref())?;
 
-        let own = Connection::new(rest_url(&settings_of(&home)?));
+        let own = Connection::new(Port::Rest.url(&settings_of(&home)?));
         writeln!(out, "network   {} {}", network.file.name(), self.network_id)?;
         writeln!(out, "keys      {}", home.keys().display())?;
         writeln!(out, "settings  {}\n", home.settings_file().display())?;

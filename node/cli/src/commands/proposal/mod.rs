@@ -7,14 +7,15 @@ use std::io::Write;
 use anyhow::Result;
 use clap::{Args, Subcommand, ValueEnum};
 
-use crate::client::Connection;
+use crate::client::UrlFlag;
+use crate::local_node::HomeFlag;
 use crate::output::ListStyle;
 use crate::proposals::{VoteChecks, Voting, open};
 
 #[derive(Debug, Args)]
 pub(super) struct Proposal {
     #[command(flatten)]
-    connection: Connection,
+    url: UrlFlag,
     #[command(subcommand)]
     command: Command,
 }
@@ -36,6 +37,8 @@ enum Command {
         /// List only proposals for settings with this prefix.
         #[arg(long, default_value = "", value_name = "PREFIX")]
         filter: String,
+        #[command(flatten)]
+        home: HomeFlag,
         #[command(flatten)]
         style: ListStyle,
     },
@@ -74,13 +77,13 @@ fn key_and_value(text: &str) -> Result<(String, String), String> {
 
 impl Proposal {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let connection = &self.connection;
+        let connection = &self.url.or(HomeFlag::default());
         match self.command {
             Command::Create { settings, how, checks } => {
                 settings.iter().try_for_each(|(key, value)| checks.check(out, connection, key, value))?;
                 how.create(out, connection, &settings)
             }
-            Command::List { filter, style } => list::run(out, connection, &filter, style),
+            Command::List { filter, home, style } => list::run(out, &self.url.or(home), &filter, style),
             Command::Vote { proposal_id, vote, how, checks } => {
                 let proposal = open::find(connection, &proposal_id)?;
                 if vote == Answer::Accept {

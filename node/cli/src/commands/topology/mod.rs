@@ -13,7 +13,8 @@ use ledger_types::VoteKey;
 use ledger_types::topology::NetKey;
 use txfamilies::topology::{ChangeStep, Declaration, TopologyChange};
 
-use crate::client::Connection;
+use crate::client::{Connection, UrlFlag};
+use crate::local_node::HomeFlag;
 use crate::membership::signer::NodeSigner;
 use crate::membership::{evidence, read_changeable, read_membership};
 use crate::output::ListStyle;
@@ -26,7 +27,7 @@ use dgt::text_file::read_text_file;
 #[derive(Debug, Args)]
 pub(super) struct Topology {
     #[command(flatten)]
-    connection: Connection,
+    url: UrlFlag,
     #[command(subcommand)]
     command: Command,
 }
@@ -36,6 +37,8 @@ enum Command {
     /// Show the clusters, their validators, and pending changes. The JSON and YAML formats print the topology exactly
     /// as the node returns it.
     Show {
+        #[command(flatten)]
+        home: HomeFlag,
         #[command(flatten)]
         style: ListStyle,
     },
@@ -144,9 +147,9 @@ struct Proposing {
 
 impl Topology {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let connection = &self.connection;
+        let connection = &self.url.or(HomeFlag::default());
         let (step, how) = match self.command {
-            Command::Show { style } => return show::run(out, connection, style),
+            Command::Show { home, style } => return show::run(out, &self.url.or(home), style),
             Command::Quorum { rule: None, .. } => {
                 return print_quorum(out, &read_membership(connection)?.committee);
             }

@@ -1,0 +1,119 @@
+//! Finds the addresses of a node on this machine from its folder.
+
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::path::PathBuf;
+
+use anyhow::{Result, ensure};
+use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
+
+use super::node_flags::settings_of;
+use super::ports::is_of_another_process;
+use super::process::{holder, is_free};
+use dgt::config::Settings;
+use dgt::home::Home;
+
+/// The address at which local clients reach a node that listens on `api`. A wildcard address becomes loopback.
+pub(super) fn reached(mut api: SocketAddr) -> SocketAddr {
+    if api.ip().is_unspecified() {
+        api.set_ip(if api.is_ipv6() { Ipv6Addr::LOCALHOST.into() } else { Ipv4Addr::LOCALHOST.into() });
+    }
+    api
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Port {
+    Rest,
+    Admin,
+}
+
+impl Port {
+    /// The setting's name, its value, and whether the port has TLS.
+    fn of(self, settings: &Settings) -> (&'static str, SocketAddr, bool) {
+        match self {
+            Self::Rest => ("api.address", settings.api, settings.tls_certificate.is_some()),
+            Self::Admin => ("admin.address", settings.admin, settings.admin_tls_certificate.is_some()),
+        }
+    }
+
+    /// The URL at which a client on the same machine can reach this port.
+    pub(super) fn url(self, settings: &Settings) -> String {
+        let (_, address, has_tls) = self.of(settings);
+        format!("{}://{}", if has_tls { "https" } else { "http" }, reached(address))
+    }
+
+    /// The settings of the node in `home`, if this port can be its own. Otherwise, a response could come from another
+    /// node that uses the same port.
+    pub(super) fn owned_by(self, home: &Home, must_exist: bool) -> Result<Settings> {
+        let settings = settings_of(home)?;
+        let (name, address, _) = self.of(&settings);
+        let is_stopped = (must_exist || home.path().exists()) && is_free(&home.vote_lock());
+        ensure!(!is_stopped, "no node is running in {}", home.path().display());
+        ensure!(
+            address.port() > 0,
+            "{name} has port 0, so the system chose the port; pass the URL with --url"
+        );
+        let is_foreign =
+            holder(&home.vote_lock()).is_some_and(|pid| is_of_another_process(address.port(), pid));
+        ensure!(
+            !is_foreign,
+            "{address} belongs to another process; pass the address of this node with --url"
+        );
+        Ok(settings)
+    }
+}
+
+// The flag `--home`, as another way to give `--url`. It overrides a URL from the environment, but not a typed one.
+// `DGT_HOME` does not count, because it is often set beside a URL that names another node.
+//
+// Declare it before the field `url`: parsing that field removes what tells the two kinds of URL apart.
+#[derive(Clone, Debug, Default)]
+pub(super) struct HomeFlag(Option<PathBuf>);
+
+impl HomeFlag {
+    /// The URL that the folder names, or else `given`.
+    pub(super) fn url_or(&self, port: Port, given: &str) -> Result<String> {
+        match &self.0 {
+            Some(folder) => Ok(port.url(&port.owned_by(&Home::new(folder)?, true)?)),
+            None => Ok(given.to_owned()),
+        }
+    }
+}
+
+impl Args for HomeFlag {
+    fn augment_args(command: Command) -> Command {
+        let home = Arg::new("home").long("home").value_name("DIR").value_parser(value_parser!(PathBuf));
+        command.arg(
+            home.global(true)
+                .help("The folder of a running node, whose settings have the URL. Ignored with --url"),
+        )
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl FromArgMatches for HomeFlag {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let is_url_typed = matches.value_source("url") == Some(ValueSource::CommandLine);
+        Ok(Self(matches.get_one::<PathBuf>("home").filter(|_| !is_url_typed).cloned()))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|parsed| *self = parsed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::reached;
+
+    #[test]
+    fn a_node_that_listens_everywhere_is_reached_over_loopback() {
+        let reached = |listens: &str| listens.parse().map(reached).map(|api| api.to_string());
+        assert_eq!(reached("0.0.0.0:8108").as_deref(), Ok("127.0.0.1:8108"));
+        assert_eq!(reached("[::]:1").as_deref(), Ok("[::1]:1"));
+        assert_eq!(reached("192.0.2.1:8109").as_deref(), Ok("192.0.2.1:8109"));
+    }
+}
