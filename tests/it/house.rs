@@ -138,6 +138,18 @@ fn libraries_are_used_only_by_permitted_crates() {
 }
 
 #[test]
+fn the_client_brings_no_heavy_library() {
+    let mut tree = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    tree.args(["tree", "--package", "dgt-client", "--edges", "normal,no-proc-macro", "--prefix", "none"]);
+    let tree = run(tree.current_dir(workspace::root())).ok();
+    let used: BTreeSet<&str> = tree.lines().filter_map(|line| line.split(' ').next()).collect();
+    assert!(used.contains("ureq"), "{tree}");
+    for heavy in ["anyhow", "clap", "hyper", "libp2p", "libsqlite3-sys", "lmdb-master-sys", "tokio"] {
+        assert!(!used.contains(heavy), "dgt-client depends on {heavy}");
+    }
+}
+
+#[test]
 fn every_crate_uses_the_lints_of_the_workspace() {
     for member in members().into_iter().filter(|member| !member.ends_with(IS_GENERATED)) {
         let manifest = table(&member.join("Cargo.toml"));
