@@ -11,6 +11,7 @@ mod backups;
 mod balancer;
 mod boundaries;
 mod cli_commands;
+mod client;
 mod command_line;
 mod consortium;
 mod containers;
