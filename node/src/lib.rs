@@ -63,8 +63,6 @@ pub mod containers;
 #[doc(hidden)]
 pub mod home;
 #[doc(hidden)]
-pub mod http;
-#[doc(hidden)]
 pub mod log;
 #[doc(hidden)]
 pub mod progress;

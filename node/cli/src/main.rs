@@ -21,7 +21,7 @@ mod governance;
 mod help;
 mod history;
 mod in_flight;
-mod item;
+mod local_node;
 mod log;
 mod membership;
 mod node_flags;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
+use dgt_client::api::StateValue;
 use ledger_types::family::FamilyRegistry as _;
 use ledger_types::identity::{self, ALLOWED_KEYS, ANY_KEY, POLICY_PREFIX, ROLE_PREFIX};
 use ledger_types::proto::families::policy::EntryType;
@@ -15,9 +16,9 @@ use prost::Message;
 use txfamilies::identity::Payload;
 
 use crate::admin_key::AdminKey;
-use crate::client::Connection;
+use crate::client::{Connection, UrlFlag};
 use crate::governance::read_setting;
-use crate::item::bytes_at;
+use crate::local_node::HomeFlag;
 use crate::output::{Cell, Column, List, ListStyle, Row};
 use crate::pages::{Window, read_list};
 use crate::{governance, submit};
@@ -33,7 +34,7 @@ const ROLE_COLUMNS: &[Column] =
 #[derive(Debug, Args)]
 pub(super) struct Identity {
     #[command(flatten)]
-    connection: Connection,
+    url: UrlFlag,
     #[command(subcommand)]
     command: Command,
 }
@@ -63,7 +64,12 @@ enum PolicyCommand {
         signing: Signing,
     },
     /// List the entries of all policies, in the order in which they are checked.
-    List(ListStyle),
+    List {
+        #[command(flatten)]
+        home: HomeFlag,
+        #[command(flatten)]
+        style: ListStyle,
+    },
 }
 
 #[derive(Debug, Subcommand)]
@@ -81,7 +87,12 @@ enum RoleCommand {
         signing: Signing,
     },
     /// List all roles with their policies.
-    List(ListStyle),
+    List {
+        #[command(flatten)]
+        home: HomeFlag,
+        #[command(flatten)]
+        style: ListStyle,
+    },
 }
 
 #[derive(Debug, Args)]
@@ -109,7 +120,7 @@ fn entry(text: &str) -> Result<(EntryType, String), String> {
 
 impl Identity {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let connection = &self.connection;
+        let connection = &self.url.or(HomeFlag::default());
         match self.command {
             Command::Policy(PolicyCommand::Create { name, entries, signing }) => {
                 signing.submit(out, connection, &Payload::policy(&name, entries))
@@ -118,11 +129,11 @@ impl Identity {
                 warn_unless_enforced(&name);
                 signing.submit(out, connection, &Payload::role(&name, &policy))
             }
-            Command::Policy(PolicyCommand::List(style)) => {
-                print(out, style, POLICY_COLUMNS, &policy_rows(connection)?)
+            Command::Policy(PolicyCommand::List { home, style }) => {
+                print(out, style, POLICY_COLUMNS, &policy_rows(&self.url.or(home))?)
             }
-            Command::Role(RoleCommand::List(style)) => {
-                print(out, style, ROLE_COLUMNS, &role_rows(connection)?)
+            Command::Role(RoleCommand::List { home, style }) => {
+                print(out, style, ROLE_COLUMNS, &role_rows(&self.url.or(home))?)
             }
         }
     }
@@ -134,7 +145,7 @@ impl Signing {
         let key = self.key.among(&allowed_keys(connection)?, "change policies and roles")?;
         let batch = governance::sign(connection, &key, [payload.transaction()])?;
         let id = batch.header_signature.clone();
-        submit::submit(connection, vec![batch])?;
+        submit::submit(connection, &[batch])?;
         submit::report(out, connection, &[id], Duration::from_secs(self.wait))
     }
 }
@@ -197,11 +208,17 @@ fn role_rows(connection: &Connection) -> Result<Vec<Row>> {
 /// Reads the lists stored at all addresses that start with `prefix`, and merges them into one.
 fn read_merged<L: Message + Default>(connection: &Connection, prefix: &str) -> Result<L> {
     let mut list = L::default();
-    read_list(connection, "/state", &[("address", prefix)], &Window::default(), &mut |values| {
-        values.iter().try_for_each(|value| {
-            list.merge(&bytes_at(value, "/data")?[..]).context("the value is not a list of policies or roles")
-        })
-    })?;
+    read_list(
+        connection,
+        "/state",
+        &[("address", prefix)],
+        &Window::default(),
+        &mut |values: &[StateValue]| {
+            values.iter().try_for_each(|value| {
+                list.merge(&value.data.0[..]).context("the value is not a list of policies or roles")
+            })
+        },
+    )?;
     Ok(list)
 }
 

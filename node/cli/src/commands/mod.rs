@@ -45,13 +45,13 @@ use std::process::ExitCode;
 use anyhow::Result;
 use clap::error::{ContextKind, ContextValue};
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use dgt_client::url::masked;
 
 use self::container::ContainerCommand;
 use self::proof::{VerifyCertificate, VerifyProof};
 use super::output::Stdout;
 use super::submit::NotCommitted;
 use super::{help, in_flight, log};
-use dgt::http::masked;
 use dgt::reason::reason;
 use dgt::sql_worker;
 

@@ -11,7 +11,7 @@ use consensus::Quorum;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
-use crate::client::reached;
+use crate::local_node::reached;
 use crate::log;
 use crate::node_flags::NodeFlags;
 use dgt::home::identity::Beginning;
