@@ -145,6 +145,40 @@ fn a_batch_takes_effect_once_whether_the_post_or_its_answer_is_lost() {
 }
 
 #[test]
+fn an_earlier_rejection_at_another_node_is_not_taken_for_the_outcome() {
+    let home = Home::new();
+    let node = home.start();
+    let direct = Client::new(node.client().url()).unwrap();
+    let batch = signed(inc("n", 1));
+    assert!(matches!(direct.commit(&batch, PATIENCE), Err(Error::Rejected { .. })));
+    commit(&direct, set("n", 0));
+    let failing =
+        serve(|request| response(if request.posts_batches() { "202 Accepted" } else { "502 Bad Gateway" }));
+    let client = Client::builder(&failing).fallback(direct.url()).build().unwrap();
+    client.commit(&batch, PATIENCE).unwrap();
+    assert_eq!(value(&direct, "n").unwrap(), "intkey: n has 1");
+}
+
+#[test]
+fn a_node_cannot_pass_off_another_proof_or_another_chain() {
+    let home = Home::new();
+    let node = home.start();
+    let direct = Client::new(node.client().url()).unwrap();
+    let block_0 = direct.head().unwrap().id;
+    commit(&direct, set("a", 1));
+    let other = serde_json::json!({"data": direct.state_proof(&intkey::address("b")).unwrap()});
+    let liar = serve(move |_| format!("HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n{other}").into_bytes());
+    let refusal = Client::new(&liar).unwrap().state_proof(&intkey::address("a")).unwrap_err();
+    assert!(matches!(refusal, Error::Proof(_)), "{refusal:?}");
+
+    assert_eq!(heights(&mut direct.subscribe().after_block(0, block_0), 1), [1]);
+    let undone = direct.subscribe().after_block(0, BlockId([7; 64])).next().unwrap().unwrap_err();
+    assert!(!undone.is_temporary(), "{undone:?}");
+    let mute = serve(|_| response("200 OK\r\ncontent-type: text/event-stream"));
+    assert!(Client::new(&mute).unwrap().subscribe().next().unwrap().unwrap_err().is_temporary());
+}
+
+#[test]
 fn pages_are_read_as_of_one_block() {
     let home = Home::new();
     let node = home.start();

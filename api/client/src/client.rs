@@ -149,6 +149,10 @@ impl Client {
         &self.nodes[self.current.load(Ordering::Relaxed)]
     }
 
+    pub(crate) fn node_count(&self) -> usize {
+        self.nodes.len()
+    }
+
     /// Goes on from the node in use to the next one.
     pub(crate) fn fail_over(&self) {
         self.leave(self.current.load(Ordering::Relaxed));

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::io::ErrorKind as IoErrorKind;
 
-use dgt_api_types::ErrorKind;
+use dgt_api_types::{ErrorKind, NOT_FORWARDED};
 use ureq::http::StatusCode;
 
 use crate::proof::ProofError;
@@ -83,6 +83,8 @@ impl Error {
                 _ => true,
             },
             Self::BrokenAnswer { .. } | Self::Undecided { .. } => true,
+            // A replica's source may have taken them without answering.
+            Self::Refused(refusal) if refusal.message.contains(NOT_FORWARDED) => true,
             _ => {
                 self.status().is_some_and(|it| it.is_server_error() && it != StatusCode::SERVICE_UNAVAILABLE)
             }

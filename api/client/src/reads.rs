@@ -14,7 +14,7 @@ use txfamilies::dec::AccountId;
 use crate::client::Client;
 use crate::error::Result;
 use crate::items::Items;
-use crate::proof::{NetworkHistory, TransactionProof};
+use crate::proof::{NetworkHistory, ProofError, TransactionProof, ensure};
 use crate::request::{Request, encoded};
 
 /// The node and its network.
@@ -44,8 +44,9 @@ impl Client {
 impl Client {
     /// The newest block, without its batches.
     pub fn head(&self) -> Result<Vertex> {
-        let newest = self.list(self.reading("/dag")).at_most(1).next();
-        newest.unwrap_or_else(|| Err(self.unexpected("/dag", "the response contains no block")))
+        let page = self.list(self.reading("/dag")).at_most(1).next_page().transpose()?;
+        let newest = page.and_then(|page| page.items.into_iter().next());
+        newest.ok_or_else(|| self.unexpected("/dag", "the response contains no block"))
     }
 
     /// The blocks, with their batches.
@@ -177,7 +178,7 @@ impl Client {
     }
 }
 
-/// Proofs, for the module [`proof`](crate::proof) to verify.
+/// Proofs, for the module [`proof`](crate::proof) to verify. A proof of something else than was asked for is an error.
 impl Client {
     /// Fetches the network's committees, and verifies them against its current id.
     pub fn history(&self, trusted: NetworkId) -> Result<NetworkHistory> {
@@ -187,25 +188,30 @@ impl Client {
         )
     }
 
-    /// The certificate that makes a block final.
+    /// The certificate that makes a block final. Compare the block that it verifies with this one.
     pub fn certificate(&self, block: &BlockId) -> Result<Certificate> {
         self.data(&self.reading(format!("/blocks/{block}/certificate")))
     }
 
     /// A proof of the value at an address, or that there is none.
     pub fn state_proof(&self, address: &Address) -> Result<StateProof> {
-        self.data(&self.reading(format!("/state/{address}")).query("proof", true))
+        let proof: StateProof = self.data(&self.reading(format!("/state/{address}")).query("proof", true))?;
+        ensure(proof.address == *address, ProofError::OtherField("address"))?;
+        Ok(proof)
     }
 
     /// A proof of a row, or that there is none.
     pub fn row_proof(&self, container: &str, key: &str) -> Result<RowProof> {
-        self.data(&self.rows_of(container).query("key", key).query("proof", true))
+        let proof: RowProof = self.data(&self.rows_of(container).query("key", key).query("proof", true))?;
+        ensure(proof.container.eq_ignore_ascii_case(container) && proof.key == key, ProofError::OtherRow)?;
+        Ok(proof)
     }
 
     /// A proof of a transaction and its receipt, which anybody can verify with only the id of the `network`.
     pub fn transaction_proof(&self, id: &TransactionId, network: NetworkId) -> Result<TransactionProof> {
         let fetch = |list| self.data::<Inclusion>(&self.reading(format!("/{list}/{id}/proof")));
         let (mut transaction, receipt) = (fetch("transactions")?, fetch("receipts")?);
+        ensure(transaction.id == *id && receipt.id == *id, ProofError::OtherTransaction)?;
         // The proof's list of epochs may be truncated, so replace it with the full history.
         let history = self.history(network)?.answer;
         transaction.block.epochs = history.epochs;

@@ -30,8 +30,8 @@ impl Client {
     /// this call has had no effect.
     pub fn commit(&self, batch: &Batch, patience: Duration) -> Result<BatchId> {
         let start = Instant::now();
-        self.retrying_for(patience).submit(slice::from_ref(batch))?;
-        self.retrying_for(patience.saturating_sub(start.elapsed())).settle(batch, &VecDeque::new())
+        let posted = self.retrying_for(patience).post_one(batch)?;
+        self.retrying_for(patience.saturating_sub(start.elapsed())).settle(&posted, &VecDeque::new())
     }
 
     /// Posts batches in one request. Success means only that a node has them in its memory.
@@ -39,14 +39,20 @@ impl Client {
     /// # Errors
     /// [`Error::Undecided`], with the first batch, if a node may have accepted them all the same.
     pub fn submit(&self, batches: &[Batch]) -> Result<()> {
+        self.post(batches).map(drop)
+    }
+
+    fn post_one(&self, batch: &Batch) -> Result<Posted> {
+        self.post(slice::from_ref(batch)).map(|url| Posted { batch: batch.clone(), url })
+    }
+
+    /// Returns the URL of the node that has accepted the batches.
+    fn post(&self, batches: &[Batch]) -> Result<String> {
         let request = Request::batches(batches);
         let mut is_open = false;
         let posted = self.on_any(|node| {
-            node.deliver(&request).inspect_err(|error| {
-                // A replica also answers 503 if it has forwarded the batches and its source has not answered.
-                is_open |=
-                    error.may_have_arrived() || error.status() == Some(StatusCode::SERVICE_UNAVAILABLE);
-            })
+            node.deliver(&request).inspect_err(|error| is_open |= error.may_have_arrived())?;
+            Ok(node.url().to_owned())
         });
         posted.map_err(|error| match batches.first() {
             Some(batch) if is_open => undecided(batch, Some(error)),
@@ -87,10 +93,20 @@ impl Client {
     }
 
     /// Waits for a batch that was posted. `others` are in flight, too.
-    fn settle(&self, batch: &Batch, others: &VecDeque<Batch>) -> Result<BatchId> {
+    fn settle(&self, posted: &Posted, others: &VecDeque<Posted>) -> Result<BatchId> {
+        let batch = &posted.batch;
         let id = &batch.header_signature;
+        let mut takers = vec![posted.url.clone()];
         let settled = self.on_any(|node| {
-            let status = node.statuses(slice::from_ref(id), POLL)?.remove(0);
+            let deliver = |batch| node.deliver(&Request::batches(slice::from_ref(batch)));
+            let ask = || node.statuses(slice::from_ref(id), POLL).map(|mut statuses| statuses.remove(0));
+            let mut status = ask()?;
+            // A node that has not seen this post may report the rejection of an earlier one.
+            if status.status == BatchState::Invalid && !takers.iter().any(|url| url == node.url()) {
+                deliver(batch)?;
+                takers.push(node.url().to_owned());
+                status = ask()?;
+            }
             match status.status {
                 BatchState::Committed => return Ok(status.id),
                 BatchState::Invalid => {
@@ -102,8 +118,7 @@ impl Client {
                 BatchState::Pending => {}
                 // The node has lost its pool, or the client has failed over to another node.
                 BatchState::Unknown => {
-                    let mut all = std::iter::once(batch).chain(others);
-                    all.try_for_each(|batch| node.deliver(&Request::batches(slice::from_ref(batch))))?;
+                    std::iter::once(posted).chain(others).try_for_each(|it| deliver(&it.batch))?;
                 }
             }
             Err(undecided(batch, None))
@@ -115,6 +130,13 @@ impl Client {
     }
 }
 
+/// A batch, and the node that has accepted it.
+#[derive(Debug)]
+struct Posted {
+    batch: Batch,
+    url: String,
+}
+
 fn undecided(batch: &Batch, cause: Option<Error>) -> Error {
     Error::Undecided { batch: batch.header_signature.clone(), cause: cause.map(Box::new) }
 }
@@ -124,14 +146,13 @@ fn undecided(batch: &Batch, cause: Option<Error>) -> Error {
 pub struct Pipeline {
     client: Client,
     /// Oldest first.
-    pending: VecDeque<Batch>,
+    pending: VecDeque<Posted>,
 }
 
 impl Pipeline {
     /// Posts a batch. If that fails, the batch is not tracked.
     pub fn push(&mut self, batch: &Batch) -> Result<()> {
-        self.client.submit(slice::from_ref(batch))?;
-        self.pending.push_back(batch.clone());
+        self.pending.push_back(self.client.post_one(batch)?);
         Ok(())
     }
 
@@ -142,8 +163,8 @@ impl Pipeline {
 
     /// Waits for the oldest batch, and returns it with its outcome. Returns `None` if no batch is in flight.
     pub fn settle(&mut self) -> Option<(Batch, Result<BatchId>)> {
-        let batch = self.pending.pop_front()?;
-        let outcome = self.client.settle(&batch, &self.pending);
-        Some((batch, outcome))
+        let posted = self.pending.pop_front()?;
+        let outcome = self.client.settle(&posted, &self.pending);
+        Some((posted.batch, outcome))
     }
 }

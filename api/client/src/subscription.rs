@@ -1,19 +1,21 @@
 //! Follows the chain through the server-sent events of `GET /events`.
 
-use std::io::{BufRead as _, BufReader, Read};
-use std::time::Duration;
+use std::io::{self, BufRead as _, BufReader, Read};
+use std::time::{Duration, Instant};
 
-use dgt_api_types::{BlockCommit, DeltaChange, StateDelta};
+use dgt_api_types::{BlockCommit, DeltaChange, ErrorKind, StateDelta};
 use ledger_types::{AddressPrefix, BlockId};
 use ureq::http::StatusCode;
 
 use crate::client::{Client, PAUSE};
-use crate::error::{Error, Result};
+use crate::error::{Error, Result, TransportError};
 use crate::request::Request;
 
 const PATH: &str = "/events";
 /// A node sends a comment after 20 s without a block, so a stream that is silent for this long is broken.
 const SILENCE: Duration = Duration::from_secs(50);
+/// A stream that ends sooner than this without a block has failed.
+const BRIEF: Duration = Duration::from_secs(1);
 /// Size limit of an event. A block's writes stay far below it.
 const LINE_BYTES: u64 = 256 << 20;
 
@@ -50,10 +52,15 @@ impl Client {
 }
 
 impl Subscription {
-    /// Begins with the block after this height. Store the height of each block that you have handled, and pass it here
-    /// after a restart.
+    /// Begins with the block after this height, whatever block the node has there.
     pub fn after(self, height: u64) -> Self {
         Self { last: Some((height, None)), stream: None, ..self }
+    }
+
+    /// Begins with the child of this block, and fails if a rollback has undone it. Store the height and the id of each
+    /// block that you have handled, and pass them here after a restart.
+    pub fn after_block(self, height: u64, id: BlockId) -> Self {
+        Self { last: Some((height, Some(id))), stream: None, ..self }
     }
 
     /// Reports only changes under this prefix, or under those of other calls. Every block is still reported.
@@ -63,14 +70,25 @@ impl Subscription {
     }
 
     fn read(&mut self) -> Result<BlockEvent> {
+        let mut failures = 0;
         loop {
-            let mut stream = match self.stream.take() {
-                Some(stream) => stream,
-                None => self.client.on_any(|node| self.open(node))?,
-            };
+            let is_last_try = failures >= self.client.node_count();
+            let opened = self.stream.take().map_or_else(|| self.client.on_any(|node| self.open(node)), Ok);
+            // This node may be far behind the others.
+            if !is_last_try && opened.as_ref().is_err_and(|error| error.is(ErrorKind::HeightInvalid)) {
+                failures += 1;
+                self.client.fail_over();
+                continue;
+            }
+            let (mut stream, begun) = (opened?, Instant::now());
             if let Some(event) = self.read_block(&mut stream)? {
                 self.stream = Some(stream);
                 return self.advance(event);
+            }
+            failures = if begun.elapsed() < BRIEF { failures + 1 } else { 0 };
+            if is_last_try && failures > 0 {
+                let cause = TransportError::new(io::Error::other("every stream ends without a block"));
+                return Err(Error::BrokenAnswer { url: self.client.url().to_owned(), cause });
             }
             // A node ends a stream after some minutes. One that breaks every stream must not keep the subscriber.
             self.client.fail_over();

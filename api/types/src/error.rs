@@ -40,6 +40,9 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+/// A replica's refusal of batches has this in its message if no source has confirmed them. They may still be committed.
+pub const NOT_FORWARDED: &str = "this replica cannot forward batches";
+
 /// The body of an error response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "Error")]

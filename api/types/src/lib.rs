@@ -32,7 +32,7 @@ pub use coin::{
 };
 pub use containers::{Column, Container, ContainerKind, ResultSet, Row, RowProof, RowStatus, SqlRequest};
 pub use envelopes::{Accepted, Answer, Data, List, Paging, Pinned};
-pub use error::{ErrorAnswer, ErrorDetail, ErrorKind};
+pub use error::{ErrorAnswer, ErrorDetail, ErrorKind, NOT_FORWARDED};
 pub use name::SafeName;
 pub use network::{
     Activity, Cluster, ClusterTag, Family, Gate, LegacyGate, Network, NetworkTag, Validator, ValidatorRole,

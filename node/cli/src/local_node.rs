@@ -3,7 +3,7 @@
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
 
@@ -74,7 +74,15 @@ impl HomeFlag {
     /// The URL that the folder names, or else `given`.
     pub(super) fn url_or(&self, port: Port, given: &str) -> Result<String> {
         match &self.0 {
-            Some(folder) => Ok(port.url(&port.owned_by(&Home::new(folder)?, true)?)),
+            Some(folder) => {
+                let home = Home::new(folder)?;
+                // Settings that cannot be seen would pass for the defaults, and name another node.
+                for file in [home.settings_file(), home.vote_lock()] {
+                    let advice = || format!("cannot read {}; pass the node's URL with --url", file.display());
+                    file.try_exists().with_context(advice)?;
+                }
+                Ok(port.url(&port.owned_by(&home, true)?))
+            }
             None => Ok(given.to_owned()),
         }
     }

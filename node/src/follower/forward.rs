@@ -9,6 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use api::{BatchIntake, ForwardMark, IntakeError, Submission};
 use dgt_client::StatusCode;
+use dgt_client::api::NOT_FORWARDED;
 use ledger::reader::IdPrefix;
 use ledger_types::limits::REST_BODY_BYTES;
 use ledger_types::{Batch, BatchId};
@@ -145,23 +146,27 @@ impl BatchIntake for Forwarder {
 }
 
 fn failed(error: impl std::fmt::Display) -> IntakeError {
-    IntakeError::NotReady(format!("this replica cannot forward batches: {error}"))
+    IntakeError::NotReady(format!("{NOT_FORWARDED}: {error}"))
 }
 
 /// Tries the targets in order until one accepts the batches or refuses them as invalid.
 fn post(targets: &[ForwardTarget], batches: &[Batch], mark: ForwardMark) -> Result<(), IntakeError> {
     let mut refusal = None;
+    let mut may_have_arrived = false;
     for ForwardTarget { name, node, led_back, .. } in targets {
         let answer = node.submit(batches, Some(mark));
         let is_circle = answer.as_ref().is_err_and(|failure| failure.message.ends_with(SEEN));
         led_back.store(is_circle, Ordering::Relaxed);
         let Err(failure) = answer else { return Ok(()) };
         let message = &failure.message;
+        may_have_arrived |= failure.may_have_arrived && !is_circle;
         refusal = Some(match failure.status {
             _ if failure.is_final() => {
                 let reason = message.split_once("Reason: ").map_or(message.as_str(), |(_, reason)| reason);
                 return Err(IntakeError::InvalidList(reason.to_owned()));
             }
+            // A full queue would tell the client that no source has the batches.
+            Some(StatusCode::TOO_MANY_REQUESTS) if may_have_arrived => continue,
             Some(StatusCode::TOO_MANY_REQUESTS) => IntakeError::QueueFull,
             // Any other refusal tells the client more.
             _ if is_circle && refusal.is_some() => continue,

@@ -37,6 +37,8 @@ pub struct SourceFailure {
     pub status: Option<StatusCode>,
     /// Has no control characters.
     pub message: String,
+    /// Whether the source may have taken the batches all the same.
+    pub(crate) may_have_arrived: bool,
 }
 
 impl RemoteNode {
@@ -78,7 +80,11 @@ impl RemoteNode {
     }
 
     fn ask<T>(&self, request: impl FnOnce(&Client) -> Result<T, Error>) -> Result<T, SourceFailure> {
-        let client = self.0.as_ref().map_err(|why| SourceFailure { status: None, message: why.clone() })?;
+        let client = self.0.as_ref().map_err(|why| SourceFailure {
+            status: None,
+            message: why.clone(),
+            may_have_arrived: false,
+        })?;
         request(client).map_err(SourceFailure::of)
     }
 }
@@ -86,7 +92,7 @@ impl RemoteNode {
 impl SourceFailure {
     /// Leaves out the URL, because messages name the source themselves.
     fn of(error: Error) -> Self {
-        let status = error.status();
+        let (status, may_have_arrived) = (error.status(), error.may_have_arrived());
         let message = match error {
             Error::Refused(refusal) => refusal.message,
             Error::Http { status, .. } => format!("it responded with {status}"),
@@ -95,7 +101,7 @@ impl SourceFailure {
             Error::Unexpected { problem, .. } => problem,
             error => error.to_string(),
         };
-        Self { status, message: message.replace(char::is_control, " ") }
+        Self { status, message: message.replace(char::is_control, " "), may_have_arrived }
     }
 
     /// Whether the source found the batches invalid or too large, as any other would.

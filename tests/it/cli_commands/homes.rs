@@ -41,6 +41,11 @@ fn a_folder_names_a_node_as_its_url_does() {
     assert!(!by_variable.contains("alice"), "DGT_HOME should name no node: {by_variable}");
     let refusal = run(&mut command("status --home nowhere")).failed(1);
     assert!(refusal.contains("no node is running in"), "{refusal}");
+    // Root may read every folder, but nobody can follow a link to itself.
+    let unreadable = tempfile::tempdir().unwrap();
+    std::os::unix::fs::symlink("etc", unreadable.path().join("etc")).unwrap();
+    let refusal = run(command("status --home").arg(unreadable.path())).failed(1);
+    assert!(refusal.contains("cannot read"), "{refusal}");
 }
 
 #[test]

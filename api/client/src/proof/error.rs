@@ -92,6 +92,6 @@ impl ProofError {
     }
 }
 
-pub(super) fn ensure(holds: bool, otherwise: ProofError) -> Result<()> {
+pub(crate) fn ensure(holds: bool, otherwise: ProofError) -> Result<()> {
     if holds { Ok(()) } else { Err(otherwise) }
 }

@@ -21,5 +21,6 @@ mod row;
 pub use anchor::{Anchor, Final};
 pub use claim::{Committed, Proven, TransactionProof};
 pub use error::ProofError;
+pub(crate) use error::ensure;
 pub use history::NetworkHistory;
 pub use row::ProvenRow;
