@@ -32,6 +32,7 @@ mod place;
 mod ports;
 mod process;
 mod progress;
+mod proof;
 mod proposals;
 mod quorum;
 mod readable;

@@ -61,8 +61,9 @@ const NO_REJECTION: [&str; 9] = [
 ];
 
 /// Source files of the later families whose texts are only displayed, or are errors of a client or a mirror.
-const NO_RULES_2: [&str; 6] = [
+const NO_RULES_2: [&str; 7] = [
     "container/change.rs",
+    "container/json.rs",
     "container/words.rs",
     "container/rounding.rs",
     "dec/words.rs",

@@ -2,7 +2,7 @@
 
 mod archive;
 mod backup;
-pub(crate) mod batch;
+mod batch;
 mod bgt;
 mod block;
 mod completions;
@@ -23,10 +23,9 @@ mod log_filter;
 mod mdb;
 mod operator;
 mod peer;
-pub(crate) mod proof;
 mod proposal;
 mod query;
-pub(crate) mod receipt;
+mod receipt;
 mod rollback;
 mod rotate;
 mod settings;
@@ -37,6 +36,8 @@ mod testnet;
 mod topology;
 mod transaction;
 mod verify;
+mod verify_certificate;
+mod verify_proof;
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -48,7 +49,8 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use dgt_client::url::masked;
 
 use self::container::ContainerCommand;
-use self::proof::{VerifyCertificate, VerifyProof};
+use self::verify_certificate::VerifyCertificate;
+use self::verify_proof::VerifyProof;
 use super::output::Stdout;
 use super::submit::NotCommitted;
 use super::{help, in_flight, log};

@@ -8,10 +8,10 @@ use clap::{Args, Subcommand};
 use dgt_client::api;
 use serde_json::Value;
 
-use super::proof::fetch_proof;
 use crate::client::{Connection, typed};
 use crate::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::pages::{Window, path_of, read_list};
+use crate::proof::fetch_proof;
 use crate::readable::{SUMMARY, annotate, part};
 use crate::short_ids::{Kind, whole_id};
 

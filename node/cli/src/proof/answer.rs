@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use crate::block_0::execute_block_0;
 
 /// Verifies the `data` field of a certificate response.
-pub(super) fn final_block(anchor: &mut Anchor, answer: &Value) -> Result<Final> {
+pub(crate) fn final_block(anchor: &mut Anchor, answer: &Value) -> Result<Final> {
     let block = serde_json::from_value(covered_block(answer)).context("invalid certificate response")?;
     with_block_0(anchor, |anchor| anchor.verify_block(&block))
 }

@@ -6,9 +6,8 @@ use anyhow::Result;
 use clap::Args;
 use serde_json::json;
 
-use super::answer::final_block;
-use super::source::{Kind, Source};
 use crate::output::{DocumentStyle, print_document};
+use crate::proof::{Kind, Source, final_block};
 use dgt::clock::utc;
 
 #[derive(Debug, Args)]

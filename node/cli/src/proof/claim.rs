@@ -1,9 +1,6 @@
-//! `dgt verify-proof`.
-
-use std::io::Write;
+//! Verifies a proof, and words what it proves.
 
 use anyhow::{Context as _, Result, bail, ensure};
-use clap::Args;
 use dgt_client::api::{Base64, Inclusion, RootKind, RowProof, StateProof};
 use dgt_client::proof::{Anchor, Proven, ProvenRow};
 use ledger_types::Transaction;
@@ -12,31 +9,13 @@ use serde_json::{Value, json};
 use txfamilies::describe;
 
 use super::answer::{proof, with_block_0};
-use super::source::{Kind, RECEIPT, Source};
-use crate::output::{DocumentStyle, print_document};
+use super::source::RECEIPT;
 use crate::readable::{OUTCOME, SUMMARY, add_outcome, tally_of};
 use dgt::clock::utc;
 
 /// The field for scripts that says whether a command of the family dec was executed. It is null if that is not proven.
 const EXECUTED: &str = "executed";
 const UNPROVEN: &str = "outcome not proven";
-
-#[derive(Debug, Args)]
-pub(crate) struct VerifyProof {
-    #[command(flatten)]
-    source: Source,
-    #[command(flatten)]
-    style: DocumentStyle,
-}
-
-impl VerifyProof {
-    pub(crate) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let (document, mut anchor) = self.source.read(Kind::Proof)?;
-        let claim = proven_document(&mut anchor, &document)?;
-        warn_unless_executed(&claim);
-        print_document(out, self.style.format, &claim)
-    }
-}
 
 /// What the statement of a proof is derived from.
 enum Fact {
@@ -46,7 +25,7 @@ enum Fact {
 }
 
 /// Verifies a saved response, or the output of `dgt transaction proof`, and returns the statement that it proves.
-pub(super) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<Value> {
+pub(crate) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<Value> {
     let (mut claim, fact) = proven(anchor, &document["data"])?;
     let mut events = None;
     if !document[RECEIPT].is_null() {
@@ -79,7 +58,7 @@ pub(super) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<V
 }
 
 /// A valid proof is easily taken for a proof of payment.
-pub(super) fn warn_unless_executed(claim: &Value) {
+pub(crate) fn warn_unless_executed(claim: &Value) {
     match (claim[OUTCOME].as_str(), claim[EXECUTED].as_bool()) {
         (Some(outcome), Some(false)) => eprintln!(
             "warning: this proves only {outcome}. The last approval executes the command: prove that transaction"

@@ -24,7 +24,7 @@ pub(super) const NETWORK: &str = "network";
 pub(super) const RECEIPT: &str = "receipt";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(crate) enum Kind {
     Certificate,
     Proof,
 }
@@ -48,7 +48,7 @@ pub(crate) struct Source {
 
 impl Source {
     /// Returns the JSON document and the trust anchor. The document's `data` field contains the proof or certificate.
-    pub(super) fn read(&self, wanted: Kind) -> Result<(Value, Anchor)> {
+    pub(crate) fn read(&self, wanted: Kind) -> Result<(Value, Anchor)> {
         let name = self.file.display();
         let answer = read_json(&self.file)?;
         match &answer["data"] {

@@ -1,0 +1,13 @@
+//! Verifies a node's responses offline, with [`dgt_client::proof`].
+
+mod answer;
+mod claim;
+mod source;
+#[cfg(test)]
+mod tests;
+mod transaction;
+
+pub(super) use answer::final_block;
+pub(super) use claim::{proven_document, warn_unless_executed};
+pub(super) use source::{Kind, Source};
+pub(super) use transaction::fetch_proof;
