@@ -56,14 +56,14 @@ pub struct NodeState {
     #[schemars(with = "bool")]
     pub is_ready: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(transform = stages(&[Waits, Follows, Ready]))]
+    #[schemars(transform = stages(JOINING))]
     pub joining: Option<Transition>,
     /// How many final blocks are not yet readable on this node.
     pub lag: U64,
     pub leader: String,
     pub leader_name: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(transform = stages(&[Serves, Done]))]
+    #[schemars(transform = stages(LEAVING))]
     pub leaving: Option<Transition>,
     pub links: Vec<PeerLink>,
     /// How many more validators can fail, in the worst case, without loss of the quorum.
@@ -165,6 +165,10 @@ pub struct Transition {
     pub detail: String,
     pub stage: TransitionStage,
 }
+
+// In an attribute, a list needs a feature of `syn` that only other crates of this workspace turn on.
+const JOINING: &[TransitionStage] = &[Waits, Follows, Ready];
+const LEAVING: &[TransitionStage] = &[Serves, Done];
 
 /// Narrows the schema of a [`Transition`] to the stages of joining or of leaving.
 fn stages(stages: &'static [TransitionStage]) -> impl FnMut(&mut Schema) {
