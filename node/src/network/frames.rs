@@ -10,9 +10,10 @@ use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::time::timeout;
 
 use super::lane::Lane;
+use super::streams::StreamKind;
 use super::traffic::{RateLimiter, Traffic};
 
-/// How long a peer may stay silent, or stop reading, before its stream times out.
+/// How long a peer may stay silent on the consensus stream, or stop reading it, before the link is dropped.
 pub(super) const SILENCE: Duration = Duration::from_secs(5);
 /// How often a keep-alive is sent when there is nothing else to send.
 const LIFE: Duration = Duration::from_secs(1);
@@ -49,17 +50,28 @@ impl StreamError {
     }
 }
 
+/// Waits for one read or write, and returns `None` if that takes too long. Only the consensus stream tells whether a
+/// peer lives. A busy peer pauses the other streams on purpose, and dropping the link for that would let a flood of
+/// batches cut off the votes.
+async fn in_time<T>(way: StreamKind, step: impl Future<Output = T>) -> Option<T> {
+    match way {
+        StreamKind::Consensus => timeout(SILENCE, step).await.ok(),
+        StreamKind::Blocks | StreamKind::Batches => Some(step.await),
+    }
+}
+
 /// Reads frames from a stream, subject to its rate limit.
 pub(super) struct FrameReader<'a, S> {
     stream: S,
+    way: StreamKind,
     meter: &'a RateLimiter,
     /// The part of the current length prefix or frame that has been received so far.
     buffer: BytesMut,
 }
 
 impl<'a, S: AsyncRead + Unpin> FrameReader<'a, S> {
-    pub(super) fn new(stream: S, meter: &'a RateLimiter) -> Self {
-        Self { stream, meter, buffer: BytesMut::new() }
+    pub(super) fn new(stream: S, way: StreamKind, meter: &'a RateLimiter) -> Self {
+        Self { stream, way, meter, buffer: BytesMut::new() }
     }
 
     /// Returns the next non-empty frame, in a buffer of its own. `heard` is called for every frame, including
@@ -90,7 +102,7 @@ impl<'a, S: AsyncRead + Unpin> FrameReader<'a, S> {
             self.buffer.reserve(missing.min(CHUNK));
             let mut room = (&mut self.buffer).limit(missing.min(PIECE));
             let read = self.stream.read_buf(&mut room);
-            if timeout(SILENCE, read).await.map_err(|_| StreamError::Silent)?? == 0 {
+            if in_time(self.way, read).await.ok_or(StreamError::Silent)?? == 0 {
                 return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
             }
         }
@@ -102,32 +114,37 @@ impl<'a, S: AsyncRead + Unpin> FrameReader<'a, S> {
 pub(super) async fn send_all<S: AsyncWrite + Unpin>(
     lane: &Lane,
     sent: &Traffic,
+    way: StreamKind,
     mut stream: S,
 ) -> StreamError {
     loop {
         let frames = timeout(LIFE, lane.take()).await.unwrap_or_else(|_| [Bytes::new()].into());
         for frame in &frames {
-            if let Err(error) = send(&mut stream, frame).await {
+            if let Err(error) = send(way, &mut stream, frame).await {
                 return error;
             }
             if !frame.is_empty() {
                 sent.add(frame.len());
             }
         }
-        match timeout(SILENCE, stream.flush()).await {
-            Err(_) => return StreamError::Stuck,
-            Ok(Err(error)) => return error.into(),
-            Ok(Ok(())) => {}
+        match in_time(way, stream.flush()).await {
+            None => return StreamError::Stuck,
+            Some(Err(error)) => return error.into(),
+            Some(Ok(())) => {}
         }
     }
 }
 
 /// Writes a frame in chunks. The timeout applies to each chunk.
-async fn send<S: AsyncWrite + Unpin>(stream: &mut S, frame: &Bytes) -> Result<(), StreamError> {
+async fn send<S: AsyncWrite + Unpin>(
+    way: StreamKind,
+    stream: &mut S,
+    frame: &Bytes,
+) -> Result<(), StreamError> {
     let length = u32::try_from(frame.len()).map_err(|_| StreamError::TooLarge(frame.len()))?;
     let head = length.to_be_bytes();
     for piece in std::iter::once(&head[..]).chain(frame.chunks(CHUNK)) {
-        timeout(SILENCE, stream.write_all(piece)).await.map_err(|_| StreamError::Stuck)??;
+        in_time(way, stream.write_all(piece)).await.ok_or(StreamError::Stuck)??;
     }
     Ok(())
 }
@@ -150,7 +167,7 @@ mod tests {
         frames.iter().for_each(|frame| lane.push(frame.clone()));
         let traffic = Traffic::default();
         let meter = RateLimiter::new(StreamKind::Blocks);
-        let mut reader = FrameReader::new(far, &meter);
+        let mut reader = FrameReader::new(far, StreamKind::Blocks, &meter);
         let reading = async {
             for frame in &frames {
                 assert_eq!(reader.next(|| {}).await.unwrap(), frame);
@@ -158,7 +175,7 @@ mod tests {
         };
         tokio::select! {
             () = reading => {}
-            error = send_all(&lane, &traffic, near) => unreachable!("{error}"),
+            error = send_all(&lane, &traffic, StreamKind::Blocks, near) => unreachable!("{error}"),
         }
     }
 
@@ -166,12 +183,12 @@ mod tests {
     async fn a_length_beyond_the_limit_is_refused_without_allocating_it() {
         let meter = RateLimiter::new(StreamKind::Consensus);
         let length = u32::try_from(MESSAGE_BYTES + 1).unwrap().to_be_bytes();
-        let mut reader = FrameReader::new(&length[..], &meter);
+        let mut reader = FrameReader::new(&length[..], StreamKind::Consensus, &meter);
         let error = reader.next(|| {}).await.unwrap_err();
         assert!(matches!(error, StreamError::TooLarge(_)) && error.is_fault(), "{error}");
         // A frame that declares the maximum length but has no data must not cause a large allocation.
         let length = u32::try_from(MESSAGE_BYTES).unwrap().to_be_bytes();
-        let mut reader = FrameReader::new(&length[..], &meter);
+        let mut reader = FrameReader::new(&length[..], StreamKind::Consensus, &meter);
         assert!(matches!(reader.next(|| {}).await.unwrap_err(), StreamError::Io(_)));
         assert!(reader.buffer.capacity() <= 1 << 17, "{}", reader.buffer.capacity());
     }
@@ -183,7 +200,7 @@ mod tests {
         // rate.
         let count = 6 * 4_000;
         let flood: Vec<u8> = std::iter::repeat_n([0, 0, 0, 1, 9], count).flatten().collect();
-        let mut reader = FrameReader::new(&flood[..], &meter);
+        let mut reader = FrameReader::new(&flood[..], StreamKind::Consensus, &meter);
         let began = Instant::now();
         for _ in 0..count {
             reader.next(|| {}).await.unwrap();

@@ -78,8 +78,11 @@ fn written(frames: &[Vec<u8>]) -> Vec<u8> {
 /// Reads to the end. Returns the frames, the error that ended the stream, and the peak memory use.
 fn read(pieces: Vec<Vec<u8>>) -> (Vec<Vec<u8>>, StreamError, usize) {
     let meter = RateLimiter::new(StreamKind::Batches);
-    let mut reader =
-        FrameReader::new(Pieces(pieces.into_iter().filter(|it| !it.is_empty()).collect()), &meter);
+    let mut reader = FrameReader::new(
+        Pieces(pieces.into_iter().filter(|it| !it.is_empty()).collect()),
+        StreamKind::Consensus,
+        &meter,
+    );
     let mut frames = Vec::new();
     let mut most = 0;
     loop {
@@ -163,7 +166,7 @@ proptest! {
         let mut sink = Sink(Vec::new(), expected.len());
         // The sink fails on this frame, and that failure ends the stream.
         lane.push(Bytes::from_static(b"last"));
-        runtime.block_on(send_all(&lane, &traffic, &mut sink));
+        runtime.block_on(send_all(&lane, &traffic, StreamKind::Consensus, &mut sink));
         prop_assert_eq!(&sink.0, &expected);
         let _runtime = runtime.enter();
         prop_assert_eq!(read(vec![sink.0]).0, frames);

@@ -139,7 +139,7 @@ async fn read_frames<I: Inbox>(
     let StreamId { peer, connection, way } = place;
     let Some(end) = shared.links.peer(&peer) else { return StreamError::Silent };
     let track = end.track(way);
-    let mut frames = FrameReader::new(stream, &track.meter);
+    let mut frames = FrameReader::new(stream, way, &track.meter);
     loop {
         let frame = match frames.next(|| shared.claims.heard(peer, Instant::now())).await {
             Ok(frame) => frame,
@@ -174,7 +174,7 @@ pub(super) async fn write<I: Inbox>(shared: Arc<LinkContext<I>>, place: StreamId
         }
     }
     let track = end.track(way);
-    let error = send_all(&track.lane, &track.sent, stream).await;
+    let error = send_all(&track.lane, &track.sent, way, stream).await;
     shared.ended(place, error).await;
 }
 

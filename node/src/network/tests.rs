@@ -38,6 +38,7 @@ macro_rules! over_each_transport {
 
 over_each_transport! {
     frames_arrive_in_order_on_each_stream_in_both_directions,
+    a_link_stays_up_while_the_peer_is_too_busy_for_batches,
     a_link_comes_back_when_the_peer_does,
     links_follow_the_roster_and_the_others_stay_up,
     nodes_with_another_network_or_an_unknown_key_are_refused,
@@ -70,6 +71,22 @@ async fn frames_arrive_in_order_on_each_stream_in_both_directions(transport: Tra
     b.hears(&Told::Frame(place(0), StreamKind::Blocks, large)).await;
     assert!(a.links.states().iter().all(|state| state.is_up));
     assert_eq!(b.links.totals().received_frames, 7);
+}
+
+async fn a_link_stays_up_while_the_peer_is_too_busy_for_batches(transport: Transport) {
+    let town = Town::over(transport, 2);
+    let a = town.start(0).await;
+    let mut b = town.start(1).await;
+    a.links_to(1).await;
+    let link = a.links.peer(&net_key(1)).unwrap().watch();
+    a.says(StreamKind::Batches, b"pause");
+    // More than the stream's window, so that writing has to wait.
+    let large = Bytes::from(vec![9; 2 << 20]);
+    a.links.put(Recipients::Others, StreamKind::Batches, &large);
+    a.says(StreamKind::Consensus, b"vote");
+    assert_eq!(b.next().await, Told::Frame(place(0), StreamKind::Consensus, "vote".into()));
+    b.hears(&Told::Frame(place(0), StreamKind::Batches, large)).await;
+    assert!(!link.has_changed().unwrap());
 }
 
 async fn links_follow_the_roster_and_the_others_stay_up(transport: Transport) {

@@ -12,6 +12,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
+use super::super::frames::SILENCE;
 use super::super::trouble::LinkProblem;
 use super::super::{Config, Inbox, Links, PeerConfig, Roster, StreamKind, Transport, open};
 
@@ -32,6 +33,9 @@ impl Inbox for Recorder {
         assert_ne!(&frame[..], b"panic", "the test requested this panic");
         if &frame[..] == b"junk" {
             return Err("junk".to_owned());
+        }
+        if &frame[..] == b"pause" {
+            tokio::time::sleep(SILENCE + Duration::from_secs(2)).await;
         }
         let from = (0..10).find(|node| net_key(*node) == from).map(place).unwrap();
         let _ = self.0.send(Told::Frame(from, way, frame));
