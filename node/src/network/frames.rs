@@ -15,8 +15,9 @@ use super::traffic::{RateLimiter, Traffic};
 
 /// How long a peer may stay silent on the consensus stream, or stop reading it, before the link is dropped.
 pub(super) const SILENCE: Duration = Duration::from_secs(5);
-/// How often a keep-alive is sent when there is nothing else to send.
-const LIFE: Duration = Duration::from_secs(1);
+/// How often a keep-alive is sent when there is nothing else to send. A validator's heartbeats come more often, so it
+/// needs none on the consensus stream.
+const LIFE: Duration = Duration::from_millis(1_500);
 /// How many bytes are allocated at a time. Memory is allocated as data arrives, not up front for a frame's declared
 /// length.
 const CHUNK: usize = 64 << 10;
@@ -116,9 +117,14 @@ pub(super) async fn send_all<S: AsyncWrite + Unpin>(
     sent: &Traffic,
     way: StreamKind,
     mut stream: S,
+    needs_keep_alive: impl Fn() -> bool,
 ) -> StreamError {
     loop {
-        let frames = timeout(LIFE, lane.take()).await.unwrap_or_else(|_| [Bytes::new()].into());
+        let frames = match timeout(LIFE, lane.take()).await {
+            Ok(frames) => frames,
+            Err(_) if needs_keep_alive() => vec![Bytes::new()],
+            Err(_) => continue,
+        };
         for frame in &frames {
             if let Err(error) = send(way, &mut stream, frame).await {
                 return error;
@@ -175,7 +181,7 @@ mod tests {
         };
         tokio::select! {
             () = reading => {}
-            error = send_all(&lane, &traffic, StreamKind::Blocks, near) => unreachable!("{error}"),
+            error = send_all(&lane, &traffic, StreamKind::Blocks, near, || true) => unreachable!("{error}"),
         }
     }
 

@@ -174,7 +174,10 @@ pub(super) async fn write<I: Inbox>(shared: Arc<LinkContext<I>>, place: StreamId
         }
     }
     let track = end.track(way);
-    let error = send_all(&track.lane, &track.sent, way, stream).await;
+    // Version 0.1.0 drops a link if any stream is silent. Later versions are known by their vitals. Sparing them the
+    // keep-alives matters in a large network, where the idle links would otherwise keep a processor busy.
+    let needs_keep_alive = || way == StreamKind::Consensus || end.vitals().is_none();
+    let error = send_all(&track.lane, &track.sent, way, stream, needs_keep_alive).await;
     shared.ended(place, error).await;
 }
 

@@ -104,7 +104,8 @@ impl fmt::Display for LinkProblem {
             Self::Own => f.write_str("its address in network.peers points to this node itself: correct the address"),
             Self::HangsUp => f.write_str(
                 "it closes the connection after the handshake: it does not know this node's net key (the network \
-                 files differ, or this node is not in its committee), or it has banned this node after a protocol violation",
+                 files differ, or this node is not in its committee), or it has banned this node after a protocol violation, \
+                 or one of the two machines is too busy to answer within seconds",
             ),
             Self::Busy => {
                 f.write_str("it is linked to another process with this node's keys: stop one of the two")

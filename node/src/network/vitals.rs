@@ -1,7 +1,7 @@
 //! The stream on which a node tells a peer its version, uptime and free disk space, for people to read.
 //!
-//! Nothing depends on it. A link stays up if the stream fails, or if the peer refuses it, as version 0.1.0 does. A
-//! report has a fixed size and any bytes are a report, so the stream knows no protocol violation.
+//! Nothing depends on the values. A link stays up if the stream fails, or if the peer refuses it, as version 0.1.0 does.
+//! A report has a fixed size and any bytes are a report, so the stream knows no protocol violation.
 
 use std::io;
 use std::path::PathBuf;
