@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use dgt_client::api::{ErrorKind, Query};
 use dgt_client::proof::ProofError;
-use dgt_client::{Client, Error, Subscription, sign};
+use dgt_client::{Client, Error, Request, Subscription, sign};
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use ledger_types::{BatchId, BlockId, NetworkId};
+use serde_json::json;
 use tests::load::{inc, key, set};
 use tests::node::Home;
 use tests::testnet::{Testnet, free_ports};
@@ -166,7 +167,7 @@ fn a_node_cannot_pass_off_another_proof_or_another_chain() {
     let direct = Client::new(node.client().url()).unwrap();
     let block_0 = direct.head().unwrap().id;
     commit(&direct, set("a", 1));
-    let other = serde_json::json!({"data": direct.state_proof(&intkey::address("b")).unwrap()});
+    let other = json!({"data": direct.state_proof(&intkey::address("b")).unwrap()});
     let liar = serve(move |_| format!("HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n{other}").into_bytes());
     let refusal = Client::new(&liar).unwrap().state_proof(&intkey::address("a")).unwrap_err();
     assert!(matches!(refusal, Error::Proof(_)), "{refusal:?}");
@@ -203,6 +204,29 @@ fn pages_are_read_as_of_one_block() {
 
     let mut nowhere = client.as_of(BlockId([7; 64])).blocks();
     assert!(nowhere.next().unwrap().unwrap_err().is(ErrorKind::HeadNotFound) && nowhere.next().is_none());
+}
+
+/// A node that has `items` on each page, and whose positions repeat after `period` pages.
+fn endless(items: &'static [u8], period: usize) -> Client {
+    let pages = AtomicUsize::new(0);
+    let url = serve(move |_| {
+        let next = (pages.fetch_add(1, Ordering::Relaxed) % period).to_string();
+        let page = json!({"data": items, "head": BlockId::ZERO, "paging": {"next_position": next}});
+        format!("HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n{page}").into_bytes()
+    });
+    Client::new(&url).unwrap()
+}
+
+#[test]
+fn pages_that_lead_nowhere_end_with_an_error() {
+    let list = |items, period| endless(items, period).list::<u8>(Request::get("/any"));
+    for period in [1, 2, 7] {
+        let error = list(&[1], period).at_most(100).find_map(Result::err).unwrap();
+        assert!(error.to_string().contains("does not advance"), "{error}");
+    }
+    assert_eq!(list(&[1], 101).at_most(100).map(Result::unwrap).count(), 100);
+    let error = list(&[], 20_000).next().unwrap().unwrap_err();
+    assert!(error.to_string().contains("in a row were empty"), "{error}");
 }
 
 #[test]

@@ -13,9 +13,14 @@ use crate::request::Request;
 
 /// Items per request, unless the query has a limit.
 const PAGE: u64 = 100;
+/// How many pages in a row may be empty. Before a node sends one, it examines 10,000 rows, or searches for a while.
+const EMPTY_PAGES: u64 = 10_000;
 
 /// An iterator over a list, which fetches pages as they are needed. All are read as of the same block as the first one,
 /// so nothing moves between them. It ends after an error.
+///
+/// It is an error if a node's pages lead in a circle, or if 10,000 in a row are empty. Only [`Items::at_most`] bounds
+/// the items that a node can make up.
 #[derive(Debug)]
 #[must_use = "nothing is fetched until the items are read"]
 pub struct Items<T> {
@@ -23,6 +28,7 @@ pub struct Items<T> {
     request: Request,
     page_size: u64,
     left: u64,
+    trail: Trail,
     is_over: bool,
     unread: std::vec::IntoIter<T>,
 }
@@ -48,11 +54,46 @@ struct AnyList<T> {
     paging: Paging,
 }
 
+/// Notices pages that lead nowhere, in constant memory.
+#[derive(Debug, Default)]
+struct Trail {
+    pages: u64,
+    empty_pages: u64,
+    /// A position that must not come again. It is replaced whenever `pages` has doubled, which finds a circle of any
+    /// length (Brent's algorithm).
+    mark: Option<String>,
+}
+
+impl Trail {
+    fn follow(&mut self, next: &str, is_empty: bool) -> Result<(), String> {
+        self.pages += 1;
+        self.empty_pages = if is_empty { self.empty_pages + 1 } else { 0 };
+        if self.empty_pages >= EMPTY_PAGES {
+            return Err(format!("{EMPTY_PAGES} pages in a row were empty"));
+        }
+        if self.mark.as_deref() == Some(next) {
+            return Err("the response does not advance to the next page".to_owned());
+        }
+        if self.pages.is_power_of_two() {
+            self.mark = Some(next.to_owned());
+        }
+        Ok(())
+    }
+}
+
 impl Client {
     /// The items of any route that has pages.
     pub fn list<T>(&self, request: Request) -> Items<T> {
         let unread = Vec::new().into_iter();
-        Items { client: self.clone(), request, page_size: PAGE, left: u64::MAX, is_over: false, unread }
+        Items {
+            client: self.clone(),
+            request,
+            page_size: PAGE,
+            left: u64::MAX,
+            trail: Trail::default(),
+            is_over: false,
+            unread,
+        }
     }
 }
 
@@ -97,11 +138,8 @@ impl<T: DeserializeOwned> Items<T> {
         data.truncate(usize::try_from(self.left).unwrap_or(usize::MAX));
         self.left -= data.len() as u64;
         if let Some(next) = paging.next_position.as_ref().filter(|_| self.left > 0) {
-            if request.query.get("start") == Some(next) {
-                return Err(self
-                    .client
-                    .unexpected(&request.path, "the response does not advance to the next page"));
-            }
+            let followed = self.trail.follow(next, data.is_empty());
+            followed.map_err(|problem| self.client.unexpected(&request.path, &problem))?;
             self.request = request.query("head", head).query("start", next);
         }
         Ok(Page { items: data, head, next: paging.next_position, oldest_state: oldest_state.map(|it| it.0) })

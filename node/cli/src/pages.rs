@@ -6,7 +6,7 @@ use dgt_client::{Client, Page};
 use serde::de::DeserializeOwned;
 
 use super::client::{Connection, request};
-use super::output::{Format, terminal_width};
+use super::output::{Format, printable, terminal_width};
 
 /// How many items are shown by default when the output is a terminal.
 const SHOWN: u64 = 20;
@@ -68,7 +68,7 @@ impl End {
     /// Tells the user how to continue, if there are more items.
     pub(super) fn hint(&self) {
         if let Some(next) = &self.next {
-            eprintln!("more items: use --start {next}");
+            eprintln!("more items: use --start {}", printable(next));
         } else if let Some(oldest) = &self.oldest_state {
             eprintln!("the history may be incomplete: the state before block {oldest} is no longer kept");
         }

@@ -48,8 +48,10 @@ pub(super) fn values(
     let limit = limit.to_string();
     let page: List<StateValue> =
         node.get("/state", &[("address", &prefix), ("from", &start), ("limit", &limit)])?;
-    let values = page.data.into_iter().map(|item| (item.address, item.data.0.into()));
+    let values = Vec::from_iter(page.data.into_iter().map(|item| (item.address, item.data.0.into())));
     let next: Option<Address> = page.paging.next_position.as_deref().map(str::parse).transpose()?;
-    ensure!(next.is_none_or(|next| next > from), "/state: the response's next_position does not advance");
-    Ok(ValuePage { values: values.collect(), next })
+    let advances = values.iter().all(|(address, _)| *address >= from)
+        && next.is_none_or(|next| values.last().is_some_and(|(last, _)| next > *last));
+    ensure!(advances, "/state: the response does not advance to the next page");
+    Ok(ValuePage { values, next })
 }
