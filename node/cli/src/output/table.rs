@@ -3,6 +3,7 @@
 use std::io::{IsTerminal as _, Write};
 
 use anyhow::Result;
+use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
 /// The suffix of a truncated cell.
 const MORE: &str = "...";
@@ -25,11 +26,11 @@ impl Table {
     pub(super) fn fitting(heading: &[String], rows: &[Vec<String>], terminal: Option<usize>) -> Self {
         let width = |at: usize| {
             let cells = std::iter::once(heading).chain(rows.iter().map(Vec::as_slice));
-            cells.filter_map(|row| row.get(at)).map(|cell| cell.chars().count()).max().unwrap_or(0)
+            cells.filter_map(|row| row.get(at)).map(|cell| cell.width()).max().unwrap_or(0)
         };
         let widths: Vec<usize> = (0..heading.len()).map(|at| width(at).min(WIDEST)).collect();
         // The last column may be truncated, but its heading should fit.
-        let last = heading.last().map_or(0, |last| last.chars().count());
+        let last = heading.last().map_or(0, |last| last.width());
         let narrowest = widths.iter().rev().skip(1).map(|width| width + 2).sum::<usize>() + last;
         let gutter = if terminal.is_some_and(|columns| narrowest > columns) { 1 } else { 2 };
         Self { widths, on_right: Vec::new(), gutter, terminal }
@@ -43,15 +44,15 @@ impl Table {
         let mut row = row.to_vec();
         for ((cell, width), _) in row.iter_mut().zip(&self.widths).zip(&self.on_right).filter(|(_, is)| **is)
         {
-            *cell = format!("{cell:>width$}");
+            cell.insert_str(0, &padding(cell, *width));
         }
         let Some((last, cells)) = row.split_last() else { return Ok(()) };
         let mut line = String::new();
         let gutter = self.gutter;
         for (cell, width) in cells.iter().zip(&self.widths) {
-            line += &format!("{cell:<width$}{:gutter$}", "");
+            line += &format!("{cell}{}{:gutter$}", padding(cell, *width), "");
         }
-        line += &self.last_cell(last, line.chars().count());
+        line += &self.last_cell(last, line.width());
         writeln!(out, "{}", line.trim_end())?;
         Ok(())
     }
@@ -60,11 +61,21 @@ impl Table {
     fn last_cell(&self, cell: &str, before: usize) -> String {
         let Some(terminal) = self.terminal else { return cell.to_owned() };
         let room = terminal.saturating_sub(before).max(MORE.len() + 1);
-        if cell.chars().count() <= room {
+        if cell.width() <= room {
             return cell.to_owned();
         }
-        cell.chars().take(room - MORE.len()).chain(MORE.chars()).collect()
+        let mut used = MORE.len();
+        let fitting = cell.chars().take_while(|character| {
+            used += character.width().unwrap_or(0);
+            used <= room
+        });
+        fitting.chain(MORE.chars()).collect()
     }
+}
+
+/// The spaces that fill a column. `format!` would count characters, but a Chinese one is as wide as two.
+fn padding(cell: &str, width: usize) -> String {
+    " ".repeat(width.saturating_sub(cell.width()))
 }
 
 /// The width of the terminal, or `None` if standard output is not a terminal.
@@ -103,6 +114,16 @@ mod tests {
         let mut out = Vec::new();
         rows.iter().for_each(|row| table.print(&mut out, row).unwrap());
         assert_eq!(String::from_utf8(out).unwrap(), "a      0.10\nb  -1200.00\n");
+    }
+
+    #[test]
+    fn text_is_measured_as_a_terminal_shows_it() {
+        let rows = [["東京", "円", "あいうえお"], ["Ko\u{308}ln", "EUR", "abcdefgh"]]
+            .map(|row| row.map(str::to_owned).to_vec());
+        let table = Table::fitting(&rows[1], &rows, Some(19)).aligned(vec![false, true]);
+        let mut out = Vec::new();
+        rows.iter().for_each(|row| table.print(&mut out, row).unwrap());
+        assert_eq!(String::from_utf8(out).unwrap(), "東京   円  あい...\nKo\u{308}ln  EUR  abcdefgh\n");
     }
 
     #[test]
