@@ -1,14 +1,16 @@
 //! Finds the addresses of a node on this machine from its folder.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
+use dgt_client::url::masked;
 
 use super::node_flags::settings_of;
-use super::ports::is_of_another_process;
+use super::output::printable;
+use super::ports::{addresses_of, is_of_another_process};
 use super::process::{holder, is_free};
 use dgt::config::Settings;
 use dgt::home::Home;
@@ -47,19 +49,33 @@ impl Port {
     pub(super) fn owned_by(self, home: &Home, must_exist: bool) -> Result<Settings> {
         let settings = settings_of(home)?;
         let (name, address, _) = self.of(&settings);
-        let is_stopped = (must_exist || home.path().exists()) && is_free(&home.vote_lock());
-        ensure!(!is_stopped, "no node is running in {}", home.path().display());
-        ensure!(
-            address.port() > 0,
-            "{name} has port 0, so the system chose the port; pass the URL with --url"
-        );
-        let is_foreign =
-            holder(&home.vote_lock()).is_some_and(|pid| is_of_another_process(address.port(), pid));
-        ensure!(
-            !is_foreign,
-            "{address} belongs to another process; pass the address of this node with --url"
-        );
-        Ok(settings)
+        let folder = home.path().display();
+        if (must_exist || home.path().exists()) && is_free(&home.vote_lock()) {
+            ensure!(home.path().exists(), "no node is running in {folder}: there is no such folder");
+            ensure!(home.keys().exists(), "no node is running in {folder}: it is not a node's folder");
+            bail!("no node is running in {folder}");
+        }
+        let process = holder(&home.vote_lock());
+        // Empty while the node starts, or if its process cannot be examined.
+        let own = process.map(addresses_of).unwrap_or_default();
+        let serves = |it: &SocketAddr| {
+            it.port() == address.port() && (it.ip().is_unspecified() || it.ip() == reached(address).ip())
+        };
+        let problem = match process {
+            _ if own.iter().any(serves) => return Ok(settings),
+            _ if address.port() == 0 => format!("{name} has port 0, so the system chose the port"),
+            Some(pid) if is_of_another_process(address.port(), pid) => {
+                format!("{name} is {address}, which belongs to another process")
+            }
+            _ if own.is_empty() => return Ok(settings),
+            _ => format!("{name} is {address}, but the node was started with another"),
+        };
+        let addresses = Vec::from_iter(own.iter().map(SocketAddr::to_string)).join(", ");
+        let found = if own.is_empty() { String::new() } else { format!(". It listens on {addresses}") };
+        bail!(
+            "{problem}. The folder does not tell the flags and variables with which its node was started, so pass the \
+             node's URL with --url{found}"
+        )
     }
 }
 
@@ -83,9 +99,18 @@ impl HomeFlag {
                 }
                 Ok(port.url(&port.owned_by(&home, true)?))
             }
+            None if is_path(given) => bail!(
+                "{} is a path, not a URL such as http://127.0.0.1:8108; a node's folder goes after --home",
+                printable(&masked(given))
+            ),
             None => Ok(given.to_owned()),
         }
     }
+}
+
+/// A URL may lack its scheme, so a mere name counts as a path only if it is a node's folder.
+fn is_path(url: &str) -> bool {
+    url.starts_with(['/', '.', '~']) || Home::new(Path::new(url)).is_ok_and(|home| home.keys().is_dir())
 }
 
 impl Args for HomeFlag {

@@ -1,7 +1,10 @@
 //! Finds out which process is using a port.
 
 use std::io::ErrorKind;
-use std::net::{SocketAddr, TcpListener};
+use std::net::{IpAddr, SocketAddr, TcpListener};
+use std::path::PathBuf;
+
+use data_encoding::HEXUPPER;
 
 use super::process::Pid;
 use crate::output::printable;
@@ -20,10 +23,10 @@ pub(super) fn is_taken(address: SocketAddr) -> Option<String> {
 /// Returns the PID and command line of the process that listens on a port. Neither can be read if the process belongs
 /// to another user.
 fn listener(port: u16) -> String {
-    let sockets = listening_sockets(port);
+    let sockets = listening_on(port);
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     let mut pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
-    let Some(pid) = pids.find(|pid| has_open(*pid, &sockets)) else {
+    let Some(pid) = pids.find(|pid| !held_by(*pid, &sockets).is_empty()) else {
         return "a process of another user".to_owned();
     };
     let command = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
@@ -34,37 +37,58 @@ fn listener(port: u16) -> String {
 
 /// Whether a process other than `pid` listens on the port. Requires permission to list the open files of `pid`.
 pub(crate) fn is_of_another_process(port: u16, pid: Pid) -> bool {
-    let sockets = listening_sockets(port);
-    !sockets.is_empty() && !has_open(pid.as_raw_nonzero().get().unsigned_abs(), &sockets)
+    let sockets = listening_on(port);
+    !sockets.is_empty() && held_by(pid.as_raw_nonzero().get().unsigned_abs(), &sockets).is_empty()
 }
 
-fn listening_sockets(port: u16) -> Vec<String> {
+/// The addresses on which a process listens. Empty if that cannot be seen.
+pub(super) fn addresses_of(pid: Pid) -> Vec<SocketAddr> {
+    held_by(pid.as_raw_nonzero().get().unsigned_abs(), &listening())
+}
+
+struct Socket {
+    address: SocketAddr,
+    /// As shown in `/proc/PID/fd`.
+    name: PathBuf,
+}
+
+fn listening() -> Vec<Socket> {
     let tables =
         ["/proc/net/tcp", "/proc/net/tcp6"].map(|table| std::fs::read_to_string(table).unwrap_or_default());
-
-    tables.iter().flat_map(|table| table.lines()).filter_map(|line| socket(line, port)).collect()
+    tables.iter().flat_map(|table| table.lines()).filter_map(socket).collect()
 }
 
-/// Parses a line of `/proc/net/tcp`. If it describes a socket that listens on `port`, returns the socket's name as
-/// shown in `/proc/PID/fd`.
-fn socket(line: &str, port: u16) -> Option<String> {
+fn listening_on(port: u16) -> Vec<Socket> {
+    listening().into_iter().filter(|socket| socket.address.port() == port).collect()
+}
+
+/// Parses a line of `/proc/net/tcp`, if it describes a socket that listens.
+fn socket(line: &str) -> Option<Socket> {
     let fields: Vec<&str> = line.split_whitespace().collect();
-    let (_, own_port) = fields.get(1)?.rsplit_once(':')?;
-    let listens = u16::from_str_radix(own_port, 16) == Ok(port) && *fields.get(3)? == LISTENS;
-    listens.then(|| Some(format!("socket:[{}]", fields.get(9)?)))?
+    let (ip, port) = fields.get(1).filter(|_| fields.get(3) == Some(&LISTENS))?.split_once(':')?;
+    // The address is printed as words of 32 bits, each in the machine's byte order.
+    let mut bytes = HEXUPPER.decode(ip.as_bytes()).ok()?;
+    if cfg!(target_endian = "little") {
+        bytes.chunks_mut(4).for_each(<[u8]>::reverse);
+    }
+    let v4 = <[u8; 4]>::try_from(&bytes[..]).map(IpAddr::from);
+    let ip = v4.or_else(|_| <[u8; 16]>::try_from(&bytes[..]).map(IpAddr::from)).ok()?;
+    let address = SocketAddr::new(ip, u16::from_str_radix(port, 16).ok()?);
+    Some(Socket { address, name: format!("socket:[{}]", fields.get(9)?).into() })
 }
 
-fn has_open(pid: u32, sockets: &[String]) -> bool {
+/// The addresses of those sockets that a process has open.
+fn held_by(pid: u32, sockets: &[Socket]) -> Vec<SocketAddr> {
     let open = std::fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
-    let mut files = open.filter_map(|file| std::fs::read_link(file.path()).ok());
-    files.any(|file| sockets.iter().any(|socket| file.as_os_str() == socket.as_str()))
+    let files = open.filter_map(|file| std::fs::read_link(file.path()).ok());
+    files.filter_map(|file| Some(sockets.iter().find(|socket| socket.name == file)?.address)).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 
-    use super::is_taken;
+    use super::{addresses_of, is_taken};
 
     #[test]
     fn the_process_that_listens_is_named() {
@@ -73,6 +97,7 @@ mod tests {
             let address = listener.local_addr().unwrap();
             let holder = is_taken(address).unwrap();
             assert!(holder.starts_with(&format!("process {} (", std::process::id())), "{holder}");
+            assert!(addresses_of(rustix::process::getpid()).contains(&address));
             assert_eq!(is_taken(SocketAddr::new(ip, 0)), None);
         }
     }

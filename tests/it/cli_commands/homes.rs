@@ -2,7 +2,7 @@
 
 use tests::binary::run;
 use tests::node::Home;
-use tests::testnet::Testnet;
+use tests::testnet::{Testnet, free_ports};
 
 #[test]
 fn a_folder_names_a_node_as_its_url_does() {
@@ -39,8 +39,6 @@ fn a_folder_names_a_node_as_its_url_does() {
     assert!(!typed.contains("alice"), "a typed URL should win: {typed}");
     let by_variable = run(command("bgt list").env("DGT_HOME", &folder)).ok();
     assert!(!by_variable.contains("alice"), "DGT_HOME should name no node: {by_variable}");
-    let refusal = run(&mut command("status --home nowhere")).failed(1);
-    assert!(refusal.contains("no node is running in"), "{refusal}");
     // Root may read every folder, but nobody can follow a link to itself.
     let unreadable = tempfile::tempdir().unwrap();
     std::os::unix::fs::symlink("etc", unreadable.path().join("etc")).unwrap();
@@ -56,4 +54,27 @@ fn where_the_folder_has_the_key_it_does_not_name_the_node() {
     command.arg("--key").arg(other.path().join("keys/admin.priv"));
     run(command.env("DGT_API_URL", other.client(0).url())).ok();
     assert_eq!([&network, &other].map(|it| it.client(0).head().height > 0), [false, true]);
+}
+
+#[test]
+fn a_node_that_cannot_be_found_is_reported_before_any_batch() {
+    let home = Home::new();
+    let refusal = |arguments: &str, words: &str| {
+        let refusal = home.dgt(format!("bgt set alice 7 {arguments}").split(' ')).failed(1);
+        assert!(refusal.starts_with("error: ") && refusal.contains(words), "{arguments}: {refusal}");
+    };
+    // Its flags give the node other addresses than its settings do.
+    let node = home.start();
+    let closed = format!("127.0.0.1:{}", free_ports(1));
+    std::fs::write(home.path().join("etc/dgt.toml"), format!("api.address = \"{closed}\"")).unwrap();
+    refusal("--home c1/dgt1", "the node was started with another");
+    refusal("--home c1/dgt1", &node.client().url().replace("http://", ""));
+    refusal("--home nowhere", "there is no such folder");
+    refusal("--home c1", "it is not a node's folder");
+    for path in ["c1/dgt1", "./nowhere", "/nowhere"] {
+        refusal(&format!("--url {path}"), "goes after --home");
+    }
+    refusal(&format!("--url {closed}"), "is the node running?");
+    node.stop();
+    refusal("--home c1/dgt1", "no node is running in");
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
+use dgt_client::Request;
 use dgt_client::api::StateValue;
 use serde_json::json;
 use txfamilies::bgt::{NAMESPACE, Payload, Verb, Wallets, address, decode_wallets};
@@ -130,6 +131,8 @@ impl Change {
 
 impl Posting {
     fn submit(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
+        // Any response will do. Without one, no batch must be announced or noted as unfinished.
+        self.signing.connection.ask(|node| node.send(&Request::get("/healthz")))?;
         let key = self.signing.private_key()?;
         let intent = format!("bgt {} {payload:?}", key.public_key());
         let attempt = match &self.nonce {
