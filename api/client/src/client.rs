@@ -26,6 +26,7 @@ pub struct Client {
     /// Never empty.
     nodes: Arc<[Node]>,
     current: Arc<AtomicUsize>,
+    answered: Arc<AtomicUsize>,
     patience: Duration,
     on_retry: Option<RetryHook>,
     head: Option<BlockId>,
@@ -88,6 +89,12 @@ impl Client {
         &self.node().url
     }
 
+    /// The URL of the node that last served a request, or else of the first one. After a failure, the node in use is
+    /// only the next one to try.
+    pub fn last_working_url(&self) -> &str {
+        &self.nodes[self.answered.load(Ordering::Relaxed)].url
+    }
+
     /// Sends a request to any route, with failover, and parses the JSON response.
     pub fn call<T: DeserializeOwned>(&self, request: &Request) -> Result<T> {
         self.on_any(|client| client.send(request)?.json())
@@ -111,12 +118,19 @@ impl Client {
         let mut at = first;
         loop {
             let nodes = Arc::from([self.nodes[at].clone()]);
-            let single =
-                Self { nodes, current: Arc::default(), patience: Duration::ZERO, on_retry: None, ..*self };
-            let error = match attempt(&single) {
-                Err(error) => error,
-                done => return done,
+            let single = Self {
+                nodes,
+                current: Arc::default(),
+                answered: Arc::default(),
+                patience: Duration::ZERO,
+                on_retry: None,
+                ..*self
             };
+            let result = attempt(&single);
+            if let Ok(_) | Err(Some(Error::Undecided { cause: None, .. })) = result.as_ref().map_err(&cause) {
+                self.answered.store(at, Ordering::Relaxed);
+            }
+            let Err(error) = result else { return result };
             let Some(cause) = cause(&error).filter(|cause| cause.is_temporary()) else { return Err(error) };
             at = self.leave(at);
             if at == first && start.elapsed() >= self.patience {
@@ -239,6 +253,7 @@ impl Builder {
         Ok(Client {
             nodes,
             current: Arc::default(),
+            answered: Arc::default(),
             patience: Duration::ZERO,
             on_retry: self.on_retry,
             head: None,

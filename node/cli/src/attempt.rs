@@ -196,7 +196,7 @@ impl Attempt {
     ) -> Result<Run> {
         self.record(&id);
         tell(format_args!("following its batch {id}: {what}"));
-        in_flight::add([id.clone()].into_iter(), connection.flag())?;
+        in_flight::add([id.clone()].into_iter(), connection.client()?)?;
         let reported = submit::report(out, connection, &[id], wait);
         if reported.as_ref().err().is_none_or(|error| NotCommitted::rejection(error).is_some()) {
             self.finish();

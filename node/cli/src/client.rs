@@ -24,6 +24,15 @@ pub(super) fn typed<T: DeserializeOwned>(document: &Value) -> Result<T> {
     T::deserialize(document).context("unexpected response")
 }
 
+/// Returns ` --url URL`, without any password, for appending to a command that is suggested to the user. Returns an
+/// empty string for the default URL.
+pub(super) fn url_flag(url: &str) -> String {
+    match url::base(url) {
+        url if url == DEFAULT_URL => String::new(),
+        url => format!(" --url {}", shell_word(&url::without_password(&url))),
+    }
+}
+
 /// A GET request. `path` begins with a slash.
 pub(super) fn request(path: &str, query: &[(&str, &str)]) -> Request {
     query.iter().fold(Request::get(path), |request, (name, value)| request.query(name, value))
@@ -78,13 +87,9 @@ impl Connection {
         Self { accepts_any_certificate: true, ..Self::new(Port::Admin.url(settings)) }
     }
 
-    /// Returns ` --url URL`, without any password, for appending to a command that is suggested to the user. Returns an
-    /// empty string for the default URL.
+    /// The [`url_flag`] of this node.
     pub(super) fn flag(&self) -> String {
-        match url::base(&self.url().unwrap_or_else(|_| self.given.url.clone())) {
-            url if url == DEFAULT_URL => String::new(),
-            url => format!(" --url {}", shell_word(&url::without_password(&url))),
-        }
+        url_flag(&self.url().unwrap_or_else(|_| self.given.url.clone()))
     }
 
     fn url(&self) -> Result<String> {
@@ -95,12 +100,13 @@ impl Connection {
         Ok(Client::builder(&self.url()?).timeout(PATIENCE))
     }
 
+    pub(super) fn client(&self) -> Result<Client> {
+        self.client.clone().map_or_else(|| Ok(self.builder()?.build()?), Ok)
+    }
+
     /// Makes requests, and explains their failure in the words of the command line.
     pub(super) fn ask<T>(&self, requests: impl FnOnce(&Client) -> Result<T, Error>) -> Result<T> {
-        let client = match &self.client {
-            Some(client) => client.clone(),
-            None => self.builder()?.build()?,
-        };
+        let client = self.client()?;
         requests(&client).map_err(|error| explained(error, &client))
     }
 

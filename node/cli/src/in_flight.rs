@@ -7,12 +7,14 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use anyhow::{Context as _, Result};
+use dgt_client::Client;
 use dgt_client::url::masked;
 use parking_lot::Mutex;
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
 
 use super::ask::tell;
+use super::client::url_flag;
 use super::output::{printable, shell_word};
 use dgt::thread;
 
@@ -20,13 +22,14 @@ use dgt::thread;
 const NAMED: usize = 3;
 
 static IN_FLIGHT: Mutex<InFlight> =
-    Mutex::new(InFlight { batches: BTreeSet::new(), url_flag: String::new(), repeat: None });
+    Mutex::new(InFlight { batches: BTreeSet::new(), nodes: None, repeat: None });
 /// The number of the signal that has arrived, or 0. It is set up when the first batch is posted.
 static SIGNAL: OnceLock<Arc<AtomicUsize>> = OnceLock::new();
 
 struct InFlight {
     batches: BTreeSet<String>,
-    url_flag: String,
+    /// Where they were posted.
+    nodes: Option<Client>,
     /// How to repeat the command safely.
     repeat: Option<String>,
 }
@@ -40,18 +43,19 @@ impl InFlight {
             count => format!("{count} batches may still be committed; check {NAMED} of them"),
         };
         let ids = Vec::from_iter(self.batches.iter().take(NAMED).map(|id| shell_word(id))).join(" ");
-        let check = format!("{subject} with:\n  dgt batch status {ids}{}", self.url_flag);
+        let url = url_flag(self.nodes.as_ref()?.last_working_url());
+        let check = format!("{subject} with:\n  dgt batch status {ids}{url}");
         Some(self.repeat.iter().fold(check, |check, repeat| format!("{check}\n{repeat}")))
     }
 }
 
 /// Notes batches that are about to be posted. Returns those that were not in flight before.
-pub(super) fn add(ids: impl Iterator<Item = String>, url_flag: String) -> Result<Vec<String>> {
+pub(super) fn add(ids: impl Iterator<Item = String>, nodes: Client) -> Result<Vec<String>> {
     let mut in_flight = IN_FLIGHT.lock();
     if SIGNAL.get().is_none() {
         watch_signals().context("handling signals")?;
     }
-    in_flight.url_flag = url_flag;
+    in_flight.nodes = Some(nodes);
     Ok(ids.filter(|id| in_flight.batches.insert(id.clone())).collect())
 }
 

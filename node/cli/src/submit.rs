@@ -86,7 +86,8 @@ pub(super) fn nonce() -> Result<String> {
 
 /// Submits batches in one request. From now on, a command that ends early says that they may still be committed.
 pub(super) fn submit(connection: &Connection, batches: &[proto::Batch]) -> Result<()> {
-    let new = in_flight::add(batches.iter().map(|batch| batch.header_signature.clone()), connection.flag())?;
+    let new =
+        in_flight::add(batches.iter().map(|batch| batch.header_signature.clone()), connection.client()?)?;
     let submitted = connection.ask(|node| node.deliver(&Request::batches(batches)));
     if submitted.as_ref().is_err_and(|error| !error.downcast_ref().is_some_and(Error::may_have_arrived)) {
         new.iter().for_each(|id| in_flight::remove(id));

@@ -24,6 +24,21 @@ fn only_202_means_accepted_and_only_reads_follow_a_redirect() {
 }
 
 #[test]
+fn the_advice_of_an_import_names_the_node_that_still_works() {
+    let site = Site::new();
+    site.ok(&["container", "create", "meters", "id LONG, PRIMARY KEY (id)"]);
+    std::fs::write(site.home.scratch("meters.csv"), "id\n1\n").unwrap();
+    // One node fails from the first post on. The other takes batches, but never decides them.
+    let [failing, working] = ["502 Bad Gateway", "202 Accepted"].map(|status| {
+        let node = site.client().url().to_owned();
+        serve(move |request| if request.posts_batches() { response(status) } else { request.pass_to(&node) })
+    });
+    let import = format!("container import meters meters.csv --wait 1 --url {failing} --fallback {working}");
+    let error = site.home.dgt(import.split(' ')).failed(1);
+    assert!(error.contains("may still be committed") && error.trim_end().ends_with(&working), "{error}");
+}
+
+#[test]
 fn an_unusable_proxy_is_not_bypassed() {
     let site = Site::new();
     // This short form of 127.0.0.1 is not recognized as the own machine.

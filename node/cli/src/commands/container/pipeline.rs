@@ -10,7 +10,6 @@ use ledger_types::proto::client as proto;
 use txfamilies::container::{Definition, Payload, Verb};
 
 use super::writer::ContainerWriter;
-use crate::client::Connection;
 use crate::in_flight;
 
 /// The maximum number of batches in flight. This is enough to fill three blocks, so that the network never waits for
@@ -52,7 +51,7 @@ impl<'a> BatchPipeline<'a> {
             _ => 0,
         };
         let batch = self.writer.sign(payload)?;
-        self.note(&batch)?;
+        in_flight::add([batch.header_signature.clone()].into_iter(), self.writer.nodes.client.clone())?;
         let posted = self.batches.push(&batch);
         if posted.as_ref().is_err_and(|error| !error.may_have_arrived()) {
             in_flight::remove(&batch.header_signature);
@@ -86,12 +85,6 @@ impl<'a> BatchPipeline<'a> {
             Err(error) => return Err(last_failure(error)),
         }
         Ok(())
-    }
-
-    /// From now on, a command that ends early says that the batch may still be committed.
-    fn note(&self, batch: &proto::Batch) -> Result<()> {
-        let url_flag = Connection::of(&self.writer.nodes.client).flag();
-        in_flight::add([batch.header_signature.clone()].into_iter(), url_flag).map(drop)
     }
 
     /// Rebuilds a rejected `Put` without the rows that have expired or are about to expire, since one expired row
