@@ -122,6 +122,29 @@ fn errors_say_what_happened_and_whether_to_try_again() {
 }
 
 #[test]
+fn slips_are_not_taken_for_a_node_that_is_down() {
+    for url in ["", "/node", "htp://127.0.0.1:1", "http//127.0.0.1:1", "http:/127.0.0.1:1", "127.0.0.1:1/?a"]
+    {
+        assert!(matches!(Client::new(url), Err(Error::InvalidUrl(_))), "{url}");
+    }
+    let url = serve(|request| {
+        let is_right = request.target() == "/status" && request.header("authorization") == Some("Bearer t");
+        response(if is_right { "200 OK" } else { "400 Bad Request" })
+    });
+    let client = Client::builder(&url).token("t\n").timeout(Duration::MAX).build().unwrap();
+    assert_eq!(client.send(&Request::get("status")).unwrap().status, 200);
+    let unsent = client.send(&Request::get("/two words")).unwrap_err();
+    assert!(!unsent.is_temporary() && !unsent.may_have_arrived(), "{unsent:?}");
+}
+
+#[test]
+fn a_query_waits_for_the_batch_as_other_reads_do() {
+    let url = serve(|it| response(if it.target().contains("after=") { "409 Conflict" } else { "200 OK" }));
+    let error = Client::new(&url).unwrap().after(BatchId::ZERO).query("SELECT 1", &[]).unwrap_err();
+    assert_eq!(error.status().unwrap(), 409);
+}
+
+#[test]
 fn a_batch_takes_effect_once_whether_the_post_or_its_answer_is_lost() {
     let home = Home::new();
     let node = home.start();

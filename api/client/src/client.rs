@@ -152,6 +152,11 @@ impl Client {
     /// A GET request with the parameters of [`Client::as_of`] and [`Client::after`].
     pub(crate) fn reading(&self, path: impl Into<String>) -> Request {
         let request = self.head.iter().fold(Request::get(path), |request, head| request.query("head", head));
+        self.waiting(request)
+    }
+
+    /// Adds the parameter of [`Client::after`].
+    pub(crate) fn waiting(&self, request: Request) -> Request {
         self.after.iter().fold(request, |request, batch| request.query("after", batch))
     }
 
@@ -224,7 +229,7 @@ impl Builder {
 
     /// Sends an operator's token, for a node's admin port. Other machines then need HTTPS.
     pub fn token(mut self, token: &str) -> Self {
-        self.rules.token = Some(token.to_owned());
+        self.rules.token = Some(token.trim().to_owned());
         self
     }
 

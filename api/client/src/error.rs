@@ -21,6 +21,9 @@ pub enum Error {
     /// The URL cannot be used. It is not shown, because the part that is wrong may be a password.
     #[error("invalid URL of a node: {0}")]
     InvalidUrl(&'static str),
+    /// The path, a header or the token has a character that HTTP does not allow. Nothing was sent.
+    #[error("{url}: invalid request: {problem}")]
+    InvalidRequest { url: String, problem: String },
     /// The token would cross the network unencrypted.
     #[error("{url}: https is required to send a token to another machine")]
     ExposedToken { url: String },

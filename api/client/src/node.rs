@@ -11,10 +11,16 @@ use ureq::{Agent, AsSendBody, Body};
 use crate::error::{Error, Result, TransportError};
 use crate::request::{Request, Response, TimeLimit};
 use crate::transport;
-use crate::url::{base, check_credentials, is_own_machine, without_password};
+use crate::url::{base, check, is_own_machine, without_password};
 
 /// How many redirects a read follows.
 const REDIRECTS: u32 = 10;
+/// Longer time limits count as none. ureq adds them to the current time, and would panic on `Duration::MAX`.
+const LONGEST: Duration = Duration::from_secs(u32::MAX as u64);
+
+fn finite(limit: Option<Duration>) -> Option<Duration> {
+    limit.filter(|limit| *limit < LONGEST)
+}
 
 /// How a client treats each of its nodes. [`Builder`](crate::Builder) describes the fields.
 #[derive(Clone)]
@@ -47,8 +53,8 @@ pub(crate) struct Opened {
 
 impl Node {
     pub(crate) fn new(given: &str, rules: Rules) -> Result<Self> {
-        check_credentials(given).map_err(Error::InvalidUrl)?;
         let whole = base(given);
+        check(&whole).map_err(Error::InvalidUrl)?;
         let url = without_password(&whole);
         if rules.token.is_some() && !url.starts_with("https:") && !is_own_machine(&url) {
             return Err(Error::ExposedToken { url });
@@ -56,9 +62,9 @@ impl Node {
         let config =
             if rules.uses_proxy { transport::config(&whole) } else { transport::direct_config(&whole) };
         let mut config = config
-            .timeout_resolve(rules.silence)
-            .timeout_connect(Some(rules.connect_timeout.unwrap_or(rules.timeout)))
-            .timeout_per_write(rules.silence);
+            .timeout_resolve(finite(rules.silence))
+            .timeout_connect(finite(rules.connect_timeout.or(Some(rules.timeout))))
+            .timeout_per_write(finite(rules.silence));
         if !rules.verifies_certificate {
             config = config.tls_config(transport::tls().disable_verification(true).build());
         }
@@ -77,6 +83,9 @@ impl Node {
             Ok(response) => response,
             Err(ureq::Error::Other(obstacle)) => {
                 return Err(Error::Proxy { url, problem: obstacle.to_string() });
+            }
+            Err(ureq::Error::Http(error)) => {
+                return Err(Error::InvalidRequest { url, problem: error.to_string() });
             }
             Err(error) => return Err(Error::NoAnswer { url, cause: TransportError::new(error) }),
         };
@@ -108,8 +117,8 @@ impl Node {
         let configured = self
             .agent
             .configure_request(head.body(body)?)
-            .timeout_global(time)
-            .timeout_per_read(silence)
+            .timeout_global(finite(time))
+            .timeout_per_read(finite(silence))
             .max_redirects(if is_read && self.rules.follows_redirects { REDIRECTS } else { 0 });
         self.agent.run(configured.build())
     }

@@ -147,10 +147,11 @@ impl Client {
     }
 
     /// Runs a SELECT on the node's copy of the containers, with one parameter for each `?`. The copy may lag behind:
-    /// the result has its height, and [`Client::as_of`] and [`Client::after`] do not apply. There is no timeout,
+    /// the result has its height, and [`Client::as_of`] does not apply. There is no timeout,
     /// because the node limits how long a query runs.
     pub fn query(&self, sql: &str, parameters: &[Value]) -> Result<ResultSet> {
-        self.call(&Request::post("/query", &json!({"sql": sql, "parameters": parameters})).timeout(None))
+        let request = Request::post("/query", &json!({"sql": sql, "parameters": parameters}));
+        self.call(&self.waiting(request).timeout(None))
     }
 
     /// The coin, with its supply and pools.

@@ -39,12 +39,12 @@ pub(crate) enum TimeLimit {
 }
 
 impl Request {
-    /// `path` begins with a slash, and is sent as it is.
+    /// `path` is sent as it is, after a slash if it lacks one.
     pub fn new(method: Method, path: impl Into<String>) -> Self {
         let time = TimeLimit::After(Duration::ZERO);
         Self {
             method,
-            path: path.into(),
+            path: format!("/{}", path.into().trim_start_matches('/')),
             query: BTreeMap::new(),
             headers: Vec::new(),
             body: Vec::new(),

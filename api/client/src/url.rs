@@ -61,6 +61,18 @@ pub fn check_credentials(url: &str) -> Result<(), &'static str> {
     }
 }
 
+/// Refuses what cannot be a node's URL, given in the form of [`base`]. A request to it would look like a node that is
+/// down, and be tried again.
+pub(crate) fn check(url: &str) -> Result<(), &'static str> {
+    check_credentials(url)?;
+    let is_scheme = |word: &str| ["http", "https"].iter().any(|scheme| word.eq_ignore_ascii_case(scheme));
+    let has_host = |url: &Uri| url.host().is_some_and(|host| !host.is_empty() && !is_scheme(host));
+    match parsed(url).filter(|url| url.scheme_str().is_some_and(is_scheme) && has_host(url)) {
+        Some(_) if !url.contains(['?', '#']) => Ok(()),
+        _ => Err("expected http://HOST:PORT or https://HOST:PORT"),
+    }
+}
+
 /// The `Authorization` header for the credentials in a URL. ureq would send them without decoding them.
 pub(crate) fn authorization(url: &str) -> Option<HeaderValue> {
     let credentials = split(url).1?;
