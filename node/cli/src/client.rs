@@ -7,7 +7,7 @@ use bytes::Bytes;
 use clap::Args;
 use dgt_client::api::{Data, NodeState};
 use dgt_client::{Builder, Client, Error, Request, StatusCode, url};
-use ledger_types::{Address, Protocol, setting};
+use ledger_types::{Address, NetworkId, Protocol, setting};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -135,6 +135,11 @@ impl Connection {
 
     pub(super) fn node_state(&self) -> Result<NodeState> {
         Ok(self.ask(Client::status)?.node)
+    }
+
+    /// The network id that the node reports.
+    pub(super) fn network_id(&self) -> Result<NetworkId> {
+        Ok(self.node_state()?.network_id)
     }
 
     /// Fetches a state value. Returns `None` if the address has no value.

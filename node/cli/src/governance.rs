@@ -3,20 +3,14 @@
 use anyhow::Result;
 use dgt_client::api::History;
 use ledger_types::proto::client as proto;
-use ledger_types::{NetworkId, PrivateKey, Protocol, nonce, setting};
+use ledger_types::{PrivateKey, Protocol, nonce, setting};
 use txfamilies::{UnsignedTransaction, sign_batch};
 
 use super::client::Connection;
-use super::submit;
 use dgt::clock::wall_ms;
 
 /// How long a transaction is valid. Until then, anybody can post it again if it was rejected.
 const LIFETIME_MS: u64 = 15 * 60 * 1000;
-
-/// The network id that a node reports.
-pub(super) fn reported_network_id(connection: &Connection) -> Result<NetworkId> {
-    Ok(connection.node_state()?.network_id)
-}
 
 /// The current value of one setting.
 pub(super) fn read_setting(connection: &Connection, key: &str) -> Result<Option<String>> {
@@ -29,7 +23,7 @@ pub(super) fn sign(
     key: &PrivateKey,
     transactions: impl IntoIterator<Item = UnsignedTransaction>,
 ) -> Result<proto::Batch> {
-    let network = reported_network_id(connection)?;
+    let network = connection.network_id()?;
     if connection.protocol()? < Protocol::V3 && was_rolled_back(connection) {
         eprintln!(
             "warning: if this network is a trial copy, anybody can post this batch to the original. Only a network \
@@ -38,7 +32,7 @@ pub(super) fn sign(
     }
     let until_ms = wall_ms() + LIFETIME_MS;
     let named = |it: UnsignedTransaction| {
-        let unique = submit::nonce()? + &it.nonce;
+        let unique = dgt_client::new_nonce()? + &it.nonce;
         Ok(it.with_nonce(nonce::expiring(network, until_ms, unique)))
     };
     Ok(sign_batch(key, &transactions.into_iter().map(named).collect::<Result<Vec<_>>>()?))

@@ -94,15 +94,13 @@ impl HistoryOptions {
         let path = path_of("state", address)? + "/history";
         let window = Window::starting(self.start, self.limit).printed(self.style.format);
         let mut list = List::new(out, self.style.format, columns);
-        let end = read_list(connection, &path, &[], &window, &mut |revisions: &[Revision]| {
+        let end = read_list(connection, &path, &[], &window, |revisions: Vec<Revision>| {
             let writers = revisions
                 .iter()
                 .flat_map(|revision| revision.transactions.iter().rev().map(move |id| (revision, id)));
             list.print(&writers.map(row).collect::<Result<Vec<_>>>()?)
         })?;
-        list.finish(None)?;
-        end.hint();
-        Ok(())
+        end.finish(list)
     }
 }
 

@@ -42,9 +42,7 @@ pub(super) fn named_status(connection: &Connection) -> Result<NamedStatus> {
 /// Prints the links in a node's status as a table, with one row per peer.
 pub(super) fn print_links(out: &mut dyn Write, links: &[PeerLink]) -> Result<()> {
     let rows = Vec::from_iter(links.iter().map(row));
-    let mut list = List::new(out, Format::Default, COLUMNS);
-    list.print(&rows)?;
-    list.finish(None)
+    List::new(out, Format::Default, COLUMNS).print_all(&rows)
 }
 
 /// The status line that shows the network's state and how many more node failures the network can tolerate. Replicas

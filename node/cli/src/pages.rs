@@ -2,11 +2,12 @@
 
 use anyhow::{Result, bail};
 use clap::Args;
-use dgt_client::{Client, Page};
+use dgt_client::Page;
+use dgt_client::api::StateValue;
 use serde::de::DeserializeOwned;
 
 use super::client::{Connection, request};
-use super::output::{Format, printable, terminal_width};
+use super::output::{Format, List, printable, terminal_width};
 
 /// How many items are shown by default when the output is a terminal.
 const SHOWN: u64 = 20;
@@ -65,13 +66,15 @@ pub(super) struct End {
 }
 
 impl End {
-    /// Tells the user how to continue, if there are more items.
-    pub(super) fn hint(&self) {
+    /// Ends the printed list, and tells the user how to continue if there are more items.
+    pub(super) fn finish(self, list: List<'_>) -> Result<()> {
+        list.finish(self.head.as_deref())?;
         if let Some(next) = &self.next {
             eprintln!("more items: use --start {}", printable(next));
         } else if let Some(oldest) = &self.oldest_state {
             eprintln!("the history may be incomplete: the state before block {oldest} is no longer kept");
         }
+        Ok(())
     }
 }
 
@@ -81,19 +84,19 @@ pub(super) fn read_list<T: DeserializeOwned>(
     path: &str,
     query: &[(&str, &str)],
     window: &Window,
-    take: &mut dyn FnMut(&[T]) -> Result<()>,
+    mut take: impl FnMut(Vec<T>) -> Result<()>,
 ) -> Result<End> {
     let mut query = query.to_vec();
     query.extend(window.reverse.then_some(("reverse", "")));
     query.extend(window.head.as_deref().map(|head| ("head", head)));
     query.extend(window.start.as_deref().map(|start| ("start", start)));
-    let list = |node: &Client| Ok(node.list(request(path, &query)).at_most(window.limit.unwrap_or(u64::MAX)));
-    let mut pages = connection.ask(list)?;
+    let mut pages =
+        connection.client()?.list(request(path, &query)).at_most(window.limit.unwrap_or(u64::MAX));
     let mut end = End { head: None, next: None, oldest_state: None };
     while let Some(Page { items, head, next, oldest_state }) =
         connection.ask(|_| pages.next_page().transpose())?
     {
-        take(&items)?;
+        take(items)?;
         end = End {
             head: Some(head.to_string()),
             next,
@@ -101,6 +104,16 @@ pub(super) fn read_list<T: DeserializeOwned>(
         };
     }
     Ok(end)
+}
+
+/// Like [`read_list`], for the state values under a prefix.
+pub(super) fn read_values(
+    connection: &Connection,
+    prefix: &str,
+    window: &Window,
+    take: impl FnMut(Vec<StateValue>) -> Result<()>,
+) -> Result<End> {
+    read_list(connection, "/state", &[("address", prefix)], window, take)
 }
 
 /// The URL path of an item. An id that is not alphanumeric is refused, because it could make the URL point to a

@@ -73,7 +73,7 @@ fn search<T: DeserializeOwned>(
     id: fn(&T) -> String,
 ) -> Result<Vec<String>> {
     let mut found = Vec::new();
-    read_list(connection, list, &[], &Window::first(SEARCHED), &mut |items: &[T]| {
+    read_list(connection, list, &[], &Window::first(SEARCHED), |items: Vec<T>| {
         found.extend(items.iter().map(id).filter(|id| id.starts_with(given)));
         Ok(())
     })?;

@@ -79,11 +79,6 @@ fn settle(connection: &Connection, ids: &[String], patience: Duration) -> Result
     Ok(())
 }
 
-/// A random string that makes otherwise identical transactions distinct.
-pub(super) fn nonce() -> Result<String> {
-    Ok(dgt_client::new_nonce()?)
-}
-
 /// Submits batches in one request. From now on, a command that ends early says that they may still be committed.
 pub(super) fn submit(connection: &Connection, batches: &[proto::Batch]) -> Result<()> {
     let new =

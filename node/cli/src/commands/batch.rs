@@ -76,12 +76,10 @@ impl Batch {
             Command::List { window, style } => {
                 let window = window.printed(style.format);
                 let mut list = List::new(out, style.format, COLUMNS);
-                let end = read_list(connection, "/batches", &[], &window, &mut |batches| {
+                let end = read_list(connection, "/batches", &[], &window, |batches| {
                     list.print(&Vec::from_iter(batches.iter().map(row)))
                 })?;
-                list.finish(None)?;
-                end.hint();
-                Ok(())
+                end.finish(list)
             }
             Command::Show { batch_id, key, style } => {
                 let id = whole_id(connection, Kind::Batch, &batch_id)?;

@@ -6,7 +6,6 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
 use dgt_client::Request;
-use dgt_client::api::StateValue;
 use serde_json::json;
 use txfamilies::bgt::{NAMESPACE, Payload, Verb, Wallets, address, decode_wallets};
 
@@ -14,10 +13,10 @@ use crate::ask::tell;
 use crate::attempt::{Attempt, Run};
 use crate::client::Connection;
 use crate::history::HistoryOptions;
+use crate::in_flight;
 use crate::output::{Cell, Column, DocumentFormat, List, ListStyle, Row, print_document, printable};
-use crate::pages::{Window, read_list};
+use crate::pages::{Window, read_values};
 use crate::signing::Signing;
-use crate::{in_flight, submit};
 
 const COLUMNS: &[Column] = &[
     Column { key: "name", heading: "NAME" },
@@ -137,7 +136,7 @@ impl Posting {
         let intent = format!("bgt {} {payload:?}", key.public_key());
         let attempt = match &self.nonce {
             Some(nonce) => Attempt::with_token(&intent, nonce)?,
-            None => Attempt::begin(&intent, submit::nonce()?)?,
+            None => Attempt::begin(&intent, dgt_client::new_nonce()?)?,
         };
         let added = ["--nonce".to_owned(), attempt.token.text().to_owned()];
         in_flight::repeat_with(if self.nonce.is_some() { &[] } else { &added });
@@ -185,14 +184,11 @@ fn show(out: &mut dyn Write, connection: &Connection, name: &str, format: Docume
 
 fn list(out: &mut dyn Write, connection: &Connection, window: &Window, style: ListStyle) -> Result<()> {
     let mut list = List::new(out, style.format, COLUMNS);
-    let end =
-        read_list(connection, "/state", &[("address", NAMESPACE)], window, &mut |items: &[StateValue]| {
-            let rows = items.iter().map(|item| Ok(rows(&wallets_of(&item.data.0)?)));
-            list.print(&rows.collect::<Result<Vec<_>>>()?.concat())
-        })?;
-    list.finish(None)?;
-    end.hint();
-    Ok(())
+    let end = read_values(connection, NAMESPACE, window, |items| {
+        let rows = items.iter().map(|item| Ok(rows(&wallets_of(&item.data.0)?)));
+        list.print(&rows.collect::<Result<Vec<_>>>()?.concat())
+    })?;
+    end.finish(list)
 }
 
 fn rows(wallets: &Wallets) -> Vec<Row> {

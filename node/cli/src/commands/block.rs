@@ -75,12 +75,10 @@ impl Block {
             Command::List { window, style } => {
                 let window = window.printed(style.format);
                 let mut list = List::new(out, style.format, COLUMNS);
-                let end = read_list(&self.connection, "/blocks", &[], &window, &mut |blocks| {
+                let end = read_list(&self.connection, "/blocks", &[], &window, |blocks| {
                     list.print(&Vec::from_iter(blocks.iter().map(row)))
                 })?;
-                list.finish(None)?;
-                end.hint();
-                Ok(())
+                end.finish(list)
             }
             Command::Show { block, key, style } => {
                 let mut found = find(&self.connection, &block)?;
@@ -93,9 +91,8 @@ impl Block {
                     None => typed::<api::Block>(&find(&self.connection, &block)?)?.header.block_num.0,
                 };
                 let votes = self.connection.ask(|node| node.votes(height))?;
-                let mut list = List::new(out, style.format, VOTE_COLUMNS);
-                list.print(&Vec::from_iter(votes.iter().map(vote_row)))?;
-                list.finish(None)
+                List::new(out, style.format, VOTE_COLUMNS)
+                    .print_all(&Vec::from_iter(votes.iter().map(vote_row)))
             }
         }
     }

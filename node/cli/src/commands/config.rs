@@ -46,13 +46,11 @@ impl Config {
         match self.command {
             Command::Show { node, style } => {
                 let resolved = read(&node)?;
-                let mut list = List::new(out, style.format, COLUMNS);
                 let row = |key| {
                     let source = resolved.source(key).to_string();
                     vec![Cell::Text(key.name.to_owned()), Cell::Text(resolved.value(key)), Cell::Text(source)]
                 };
-                list.print(&KEYS.iter().map(row).collect::<Vec<_>>())?;
-                list.finish(None)
+                List::new(out, style.format, COLUMNS).print_all(&KEYS.iter().map(row).collect::<Vec<_>>())
             }
             Command::Validate { node } => {
                 check_peers(&Home::new(&node.home)?, &read(&node)?.settings)?;

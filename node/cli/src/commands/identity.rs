@@ -6,7 +6,6 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
-use dgt_client::api::StateValue;
 use ledger_types::family::FamilyRegistry as _;
 use ledger_types::identity::{self, ALLOWED_KEYS, ANY_KEY, POLICY_PREFIX, ROLE_PREFIX};
 use ledger_types::proto::families::policy::EntryType;
@@ -20,7 +19,7 @@ use crate::client::{Connection, UrlFlag};
 use crate::governance::read_setting;
 use crate::local_node::HomeFlag;
 use crate::output::{Cell, Column, List, ListStyle, Row};
-use crate::pages::{Window, read_list};
+use crate::pages::{Window, read_values};
 use crate::{governance, submit};
 
 const POLICY_COLUMNS: &[Column] = &[
@@ -130,10 +129,10 @@ impl Identity {
                 signing.submit(out, connection, &Payload::role(&name, &policy))
             }
             Command::Policy(PolicyCommand::List { home, style }) => {
-                print(out, style, POLICY_COLUMNS, &policy_rows(&self.url.or(home))?)
+                List::new(out, style.format, POLICY_COLUMNS).print_all(&policy_rows(&self.url.or(home))?)
             }
             Command::Role(RoleCommand::List { home, style }) => {
-                print(out, style, ROLE_COLUMNS, &role_rows(&self.url.or(home))?)
+                List::new(out, style.format, ROLE_COLUMNS).print_all(&role_rows(&self.url.or(home))?)
             }
         }
     }
@@ -208,26 +207,14 @@ fn role_rows(connection: &Connection) -> Result<Vec<Row>> {
 /// Reads the lists stored at all addresses that start with `prefix`, and merges them into one.
 fn read_merged<L: Message + Default>(connection: &Connection, prefix: &str) -> Result<L> {
     let mut list = L::default();
-    read_list(
-        connection,
-        "/state",
-        &[("address", prefix)],
-        &Window::default(),
-        &mut |values: &[StateValue]| {
-            values.iter().try_for_each(|value| {
-                list.merge(&value.data.0[..]).context("the value is not a list of policies or roles")
-            })
-        },
-    )?;
+    read_values(connection, prefix, &Window::default(), |values| {
+        values.iter().try_for_each(|value| {
+            list.merge(&value.data.0[..]).context("the value is not a list of policies or roles")
+        })
+    })?;
     Ok(list)
 }
 
 fn row(texts: &[&str]) -> Row {
     texts.iter().map(|text| Cell::Text((*text).to_owned())).collect()
-}
-
-fn print(out: &mut dyn Write, style: ListStyle, columns: &'static [Column], rows: &[Row]) -> Result<()> {
-    let mut list = List::new(out, style.format, columns);
-    list.print(rows)?;
-    list.finish(None)
 }

@@ -4,7 +4,7 @@ use std::io::Write;
 
 use anyhow::Result;
 use clap::Args;
-use serde::Deserialize;
+use dgt_client::api;
 
 use crate::admin_client::AdminConnection;
 use crate::output::printable;
@@ -17,15 +17,10 @@ pub(super) struct LogFilter {
     admin: AdminConnection,
 }
 
-#[derive(Deserialize)]
-struct CurrentFilter {
-    filter: String,
-}
-
 impl LogFilter {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let client = self.admin.client()?;
-        let CurrentFilter { filter } = match &self.filter {
+        let api::LogFilter { filter } = match &self.filter {
             Some(filter) => client.put("/log", filter)?,
             None => client.get("/log")?,
         };

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Result, ensure};
 use api::{OperatorAccount, OperatorRole, OperatorStore as _, SafeName};
 use clap::{Args, Subcommand};
-use serde::Deserialize;
+use dgt_client::api::OperatorToken;
 
 use crate::admin_client::{AdminClient, OptionalAdmin};
 use crate::output::{Cell, Column, List, ListStyle, printable};
@@ -59,11 +59,6 @@ enum OperatorSource {
     Remote(AdminClient),
 }
 
-#[derive(Deserialize)]
-struct NewToken {
-    token: String,
-}
-
 impl Operators {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self {
@@ -77,9 +72,7 @@ impl Operators {
                     vec![Cell::Text(it.name.to_string()), Cell::Text(it.role.to_string())]
                 };
                 let rows: Vec<_> = node.open()?.list()?.iter().map(row).collect();
-                let mut list = List::new(out, style.format, COLUMNS);
-                list.print(&rows)?;
-                list.finish(None)
+                List::new(out, style.format, COLUMNS).print_all(&rows)
             }
             Self::Remove { name, node } => {
                 node.open()?.remove(&name)?;
@@ -105,7 +98,7 @@ impl OperatorSource {
     fn add(&self, account: OperatorAccount) -> Result<String> {
         match self {
             Self::Local(file) => Ok(file.add(account)?),
-            Self::Remote(client) => client.post("/operators", &account).map(|NewToken { token }| token),
+            Self::Remote(client) => client.post("/operators", &account).map(|OperatorToken { token }| token),
         }
     }
 

@@ -88,9 +88,7 @@ fn print(ResultSet { columns, mut rows, .. }: ResultSet, format: Format, out: &m
     };
     let rows: Vec<Vec<Cell>> =
         rows.into_iter().map(|row| row.into_iter().map(Cell::Json).collect()).collect();
-    let mut list = List::named(out, format, names);
-    list.print(&rows)?;
-    list.finish(None)
+    List::named(out, format, names).print_all(&rows)
 }
 
 fn shorten_time(value: &mut Value) {

@@ -12,7 +12,7 @@ use serde_json::{Map, Value, json};
 
 use crate::client::Connection;
 use crate::output::{Cell, Column, DocumentFormat, Format, List, ListStyle, print_document, printable};
-use crate::pages::{Window, read_list};
+use crate::pages::{Window, read_values};
 
 const COLUMNS: &[Column] =
     &[Column { key: "key", heading: "KEY" }, Column { key: "value", heading: "VALUE" }];
@@ -41,15 +41,9 @@ impl Settings {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let Command::List { filter, style } = self.command;
         let mut found: Vec<(String, String)> = Vec::new();
-        let end = read_list(
-            &self.connection,
-            "/state",
-            &[("address", NAMESPACE)],
-            &Window::default(),
-            &mut |values: &[StateValue]| {
-                values.iter().try_for_each(|value| collect(value, &filter, &mut found))
-            },
-        )?;
+        let end = read_values(&self.connection, NAMESPACE, &Window::default(), |values| {
+            values.iter().try_for_each(|value| collect(value, &filter, &mut found))
+        })?;
         found.sort();
         match style.format {
             Format::Default => {
@@ -59,11 +53,9 @@ impl Settings {
                 Ok(())
             }
             Format::Csv => {
-                let mut list = List::new(out, style.format, COLUMNS);
                 let rows: Vec<_> =
                     found.into_iter().map(|(key, value)| vec![Cell::Text(key), Cell::Text(value)]).collect();
-                list.print(&rows)?;
-                list.finish(None)
+                List::new(out, style.format, COLUMNS).print_all(&rows)
             }
             Format::Json | Format::Yaml => {
                 let settings: Map<_, _> =

@@ -13,7 +13,7 @@ use crate::client::Connection;
 use crate::history::HistoryOptions;
 use crate::output::DocumentFormat;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, print_document, python_bytes};
-use crate::pages::{Window, path_of, read_list};
+use crate::pages::{Window, path_of, read_values};
 use crate::readable::SUMMARY;
 use crate::short_ids::whole_address;
 
@@ -110,12 +110,10 @@ fn list(
     format: Format,
 ) -> Result<()> {
     let mut list = List::new(out, format, COLUMNS).with_head();
-    let end = read_list(connection, "/state", &[("address", subtree)], window, &mut |values| {
+    let end = read_values(connection, subtree, window, |values| {
         list.print(&Vec::from_iter(values.iter().map(row)))
     })?;
-    list.finish(end.head.as_deref())?;
-    end.hint();
-    Ok(())
+    end.finish(list)
 }
 
 fn row(StateValue { address, data }: &StateValue) -> Row {

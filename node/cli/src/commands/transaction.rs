@@ -76,20 +76,11 @@ impl Transaction {
                     filters.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
                 let window = window.printed(style.format);
                 let mut list = List::new(out, style.format, COLUMNS);
-                let end = read_list(
-                    &self.connection,
-                    "/transactions",
-                    &query,
-                    &window,
-                    &mut |transactions: &[Value]| {
-                        let mut transactions = transactions.to_vec();
-                        annotate(&mut transactions, &self.connection)?;
-                        list.print(&transactions.iter().map(row).collect::<Result<Vec<_>>>()?)
-                    },
-                )?;
-                list.finish(None)?;
-                end.hint();
-                Ok(())
+                let end = read_list(&self.connection, "/transactions", &query, &window, |mut found| {
+                    annotate(&mut found, &self.connection)?;
+                    list.print(&found.iter().map(row).collect::<Result<Vec<_>>>()?)
+                })?;
+                end.finish(list)
             }
             Command::Show { transaction_id, key, style } => {
                 let id = whole_id(&self.connection, Kind::Transaction, &transaction_id)?;

@@ -10,7 +10,6 @@ use ledger_types::codec::Decoder;
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
 use crate::client::Connection;
-use crate::governance::reported_network_id;
 use crate::output::printable;
 
 /// Asks a node for its most recent proof that the named validator equivocated.
@@ -40,7 +39,7 @@ pub(crate) fn verify_all(
 fn verify(connection: &Connection, current: &Topology, name: &str, proof: &str) -> Result<String> {
     let (epoch, evidence) =
         decode(proof).context("the proof is not EPOCH:HEX, where HEX encodes two conflicting statements")?;
-    let network = reported_network_id(connection)?;
+    let network = connection.network_id()?;
     let anchor = connection.ask(|node| node.history(network))?.anchor;
     let proven = anchor.epoch(epoch).with_context(|| format!("epoch {epoch} is unknown to the node"))?;
     let lineage = &anchor.genesis().lineage;

@@ -9,7 +9,7 @@ use txfamilies::topology::{Declaration, Membership, TopologyFamily};
 
 use super::read_changeable;
 use crate::client::Connection;
-use crate::governance::{self, reported_network_id};
+use crate::governance;
 use crate::output::printable;
 use crate::submit::{BatchRejected, commit};
 use dgt::home::Home;
@@ -33,7 +33,7 @@ impl<'a> NodeSigner<'a> {
         let folder = home.path().display();
         let network_id = read_network(&home.network_file())?.lineage().current();
         ensure!(
-            reported_network_id(connection)? == network_id,
+            connection.network_id()? == network_id,
             "{folder} and the node at this URL belong to different networks; choose another node with --url"
         );
         // Read the keys first, then the committee. A rotation renames the key files after the committee changes, so

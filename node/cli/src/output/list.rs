@@ -56,6 +56,12 @@ impl<'a> List<'a> {
         Ok(())
     }
 
+    /// Prints the whole list at once.
+    pub(crate) fn print_all(mut self, rows: &[Row]) -> Result<()> {
+        self.print(rows)?;
+        self.finish(None)
+    }
+
     /// Ends the list. `head` is printed only if [`List::with_head`] was called.
     pub(crate) fn finish(mut self, head: Option<&str>) -> Result<()> {
         // Print the heading even if the list is empty.

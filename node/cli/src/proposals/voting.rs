@@ -18,7 +18,7 @@ use crate::admin_key::AdminKey;
 use crate::client::Connection;
 use crate::membership::words;
 use crate::output::printable;
-use crate::submit::{BatchRejected, nonce};
+use crate::submit::BatchRejected;
 
 #[derive(Debug, Args)]
 pub(crate) struct Voting {
@@ -57,8 +57,10 @@ impl Voting {
         check_room(connection, &voters, settings.len())?;
         // The nonce makes the proposal's id unique. Without it, a rejected value could not be proposed again.
         let proposer = signer.public_key().to_string();
-        let nonces =
-            settings.iter().map(|_| Ok(proposer_nonce(&proposer, &nonce()?))).collect::<Result<Vec<_>>>()?;
+        let nonces = settings
+            .iter()
+            .map(|_| Ok(proposer_nonce(&proposer, &dgt_client::new_nonce()?)))
+            .collect::<Result<Vec<_>>>()?;
         let transactions =
             settings.iter().zip(&nonces).map(|((key, value), nonce)| propose(key, value, nonce));
         let decided = decide(connection, &signer, transactions, Duration::from_secs(self.wait));

@@ -70,14 +70,12 @@ pub(crate) struct ListContainers {
 impl ListContainers {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let mut by_name = std::collections::BTreeMap::new();
-        read_list(&self.connection, "/containers", &[], &Window::default(), &mut |items: &[Container]| {
+        read_list(&self.connection, "/containers", &[], &Window::default(), |items: Vec<Container>| {
             by_name
                 .extend(items.iter().map(|container| (container.name.to_ascii_lowercase(), row(container))));
             Ok(())
         })?;
-        let mut list = List::new(out, self.style.format, CONTAINERS);
-        list.print(&Vec::from_iter(by_name.into_values()))?;
-        list.finish(None)
+        List::new(out, self.style.format, CONTAINERS).print_all(&Vec::from_iter(by_name.into_values()))
     }
 }
 
@@ -132,16 +130,14 @@ impl ChosenRows {
         let bounds = [("from", &self.from), ("to", &self.to)];
         let query: Vec<_> =
             bounds.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?))).collect();
-        read_list(&self.connection, &self.path(), &query, window, &mut |items| {
+        read_list(&self.connection, &self.path(), &query, window, |items| {
             each(&Vec::from_iter(items.iter().map(cells)))
         })
     }
 
     pub(super) fn print(&self, mut list: List<'_>, window: &Window) -> Result<()> {
         let end = self.read(window, |rows| list.print(rows))?;
-        list.finish(None)?;
-        end.hint();
-        Ok(())
+        end.finish(list)
     }
 }
 
@@ -194,8 +190,7 @@ impl ListRows {
             );
         }
         let found: Vec<api::Row> = chosen.connection.data(&chosen.path(), &query)?;
-        let mut list = list_for(out, format, container);
-        list.print(&[cells(found.first().with_context(|| no_row(&chosen.name, &row))?)])?;
-        list.finish(None)
+        list_for(out, format, container)
+            .print_all(&[cells(found.first().with_context(|| no_row(&chosen.name, &row))?)])
     }
 }

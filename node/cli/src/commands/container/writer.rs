@@ -71,7 +71,7 @@ impl ContainerWriter {
 
     pub(super) fn sign(&self, payload: &Payload) -> Result<proto::Batch> {
         self.check_types(&payload.verb)?;
-        let nonce = nonce::naming(self.network, submit::nonce()?);
+        let nonce = nonce::naming(self.network, dgt_client::new_nonce()?);
         Ok(txfamilies::sign_batch(&self.key, &[payload.transaction().with_nonce(nonce)]))
     }
 

@@ -18,8 +18,8 @@ use super::lookup::Lookup;
 use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
 use crate::client::Connection;
+use crate::in_flight;
 use crate::signing::Signing;
-use crate::{in_flight, submit};
 use dgt::clock::{utc, wall_ms};
 use dgt::text_file::read_text_file;
 
@@ -104,7 +104,7 @@ impl Exchange {
                 let to = wallet.node.party(&to)?;
                 let quantity = lot.quantity()?;
                 let order = Order::TokenTransfer { token: lot.token, to, quantity, price: Some(price) };
-                let transfer = wallet.sign(&wallet.payload(order)?, submit::nonce()?);
+                let transfer = wallet.sign(&wallet.payload(order)?, dgt_client::new_nonce()?);
                 eprintln!("{}", terms(wallet.node, &checked(wallet.node, &transfer)?)?);
                 eprintln!("nothing was paid yet: the buyer must accept the offer, and you must settle it");
                 print(out, &[transfer])
@@ -149,7 +149,7 @@ fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
 }
 
 fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {
-    let offer = Offer::read(Transaction::from_proto(transfer.clone())?, node.network()?, wall_ms());
+    let offer = Offer::read(Transaction::from_proto(transfer.clone())?, node.0.network_id()?, wall_ms());
     let offer = offer.map_err(|problem| anyhow!("the offer is refused: {problem}"))?;
     // Refuse a transfer that is already committed. Otherwise a seller could pass off an earlier delivery as a new one.
     let committed: Vec<IgnoredAny> = node.0.data("/transactions", &[("id", &transfer.header_signature)])?;

@@ -11,7 +11,6 @@ use super::charter;
 use super::lookup::direct_account;
 use super::wallet::{AsKey, AsSigner, Wallet};
 use crate::ask::tell;
-use crate::submit;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Governance {
@@ -134,7 +133,7 @@ impl Governance {
                 ensure!(is_usable, "an alias must not look like an account, a public key or a .pub file");
                 let wallet = key.wallet()?;
                 let account = wallet.node.optional_party(account.as_deref())?;
-                let mut nonce = submit::nonce()?;
+                let mut nonce = dgt_client::new_nonce()?;
                 // The command has only the name's hash. Lists find the name in the nonce, and check it against the hash.
                 if listed {
                     nonce = format!("{nonce}:alias={}", name.as_str());

@@ -3,15 +3,14 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
-use dgt_client::api::StateValue;
-use ledger_types::{AddressPrefix, NetworkId, PublicKey};
+use ledger_types::{AddressPrefix, PublicKey};
 use txfamilies::dec::{
     AccountId, Alias, Coin, DecRecord, RecordKind, RecordName, Signers, Target, Token, TokenId, Violation,
 };
 
 use crate::ask::{confirm, tell};
 use crate::client::Connection;
-use crate::pages::{End, Window, read_list};
+use crate::pages::{End, Window, read_values};
 use dgt::home::keys::read_public;
 
 #[derive(Clone, Copy)]
@@ -39,16 +38,10 @@ impl Lookup<'_> {
         window: &Window,
         mut take: impl FnMut(&[DecRecord]) -> Result<()>,
     ) -> Result<End> {
-        read_list(
-            self.0,
-            "/state",
-            &[("address", &prefix.to_string())],
-            window,
-            &mut |items: &[StateValue]| {
-                let records = items.iter().map(|item| Ok(DecRecord::decode(&item.data.0)?));
-                take(&records.collect::<Result<Vec<_>>>()?)
-            },
-        )
+        read_values(self.0, &prefix.to_string(), window, |items| {
+            let records = items.iter().map(|item| Ok(DecRecord::decode(&item.data.0)?));
+            take(&records.collect::<Result<Vec<_>>>()?)
+        })
     }
 
     pub(super) fn coin(self) -> Result<Coin> {
@@ -57,10 +50,6 @@ impl Lookup<'_> {
 
     pub(super) fn token(self, id: &TokenId) -> Result<Token> {
         self.record(&RecordName::Token(id.clone()))?.with_context(|| format!("there is no token {id}"))
-    }
-
-    pub(super) fn network(self) -> Result<NetworkId> {
-        Ok(self.0.node_state()?.network_id)
     }
 
     /// Resolves an account id (0x...), a public key, a `.pub` file or an alias.
@@ -104,7 +93,7 @@ impl Lookup<'_> {
     /// Refuses the ids that look like accounts but have no key, so that anything given to them is lost.
     pub(super) fn check_owned(self, id: AccountId) -> Result<()> {
         ensure!(
-            id != AccountId::of_text(&self.network()?.to_string()),
+            id != AccountId::of_text(&self.0.network_id()?.to_string()),
             "the network's id is not a key, and nobody owns its account {id}"
         );
         ensure!(

@@ -97,12 +97,10 @@ impl Listing {
         row: fn(&T) -> Row,
     ) -> Result<()> {
         let mut list = List::new(out, self.style.format, columns);
-        let end = read_list(connection, path, &[], &self.window.printed(self.style.format), &mut |items| {
+        let end = read_list(connection, path, &[], &self.window.printed(self.style.format), |items| {
             list.print(&Vec::from_iter(items.iter().map(row)))
         })?;
-        list.finish(None)?;
-        end.hint();
-        Ok(())
+        end.finish(list)
     }
 }
 

@@ -159,9 +159,7 @@ fn list(out: &mut dyn Write, node: Lookup<'_>, token: Option<TokenId>, listing: 
     let window = listing.window.printed(listing.style.format);
     let end =
         node.scan(prefix, &window, |records| list.print(&Vec::from_iter(records.iter().filter_map(row))))?;
-    list.finish(None)?;
-    end.hint();
-    Ok(())
+    end.finish(list)
 }
 
 fn row(record: &DecRecord) -> Option<Row> {

@@ -4,7 +4,6 @@ use std::fmt;
 use std::io::{IsTerminal as _, stdin};
 
 use anyhow::{Result, bail};
-use dgt_client::api::{List, Revision};
 use ledger_types::TransactionId;
 use txfamilies::dec::{
     Account, AccountId, Approvals, Board, Coin, Command, DecRecord, Label, PendingCommand, RecordGroup,
@@ -22,8 +21,8 @@ use dgt::clock::{utc, wall_ms};
 const SEARCHED_ACCOUNTS: u64 = 5_000;
 /// How many payers with the same id are examined. Anyone can open accounts that name a key as an owner.
 pub(super) const EXAMINED: usize = 10;
-/// How many pages of a payer's history are searched for the command that used an id.
-const SEARCHED_PAGES: usize = 50;
+/// How many revisions of a payer's record are searched for the command that used an id.
+const SEARCHED_REVISIONS: u64 = 5_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Payer {
@@ -270,21 +269,14 @@ pub(super) fn explain_use(
 
 /// The command that used up an id, and its time. It is in the oldest block after which the payer's record has the id.
 fn last_use(node: Lookup<'_>, payer: Payer, tid: &Label) -> Result<Option<(SignedCommand, u64)>> {
-    let (coin, path) = (node.coin()?, format!("/state/{}/history", payer.record(tid).address()));
-    let (mut oldest, mut start) = (None, None::<String>);
-    'pages: for _ in 0..SEARCHED_PAGES {
-        let query = [("limit", "100")].into_iter().chain(start.as_deref().map(|start| ("start", start)));
-        let page: List<Revision> = node.0.get(&path, &Vec::from_iter(query))?;
-        for revision in page.data {
-            let record = DecRecord::decode(&revision.value.clone().unwrap_or_default().0)?;
-            match Transfer::within(&record, &coin, tid) {
-                Some(Transfer { stage: Stage::Used, .. }) => oldest = Some(revision),
-                _ => break 'pages,
-            }
-        }
-        start = page.paging.next_position;
-        if start.is_none() {
-            break;
+    let coin = node.coin()?;
+    let mut oldest = None;
+    for revision in node.0.client()?.revisions(&payer.record(tid).address()).at_most(SEARCHED_REVISIONS) {
+        let revision = revision?;
+        let record = DecRecord::decode(&revision.value.clone().unwrap_or_default().0)?;
+        match Transfer::within(&record, &coin, tid) {
+            Some(Transfer { stage: Stage::Used, .. }) => oldest = Some(revision),
+            _ => break,
         }
     }
     let Some(revision) = oldest else { return Ok(None) };

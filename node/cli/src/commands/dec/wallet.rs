@@ -124,7 +124,7 @@ impl<'a> Wallet<'a> {
         if self.tid.is_some() {
             in_flight::repeat_with(&self.repeat_with);
         }
-        let mut nonce = submit::nonce()?;
+        let mut nonce = dgt_client::new_nonce()?;
         let is_payment = is_payment(&payload.command, self.account());
         if is_payment && self.by.is_none() && matches!(payload.command, Command::Order(_)) {
             check_twin(self.node, self.account(), &payload.command)?;
@@ -167,7 +167,7 @@ impl<'a> Wallet<'a> {
             tid: self.tid.clone(),
             now: self.now,
             valid: self.valid,
-            network: Some(self.node.network()?),
+            network: Some(self.node.0.network_id()?),
             ..Payload::new(command, wall_ms())
         })
     }

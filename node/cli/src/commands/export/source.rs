@@ -129,18 +129,16 @@ impl Source for Running {
         let start = format!("{from:#018x}");
         let limit = to - from + 1;
         let window = Window::reversed(Some(start), Some(limit), self.head.clone());
-        let mut take_all = |blocks: Vec<Value>| blocks.into_iter().try_for_each(&mut *take);
-        read_list(&self.connection, "/blocks", &[], &window, &mut |blocks: &[Value]| {
-            take_all(blocks.to_vec())
+        read_list(&self.connection, "/blocks", &[], &window, |blocks| {
+            blocks.into_iter().try_for_each(&mut *take)
         })?;
         Ok(())
     }
 
     fn state(&self, height: u64, take: Take<'_>) -> Result<()> {
         let window = Window::at(self.id_at(height)?);
-        let mut take_all = |values: Vec<Value>| values.into_iter().try_for_each(&mut *take);
-        read_list(&self.connection, "/state", &[], &window, &mut |values: &[Value]| {
-            take_all(values.to_vec())
+        read_list(&self.connection, "/state", &[], &window, |values| {
+            values.into_iter().try_for_each(&mut *take)
         })?;
         Ok(())
     }

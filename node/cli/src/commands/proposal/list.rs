@@ -38,9 +38,7 @@ pub(super) fn run(
     let width = if is_narrow { NARROW } else { COLUMNS.len() };
     let mut rows: Vec<Row> = open.iter().map(|proposal| row(proposal, needed, style.format)).collect();
     rows.iter_mut().for_each(|row| row.truncate(width));
-    let mut list = List::new(out, style.format, &COLUMNS[..width]);
-    list.print(&rows)?;
-    list.finish(None)?;
+    List::new(out, style.format, &COLUMNS[..width]).print_all(&rows)?;
     if is_narrow {
         open.iter().try_for_each(|proposal| print_voters(out, proposal))?;
     }

@@ -114,7 +114,6 @@ fn settings(name: &str, plan: Plan, own: ValidatorId) -> String {
 
 /// Prints the list of nodes, followed by the commands to run next.
 fn tell(out: &mut dyn Write, folder: &Path, plan: Plan, network: &NetworkFile) -> Result<()> {
-    let mut list = List::new(&mut *out, Format::Default, COLUMNS);
     let rows = plan.validators().map(|validator| {
         let ports = plan.ports(validator);
         let delegate = if is_delegate(plan, validator) { "yes" } else { "no" };
@@ -122,8 +121,7 @@ fn tell(out: &mut dyn Write, folder: &Path, plan: Plan, network: &NetworkFile) -
         let texts = [vec![validator.to_string()], addresses.to_vec(), vec![delegate.to_owned()]].concat();
         texts.into_iter().map(Cell::Text).collect()
     });
-    list.print(&rows.collect::<Vec<_>>())?;
-    list.finish(None)?;
+    List::new(out, Format::Default, COLUMNS).print_all(&rows.collect::<Vec<_>>())?;
     let quorum = consensus::Quorum::of(network.topology()).flat_quorum();
     let program = std::env::args().next().unwrap_or_else(|| "dgt".to_owned());
     let folder = folder.display();

@@ -62,9 +62,7 @@ impl Down {
             };
             vec![Cell::Text(member.validator.to_string()), Cell::Text(state.to_owned())]
         };
-        let mut list = List::new(out, self.style.format, COLUMNS);
-        list.print(&members.iter().map(row).collect::<Vec<_>>())?;
-        list.finish(None)
+        List::new(out, self.style.format, COLUMNS).print_all(&members.iter().map(row).collect::<Vec<_>>())
     }
 }
 

@@ -41,9 +41,7 @@ impl Status {
             let asked: Vec<_> = members.iter().map(|member| scope.spawn(|| row(member))).collect();
             asked.into_iter().filter_map(|row| row.join().ok()).collect::<Vec<_>>()
         });
-        let mut list = List::new(out, self.style.format, COLUMNS);
-        list.print(&rows)?;
-        list.finish(None)
+        List::new(out, self.style.format, COLUMNS).print_all(&rows)
     }
 }
 

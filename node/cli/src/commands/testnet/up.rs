@@ -69,9 +69,8 @@ impl Up {
             nodes.iter_mut().for_each(|node| node.look(probed));
             Ok(nodes.iter_mut().all(|node| node.missing.is_none() || node.has_ended()))
         })?;
-        let mut list = List::new(out, self.style.format, COLUMNS);
-        list.print(&nodes.iter().map(Starting::row).collect::<Vec<_>>())?;
-        list.finish(None)?;
+        List::new(out, self.style.format, COLUMNS)
+            .print_all(&nodes.iter().map(Starting::row).collect::<Vec<_>>())?;
         let reports: Vec<String> = nodes.iter().filter_map(Starting::report).collect();
         match reports.as_slice() {
             [] => Ok(()),

@@ -53,9 +53,7 @@ fn print_state(out: &mut dyn Write, connection: &Connection) -> Result<()> {
 }
 
 fn print_validators(out: &mut dyn Write, format: Format, network: &Value) -> Result<()> {
-    let mut list = List::new(out, format, COLUMNS);
-    list.print(&rows(&typed(network)?))?;
-    list.finish(None)
+    List::new(out, format, COLUMNS).print_all(&rows(&typed(network)?))
 }
 
 /// Prints the pending changes: proposed changes that await votes, and agreed changes that are waiting for nodes to
