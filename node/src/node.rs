@@ -38,7 +38,7 @@ impl NodeBuilder {
     /// Overrides a setting, as `dgt start --set KEY=VALUE` does. The others come from `etc/dgt.toml` in the node's
     /// folder, or have their defaults. `DGT_` variables are not read.
     pub fn set(mut self, key: impl Into<String>, value: impl Into<String>) -> Self {
-        self.changes.push(Flag { flag: "--set", key: key.into(), value: value.into() });
+        self.changes.push(Flag { flag: "NodeBuilder::set", key: key.into(), value: value.into() });
         self
     }
 

@@ -11,6 +11,9 @@ use crate::proof::ProofError;
 /// The text that precedes the reason in an error message.
 const REASON: &str = "Reason: ";
 
+/// Shown instead of the body of a 404 that is not a node's error.
+const NO_ROUTE: &str = "no such route; the node's URL must name its REST interface, without a route";
+
 /// The result of a request.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
@@ -40,7 +43,7 @@ pub enum Error {
     #[error(transparent)]
     Refused(Refusal),
     /// An HTTP error that is not a node's: from a proxy, say, or for a route that does not exist.
-    #[error("{url}: {status}: {text}")]
+    #[error("{url}: {status}: {}", if *status == StatusCode::NOT_FOUND { NO_ROUTE } else { text })]
     Http { url: String, status: StatusCode, text: String },
     /// The response is not what the route promises.
     #[error("{url}: {problem}")]

@@ -103,7 +103,7 @@ impl<T> Items<T> {
         Self { request: self.request.query("reverse", ""), ..self }
     }
 
-    /// Begins at an id, an address, or the position that a page has given.
+    /// Begins at an id, an address, the position that a page has given, or a height as `format!("{height:#018x}")`.
     pub fn starting_at(self, position: impl Display) -> Self {
         Self { request: self.request.query("start", position), ..self }
     }

@@ -52,7 +52,8 @@ impl Client {
 }
 
 impl Subscription {
-    /// Begins with the block after this height, whatever block the node has there.
+    /// Begins with the block after this height, whatever block the node has there. If that block does not exist yet,
+    /// it is waited for.
     pub fn after(self, height: u64) -> Self {
         Self { last: Some((height, None)), stream: None, ..self }
     }
