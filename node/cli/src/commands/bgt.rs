@@ -130,9 +130,9 @@ impl Change {
 
 impl Posting {
     fn submit(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
+        let key = self.signing.private_key()?;
         // Any response will do. Without one, no batch must be announced or noted as unfinished.
         self.signing.connection.ask(|node| node.send(&Request::get("/healthz")))?;
-        let key = self.signing.private_key()?;
         let intent = format!("bgt {} {payload:?}", key.public_key());
         let attempt = match &self.nonce {
             Some(nonce) => Attempt::with_token(&intent, nonce)?,
