@@ -138,7 +138,9 @@ impl TransportError {
 
     fn hint(&self, url: &str) -> &'static str {
         match *self.0 {
-            _ if url.starts_with("https:") => "is the node running, and is its certificate trusted?",
+            _ if url.starts_with("https:") => {
+                "is the node running, with TLS, and is its certificate trusted?"
+            }
             ureq::Error::Protocol(_) => "is this the node's REST port, and does it need https?",
             _ => "is the node running?",
         }

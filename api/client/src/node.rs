@@ -53,7 +53,7 @@ pub(crate) struct Opened {
 
 impl Node {
     pub(crate) fn new(given: &str, rules: Rules) -> Result<Self> {
-        let whole = base(given);
+        let whole = base(given.trim());
         check(&whole).map_err(Error::InvalidUrl)?;
         let url = without_password(&whole);
         if rules.token.is_some() && !url.starts_with("https:") && !is_own_machine(&url) {
