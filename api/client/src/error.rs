@@ -11,6 +11,9 @@ use crate::proof::ProofError;
 /// The text that precedes the reason in an error message.
 const REASON: &str = "Reason: ";
 
+/// Shown instead of the body of a 404 that is not a node's error.
+const NO_ROUTE: &str = "no such route; the node's URL must name its REST interface, without a route";
+
 /// The result of a request.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
@@ -21,6 +24,9 @@ pub enum Error {
     /// The URL cannot be used. It is not shown, because the part that is wrong may be a password.
     #[error("invalid URL of a node: {0}")]
     InvalidUrl(&'static str),
+    /// The path, a header or the token has a character that HTTP does not allow. Nothing was sent.
+    #[error("{url}: invalid request: {problem}")]
+    InvalidRequest { url: String, problem: String },
     /// The token would cross the network unencrypted.
     #[error("{url}: https is required to send a token to another machine")]
     ExposedToken { url: String },
@@ -37,7 +43,7 @@ pub enum Error {
     #[error(transparent)]
     Refused(Refusal),
     /// An HTTP error that is not a node's: from a proxy, say, or for a route that does not exist.
-    #[error("{url}: {status}: {text}")]
+    #[error("{url}: {status}: {}", if *status == StatusCode::NOT_FOUND { NO_ROUTE } else { text })]
     Http { url: String, status: StatusCode, text: String },
     /// The response is not what the route promises.
     #[error("{url}: {problem}")]
@@ -132,7 +138,9 @@ impl TransportError {
 
     fn hint(&self, url: &str) -> &'static str {
         match *self.0 {
-            _ if url.starts_with("https:") => "is the node running, and is its certificate trusted?",
+            _ if url.starts_with("https:") => {
+                "is the node running, with TLS, and is its certificate trusted?"
+            }
             ureq::Error::Protocol(_) => "is this the node's REST port, and does it need https?",
             _ => "is the node running?",
         }
