@@ -57,8 +57,8 @@ pub use committed::StateAtHeight;
 pub use connection::serve;
 pub use dgt_api_types::{
     BackupProgress, BackupRequest, BackupSummary, CatchingUp, FollowedSource, NodeRole, Obstacle,
-    ObstacleKind, Offender, OperatorAccount, OperatorRole, SafeName, SqlRequest, Transition, TransitionStage,
-    U64, VotingState, run_headers,
+    ObstacleKind, Offender, OperatorAccount, OperatorRole, ResultSet, SafeName, SqlRequest, Transition,
+    TransitionStage, U64, VotingState, run_headers,
 };
 pub use intake::{BatchIntake, ForwardMark, IntakeError, Submission};
 pub use limits::{ApiLimits, Cors};

@@ -94,12 +94,13 @@ pub struct SqlRequest {
 /// The result of a SELECT, and the block at which it was read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ResultSet {
+    // The order is not alphabetical, and must stay as it was released.
     pub columns: Vec<String>,
-    #[schemars(with = "Hex<128>")]
-    pub head: BlockId,
-    pub height: u64,
     #[schemars(with = "Vec<Vec<SqlCell>>")]
     pub rows: Vec<Vec<Value>>,
+    pub height: u64,
+    #[schemars(with = "Hex<128>")]
+    pub head: BlockId,
 }
 
 struct Cell;

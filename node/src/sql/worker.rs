@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::mpsc;
 
 use anyhow::Result;
-use api::{SqlFormat, SqlRequest};
+use api::{ResultSet, SqlFormat, SqlRequest};
 use ledger_types::BlockId;
 use query::{AnswerLimits, SelectError};
 use serde::{Deserialize, Serialize};
@@ -69,9 +69,12 @@ fn answer(file: &Path, job: &SqlJob) -> Result<(JobOutcome, String)> {
         Ok(result) => result,
         Err(error) => return Ok((JobOutcome::Failed(error), String::new())),
     };
+    let (height, head) = (result.height, result.head);
     let body = match job.format {
-        SqlFormat::Json => serde_json::to_string(&result)?,
+        SqlFormat::Json => {
+            serde_json::to_string(&ResultSet { columns: result.columns, rows: result.rows, height, head })?
+        }
         SqlFormat::Csv => result.to_csv(),
     };
-    Ok((JobOutcome::Answered { height: result.height, head: result.head, body_bytes: body.len() }, body))
+    Ok((JobOutcome::Answered { height, head, body_bytes: body.len() }, body))
 }

@@ -21,7 +21,7 @@ pub struct AnswerLimits {
     pub bytes: usize,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct ResultSet {
     pub columns: Vec<String>,
     pub rows: Vec<Vec<Json>>,
@@ -29,7 +29,6 @@ pub struct ResultSet {
     pub height: u64,
     pub head: BlockId,
     /// The positions of the columns whose strings are decimals.
-    #[serde(skip)]
     decimals: Vec<usize>,
 }
 
