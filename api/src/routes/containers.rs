@@ -8,16 +8,18 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use dgt_api_types::{RowProof, RowStatus};
-use txfamilies::container::{RowClaim, row_claim};
+use txfamilies::container::{RowClaim, parse_key_value, row_claim};
 
 use crate::call::Call;
 use crate::committed::StateAtHeight;
 use crate::envelope;
 use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::query::{Query, SortOrder};
+use crate::paging::Page;
+use crate::query::SortOrder;
 use crate::routes::proofs::{final_block, proven_value};
+use crate::scan::ScannedState;
 use crate::shared::{ApiContext, Pin};
-use records::RowSelection;
+use range::RowRange;
 
 /// `GET /containers`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
@@ -51,24 +53,32 @@ fn read_rows(shared: &ApiContext, call: &Call) -> ApiResult {
     let (pin, state) = shared.state_at(call.query.head()?)?;
     let name: String = call.id_before_last()?;
     let linked = call.percent_encoded();
-    match (selection(&call.query)?, call.query.asks_for("proof")) {
-        (RowSelection::Key(key), true) => {
-            Ok(envelope::pinned(prove(shared, &linked, state, pin, name, key)?, &linked, pin.id))
-        }
-        (RowSelection::Range { .. }, true) => Err(invalid_key("'proof' requires 'key'")),
-        (selection, false) => {
-            records::rows(state, &name, selection, &request)?.respond(&linked, &request, pin.id, Ok)
-        }
+    let reverse = call.query.order("default")? == SortOrder::Reversed;
+    let [key, from, to] = ["key", "from", "to"].map(|name| call.query.get(name));
+    if key.is_some() && from.or(to).is_some() {
+        return Err(invalid_key("'key' cannot be combined with 'from' or 'to'"));
     }
-}
-
-fn selection(query: &Query) -> ApiResult<RowSelection<'_>> {
-    let reverse = query.order("default")? == SortOrder::Reversed;
-    match (query.get("key"), query.get("from"), query.get("to")) {
-        (None, from, to) => Ok(RowSelection::Range { from, to, reverse }),
-        (Some(key), None, None) => Ok(RowSelection::Key(key)),
-        _ => Err(invalid_key("'key' cannot be combined with 'from' or 'to'")),
+    if call.query.asks_for("proof") {
+        let key = key.ok_or_else(|| invalid_key("'proof' requires 'key'"))?;
+        return Ok(envelope::pinned(prove(shared, &linked, state, pin, name, key)?, &linked, pin.id));
     }
+    let definition = &records::existing(state, &name)?;
+    let block_time_ms = state.block_time_ms()?;
+    let page = match key {
+        Some(key) => Page::of(
+            records::row(state, definition, key, block_time_ms)?.into_iter().collect(),
+            None,
+            &request,
+        ),
+        None => {
+            let schema = &definition.schema;
+            let parse = |text| parse_key_value(&schema.columns()[schema.key()[0]], text);
+            let (from, to) = (from.map(parse).transpose()?, to.map(parse).transpose()?);
+            RowRange { definition, block_time_ms, from, to, reverse }
+                .page(ScannedState::Pinned(state), &request)?
+        }
+    };
+    page.respond(&linked, &request, pin.id, Ok)
 }
 
 /// The result of looking up a key, with a proof of each state value that the result depends on.

@@ -5,28 +5,15 @@ use dgt_api_types::{Column, Container, ContainerKind, Row};
 use ledger_types::Address;
 use serde_json::json;
 use txfamilies::container::{
-    Definition, DefinitionSlot, Identifier, LookupError, RowLookup, find_definition, find_row,
-    parse_key_value, row_to_json,
+    Definition, DefinitionSlot, Identifier, LookupError, RowLookup, find_definition, find_row, row_to_json,
 };
 
 use super::page::{EXAMINED_VALUES, PageBuilder, response_bytes};
-use super::range::RowRange;
 use crate::committed::StateAtHeight;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::paging::Page;
 use crate::query::PageRequest;
 use crate::scan::{ScannedState, damaged, slots};
-
-#[derive(Clone, Copy, Debug)]
-pub(super) enum RowSelection<'a> {
-    Key(&'a str),
-    /// The bounds are inclusive, and apply to the key's first column.
-    Range {
-        from: Option<&'a str>,
-        to: Option<&'a str>,
-        reverse: bool,
-    },
-}
 
 pub(super) fn list(state: StateAtHeight<'_>, request: &PageRequest) -> ApiResult<Page<Container>> {
     let start =
@@ -72,31 +59,18 @@ pub(super) fn shape(definition: &Definition) -> Container {
     }
 }
 
-pub(super) fn rows(
+pub(super) fn row(
     state: StateAtHeight<'_>,
-    name: &str,
-    selection: RowSelection<'_>,
-    request: &PageRequest,
-) -> ApiResult<Page<Row>> {
-    let definition = &existing(state, name)?;
-    let schema = &definition.schema;
-    let block_time_ms = state.block_time_ms()?;
-    match selection {
-        RowSelection::Key(key) => {
-            let items = match find_row(definition, key, block_time_ms, |address| read(state, address))? {
-                RowLookup::Present(address, row) => vec![Row { address, values: row_to_json(schema, &row) }],
-                RowLookup::Expired | RowLookup::Absent => Vec::new(),
-            };
-            Ok(Page::of(items, None, request))
+    definition: &Definition,
+    key: &str,
+    block_time_ms: u64,
+) -> ApiResult<Option<Row>> {
+    Ok(match find_row(definition, key, block_time_ms, |address| read(state, address))? {
+        RowLookup::Present(address, row) => {
+            Some(Row { address, values: row_to_json(&definition.schema, &row) })
         }
-        RowSelection::Range { from, to, reverse } => {
-            let parse = |text| parse_key_value(&schema.columns()[schema.key()[0]], text);
-            let from = from.map(parse).transpose()?;
-            let to = to.map(parse).transpose()?;
-            RowRange { definition, block_time_ms, from, to, reverse }
-                .page(ScannedState::Pinned(state), request)
-        }
-    }
+        RowLookup::Expired | RowLookup::Absent => None,
+    })
 }
 
 pub(super) fn existing(state: StateAtHeight<'_>, name: &str) -> ApiResult<Definition> {
