@@ -1,11 +1,19 @@
 //! Checks that the OpenAPI description matches its golden copy and the actual responses.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
+use ledger_types::Batch;
+use serde_json::Value;
+
+use crate::client::send;
 use crate::epochs::in_epoch_3;
 use crate::node::Node;
 use crate::schema::check;
 use crate::signing::{address, batch};
+
+/// These routes never finish their response, and have their own tests.
+const STREAMS: [&str; 3] = ["/events", "/live", "/subscriptions"];
 
 /// Run with `DGT_BLESS=1` to update the golden copy. Review the diff before you commit it.
 #[tokio::test]
@@ -31,8 +39,6 @@ async fn every_get_response_matches_its_schema() {
     let node = in_epoch_3(api::ApiLimits::default()).await;
     let batch = batch(1, &[format!("{} x", address(1)), address(2)]);
     node.commit_all(&[&batch]).await;
-    let head = node.ledger.head().id;
-    let transaction = batch.transactions[0].id;
     let mut document = node.get("/openapi.json").await.json();
     // This ledger has neither a coin nor containers. The `money` and `containers` tests cover them.
     document["paths"]
@@ -42,22 +48,9 @@ async fn every_get_response_matches_its_schema() {
     let mut checked = 0;
     for (path, item) in document["paths"].as_object().unwrap() {
         let Some(get) = item.get("get") else { continue };
-        let id = match path.split('/').nth(1).unwrap() {
-            "blocks" | "dag" => head.to_string(),
-            "batches" | "batch_statuses" => batch.id.to_string(),
-            _ => transaction.to_string(),
-        };
-        let query = if ["/batch_statuses", "/find", "/outcomes", "/receipts"].contains(&path.as_str()) {
-            format!("?id={id}")
-        } else {
-            String::new()
-        };
-        let url =
-            path.replace("{id}", &id).replace("{height}", "1").replace("{address}", &address(1)) + &query;
+        let url = example(&node, &batch, path);
         for url in [url.clone(), format!("{url}?proof=true")] {
-            if path == "/events"
-                || path == "/live"
-                || path == "/subscriptions"
+            if STREAMS.contains(&path.as_str())
                 || (url.ends_with("?proof=true") && path != "/state/{address}")
             {
                 continue;
@@ -79,11 +72,10 @@ async fn every_get_response_matches_its_schema() {
             checked += 1;
         }
     }
-    // The three streaming routes are skipped because they have their own tests. `/state/{address}` is requested twice:
-    // with and without a proof.
+    // `/state/{address}` is requested twice: with and without a proof.
     let gets =
         document["paths"].as_object().unwrap().values().filter(|item| item.get("get").is_some()).count();
-    assert_eq!(checked, gets - 3 + 1);
+    assert_eq!(checked, gets - STREAMS.len() + 1);
     let missing = node.get("/blocks/1").await;
     let described = &document["paths"]["/blocks/{id}"]["get"]["responses"]["400"]["content"]["application/json"]
         ["schema"];
@@ -99,4 +91,91 @@ async fn the_documentation_page_is_self_contained() {
         !answer.body.contains("http://") && !answer.body.contains("https://"),
         "the page must not refer to another site"
     );
+}
+
+/// Handlers read their parameters by name, because each has its own order of errors. This ties them to the description.
+#[tokio::test]
+async fn a_route_reads_the_parameters_that_are_described_and_no_others() {
+    let node = in_epoch_3(api::ApiLimits::default()).await;
+    let batch = batch(1, &[format!("{} x", address(1))]);
+    node.commit_all(&[&batch]).await;
+    let document = node.get("/openapi.json").await.json();
+    let paths = document["paths"].as_object().unwrap().iter();
+    let operations: Vec<_> = paths
+        .flat_map(|(path, item)| item.as_object().unwrap().iter().map(move |it| (path.as_str(), it.0, it.1)))
+        .filter(|(path, ..)| !STREAMS.contains(path))
+        .collect();
+    let names: BTreeSet<_> = operations.iter().flat_map(|(.., operation)| parameters(operation)).collect();
+    let mut exceptions = Vec::new();
+    for (path, method, operation) in operations {
+        let url = example(&node, &batch, path);
+        let (url, query) = url.split_once('?').unwrap_or((&url, ""));
+        // Where a proof is optional, `from_epoch` matters only with it.
+        let proof = if parameters(operation).any(|name| name == "proof") { "&proof=true" } else { "" };
+        let ask = async |first: &str| {
+            let url = format!("{url}?{first}&{query}{proof}");
+            let answer = send(node.address, &method.to_uppercase(), &url, "", b"").await;
+            let json: Value = serde_json::from_str(&answer.body).unwrap_or_default();
+            // The links are left out, because they repeat every parameter.
+            (
+                answer.status,
+                json["error"]["code"].as_u64(),
+                [&json["data"], &json["paging"]["start"]].map(Value::clone),
+            )
+        };
+        let usual = ask("").await;
+        for &name in &names {
+            let answer = ask(&format!("{name}=!")).await;
+            let is_refused = answer.1 != usual.1;
+            let is_described = parameters(operation).any(|described| described == name);
+            if is_described && is_refused {
+                let described =
+                    operation["responses"][answer.0.to_string()]["description"].as_str().unwrap_or_default();
+                let code = format!("{} ", answer.1.unwrap());
+                assert!(described.split("; ").any(|it| it.starts_with(&code)), "{path} {name}: {code}");
+            }
+            // Any value of `wait` is valid, and every read accepts `after`.
+            if is_described && answer == usual && name != "wait" {
+                exceptions.push(format!("{path} ignores {name}"));
+            } else if !is_described && is_refused && name != "after" {
+                exceptions.push(format!("{path} refuses {name}"));
+            }
+        }
+    }
+    // This ledger has no row and no account to start at, and histories cannot be reversed.
+    let expected = [
+        "/containers/{name}/rows ignores start",
+        "/dec/accounts/{account}/history refuses reverse",
+        "/dec/accounts/{account}/history ignores start",
+        "/state/{address}/history refuses reverse",
+    ];
+    assert_eq!(exceptions, expected);
+}
+
+/// The names of an operation's query parameters.
+pub(crate) fn parameters(operation: &Value) -> impl Iterator<Item = &str> {
+    let all = operation["parameters"].as_array().unwrap().iter();
+    all.filter(|it| it["in"] == "query").map(|it| it["name"].as_str().unwrap())
+}
+
+/// A valid URL for a described path. `batch` is committed, and sets `address(1)`.
+fn example(node: &Node, batch: &Batch, path: &str) -> String {
+    let id = match path.split('/').nth(1).unwrap() {
+        "blocks" | "dag" => node.ledger.head().id.to_string(),
+        "batches" | "batch_statuses" => batch.id.to_string(),
+        _ => batch.transactions[0].id.to_string(),
+    };
+    let query = match path {
+        "/batch_statuses" | "/find" | "/outcomes" | "/receipts" => "?id={id}",
+        "/containers/{name}/rows" => "?key=1",
+        _ => "",
+    };
+    let values = [
+        ("{id}", id),
+        ("{height}", "1".into()),
+        ("{address}", address(1)),
+        ("{name}", "a".into()),
+        ("{account}", format!("0x{:044}", 0)),
+    ];
+    values.iter().fold(format!("{path}{query}"), |url, (name, value)| url.replace(name, value))
 }

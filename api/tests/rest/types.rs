@@ -13,6 +13,7 @@ use serde_json::{from_value, json};
 
 use crate::epochs::in_epoch_3;
 use crate::node::Node;
+use crate::openapi::parameters;
 use crate::signing::{address, batch};
 
 /// Reads a response as a `T`, which must lose nothing, and checks that its fields are in alphabetical order.
@@ -83,9 +84,7 @@ async fn a_query_has_every_described_parameter() {
     let document = Node::start().await.get("/openapi.json").await.json();
     let items = document["paths"].as_object().unwrap().values();
     let operations = items.flat_map(|item| item.as_object().unwrap().values());
-    let parameters = operations.flat_map(|operation| operation["parameters"].as_array().unwrap());
-    let mut described: Vec<_> =
-        parameters.filter(|it| it["in"] == "query").map(|it| it["name"].as_str().unwrap()).collect();
+    let mut described: Vec<_> = operations.flat_map(parameters).collect();
     described.sort_unstable();
     described.dedup();
     let (list, text) = (|| vec![String::new()], || Some(String::new()));
