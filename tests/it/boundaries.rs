@@ -12,7 +12,7 @@ use tests::crowd::Crowd;
 use tests::load::{key, set};
 use tests::node::copy_files;
 use tests::random::Random;
-use tests::testnet::Testnet;
+use tests::testnet::{Testnet, check_stopped};
 use txfamilies::sign_batch;
 use txfamilies::topology::ChangeStep;
 
@@ -41,14 +41,6 @@ fn cross(network: &Testnet, batch: &proto::Batch) {
 fn removal(network: &Testnet, nodes: impl IntoIterator<Item = usize>) -> proto::Batch {
     let remove = |index| ChangeStep::Remove { name: network.name(index), evidence: None };
     network.proposal(nodes.into_iter().map(remove).collect(), false)
-}
-
-fn check_stopped(mut network: Testnet) {
-    network.wait_same_head();
-    network.stop_all();
-    network.check_same_files();
-    network.check_votes();
-    network.check_chain(0);
 }
 
 /// Drives a network across epoch boundaries, and kills nodes at each boundary.

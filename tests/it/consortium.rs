@@ -19,7 +19,7 @@ use tests::lmdb;
 use tests::load::{dec, inc, key, set};
 use tests::node::copy_files;
 use tests::random::Random;
-use tests::testnet::Testnet;
+use tests::testnet::{Testnet, check_stopped};
 use txfamilies::sign_batch;
 
 /// The longest time between two failures.
@@ -29,15 +29,6 @@ const LONGEST_PAUSE_MS: u64 = 3_000;
 
 fn batch(name: &str) -> proto::Batch {
     sign_batch(&key(Curve::Ed25519, "alice"), &[set(name, 1)])
-}
-
-/// Stops a network and checks its files.
-fn check_stopped(mut network: Testnet) {
-    network.wait_same_head();
-    network.stop_all();
-    network.check_same_files();
-    network.check_votes();
-    network.check_chain(0);
 }
 
 fn check_committed_once(clusters: u16, nodes: u16) {

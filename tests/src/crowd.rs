@@ -23,8 +23,6 @@ const BATCHES_PER_LIST: usize = 3;
 const DECISION_SECONDS: u64 = 2;
 /// How long a client pauses after a node refuses its batches.
 const AFTER_REFUSAL: Duration = Duration::from_millis(50);
-/// The number of batch ids in one status request.
-const IDS_PER_QUESTION: usize = 500;
 
 /// The clients and the outcomes they received.
 #[derive(Debug)]
@@ -111,17 +109,14 @@ impl Crowd {
         let answered = self.answered.lock();
         let ids: Vec<String> = answered.keys().cloned().collect();
         for (name, node) in &self.nodes {
-            for ids in ids.chunks(IDS_PER_QUESTION) {
-                let outcomes = node.try_outcomes(ids, 0).unwrap_or_else(|error| panic!("{error}"));
-                for (id, outcome) in ids.iter().zip(outcomes) {
-                    // A rejected batch can be submitted and executed again, so the reason for its rejection may have
-                    // changed.
-                    let is_same = match (&outcome, &answered[id]) {
-                        (Outcome::Invalid { .. }, Outcome::Invalid { .. }) => true,
-                        (now, then) => now == then,
-                    };
-                    assert!(is_same, "batch {id} at {name}: {outcome:?} instead of {:?}", answered[id]);
-                }
+            let outcomes = node.try_outcomes(&ids, 0).unwrap_or_else(|error| panic!("{error}"));
+            for (id, outcome) in ids.iter().zip(outcomes) {
+                // A rejected batch can be submitted and executed again, so the reason for its rejection may have changed.
+                let is_same = match (&outcome, &answered[id]) {
+                    (Outcome::Invalid { .. }, Outcome::Invalid { .. }) => true,
+                    (now, then) => now == then,
+                };
+                assert!(is_same, "batch {id} at {name}: {outcome:?} instead of {:?}", answered[id]);
             }
         }
         let committed = answered.values().filter(|outcome| **outcome == Outcome::Committed).count();

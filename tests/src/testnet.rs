@@ -436,3 +436,12 @@ pub fn wait<T>(what: &str, mut look: impl FnMut() -> Result<T, String>) -> T {
         }
     }
 }
+
+/// Stops a network and checks its files.
+pub fn check_stopped(mut network: Testnet) {
+    network.wait_same_head();
+    network.stop_all();
+    network.check_same_files();
+    network.check_votes();
+    network.check_chain(0);
+}

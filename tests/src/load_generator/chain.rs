@@ -48,7 +48,7 @@ pub(super) async fn walk(
             expected.clone_from(&block.header.previous_block_id);
             counted.push(count(block, &mut own));
         }
-        start = page.next();
+        start = page.next_position();
         if start.is_none() {
             bail!("block {from} is not an ancestor of block {to}");
         }

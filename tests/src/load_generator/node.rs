@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, Result, bail};
 use bytes::Bytes;
+use dgt_client::api::{BatchStatus, Data, Paging};
 use http_body_util::{BodyExt as _, Full};
 use hyper::header::CONTENT_TYPE;
 use hyper::{Method, Request, StatusCode, Uri};
@@ -39,36 +40,6 @@ pub(super) enum Posted {
     Busy,
 }
 
-/// The status of a batch as reported by a node.
-#[derive(Clone, Debug, Deserialize)]
-pub(super) struct Status {
-    pub(super) id: BatchId,
-    pub(super) status: Word,
-    invalid_transactions: Vec<Invalid>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "UPPERCASE")]
-pub(super) enum Word {
-    Committed,
-    Invalid,
-    Pending,
-    Unknown,
-}
-
-#[derive(Clone, Debug, Deserialize)]
-struct Invalid {
-    #[serde(default)]
-    message: String,
-}
-
-impl Status {
-    /// The reason for a rejection.
-    pub(super) fn reason(&self) -> &str {
-        self.invalid_transactions.first().map_or("", |invalid| &invalid.message)
-    }
-}
-
 /// The parts of a block that are needed to count its transactions.
 #[derive(Debug, Deserialize)]
 pub(super) struct Block {
@@ -101,14 +72,9 @@ pub(super) struct Blocks {
     paging: Paging,
 }
 
-#[derive(Debug, Deserialize)]
-struct Paging {
-    next_position: Option<String>,
-}
-
 impl Blocks {
     /// The position of the next page.
-    pub(super) fn next(self) -> Option<String> {
+    pub(super) fn next_position(self) -> Option<String> {
         self.paging.next_position
     }
 }
@@ -153,14 +119,10 @@ impl Node {
     ///
     /// # Errors
     /// If the node does not respond, or if the response does not list the requested batches.
-    pub(super) async fn statuses(&self, ids: &[BatchId]) -> Result<Vec<Status>> {
-        #[derive(Deserialize)]
-        struct Statuses {
-            data: Vec<Status>,
-        }
+    pub(super) async fn statuses(&self, ids: &[BatchId]) -> Result<Vec<BatchStatus>> {
         let request = Request::post(&self.statuses).header(CONTENT_TYPE, "application/json");
         let request = request.body(Full::new(serde_json::to_vec(ids)?.into()))?;
-        let statuses = self.json::<Statuses>(request).await?.data;
+        let statuses = self.json::<Data<Vec<BatchStatus>>>(request).await?.data;
         if !statuses.iter().map(|status| &status.id).eq(ids) {
             bail!("{}: the response does not list the requested batches", self.statuses);
         }

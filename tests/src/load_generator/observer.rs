@@ -8,11 +8,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, anyhow};
+use dgt_client::api::BatchState;
 use ledger_types::BatchId;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 use tokio::time::{Instant, sleep};
 
-use super::node::{Node, Word};
+use super::node::Node;
 
 /// The number of concurrent requests.
 const QUESTIONS: usize = 16;
@@ -102,10 +103,12 @@ async fn ask_until_decided(node: &Node, mut group: Vec<Awaited>) {
         let mut open = Vec::new();
         for (awaited, status) in group.into_iter().zip(statuses) {
             let rejection = match status.status {
-                Word::Committed => None,
-                Word::Invalid => Some(status.reason().to_owned()),
-                Word::Pending | Word::Unknown => {
-                    is_any_unknown |= status.status == Word::Unknown;
+                BatchState::Committed => None,
+                BatchState::Invalid => Some(
+                    status.invalid_transactions.first().map_or_else(String::new, |it| it.message.clone()),
+                ),
+                BatchState::Pending | BatchState::Unknown => {
+                    is_any_unknown |= status.status == BatchState::Unknown;
                     open.push(awaited);
                     continue;
                 }
