@@ -8,7 +8,7 @@ use axum::http::header::{CONTENT_TYPE, HeaderValue};
 use axum::response::IntoResponse as _;
 use dgt_api_types::{U64, Vertex};
 use ledger::reader::ReadError;
-use ledger_types::BlockId;
+use ledger_types::{BlockHeader, BlockId};
 
 use crate::call::Call;
 use crate::committed::header_at;
@@ -99,6 +99,7 @@ impl Listed for Vertex {
     }
 
     fn content_bytes(&self) -> usize {
-        size_of::<Self>() + 2 * BlockId::LEN
+        // This decides where a page ends, so it must not grow with the fields of a vertex.
+        size_of::<(BlockId, BlockHeader, Option<BlockId>)>()
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use dgt_api_types::{
     Answer, Base64, Batch, BatchStatus, Block, CastVote, Certificate, Data, ErrorAnswer, ErrorKind, Family,
     Gate, History, Inclusion, LegacyGate, List, Match, Network, NodeRole, ObstacleKind, Outcome, Pinned,
-    Query, Receipt, RevisionList, Speed, StateProof, StateValue, Status, Transaction, U64, Vertex,
+    Query, Receipt, RevisionList, RowProof, Speed, StateProof, StateValue, Status, Transaction, U64, Vertex,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -53,8 +53,9 @@ async fn responses_are_read_without_loss() {
     read::<Answer<Speed>>(node, "/speed").await;
     assert_eq!(read::<Pinned<Base64>>(node, &format!("/state/{address}")).await.data.0, "x");
     assert_eq!(read::<ErrorAnswer>(node, "/blocks/1").await.error.kind(), Some(ErrorKind::InvalidResourceId));
-    // A committee's fields have an order of their own, so the proofs leave out the epochs.
-    read::<Pinned<StateProof>>(node, &format!("/state/{address}?from_epoch=9&proof=true")).await;
+    read::<Pinned<StateProof>>(node, &format!("/state/{address}?proof=true")).await;
+    read::<Pinned<RowProof>>(node, "/containers/a/rows?key=1&proof=true").await;
+    // Elsewhere, a committee's fields have an order of their own, so these proofs leave out the epochs.
     read::<Answer<Inclusion>>(node, &format!("/receipts/{id}/proof?from_epoch=9")).await;
     read::<Answer<Certificate>>(node, &format!("/blocks/{head}/certificate?from_epoch=9")).await;
     let network = node.get("/network").await.json();

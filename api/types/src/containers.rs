@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::proofs::{FinalBlock, ProvenValue};
+use crate::proofs::{FinalBlock, ProvenValue, sorted};
 use crate::scalars::{Hex, schema, words};
 
 /// The definition of a container.
@@ -59,6 +59,7 @@ pub struct Row {
 /// The result of looking up a key in a container, with its proof.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct RowProof {
+    #[serde(serialize_with = "sorted")]
     pub block: FinalBlock,
     pub columns: Vec<String>,
     pub container: String,

@@ -6,7 +6,8 @@ use ledger_types::{
     Address, BlockId, ConfigHash, Hash, NetworkId, Signature, Topology, TransactionId, VoteKey,
 };
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::ser::Error as _;
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::scalars::{Base64, Hex, U64, schema, words};
 
@@ -145,6 +146,11 @@ pub struct FinalBlock {
     pub id: BlockId,
 }
 
+/// Proofs about the state were released with a committee's fields in alphabetical order, unlike all other responses.
+pub(crate) fn sorted<S: Serializer>(block: &FinalBlock, serializer: S) -> Result<S::Ok, S::Error> {
+    serde_json::to_value(block).map_err(S::Error::custom)?.serialize(serializer)
+}
+
 /// A proof that a block has a transaction or a receipt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Inclusion {
@@ -177,6 +183,7 @@ words! {
 pub struct StateProof {
     #[schemars(with = "Hex<70>")]
     pub address: Address,
+    #[serde(serialize_with = "sorted")]
     pub block: FinalBlock,
     pub proof: Base64,
     pub value: Option<Base64>,
