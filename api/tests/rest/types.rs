@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use dgt_api_types::{
     Answer, Base64, Batch, BatchStatus, Block, CastVote, Certificate, Data, ErrorAnswer, ErrorKind, Family,
     Gate, History, Inclusion, LegacyGate, List, Match, Network, NodeRole, ObstacleKind, Outcome, Pinned,
-    Query, Receipt, RevisionList, Speed, StateProof, StateValue, Status, Transaction, U64, Vertex,
+    Query, Receipt, RevisionList, RowProof, Speed, StateProof, StateValue, Status, Transaction, U64, Vertex,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -13,6 +13,7 @@ use serde_json::{from_value, json};
 
 use crate::epochs::in_epoch_3;
 use crate::node::Node;
+use crate::openapi::parameters;
 use crate::signing::{address, batch};
 
 /// Reads a response as a `T`, which must lose nothing, and checks that its fields are in alphabetical order.
@@ -52,8 +53,9 @@ async fn responses_are_read_without_loss() {
     read::<Answer<Speed>>(node, "/speed").await;
     assert_eq!(read::<Pinned<Base64>>(node, &format!("/state/{address}")).await.data.0, "x");
     assert_eq!(read::<ErrorAnswer>(node, "/blocks/1").await.error.kind(), Some(ErrorKind::InvalidResourceId));
-    // A committee's fields have an order of their own, so the proofs leave out the epochs.
-    read::<Pinned<StateProof>>(node, &format!("/state/{address}?from_epoch=9&proof=true")).await;
+    read::<Pinned<StateProof>>(node, &format!("/state/{address}?proof=true")).await;
+    read::<Pinned<RowProof>>(node, "/containers/a/rows?key=1&proof=true").await;
+    // Elsewhere, a committee's fields have an order of their own, so these proofs leave out the epochs.
     read::<Answer<Inclusion>>(node, &format!("/receipts/{id}/proof?from_epoch=9")).await;
     read::<Answer<Certificate>>(node, &format!("/blocks/{head}/certificate?from_epoch=9")).await;
     let network = node.get("/network").await.json();
@@ -83,9 +85,7 @@ async fn a_query_has_every_described_parameter() {
     let document = Node::start().await.get("/openapi.json").await.json();
     let items = document["paths"].as_object().unwrap().values();
     let operations = items.flat_map(|item| item.as_object().unwrap().values());
-    let parameters = operations.flat_map(|operation| operation["parameters"].as_array().unwrap());
-    let mut described: Vec<_> =
-        parameters.filter(|it| it["in"] == "query").map(|it| it["name"].as_str().unwrap()).collect();
+    let mut described: Vec<_> = operations.flat_map(parameters).collect();
     described.sort_unstable();
     described.dedup();
     let (list, text) = (|| vec![String::new()], || Some(String::new()));
