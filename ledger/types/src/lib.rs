@@ -17,6 +17,7 @@ pub mod ids;
 pub mod limits;
 pub mod lineage;
 pub mod nonce;
+pub mod processor;
 pub mod protocol;
 pub mod quorum;
 pub mod receipt;
