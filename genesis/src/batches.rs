@@ -6,8 +6,9 @@
 //! 1. They authorize enough derived keys to meet the network's approval threshold.
 //! 2. They write the initial settings, with `dgt.protocol` at most 2.
 //! 3. They raise `dgt.protocol` one by one. Each step begins a new batch, which runs under the rules of the step before.
-//! 4. They raise the threshold.
-//! 5. They vote to replace the derived keys with the real ones.
+//! 4. They write the settings of external families, if there are any, in a new batch.
+//! 5. They raise the threshold.
+//! 6. They vote to replace the derived keys with the real ones.
 
 use ledger_types::family::Context as _;
 use ledger_types::hash::sha512_256;
@@ -93,11 +94,18 @@ impl NetworkFile {
         let derived: Vec<String> = keys.iter().map(|key| key.public_key().to_string()).collect();
         let mut batches = Vec::new();
         let mut batch = vec![proposal(AUTHORIZED_KEYS, &derived.join(","))];
-        batch.extend(self.settings.on_ledger().iter().map(|(setting, value)| proposal(setting, value)));
+        let initial =
+            self.settings.on_ledger().into_iter().map(|(setting, value)| proposal(&setting, &value));
+        let (late, early): (Vec<_>, Vec<_>) =
+            initial.partition(|it| self.settings.waits_for_protocol_3(&it.setting));
+        batch.extend(early);
         batch.push(proposal(TOPOLOGY, &topology));
         for protocol in self.settings.protocols().skip(1) {
             batches.push(batch);
             batch = vec![proposal(PROTOCOL, &protocol.to_string())];
+        }
+        if !late.is_empty() {
+            batches.push(std::mem::replace(&mut batch, late));
         }
         batch.push(proposal(APPROVAL_THRESHOLD, &self.settings.approval_threshold.to_string()));
         let real_keys = self.settings.authorized_keys_value();

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use ledger_types::{Protocol, PublicKey, limits, setting};
+use ledger_types::{Protocol, PublicKey, external, limits, setting};
 use serde::{Deserialize, Serialize};
 use txfamilies::settings::{ALGORITHM_NAME, ALGORITHM_VERSION, check_value};
 
@@ -89,8 +89,7 @@ impl NetworkSettings {
         *PROTOCOLS.start()..=self.protocol.unwrap_or(1)
     }
 
-    /// The settings that the first batch of block 0 stores, except for the topology, the authorized keys and the
-    /// threshold.
+    /// The settings that block 0 stores, except for the topology, the authorized keys and the threshold.
     pub(crate) fn on_ledger(&self) -> BTreeMap<String, String> {
         let numbers = [
             (setting::BLOCK_MAX_BYTES, Some(self.block_max_bytes)),
@@ -106,6 +105,12 @@ impl NetworkSettings {
         let algorithm = algorithm.map(|(key, value)| (key, value.to_owned()));
         let named = numbers.chain(algorithm).map(|(key, value)| (key.to_owned(), value));
         self.other.clone().into_iter().chain(named).collect()
+    }
+
+    /// Whether block 0 stores the setting only after it has reached protocol 3, because no earlier one checks it.
+    pub(crate) fn waits_for_protocol_3(&self, key: &str) -> bool {
+        self.protocols().contains(&Protocol::V3.number())
+            && (key == setting::PROCESSOR_MS || external::name_in(key).is_some())
     }
 
     pub(crate) fn authorized_keys_value(&self) -> String {
@@ -141,7 +146,8 @@ impl NetworkSettings {
         let refused = |message| NetworkFileError::Setting { message };
         // The first batch of block 0 always runs under protocol 1, because there is no earlier state in which another
         // version could be set.
-        let check = |key: &str, value: &str| check_value(key, value, Protocol::V1).map_err(refused);
+        let protocol = |key: &str| if self.waits_for_protocol_3(key) { Protocol::V3 } else { Protocol::V1 };
+        let check = |key: &str, value: &str| check_value(key, value, protocol(key)).map_err(refused);
         check(setting::AUTHORIZED_KEYS, &self.authorized_keys_value())?;
         for (key, value) in self.on_ledger() {
             check(&key, &value)?;

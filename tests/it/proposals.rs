@@ -98,6 +98,8 @@ fn a_mistyped_key_is_applied_with_a_warning() {
     }
     assert_eq!(warnings("sawtooth.publisher.max_batches_per_block=100"), "");
     assert_eq!(warnings("dgt.consensus.delta_max_ms=5000"), "");
+    assert_eq!(warnings("dgt.consensus.processor_ms=1000"), "");
+    assert_eq!(warnings(r#"dgt.processor.jar={"versions":["1.0"],"writes":["a4d219"]}"#), "");
     assert_eq!(warnings("example.colour=red"), "");
 }
 

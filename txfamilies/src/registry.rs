@@ -42,6 +42,16 @@ mod tests {
     use super::registry;
 
     #[test]
+    fn no_external_family_can_take_a_built_in_name_or_namespace() {
+        use ledger_types::external::{DefinitionError, RESERVED_NAMESPACES, check_name};
+        for family in registry().describe_all() {
+            assert!(family.names.iter().all(|name| check_name(name) == Err(DefinitionError::ReservedName)));
+            let is_reserved = |space: &&str| RESERVED_NAMESPACES.iter().any(|it| space.starts_with(it));
+            assert_eq!(family.namespaces.iter().all(is_reserved), family.names != ["intkey"], "{family:?}");
+        }
+    }
+
+    #[test]
     fn families_are_found_by_exact_name_and_version() {
         for name in ["sawtooth_settings", "dgt_settings", "bgt", "intkey", "xo", "sawtooth_identity", "xcert"]
         {

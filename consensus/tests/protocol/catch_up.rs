@@ -147,7 +147,7 @@ fn a_run_from_another_height_is_ignored() {
     let (mut node, chain) = behind();
     let (faulty, _) = node.asked_for_run();
     node.hear_from(faulty, node.run(&chain[1..]));
-    assert_eq!(execute_all(&mut node), []);
+    assert_eq!(execute_all(&mut node), [0_u64; 0]);
     let (next, from_height) = node.asked_for_run();
     assert_eq!((next == faulty, from_height), (false, 1));
 }
@@ -159,11 +159,11 @@ fn an_unrequested_run_is_ignored() {
     for other in node.others().into_iter().filter(|other| *other != peer) {
         node.hear_from(other, node.run(&chain));
     }
-    assert_eq!(execute_all(&mut node), []);
+    assert_eq!(execute_all(&mut node), [0_u64; 0]);
     node.hear_from(peer, node.run(&chain));
     assert_eq!(execute_all(&mut node), [1, 2, 3, 4, 5]);
     node.hear_from(peer, node.run(&chain));
-    assert_eq!(execute_all(&mut node), []);
+    assert_eq!(execute_all(&mut node), [0_u64; 0]);
 }
 
 #[test]
@@ -174,7 +174,7 @@ fn nothing_is_committed_without_a_finalization() {
         node.hear_block(header);
         node.hear(node.certificate(Certified::Notarization(candidate(header))));
     }
-    assert_eq!(committed(&node.take_effects()), []);
+    assert_eq!(committed(&node.take_effects()), [0_u64; 0]);
     node.hear(node.certificate(Certified::Finalization(candidate(&chain[1]))));
     assert_eq!(
         committed(&node.take_effects()),

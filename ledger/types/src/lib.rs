@@ -10,6 +10,7 @@ pub mod block;
 pub mod certificate;
 pub mod codec;
 pub mod epoch;
+pub mod external;
 pub mod family;
 pub mod hash;
 pub mod identity;

@@ -24,6 +24,8 @@ pub const BLOCK_MAX_BYTES: &str = "dgt.consensus.block_max_bytes";
 pub const DELTA0_MS: &str = "dgt.consensus.delta0_ms";
 /// The upper bound on the estimate of the network delay.
 pub const DELTA_MAX_MS: &str = "dgt.consensus.delta_max_ms";
+/// How long a leader asks its transaction processors about one batch ([`processor_ms`](crate::external::processor_ms)).
+pub const PROCESSOR_MS: &str = "dgt.consensus.processor_ms";
 /// Has no effect. The key is still accepted because network files and settings proposals may contain it.
 pub const RETAIN_HEIGHTS: &str = "dgt.consensus.retain_heights";
 /// The maximum number of coins that the `dec` faucet pays per request. If unset or 0, the faucet is disabled.
@@ -37,13 +39,16 @@ pub const PROTOCOL: &str = "dgt.protocol";
 /// The previous value of [`PROTOCOL`]. This entry is stored at the address of [`PROTOCOL`], not at the address derived
 /// from its own key. A direct vote on this key would write to the derived address, so no vote can forge the entry.
 pub const PROTOCOL_BEFORE: &str = "dgt.protocol.before";
+/// Stored beside the definition of an [external family](crate::external) that was voted under protocol 3 or later. Its
+/// value is the definition's key. Like [`PROTOCOL_BEFORE`], no vote can forge it.
+pub const CHECKED: &str = "dgt.protocol.checked";
 /// The committee that votes on the next block, as JSON. Under protocol 1 it is fixed at genesis.
 pub const TOPOLOGY: &str = "dgt.topology";
 /// A JSON map from validator name to `HOST:PORT`. This entry is stored at the same state address as [`TOPOLOGY`].
 pub const TOPOLOGY_ADDRESSES: &str = "dgt.topology.addresses";
 
-/// The settings that dgt reads and members can vote on.
-pub const VOTED_KEYS: [&str; 14] = [
+/// The settings that dgt reads and members can vote on, besides those of [external families](crate::external).
+pub const VOTED_KEYS: [&str; 15] = [
     AUTHORIZED_KEYS,
     APPROVAL_THRESHOLD,
     crate::identity::ALLOWED_KEYS,
@@ -52,6 +57,7 @@ pub const VOTED_KEYS: [&str; 14] = [
     BLOCK_MAX_BYTES,
     DELTA0_MS,
     DELTA_MAX_MS,
+    PROCESSOR_MS,
     RETAIN_HEIGHTS,
     DEC_FAUCET,
     CONTAINER_ADMINS,

@@ -1,6 +1,6 @@
 //! Finds settings that a network would store although they do not do what their author expects.
 
-use ledger_types::{Protocol, setting};
+use ledger_types::{Protocol, external, setting};
 use txfamilies::settings::{ALGORITHM_NAME, ALGORITHM_VERSION, check_value};
 
 use super::output::printable;
@@ -15,6 +15,9 @@ pub(super) fn slip(key: &str, value: &str, protocol: Protocol) -> Option<String>
     }
     match check_value(key, value, Protocol::NEWEST) {
         Err(reason) => Some(format!("{}, but protocol {protocol} does not check that", printable(&reason))),
+        Ok(()) if external::name_in(key).is_some() => (protocol < Protocol::V3).then(|| {
+            format!("a vote on {key} under protocol {protocol} has no effect, even later: vote for protocol 3 first")
+        }),
         Ok(()) => ignored(key),
     }
 }

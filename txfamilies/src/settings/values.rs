@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use ledger_types::setting::PermittedFamily;
-use ledger_types::{Protocol, PublicKey, identity, limits, setting};
+use ledger_types::{Protocol, PublicKey, external, identity, limits, setting};
 
 /// This setting cannot be changed after genesis.
 pub const ALGORITHM_NAME: &str = "sawtooth.consensus.algorithm.name";
@@ -45,6 +45,13 @@ pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), Str
     if protocol >= Protocol::V3 {
         if key == identity::ALLOWED_KEYS {
             return check_admins(key, value);
+        }
+        if key == setting::PROCESSOR_MS {
+            return check_integer(key, value, &external::PROCESSOR_MS);
+        }
+        if let Some(name) = external::name_in(key) {
+            return external::check_setting(name, value)
+                .map_err(|error| format!("Invalid setting {key}: {error}"));
         }
         // The ledger keeps entries of its own under such keys. A setting of the same name would be listed like them.
         let is_below = |parent: &&str| key.strip_prefix(parent).is_some_and(|rest| rest.starts_with('.'));

@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
 use dgt_client::api::StateValue;
 use ledger_types::proto::families::Setting;
-use ledger_types::setting::{NAMESPACE, PROPOSALS};
+use ledger_types::setting::{CHECKED, NAMESPACE, PROPOSALS};
 use prost::Message as _;
 use serde_json::{Map, Value, json};
 
@@ -72,8 +72,10 @@ fn collect(value: &StateValue, filter: &str, found: &mut Vec<(String, String)>) 
     let setting = Setting::decode(&value.data.0[..]).context("the value is not an encoded setting")?;
     // Skip the setting that stores the open proposals. Its value is encoded, and `dgt proposal list` shows the
     // proposals.
-    let shown =
-        setting.entries.into_iter().filter(|entry| entry.key != PROPOSALS && entry.key.starts_with(filter));
+    let shown = setting
+        .entries
+        .into_iter()
+        .filter(|entry| ![PROPOSALS, CHECKED].contains(&entry.key.as_str()) && entry.key.starts_with(filter));
     found.extend(shown.map(|entry| (entry.key, entry.value)));
     Ok(())
 }
