@@ -1,7 +1,5 @@
 //! Converts blocks, batches, transactions and receipts to their JSON forms. The values are moved, never copied.
 
-use std::sync::Arc;
-
 use dgt_api_types::{self as shape, Base64, ChangeKind, U64};
 use ledger_types::receipt::{Event, Receipt, StateChange};
 use ledger_types::{Batch, Block, BlockId, Entry, Topology, Transaction};
@@ -38,10 +36,7 @@ pub(crate) fn block(block: Block, topology: &Topology) -> ApiResult<shape::Block
 
 /// The committed batches among a block's entries.
 pub(crate) fn batches_in(entries: Vec<Entry>) -> impl Iterator<Item = Batch> {
-    entries.into_iter().filter_map(|entry| match entry {
-        Entry::Batch(batch) => Some(Arc::unwrap_or_clone(batch)),
-        Entry::Rejection(_) => None,
-    })
+    entries.into_iter().filter_map(Entry::into_batch)
 }
 
 pub(crate) fn previous_block_id(height: u64, parent: &BlockId) -> String {

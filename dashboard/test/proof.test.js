@@ -4,9 +4,10 @@
 import assert from 'node:assert/strict';
 import crypto from 'node:crypto';
 import test from 'node:test';
-import { concat, fromHex, fromInteger, toBase64, toHex, toInteger } from '../web/codec/bytes.js';
+import { concat, framed, fromHex, fromInteger, toBase64, toHex, toInteger } from '../web/codec/bytes.js';
 import { committeeOf } from '../web/proof/committee.js';
 import { isSigned } from '../web/proof/ed25519.js';
+import { checkInclusion } from '../web/proof/inclusion.js';
 import { sha256, sha512, sha512_256 } from '../web/proof/sha2.js';
 import { checkState } from '../web/proof/state.js';
 import { verify } from '../web/proof/verify.js';
@@ -163,6 +164,18 @@ test('a block needs its certificate, and must have survived all rollbacks', asyn
   ]) {
     assert.equal(await verdict(committee, block, [{ height, block_id: toHex(zeros(64)) }]), expected);
   }
+});
+
+test('a batch proves its transaction with or without a record, and a rejection does not', () => {
+  const batch = concat(zeros(64), framed(zeros(0)), [0, 0, 0, 1], zeros(64), framed(zeros(0)), framed(concat('pay')));
+  const check = entry => {
+    const answer = { root: 'entries_root', id: toHex(zeros(64)), content: toBase64(entry), leaf_index: 0, path: [] };
+    return checkInclusion(answer, { entriesRoot: toHex(sha256([0], 'dgt-entries', framed(entry))), entries: 1 });
+  };
+  for (const entry of [concat([0], batch), concat([2], batch, [0, 0, 0, 1], framed(zeros(76)))]) {
+    assert.equal(check(entry).transaction.payload, toBase64(concat('pay')));
+  }
+  for (const tag of [1, 3]) assert.throws(() => check(concat([tag], batch)), { message: reasons.transaction });
 });
 
 test('the leaf of an address does not prove its absence', () => {

@@ -22,7 +22,7 @@ pub mod store;
 #[cfg(test)]
 mod testing;
 
-pub use chain::{GenesisBlock, Ledger, LedgerError, Moment, MomentFile, OpenOptions};
+pub use chain::{GenesisBlock, Ledger, LedgerError, Moment, MomentFile, OpenOptions, Proposed};
 pub use place::Head;
 pub use pool::{AdmitError, BatchSource, Pool};
 pub use reader::{Epochs, Reader};

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use ledger_types::codec::{CodecError, Decoder, Encoder};
-use ledger_types::{Batch, Block, BlockId, Entry, Hash, Transaction};
+use ledger_types::{Batch, Block, BlockId, Hash, Transaction};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Head {
@@ -51,10 +51,8 @@ impl BatchPlace {
     /// The committed batches of a block, in order, with their positions.
     pub(crate) fn all(block: &Block) -> impl Iterator<Item = (Self, &Batch)> {
         let height = block.header.height;
-        (0u32..).zip(&block.entries).filter_map(move |(entry, content)| match content {
-            Entry::Batch(batch) => Some((Self { height, entry }, &**batch)),
-            Entry::Rejection(_) => None,
-        })
+        let entries = (0u32..).zip(&block.entries);
+        entries.filter_map(move |(entry, content)| Some((Self { height, entry }, &**content.batch()?)))
     }
 
     pub(crate) fn encode(&self) -> [u8; Self::LEN] {

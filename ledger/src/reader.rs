@@ -2,6 +2,7 @@
 //! commits do not change its result.
 
 mod epochs;
+mod external;
 mod history;
 mod proofs;
 mod search;
@@ -167,11 +168,8 @@ impl Reader {
     fn batch_at(&self, place: BatchPlace) -> Result<Batch, ReadError> {
         let damaged = |reason: &str| self.damaged(place.height, reason);
         let (_, body) = self.stored_block(place.height)?.ok_or_else(|| damaged("missing"))?;
-        match entry_of(body, place.entry) {
-            Ok(Entry::Batch(batch)) => Ok(Arc::unwrap_or_clone(batch)),
-            Ok(Entry::Rejection(_)) => Err(damaged("the index points to a rejection instead of a batch")),
-            Err(error) => Err(damaged(&error.to_string())),
-        }
+        let entry = entry_of(body, place.entry).map_err(|error| damaged(&error.to_string()))?;
+        entry.into_batch().ok_or_else(|| damaged("the index points to a rejection instead of a batch"))
     }
 
     pub fn receipt(&self, id: &TransactionId) -> Result<Option<Receipt>, ReadError> {

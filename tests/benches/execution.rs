@@ -16,6 +16,7 @@ use std::time::Instant;
 use genesis::NetworkFile;
 use ledger::execute::{BlockTemplate, PendingBatch, ProposedEntry, Unhurried};
 use ledger::{GenesisBlock, Ledger, OpenOptions};
+use ledger_types::processor::NoProcessors;
 use ledger_types::signature::Curve;
 use ledger_types::topology::NetKey;
 use ledger_types::{Batch, PrivateKey, ValidatorId, Verified, VoteKey};
@@ -121,9 +122,12 @@ impl Bench {
         assert!(deferred.is_empty() && built.block().rejections().next().is_none());
         let header = built.header().clone();
         self.ledger.forget(&built.id());
-        let entries: Vec<ProposedEntry> =
-            batches.iter().map(|batch| ProposedEntry { batch: batch.clone(), rejection: None }).collect();
-        let checked = measured(&mut costs[1], || ledger.check(&header, &entries, &Unhurried).unwrap());
+        let entries: Vec<ProposedEntry> = batches
+            .iter()
+            .map(|batch| ProposedEntry { batch: batch.clone(), rejection: None, record: None })
+            .collect();
+        let checked =
+            measured(&mut costs[1], || ledger.check(&header, &entries, &Unhurried, &NoProcessors).unwrap());
         measured(&mut costs[2], || ledger.commit(&[checked]).unwrap());
     }
 }

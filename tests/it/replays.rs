@@ -85,10 +85,7 @@ impl<'a> Lone<'a> {
         self.node.stop();
         let reader = Reader::of_stopped(&self.home.data(), self.id).unwrap();
         let blocks = (above.height + 1..).map_while(|height| reader.block(height).unwrap());
-        let batch = |entry| match entry {
-            Entry::Batch(batch) => Some(batch.to_proto()),
-            Entry::Rejection(_) => None,
-        };
+        let batch = |entry: Entry| entry.batch().map(|batch| batch.to_proto());
         blocks.flat_map(|block| block.entries).filter_map(batch).collect()
     }
 }

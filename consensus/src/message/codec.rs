@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use ledger_types::certificate::{Certificate, Statement};
 use ledger_types::codec::{CodecError, Decoder, Encoder};
-use ledger_types::limits::{BLOCK_BYTES, REJECTION_MESSAGE_BYTES};
+use ledger_types::limits::{BLOCK_BYTES, RECORD_BYTES, REJECTION_MESSAGE_BYTES};
 use ledger_types::{BlockHeader, BlockId, Hash, Signature, ValidatorId};
 
 use super::{
@@ -21,8 +21,8 @@ const EPOCH_VERSION: u8 = 2;
 /// it has more headers, but only one certificate.
 pub const MESSAGE_BYTES: usize = BLOCK_BYTES + 9 * 64 * (64 * 72 + 10) + 4096;
 
-/// The maximum size of a reference to one entry. A reference to a rejection is the largest, because it contains two ids
-/// and a message.
+/// The maximum size of a reference to one entry, without its record. A reference to a rejection is the largest, because
+/// it contains two ids and a message.
 const ENTRY_REF_BYTES: usize = 2 * 64 + REJECTION_MESSAGE_BYTES + 16;
 
 const PROPOSE: u8 = 1;
@@ -140,7 +140,8 @@ impl Propose {
 /// The maximum length of `refs` for a block with `entry_count` entries.
 fn longest_refs(entry_count: u32) -> usize {
     let entries = usize::try_from(entry_count).unwrap_or(usize::MAX);
-    entries.saturating_mul(ENTRY_REF_BYTES).min(BLOCK_BYTES)
+    let records = if entries == 0 { 0 } else { RECORD_BYTES };
+    entries.saturating_mul(ENTRY_REF_BYTES).saturating_add(records).min(BLOCK_BYTES)
 }
 
 impl Vote {

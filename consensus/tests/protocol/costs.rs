@@ -4,7 +4,7 @@ use bytes::Bytes;
 use consensus::{Message, Wanted};
 use ledger_types::ValidatorId;
 use ledger_types::codec::CodecError;
-use ledger_types::limits::BLOCK_BYTES;
+use ledger_types::limits::{BLOCK_BYTES, RECORD_BYTES};
 
 use crate::common::Subject;
 
@@ -46,7 +46,9 @@ fn fewer_requests_are_answered_for_larger_proposals() {
 fn refs_longer_than_the_block_needs_are_rejected() {
     let (node, _) = follower();
     let reads = |entry_count, refs| Message::decode(propose(&node, entry_count, refs).encode().into());
-    assert!(reads(3, 1_000).is_ok());
-    assert!(matches!(reads(3, 100_000), Err(CodecError::BadValue { .. })), "{:?}", reads(3, 100_000));
+    let longest = 3 * 1_168 + RECORD_BYTES;
+    assert!(reads(3, longest).is_ok());
+    assert!(matches!(reads(3, longest + 1), Err(CodecError::BadValue { .. })));
+    assert!(matches!(reads(0, 1), Err(CodecError::BadValue { .. })));
     assert!(matches!(reads(u32::MAX, BLOCK_BYTES + 1), Err(CodecError::BadValue { .. })));
 }

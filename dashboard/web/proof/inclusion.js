@@ -44,8 +44,8 @@ function readReceipt(reader, id) {
 
 /** @type {(reader: Reader, id: string) => Partial<Claim>} */
 function readBatch(reader, id) {
-  const isRejection = reader.flag();
-  ensure(!isRejection, 'transaction');
+  // Tag 1 is a rejection. With tag 2, a record follows the batch.
+  ensure([0, 2].includes(reader.number(1)), 'transaction');
   const [batch] = [reader.hex(64), reader.framed()];
   const transaction = () => ({ id: reader.hex(64), header: reader.framed(), payload: reader.framed() });
   const all = reader.list(reader.number(4), transaction);

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use ledger_types::{BlockId, NetworkId, Rollback};
 use thiserror::Error;
 
+use crate::execute::{Disagreement, FailedBatch};
 use crate::store::{LockError, StoreError};
 
 #[derive(Debug, Error)]
@@ -85,6 +86,12 @@ pub enum LedgerError {
     /// Executing the block gives a result that differs from what the block claims.
     #[error("{0}")]
     Check(String),
+    /// A processor failed during a check. The block may be valid.
+    #[error(transparent)]
+    Processor(Box<FailedBatch>),
+    /// A processor contradicts a proposal. The block may be valid.
+    #[error(transparent)]
+    Disagreement(Box<Disagreement>),
     #[error("block {height} does not follow the head at {head}")]
     NotNext { height: u64, head: u64 },
     #[error("block {height} is final, but this node has not executed it")]

@@ -22,12 +22,13 @@ pub(crate) use stores::check_lineage;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use ledger_types::processor::{NoProcessors, Processors};
 use ledger_types::{BatchId, BlockHeader, BlockId};
 use parking_lot::Mutex;
 
 use crate::execute::{
-    BlockTemplate, Built, CheckError, Executed, Executor, Pace, ParentView, PendingBatch, ProposedEntry,
-    Selection, Unhurried, check_rules, list_of,
+    BlockTemplate, Built, CheckError, Executed, Executor, FailedBatch, Pace, ParentView, PendingBatch,
+    ProposedEntry, Selection, Unhurried, check_rules, list_of,
 };
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
@@ -45,6 +46,15 @@ pub struct Ledger {
     writing: Mutex<()>,
     /// See [`OpenOptions::file_bytes`].
     file_bytes: u64,
+}
+
+/// A block that this node has built, and the candidates that it left out for a reason of their own.
+pub struct Proposed {
+    pub executed: Arc<Executed>,
+    /// Their dependencies are not committed yet.
+    pub deferred: Vec<BatchId>,
+    /// A processor failed on them. There is at most one for each family.
+    pub failed: Vec<FailedBatch>,
 }
 
 impl Ledger {
@@ -83,10 +93,11 @@ impl Ledger {
         max_transactions: usize,
     ) -> Result<(Arc<Executed>, Vec<BatchId>), LedgerError> {
         let selection = Selection { side: Vec::new(), main: candidates.to_vec() };
-        self.propose(parent, slot, &selection, max_transactions, &Unhurried)
+        let built = self.propose(parent, slot, &selection, max_transactions, &Unhurried, &NoProcessors)?;
+        Ok((built.executed, built.deferred))
     }
 
-    /// Like [`Self::build`], but within a leader's time.
+    /// Like [`Self::build`], but within a leader's time, and with processors for external families.
     pub fn propose(
         &self,
         parent: &BlockId,
@@ -94,11 +105,13 @@ impl Ledger {
         selection: &Selection,
         max_transactions: usize,
         pace: &dyn Pace,
-    ) -> Result<(Arc<Executed>, Vec<BatchId>), LedgerError> {
-        let propose =
-            |view: &ParentView| Ok(self.executor.propose(view, slot, selection, max_transactions, pace)?);
-        let Built { executed, deferred } = self.on_parent(parent, propose)?;
-        Ok((self.keep(executed), deferred))
+        processors: &dyn Processors,
+    ) -> Result<Proposed, LedgerError> {
+        let propose = |view: &ParentView| {
+            Ok(self.executor.propose(view, slot, selection, max_transactions, pace, processors)?)
+        };
+        let Built { executed, deferred, failed } = self.on_parent(parent, propose)?;
+        Ok(Proposed { executed: self.keep(executed), deferred, failed })
     }
 
     /// Executes another node's proposal and, if it is valid, adds it to the executed blocks. Entries that do not match
@@ -108,15 +121,17 @@ impl Ledger {
         header: &BlockHeader,
         entries: &[ProposedEntry],
         pace: &dyn Pace,
+        processors: &dyn Processors,
     ) -> Result<Arc<Executed>, LedgerError> {
         let list = list_of(header, entries)?;
-        let check = |view: &ParentView| Ok(self.executor.check(view, header, entries, &list, pace)?);
+        let check =
+            |view: &ParentView| Ok(self.executor.check(view, header, entries, &list, pace, processors)?);
         let executed = self.on_parent(&header.parent, check)?;
         Ok(self.keep(executed))
     }
 
     /// Executes a stored block and adds it to the executed blocks. The batch rejections recorded in it are not
-    /// rechecked.
+    /// rechecked, and its records take the place of processors.
     pub fn replay(&self, block: &ledger_types::Block) -> Result<Arc<Executed>, LedgerError> {
         let executed =
             self.on_parent(&block.header.parent, |view| Ok(self.executor.replay(view, block)?))?;
@@ -197,6 +212,8 @@ impl From<CheckError> for LedgerError {
         match error {
             CheckError::Store(error) => Self::Store(error),
             CheckError::OtherEntries => Self::OtherEntries,
+            CheckError::Processor(failed) => Self::Processor(failed),
+            CheckError::Disagreement(disagreement) => Self::Disagreement(disagreement),
             differs => Self::Check(differs.to_string()),
         }
     }

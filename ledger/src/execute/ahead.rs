@@ -13,6 +13,8 @@ use ledger_types::Batch;
 use parking_lot::Mutex;
 use rayon::{ThreadPool, ThreadPoolBuilder};
 
+use super::answers::Answers;
+use super::batch::Interruption;
 use super::effects::{BatchResult, Effects};
 use super::plan::Group;
 use super::scope::{Before, BlockScope};
@@ -102,7 +104,7 @@ pub(super) fn helpers(threads: usize) -> Option<Arc<ThreadPool>> {
 impl Ahead {
     /// Executes a prefix of `batches` in parallel, and returns the same outcomes that sequential execution would give.
     /// The prefix may be empty. The caller executes any remaining batches sequentially. Fails only on a local storage
-    /// fault.
+    /// fault. No batch may be external.
     pub(super) fn execute(
         &self,
         ground: &Ground<'_>,
@@ -195,7 +197,12 @@ impl Ground<'_> {
                     return Ok(outcomes);
                 }
                 let before = Before { past, block: &[&of_group, self.done] };
-                let outcome = self.scope.execute(&before, batches[*place])?;
+                let outcome = match self.scope.execute(&before, batches[*place], &mut Answers::Recorded(&[]))
+                {
+                    Ok(outcome) => outcome,
+                    Err(Interruption::Fault(error)) => return Err(error),
+                    Err(Interruption::Failed(_)) => return Ok(outcomes),
+                };
                 *self.work.lock() += outcome.work;
                 if let Ok(effects) = &outcome.verdict
                     && index + 1 < group.len()

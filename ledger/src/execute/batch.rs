@@ -5,21 +5,27 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use ledger_types::block::RejectionReason;
 use ledger_types::family::{ApplyError, ContextError, DecodedValues};
+use ledger_types::processor::ProcessorFailure;
 use ledger_types::receipt::Receipt;
 use ledger_types::{Batch, Hash, Protocol, Rejection, Transaction, TransactionId, limits};
 
-use super::context::{BadPrefix, BatchScope, TransactionContext};
-use super::effects::{BatchEffects, BatchResult, ReceiptList, StateChanges};
+use super::answers::{Answers, FailedBatch};
+use super::confined::{Confined, oversized_record};
+use super::context::{BadPrefix, BatchScope, Family, TransactionContext};
+use super::effects::{Answered, BatchEffects, BatchResult, ReceiptList, StateChanges};
 use super::scope::{Before, BlockScope};
 use super::work::WorkMeter;
 use crate::store::StoreError;
 
-struct Execution<'a> {
+struct Execution<'a, 'b> {
     scope: &'a BlockScope<'a>,
     before: &'a Before<'a>,
     batch: BatchScope,
     receipts: ReceiptList,
     contents: HashSet<Hash>,
+    answers: &'a mut Answers<'b>,
+    answered: Answered,
+    began_ms: u64,
 }
 
 /// Why a transaction, and with it the batch, is invalid.
@@ -34,9 +40,21 @@ impl Invalid {
     }
 }
 
+/// Why a batch got no verdict.
+pub(super) enum Interruption {
+    Fault(StoreError),
+    Failed(Box<FailedBatch>),
+}
+
+impl From<StoreError> for Interruption {
+    fn from(error: StoreError) -> Self {
+        Self::Fault(error)
+    }
+}
+
 enum Stop {
     Invalid(Invalid),
-    Fault(StoreError),
+    Interrupted(Interruption),
 }
 
 impl From<Invalid> for Stop {
@@ -47,28 +65,41 @@ impl From<Invalid> for Stop {
 
 impl From<StoreError> for Stop {
     fn from(error: StoreError) -> Self {
-        Self::Fault(error)
+        Self::Interrupted(error.into())
     }
 }
 
 impl BlockScope<'_> {
-    /// Executes a batch. Fails only on a local storage fault; an invalid batch is reported in the result.
-    pub(super) fn execute(&self, before: &Before<'_>, batch: &Batch) -> Result<BatchResult, StoreError> {
+    /// Executes a batch. An invalid batch is no error; it is reported in the result.
+    pub(super) fn execute(
+        &self,
+        before: &Before<'_>,
+        batch: &Batch,
+        answers: &mut Answers<'_>,
+    ) -> Result<BatchResult, Interruption> {
         let meter = WorkMeter::new(self.rules.protocol, batch);
         let shared = BatchScope { changes: StateChanges::new(), meter, decoded: DecodedValues::default() };
-        let (receipts, contents) = Default::default();
-        let mut run = Execution { scope: self, before, batch: shared, receipts, contents };
+        let (receipts, contents, answered) = Default::default();
         let began_ms = self.pace.elapsed_ms();
+        let mut run =
+            Execution { scope: self, before, batch: shared, receipts, contents, answers, answered, began_ms };
         let applied = run.apply_all(batch);
         self.pace.executed(&batch.id, self.pace.elapsed_ms().saturating_sub(began_ms));
         let applied = applied?;
+        let work =
+            if applied.is_ok() { run.batch.meter.done() } else { run.batch.meter.done_without_record() };
         let verdict = applied.map(|()| BatchEffects { changes: run.batch.changes, receipts: run.receipts });
-        Ok(BatchResult { verdict, work: run.batch.meter.done() })
+        Ok(BatchResult { verdict, work, answered: run.answered })
+    }
+
+    /// How large the batch's record may be, so that both fit into an empty block.
+    fn record_room(&self, batch: &Batch) -> usize {
+        self.rules.max_bytes.saturating_sub(1 + batch.encoded_len()).min(limits::RECORD_BYTES)
     }
 }
 
-impl Execution<'_> {
-    fn apply_all(&mut self, batch: &Batch) -> Result<Result<(), Box<Rejection>>, StoreError> {
+impl Execution<'_, '_> {
+    fn apply_all(&mut self, batch: &Batch) -> Result<Result<(), Box<Rejection>>, Interruption> {
         if batch.encoded_len() + 1 > self.scope.rules.max_bytes {
             let message = format!("The batch exceeds the {} bytes of a block", self.scope.rules.max_bytes);
             // An empty batch cannot exceed the limit, so the fallback to the zero id is never used.
@@ -88,7 +119,7 @@ impl Execution<'_> {
             return Ok(Err(rejection));
         }
         for_each_transaction(batch, |earlier, next| {
-            let (changes, receipt) = self.apply(earlier, next)?;
+            let (changes, receipt) = self.apply(batch, earlier, next)?;
             self.batch.changes.extend(changes);
             self.receipts.push(&receipt);
             Ok(())
@@ -97,6 +128,7 @@ impl Execution<'_> {
 
     fn apply(
         &mut self,
+        batch: &Batch,
         earlier: &[Transaction],
         transaction: &Transaction,
     ) -> Result<(StateChanges, Receipt), Stop> {
@@ -117,33 +149,81 @@ impl Execution<'_> {
             let message = format!("The network's settings do not permit family {name} {version} here");
             return Err(Invalid::new(RejectionReason::FamilyNotPermitted, message).into());
         }
-        let Some(family) = self.scope.registry.find_under(self.scope.rules.protocol, name, version) else {
+        // The members' definition comes before a family of the same name that a program has added to the node.
+        let external = self.scope.rules.external(self.before.past, name)?;
+        let family = match external.as_deref() {
+            Some(family) => family.has_version(version).then_some(Family::External(family)),
+            None => {
+                self.scope.registry.find_under(self.scope.rules.protocol, name, version).map(Family::Native)
+            }
+        };
+        let Some(family) = family else {
             let message = format!("There is no transaction family {name} {version}");
             return Err(Invalid::new(RejectionReason::UnknownFamily, message).into());
         };
+        if external.as_ref().is_some_and(|family| family.paused) {
+            let message = format!("Family {name} is paused");
+            return Err(Invalid::new(RejectionReason::FamilyNotPermitted, message).into());
+        }
         let below = (&mut self.batch, self.before);
         let mut context =
             TransactionContext::new(family, transaction, below, self.scope).map_err(|BadPrefix(text)| {
                 let message = format!("Invalid address in inputs or outputs: '{text}'");
                 Invalid::new(RejectionReason::BadAddress, message)
             })?;
-        // A panic makes the transaction invalid but never stops the node. Any partial changes are dropped with the
-        // context.
-        let applied = catch_unwind(AssertUnwindSafe(|| context.apply(transaction)));
+        let applied = match family {
+            // A panic makes the transaction invalid but never stops the node. Any partial changes are dropped with the
+            // context.
+            Family::Native(family) => {
+                Ok(catch_unwind(AssertUnwindSafe(|| context.apply(family, transaction))))
+            }
+            Family::External(family) => {
+                self.answered.last_asked = Some(transaction.id);
+                let confined = Confined::new(&mut context, family, self.scope.record_room(batch));
+                self.answers.apply(transaction, confined, self.scope.pace).map(Ok)
+            }
+        };
         if let Some(fault) = context.take_fault() {
-            return Err(Stop::Fault(fault));
+            return Err(fault.into());
         }
+        let applied = match applied {
+            Ok(applied) => applied,
+            Err(cause) => return Err(self.failure(batch, transaction, cause)),
+        };
         if let Some(message) = context.settle_work() {
             return Err(Invalid::new(RejectionReason::Limit, message).into());
         }
-        match applied {
-            Ok(Ok(())) => Ok(context.finish(transaction)),
-            Ok(Err(error)) => Err(Invalid::new(reason_of(&error), error.to_string()).into()),
+        let (changes, receipt) = match applied {
+            Ok(Ok(())) => context.finish(transaction),
+            Ok(Err(error)) => return Err(Invalid::new(reason_of(&error), error.to_string()).into()),
             Err(_) => {
                 tracing::error!(transaction = %transaction.id, family = name, "the family panicked");
-                Err(Invalid::new(RejectionReason::Panic, format!("Family {name} {version} failed")).into())
+                let message = format!("Family {name} {version} failed");
+                return Err(Invalid::new(RejectionReason::Panic, message).into());
+            }
+        };
+        if external.is_some() {
+            self.answered.push(receipt.clone());
+            let room = self.scope.record_room(batch);
+            if self.answered.record_bytes > room {
+                return Err(Invalid::new(RejectionReason::Limit, oversized_record(room).to_string()).into());
             }
         }
+        Ok((changes, receipt))
+    }
+
+    fn failure(&self, batch: &Batch, transaction: &Transaction, mut cause: ProcessorFailure) -> Stop {
+        if let ProcessorFailure::Internal(message) = &mut cause {
+            shorten(message);
+        }
+        Stop::Interrupted(Interruption::Failed(Box::new(FailedBatch {
+            batch: batch.id,
+            transaction: transaction.id,
+            family: transaction.header.family_name.clone(),
+            cause,
+            lost_ms: self.scope.pace.elapsed_ms().saturating_sub(self.began_ms),
+            answered: self.answered.receipts.len(),
+        })))
     }
 
     /// Rejects a transaction that is already committed, even under another signature.
@@ -182,12 +262,12 @@ impl Execution<'_> {
 fn for_each_transaction(
     batch: &Batch,
     mut step: impl FnMut(&[Transaction], &Transaction) -> Result<(), Stop>,
-) -> Result<Result<(), Box<Rejection>>, StoreError> {
+) -> Result<Result<(), Box<Rejection>>, Interruption> {
     for (index, transaction) in batch.transactions.iter().enumerate() {
         match step(&batch.transactions[..index], transaction) {
             Ok(()) => {}
             Err(Stop::Invalid(invalid)) => return Ok(Err(reject(batch, transaction.id, invalid))),
-            Err(Stop::Fault(error)) => return Err(error),
+            Err(Stop::Interrupted(interruption)) => return Err(interruption),
         }
     }
     Ok(Ok(()))
@@ -203,7 +283,12 @@ fn reason_of(error: &ApplyError) -> RejectionReason {
 
 fn reject(batch: &Batch, transaction: TransactionId, invalid: Invalid) -> Box<Rejection> {
     let mut message = invalid.message;
+    shorten(&mut message);
+    Box::new(Rejection { batch: batch.id, transaction, reason: invalid.reason, message })
+}
+
+fn shorten(message: &mut String) {
     let fits = (0..=limits::REJECTION_MESSAGE_BYTES).rev().find(|end| message.is_char_boundary(*end));
     message.truncate(fits.unwrap_or(0));
-    Box::new(Rejection { batch: batch.id, transaction, reason: invalid.reason, message })
+    message.shrink_to_fit();
 }

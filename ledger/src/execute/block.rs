@@ -4,12 +4,17 @@
 use std::collections::HashSet;
 
 use ledger_types::block::RejectionReason;
+use ledger_types::processor::{NoProcessors, Processors};
+use ledger_types::receipt::Record;
 use ledger_types::{Batch, BatchId, Block, BlockHeader, Entry};
 
 use super::Executed;
+use super::answers::{Answers, FailedBatch};
+use super::batch::Interruption;
 use super::builder::BlockBuilder;
+use super::comparison::{confirms, disagreement};
 use super::executor::{BlockTemplate, CheckError, Executor, PendingBatch, ProposedEntry};
-use super::filling::{Filling, Selection};
+use super::filling::{Filling, SIDE_MS, Selection};
 use super::pace::{Pace, Unhurried};
 use super::rules::Rules;
 use super::view::{ParentView, Past};
@@ -21,6 +26,8 @@ pub(crate) struct Built {
     pub(crate) executed: Executed,
     /// The candidate batches whose dependencies are not committed yet.
     pub(crate) deferred: Vec<BatchId>,
+    /// The candidate batches on which a processor failed.
+    pub(crate) failed: Vec<FailedBatch>,
 }
 
 impl Executor {
@@ -35,10 +42,13 @@ impl Executor {
         max_transactions: usize,
     ) -> Result<Built, StoreError> {
         let selection = Selection { side: Vec::new(), main: candidates.to_vec() };
-        self.propose(parent, slot, &selection, max_transactions, &Unhurried)
+        self.propose(parent, slot, &selection, max_transactions, &Unhurried, &NoProcessors)
     }
 
     /// Like [`Self::build`], but within a leader's time. `max_transactions` applies to each portion.
+    ///
+    /// An external batch is left out if a processor fails on it, or has failed on one of its families in this block. It
+    /// is also left out if it comes too late: the voters' time for processors must suffice for all of them.
     pub(crate) fn propose(
         &self,
         parent: &ParentView,
@@ -46,11 +56,13 @@ impl Executor {
         selection: &Selection,
         max_transactions: usize,
         pace: &dyn Pace,
+        processors: &dyn Processors,
     ) -> Result<Built, StoreError> {
         let past = parent.open()?;
         let mut run = BlockBuilder::new(self, &past, slot.clone())?.with_pace(pace);
         let mut filling = Filling::default();
         let mut deferred = Vec::new();
+        let mut failed: Vec<FailedBatch> = Vec::new();
         let mut seen = HashSet::new();
         for (candidates, portion) in selection.portions() {
             run.allow(max_transactions);
@@ -64,26 +76,42 @@ impl Executor {
                 let mut ahead =
                     run.ahead(window.iter().map(|candidate| &**candidate.batch), portion.until_ms)?;
                 for PendingBatch { batch, waited_enough, .. } in window {
+                    if run.is_external(batch)?
+                        && (has_failed_family(batch, &failed)
+                            || !filling.is_in_time(SIDE_MS, pace.elapsed_ms()))
+                    {
+                        continue;
+                    }
                     // A batch that was executed ahead has been started in time.
                     let started_ms = if ahead.is_empty() { pace.elapsed_ms() } else { 0 };
                     if !run.has_room(batch) || !filling.takes(batch, portion, started_ms) {
                         break 'portion;
                     }
-                    match run.outcome(&mut ahead, batch)? {
+                    let mut answers = Answers::Asked { processors, left_ms: run.processor_ms() };
+                    let result = match run.outcome(&mut ahead, batch, &mut answers) {
+                        Ok(result) => result,
+                        Err(Interruption::Fault(error)) => return Err(error),
+                        Err(Interruption::Failed(failure)) => {
+                            failed.push(*failure);
+                            continue;
+                        }
+                    };
+                    match &result.verdict {
                         Err(rejection)
                             if rejection.reason == RejectionReason::MissingDependency && !waited_enough =>
                         {
                             deferred.push(batch.id);
                         }
-                        outcome => {
+                        _ if !run.has_room_for_record(batch, &result) => break 'portion,
+                        _ => {
                             filling.add(batch);
-                            run.push(batch.share(), outcome);
+                            run.push(batch.share(), result);
                         }
                     }
                 }
             }
         }
-        Ok(Built { executed: run.finish()?, deferred })
+        Ok(Built { executed: run.finish()?, deferred, failed })
     }
 
     /// Executes another node's proposal and compares the result with the proposal's header. `list` must be what
@@ -95,6 +123,7 @@ impl Executor {
         entries: &[ProposedEntry],
         list: &EntryList,
         pace: &dyn Pace,
+        processors: &dyn Processors,
     ) -> Result<Executed, CheckError> {
         let differs = |index: usize, what: &str| CheckError::Differs {
             height: header.height,
@@ -102,6 +131,7 @@ impl Executor {
         };
         let past = parent.open()?;
         let mut run = BlockBuilder::new(self, &past, header.into())?.with_list(list).with_pace(pace);
+        let mut answers = Answers::Asked { processors, left_ms: 2 * run.processor_ms() };
         let mut rest = entries.iter().enumerate().map(Ok::<_, StoreError>).peekable();
         loop {
             let window = run.window(&mut rest, |(_, entry)| Some(&entry.batch))?;
@@ -116,11 +146,22 @@ impl Executor {
                 if run.has_batch(&entry.batch.id)? {
                     return Err(differs(index, "the batch is already decided"));
                 }
-                let outcome = run.outcome(&mut ahead, &entry.batch)?;
-                if outcome.as_ref().err().map(Box::as_ref) != entry.rejection.as_ref() {
-                    return Err(differs(index, "execution gives a different outcome"));
+                let mut result = run.outcome(&mut ahead, &entry.batch, &mut answers)?;
+                let proposed = entry.as_proposed();
+                if !confirms(&result, &proposed) {
+                    return Err(match disagreement(&entry.batch, &result, &proposed) {
+                        Some(disagreement) => CheckError::Disagreement(Box::new(disagreement)),
+                        None => differs(index, "execution gives a different outcome"),
+                    });
                 }
-                run.push(entry.batch.share(), outcome);
+                if !run.has_room_for_record(&entry.batch, &result) {
+                    return Err(differs(index, "exceeds the block's limits"));
+                }
+                if let Entry::Rejection(leaders) = proposed {
+                    // The text of a processor's rejection is the leader's.
+                    result.verdict = Err(Box::new(leaders));
+                }
+                run.push(entry.batch.share(), result);
             }
         }
         match rest.next() {
@@ -130,7 +171,7 @@ impl Executor {
     }
 
     /// Replays a final block. The batch rejections recorded in it are not rechecked, since the rejected batches are not
-    /// stored. If execution produces a different block, the files are damaged.
+    /// stored. Records take the place of processors. If execution produces a different block, the files are damaged.
     pub(crate) fn replay(&self, parent: &ParentView, block: &Block) -> Result<Executed, CheckError> {
         let past = parent.open()?;
         let mut run = BlockBuilder::new(self, &past, (&block.header).into())?.without_limits();
@@ -144,14 +185,19 @@ impl Executor {
             for (index, entry) in window {
                 match entry {
                     Entry::Rejection(rejection) => run.push_rejection(rejection.clone()),
-                    Entry::Batch(batch) => {
-                        let outcome = run.outcome(&mut ahead, batch)?;
-                        if let Err(rejection) = &outcome {
-                            let what =
-                                format!("entry {index}: execution rejects the batch ({})", rejection.message);
+                    Entry::Batch(batch) | Entry::External(batch, _) => {
+                        let mut answers = Answers::Recorded(entry.record().map_or(&[], Record::receipts));
+                        let result = run.outcome(&mut ahead, batch, &mut answers)?;
+                        if !confirms(&result, entry) {
+                            let what = match result.verdict {
+                                Err(it) => {
+                                    format!("entry {index}: execution rejects the batch ({})", it.message)
+                                }
+                                Ok(_) => format!("entry {index}: the record has surplus or misordered items"),
+                            };
                             return Err(CheckError::Differs { height: block.header.height, what });
                         }
-                        run.push(batch.clone(), outcome);
+                        run.push(batch.clone(), result);
                     }
                 }
             }
@@ -181,9 +227,10 @@ fn undecided<'a>(
     Ok((!is_decided).then_some(candidate))
 }
 
+fn has_failed_family(batch: &Batch, failed: &[FailedBatch]) -> bool {
+    failed.iter().any(|failure| batch.transactions.iter().any(|it| it.header.family_name == failure.family))
+}
+
 fn batch_of(entry: &Entry) -> Option<&Batch> {
-    match entry {
-        Entry::Batch(batch) => Some(batch),
-        Entry::Rejection(_) => None,
-    }
+    entry.batch().map(|batch| &**batch)
 }

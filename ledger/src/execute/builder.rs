@@ -5,14 +5,17 @@ use std::collections::{HashSet, VecDeque};
 use std::iter::Peekable;
 use std::sync::Arc;
 
+use ledger_types::receipt::Record;
 use ledger_types::{
-    Batch, BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, Rejection, Topology, setting,
+    Batch, BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, Rejection, Topology, limits, setting,
 };
 use parking_lot::Mutex;
 
 use super::Executed;
 use super::ahead::Ground;
-use super::effects::{BatchResult, BatchVerdict, Effects, ReceiptList};
+use super::answers::Answers;
+use super::batch::Interruption;
+use super::effects::{BatchResult, Effects, ReceiptList};
 use super::executor::{BlockTemplate, CheckError, Executor};
 use super::pace::{Pace, Unhurried};
 use super::rules::Rules;
@@ -45,6 +48,8 @@ struct BlockSize {
     entries: usize,
     /// The total size of the encoded entries.
     bytes: usize,
+    /// The part of `bytes` that records take.
+    record_bytes: usize,
     transactions: usize,
     work: Work,
 }
@@ -137,6 +142,22 @@ impl<'a> BlockBuilder<'a> {
         self.limits.have_room(self.size, batch)
     }
 
+    /// Whether the block also has room for the batch's record, which is known only after execution.
+    pub(super) fn has_room_for_record(&self, batch: &Batch, result: &BatchResult) -> bool {
+        let record = if result.verdict.is_ok() { result.answered.record_bytes } else { 0 };
+        record == 0
+            || (self.size.record_bytes + record <= limits::RECORD_BYTES
+                && self.size.bytes + 1 + batch.encoded_len() + record <= self.limits.bytes)
+    }
+
+    pub(super) fn is_external(&self, batch: &Batch) -> Result<bool, StoreError> {
+        self.rules.is_external(self.past, batch)
+    }
+
+    pub(super) fn processor_ms(&self) -> u64 {
+        self.rules.processor_ms
+    }
+
     /// Whether the batch is already committed, or was decided earlier in this block.
     pub(super) fn has_batch(&self, id: &BatchId) -> Result<bool, StoreError> {
         Ok(self.decided.contains(id) || self.past.has_batch(id)?)
@@ -144,24 +165,27 @@ impl<'a> BlockBuilder<'a> {
 
     /// Takes as many items as fit into the block, assuming that all their batches are valid. Stops before a duplicate
     /// batch, because its handling depends on the outcomes of the earlier batches.
-    pub(super) fn window<T, E>(
+    ///
+    /// An external batch is the only batch of its window, and so is never executed [ahead](Self::ahead).
+    pub(super) fn window<T>(
         &self,
-        items: &mut Peekable<impl Iterator<Item = Result<T, E>>>,
+        items: &mut Peekable<impl Iterator<Item = Result<T, StoreError>>>,
         batch_of: impl Fn(&T) -> Option<&Batch>,
-    ) -> Result<Vec<T>, E> {
+    ) -> Result<Vec<T>, StoreError> {
         let mut size = self.size;
         let mut ids = HashSet::new();
         let mut window = Vec::new();
-        let mut fits = |item: &T| match batch_of(item) {
-            Some(batch) if self.limits.have_room(size, batch) && ids.insert(batch.id) => {
+        let mut is_external = false;
+        while !is_external && let Some(next) = items.peek() {
+            if let Some(batch) = next.as_ref().ok().and_then(&batch_of) {
+                is_external = self.is_external(batch)?;
+                let is_apart = is_external && !ids.is_empty();
+                if is_apart || !self.limits.have_room(size, batch) || !ids.insert(batch.id) {
+                    break;
+                }
                 size.add(1 + batch.encoded_len(), batch.transactions.len());
-                true
             }
-            Some(_) => false,
-            None => true,
-        };
-        while let Some(item) = items.next_if(|item| item.as_ref().map_or(true, &mut fits)) {
-            window.push(item?);
+            window.extend(items.next().transpose()?);
         }
         Ok(window)
     }
@@ -187,22 +211,22 @@ impl<'a> BlockBuilder<'a> {
     }
 
     /// Returns the next batch's outcome. Takes it from `ahead` if the batch was already executed in parallel, and
-    /// otherwise executes the batch now. Adds the batch's work to the block's total.
+    /// otherwise executes the batch now. The block is unchanged until the outcome is pushed.
     pub(super) fn outcome(
         &mut self,
         ahead: &mut VecDeque<BatchResult>,
         batch: &Batch,
-    ) -> Result<BatchVerdict, StoreError> {
+        answers: &mut Answers<'_>,
+    ) -> Result<BatchResult, Interruption> {
         if self.past.parent().is_empty() {
             // Block 0 has no parent that could select its rules. It takes them from its own earlier batches, so that a
             // network can begin with any protocol by the ordinary votes. Protocols 1 and 2 need only one batch.
             let voted = self.effects.changes.get(&setting::address(setting::PROTOCOL));
-            self.rules.protocol = Protocol::read(voted.and_then(Option::as_deref))?;
+            self.rules.protocol =
+                Protocol::read(voted.and_then(Option::as_deref)).map_err(StoreError::from)?;
         }
         let before = Before { past: self.past, block: &[&self.effects] };
-        let result = ahead.pop_front().map_or_else(|| self.scope().execute(&before, batch), Ok)?;
-        self.size.work += result.work;
-        Ok(result.verdict)
+        ahead.pop_front().map_or_else(|| self.scope().execute(&before, batch, answers), Ok)
     }
 
     fn scope(&self) -> BlockScope<'_> {
@@ -215,15 +239,17 @@ impl<'a> BlockBuilder<'a> {
         }
     }
 
-    pub(super) fn push(&mut self, batch: Arc<Batch>, outcome: BatchVerdict) {
-        match outcome {
+    pub(super) fn push(&mut self, batch: Arc<Batch>, result: BatchResult) {
+        self.size.work += result.work;
+        match result.verdict {
             Err(rejection) => self.push_entry(Entry::Rejection(*rejection), batch.transactions.len()),
             Ok(effects) => {
                 self.receipts.append(effects.receipts);
                 self.effects.add(&batch, effects.changes);
                 self.batches.insert(batch.id);
                 let transactions = batch.transactions.len();
-                self.push_entry(Entry::Batch(batch), transactions);
+                self.size.record_bytes += result.answered.record_bytes;
+                self.push_entry(Entry::accepted(batch, Record::of(result.answered.receipts)), transactions);
             }
         }
     }

@@ -2,6 +2,7 @@
 //! the changes made earlier in the batch and in the block.
 
 use bytes::Bytes;
+use ledger_types::external::ExternalFamily;
 use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, TransactionFamily};
 use ledger_types::ids::ParseIdError;
 use ledger_types::receipt::{Event, Receipt, StateChange};
@@ -20,8 +21,17 @@ pub(super) struct BatchScope {
     pub(super) decoded: DecodedValues,
 }
 
+/// Whose rules apply to a transaction.
+#[derive(Clone, Copy)]
+pub(super) enum Family<'a> {
+    /// The family's code is part of the node.
+    Native(&'a dyn TransactionFamily),
+    /// Only its writes count as work, because a replay cannot know what a processor read.
+    External(&'a ExternalFamily),
+}
+
 pub(super) struct TransactionContext<'a> {
-    family: &'a dyn TransactionFamily,
+    family: Family<'a>,
     /// All inputs, followed by all outputs.
     declared: Vec<AddressPrefix>,
     input_count: usize,
@@ -41,7 +51,7 @@ pub(super) struct BadPrefix(pub(super) String);
 
 impl<'a> TransactionContext<'a> {
     pub(super) fn new(
-        family: &'a dyn TransactionFamily,
+        family: Family<'a>,
         transaction: &Transaction,
         (batch, before): (&'a mut BatchScope, &'a Before<'a>),
         scope: &'a BlockScope<'a>,
@@ -68,9 +78,18 @@ impl<'a> TransactionContext<'a> {
     }
 
     /// Runs the family, unless the batch has too few steps left to decode the payload.
-    pub(super) fn apply(&mut self, transaction: &Transaction) -> Result<(), ApplyError> {
+    pub(super) fn apply(
+        &mut self,
+        family: &dyn TransactionFamily,
+        transaction: &Transaction,
+    ) -> Result<(), ApplyError> {
         self.count_decoding(transaction.payload.len())?;
-        self.family.apply(transaction, self)
+        family.apply(transaction, self)
+    }
+
+    /// What this transaction has done to the address so far.
+    pub(super) fn change_at(&self, address: &Address) -> Option<&Option<Bytes>> {
+        self.changes.get(address)
     }
 
     /// The storage fault that a read encountered, if any. A fault must abort the block's execution, regardless of how
@@ -83,7 +102,8 @@ impl<'a> TransactionContext<'a> {
     /// regardless of how the family handled the error.
     pub(super) fn settle_work(&mut self) -> Option<String> {
         let value_bytes = self.changes.values().flatten().map(Bytes::len).sum();
-        self.batch.meter.count_writes(self.changes.len(), value_bytes, self.receipt_bytes);
+        let is_external = matches!(self.family, Family::External(_));
+        self.batch.meter.count_writes(self.changes.len(), value_bytes, self.receipt_bytes, is_external);
         self.batch.meter.excess()
     }
 
@@ -112,7 +132,10 @@ impl<'a> TransactionContext<'a> {
     }
 
     fn count_decoding(&mut self, bytes: usize) -> Result<(), ContextError> {
-        self.count_steps(self.family.steps_per_byte().saturating_mul(bytes))
+        match self.family {
+            Family::Native(family) => self.count_steps(family.steps_per_byte().saturating_mul(bytes)),
+            Family::External(_) => Ok(()),
+        }
     }
 
     fn grow_receipt(&mut self, bytes: usize) -> Result<(), ContextError> {
@@ -148,7 +171,9 @@ impl Context for TransactionContext<'_> {
             None => self.read(self.before.past.state(address))?,
         };
         let bytes = value.as_ref().map_or(0, Bytes::len);
-        self.batch.meter.count_read(bytes);
+        if let Family::Native(_) = self.family {
+            self.batch.meter.count_read(bytes);
+        }
         self.count_decoding(bytes)?;
         Ok(value)
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use bytes::Bytes;
-use ledger_types::receipt::Receipt;
+use ledger_types::receipt::{Receipt, Record};
 use ledger_types::{Address, Batch, Hash, Rejection, Transaction, TransactionId};
 
 use super::work::Work;
@@ -19,6 +19,24 @@ pub(super) struct BatchResult {
     /// The cost of executing the batch. It counts even if the batch is rejected, because every node still has to
     /// compute the discarded changes.
     pub(super) work: Work,
+    pub(super) answered: Answered,
+}
+
+/// What processors answered about a batch, whether it is valid or not.
+#[derive(Default)]
+pub(super) struct Answered {
+    /// The receipts of the valid external transactions. If the batch is valid, they are its record.
+    pub(super) receipts: Vec<Receipt>,
+    /// The size of that record.
+    pub(super) record_bytes: usize,
+    pub(super) last_asked: Option<TransactionId>,
+}
+
+impl Answered {
+    pub(super) fn push(&mut self, receipt: Receipt) {
+        self.record_bytes = self.record_bytes.max(Record::COUNT_BYTES) + Record::bytes_for(&receipt);
+        self.receipts.push(receipt);
+    }
 }
 
 pub(super) struct BatchEffects {

@@ -4,10 +4,14 @@ use std::sync::Arc;
 use std::thread::available_parallelism;
 
 use ledger_types::family::FamilyRegistry;
+use ledger_types::receipt::Record;
 use ledger_types::{Batch, BlockHeader, ConfigHash, Entry, NetworkId, Rejection, ValidatorId, Verified};
 use thiserror::Error;
 
 use super::ahead::{self, Ahead, LEAST_TRANSACTIONS, LONGEST_PAUSE, Pause};
+use super::answers::FailedBatch;
+use super::batch::Interruption;
+use super::comparison::Disagreement;
 use super::plan;
 use crate::store::StoreError;
 
@@ -50,18 +54,20 @@ pub struct ProposedEntry {
     pub batch: Arc<Verified<Batch>>,
     /// The proposed rejection; `None` if the batch is proposed as valid.
     pub rejection: Option<Rejection>,
+    /// The proposed record, if the batch is external and proposed as valid.
+    pub record: Option<Record>,
 }
 
 impl ProposedEntry {
     pub(super) fn as_proposed(&self) -> Entry {
         match &self.rejection {
             Some(rejection) => Entry::Rejection(rejection.clone()),
-            None => Entry::Batch(self.batch.share()),
+            None => Entry::accepted(self.batch.share(), self.record.clone()),
         }
     }
 }
 
-/// Why a proposed or stored block is invalid.
+/// Why a proposed or stored block was not accepted.
 #[derive(Debug, Error)]
 pub enum CheckError {
     /// The entries do not match the header. The header itself may still be valid with other entries. Detected before
@@ -75,9 +81,23 @@ pub enum CheckError {
         /// A description of the mismatch.
         what: String,
     },
+    /// A processor gave no verdict. That does not mean that the block is invalid.
+    #[error(transparent)]
+    Processor(Box<FailedBatch>),
+    #[error(transparent)]
+    Disagreement(Box<Disagreement>),
     /// This node's storage failed. That does not mean that the block is invalid.
     #[error(transparent)]
     Store(#[from] StoreError),
+}
+
+impl From<Interruption> for CheckError {
+    fn from(interruption: Interruption) -> Self {
+        match interruption {
+            Interruption::Fault(error) => Self::Store(error),
+            Interruption::Failed(failed) => Self::Processor(failed),
+        }
+    }
 }
 
 #[derive(Clone)]

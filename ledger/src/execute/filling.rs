@@ -6,8 +6,8 @@ use ledger_types::limits::BLOCK_BYTES;
 
 use super::executor::PendingBatch;
 
-/// How long a leader starts batches of a side queue, in milliseconds.
-const SIDE_MS: u64 = 100;
+/// How long a leader starts batches of a side queue, and external batches of any queue, in milliseconds.
+pub(super) const SIDE_MS: u64 = 100;
 /// How long it starts batches at all.
 pub const BUILD_MS: u64 = 500;
 
@@ -47,8 +47,13 @@ pub struct Filling {
 impl Filling {
     /// Whether to try the next batch of a portion. The first batch of a block is always tried.
     pub fn takes(&mut self, batch: &Batch, portion: Portion, elapsed_ms: u64) -> bool {
-        let is_in_time = !std::mem::replace(&mut self.has_begun, true) || elapsed_ms < portion.until_ms;
+        let is_in_time = self.is_in_time(portion.until_ms, elapsed_ms);
+        self.has_begun = true;
         is_in_time && (self.bytes == 0 || self.bytes + batch.encoded_len() <= portion.bytes)
+    }
+
+    pub(super) fn is_in_time(&self, until_ms: u64, elapsed_ms: u64) -> bool {
+        !self.has_begun || elapsed_ms < until_ms
     }
 
     /// Notes that the block names a batch that was tried.

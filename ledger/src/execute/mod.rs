@@ -2,9 +2,12 @@
 //! and batches give the same bytes on every node.
 
 mod ahead;
+mod answers;
 mod batch;
 mod block;
 mod builder;
+mod comparison;
+mod confined;
 mod context;
 mod effects;
 mod executed;
@@ -20,7 +23,9 @@ mod tests;
 mod view;
 mod work;
 
+pub use answers::FailedBatch;
 pub(crate) use block::{Built, check_rules, list_of};
+pub use comparison::{Difference, Disagreement};
 pub use executed::Executed;
 pub use executor::{BlockTemplate, CheckError, Executor, PendingBatch, ProposedEntry};
 pub use filling::{BUILD_MS, Filling, Portion, Selection};

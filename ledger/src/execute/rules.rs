@@ -1,10 +1,14 @@
 //! The network settings and permissions that apply to one block. They are read from the state of the parent block,
 //! except for the protocol of block 0.
 
+use std::collections::HashMap;
 use std::num::NonZeroU64;
+use std::sync::Arc;
 
+use ledger_types::external::{self, ExternalFamily};
 use ledger_types::setting::PermittedFamily;
 use ledger_types::{Batch, Protocol, identity, limits, setting};
+use parking_lot::Mutex;
 
 use super::view::Past;
 use crate::permissions::{Denial, Permissions};
@@ -18,8 +22,12 @@ pub(super) struct Rules {
     pub(super) max_bytes: usize,
     /// How many versions of the state the network keeps; `None` means all.
     pub(super) keep_versions: Option<NonZeroU64>,
+    /// How long a leader asks its processors about one batch.
+    pub(super) processor_ms: u64,
     permitted: Option<Vec<PermittedFamily>>,
     permissions: Permissions,
+    /// The names that have been looked up so far.
+    external: Mutex<HashMap<String, Option<Arc<ExternalFamily>>>>,
 }
 
 impl Rules {
@@ -40,7 +48,38 @@ impl Rules {
             keep_versions: past.setting(setting::KEEP_VERSIONS)?.and_then(|text| text.trim().parse().ok()),
             permitted: permitted.filter(|list: &Vec<_>| !list.is_empty()),
             permissions: Permissions::default(),
+            processor_ms: external::processor_ms(past.setting(setting::PROCESSOR_MS)?.as_deref()),
+            external: Mutex::default(),
         })
+    }
+
+    /// The definition of an external family. `past` must be the parent state, so block 0 has none. A built-in family's
+    /// name costs neither a read nor a lock, and any other is read once per block.
+    pub(super) fn external(
+        &self,
+        past: &Past<'_>,
+        name: &str,
+    ) -> Result<Option<Arc<ExternalFamily>>, StoreError> {
+        if self.protocol < Protocol::V3 || external::check_name(name).is_err() {
+            return Ok(None);
+        }
+        let mut known = self.external.lock();
+        if let Some(family) = known.get(name) {
+            return Ok(family.clone());
+        }
+        let family = ExternalFamily::find(name, |address| past.state(address))?.map(Arc::new);
+        known.insert(name.to_owned(), family.clone());
+        Ok(family)
+    }
+
+    /// Whether one of the batch's transactions has an external family.
+    pub(super) fn is_external(&self, past: &Past<'_>, batch: &Batch) -> Result<bool, StoreError> {
+        for transaction in &batch.transactions {
+            if self.external(past, &transaction.header.family_name)?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Returns the reason why the roles deny the batch, or `None` if they permit it. `past` must be the parent state

@@ -61,6 +61,8 @@ pub(super) struct WorkMeter {
     protocol: Protocol,
     limit: Work,
     done: Work,
+    /// The part of `done` that external transactions have caused.
+    external: Work,
 }
 
 impl WorkMeter {
@@ -71,11 +73,22 @@ impl WorkMeter {
             limit.written_bytes =
                 limit.written_bytes.min(for_size.saturating_add(limits::WRITTEN_BYTES_PER_BATCH));
         }
-        Self { protocol, limit, done: Work::default() }
+        Self { protocol, limit, done: Work::default(), external: Work::default() }
     }
 
     pub(super) fn done(&self) -> Work {
         self.done
+    }
+
+    /// The work of a rejected batch. It has no record, so no node can tell what the leader's processors wrote.
+    pub(super) fn done_without_record(&self) -> Work {
+        let Self { done, external, .. } = self;
+        Work {
+            changes: done.changes - external.changes,
+            written_bytes: done.written_bytes - external.written_bytes,
+            read_bytes: done.read_bytes,
+            steps: done.steps - external.steps,
+        }
     }
 
     /// Returns whether the steps are still within their limit.
@@ -90,15 +103,25 @@ impl WorkMeter {
 
     /// Counts what one transaction has written. A transaction counts as at least one change. `receipt_bytes` is the
     /// size of its events and receipt data.
-    pub(super) fn count_writes(&mut self, changes: usize, value_bytes: usize, receipt_bytes: usize) {
+    pub(super) fn count_writes(
+        &mut self,
+        changes: usize,
+        value_bytes: usize,
+        receipt_bytes: usize,
+        is_external: bool,
+    ) {
         let written_bytes = value_bytes + if self.protocol >= Protocol::V3 { receipt_bytes } else { 0 };
         let steps = STEPS_PER_WRITTEN_BYTE.saturating_mul(written_bytes);
-        self.done += Work { changes: changes.max(1), written_bytes, read_bytes: 0, steps };
+        let work = Work { changes: changes.max(1), written_bytes, read_bytes: 0, steps };
+        self.done += work;
+        if is_external {
+            self.external += work;
+        }
     }
 
     /// The rejection message for the batch, or `None` if its work is within the limit.
     pub(super) fn excess(&self) -> Option<String> {
-        let Self { protocol, limit, done } = self;
+        let Self { protocol, limit, done, .. } = self;
         if done.changes > limit.changes {
             Some(format!("The batch makes more than {} state changes", limit.changes))
         } else if done.written_bytes > limit.written_bytes && *protocol >= Protocol::V3 {

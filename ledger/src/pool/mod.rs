@@ -248,7 +248,7 @@ impl Pool {
     pub fn batches_at(&self, block: &Block, indices: &[u32]) -> Vec<Arc<Batch>> {
         let entries = indices.iter().filter_map(|index| block.entries.get(usize::try_from(*index).ok()?));
         let found = entries.filter_map(|entry| match entry {
-            Entry::Batch(batch) => Some(batch.clone()),
+            Entry::Batch(batch) | Entry::External(batch, _) => Some(batch.clone()),
             Entry::Rejection(rejection) => self.get(&rejection.batch).map(|batch| batch.share()),
         });
         let fitting = found.scan(0, |bytes, batch| {

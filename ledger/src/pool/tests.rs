@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use bytes::Bytes;
 use ledger_types::block::RejectionReason;
 use ledger_types::hash::sha256;
+use ledger_types::processor::NoProcessors;
 use ledger_types::{Batch, BatchId, Block, Entry, PublicKey, Rejection, TransactionId, Verified, limits};
 
 use super::{
@@ -233,8 +234,8 @@ fn a_batch_is_rejected_after_waiting_too_long_for_a_dependency() {
     assert_eq!(site.draw(100 + limits::DEPENDENCY_WAIT_MS - 1), (vec![], vec![hopeless.id]));
     assert!(site.pool.expire(100 + limits::DEPENDENCY_WAIT_MS));
     let head = site.ledger.head().id;
-    let (executed, _) =
-        site.ledger.propose(&head, &slot(1), &site.pool.draw(TURN, 0), 9, &Unhurried).unwrap();
+    let crate::Proposed { executed, .. } =
+        site.ledger.propose(&head, &slot(1), &site.pool.draw(TURN, 0), 9, &Unhurried, &NoProcessors).unwrap();
     let messages: Vec<&str> = executed.block().rejections().map(|it| it.message.as_str()).collect();
     let first = format!("The dependency {} is not committed", "ab".repeat(64));
     assert_eq!(messages, [&first, "The dependency abc is not committed"]);
@@ -545,8 +546,10 @@ fn a_leader_starts_batches_only_while_it_has_time() {
     let selection = Selection { side: main.split_off(10), main };
     for (each_ms, expected) in [(BUILD_MS / 10, vec![10, 11, 0, 1, 2, 3, 4, 5, 6, 7]), (9_000, vec![10])] {
         let pace = Ticking { each_ms, elapsed_ms: AtomicU64::new(0) };
-        let (executed, _) =
-            site.ledger.propose(&site.ledger.head().id, &slot(1), &selection, 99, &pace).unwrap();
+        let crate::Proposed { executed, .. } = site
+            .ledger
+            .propose(&site.ledger.head().id, &slot(1), &selection, 99, &pace, &NoProcessors)
+            .unwrap();
         let ids: Vec<BatchId> = executed.block().batches().map(|batch| batch.id).collect();
         assert_eq!(ids, expected.into_iter().map(|index| all[index].id).collect::<Vec<_>>());
     }

@@ -11,6 +11,7 @@ use crate::codec::{CodecError, Decoder, Encoder};
 use crate::hash::{Hash, sha512};
 use crate::ids::{BatchId, BlockId, ConfigHash, NetworkId, TransactionId};
 use crate::limits;
+use crate::receipt::Record;
 use crate::topology::ValidatorId;
 
 /// The first byte of every encoded header.
@@ -196,18 +197,58 @@ pub enum Entry {
     /// The batch is committed. The `Arc` is shared with the pool.
     Batch(Arc<Batch>),
     Rejection(Rejection),
+    /// The batch is committed, and has transactions of [external families](crate::external).
+    External(Arc<Batch>, Record),
 }
 
 impl Entry {
+    /// The entry of a committed batch.
+    pub fn accepted(batch: Arc<Batch>, record: Option<Record>) -> Self {
+        match record {
+            None => Self::Batch(batch),
+            Some(record) => Self::External(batch, record),
+        }
+    }
+
+    /// The batch, if it is committed.
+    pub fn batch(&self) -> Option<&Arc<Batch>> {
+        match self {
+            Self::Batch(batch) | Self::External(batch, _) => Some(batch),
+            Self::Rejection(_) => None,
+        }
+    }
+
+    /// Like [`Self::batch`]. Copies the batch only if it is shared.
+    pub fn into_batch(self) -> Option<Batch> {
+        match self {
+            Self::Batch(batch) | Self::External(batch, _) => Some(Arc::unwrap_or_clone(batch)),
+            Self::Rejection(_) => None,
+        }
+    }
+
+    pub fn rejection(&self) -> Option<&Rejection> {
+        match self {
+            Self::Rejection(rejection) => Some(rejection),
+            Self::Batch(_) | Self::External(..) => None,
+        }
+    }
+
+    pub fn record(&self) -> Option<&Record> {
+        match self {
+            Self::External(_, record) => Some(record),
+            Self::Batch(_) | Self::Rejection(_) => None,
+        }
+    }
+
     pub fn batch_id(&self) -> BatchId {
         match self {
-            Self::Batch(batch) => batch.id,
+            Self::Batch(batch) | Self::External(batch, _) => batch.id,
             Self::Rejection(rejection) => rejection.batch,
         }
     }
 
-    /// The stored form: a tag byte (0 for a batch, 1 for a rejection), then the content. The same bytes are a leaf of
-    /// the Merkle tree whose root is `entries_root`.
+    /// The stored form: a tag byte (0 for a batch, 1 for a rejection, 2 for a batch and its record), then the content.
+    /// The same bytes are a leaf of the Merkle tree whose root is `entries_root`.
     pub fn encode(&self) -> Vec<u8> {
         let mut writer = Encoder::new();
         self.write(&mut writer);
@@ -219,6 +260,10 @@ impl Entry {
         match self {
             Self::Batch(batch) => batch.encode(writer.u8(0)),
             Self::Rejection(rejection) => rejection.encode(writer.u8(1)),
+            Self::External(batch, record) => {
+                batch.encode(writer.u8(2));
+                record.encode(writer);
+            }
         }
     }
 
@@ -227,6 +272,7 @@ impl Entry {
         1 + match self {
             Self::Batch(batch) => batch.encoded_len(),
             Self::Rejection(rejection) => 64 + 64 + 2 + 4 + rejection.message.len(),
+            Self::External(batch, record) => batch.encoded_len() + record.encoded_len(),
         }
     }
 
@@ -235,6 +281,7 @@ impl Entry {
         let entry = match reader.u8("entry tag")? {
             0 => Self::Batch(Arc::new(Batch::decode(&mut reader)?)),
             1 => Self::Rejection(Rejection::decode(&mut reader)?),
+            2 => Self::External(Arc::new(Batch::decode(&mut reader)?), Record::decode(&mut reader)?),
             _ => return Ok(reader.bad("entry tag")?),
         };
         reader.finish()?;
@@ -266,17 +313,11 @@ impl Block {
 
     /// The committed batches, in order.
     pub fn batches(&self) -> impl Iterator<Item = &Batch> {
-        self.entries.iter().filter_map(|entry| match entry {
-            Entry::Batch(batch) => Some(&**batch),
-            Entry::Rejection(_) => None,
-        })
+        self.entries.iter().filter_map(Entry::batch).map(Arc::as_ref)
     }
 
     pub fn rejections(&self) -> impl Iterator<Item = &Rejection> {
-        self.entries.iter().filter_map(|entry| match entry {
-            Entry::Batch(_) => None,
-            Entry::Rejection(rejection) => Some(rejection),
-        })
+        self.entries.iter().filter_map(Entry::rejection)
     }
 
     /// The stored form: the header and each entry, length-prefixed.

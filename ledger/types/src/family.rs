@@ -151,6 +151,9 @@ pub enum ContextError {
     DeleteUnauthorized(Address),
     #[error("{what} exceeds the limit of {limit}")]
     Limit { what: &'static str, limit: usize },
+    /// An external family tried to add an event that only the node's own code may add.
+    #[error("Event types that begin with {0} are reserved")]
+    ReservedEvent(&'static str),
     /// The state could not be read. This is a fault in this node, never in the transaction, so execution of the block
     /// stops.
     #[error("state could not be read: {0}")]

@@ -31,6 +31,8 @@ pub const WRITTEN_BYTES_PER_BATCH: usize = 2 * STATE_VALUE_BYTES;
 pub const WRITTEN_BYTES_PER_BYTE: usize = 16;
 /// The maximum total size of a block's entries, and therefore also of a single batch.
 pub const BLOCK_BYTES: usize = 8 * 1024 * 1024;
+/// The maximum total size of a block's [records](crate::receipt::Record). They also count towards [`BLOCK_BYTES`].
+pub const RECORD_BYTES: usize = 2 * 1024 * 1024;
 /// The maximum total size of the pool's batches that can run. Those that wait have a second budget of this size.
 pub const POOL_BYTES: usize = 64 * 1024 * 1024;
 /// Like [`POOL_BYTES`], but for the number of batches.

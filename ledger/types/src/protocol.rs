@@ -26,6 +26,8 @@ pub enum Protocol {
     /// - checks that `sawtooth.identity.allowed_keys` lists public keys, and that no key below `dgt.protocol` or
     ///   `dgt.topology` is set.
     /// - the column type `DECIMAL(p,s)`.
+    /// - [external families](crate::external), the checks of their settings, and entries with a
+    ///   [record](crate::receipt::Record).
     V3,
 }
 

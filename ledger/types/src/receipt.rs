@@ -1,10 +1,13 @@
 //! Receipts: what committed transactions did. Layout: ledger/FORMAT.md, "receipt".
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 
 use crate::address::Address;
 use crate::codec::{CodecError, Decoder, Encoder};
 use crate::ids::TransactionId;
+use crate::limits;
 
 /// The effects of one committed transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -63,6 +66,19 @@ impl Receipt {
         writer.finish()
     }
 
+    pub fn encoded_len(&self) -> usize {
+        let change =
+            |it: &StateChange| Address::LEN + 1 + it.value.as_ref().map_or(0, |value| 4 + value.len());
+        let event = |it: &Event| {
+            let attributes: usize =
+                it.attributes.iter().map(|(key, value)| 8 + key.len() + value.len()).sum();
+            12 + it.event_type.len() + attributes + it.data.len()
+        };
+        let data = self.data.iter().map(|data| 4 + data.len());
+        let items = self.state_changes.iter().map(change).chain(self.events.iter().map(event)).chain(data);
+        64 + 3 * 4 + items.sum::<usize>()
+    }
+
     pub fn decode(bytes: Bytes) -> Result<Self, CodecError> {
         let mut reader = Decoder::new(bytes);
         let transaction = TransactionId(reader.array("transaction id")?);
@@ -91,6 +107,55 @@ impl Receipt {
         }
         reader.finish()?;
         Ok(Self { transaction, state_changes, events, data })
+    }
+}
+
+/// What processors answered for an accepted batch: the receipts of its external transactions, in order. It is stored in
+/// the block, so that executing the block again needs no processor.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Record(Arc<[Receipt]>);
+
+impl Record {
+    /// The size of the count with which an encoded record begins.
+    pub const COUNT_BYTES: usize = 4;
+
+    /// `None` without receipts: a batch without external transactions has no record.
+    pub fn of(receipts: Vec<Receipt>) -> Option<Self> {
+        (!receipts.is_empty()).then(|| Self(receipts.into()))
+    }
+
+    pub fn receipts(&self) -> &[Receipt] {
+        &self.0
+    }
+
+    /// How many bytes a receipt adds to a record.
+    pub fn bytes_for(receipt: &Receipt) -> usize {
+        4 + receipt.encoded_len()
+    }
+
+    pub fn encoded_len(&self) -> usize {
+        Self::COUNT_BYTES + self.0.iter().map(Self::bytes_for).sum::<usize>()
+    }
+
+    pub fn encode(&self, writer: &mut Encoder) {
+        writer.u32(count(self.0.len()));
+        for receipt in self.receipts() {
+            writer.bytes(&receipt.encode());
+        }
+    }
+
+    pub fn decode(reader: &mut Decoder) -> Result<Self, CodecError> {
+        let mut receipts = Vec::new();
+        let mut len = Self::COUNT_BYTES;
+        for _ in 0..reader.count(4, "receipt count")? {
+            let receipt = reader.bytes("receipt")?;
+            len += 4 + receipt.len();
+            if len > limits::RECORD_BYTES {
+                return reader.bad("record length");
+            }
+            receipts.push(Receipt::decode(receipt)?);
+        }
+        Self::of(receipts).map_or_else(|| reader.bad("receipt count"), Ok)
     }
 }
 

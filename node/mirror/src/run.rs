@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use ledger_types::receipt::Receipt;
 use ledger_types::{
-    BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, PublicKey, Rejection, Transaction, setting,
+    BatchId, Block, BlockHeader, BlockId, Epoch, Protocol, PublicKey, Rejection, Transaction, setting,
 };
 use txfamilies::container;
 
@@ -81,10 +81,7 @@ impl RunRows {
         self.verdicts.extend(block.entries.iter().map(|entry| BatchDecision {
             batch: entry.batch_id(),
             height: block.header.height.cast_signed(),
-            rejection: match entry {
-                Entry::Batch(_) => None,
-                Entry::Rejection(rejection) => Some(Rejection::clone(rejection)),
-            },
+            rejection: entry.rejection().cloned(),
         }));
     }
 

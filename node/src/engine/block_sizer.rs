@@ -31,10 +31,7 @@ impl BlockSizer {
 
     /// Records how long this node took to build or check a block.
     pub(super) fn record(&mut self, block: &Block, took: Duration) {
-        let size = |entry: &Entry| match entry {
-            Entry::Batch(batch) => batch.transactions.len(),
-            Entry::Rejection(_) => 1,
-        };
+        let size = |entry: &Entry| entry.batch().map_or(1, |batch| batch.transactions.len());
         self.adapt(block.entries.iter().map(size).sum(), took);
     }
 

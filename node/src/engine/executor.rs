@@ -10,7 +10,8 @@ use consensus::{Committee, Input, Scrutiny, Timing};
 use ledger::execute::{BlockTemplate, Executed, ProposedEntry};
 use ledger::pool::{Assembler, FoundBatches, Gathered, LeaderTurn, NamedBatch};
 use ledger::store::StoreError;
-use ledger::{Ledger, LedgerError, Pool, roots};
+use ledger::{Ledger, LedgerError, Pool, Proposed, roots};
+use ledger_types::processor::NoProcessors;
 use ledger_types::{BatchId, Block, BlockHeader, BlockId, Entry, ValidatorId};
 
 use super::backlog::Backlog;
@@ -122,7 +123,8 @@ impl ExecutionThread {
         let begun = Instant::now();
         let selection = self.pool.draw(turn, self.clock.now().monotonic_ms);
         let pace = ViewPace::begin(view, &self.failed_view);
-        let built = self.ledger.propose(&parent, &slot, &selection, self.sizer.transactions(), &pace);
+        let built =
+            self.ledger.propose(&parent, &slot, &selection, self.sizer.transactions(), &pace, &NoProcessors);
         let took_ms = pace.into_times();
         self.pool.note_times(&took_ms, self.clock.now().monotonic_ms);
         self.built = Some((view, took_ms));
@@ -135,7 +137,7 @@ impl ExecutionThread {
             // the parent is final.
             return Ok(Input::NothingToPropose { view });
         }
-        let (executed, deferred) = built?;
+        let Proposed { executed, deferred, .. } = built?;
         if !deferred.is_empty() {
             self.pool.defer(&deferred);
             self.tell(EngineEvent::PoolChanged);
@@ -200,6 +202,10 @@ impl ExecutionThread {
                 tracing::warn!(%block, %error, "invalid proposal");
                 Ok(failed)
             }
+            Err(error @ (LedgerError::Processor(_) | LedgerError::Disagreement(_))) => {
+                tracing::warn!(%block, %error, "this node's processors do not confirm a proposal");
+                Ok(failed)
+            }
             Err(error) if error.is_unknown_protocol() => {
                 tracing::warn!(%block, %error, "cannot check a proposal");
                 Ok(failed)
@@ -217,17 +223,18 @@ impl ExecutionThread {
     ) -> Result<Arc<Executed>, LedgerError> {
         let batch = |id| batches.get(&id).ok_or(LedgerError::OtherEntries);
         if scrutiny == Scrutiny::Check {
-            let entry =
-                |it: EntryRef| Ok(ProposedEntry { batch: batch(it.batch)?.clone(), rejection: it.rejection });
+            let entry = |EntryRef { batch: id, rejection, record }| {
+                Ok(ProposedEntry { batch: batch(id)?.clone(), rejection, record })
+            };
             let entries = refs.into_iter().map(entry).collect::<Result<Vec<_>, LedgerError>>()?;
             let pace = ViewPace::begin(header.view, &self.failed_view);
-            let checked = self.ledger.check(header, &entries, &pace);
+            let checked = self.ledger.check(header, &entries, &pace, &NoProcessors);
             self.pool.note_times(&pace.into_times(), self.clock.now().monotonic_ms);
             return checked;
         }
         let entry = |it: EntryRef| match it.rejection {
             Some(rejection) => Ok(Entry::Rejection(rejection)),
-            None => Ok(Entry::Batch(batch(it.batch)?.share())),
+            None => Ok(Entry::accepted(batch(it.batch)?.share(), it.record)),
         };
         let entries = refs.into_iter().map(entry).collect::<Result<Vec<_>, LedgerError>>()?;
         if roots::of_entries(&entries) != header.entries_root {

@@ -4,11 +4,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use genesis::{NetworkFile, NetworkSettings};
+use genesis::{NetworkFile, NetworkFileError, NetworkSettings};
 use ledger::backup::{FileDigest, digest};
 use ledger::execute::{BlockTemplate, Executed, PendingBatch, ProposedEntry, Unhurried};
 use ledger::{GenesisBlock, Head, Ledger, LedgerError, OpenOptions, Reader};
 use ledger_types::family::{ApplyError, Context, FamilyDescription, FamilyRegistry, TransactionFamily};
+use ledger_types::processor::NoProcessors;
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use ledger_types::topology::NetKey;
@@ -106,10 +107,7 @@ impl Chain {
 
     /// Like [`Chain::new`], for a network whose file has this protocol.
     pub(crate) fn with_protocol(protocol: Option<u64>) -> Self {
-        let new = new_network();
-        let settings = NetworkSettings { protocol, ..new.settings().clone() };
-        let clusters = new.topology().clusters().to_vec();
-        Self::of(&NetworkFile::new(new.name(), TIME_MS, settings, clusters).unwrap())
+        Self::of(&network_with(protocol, &[]).unwrap())
     }
 
     pub(crate) fn of(network: &NetworkFile) -> Self {
@@ -175,12 +173,13 @@ impl Chain {
 
     /// Builds a proposal that includes all these batches, and checks it as a voter would.
     pub(crate) fn check_proposal(&self, batches: &[proto::Batch]) -> Result<(), LedgerError> {
-        let proposed = |batch| ProposedEntry { batch: Arc::new(verified(batch)), rejection: None };
+        let proposed =
+            |batch| ProposedEntry { batch: Arc::new(verified(batch)), rejection: None, record: None };
         let proposed: Vec<_> = batches.iter().map(proposed).collect();
         let entries: Vec<_> = proposed.iter().map(|entry| Entry::Batch(entry.batch.share())).collect();
         let mut header = self.build(batches, true).0.header().clone();
         header.entries_root = ledger::roots::of_entries(&entries);
-        self.ledger().check(&header, &proposed, &Unhurried).map(drop)
+        self.ledger().check(&header, &proposed, &Unhurried, &NoProcessors).map(drop)
     }
 
     fn build(&self, batches: &[proto::Batch], waited_enough: bool) -> (Arc<Executed>, Vec<BatchId>) {
@@ -193,23 +192,28 @@ impl Chain {
         batches: &[proto::Batch],
         waited_enough: bool,
     ) -> (Arc<Executed>, Vec<BatchId>) {
-        let head = self.head();
+        let candidates = self.candidates(batches, waited_enough);
+        self.ledger().build(&self.head().id, &self.slot(time_ms), &candidates, usize::MAX).unwrap()
+    }
+
+    /// The template for the head's child.
+    pub(crate) fn slot(&self, time_ms: u64) -> BlockTemplate {
         let parent = self.header();
-        let slot = BlockTemplate {
+        BlockTemplate {
             network_id: self.genesis.lineage.current(),
             cfg_hash: parent.next_cfg_hash.unwrap_or(parent.cfg_hash),
             epoch: parent.next_epoch(),
-            view: head.height + 1,
+            view: parent.height + 1,
             proposer: ValidatorId { cluster: 0, node: 0 },
             time_ms,
-        };
-        let candidate = |batch: &proto::Batch| PendingBatch {
-            batch: Arc::new(verified(batch)),
-            waited_enough,
-            since_height: self.ledger().head().height,
-        };
-        let candidates: Vec<PendingBatch> = batches.iter().map(candidate).collect();
-        self.ledger().build(&head.id, &slot, &candidates, usize::MAX).unwrap()
+        }
+    }
+
+    pub(crate) fn candidates(&self, batches: &[proto::Batch], waited_enough: bool) -> Vec<PendingBatch> {
+        let since_height = self.head().height;
+        let candidate =
+            |batch| PendingBatch { batch: Arc::new(verified(batch)), waited_enough, since_height };
+        batches.iter().map(candidate).collect()
     }
 
     pub(crate) fn replay(&mut self, block: &Block) {
@@ -331,6 +335,17 @@ fn new_network() -> NetworkFile {
     NetworkFile::lone(vote_key("vote"), NetKey([2; 32]), admin, TIME_MS).unwrap()
 }
 
-fn verified(batch: &proto::Batch) -> Verified<Batch> {
+/// The file of a network with this protocol and these other settings.
+pub(crate) fn network_with(
+    protocol: Option<u64>,
+    other: &[(&str, &str)],
+) -> Result<NetworkFile, NetworkFileError> {
+    let new = new_network();
+    let other = other.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
+    let settings = NetworkSettings { protocol, other, ..new.settings().clone() };
+    NetworkFile::new(new.name(), TIME_MS, settings, new.topology().clusters().to_vec())
+}
+
+pub(crate) fn verified(batch: &proto::Batch) -> Verified<Batch> {
     Batch::from_proto(batch.clone()).unwrap().verify().unwrap()
 }

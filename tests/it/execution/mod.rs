@@ -3,6 +3,7 @@
 mod boundaries;
 mod chain;
 mod containers;
+mod external;
 mod permissions;
 pub(crate) mod protocol_2;
 mod rejections;

@@ -102,6 +102,11 @@ const AFTER_PROTOCOL_2: &[&str] = &[
     "The proposal names another key ",
     " would lose digits as a ",
     "txfamilies/src/container/decimal.rs",
+    "Invalid setting {key}: ",
+    "Family {name} is paused",
+    "Event types that begin with ",
+    "ledger/types/src/external.rs",
+    "ledger/src/execute/confined.rs",
 ];
 
 /// Steps that trigger the hard-to-reach rejections, which need a buggy family, invalid state or a very long wait.

@@ -17,7 +17,7 @@ use ledger_types::codec::Encoder;
 use ledger_types::hash::{sha256, sha512};
 use ledger_types::proto::client as proto;
 use ledger_types::proto::families as family;
-use ledger_types::receipt::{Event, Receipt, StateChange};
+use ledger_types::receipt::{Event, Receipt, Record, StateChange};
 use ledger_types::signature::Curve;
 use ledger_types::topology::{Cluster, NetKey, Validator};
 use ledger_types::{
@@ -140,7 +140,9 @@ pub(super) fn rejection() -> Vec<Vec<u8>> {
 
 fn entries() -> Vec<Entry> {
     let batches = sound_batches().into_iter().map(|batch| Entry::Batch(Arc::new(batch)));
-    batches.chain(rejections().into_iter().map(Entry::Rejection)).collect()
+    let receipts = receipt().into_iter().map(|it| Receipt::decode(it.into()).expect("a seed should decode"));
+    let external = Entry::accepted(Arc::new(sound_batches().swap_remove(0)), Record::of(receipts.collect()));
+    batches.chain([external]).chain(rejections().into_iter().map(Entry::Rejection)).collect()
 }
 
 pub(super) fn entry() -> Vec<Vec<u8>> {

@@ -56,10 +56,7 @@ impl Anchor {
         let block = self.verify_inclusion(proof, RootKind::Entries)?;
         let entry =
             Entry::decode(proof.content.0.clone()).map_err(|error| ProofError::malformed("entry", &error))?;
-        let found = match &entry {
-            Entry::Batch(batch) => batch.transactions.iter().find(|transaction| transaction.id == proof.id),
-            Entry::Rejection(_) => None,
-        };
+        let found = entry.batch().and_then(|batch| batch.transactions.iter().find(|it| it.id == proof.id));
         Ok(Proven { fact: found.ok_or(ProofError::OtherTransaction)?.clone(), block })
     }
 

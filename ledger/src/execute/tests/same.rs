@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use ledger_types::processor::NoProcessors;
 use ledger_types::proto::families::Setting;
 use ledger_types::proto::families::setting::Entry as SettingEntry;
 use ledger_types::{Batch, BlockHeader, setting};
@@ -121,11 +122,10 @@ fn is_same_build(a: &Built, b: &Built) -> bool {
 fn proposal(case: &Case) -> Vec<ProposedEntry> {
     let batch_of = |id| case.candidates.iter().find(|it| it.batch.id == id).unwrap().batch.clone();
     let block = case.in_turn.executed.block();
-    let entries = block.entries.iter().map(|entry| match entry {
-        ledger_types::Entry::Batch(batch) => ProposedEntry { batch: batch_of(batch.id), rejection: None },
-        ledger_types::Entry::Rejection(rejection) => {
-            ProposedEntry { batch: batch_of(rejection.batch), rejection: Some(rejection.clone()) }
-        }
+    let entries = block.entries.iter().map(|entry| ProposedEntry {
+        batch: batch_of(entry.batch_id()),
+        rejection: entry.rejection().cloned(),
+        record: None,
     });
     entries.collect()
 }
@@ -136,7 +136,7 @@ fn invalid_proposals(case: &Case) -> Vec<Vec<ProposedEntry>> {
     let valid = proposal(case);
     let mut invalid = vec![valid.clone(), valid.clone(), valid.clone(), valid.clone()];
     let more = case.candidates.last().unwrap().batch.clone();
-    invalid[0].push(ProposedEntry { batch: more, rejection: None });
+    invalid[0].push(ProposedEntry { batch: more, rejection: None, record: None });
     invalid[1].extend(valid.first().cloned());
     invalid[2].reverse();
     if let Some(last) = invalid[3].last_mut() {
@@ -161,7 +161,14 @@ fn check(
     header: &BlockHeader,
     entries: &[ProposedEntry],
 ) -> Result<Executed, CheckError> {
-    executor.check(parent, header, entries, &list_of(header, entries)?, &crate::execute::Unhurried)
+    executor.check(
+        parent,
+        header,
+        entries,
+        &list_of(header, entries)?,
+        &crate::execute::Unhurried,
+        &NoProcessors,
+    )
 }
 
 #[test]

@@ -1,0 +1,55 @@
+//! Reads the external families that are in force for the head's child.
+
+use std::collections::BTreeMap;
+
+use ledger_types::external::{self, ExternalFamily};
+use ledger_types::{Protocol, setting};
+
+use super::{ReadError, Reader, StateQuery};
+
+impl Reader {
+    /// All external families by name, including the paused ones. Reads only their settings and the protocol.
+    pub fn external_families(&self) -> Result<BTreeMap<String, ExternalFamily>, ReadError> {
+        self.under_protocol_3(|height| {
+            let prefix = external::definitions();
+            let query = StateQuery { prefix, height, start: None, reverse: false, limit: usize::MAX };
+            Ok(self
+                .state_range(&query)?
+                .iter()
+                .filter_map(|(_, value)| ExternalFamily::read(value))
+                .collect())
+        })
+    }
+
+    pub fn external_family(&self, name: &str) -> Result<Option<ExternalFamily>, ReadError> {
+        self.under_protocol_3(|height| ExternalFamily::find(name, |address| self.state(address, height)))
+    }
+
+    /// How long a leader asks its processors about one batch.
+    pub fn processor_ms(&self) -> Result<u64, ReadError> {
+        let key = setting::PROCESSOR_MS;
+        let stored = self.under_protocol_3(|height| self.state(&setting::address(key), height))?;
+        Ok(external::processor_ms(stored.and_then(|it| setting::value_of(key, &it)).as_deref()))
+    }
+
+    /// Reads at the head's height. Under an earlier protocol there is nothing to read.
+    fn under_protocol_3<T: Default>(
+        &self,
+        read: impl Fn(u64) -> Result<T, ReadError>,
+    ) -> Result<T, ReadError> {
+        loop {
+            let height = self.head().height;
+            let found = self.state(&setting::address(setting::PROTOCOL), height).and_then(|stored| {
+                match Protocol::read(stored.as_deref()) {
+                    Ok(protocol) if protocol < Protocol::V3 => Ok(T::default()),
+                    _ => read(height),
+                }
+            });
+            match found {
+                // Concurrent commits have pruned the state at `height`.
+                Err(ReadError::NoState { .. }) if self.head().height > height => {}
+                found => return found,
+            }
+        }
+    }
+}

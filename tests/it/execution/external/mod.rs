@@ -1,0 +1,7 @@
+//! Tests the execution of external families, with processors that run inside the test.
+
+mod failures;
+mod governance;
+mod records;
+mod site;
+mod verdicts;
