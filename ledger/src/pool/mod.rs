@@ -1,11 +1,12 @@
 //! The pool of batches that wait for a block. A batch stays in it until a committed block contains or rejects it, so
 //! none is lost if a proposed block does not become final.
 //!
-//! Batches that can run are in the main queue, or in that of governance. All others are in side queues, where they
+//! Built-in batches that can run are in the main queue, or in that of governance. All others are in side queues, where they
 //! neither take the room of these nor hold up their blocks. The queues affect only progress, and a restart may forget
 //! them.
 
 mod assembly;
+mod families;
 mod queues;
 mod room;
 #[cfg(test)]
@@ -16,6 +17,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use ledger_types::limits::BLOCK_BYTES;
+use ledger_types::processor::Processors;
 use ledger_types::{Batch, BatchId, Block, Entry, PublicKey, TransactionId, Verified};
 use parking_lot::Mutex;
 use thiserror::Error;
@@ -25,6 +27,7 @@ use crate::index::IdPrefix;
 use crate::reader::Reader;
 use crate::store::StoreError;
 pub use assembly::{Assembler, FoundBatches, Gathered, NamedBatch};
+pub use families::{FailedBatch, FamilyFailure, FamilyFigures, QueuedFamilies};
 use queues::{Needs, PoolQueues};
 pub use room::{BatchSource, PoolFull, PoolQueue, PoolSize};
 pub use turns::LeaderTurn;
@@ -110,8 +113,8 @@ impl Pool {
             let mut seen = HashSet::new();
             let mut new = Vec::new();
             for (batch, needs) in batches.into_iter().zip(needs) {
-                match queues.find(&batch.id) {
-                    Some((_, pooled)) if source == BatchSource::Client => pooled.source = source,
+                match queues.tickets.get(&batch.id).copied() {
+                    Some(ticket) if source == BatchSource::Client => queues.adopt(ticket),
                     None if seen.insert(batch.id) && !chain.has_batch(&batch.id)? => new.push((batch, needs)),
                     _ => {}
                 }
@@ -175,28 +178,95 @@ impl Pool {
         self.inner.lock().queues.get(id).map(|pooled| pooled.batch.clone())
     }
 
+    /// Sets the external families, and moves the batches that are then in the wrong queue. Call it with the settings
+    /// of each new head, and with the parent's if a build finds a batch in the wrong queue. Returns whether anything
+    /// has changed; if not, it costs little.
+    pub fn set_families(&self, families: &QueuedFamilies, processors: &dyn Processors, now_ms: u64) -> bool {
+        let has_changed = self.change(now_ms, |Inner { queues, turns }| {
+            let has_changed = queues.families.set(families);
+            if has_changed {
+                turns.close_queues(queues);
+                queues.reassign(false);
+            }
+            has_changed
+        });
+        self.set_served(processors, now_ms) | has_changed
+    }
+
+    /// Asks which of the external families have a processor now. Only their batches are candidates. Returns whether
+    /// anything has changed; if not, it costs little.
+    pub fn set_served(&self, processors: &dyn Processors, now_ms: u64) -> bool {
+        // The port takes batches in, so it must not be asked while the pool is locked.
+        let families = self.inner.lock().queues.families.settings.versions.clone();
+        let all = families.iter().flat_map(|(name, versions)| versions.iter().map(move |it| (name, it)));
+        let answers: Vec<_> =
+            all.map(|(name, version)| (name, version, processors.serves(name, version))).collect();
+        self.change(now_ms, |Inner { queues, .. }| {
+            let mut has_changed = false;
+            for (name, version, is_served) in answers {
+                has_changed |= queues.families.set_served(name, version, is_served);
+            }
+            if has_changed {
+                queues.reassign(true);
+            }
+            has_changed
+        })
+    }
+
+    /// Whether a batch needs a processor. Such a batch must not be admitted because another node's proposal names it.
+    pub fn is_external(&self, batch: &Batch) -> bool {
+        self.inner.lock().queues.families.demand(batch).is_some()
+    }
+
+    /// The figures of all external families, by name.
+    pub fn families(&self) -> Vec<FamilyFigures> {
+        let Inner { queues, turns } = &*self.inner.lock();
+        let complete = |(queue, figures): (PoolQueue, &FamilyFigures)| FamilyFigures {
+            resting_until_ms: turns.rests.get(&queue).copied(),
+            ..figures.clone()
+        };
+        queues.families.figures().map(complete).collect()
+    }
+
     /// The candidates for a block that this node builds.
     pub fn draw(&self, turn: LeaderTurn, now_ms: u64) -> Selection {
         self.change(now_ms, |Inner { queues, turns }| turns.draw(queues, turn))
     }
 
-    /// Up to `limit` candidates that the peers should have, too. Those of a side queue are only included if a client
-    /// posted them here. Otherwise the nodes would hand them back and forth for ever.
+    /// Up to `limit` batches that the peers should have, too. Those of a side queue are only included if a client
+    /// posted them here, but then even if they cannot run here. Otherwise the nodes would hand them back and forth for
+    /// ever.
     pub fn to_resend(&self, limit: usize) -> Vec<Arc<Verified<Batch>>> {
-        let Inner { queues, turns } = &*self.inner.lock();
-        let sides = turns.awake(queues).filter(|queue| queue.is_side());
-        let aside = sides.flat_map(|queue| turns::line(queues, queue)).map(|(_, pooled)| pooled);
-        let all = turns
-            .main(queues, limit, 0)
-            .into_iter()
-            .chain(aside.filter(|it| it.source == BatchSource::Client));
-        all.take(limit).map(|pooled| pooled.batch.clone()).collect()
+        let Inner { queues, turns } = &mut *self.inner.lock();
+        turns.resend(queues, limit).into_iter().map(|pooled| pooled.batch.clone()).collect()
     }
 
-    /// Since when there has been a batch that may go into a block.
+    /// Since when there has been a batch for [`Self::to_resend`].
+    pub fn resend_since_ms(&self) -> Option<u64> {
+        let main_ms = self.since_ms(|queue| !queue.is_side());
+        let queues = &self.inner.lock().queues;
+        let oldest = queues.posted.first().and_then(|ticket| queues.batches.get(ticket));
+        oldest.map(|pooled| pooled.arrived_ms).into_iter().chain(main_ms).min()
+    }
+
+    /// Since when there has been a batch that may go into a block. This arms the timers of consensus.
     pub fn pending_since_ms(&self) -> Option<u64> {
+        self.since_ms(|_| true)
+    }
+
+    /// Like [`Self::pending_since_ms`], without the batches that need the processors of other nodes, too. If these
+    /// wait, nothing need be wrong with the network.
+    pub fn built_in_since_ms(&self) -> Option<u64> {
+        self.since_ms(|queue| !queue.is_external())
+    }
+
+    fn since_ms(&self, counts: fn(PoolQueue) -> bool) -> Option<u64> {
         let Inner { queues, turns } = &*self.inner.lock();
-        turns.awake(queues).filter_map(|queue| turns::since_ms(queues, queue)).min()
+        turns
+            .awake(queues)
+            .filter(|queue| counts(*queue))
+            .filter_map(|queue| turns::since_ms(queues, queue))
+            .min()
     }
 
     /// The number of batches in the pool, and their total size in bytes.
@@ -216,9 +286,23 @@ impl Pool {
     }
 
     /// Notes that a view which this node led ended without a notarization. `took_ms` has the execution time of its
-    /// batches. The slow ones are left behind, so that the next blocks do not fail in the same way.
+    /// batches. The slow built-in ones are left behind, so that the next blocks do not fail in the same way.
     pub fn blame(&self, took_ms: &[(BatchId, u64)], validators: usize, now_ms: u64) {
         self.change(now_ms, |Inner { queues, turns }| turns.blame(queues, took_ms, validators));
+    }
+
+    /// Call it with [`Self::blame`] if this node proposed a block in that view. The external ones among its batches
+    /// fail, however fast they were. `lost_ms` is the time since the build began.
+    pub fn blame_external(&self, proposed: &[BatchId], lost_ms: u64, validators: usize, now_ms: u64) {
+        self.change(now_ms, |Inner { queues, turns }| {
+            turns.blame_external(queues, proposed, lost_ms, validators);
+        });
+    }
+
+    /// Notes that a processor failed on a batch while this node built a block. A failure during a check does not count,
+    /// or a faulty leader could stop a family.
+    pub fn fail(&self, failed: FailedBatch<'_>, validators: usize, now_ms: u64) {
+        self.change(now_ms, |Inner { queues, turns }| turns.fail(queues, failed, validators));
     }
 
     /// Notes how long the batches of a block took to build or check. If one took very long, the batches of

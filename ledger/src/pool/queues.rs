@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use ledger_types::{Batch, BatchId, PublicKey, TransactionId, Verified, limits};
 
+use super::families::{Demand, Families};
 use super::room::{BatchSource, PoolFull, PoolQueue, PoolSize, Room, RoomClaim};
 
 /// How long a batch waits after its first failure, in milliseconds. Each further failure quadruples it.
@@ -18,16 +19,22 @@ const WATCH_BYTES: usize = 256;
 
 /// A batch counts as at most this large, so that a single one cannot close a queue.
 const LARGEST_CLAIM_BYTES: usize = limits::BLOCK_BYTES / 2 * 3;
-/// How long a batch keeps its room in the main queue if it has to wait and its side queue is full, in milliseconds. A
+/// How long a batch keeps its old room if it has to move and its side queue is full, in milliseconds. A
 /// client's pipeline may be longer than its share there, and all of it waits while its first batch is left behind.
 const GRACE_MS: u64 = 60_000;
 
 /// Numbers batches in order of arrival.
 pub(super) type Ticket = u64;
 
+/// A transaction, and the circle of batches that may run right behind it. Only the order within a queue is certain, so
+/// a dependency in another circle must be committed first.
+type Provision = (Circle, TransactionId);
+/// The queue of an external batch, or `None` for the built-in ones.
+type Circle = Option<PoolQueue>;
+
 /// What the head says about a batch that is about to enter the pool.
 pub(super) struct Needs {
-    /// The batch's queue while it can run.
+    /// The batch's queue while it can run, unless it needs a processor.
     home: PoolQueue,
     /// Whose share of the room it takes.
     signer: PublicKey,
@@ -80,7 +87,9 @@ pub(super) struct Pooled {
     pub(super) source: BatchSource,
     pub(super) claim: RoomClaim,
     needs: Needs,
-    /// Whether the batch can run from the main or governance queue. Then so can those that depend on it.
+    /// `None` for a built-in batch.
+    pub(super) demand: Option<Demand>,
+    /// Whether the batch is in its home queue and has not failed. Then those of its circle that depend on it can run.
     is_provider: bool,
     /// Until when the batch may wait outside its side queue.
     grace_ms: Option<u64>,
@@ -93,7 +102,9 @@ pub(super) struct Pooled {
     pub(super) arrived_ms: u64,
     /// The height of the head when the batch arrived.
     pub(super) since_height: u64,
-    failures: u32,
+    pub(super) failures: u32,
+    /// Why an external batch failed the last time.
+    cause: Option<Arc<str>>,
     /// Until when a failed batch waits.
     retry_ms: Option<u64>,
     /// The batch's place in line while it is a candidate.
@@ -101,12 +112,48 @@ pub(super) struct Pooled {
 }
 
 impl Pooled {
+    fn circle(&self) -> Circle {
+        self.demand.as_ref().map(|demand| demand.queue)
+    }
+
+    fn can_run(&self) -> bool {
+        self.failures == 0 && self.missing.is_empty()
+    }
+
     /// The queue that fits the batch's state.
     fn proper_queue(&self) -> PoolQueue {
         match (self.failures, self.missing.is_empty()) {
-            (0, true) => self.needs.home,
+            (0, true) => self.circle().unwrap_or(self.needs.home),
             (0, false) => PoolQueue::Dependencies,
-            _ => PoolQueue::Failed,
+            _ => self.circle().unwrap_or(PoolQueue::Failed),
+        }
+    }
+
+    /// Whether the batch may go into a block. A missing dependency is rejected without a processor. Otherwise an
+    /// external batch runs only in the turn of its own queue.
+    fn is_candidate(&self) -> bool {
+        let is_served = |demand: &Demand| demand.unserved.is_none() && demand.queue == self.claim.queue;
+        self.retry_ms.is_none()
+            && match self.missing.is_empty() {
+                true => self.demand.as_ref().is_none_or(is_served),
+                false => self.waited_enough,
+            }
+    }
+
+    /// Why the batch does not go into a block, if that is known.
+    fn obstacle(&self) -> Option<String> {
+        if let Some(dependency) = self.missing.first().filter(|_| !self.waited_enough) {
+            return Some(format!("The dependency {dependency} is not committed yet"));
+        }
+        let unserved = self.demand.as_ref().and_then(|demand| self.batch.transactions.get(demand.unserved?));
+        let absence = unserved.map(|transaction| {
+            let (family, version) = (&transaction.header.family_name, &transaction.header.family_version);
+            format!("This node has no processor for the family {family}, version {version}")
+        });
+        // A processor that has timed out counts as absent, so the failure may be the better explanation.
+        match (absence, &self.cause) {
+            (Some(absence), Some(cause)) => Some(format!("{cause}. {absence}")),
+            (absence, cause) => absence.or(cause.as_deref().map(str::to_owned)),
         }
     }
 }
@@ -123,19 +170,22 @@ pub(super) struct PoolQueues {
     /// The latest time that the pool was told.
     pub(super) now_ms: u64,
     pub(super) room: Room,
+    pub(super) families: Families,
     pub(super) batches: BTreeMap<Ticket, Pooled>,
     pub(super) tickets: HashMap<BatchId, Ticket>,
-    /// The candidates of each queue, by their place in line.
+    /// The candidates of each queue that has any, by their place in line.
     pub(super) lines: BTreeMap<PoolQueue, BTreeMap<Ticket, InLine>>,
     pub(super) next_ticket: Ticket,
     /// The encoded size of all batches.
     pub(super) bytes: usize,
     /// How many providers contain each transaction.
-    provided: HashMap<TransactionId, usize>,
+    provided: HashMap<Provision, usize>,
     /// The batches that have each open dependency.
     dependents: HashMap<TransactionId, BTreeSet<Ticket>>,
     /// The batches of side queues whose time is not up yet.
     aside: BTreeSet<Ticket>,
+    /// The batches of side queues that a client posted here, and that do not wait for a dependency.
+    pub(super) posted: BTreeSet<Ticket>,
     retries: BTreeSet<(u64, Ticket)>,
     graces: BTreeSet<(u64, Ticket)>,
     /// The batches whose state has changed, and which [`Self::settle`] has yet to look at.
@@ -148,6 +198,7 @@ impl PoolQueues {
         Self {
             now_ms: 0,
             room: Room::new(budget),
+            families: Families::default(),
             batches: BTreeMap::new(),
             tickets: HashMap::new(),
             lines: BTreeMap::new(),
@@ -156,6 +207,7 @@ impl PoolQueues {
             provided: HashMap::new(),
             dependents: HashMap::new(),
             aside: BTreeSet::new(),
+            posted: BTreeSet::new(),
             retries: BTreeSet::new(),
             graces: BTreeSet::new(),
             unsettled: VecDeque::new(),
@@ -177,11 +229,13 @@ impl PoolQueues {
         let mut earlier = HashSet::new();
         let mut claims = Vec::new();
         for (batch, needs) in batches {
-            let can_run = needs.open.iter().all(|id| self.provided.contains_key(id) || earlier.contains(id));
+            let circle = self.families.demand(batch).map(|demand| demand.queue);
+            let mut wanted = needs.open.iter().map(|id| (circle, *id));
+            let can_run = wanted.all(|it| self.provided.contains_key(&it) || earlier.contains(&it));
             if can_run && has_open {
-                earlier.extend(batch.transactions.iter().map(|transaction| transaction.id));
+                earlier.extend(batch.transactions.iter().map(|transaction| (circle, transaction.id)));
             }
-            let queue = if can_run { needs.home } else { PoolQueue::Dependencies };
+            let queue = if can_run { circle.unwrap_or(needs.home) } else { PoolQueue::Dependencies };
             let claim = RoomClaim { queue, signer: needs.signer, bytes: needs.bytes };
             if let Err(full) = self.room.take(claim, source) {
                 claims.into_iter().for_each(|claim| self.room.give_back(claim));
@@ -204,11 +258,14 @@ impl PoolQueues {
         self.bytes += batch.encoded_len();
         self.tickets.insert(batch.id, ticket);
         needs.open.iter().for_each(|id| _ = self.dependents.entry(*id).or_default().insert(ticket));
+        let demand = self.families.demand(&batch);
+        self.families.count(demand.as_ref(), |figures| figures.waiting += 1);
         let pooled = Pooled {
             batch: Arc::new(batch),
             source,
             claim,
-            missing: needs.open.iter().filter(|id| !self.provided.contains_key(id)).copied().collect(),
+            missing: unprovided(&self.provided, demand.as_ref().map(|demand| demand.queue), &needs),
+            demand,
             is_provider: false,
             grace_ms: None,
             is_deferred: false,
@@ -217,6 +274,7 @@ impl PoolQueues {
             arrived_ms: self.now_ms,
             since_height,
             failures: 0,
+            cause: None,
             retry_ms: None,
             place: None,
         };
@@ -229,6 +287,7 @@ impl PoolQueues {
         self.leave(ticket);
         let Some(pooled) = self.batches.remove(&ticket) else { return };
         self.bytes -= pooled.batch.encoded_len();
+        self.families.count(pooled.demand.as_ref(), |figures| figures.waiting -= 1);
         self.retries.remove(&(pooled.retry_ms.unwrap_or_default(), ticket));
         self.graces.remove(&(pooled.grace_ms.unwrap_or_default(), ticket));
         for dependency in &pooled.needs.open {
@@ -237,6 +296,40 @@ impl PoolQueues {
             if tickets.is_empty() {
                 self.dependents.remove(dependency);
             }
+        }
+    }
+
+    /// Notes that a client has posted a batch that a peer sent first.
+    pub(super) fn adopt(&mut self, ticket: Ticket) {
+        self.batches.entry(ticket).and_modify(|pooled| pooled.source = BatchSource::Client);
+        self.line_up(ticket);
+    }
+
+    /// Assigns the batches anew after the families or their processors have changed. A processor cannot make a batch
+    /// external, so `only_external` spares looking at the others.
+    pub(super) fn reassign(&mut self, only_external: bool) {
+        let concerned = self.batches.iter().filter(|(_, pooled)| !only_external || pooled.demand.is_some());
+        let changed = concerned.filter_map(|(ticket, pooled)| {
+            let demand = self.families.demand(&pooled.batch);
+            (demand != pooled.demand).then_some((*ticket, demand))
+        });
+        for (ticket, demand) in changed.collect::<Vec<_>>() {
+            let circle = demand.as_ref().map(|demand| demand.queue);
+            let has_moved = self.batches.get(&ticket).is_some_and(|pooled| pooled.circle() != circle);
+            if has_moved {
+                self.provide(ticket, false);
+            }
+            let Some(pooled) = self.batches.get_mut(&ticket) else { continue };
+            self.families.count(pooled.demand.as_ref(), |figures| figures.waiting -= 1);
+            self.families.count(demand.as_ref(), |figures| figures.waiting += 1);
+            pooled.demand = demand;
+            if has_moved {
+                // It runs under other rules now, so its failures say nothing any more.
+                self.retries.remove(&(pooled.retry_ms.take().unwrap_or_default(), ticket));
+                (pooled.failures, pooled.cause, pooled.is_deferred) = (0, None, false);
+                pooled.missing = unprovided(&self.provided, circle, &pooled.needs);
+            }
+            self.unsettled.push_back(ticket);
         }
     }
 
@@ -259,12 +352,13 @@ impl PoolQueues {
         self.unsettled.push_back(ticket);
     }
 
-    /// Makes a batch wait before its next try, in the queue of failed batches.
-    pub(super) fn fail(&mut self, id: &BatchId) {
+    /// Makes a batch wait before its next try. A built-in one does so in the queue of failed batches.
+    pub(super) fn fail(&mut self, id: &BatchId, cause: Option<Arc<str>>) {
         let now_ms = self.now_ms;
         let Some((ticket, pooled)) = self.find(id) else { return };
         let retry_ms = now_ms.saturating_add(RETRY_MS.saturating_mul(4u64.saturating_pow(pooled.failures)));
         pooled.failures += 1;
+        pooled.cause = cause;
         let before = pooled.retry_ms.replace(retry_ms);
         self.retries.remove(&(before.unwrap_or_default(), ticket));
         self.retries.insert((retry_ms, ticket));
@@ -293,11 +387,17 @@ impl PoolQueues {
             if pooled.claim.queue == PoolQueue::Dependencies {
                 pooled.waited_enough = true;
                 self.unsettled.push_back(ticket);
-            } else {
-                let id = pooled.batch.id;
-                let cause = "it takes too long to execute. Split it, or raise dgt.consensus.delta_max_ms";
-                self.discard(id, cause);
+                continue;
             }
+            let id = pooled.batch.id;
+            let cause = match pooled.obstacle() {
+                _ if pooled.claim.queue == PoolQueue::Failed && pooled.cause.is_none() => {
+                    "it takes too long to execute. Split it, or raise dgt.consensus.delta_max_ms".to_owned()
+                }
+                Some(obstacle) => format!("no block took it in time. {obstacle}"),
+                None => "no block took it in time".to_owned(),
+            };
+            self.discard(id, &cause);
         }
         has_changed
     }
@@ -308,9 +408,9 @@ impl PoolQueues {
         // ends. In any other order, batches that depend on each other in a ring could wake each other for ever.
         let mut rising = VecDeque::new();
         while let Some(ticket) = self.unsettled.pop_front() {
-            match self.batches.get(&ticket).map(Pooled::proper_queue) {
-                Some(queue) if queue.is_side() => self.transfer(ticket),
-                _ => rising.push_back(ticket),
+            match self.batches.get(&ticket).is_some_and(Pooled::can_run) {
+                true => rising.push_back(ticket),
+                false => self.transfer(ticket),
             }
         }
         self.unsettled = rising;
@@ -355,14 +455,11 @@ impl PoolQueues {
         let Some(pooled) = self.get(id) else {
             return self.dropped.iter().rfind(|(dropped, _)| dropped == id).map(|(_, cause)| cause.clone());
         };
-        match pooled.missing.first().filter(|_| !pooled.waited_enough) {
-            Some(dependency) => Some(format!("The dependency {dependency} is not committed yet")),
-            None => (pooled.failures > 0)
-                .then(|| "The batch took too long to execute. It is tried again after others".to_owned()),
-        }
+        let was_slow = || "The batch took too long to execute. It is tried again after others".to_owned();
+        pooled.obstacle().or_else(|| (pooled.failures > 0).then(was_slow))
     }
 
-    pub(super) fn find(&mut self, id: &BatchId) -> Option<(Ticket, &mut Pooled)> {
+    fn find(&mut self, id: &BatchId) -> Option<(Ticket, &mut Pooled)> {
         let ticket = *self.tickets.get(id)?;
         Some((ticket, self.batches.get_mut(&ticket)?))
     }
@@ -373,6 +470,8 @@ impl PoolQueues {
     }
 
     fn discard(&mut self, id: BatchId, cause: &str) {
+        let demand = self.get(&id).and_then(|pooled| pooled.demand.clone());
+        self.families.count(demand.as_ref(), |figures| figures.dropped += 1);
         self.remove(&id);
         if self.dropped.len() == DROPPED {
             self.dropped.pop_front();
@@ -387,11 +486,12 @@ impl PoolQueues {
         if let Some(grace_ms) = pooled.grace_ms.take() {
             self.graces.remove(&(grace_ms, ticket));
         }
-        if !pooled.claim.queue.is_side() {
-            self.provide(ticket, true);
-        } else if !pooled.waited_enough || pooled.claim.queue != PoolQueue::Dependencies {
+        let queue = pooled.claim.queue;
+        if queue.is_side() && (!pooled.waited_enough || queue != PoolQueue::Dependencies) {
             self.aside.insert(ticket);
         }
+        let is_provider = pooled.can_run();
+        self.provide(ticket, is_provider);
     }
 
     /// Takes a batch out of its queue, and frees its room there.
@@ -399,9 +499,10 @@ impl PoolQueues {
         let Some(pooled) = self.batches.get_mut(&ticket) else { return };
         self.room.give_back(pooled.claim);
         if let Some(place) = pooled.place.take() {
-            self.lines.entry(pooled.claim.queue).or_default().remove(&place);
+            step_out(&mut self.lines, pooled.claim.queue, place);
         }
         self.aside.remove(&ticket);
+        self.posted.remove(&ticket);
         self.provide(ticket, false);
     }
 
@@ -411,23 +512,30 @@ impl PoolQueues {
             return;
         };
         pooled.is_provider = is_provider;
+        let circle = pooled.circle();
         for id in pooled.batch.share().transactions.iter().map(|transaction| transaction.id) {
-            let before = self.provided.remove(&id).unwrap_or(0);
+            let provision = (circle, id);
+            let before = self.provided.remove(&provision).unwrap_or(0);
             let after = if is_provider { before + 1 } else { before.saturating_sub(1) };
             if after > 0 {
-                self.provided.insert(id, after);
+                self.provided.insert(provision, after);
             }
             match (before, after) {
-                (0, _) => self.tell_dependents(&id, |missing| missing.remove(&id)),
-                (_, 0) => self.tell_dependents(&id, |missing| missing.insert(id)),
+                (0, _) => self.tell_dependents(&provision, |missing| missing.remove(&id)),
+                (_, 0) => self.tell_dependents(&provision, |missing| missing.insert(id)),
                 _ => {}
             }
         }
     }
 
-    fn tell_dependents(&mut self, of: &TransactionId, change: impl Fn(&mut BTreeSet<TransactionId>) -> bool) {
+    fn tell_dependents(
+        &mut self,
+        (circle, of): &Provision,
+        change: impl Fn(&mut BTreeSet<TransactionId>) -> bool,
+    ) {
         for ticket in self.dependents.get(of).into_iter().flatten() {
             if let Some(pooled) = self.batches.get_mut(ticket).filter(|pooled| !pooled.is_deferred)
+                && pooled.circle() == *circle
                 && change(&mut pooled.missing)
             {
                 self.unsettled.push_back(*ticket);
@@ -440,18 +548,40 @@ impl PoolQueues {
     fn line_up(&mut self, ticket: Ticket) {
         let next = self.ticket();
         let Some(pooled) = self.batches.get_mut(&ticket) else { return };
-        let is_candidate = pooled.retry_ms.is_none() && (pooled.missing.is_empty() || pooled.waited_enough);
-        let line = self.lines.entry(pooled.claim.queue).or_default();
+        let queue = pooled.claim.queue;
+        let is_due = pooled.missing.is_empty() || pooled.waited_enough;
+        match queue.is_side() && pooled.source == BatchSource::Client && is_due {
+            true => self.posted.insert(ticket),
+            false => self.posted.remove(&ticket),
+        };
+        let is_candidate = pooled.is_candidate();
         match pooled.place {
             None if is_candidate => {
-                line.insert(next, InLine { ticket, since_ms: self.now_ms });
+                self.lines.entry(queue).or_default().insert(next, InLine { ticket, since_ms: self.now_ms });
                 pooled.place = Some(next);
             }
             Some(place) if !is_candidate => {
-                line.remove(&place);
+                step_out(&mut self.lines, queue, place);
                 pooled.place = None;
             }
             _ => {}
         }
     }
+}
+
+fn step_out(lines: &mut BTreeMap<PoolQueue, BTreeMap<Ticket, InLine>>, queue: PoolQueue, place: Ticket) {
+    let Some(line) = lines.get_mut(&queue) else { return };
+    line.remove(&place);
+    if line.is_empty() {
+        lines.remove(&queue);
+    }
+}
+
+/// The open dependencies of a batch that no provider of its circle has.
+fn unprovided(
+    provided: &HashMap<Provision, usize>,
+    circle: Circle,
+    needs: &Needs,
+) -> BTreeSet<TransactionId> {
+    needs.open.iter().filter(|id| !provided.contains_key(&(circle, **id))).copied().collect()
 }

@@ -26,13 +26,21 @@ pub enum PoolQueue {
     Main,
     /// The side queue of batches that wait for a dependency.
     Dependencies,
-    /// The side queue of batches that made this node late as leader.
+    /// The side queue of built-in batches that made this node late as leader.
     Failed,
+    /// The side queue of one external family. The number means nothing outside this pool.
+    Family(u64),
+    /// The side queue of batches that mix several external families.
+    Mixed,
 }
 
 impl PoolQueue {
     pub(super) fn is_side(self) -> bool {
         !matches!(self, Self::Governance | Self::Main)
+    }
+
+    pub(super) fn is_external(self) -> bool {
+        matches!(self, Self::Family(_) | Self::Mixed)
     }
 
     fn contents(self) -> &'static str {
@@ -41,6 +49,8 @@ impl PoolQueue {
             Self::Main => "batches that wait for a block",
             Self::Dependencies => "batches that wait for a dependency",
             Self::Failed => "slow batches",
+            Self::Family(_) => "batches of an external family",
+            Self::Mixed => "batches that mix external families",
         }
     }
 }
@@ -103,12 +113,14 @@ impl RoomClaim {
 pub(super) struct Room {
     budget: PoolSize,
     queues: BTreeMap<PoolQueue, PoolSize>,
+    /// What all side queues hold together.
+    aside: PoolSize,
     signers: HashMap<(PoolQueue, PublicKey), PoolSize>,
 }
 
 impl Room {
     pub(super) fn new(budget: PoolSize) -> Self {
-        Self { budget, queues: BTreeMap::new(), signers: HashMap::new() }
+        Self { budget, queues: BTreeMap::new(), aside: PoolSize::default(), signers: HashMap::new() }
     }
 
     pub(super) fn take(&mut self, claim: RoomClaim, source: BatchSource) -> Result<(), PoolFull> {
@@ -129,16 +141,26 @@ impl Room {
             return Err(PoolFull::Share { queue, signer });
         }
         *of_signer = of_signer.plus(claim.size());
-        self.queues.insert(queue, self.held(queue).plus(claim.size()));
+        self.count(claim, PoolSize::plus);
         Ok(())
     }
 
     pub(super) fn give_back(&mut self, claim: RoomClaim) {
         let key = (claim.queue, claim.signer);
-        self.queues.insert(claim.queue, self.held(claim.queue).minus(claim.size()));
+        self.count(claim, PoolSize::minus);
         let left = self.signers.remove(&key).unwrap_or_default().minus(claim.size());
         if left.batches > 0 {
             self.signers.insert(key, left);
+        }
+    }
+
+    fn count(&mut self, claim: RoomClaim, combine: fn(PoolSize, PoolSize) -> PoolSize) {
+        match combine(self.held(claim.queue), claim.size()) {
+            PoolSize { batches: 0, .. } => self.queues.remove(&claim.queue),
+            held => self.queues.insert(claim.queue, held),
+        };
+        if claim.queue.is_side() {
+            self.aside = combine(self.aside, claim.size());
         }
     }
 
@@ -152,7 +174,7 @@ impl Room {
 
     /// Whether the pool holds so much that it may refuse a list.
     pub(super) fn is_crowded(&self) -> bool {
-        let all = self.queues.values().fold(PoolSize::default(), |sum, held| sum.plus(*held));
+        let all = self.aside.plus(self.held(PoolQueue::Governance)).plus(self.held(PoolQueue::Main));
         !all.is_below(self.budget.quarters(1).quarters(2))
     }
 
@@ -160,8 +182,6 @@ impl Room {
         let budget = self.budget.quarters(if queue == PoolQueue::Governance { 1 } else { 4 });
         // The last quarter is reserved for this node's clients, so that no peer can lock them out.
         let budget = budget.quarters(if source == BatchSource::Peer { 3 } else { 4 });
-        let sharing =
-            self.queues.iter().filter(|(other, _)| **other == queue || other.is_side() && queue.is_side());
-        sharing.fold(budget, |free, (_, held)| free.minus(*held))
+        budget.minus(if queue.is_side() { self.aside } else { self.held(queue) })
     }
 }

@@ -2,9 +2,11 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 
 use ledger_types::{BatchId, PublicKey};
 
+use super::families::{FailedBatch, FamilyFailure, tidy};
 use super::queues::{PoolQueues, Pooled, Ticket};
 use super::room::{BatchSource, PoolQueue};
 use crate::execute::{BUILD_MS, PendingBatch, Selection};
@@ -15,8 +17,13 @@ const BACKLOG_MS: u64 = 1_000;
 const SLOW_MS: u64 = 100;
 /// A rest is this many times as long as the time that all leaders would lose.
 const REST_FACTOR: u64 = 10;
-/// At most this much lost time counts towards a rest, in milliseconds.
+/// At most this much time lost to a built-in batch counts towards a rest, in milliseconds.
 const LOST_MS: u64 = 2_500;
+/// For an external batch, the limit is this many times what a leader waits for its processors.
+const LOST_WAITS: u64 = 5;
+/// Why the external batches of a lost view have failed.
+const UNCONFIRMED: &str = "Too few validators confirmed a block with this batch. Their processors may be absent or \
+                           slow, or give other results";
 /// After this many views in a row without finality, side queues get a turn only in an idle network.
 const STALLED_VIEWS: u64 = 3;
 
@@ -39,10 +46,11 @@ pub(super) struct Turns {
     /// The signers of batches that made a block late, and until when their other batches yield to everybody else's.
     suspects: HashMap<PublicKey, u64>,
     /// Until when each side queue is left alone.
-    rests: BTreeMap<PoolQueue, u64>,
+    pub(super) rests: BTreeMap<PoolQueue, u64>,
     /// The number of the draw that last served each side queue.
     served: BTreeMap<PoolQueue, u64>,
     draws: u64,
+    resends: usize,
 }
 
 impl Turns {
@@ -57,8 +65,9 @@ impl Turns {
         let sides = self.awake(queues).filter(|queue| is_open && queue.is_side());
         let side = sides.min_by_key(|queue| self.served.get(queue)).map(|queue| {
             // A failed batch goes alone, so that its next failure is its own.
-            let limit = if queue == PoolQueue::Failed { 1 } else { turn.limit / 2 };
-            (queue, line(queues, queue).take(limit).map(|(_, pooled)| pending(pooled)).collect())
+            let line = || line(queues, queue).map(|(_, pooled)| pooled).take(turn.limit / 2);
+            let unfailed = line().take_while(|pooled| pooled.failures == 0).count();
+            (queue, line().take(unfailed.max(1)).map(pending).collect())
         });
         self.served.extend(side.as_ref().map(|(queue, _)| (*queue, self.draws)));
         Selection {
@@ -105,11 +114,27 @@ impl Turns {
         ranked.into_iter().take(limit).map(|(_, pooled)| pooled).collect()
     }
 
+    /// Up to `limit` batches for the peers. The queues alternate, and each call begins with another, so that one whose
+    /// batches are stuck does not keep those of the others from being sent.
+    pub(super) fn resend<'a>(&mut self, queues: &'a PoolQueues, limit: usize) -> Vec<&'a Pooled> {
+        let mut sides: BTreeMap<PoolQueue, Vec<&Pooled>> = BTreeMap::new();
+        for pooled in queues.posted.iter().filter_map(|ticket| queues.batches.get(ticket)) {
+            sides.entry(pooled.claim.queue).or_default().push(pooled);
+        }
+        let mut lanes = vec![self.main(queues, limit, 0)];
+        lanes.extend(sides.into_values());
+        let first = self.resends % lanes.len();
+        lanes.rotate_left(first);
+        self.resends = self.resends.wrapping_add(1);
+        let mut ranked: Vec<(usize, &Pooled)> =
+            lanes.into_iter().flat_map(|lane| lane.into_iter().take(limit).enumerate()).collect();
+        ranked.sort_by_key(|(rank, _)| *rank);
+        ranked.into_iter().take(limit).map(|(_, pooled)| pooled).collect()
+    }
+
     /// The queues that have candidates and do not rest.
     pub(super) fn awake(&self, queues: &PoolQueues) -> impl Iterator<Item = PoolQueue> {
-        let lines =
-            queues.lines.iter().filter(|(queue, line)| !line.is_empty() && !self.rests.contains_key(queue));
-        lines.map(|(queue, _)| *queue)
+        queues.lines.keys().copied().filter(|queue| !self.rests.contains_key(queue))
     }
 
     /// Notes that a block has a batch. If the batch had to wait, its signer goes to the end of the line.
@@ -119,26 +144,71 @@ impl Turns {
         }
     }
 
-    /// Blames the slow batches of a block whose view failed.
+    /// Blames the slow built-in batches of a block whose view failed.
     pub(super) fn blame(&mut self, queues: &mut PoolQueues, took_ms: &[(BatchId, u64)], validators: usize) {
         for (id, took_ms) in took_ms.iter().filter(|(_, took_ms)| *took_ms > SLOW_MS) {
-            let Some(claim) = queues.get(id).map(|pooled| pooled.claim) else { continue };
-            let until_ms = end_of_rest(queues, *took_ms, validators);
+            let Some(claim) = built_in(queues, id).map(|pooled| pooled.claim) else { continue };
+            let until_ms = end_of_rest(queues, LOST_MS.min(*took_ms), validators);
             match claim.queue.is_side() {
                 true => _ = self.rests.insert(claim.queue, until_ms),
                 false => _ = self.suspects.insert(claim.signer, until_ms),
             }
-            queues.fail(id);
+            queues.fail(id, None);
         }
+    }
+
+    /// Blames the external batches of a block whose view failed. Only the voters know which of them they did not
+    /// confirm.
+    pub(super) fn blame_external(
+        &mut self,
+        queues: &mut PoolQueues,
+        proposed: &[BatchId],
+        lost_ms: u64,
+        validators: usize,
+    ) {
+        let cause: Arc<str> = UNCONFIRMED.into();
+        for id in proposed {
+            let Some(demand) = queues.get(id).and_then(|pooled| pooled.demand.clone()) else { continue };
+            let failure = FamilyFailure { at_ms: queues.now_ms, batch: *id, cause: cause.clone() };
+            queues.families.count(Some(&demand), |figures| figures.last_failure = Some(failure.clone()));
+            self.fail_external(queues, failure, lost_ms, validators);
+        }
+    }
+
+    pub(super) fn fail(&mut self, queues: &mut PoolQueues, failed: FailedBatch<'_>, validators: usize) {
+        let failure = FamilyFailure { at_ms: queues.now_ms, batch: failed.batch, cause: tidy(failed.cause) };
+        queues.families.count_for(failed.family, |figures| figures.last_failure = Some(failure.clone()));
+        self.fail_external(queues, failure, failed.lost_ms, validators);
+    }
+
+    fn fail_external(
+        &mut self,
+        queues: &mut PoolQueues,
+        failure: FamilyFailure,
+        lost_ms: u64,
+        validators: usize,
+    ) {
+        let most_ms = queues.families.settings.processor_ms.saturating_mul(LOST_WAITS);
+        if let Some(demand) = queues.get(&failure.batch).and_then(|pooled| pooled.demand.as_ref()) {
+            let until_ms = self.rests.entry(demand.queue).or_default();
+            *until_ms = end_of_rest(queues, lost_ms.min(most_ms), validators).max(*until_ms);
+        }
+        queues.fail(&failure.batch, Some(failure.cause));
+    }
+
+    /// Forgets the queues of families that are gone. Their batches must be rejected without delay.
+    pub(super) fn close_queues(&mut self, queues: &PoolQueues) {
+        self.served.retain(|queue, _| queues.families.is_open(*queue));
+        self.rests.retain(|queue, _| queues.families.is_open(*queue));
     }
 
     /// Suspects the signers of batches that took all the time of a block by themselves. Every node executes the block
     /// and does the same, so the rest need not grow with their number.
     pub(super) fn suspect(&mut self, queues: &PoolQueues, took_ms: &[(BatchId, u64)]) {
         for (id, took_ms) in took_ms.iter().filter(|(_, took_ms)| *took_ms > BUILD_MS) {
-            let Some(pooled) = queues.get(id) else { continue };
+            let Some(pooled) = built_in(queues, id) else { continue };
             let until_ms = self.suspects.entry(pooled.claim.signer).or_default();
-            *until_ms = end_of_rest(queues, *took_ms, 1).max(*until_ms);
+            *until_ms = end_of_rest(queues, LOST_MS.min(*took_ms), 1).max(*until_ms);
         }
     }
 
@@ -173,11 +243,16 @@ fn leave_one_out(chosen: &mut Vec<(Ticket, &Pooled)>, tries: u64) {
 }
 
 fn end_of_rest(queues: &PoolQueues, lost_ms: u64, validators: usize) -> u64 {
-    queues.now_ms + REST_FACTOR * validators as u64 * lost_ms.min(LOST_MS)
+    queues.now_ms.saturating_add(lost_ms.saturating_mul(REST_FACTOR * validators as u64))
+}
+
+/// A batch that needs no processor. A slow processor is not the fault of a signer, and has its own rules.
+fn built_in<'a>(queues: &'a PoolQueues, id: &BatchId) -> Option<&'a Pooled> {
+    queues.get(id).filter(|pooled| pooled.demand.is_none())
 }
 
 /// A queue's candidates in order, with their places.
-pub(super) fn line(queues: &PoolQueues, queue: PoolQueue) -> impl Iterator<Item = (Ticket, &Pooled)> {
+fn line(queues: &PoolQueues, queue: PoolQueue) -> impl Iterator<Item = (Ticket, &Pooled)> {
     let line = queues.lines.get(&queue).into_iter().flatten();
     line.filter_map(|(place, candidate)| Some((*place, queues.batches.get(&candidate.ticket)?)))
 }
