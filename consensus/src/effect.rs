@@ -40,8 +40,8 @@ pub enum Effect {
         height: u64,
         /// The new block's time, in milliseconds since 1970.
         time_ms: u64,
-        /// Whether to build an empty block if no batch is pending. The purpose of an empty block is to make its parent
-        /// final.
+        /// Whether to build an empty block if no batch is pending. The purpose of an empty block is to make the
+        /// views before it final.
         allow_empty: bool,
         /// How many views since the head's gave no block, although their leaders are reachable.
         lost_views: u64,
@@ -104,7 +104,8 @@ pub enum Effect {
     },
     /// The block can never become final: discard the results of its execution.
     Abandon { block: BlockId },
-    /// The view was nullified, and no notarization of it is known. Building or checking its block may stop.
+    /// This node has left the view, and its block is not certified as far as it knows. Building or checking a block of
+    /// this view or an earlier one may stop; replaying may not.
     ViewFailed { view: u64 },
     /// A view begins. `Core::status` has the details.
     EnterView { view: u64, leader: ValidatorId },

@@ -72,6 +72,7 @@ pub enum Input {
         valid: bool,
     },
     /// Building or executing a block took this long, whether or not it was completed. Send it before the answer.
+    /// Leave out the waits for processors: [`Timing::processor_ms`] allows for those.
     ExecutionTook { ms: u64 },
     /// A message from a peer, with verified signatures.
     Message {

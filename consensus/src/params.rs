@@ -27,13 +27,22 @@ pub struct Timing {
     pub delta_max_ms: u64,
     /// The time allowed for executing a block.
     pub execution_ms: u64,
+    /// How long a leader waits for its processors on one batch. 0 unless the head has an external family that is not
+    /// paused.
+    pub processor_ms: u64,
     /// How far a proposal's time may be ahead of this node's clock.
     pub drift_ms: u64,
 }
 
 impl Timing {
     /// Defaults for nodes at one site.
-    pub const LAN: Self = Self { delta_ms: 50, delta_max_ms: 1_000, execution_ms: 150, drift_ms: 500 };
+    pub const LAN: Self =
+        Self { delta_ms: 50, delta_max_ms: 1_000, execution_ms: 150, processor_ms: 0, drift_ms: 500 };
     /// Defaults for nodes that are far apart.
-    pub const WAN: Self = Self { delta_ms: 250, delta_max_ms: 2_000, execution_ms: 150, drift_ms: 500 };
+    pub const WAN: Self = Self { delta_ms: 250, delta_max_ms: 2_000, ..Self::LAN };
+
+    /// Whether checks may fail for a long time although all nodes are honest and connected.
+    pub(crate) fn has_processors(self) -> bool {
+        self.processor_ms > 0
+    }
 }

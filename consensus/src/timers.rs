@@ -193,7 +193,9 @@ impl Timers {
     }
 
     fn wait_ms(&self, deltas: u64) -> u64 {
-        let wait_ms = deltas.saturating_mul(self.delta_ms()).saturating_add(2 * self.execution_ms());
+        // The leader waits once for its processors, and a voter twice as long.
+        let work_ms = self.timing.processor_ms.saturating_mul(3).saturating_add(2 * self.execution_ms());
+        let wait_ms = deltas.saturating_mul(self.delta_ms()).saturating_add(work_ms);
         wait_ms.saturating_add((wait_ms / 2).saturating_mul(self.overruns))
     }
 }

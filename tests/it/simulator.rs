@@ -21,6 +21,16 @@ const STORED: &str = include_str!("../vectors/scenarios.jsonl");
 /// An event that is too rare for [`SEEDS`] seeds. The stored scenario in line [`RARE_LINE`] makes it likely.
 const RARE: &str = "rule: built on a block that was abandoned";
 const RARE_LINE: usize = 7;
+/// The events that the stored scenarios with external families must reach, from line [`EXTERNAL_LINE`] on.
+const EXTERNAL: [&[&str]; 6] = [
+    &["forged a record with a cluster certificate", "processor: did not confirm"],
+    &["processor: restarted between check and vote"],
+    &["withheld FINALIZE", "processor: followed", "rule: empty block built"],
+    &["processor: certified during a check that failed", "processor: followed"],
+    &["processor: followed for a descendant's certificate"],
+    &["processor: followed in a boundary's later view"],
+];
+const EXTERNAL_LINE: usize = 14;
 /// Each of these events must occur in at least one of the runs that have no committee changes.
 const WITH_ONE_COMMITTEE: &[&str] = &[
     "drill: damage",
@@ -43,6 +53,10 @@ const WITH_ONE_COMMITTEE: &[&str] = &[
     "fault: power lost",
     "fault: sync failed",
     "fault: unsynced writes lost",
+    "processor: batches of a lost view left behind",
+    "processor: did not confirm",
+    "processor: failed for the leader",
+    "processor: followed",
     "refused: no room in the pool",
     "refused: unreadable",
     "refused: unverified",
@@ -85,6 +99,7 @@ const WITH_CHANGES: &[&str] = &[
     "fault: old vote store restored",
     "fault: rollback below a boundary",
     "fault: rollback to a boundary",
+    "processor: followed",
     "rule: boundary served",
     "rule: early frame held",
     "rule: older boundary served",
@@ -207,6 +222,22 @@ fn a_stored_scenario_reaches_a_rare_event() {
         (stored.seed..).take(2_000).map(|seed| run(&Scenario { seed, ..stored.clone() }, Verbosity::Figures));
     let outcome = outcomes.find(|outcome| outcome.counters.contains_key(RARE)).expect(RARE);
     assert!(outcome.violation.is_none(), "seed {}: {:?}", outcome.seed, outcome.violation);
+}
+
+/// Like the test above, this one tries further seeds. None of them may violate the protocol.
+#[test]
+fn stored_scenarios_with_external_families_reach_their_events() {
+    for (line, wanted) in (EXTERNAL_LINE..).zip(EXTERNAL) {
+        let stored: Scenario = STORED.lines().nth(line - 1).unwrap().parse().unwrap();
+        let reaches = |seed| {
+            let outcome = run(&Scenario { seed, ..stored.clone() }, Verbosity::Figures);
+            assert!(outcome.violation.is_none(), "line {line}, seed {seed}: {:?}", outcome.violation);
+            let acts = outcome.acts.keys().map(|(_, act)| act);
+            let seen: Vec<&str> = outcome.counters.keys().chain(acts).copied().collect();
+            wanted.iter().all(|event| seen.contains(event))
+        };
+        assert!((stored.seed..).take(200).any(reaches), "line {line} never reaches {wanted:?}");
+    }
 }
 
 /// Each node needs so long for a message that a round takes ten times `delta_ms`.

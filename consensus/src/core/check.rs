@@ -1,6 +1,9 @@
 //! Checks the blocks that peers propose. The shell assembles and executes them. This module also asks peers for missing
 //! entries, and for the proposals of blocks that are known only from a certificate.
 
+use std::cell::LazyCell;
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use ledger_types::certificate::{Candidate, Certificate};
 use ledger_types::{BlockId, ValidatorId};
@@ -13,39 +16,63 @@ use crate::message::{Entries, Message, Wanted};
 use crate::record::Record;
 
 impl Core {
-    /// Starts checking each block that is ready. A block is ready if its parent is executed, and either its view has
-    /// begun or the block is certified. A check that has failed, or lacks entries, begins again as a replay once the
+    /// Starts checking each block that is ready. A block is ready if its parent is executed, and either its view is
+    /// the current one or the block is certified. A check that has failed, or lacks entries, begins again as a replay once the
     /// block is certified.
     pub(super) fn check_proposals(&mut self) -> bool {
         self.fetch_certified();
+        let replayable = LazyCell::new(|| self.replayable());
         let is_ready = |(id, block): &(&BlockId, &TrackedBlock)| {
             let header = block.header();
-            let has_come = header.view <= self.view || self.is_certified(block.candidate());
+            // Only a vote needs a check. A stored body has passed it, and needs no processor.
+            let has_come = header.view == self.view || header.view < self.view && block.check.is_stored();
+            let is_wanted = || has_come || replayable.contains(id);
             let parent = self.blocks.header(&header.parent).filter(|parent| !self.ends_epoch(parent));
             let fits = parent.is_some_and(|parent| parent.height.checked_add(1) == Some(header.height));
             let is_due = match block.check {
                 Check::Waiting(_) => true,
                 Check::Assembling(Scrutiny::Check) if !self.gathers.contains(id) => false,
-                Check::Assembling(Scrutiny::Check) | Check::Failed => self.scrutiny(id) == Scrutiny::Replay,
+                Check::Assembling(Scrutiny::Check) | Check::Failed => replayable.contains(id),
                 _ => false,
             };
-            is_due && has_come && fits && self.blocks.is_executed(&header.parent) && !self.is_conflicting(id)
+            is_due
+                && fits
+                && self.blocks.is_executed(&header.parent)
+                && is_wanted()
+                && !self.is_conflicting(id)
         };
         let ready: Vec<BlockId> = self.blocks.iter().filter(is_ready).map(|(id, _)| *id).collect();
+        drop(replayable);
         ready.into_iter().filter(|id| self.check(id)).count() > 0
     }
 
-    /// A block is replayed if it or a descendant is certified. Descendants count because a finalization deletes the
-    /// notarizations of its ancestors.
-    fn scrutiny(&self, id: &BlockId) -> Scrutiny {
-        let height = self.blocks.header(id).map_or(u64::MAX, |header| header.height);
-        let vouches = |(other, block): (&BlockId, &TrackedBlock)| {
-            (other == id || block.header().height > height) && {
-                let candidate = block.candidate();
-                self.is_certified(candidate) && self.blocks.path(candidate).leads_over(id)
+    /// The blocks that are replayed: those that are certified, and their ancestors. These count because a finalization
+    /// deletes the notarizations of its ancestors.
+    fn replayable(&self) -> BTreeSet<BlockId> {
+        let mut found = BTreeSet::new();
+        for (id, block) in self.blocks.iter() {
+            // This runs for every input while a failed block waits, so it does not hash the header again.
+            let candidate =
+                Candidate { view: block.header().view, height: block.header().height, block: *id };
+            let mut next = self.is_certified(candidate).then_some(*id);
+            while let Some(id) = next.filter(|id| found.insert(*id)) {
+                next = self.blocks.get(&id).map(|block| block.header().parent);
             }
-        };
-        if self.blocks.iter().any(vouches) { Scrutiny::Replay } else { Scrutiny::Check }
+        }
+        found
+    }
+
+    fn scrutiny(&self, id: &BlockId) -> Scrutiny {
+        if self.replayable().contains(id) { Scrutiny::Replay } else { Scrutiny::Check }
+    }
+
+    /// Whether the shell checks a block of the current view that is not certified. Only a vote in this view needs that.
+    pub(super) fn is_checking_in_vain(&self) -> bool {
+        self.blocks.iter().any(|(id, block)| {
+            matches!(block.check, Check::Assembling(Scrutiny::Check))
+                && block.header().view == self.view
+                && self.scrutiny(id) == Scrutiny::Check
+        })
     }
 
     fn check(&mut self, id: &BlockId) -> bool {

@@ -13,7 +13,9 @@ impl Core {
     pub(super) fn enter_views(&mut self) -> bool {
         let Some(certificate) = self.opening_certificate() else { return false };
         let is_notarized = self.views.get(self.view).is_some_and(|slot| slot.notarization.is_some());
-        if certificate.nullifies(self.view) && !is_notarized {
+        let is_working =
+            matches!(self.building, Building::Asked { is_built: false, .. }) || self.is_checking_in_vain();
+        if is_working || (certificate.nullifies(self.view) && !is_notarized) {
             self.effects.push(Effect::ViewFailed { view: self.view });
         }
         self.view = certificate.view() + 1;

@@ -16,6 +16,8 @@ use crate::views::ViewState;
 
 /// A leader looks this far back for lost views.
 const COUNTED_VIEWS: usize = 1_000;
+/// With processors, a leader builds even an empty block after this many views in a row without finality.
+const STALLED_VIEWS: u64 = 3;
 
 /// The leader's progress in building a proposal for the current view.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,6 +31,8 @@ pub(super) enum Building {
         allow_empty: bool,
         /// Whether the pool has changed since. The shell may not have seen that change.
         has_news: bool,
+        /// Whether the shell has delivered the block.
+        is_built: bool,
     },
     /// The shell found nothing to propose.
     Nothing,
@@ -50,12 +54,21 @@ impl Core {
             return false;
         }
         let has_batches = self.pending_since_ms.is_some() && self.building != Building::Nothing;
-        let allow_empty = self.is_tip_overdue();
+        let allow_empty = self.is_tip_overdue() || self.is_stalled();
         let is_asked = matches!(self.building, Building::Asked { .. });
         if is_asked || !(has_batches || allow_empty) {
             return false;
         }
         self.build(allow_empty)
+    }
+
+    /// Whether a block is needed only to end a series of failed views. If an external family's batches are the only
+    /// ones and keep failing, nothing else would. Timers, memory and the vote store grow until a view is final.
+    /// An open tip is left to its timer, so that views do not race while FINALIZE votes are missing.
+    fn is_stalled(&self) -> bool {
+        self.timing.has_processors()
+            && self.view.saturating_sub(self.safety.floor()) > STALLED_VIEWS
+            && self.open_tip().is_none()
     }
 
     fn build(&mut self, allow_empty: bool) -> bool {
@@ -68,7 +81,7 @@ impl Core {
         };
         // SPEC 3.5 V2: use the proposer's clock, but keep the block's time later than its parent's.
         let time_ms = self.now.wall_ms.max(parent_time_ms.saturating_add(1));
-        self.building = Building::Asked { parent, time_ms, allow_empty, has_news: false };
+        self.building = Building::Asked { parent, time_ms, allow_empty, has_news: false, is_built: false };
         let view = self.view;
         let height = parent.height + 1;
         let lost_views = self.lost_views();
@@ -168,6 +181,9 @@ impl Core {
             && header.cfg_hash == self.committee.cfg_hash();
         if !is_as_asked {
             return Err(Ignored::Unasked);
+        }
+        if let Building::Asked { is_built, .. } = &mut self.building {
+            *is_built = true;
         }
         let bridge = cover(&self.views.nullifications(), parent.view, view).map_err(|_| Ignored::Stale)?;
         let mut nullifications: Vec<Certificate> = bridge.into_iter().cloned().collect();

@@ -98,6 +98,7 @@ impl Core {
         let next = [
             self.view_deadline(),
             self.tip_deadline(),
+            self.desertion_deadline().filter(|due| *due > self.now.monotonic_ms),
             self.timers.repeat_deadline(),
             self.fetch_deadline(),
             self.proposal_hold_deadline(),

@@ -156,12 +156,26 @@ impl Core {
         // Do not wait for a future-dated proposal if it will not become acceptable before the view's deadline.
         let is_late = is_over
             || deadline.is_some_and(|due| self.proposal_hold_deadline().is_some_and(|held| held > due));
-        let is_lost = self.is_refused || (is_needed && self.is_view_hopeless(is_proposed));
+        let is_deserted = || self.desertion_deadline().is_some_and(|due| due <= self.now.monotonic_ms);
+        let is_lost = self.is_refused || (is_needed && (self.is_view_hopeless(is_proposed) || is_deserted()));
         let has_given_up = (is_late || is_lost) && self.nullify(self.view);
         if has_given_up && is_over && self.is_quorum_heard() {
             self.timers.on_timeout();
         }
         has_given_up
+    }
+
+    /// When to give up a view that cannot become final, because too many validators have given it up. If they lack a
+    /// processor, they may be too few to end it, and all batches would wait for the timers of the others. Not at once,
+    /// or one faulty validator could drive a bare quorum through views at the speed of the network.
+    pub(super) fn desertion_deadline(&self) -> Option<u64> {
+        let slot = self
+            .views
+            .get(self.view)
+            .filter(|slot| self.timing.has_processors() && slot.notarization.is_none())?;
+        let staying = self.heard().filter(|id| slot.ballot(VoteKind::Nullify).get(*id).is_none());
+        let is_deserted = !self.committee.quorum().is_met_by(staying) && self.is_quorum_heard();
+        is_deserted.then(|| self.timers.tip_deadline())
     }
 
     /// Votes NULLIFY for a range of views that ends at `view`. The range starts just after the most recent view that

@@ -18,6 +18,7 @@ mod network;
 mod origin;
 mod passed;
 mod peers;
+mod processors;
 mod quorum;
 mod restarts;
 mod rules;

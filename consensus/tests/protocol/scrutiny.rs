@@ -1,10 +1,11 @@
 //! A failed check proves nothing, and a certified block is replayed (SPEC 3.5).
+#![allow(unreachable_pub, reason = "called by the crate `mutants`")]
 
 use consensus::{Effect, Input, RecordKey, Scrutiny};
 use ledger_types::BlockHeader;
-use ledger_types::certificate::{Certified, VoteKind};
+use ledger_types::certificate::{Candidate, Certified, VoteKind};
 
-use crate::common::{Subject, candidate};
+use crate::common::{Subject, candidate, topology};
 
 /// A voter that is checking the block of view 1.
 fn checking() -> (Subject, BlockHeader) {
@@ -42,7 +43,7 @@ fn after_a_failed_check_the_block_waits_for_a_certificate() {
 }
 
 #[test]
-fn a_check_that_fails_after_the_certificate_has_come_does_not_halt_the_node() {
+pub fn a_check_that_fails_after_the_certificate_has_come_does_not_halt_the_node() {
     let (mut node, header) = checking();
     node.hear(node.certificate(Certified::Finalization(candidate(&header))));
     assert_eq!(asked(&mut node, &header), []);
@@ -55,7 +56,7 @@ fn a_check_that_fails_after_the_certificate_has_come_does_not_halt_the_node() {
 }
 
 #[test]
-fn a_check_that_lacks_entries_becomes_a_replay_with_the_notarization() {
+pub fn a_check_that_lacks_entries_becomes_a_replay_with_the_notarization() {
     let (mut node, header) = checking();
     node.feed(Input::ProposalMissing { block: header.id(), missing: vec![1] });
     node.hear(node.certificate(Certified::Notarization(candidate(&header))));
@@ -64,7 +65,7 @@ fn a_check_that_lacks_entries_becomes_a_replay_with_the_notarization() {
 }
 
 #[test]
-fn the_certificate_of_a_descendant_is_enough() {
+pub fn the_certificate_of_a_descendant_is_enough() {
     let (mut node, header) = checking();
     fail(&mut node, &header, Scrutiny::Check);
     let child = node.child(&header, 2);
@@ -72,6 +73,18 @@ fn the_certificate_of_a_descendant_is_enough() {
     assert_eq!(asked(&mut node, &header), []);
     node.hear(node.propose(&child));
     assert_eq!(asked(&mut node, &header), [Scrutiny::Replay]);
+}
+
+#[test]
+pub fn the_notarization_of_a_boundary_in_a_later_view_is_enough() {
+    let mut node = Subject::new(&[4], |committee, place| committee.leader(4) == place);
+    let boundary = BlockHeader { next_cfg_hash: Some(topology(&[5]).cfg_hash()), ..node.child_of_genesis(1) };
+    node.hear(node.propose(&boundary));
+    fail(&mut node, &boundary, Scrutiny::Check);
+    assert_eq!(asked(&mut node, &boundary), [Scrutiny::Check]);
+    node.hear(node.certificate(Certified::Notarization(Candidate { view: 2, ..candidate(&boundary) })));
+    assert_eq!(asked(&mut node, &boundary), [Scrutiny::Replay]);
+    assert!(node.assemble(&boundary).contains(&(VoteKind::Finalize, 2)));
 }
 
 #[test]

@@ -63,6 +63,10 @@ pub fn plan(name: &str) -> Option<Plan> {
         "proposals-not-fetched" => violation(&[attack::SILENCE_WHILE_AWAY]),
         "entries-not-gathered" => violation(&[attack::SILENCE_WHILE_SCATTERED]),
         "certified-blocks-checked" => violation(&[attack::REJECTIONS_LOST]),
+        "uncertified-blocks-replayed" | "cluster-certificate-certifies" => {
+            violation(&[attack::FORGED_RECORDS])
+        }
+        "failed-check-invalidates" => violation(&[attack::WITHOUT_A_PROCESSOR]),
         "runs-not-asked-for" | "timers-off" => violation(&[attack::ROUGH]),
         "epoch-child-on-boundary" => violation(&[attack::BOUNDARY_EXTENDED]),
         "epoch-entered-by-notarization" | "epoch-not-signed" => violation(&[attack::CHANGES]),

@@ -2,7 +2,9 @@
 
 use super::Attack;
 use crate::byzantine::Casting;
-use crate::sim::{Family, Flaw, Flood, Mishap, Model, Scenario, Share, Trouble};
+use crate::sim::{
+    Defect, External, Family, Flaw, Flood, Mishap, Model, ProcessorFault, Scenario, Share, Trouble,
+};
 
 pub const CALM: Attack = Attack { name: "calm, 1x4", draw: |seed| Scenario::draw(seed, &calm(&[4])) };
 
@@ -119,6 +121,25 @@ pub const REJECTIONS_LOST: Attack = Attack {
         scenario.flood = Some(Flood { flaws: vec![Flaw::Invalid], every_ms: 20 });
         scenario.load.is_gossiped = true;
         scenario.heal_ms = at_ms + 1_000;
+        scenario
+    },
+};
+
+/// A faulty validator forges records. It is a cluster by itself, so its vote is a cluster certificate.
+pub const FORGED_RECORDS: Attack = Attack {
+    name: "forged records, 4x1",
+    draw: |seed| {
+        let family = gang(&[1, 1, 1, 1], Model::M1, Some(1), Casting::RecordForger);
+        Scenario::draw(seed, &Family { processors: Share::Always, ..family })
+    },
+};
+
+pub const WITHOUT_A_PROCESSOR: Attack = Attack {
+    name: "one node has no processor, 1x4",
+    draw: |seed| {
+        let mut scenario = Scenario::draw(seed, &Family { processors: Share::Always, ..calm(&[4]) });
+        let fault = ProcessorFault { nodes: 1, family: 0, defect: Defect::Absent, begin_ms: 0, end_ms: None };
+        scenario.external = Some(External { every_ms: 300, faults: vec![fault] });
         scenario
     },
 };

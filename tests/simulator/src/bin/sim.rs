@@ -103,8 +103,8 @@ struct FamilyArgs {
     /// Behaviours (characters) that faulty validators may be given, as in `silent,late`
     #[arg(long, value_delimiter = ',')]
     casting: Option<Vec<String>>,
-    /// Faults to exclude: losses, partitions, crashes, disks, clocks, restores, rollbacks, drills, floods, overloads
-    /// or all
+    /// Faults to exclude: losses, partitions, crashes, disks, clocks, restores, rollbacks, drills, floods, overloads,
+    /// processors or all
     #[arg(long, value_delimiter = ',')]
     without: Vec<String>,
     /// Faults to include in every scenario; takes the same names as `--without`
@@ -160,6 +160,7 @@ fn set(family: &mut Family, name: &str, share: Share) -> Result<()> {
         ("drills", &mut family.drills),
         ("floods", &mut family.floods),
         ("overloads", &mut family.overloads),
+        ("processors", &mut family.processors),
     ];
     let mut is_known = false;
     for (known, field) in all {

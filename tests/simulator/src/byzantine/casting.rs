@@ -14,6 +14,7 @@ use super::liar_in_sync::LiarInSync;
 use super::lying_arbitrator::LyingArbitrator;
 use super::lying_cluster::LyingCluster;
 use super::plot::Plot;
+use super::record_forger::RecordForger;
 use super::replayer::Replayer;
 use super::silent::Silent;
 use super::split_brain::SplitBrain;
@@ -53,9 +54,12 @@ pub enum Casting {
     LiarInSync,
     /// Runs an independent core for each half of the honest nodes.
     SplitBrain,
+    /// Forges the answers of processors, and withholds its FINALIZE votes.
+    RecordForger,
 }
 
 impl Casting {
+    /// All characters but [`Self::RecordForger`], which needs external families.
     pub const ALL: [Self; 14] = [
         Self::EquivocatingLeader,
         Self::Silent,
@@ -94,11 +98,12 @@ impl Casting {
             Self::LiarAboutItsPast => "liar about its past",
             Self::LiarInSync => "liar in sync",
             Self::SplitBrain => "split brain",
+            Self::RecordForger => "record forger",
         }
     }
 
     pub fn from_name(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|casting| casting.name() == name)
+        Self::ALL.into_iter().chain([Self::RecordForger]).find(|casting| casting.name() == name)
     }
 }
 
@@ -121,5 +126,6 @@ pub fn cast(casting: Casting, plot: &Random) -> Box<dyn Character> {
         Casting::LiarAboutItsPast => Box::new(Twisted::new(LiarAboutItsPast::new())),
         Casting::LiarInSync => Box::new(Twisted::new(LiarInSync::new())),
         Casting::SplitBrain => Box::new(SplitBrain::new(plot())),
+        Casting::RecordForger => Box::new(Twisted::new(RecordForger::default())),
     }
 }

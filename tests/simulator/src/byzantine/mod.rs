@@ -23,6 +23,7 @@ mod lying_arbitrator;
 mod lying_cluster;
 mod plot;
 mod proposals;
+mod record_forger;
 mod replayer;
 mod silent;
 mod split_brain;

@@ -10,7 +10,8 @@ use ledger_types::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::execution::{self, FIRST_CHANGE};
+use super::execution::{self, FIRST_CHANGE, FIRST_EXTERNAL};
+use super::processors::{FAMILIES, VERSION};
 
 /// The batches of a flood have numbers from here to twice as much.
 const FIRST_OF_FLOOD: u64 = FIRST_CHANGE << 1;
@@ -18,6 +19,10 @@ const FIRST_OF_FLOOD: u64 = FIRST_CHANGE << 1;
 const LARGE_BYTES: usize = 5 << 20;
 /// The number of honest clients.
 const CLIENTS: u64 = 3;
+
+/// External batches repeat this pattern: the families of their transactions, and whether a processor rejects them.
+const EXTERNAL: [(&[usize], bool); 6] =
+    [(&[0], false), (&[1], false), (&[0], true), (&[1], false), (&[0], false), (&[0, 1], false)];
 
 /// What is wrong with a batch of a hostile client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,14 +56,36 @@ impl Flaw {
         FIRST_OF_FLOOD + 8 * index + self as u64
     }
 
+    pub(super) fn is_slow(self) -> bool {
+        matches!(self, Self::Slow | Self::VerySlow)
+    }
+
     fn of(batch: u64) -> Option<Self> {
         Self::ALL.get((batch % 8) as usize).copied().filter(|_| batch / FIRST_OF_FLOOD == 1)
     }
 }
 
+pub(super) fn external(index: u64) -> u64 {
+    FIRST_EXTERNAL + index
+}
+
+fn pattern(batch: u64) -> (&'static [usize], bool) {
+    match execution::is_external(batch) {
+        true => EXTERNAL[(batch % FIRST_EXTERNAL) as usize % EXTERNAL.len()],
+        false => (&[], false),
+    }
+}
+
+/// The external families of a batch's transactions.
+pub(super) fn families(batch: u64) -> &'static [usize] {
+    pattern(batch).0
+}
+
 /// Whether a block's entry for this batch is a rejection.
 pub(super) fn is_rejected(batch: u64) -> bool {
-    matches!(Flaw::of(batch), Some(Flaw::Invalid | Flaw::LargeAndInvalid)) || is_waiting(batch)
+    matches!(Flaw::of(batch), Some(Flaw::Invalid | Flaw::LargeAndInvalid))
+        || is_waiting(batch)
+        || pattern(batch).1
 }
 
 pub(super) fn is_waiting(batch: u64) -> bool {
@@ -78,7 +105,7 @@ pub(super) fn execution_ms(batch: u64) -> u64 {
     }
 }
 
-/// The id of a batch, and of its only transaction.
+/// The id of a batch, and of its transactions.
 pub(super) fn id(batch: u64) -> BatchId {
     let mut id = [0; 64];
     id[..8].copy_from_slice(&batch.to_be_bytes());
@@ -103,7 +130,12 @@ pub(super) fn real(batch: u64) -> Batch {
         transaction.header.dependencies.push(id(batch - 8).to_string());
     }
     let signer = PublicKey::Ed25519([flaw.map_or(batch % CLIENTS, |_| CLIENTS) as u8; 32]);
-    Batch { id: id(batch), signer, header_bytes: Bytes::new(), transactions: vec![transaction] }
+    let mut transactions = vec![transaction; families(batch).len().max(1)];
+    for (transaction, family) in transactions.iter_mut().zip(families(batch)) {
+        transaction.header.family_name = FAMILIES[*family].to_owned();
+        transaction.header.family_version = VERSION.to_owned();
+    }
+    Batch { id: id(batch), signer, header_bytes: Bytes::new(), transactions }
 }
 
 fn blank() -> Transaction {

@@ -13,6 +13,7 @@ use super::execution::{FIRST_CHANGE, Handover};
 use super::membership::{BoundaryFault, Moment};
 use super::network::{Fate, Network};
 use super::oracle::{Oracle, Terms};
+use super::processors::FAMILIES;
 use super::queue::{Event, Queue};
 use super::record::{Recorder, Verbosity};
 use super::roster::Roster;
@@ -69,6 +70,10 @@ pub(super) struct Common {
     /// The first batch submitted after the faults ended. `None` until the faults end.
     pub(super) late_batch: Option<u64>,
     pub(super) progress: Option<Progress>,
+    /// For each external family, the first block with one of its batches that was proposed after the faults ended.
+    pub(super) family_heights: [Option<u64>; FAMILIES.len()],
+    /// How far the pools' clocks are ahead of their nodes'.
+    pub(super) skipped_ms: u64,
 }
 
 impl Common {
@@ -99,6 +104,8 @@ impl Common {
             lying: 0,
             late_batch: None,
             progress: None,
+            family_heights: Default::default(),
+            skipped_ms: 0,
         };
         common.begin_epoch(&header, &header);
         common
@@ -138,6 +145,7 @@ impl Common {
     /// cannot be used, because a node may be down right now.
     pub(super) fn await_progress(&mut self) {
         (self.progress, self.waits_from) = (None, self.oracle.entered());
+        self.family_heights = Default::default();
     }
 
     /// The newest epoch.

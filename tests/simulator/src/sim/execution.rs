@@ -17,6 +17,38 @@ pub const BLOCK_BATCHES: usize = 4;
 /// numbers.
 pub const FIRST_CHANGE: u64 = 1 << 40;
 
+/// External batches have numbers from here to twice as much.
+pub const FIRST_EXTERNAL: u64 = FIRST_CHANGE << 2;
+/// In a block and in refs, the number of an external batch has the record in its bits from this one on.
+const RECORD_SHIFT: u32 = 48;
+/// The record that a sound processor gives.
+pub const TRUE_RECORD: u64 = 0;
+/// A record that no processor gives, however defective.
+pub const FORGED: u64 = 1;
+
+/// Whether a batch or an entry is external.
+pub fn is_external(entry: u64) -> bool {
+    entry % (1 << RECORD_SHIFT) / FIRST_EXTERNAL == 1
+}
+
+pub fn with_record(batch: u64, record: u64) -> u64 {
+    batch | record << RECORD_SHIFT
+}
+
+/// The record of an entry. `None` for a built-in batch.
+pub fn record_of(entry: u64) -> Option<u64> {
+    is_external(entry).then_some(entry >> RECORD_SHIFT)
+}
+
+pub fn batch_of(entry: u64) -> u64 {
+    if is_external(entry) { entry % (1 << RECORD_SHIFT) } else { entry }
+}
+
+/// The entry that a faulty leader makes up in a view. No client posts its batch.
+pub fn forged(view: u64) -> u64 {
+    with_record(FIRST_EXTERNAL + FIRST_CHANGE + view % FIRST_CHANGE, FORGED)
+}
+
 /// A committee change. The block that contains `batch` is the last block of its epoch.
 #[derive(Clone, Copy, Debug)]
 pub struct Handover {
@@ -42,6 +74,11 @@ pub fn body(batches: &[u64]) -> Bytes {
 
 /// Decodes the batches in a block body or in an ENTRIES message. Returns `None` if an entry is malformed.
 pub fn batches(body: &[u8]) -> Option<Vec<u64>> {
+    Some(entries(body)?.into_iter().map(batch_of).collect())
+}
+
+/// Like [`batches`], with the records.
+pub fn entries(body: &[u8]) -> Option<Vec<u64>> {
     let entries = body.chunks(ENTRY_BYTES);
     let batch = |bytes: &[u8]| {
         let number = u64::from_be_bytes(bytes.get(..8)?.try_into().ok()?);

@@ -3,13 +3,14 @@
 use bytes::Bytes;
 use consensus::message::Entries;
 use consensus::{Input, Message, Recipients, Scrutiny};
-use ledger::pool::LeaderTurn;
+use ledger::pool::{FailedBatch, LeaderTurn};
 use ledger_types::{BatchId, BlockHeader, BlockId, ValidatorId};
 
 use super::batches;
 use super::common::Common;
 use super::execution::{self, Order};
 use super::pool::Assembled;
+use super::processors::{Answer, FAMILIES};
 use super::queue::Event;
 use super::shell::Shell;
 
@@ -23,7 +24,7 @@ const TRANSACTION_MS: u64 = 100;
 pub(super) enum Task {
     /// Builds a proposal.
     Build { order: Order, allow_empty: bool, lost_views: u64 },
-    /// Leaves the slow batches behind that this node proposed in a view that has failed.
+    /// Leaves the slow and the external batches behind that this node proposed in a view that has failed.
     Blame(u64),
     /// Assembles a peer's block from refs and received entries, and executes it.
     Check(BlockHeader, Scrutiny, Bytes, Bytes),
@@ -47,9 +48,15 @@ pub(super) struct Unfinished {
 pub(super) struct ExecutorState {
     /// When the running task began.
     began_ms: u64,
+    /// How long the running task waits for processors.
+    waits_ms: u64,
+    /// Whether a processor has failed in the running build, which changes the pool's candidates.
+    has_failure: bool,
     pub(super) failed_view: u64,
     /// The last view in which this node built a block, and how long its batches took.
     built: (u64, Vec<(BatchId, u64)>),
+    /// When that build began, and the external batches of its block.
+    proposed: (u64, Vec<BatchId>),
 }
 
 impl Shell {
@@ -74,7 +81,7 @@ impl Shell {
                 if is_slow {
                     common.recorder.count("fault: executed late");
                 }
-                self.executor.began_ms = common.now_ms;
+                (self.executor.began_ms, self.executor.waits_ms) = (common.now_ms, 0);
                 self.random.below(0..most_ms + 1)
             }
         };
@@ -84,7 +91,7 @@ impl Shell {
     /// Completes the first task in the execution thread's queue.
     pub(super) fn on_executed(&mut self, common: &mut Common) {
         let Some(task) = self.tasks.pop_front() else { return };
-        let took_ms = common.now_ms - self.executor.began_ms;
+        let took_ms = (common.now_ms - self.executor.began_ms).saturating_sub(self.executor.waits_ms);
         let is_timed = matches!(task, Task::Build { .. } | Task::Check(..) | Task::Finish(_));
         let answer = match task {
             // A newer build task replaces an older one.
@@ -113,6 +120,12 @@ impl Shell {
         if is_timed && took_ms > common.scenario.timing.execution_ms {
             self.handle(common, Input::ExecutionTook { ms: took_ms });
         }
+        if let Input::ProposalFailed { block, scrutiny: Scrutiny::Check } = &answer {
+            self.sightings.on_failure(block, &mut common.recorder);
+        }
+        if std::mem::take(&mut self.executor.has_failure) {
+            self.tell_pending(common);
+        }
         self.handle(common, answer);
     }
 
@@ -134,13 +147,22 @@ impl Shell {
 
     fn blame(&mut self, common: &mut Common, view: u64) -> Option<Input> {
         let (built, took_ms) = &self.executor.built;
-        if *built != view || took_ms.is_empty() {
+        let (began_ms, external) = &self.executor.proposed;
+        if *built != view || took_ms.is_empty() && external.is_empty() {
             return None;
         }
-        common.recorder.count("rule: slow batch left behind");
-        let validators = common.roster(self.epoch).nodes().count_ones() as usize;
-        self.pool.pending.blame(took_ms, validators, common.clocks(self.node).monotonic_ms);
+        common.recorder.count(match external.is_empty() {
+            true => "rule: slow batch left behind",
+            false => "processor: batches of a lost view left behind",
+        });
+        let (validators, now_ms) = (self.validators(common), common.clocks(self.node).monotonic_ms);
+        self.pool.pending.blame(took_ms, validators, now_ms);
+        self.pool.pending.blame_external(external, common.now_ms - began_ms, validators, now_ms);
         Some(Input::Pending { since_ms: self.pool.pending.pending_since_ms() })
+    }
+
+    fn validators(&self, common: &Common) -> usize {
+        common.roster(self.epoch).nodes().count_ones() as usize
     }
 
     fn build(
@@ -161,11 +183,40 @@ impl Shell {
             limit: usize::MAX,
         };
         let now_ms = common.clocks(self.node).monotonic_ms;
-        let Some(block) = self.pool.build(common.era(self.epoch), order, (turn, allow_empty), now_ms) else {
-            common.recorder.count("rule: nothing to propose");
-            return Some(Input::NothingToPropose { view });
+        let processors = self.processors(common);
+        let mut failures = Vec::new();
+        let process = |batch| {
+            let Answer { took_ms, record } =
+                processors.ask(batch, common.scenario.timing.processor_ms, &mut self.random);
+            self.executor.waits_ms += took_ms;
+            let record = record.map_err(|(family, failure)| failures.push((batch, family, failure, took_ms)));
+            (took_ms, record.ok().map(|record| execution::with_record(batch, record)))
         };
-        let batches = execution::batches(&block.body).unwrap_or_default();
+        let block = self.pool.build(common.era(self.epoch), order, (turn, allow_empty), now_ms, process);
+        for (batch, family, failure, lost_ms) in failures {
+            common.recorder.count("processor: failed for the leader");
+            let (batch, family, cause) = (batches::id(batch), FAMILIES[family], &failure.to_string());
+            self.pool.pending.fail(
+                FailedBatch { batch, family, cause, lost_ms },
+                self.validators(common),
+                now_ms,
+            );
+            self.executor.has_failure = true;
+        }
+        let nothing = || Input::NothingToPropose { view };
+        let Some(block) = block else {
+            common.recorder.count("rule: nothing to propose");
+            let due_ms = self.due_ms(common, &[]);
+            return self
+                .finish(common, Unfinished { view, due_ms, answer: nothing(), otherwise: Some(nothing()) });
+        };
+        let batches = execution::entries(&block.body).unwrap_or_default();
+        let external = batches.iter().copied().filter(|entry| execution::is_external(*entry));
+        let external: Vec<BatchId> = external.map(execution::batch_of).map(batches::id).collect();
+        if !external.is_empty() {
+            common.oracle.check(self.epoch, |tally| tally.on_records(self.node, block.id, true));
+        }
+        self.executor.proposed = (self.executor.began_ms, external);
         common.recorder.count(if batches.is_empty() {
             "rule: empty block built"
         } else {
@@ -180,12 +231,9 @@ impl Shell {
         self.pool.pending.serve(&batches::block(&header, &body), now_ms);
         self.executor.built = (view, times_ms(&body));
         self.pool.pending.note_times(&self.executor.built.1, now_ms);
-        let due_ms = due_ms(common, &body);
+        let due_ms = self.due_ms(common, &body);
         let answer = Input::ProposalBuilt { view, header, refs: execution::refs(&batches), body };
-        self.finish(
-            common,
-            Unfinished { view, due_ms, answer, otherwise: Some(Input::NothingToPropose { view }) },
-        )
+        self.finish(common, Unfinished { view, due_ms, answer, otherwise: Some(nothing()) })
     }
 
     fn check(
@@ -218,6 +266,12 @@ impl Shell {
         if is_certified && real.rejections().any(|it| !self.pool.pending.contains(&it.batch)) {
             common.recorder.count("rule: replayed without a rejected batch");
         }
+        if !self.confirm(common, block, &body, scrutiny) {
+            common.recorder.count("processor: did not confirm");
+            let due_ms = self.due_ms(common, &[]);
+            let otherwise = Some(failed.clone());
+            return self.finish(common, Unfinished { view: header.view, due_ms, answer: failed, otherwise });
+        }
         if !self.execute(common, block, header, &body) {
             return Some(failed);
         }
@@ -225,10 +279,34 @@ impl Shell {
         if !is_certified {
             self.pool.pending.note_times(&times_ms(&body), now_ms);
         }
-        let due_ms = due_ms(common, &body);
+        let due_ms = self.due_ms(common, &body);
         let answer = Input::ProposalExecuted { block, body };
         let otherwise = (!is_certified).then_some(failed);
         self.finish(common, Unfinished { view: header.view, due_ms, answer, otherwise })
+    }
+
+    /// Whether a block's records may be applied. For a check, this node's processors must give the same.
+    fn confirm(&mut self, common: &mut Common, block: BlockId, body: &[u8], scrutiny: Scrutiny) -> bool {
+        let mut entries = execution::entries(body).unwrap_or_default();
+        entries.retain(|entry| execution::is_external(*entry));
+        if entries.is_empty() {
+            return true;
+        }
+        let processors = self.processors(common);
+        let is_confirmed = scrutiny == Scrutiny::Check
+            && entries.into_iter().all(|entry| {
+                let left_ms = 2 * common.scenario.timing.processor_ms - self.executor.waits_ms;
+                let answer = processors.ask(execution::batch_of(entry), left_ms, &mut self.random);
+                self.executor.waits_ms += answer.took_ms;
+                answer.record.ok() == execution::record_of(entry)
+            });
+        common.oracle.check(self.epoch, |tally| tally.on_records(self.node, block, is_confirmed));
+        is_confirmed || scrutiny == Scrutiny::Replay
+    }
+
+    /// When the processors have answered and the slow batches of a block are executed, if they begin now.
+    fn due_ms(&self, common: &Common, body: &[u8]) -> u64 {
+        common.now_ms + self.executor.waits_ms + times_ms(body).iter().map(|(_, ms)| ms).sum::<u64>()
     }
 
     fn execute(&mut self, common: &mut Common, block: BlockId, header: &BlockHeader, body: &Bytes) -> bool {
@@ -272,9 +350,4 @@ fn times_ms(body: &[u8]) -> Vec<(BatchId, u64)> {
         .map(|batch| (batches::id(batch), batches::execution_ms(batch)))
         .filter(|(_, ms)| *ms > 0)
         .collect()
-}
-
-/// When the slow batches of a block are executed, if they begin now.
-fn due_ms(common: &Common, body: &[u8]) -> u64 {
-    common.now_ms + times_ms(body).iter().map(|(_, ms)| ms).sum::<u64>()
 }

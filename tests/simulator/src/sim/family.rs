@@ -4,6 +4,7 @@ mod changes;
 mod clocks;
 mod drills;
 mod mishaps;
+mod processors;
 mod rosters;
 
 use consensus::Timing;
@@ -69,6 +70,8 @@ pub struct Family {
     pub floods: Share,
     /// Nodes that need time for each message.
     pub overloads: Share,
+    /// External families, with processors that have faults.
+    pub processors: Share,
     pub signatures: Option<Signatures>,
     /// Whether to draw short scenarios with committee changes instead of long ones with a fixed committee.
     pub changes: bool,
@@ -91,6 +94,7 @@ impl Family {
             drills: never,
             floods: never,
             overloads: never,
+            processors: never,
             ..Self::default()
         }
     }
@@ -126,7 +130,7 @@ impl Scenario {
     /// Derives all parts of a scenario from a seed, within the limits of the family.
     pub fn draw(seed: u64, family: &Family) -> Self {
         if family.changes {
-            return Self::draw_with_changes(seed, family).with_strain(family);
+            return Self::draw_with_changes(seed, family).with_strain(family).with_processors(family);
         }
         let random = &mut Random::new(mixing::mix(seed, 0x5ce0));
         let model = family.model.unwrap_or_else(|| match random.below(0..100) {
@@ -154,6 +158,7 @@ impl Scenario {
             membership: Membership::default(),
             flood: None,
             message_us: 0,
+            external: None,
             signatures: family.signatures.unwrap_or(signatures),
             shape,
         };
@@ -167,7 +172,7 @@ impl Scenario {
         scenario.draw_beginning(random);
         scenario.draw_cuts(family, random);
         scenario.mishaps.sort_by_key(|mishap| mishap.at_ms);
-        scenario.with_strain(family)
+        scenario.with_strain(family).with_processors(family)
     }
 
     /// Draws a hostile client and the cost of messages.
@@ -175,9 +180,8 @@ impl Scenario {
         let random = &mut Random::new(mixing::mix(self.seed, 0xf100d));
         if family.floods.draw(random, 4) {
             // A network that may stall for good must commit some blocks first.
-            let is_slow = |flaw: &Flaw| matches!(flaw, Flaw::Slow | Flaw::VerySlow);
             let flaws: Vec<Flaw> =
-                Flaw::ALL.into_iter().filter(|it| self.must_progress() || !is_slow(it)).collect();
+                Flaw::ALL.into_iter().filter(|it| self.must_progress() || !it.is_slow()).collect();
             let flaws = (0..random.below(1..4)).map(|_| flaws[random.index(flaws.len())]).collect();
             self.flood = Some(Flood { flaws, every_ms: random.below(50..500) });
         }

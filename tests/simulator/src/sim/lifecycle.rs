@@ -197,6 +197,7 @@ impl Shell {
         }
         if !is_warm {
             self.pool = Pool::new(&self.disk.chain);
+            self.tell_families(common);
         }
         self.epoch = self.disk.epoch();
         common.running |= 1 << self.node;

@@ -5,8 +5,8 @@
 //! checks every message and every committed block. [`shrink`] finds a short scenario with the same violation.
 //!
 //! The simulation runs production code for the cores, the message codec, verification, records, startup from a vote
-//! store, the pool, and the choice and assembly of a block's batches. The network, disks, clocks, execution and clients
-//! are simulated.
+//! store, the pool, and the choice and assembly of a block's batches. The network, disks, clocks, execution, processors
+//! and clients are simulated.
 
 mod batches;
 mod boundary;
@@ -28,6 +28,7 @@ mod network;
 mod oracle;
 mod outcome;
 mod pool;
+mod processors;
 mod queue;
 mod record;
 mod roster;
@@ -35,6 +36,7 @@ mod runner;
 mod scenario;
 mod shell;
 mod shrink;
+mod sightings;
 mod smaller;
 mod summary;
 mod text;
@@ -48,6 +50,7 @@ pub use family::{Family, Share};
 pub use membership::{BoundaryFault, Harm, Membership, Moment, PlannedChange, Step};
 pub use network::{Cut, Delay, NetworkPlan};
 pub use outcome::{LEAST_BLOCKS, Outcome, Violation};
+pub use processors::{Defect, External, ProcessorFault};
 pub use record::{Acts, Counters, Verbosity};
 pub use roster::{Roster, Seat};
 pub use runner::play;

@@ -103,13 +103,14 @@ impl Pool {
     }
 
     /// Builds a block. Returns `None` if the parent is unknown, or if no batch is available and an empty block is not
-    /// allowed.
+    /// allowed. `process` gives the time that an external batch takes, and its entry unless a processor fails.
     pub(super) fn build(
         &mut self,
         era: &Era,
         order: Order,
         (turn, allow_empty): (LeaderTurn, bool),
         monotonic_ms: u64,
+        mut process: impl FnMut(u64) -> (u64, Option<u64>),
     ) -> Option<Arc<Committed>> {
         let taken = self.taken(order.parent);
         let mut filling = Filling::default();
@@ -121,16 +122,22 @@ impl Pool {
                 if taken.contains(&batch) {
                     continue;
                 }
-                if batches.len() == BLOCK_BATCHES || !filling.takes(&candidate.batch, portion, elapsed_ms) {
+                let is_external = execution::is_external(batch);
+                let most = if is_external { BLOCK_BATCHES / 2 } else { BLOCK_BATCHES };
+                if batches.len() >= most || !filling.takes(&candidate.batch, portion, elapsed_ms) {
                     break;
                 }
                 if batches::is_waiting(batch) && !candidate.waited_enough {
                     self.pending.defer(&[candidate.batch.id]);
                     continue;
                 }
-                filling.add(&candidate.batch);
-                elapsed_ms += batches::execution_ms(batch);
-                batches.push(batch);
+                let (took_ms, entry) =
+                    if is_external { process(batch) } else { (batches::execution_ms(batch), Some(batch)) };
+                elapsed_ms += took_ms;
+                if let Some(entry) = entry {
+                    filling.add(&candidate.batch);
+                    batches.push(entry);
+                }
             }
         }
         if batches.is_empty() && !allow_empty {
@@ -154,10 +161,9 @@ impl Pool {
     ) -> Assembled {
         // Malformed entries are ignored.
         let sent = execution::batches(entries).unwrap_or_default();
-        let Some(batches) = execution::read_refs(refs) else { return Assembled::Missing(Vec::new()) };
-        let name =
-            |batch: &u64| NamedBatch { id: batches::id(*batch), is_rejected: batches::is_rejected(*batch) };
-        let named: Vec<NamedBatch> = batches.iter().map(name).collect();
+        let Some(listed) = execution::read_refs(refs) else { return Assembled::Missing(Vec::new()) };
+        let name = |batch| NamedBatch { id: batches::id(batch), is_rejected: batches::is_rejected(batch) };
+        let named: Vec<NamedBatch> = listed.iter().copied().map(execution::batch_of).map(name).collect();
         let mut received = Vec::new();
         let find = |wanted: Vec<BatchId>| {
             let found = wanted.into_iter().filter_map(|id| {
@@ -171,10 +177,12 @@ impl Pool {
             Ok::<FoundBatches, Infallible>(found.collect())
         };
         let Ok(gathered) = self.assembler.gather(header, &named, is_certified, find);
-        for batch in received.into_iter().filter(|batch| !batches::is_waiting(*batch)) {
+        // Another node's proposal adds nothing to the side queues.
+        let is_for_main = |batch: &u64| !batches::is_waiting(*batch) && !execution::is_external(*batch);
+        for batch in received.into_iter().filter(is_for_main) {
             self.add(batch, BatchSource::Peer, monotonic_ms);
         }
-        let body = execution::body(&batches);
+        let body = execution::body(&listed);
         match gathered {
             Gathered::Whole(_) if execution::is_body_of(header, &body) => Assembled::Whole(body),
             Gathered::Missing(missing) => Assembled::Missing(missing),

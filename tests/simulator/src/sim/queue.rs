@@ -15,6 +15,10 @@ pub(super) enum Event {
     Read { from: usize, to: usize, bytes: Bytes },
     /// The hostile client posts its `index`-th round of batches.
     Flood { index: u64 },
+    /// The client of the external families posts its `index`-th batch.
+    External { index: u64 },
+    /// A fault of processors begins or ends.
+    Processors,
     /// A batch arrives from a client or from a peer's pool.
     Batch { to: usize, batch: u64, is_forwarded: bool },
     /// A node's execution thread completes the task at the front of its queue.

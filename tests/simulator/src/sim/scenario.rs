@@ -8,6 +8,7 @@ use super::clock::ClockPlan;
 use super::crypto::Signatures;
 use super::membership::Membership;
 use super::network::NetworkPlan;
+use super::processors::External;
 use super::roster::Roster;
 use crate::byzantine::Casting;
 
@@ -184,6 +185,8 @@ struct TimingFields {
     delta_ms: u64,
     delta_max_ms: u64,
     execution_ms: u64,
+    #[serde(default)]
+    processor_ms: u64,
     drift_ms: u64,
 }
 
@@ -221,6 +224,9 @@ pub struct Scenario {
     /// How long a node needs for each message of an honest peer, in microseconds. Later messages wait meanwhile.
     #[serde(default)]
     pub message_us: u64,
+    /// Needs `timing.processor_ms`.
+    #[serde(default)]
+    pub external: Option<External>,
 }
 
 impl Scenario {

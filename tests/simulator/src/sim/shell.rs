@@ -11,6 +11,7 @@ use consensus::{Change, Core, Duty, Effect, Input, PersistId};
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
 
+use super::batches;
 use super::common::{Common, Progress};
 use super::crypto::Signed;
 use super::disk::Disk;
@@ -18,8 +19,10 @@ use super::execution::{self, Order};
 use super::executor::{ExecutorState, Task};
 
 use super::pool::Pool;
+use super::processors::NodeProcessors;
 use super::queue::Event;
 use super::scenario::Model;
+use super::sightings::Sightings;
 use crate::random::Random;
 
 /// Why the next sync of a vote store fails.
@@ -76,6 +79,7 @@ pub(super) struct Shell {
     /// Tasks of the execution thread; the first one is running.
     pub(super) tasks: VecDeque<Task>,
     pub(super) executor: ExecutorState,
+    pub(super) sightings: Sightings,
     /// Until when the node is busy with the messages that have arrived, in microseconds.
     pub(super) busy_until_us: u64,
     pub(super) random: Random,
@@ -114,6 +118,7 @@ impl Shell {
             is_chain_due: false,
             tasks: VecDeque::new(),
             executor: ExecutorState::default(),
+            sightings: Sightings::default(),
             busy_until_us: 0,
             random,
             is_watched: true,
@@ -151,6 +156,9 @@ impl Shell {
         let mut has_committed = false;
         for effect in effects {
             has_committed |= matches!(effect, Effect::Commit { .. });
+            if common.scenario.external.is_some() {
+                self.sightings.watch(&effect, self.life, &mut common.recorder);
+            }
             self.perform(common, effect);
         }
         self.check_signed(common);
@@ -168,6 +176,22 @@ impl Shell {
     pub(super) fn tell_pending(&mut self, common: &mut Common) {
         let since_ms = self.pool.pending.pending_since_ms();
         self.handle(common, Input::Pending { since_ms });
+    }
+
+    pub(super) fn processors(&self, common: &Common) -> NodeProcessors {
+        NodeProcessors::of(&common.scenario, self.node, common.now_ms)
+    }
+
+    /// Tells the pool which families are external and have a processor. Returns whether that was news.
+    pub(super) fn tell_families(&self, common: &Common) -> bool {
+        common.scenario.external.is_some() && {
+            let now_ms = common.clocks(self.node).monotonic_ms;
+            self.pool.pending.set_families(
+                &common.scenario.queued_families(),
+                &self.processors(common),
+                now_ms,
+            )
+        }
     }
 
     fn check_signed(&mut self, common: &mut Common) {
@@ -255,6 +279,11 @@ impl Shell {
             });
             // Once a committee change may be proposed, blocks of the old epoch no longer count as progress.
             let counts = header.epoch == common.epoch() && !common.era(header.epoch).is_ending;
+            if counts && common.late_batch.is_some() && header.view > common.waits_from {
+                for family in batches.iter().flat_map(|batch| batches::families(*batch)) {
+                    common.family_heights[*family].get_or_insert(header.height);
+                }
+            }
             if is_late && counts && common.progress.is_none() {
                 let height = header.height;
                 let view = header.view;

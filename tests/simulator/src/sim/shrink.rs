@@ -19,13 +19,17 @@ const OTHER_SEEDS: u64 = 3;
 type List = (fn(&Scenario) -> usize, fn(&mut Scenario, Range<usize>));
 
 /// The lists to shorten. The lists that most affect the network's size come first, because small networks run faster.
-const LISTS: [List; 8] = [
+const LISTS: [List; 9] = [
     (|it| it.membership.changes.len(), |it, range| it.membership.changes.truncate(range.start.max(1))),
     (|it| it.membership.faults.len(), |it, range| drop(it.membership.faults.drain(range))),
     (|it| it.shape.len(), Scenario::remove_clusters),
     (Scenario::size, Scenario::remove_nodes),
     (|it| it.mishaps.len(), |it, range| drop(it.mishaps.drain(range))),
     (|it| it.network.cuts.len(), |it, range| drop(it.network.cuts.drain(range))),
+    (
+        |it| it.processor_faults().count(),
+        |it, range| it.external.iter_mut().for_each(|external| drop(external.faults.drain(range.clone()))),
+    ),
     (|it| it.cast.len(), |it, range| drop(it.cast.drain(range))),
     (Scenario::size, |it, range| it.clocks[range].fill_with(Default::default)),
 ];
@@ -37,12 +41,13 @@ const NUMBERS: [Number; 2] =
     [(|it| it.heal_ms, Scenario::heal_by), (|it| it.load.batches, |it, batches| it.load.batches = batches)];
 
 /// Each function replaces one part of a scenario with its simplest form.
-const SIMPLER: [fn(&mut Scenario); 7] = [
+const SIMPLER: [fn(&mut Scenario); 8] = [
     |it| it.network.loss_permille = 0,
     |it| it.network.duplicate_permille = 0,
     |it| it.network.bad = it.network.calm,
     |it| it.slowness.slow_permille = 0,
     |it| it.flood = None,
+    |it| (it.external, it.timing.processor_ms) = (None, 0),
     |it| it.message_us = 0,
     |it| it.load = Load { reach_permille: 1_000, is_gossiped: true, ..it.load },
 ];

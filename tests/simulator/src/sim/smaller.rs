@@ -49,6 +49,9 @@ impl Scenario {
         for other in planned.chain(self.cast.iter_mut().map(|role| &mut role.node)) {
             *other -= usize::from(*other > node);
         }
+        for fault in self.external.iter_mut().flat_map(|external| &mut external.faults) {
+            fault.nodes = without_bit(fault.nodes, node);
+        }
         for cut in &mut self.network.cuts {
             (cut.from, cut.to) = (without_bit(cut.from, node), without_bit(cut.to, node));
         }

@@ -4,6 +4,7 @@ use std::str::FromStr;
 
 use super::roster::Roster;
 use super::scenario::{Model, Scenario, Trouble};
+use crate::byzantine::Casting;
 
 impl Scenario {
     /// Serializes the scenario as a single line of JSON.
@@ -24,6 +25,10 @@ impl Scenario {
             ));
         }
         self.check_committees()?;
+        let has_forger = self.cast.iter().any(|role| role.casting == Casting::RecordForger);
+        if (self.external.is_some() || has_forger) && self.timing.processor_ms == 0 {
+            return Err("external families and forged records need `processor_ms`".into());
+        }
         if self.model != Model::Beyond && !self.is_safe() {
             return Err(format!("more faulty validators than {} allows", self.model.name()));
         }

@@ -5,6 +5,7 @@ use std::fmt;
 use super::clock::ClockPlan;
 use super::membership::{BoundaryFault, Harm, PlannedChange};
 use super::network::Delay;
+use super::processors::ProcessorFault;
 use super::record::stamp;
 use super::scenario::{Load, Mishap, Scenario, Slowness, Trouble};
 use super::summary::shape_name;
@@ -45,6 +46,20 @@ impl Scenario {
             events.push((
                 0,
                 format!("a client posts {:?} batches every {} ms, for ever", flood.flaws, flood.every_ms),
+            ));
+        }
+        if let Some(external) = &self.external {
+            events.push((
+                0,
+                format!("a client posts an external batch every {} ms, for ever", external.every_ms),
+            ));
+        }
+        for ProcessorFault { nodes, family, defect, begin_ms, end_ms } in self.processor_faults() {
+            let until = end_ms.map_or("for good".to_owned(), |end_ms| format!("until {end_ms} ms"));
+            let nodes = named(*nodes);
+            events.push((
+                *begin_ms,
+                format!("the processors for family {family} on {nodes} are {defect:?} {until}"),
             ));
         }
         if self.message_us > 0 {

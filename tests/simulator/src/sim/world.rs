@@ -1,6 +1,7 @@
 //! The simulated world: honest nodes, faulty validators, and the event loop.
 
 mod changes;
+mod external;
 
 use bytes::Bytes;
 use consensus::Duty;
@@ -87,6 +88,7 @@ impl World {
     }
 
     pub(super) fn run(mut self) -> Outcome {
+        self.plan_external();
         let mut violation = None;
         while let Some((at_ms, event)) = self.common.queue.next() {
             self.common.now_ms = at_ms;
@@ -131,6 +133,8 @@ impl World {
             Event::Harm(_) => [16, 0, 0],
             Event::Read { from, to, .. } => [17, number(from * 64 + to), 0],
             Event::Flood { index } => [18, *index, 0],
+            Event::External { index } => [19, *index, 0],
+            Event::Processors => [20, 0, 0],
         };
         self.common.recorder.trace(numbers);
     }
@@ -141,6 +145,8 @@ impl World {
             Event::Deliver { from, to, bytes } => self.deliver(from, to, bytes),
             Event::Read { from, to, bytes } => self.read(from, to, &bytes),
             Event::Flood { index } => self.flood(index),
+            Event::External { index } => self.post_external(index),
+            Event::Processors => self.on_processors(),
             Event::Batch { to, batch, is_forwarded } => self.on_batch(to, batch, is_forwarded),
             Event::Execute { node, life } => {
                 if let Some(shell) = living(&mut self.actors, node, life) {
@@ -317,9 +323,13 @@ impl World {
     fn resubmit(&mut self) {
         self.check_liveness();
         self.rescue_stranded();
+        self.tend_external();
         for actor in &mut self.actors {
             if let Actor::Honest(shell) = actor
-                && shell.pool.pending.expire(self.common.clocks(shell.node).monotonic_ms)
+                && shell
+                    .pool
+                    .pending
+                    .expire(self.common.clocks(shell.node).monotonic_ms + self.common.skipped_ms)
             {
                 shell.tell_pending(&mut self.common);
             }
@@ -378,13 +388,14 @@ impl World {
                     .violate("the nodes were not READY for a committee change in time".to_owned());
             }
             Some(progress) if self.common.now_ms > progress.at_ms + PATIENCE_MS => {
+                let height = progress.height.max(self.external_height().unwrap_or(0));
                 let late: Vec<String> = self
                     .live()
-                    .filter(|shell| shell.height() < progress.height)
+                    .filter(|shell| shell.height() < height)
                     .map(|it| it.place.to_string())
                     .collect();
                 if !late.is_empty() {
-                    let text = format!("{} did not receive block {}", late.join(", "), progress.height);
+                    let text = format!("{} did not receive block {height}", late.join(", "));
                     self.common.oracle.violate(text);
                 }
             }
@@ -405,6 +416,7 @@ impl World {
             !self.is_change_due()
                 && common.oracle.height() >= common.scenario.least_blocks
                 && self.live().all(|shell| shell.height() >= progress.height)
+                && self.external_height().is_some_and(|height| self.live().all(|it| it.height() >= height))
         })
     }
 

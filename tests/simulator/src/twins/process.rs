@@ -17,7 +17,7 @@ use super::checks::Spoken;
 /// The wall time when virtual time is zero.
 const WALL_START_MS: u64 = 1_700_000_000_000;
 /// Messages arrive instantly, so `delta_ms` never needs to grow.
-const TIMING: Timing = Timing { delta_ms: 50, delta_max_ms: 50, execution_ms: 150, drift_ms: 500 };
+const TIMING: Timing = Timing { delta_ms: 50, delta_max_ms: 50, ..Timing::LAN };
 
 /// How long building a block takes. Lagging processes can catch up during this time.
 const BUILD_MS: u64 = TIMING.execution_ms;

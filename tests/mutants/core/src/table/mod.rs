@@ -9,6 +9,7 @@ mod guard;
 mod kept;
 mod progress;
 mod quorums;
+mod scrutiny;
 mod signatures;
 mod voting;
 
@@ -31,7 +32,7 @@ pub struct Patch {
 
 /// The mutants that the simulator misses. Only tests of a single core detect them.
 pub fn seen_by_tests() -> impl Iterator<Item = &'static Mutant> {
-    kept::MUTANTS.iter()
+    kept::MUTANTS.iter().chain(scrutiny::SEEN_BY_TESTS)
 }
 
 /// The mutants that the simulator detects.
@@ -44,6 +45,7 @@ pub fn mutants() -> impl Iterator<Item = &'static Mutant> {
         guard::MUTANTS,
         progress::MUTANTS,
         epochs::MUTANTS,
+        scrutiny::MUTANTS,
     ];
     themes.into_iter().flatten()
 }

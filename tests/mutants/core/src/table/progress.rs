@@ -80,8 +80,8 @@ pub(super) const MUTANTS: &[Mutant] = &[
         breaks: "a node needs the rejected batches of a certified block",
         patches: &[Patch {
             file: "core/check.rs",
-            find: "if self.blocks.iter().any(vouches) {",
-            replace: "if !MUTANT && self.blocks.iter().any(vouches) {",
+            find: "for (id, block) in self.blocks.iter() {",
+            replace: "for (id, block) in self.blocks.iter().filter(|(_, block)| !MUTANT || block.is_final) {",
         }],
     },
     Mutant {

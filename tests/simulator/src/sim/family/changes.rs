@@ -73,6 +73,7 @@ impl Scenario {
             membership: Membership::default(),
             flood: None,
             message_us: 0,
+            external: None,
         };
         Draft { scenario, family, may_stall: random.once_in(5), random }.complete()
     }

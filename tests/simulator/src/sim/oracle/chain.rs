@@ -100,6 +100,14 @@ impl Oracle {
         if !execution::is_body_of(header, body) || !execution::is_executed_right(header, parent, body) {
             self.violate(format!("{} committed block {} with invalid roots", self.name(node), header.height));
         }
+        let mut records = execution::entries(body).unwrap_or_default().into_iter().map(execution::record_of);
+        if !self.is_beyond && records.any(|record| record == Some(execution::FORGED)) {
+            self.violate(format!(
+                "{} committed block {} with a forged record",
+                self.name(node),
+                header.height
+            ));
+        }
     }
 }
 

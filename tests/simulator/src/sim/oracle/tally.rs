@@ -42,6 +42,8 @@ pub(in crate::sim) struct Tally {
     /// The backdated blocks. When first proposed, each already had a timestamp too old for an honest node to vote for
     /// it.
     pub(super) backdated: BTreeSet<BlockId>,
+    /// The blocks with records that an honest node has executed, and the nodes whose processors confirmed them.
+    pub(super) confirmed: BTreeMap<BlockId, u64>,
     /// For each view, the proposer of the block that received honest NOTARIZE votes.
     pub(super) leaders: BTreeMap<u64, Place>,
     pub(super) entered: u64,
@@ -73,6 +75,7 @@ impl Tally {
             pasts: places.iter().map(|_| Past::default()).collect(),
             headers: BTreeMap::from([(base.id(), base.into())]),
             backdated: BTreeSet::new(),
+            confirmed: BTreeMap::new(),
             leaders: BTreeMap::new(),
             entered: base.view,
             notarized: BTreeMap::new(),

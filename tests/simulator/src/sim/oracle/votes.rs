@@ -242,11 +242,31 @@ impl Tally {
             NOTARIZE => {
                 self.check_parent(&name, &said);
                 self.check_proposer(node, &name, &said);
+                self.check_confirmed(node, &name, &said);
             }
             FINALIZE if !self.may_be_notarized(view, &block) => {
                 self.violate(format!("V3: {name} voted FINALIZE in view {view} without a notarization"));
             }
             _ => {}
+        }
+    }
+
+    /// Notes that a node executes a block with records, and whether its own processors gave the same.
+    pub(in crate::sim) fn on_records(&mut self, node: usize, block: BlockId, is_confirmed: bool) {
+        *self.confirmed.entry(block).or_default() |= u64::from(is_confirmed) << node;
+    }
+
+    /// Checks that a node's own processors have confirmed a block, unless it can be certified without this vote.
+    fn check_confirmed(&mut self, node: usize, name: &str, said: &Said) {
+        let Said { view, block, .. } = *said;
+        if self.confirmed.get(&block).is_none_or(|nodes| nodes >> node & 1 == 1) {
+            return;
+        }
+        let others = self.notarized.get(&(view, block)).copied().unwrap_or(0) & !(1 << node);
+        if !self.arithmetic.is_quorum(others | self.liars) {
+            self.violate(format!(
+                "V2: {name} voted in view {view} for a record that its processor did not give"
+            ));
         }
     }
 
