@@ -105,7 +105,7 @@ fn with_one_side_queue_full_the_next_block_takes_a_new_built_in_batch() {
     let (side, main) = site.draw(0);
     assert_eq!((side.len(), main), (40, vec![plain.id]));
     assert_eq!(site.fill(BatchSource::Peer, |number| by(number as u8, b(number))).0, 10);
-    assert_eq!(site.fill(BatchSource::Client, |number| by(number as u8, b(100 + number))).0, 10);
+    assert_eq!(site.fill(BatchSource::Client, |number| by(100 + number as u8, b(100 + number))).0, 10);
 }
 
 #[test]
