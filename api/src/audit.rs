@@ -135,6 +135,22 @@ async fn observe(
     response
 }
 
+/// Reports a request of the component port. `status` gives the HTTP status that REST would have for the outcome.
+pub(crate) async fn observe_component<F: Future>(
+    sink: &Arc<dyn AuditSink>,
+    (category, address, name): (AuditCategory, Option<SocketAddr>, &str),
+    work: impl FnOnce(AuditNote) -> F,
+    status: fn(&F::Output) -> u16,
+) -> F::Output {
+    if !sink.is_enabled(category) {
+        return work(AuditNote::default()).await;
+    }
+    let mut pending = PendingEvent::of(sink.clone(), category, address, "ZMTP", name);
+    let outcome = work(pending.note.clone()).await;
+    pending.event.status = Some(status(&outcome));
+    outcome
+}
+
 /// A request's category, or `None` for health checks and metrics scrapes, which are not audited.
 fn category_of(port: AuditedPort, request: &Request) -> Option<AuditCategory> {
     let path = request.uri().path();
@@ -157,11 +173,22 @@ struct PendingEvent {
 
 impl PendingEvent {
     fn begin(sink: Arc<dyn AuditSink>, category: AuditCategory, request: &Request) -> Self {
+        let address = request.extensions().get().map(|ConnectInfo(address)| *address);
+        Self::of(sink, category, address, request.method().as_str(), request.uri().path())
+    }
+
+    fn of(
+        sink: Arc<dyn AuditSink>,
+        category: AuditCategory,
+        address: Option<SocketAddr>,
+        method: &str,
+        path: &str,
+    ) -> Self {
         let event = AuditEvent {
             category,
-            address: request.extensions().get().map(|ConnectInfo(address)| *address),
-            method: truncated(request.method().as_str()),
-            path: truncated(request.uri().path()),
+            address,
+            method: truncated(method),
+            path: truncated(path),
             status: None,
             ms: 0,
             fields: HandlerFields::default(),

@@ -3,11 +3,11 @@
 use tokio::sync::watch;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Closing(watch::Receiver<bool>);
+pub struct Closing(watch::Receiver<bool>);
 
 impl Closing {
     /// The shutdown begins when the returned sender sends `true` or is dropped.
-    pub(crate) fn new() -> (watch::Sender<bool>, Self) {
+    pub fn new() -> (watch::Sender<bool>, Self) {
         let (begin, begun) = watch::channel(false);
         (begin, Self(begun))
     }
@@ -17,7 +17,7 @@ impl Closing {
     }
 
     /// Waits until the shutdown begins.
-    pub(crate) async fn begun(&mut self) {
+    pub async fn begun(&mut self) {
         // An error means that the sender was dropped.
         let _ = self.0.wait_for(|begun| *begun).await;
     }

@@ -19,7 +19,7 @@ use hyper_util::rt::TokioIo;
 use hyper_util::service::TowerToHyperService;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::Semaphore;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::timeout;
 
 use crate::answers::GuardedBody;
@@ -45,30 +45,46 @@ pub async fn serve(
     let (close, closing) = Closing::new();
     let router = router.layer(Extension(closing.clone()));
     let router = if tls.is_some() { router.layer(Extension(OverTls)) } else { router };
+    let start = |stream, client, slot| {
+        let turns = RequestCounter::default();
+        let socket = ClientSocket::new(stream, turns.clone(), limits, closing.clone(), slot);
+        let (router, closing) = (router.clone(), closing.clone());
+        let patience = limits.header_timeout;
+        match tls.clone() {
+            None => tokio::spawn(converse(socket, client, router, turns, closing)),
+            Some(tls) => tokio::spawn(converse_over(tls, socket, client, patience, router, turns, closing)),
+        };
+    };
+    accept_connections(listener, limits, shutdown, close, start).await;
+    Ok(())
+}
+
+/// Passes connections to `start`, each with a slot that it must keep until it ends. While no slot is free, connections
+/// wait in the kernel's queue. Once `shutdown` completes, begins the [`Closing`] that belongs to `close`, and waits up
+/// to [`ApiLimits::shutdown_grace`] for the connections to end.
+pub async fn accept_connections(
+    mut listener: TcpListener,
+    limits: &ApiLimits,
+    shutdown: impl Future<Output = ()>,
+    close: watch::Sender<bool>,
+    mut start: impl FnMut(TcpStream, SocketAddr, OwnedSemaphorePermit),
+) {
     let connections = limits.connections.clamp(1, Semaphore::MAX_PERMITS.min(u32::MAX as usize));
     let slots = Arc::new(Semaphore::new(connections));
-    let mut gate = ConnectionLimiter {
-        listener,
-        slots: Arc::clone(&slots),
-        limits: limits.clone(),
-        closing: closing.clone(),
-    };
-    tokio::pin!(shutdown);
-    loop {
-        tokio::select! {
-            () = &mut shutdown => break,
-            (socket, client, turns) = gate.accept() => {
-                let router = router.clone();
-                let closing = closing.clone();
-                let patience = limits.header_timeout;
-                match tls.clone() {
-                    None => tokio::spawn(converse(socket, client, router, turns, closing)),
-                    Some(tls) => tokio::spawn(converse_over(tls, socket, client, patience, router, turns, closing)),
-                };
+    let accepting = async {
+        while let Ok(slot) = Arc::clone(&slots).acquire_owned().await {
+            let (stream, client) = Listener::accept(&mut listener).await;
+            if let Err(error) = stream.set_nodelay(true) {
+                tracing::debug!(%error, "cannot set TCP_NODELAY: responses may be delayed");
             }
+            start(stream, client, slot);
         }
+    };
+    tokio::select! {
+        () = shutdown => {}
+        () = accepting => {}
     }
-    drop(gate);
+    drop(listener);
     close.send_replace(true);
     // Wait for all connections to end by acquiring every slot. This covers WebSockets too, because a connection keeps
     // its slot when it is upgraded.
@@ -76,7 +92,6 @@ pub async fn serve(
     if timeout(limits.shutdown_grace, slots.acquire_many(all)).await.is_err() {
         tracing::info!("shutting down: dropping the requests that are still in progress");
     }
-    Ok(())
 }
 
 /// Serves a connection over TLS. The handshake has the same timeout as a request header.
@@ -136,27 +151,5 @@ async fn converse<S>(
     };
     if let Err(error) = result {
         tracing::debug!(%error, "connection failed");
-    }
-}
-
-/// Accepts a connection only if a slot is free. Other connections wait in the kernel's queue.
-struct ConnectionLimiter {
-    listener: TcpListener,
-    slots: Arc<Semaphore>,
-    limits: ApiLimits,
-    closing: Closing,
-}
-
-impl ConnectionLimiter {
-    /// Accepts the next connection. The returned [`RequestCounter`] counts the requests on it.
-    async fn accept(&mut self) -> (ClientSocket, SocketAddr, RequestCounter) {
-        let slot =
-            Arc::clone(&self.slots).acquire_owned().await.expect("invariant: the semaphore is never closed");
-        let (stream, client): (TcpStream, SocketAddr) = Listener::accept(&mut self.listener).await;
-        if let Err(error) = stream.set_nodelay(true) {
-            tracing::debug!(%error, "cannot set TCP_NODELAY: responses may be delayed");
-        }
-        let turns = RequestCounter::default();
-        (ClientSocket::new(stream, turns.clone(), &self.limits, self.closing.clone(), slot), client, turns)
     }
 }

@@ -1,4 +1,4 @@
-//! The state changes of a block, in the form that subscribers receive.
+//! The state changes and events of a block, in the form that subscribers receive.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -7,6 +7,7 @@ use bytes::Bytes;
 use dgt_api_types::{Base64, BlockCommit, ChangeKind, DeltaChange, StateDelta, U64};
 use ledger::Reader;
 use ledger::reader::ReadError;
+use ledger_types::receipt::Event;
 use ledger_types::{Address, BlockId, Hash};
 use tokio::sync::Mutex;
 
@@ -20,13 +21,16 @@ const CHANGE_BYTES: usize = 128;
 /// The approximate size of a JSON message in bytes, excluding its state changes.
 const MESSAGE_BYTES: usize = 512;
 
-/// A block's state changes, newest first. Only the last change to each address is included.
-pub(crate) struct BlockDelta {
+/// What a block has done.
+pub struct BlockDelta {
     height: u64,
     id: BlockId,
     parent: BlockId,
     state_root: Hash,
-    changes: Vec<(Address, Option<Bytes>)>,
+    /// The last change to each address, newest first.
+    pub changes: Vec<(Address, Option<Bytes>)>,
+    /// The families' events, oldest first.
+    pub events: Vec<Event>,
 }
 
 /// Caches the delta of the highest block requested so far.
@@ -62,6 +66,7 @@ impl BlockDelta {
         let block = block_at(reader, height)?;
         let mut seen = BTreeSet::new();
         let mut changes = Vec::new();
+        let mut events = Vec::new();
         let transactions: Vec<_> = block.batches().flat_map(|batch| &batch.transactions).collect();
         for transaction in transactions.into_iter().rev() {
             let Some(receipt) = reader.receipt(&transaction.id)? else { continue };
@@ -70,9 +75,18 @@ impl BlockDelta {
                     changes.push((change.address, change.value));
                 }
             }
+            events.extend(receipt.events.into_iter().rev());
         }
+        events.reverse();
         let header = &block.header;
-        Ok(Self { height, id: block.id(), parent: header.parent, state_root: header.state_root, changes })
+        Ok(Self {
+            height,
+            id: block.id(),
+            parent: header.parent,
+            state_root: header.state_root,
+            changes,
+            events,
+        })
     }
 
     /// The changes whose address starts with one of `prefixes`, or all changes if `prefixes` is empty.
@@ -104,13 +118,13 @@ impl BlockDelta {
         })
     }
 
-    /// The message that announces the block's commit. It does not list the state changes.
-    pub(crate) fn commit(&self) -> String {
-        to_line(&BlockCommit {
+    /// What announces the block's commit. It does not list the state changes.
+    pub fn commit(&self) -> BlockCommit {
+        BlockCommit {
             block_id: self.id,
             block_num: U64(self.height),
             previous_block_id: previous_block_id(self.height, &self.parent),
             state_root_hash: self.state_root,
-        })
+        }
     }
 }

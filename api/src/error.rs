@@ -1,6 +1,7 @@
 //! Error responses. The table of errors is [`ErrorKind`].
 
 use std::any::Any;
+use std::fmt;
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
@@ -16,8 +17,8 @@ const ID_CHARS: usize = 128;
 
 /// An error response.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct ApiError {
-    pub(crate) kind: ErrorKind,
+pub struct ApiError {
+    pub kind: ErrorKind,
     /// Text appended to the fixed message of `kind`: the invalid id, the limit or the reason.
     detail: String,
 }
@@ -51,7 +52,7 @@ impl ApiError {
     }
 
     /// Creates an error whose message ends with `reason`.
-    pub(crate) fn with_reason(kind: ErrorKind, reason: impl std::fmt::Display) -> Self {
+    pub(crate) fn with_reason(kind: ErrorKind, reason: impl fmt::Display) -> Self {
         Self { kind, detail: reason.to_string() }
     }
 
@@ -67,6 +68,13 @@ impl ApiError {
         let is_upper_case = text.len() == ID_CHARS && text.bytes().all(|byte| byte.is_ascii_hexdigit());
         let hint = if is_upper_case { "it has upper-case letters: " } else { "" };
         Self { kind: ErrorKind::InvalidResourceId, detail: format!("{hint}{echo}") }
+    }
+}
+
+impl fmt::Display for ApiError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (_, _, _, message) = self.kind.row();
+        write!(f, "{message}{}", self.detail)
     }
 }
 
@@ -105,8 +113,8 @@ pub(crate) fn of_panic(_panic: Box<dyn Any + Send>) -> Response {
 
 impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
-        let (code, status, title, message) = self.kind.row();
-        let message = format!("{message}{}", self.detail);
+        let (code, status, title, _) = self.kind.row();
+        let message = self.to_string();
         let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
         json::response(status, &ErrorAnswer { error: ErrorDetail { code, message, title: title.to_owned() } })
     }

@@ -41,6 +41,7 @@ mod router;
 mod routes;
 mod runs;
 pub mod scan;
+pub mod service;
 mod shapes;
 mod shared;
 mod socket;

@@ -104,6 +104,11 @@ impl<T> Page<T> {
         &self.items
     }
 
+    /// The items, and the position at which the next page begins.
+    pub(crate) fn into_parts(self) -> (Vec<T>, Option<String>) {
+        (self.items, self.next)
+    }
+
     /// Builds the response for this page. `shape` converts an item to its JSON form.
     pub(crate) fn respond<S: Serialize>(
         self,

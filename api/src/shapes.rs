@@ -9,28 +9,31 @@ use crate::error::{ApiResult, ErrorKind};
 /// The first bytes of a block's `consensus` field.
 const CONSENSUS_TAG: &[u8] = b"FBFT1";
 /// The parent id reported for the first block, as in Sawtooth.
-const NO_PARENT: &str = "0000000000000000";
+pub const NO_PARENT: &str = "0000000000000000";
 
 /// # Errors
 /// `ResourceHeaderInvalid` if the block's leader is not in the topology, which means that the block is from another
 /// network.
 pub(crate) fn block(block: Block, topology: &Topology) -> ApiResult<shape::Block> {
-    let Block { header, entries } = block;
+    Ok(shape::Block {
+        header: block_header(&block, topology)?,
+        header_signature: block.id(),
+        time_ms: Some(U64(block.header.time_ms)),
+        batches: batches_in(block.entries).map(batch).collect(),
+    })
+}
+
+pub(crate) fn block_header(block: &Block, topology: &Topology) -> ApiResult<shape::BlockHeader> {
+    let header = &block.header;
     let leader = topology.validator(header.proposer).ok_or(ErrorKind::ResourceHeaderInvalid)?;
     let consensus = [CONSENSUS_TAG, &header.epoch.to_be_bytes(), &header.view.to_be_bytes()].concat();
-    let batches: Vec<_> = batches_in(entries).map(batch).collect();
-    Ok(shape::Block {
-        header: shape::BlockHeader {
-            batch_ids: batches.iter().map(|batch| batch.header_signature).collect(),
-            block_num: U64(header.height),
-            consensus: consensus.into(),
-            previous_block_id: previous_block_id(header.height, &header.parent),
-            signer_public_key: leader.vote_key,
-            state_root_hash: header.state_root,
-        },
-        batches,
-        header_signature: header.id(),
-        time_ms: Some(U64(header.time_ms)),
+    Ok(shape::BlockHeader {
+        batch_ids: block.batches().map(|batch| batch.id).collect(),
+        block_num: U64(header.height),
+        consensus: consensus.into(),
+        previous_block_id: previous_block_id(header.height, &header.parent),
+        signer_public_key: leader.vote_key,
+        state_root_hash: header.state_root,
     })
 }
 

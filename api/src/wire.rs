@@ -6,13 +6,10 @@ use prost::decode_length_delimiter as varint;
 
 /// The bytes are not a protobuf message, or the requested field has the wrong wire type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct InvalidMessage;
+pub struct InvalidMessage;
 
 /// Iterates over the submessages in field `number`, in order, as slices of `message`. Ends after the first error.
-pub(crate) fn submessages(
-    mut message: Bytes,
-    number: u32,
-) -> impl Iterator<Item = Result<Bytes, InvalidMessage>> {
+pub fn submessages(mut message: Bytes, number: u32) -> impl Iterator<Item = Result<Bytes, InvalidMessage>> {
     std::iter::from_fn(move || {
         while message.has_remaining() {
             match next_field(&mut message, number) {

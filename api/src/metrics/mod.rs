@@ -2,6 +2,7 @@
 //! read from the node at scrape time.
 
 mod common;
+mod component;
 mod pipeline;
 mod speed;
 mod standing;
@@ -20,6 +21,8 @@ use prometheus_client::registry::{Registry, Unit};
 
 use crate::node::{NodeDescription, StatusSource};
 use common::{PREFIX, durations};
+use component::ComponentMetrics;
+pub use component::Counted;
 pub use pipeline::{CommitContents, Pipeline, Stage, ViewEnd};
 pub(crate) use speed::{INTERVAL_SECONDS, SpeedSample};
 use tls::TlsMetrics;
@@ -33,6 +36,7 @@ pub struct Metrics {
     durations: Family<RouteLabels, Histogram, fn() -> Histogram>,
     pipeline: Arc<Pipeline>,
     pub tls: TlsMetrics,
+    pub component: ComponentMetrics,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -57,7 +61,8 @@ impl Default for Metrics {
         registry.register_with_unit("http_request_duration", about, Unit::Seconds, by_route.clone());
         let pipeline = Pipeline::register(&mut registry);
         let tls = TlsMetrics::register(&mut registry);
-        Self { registry, requests, durations: by_route, pipeline, tls }
+        let component = ComponentMetrics::register(&mut registry);
+        Self { registry, requests, durations: by_route, pipeline, tls, component }
     }
 }
 

@@ -33,23 +33,32 @@ pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Reque
         return Err(ErrorKind::SubmissionWrongContentType.into());
     }
     let body = body::read(&shared, &parts.headers, body).await?;
-    let list = body.bytes.clone();
-    let note = AuditNote::of(&parts.extensions);
+    let mark = parts.headers.get(ForwardMark::HEADER).and_then(|it| ForwardMark::parse(it.to_str().ok()?));
+    let ids = admit(&shared, body.bytes.clone(), AuditNote::of(&parts.extensions), mark).await?;
+    let ids = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
+    Ok(envelope::accepted(call.link_to("/batch_statuses", &[("id", &ids)])))
+}
+
+/// Gives the batches of a `BatchList` to the node, and returns their ids.
+pub(crate) async fn admit(
+    shared: &Arc<ApiContext>,
+    list: Bytes,
+    note: AuditNote,
+    mark: Option<ForwardMark>,
+) -> ApiResult<Vec<BatchId>> {
     let batches = if list.len() <= INLINE_BODY_BYTES {
-        decode_permitted(&shared, list, &note)?
+        decode_permitted(shared, list, &note)?
     } else {
-        Arc::clone(&shared).heavy(move |shared| decode_permitted(shared, list, &note)).await?
+        Arc::clone(shared).heavy(move |shared| decode_permitted(shared, list, &note)).await?
     };
     let ids: Vec<BatchId> = batches.iter().map(|batch| batch.id).collect();
-    let mark = parts.headers.get(ForwardMark::HEADER).and_then(|it| ForwardMark::parse(it.to_str().ok()?));
     let submission = match mark {
         Some(mark) => shared.api.intake.submit_forwarded(batches, mark),
         None => shared.api.intake.submit(batches),
     };
     submission.await.map_err(|error| refusal(error, &ids))?;
     tracing::debug!(count = ids.len(), first = %ids[0], "batches admitted");
-    let ids = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
-    Ok(envelope::accepted(call.link_to("/batch_statuses", &[("id", &ids)])))
+    Ok(ids)
 }
 
 /// Decodes a `BatchList` and checks that the role policies permit its signers. This check runs before signature

@@ -22,6 +22,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::call::Call;
 use crate::closing::Closing;
 use crate::error::{ApiError, ApiResult};
+use crate::json::to_line;
 use crate::shared::ApiContext;
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
@@ -119,7 +120,7 @@ impl Feed {
         // A read error ends the stream. The error has already been logged.
         let delta = self.shared.delta(next).await.ok()?;
         self.unsent = Some(self.shared.reserve_message(delta.message_bytes(&self.prefixes)).await.ok()?);
-        let commit = delta.commit();
+        let commit = to_line(&delta.commit());
         let changes = delta.message(&self.prefixes);
         self.next += 1;
         Some(format!(

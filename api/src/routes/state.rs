@@ -18,7 +18,7 @@ use crate::shared::{ApiContext, Pin};
 
 /// How many values are read from the ledger at a time. Kept small, because a value may be as large as 1 MiB and a page
 /// may end early.
-const CHUNK: usize = 16;
+pub(crate) const CHUNK: usize = 16;
 
 type AddressedValue = (Address, Bytes);
 
@@ -55,7 +55,7 @@ pub(super) fn page_under(
 
 /// # Errors
 /// `PagingInvalid` if the page starts at an address that is not in the list.
-fn page_of_values(
+pub(crate) fn page_of_values(
     shared: &ApiContext,
     all: &StateQuery,
     request: &PageRequest,

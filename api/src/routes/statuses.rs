@@ -37,7 +37,7 @@ pub(crate) async fn by_body(State(shared): State<Arc<ApiContext>>, request: Requ
 
 /// Returns the statuses once no batch is PENDING, or when `wait` expires. An UNKNOWN batch may be in transit from
 /// another node or may not exist at all, so it delays the response only briefly.
-async fn await_statuses(
+pub(crate) async fn await_statuses(
     shared: &Arc<ApiContext>,
     ids: Vec<BatchId>,
     wait: Option<Duration>,
