@@ -6,6 +6,7 @@ use std::sync::{Arc, mpsc};
 use std::thread::JoinHandle;
 
 use anyhow::{Context as _, Result, bail, ensure};
+use component::Registry;
 use consensus::store::Operator;
 use ledger_types::family::TransactionFamily;
 
@@ -95,8 +96,9 @@ impl NodeBuilder {
     pub fn start(self) -> Result<Node> {
         let (report, reported) = mpsc::channel();
         let started = move |started: &Started<'_>| {
-            let Started { api, admin, scheme, .. } = *started;
-            let node = Node { api, admin, scheme, stopper: started.stopper.clone(), thread: None };
+            let Started { api, admin, component, scheme, .. } = *started;
+            let (processors, stopper) = (started.processors.clone(), started.stopper.clone());
+            let node = Node { api, admin, component, processors, scheme, stopper, thread: None };
             report.send(node).ok().context("nobody waits for the node")
         };
         let thread =
@@ -148,6 +150,8 @@ impl NodeBuilder {
 pub struct Node {
     api: SocketAddr,
     admin: SocketAddr,
+    component: Option<SocketAddr>,
+    processors: Arc<Registry>,
     scheme: &'static str,
     stopper: Stopper,
     /// `None` once it is joined.
@@ -179,6 +183,16 @@ impl Node {
     /// The address of the admin port.
     pub fn admin_address(&self) -> SocketAddr {
         self.admin
+    }
+
+    /// The address of the port for transaction processors and ZeroMQ clients, if `component.address` opens it.
+    pub fn component_address(&self) -> Option<SocketAddr> {
+        self.component
+    }
+
+    #[doc(hidden)]
+    pub fn processors(&self) -> &Arc<Registry> {
+        &self.processors
     }
 
     /// The URL of the REST interface, such as `http://127.0.0.1:8108`.

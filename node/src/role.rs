@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use api::{BatchIntake, Pipeline, StatusSource};
+use component::Registry;
 use ledger::{Epochs, Ledger};
 use ledger_types::Lineage;
 use tokio::sync::watch;
@@ -23,6 +24,8 @@ pub(crate) struct RoleContext {
     pub(crate) fault: Arc<Fault>,
     /// The block of `network.checkpoint`, if the ledger lacked it at the start.
     pub(crate) checkpoint: Option<Cursor>,
+    /// The transaction processors on the component port. There are none while it is closed.
+    pub(crate) processors: Arc<Registry>,
 }
 
 /// Dropping a role stops its threads, and syncs all committed blocks to disk.

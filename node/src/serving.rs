@@ -1,10 +1,14 @@
-//! Binds and serves the REST interface and the admin port.
+//! Binds and serves the REST interface, the admin port and the component port.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 
 use anyhow::{Context as _, Result};
-use api::{ApiLimits, AuditSink, AuditedPort};
+use api::service::ClientService;
+use api::{ApiLimits, ApiState, AuditSink, AuditedPort};
+use component::Registry;
+use futures_util::FutureExt as _;
+use futures_util::future::OptionFuture;
 use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
@@ -25,12 +29,13 @@ pub(crate) fn listen(address: SocketAddr) -> Result<std::net::TcpListener> {
     Ok(listener)
 }
 
-/// The listeners and routers of the REST interface and the admin port.
+/// The listeners of the ports, and what each serves.
 pub(crate) struct Servers {
     pub(crate) api: (TcpListener, axum::Router),
     pub(crate) tls: PortsTls,
     pub(crate) audit: Arc<dyn AuditSink>,
     pub(crate) admin: (TcpListener, axum::Router),
+    pub(crate) component: Option<(TcpListener, ApiState, Arc<Registry>)>,
 }
 
 /// Asks a node to stop, from any thread. Cheap to clone.
@@ -59,7 +64,11 @@ impl Servers {
         mut stops: mpsc::Receiver<String>,
     ) -> Result<()> {
         let stop = CancellationToken::new();
-        let Self { api: (listener, router), tls, audit, admin: (admin, admin_router) } = self;
+        let Self { api: (listener, router), tls, audit, admin: (admin, admin_router), component } = self;
+        let component = component.map(|(listener, state, processors)| {
+            let clients = ClientService::new(state, limits.clone(), audit.clone());
+            component::serve(listener, clients, processors, stop.clone().cancelled_owned())
+        });
         let router = api::audited(router, AuditedPort::Rest, audit.clone());
         let admin_router = api::audited(admin_router, AuditedPort::Admin, audit);
         let admin_limits = ApiLimits { connections: ADMIN_CONNECTIONS, ..ApiLimits::default() };
@@ -68,6 +77,7 @@ impl Servers {
             tokio::try_join!(
                 api::serve(listener, router, limits, api_tls, stop.clone().cancelled_owned()),
                 api::serve(admin, admin_router, &admin_limits, admin_tls, stop.clone().cancelled_owned()),
+                OptionFuture::from(component).map(Ok),
             )
             .map(drop)
         };

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use anyhow::Result;
 use api::{AdminServices, ApiState, Metrics, NodeDescription, SeatStatus};
+use component::Registry;
 use consensus::store::Operator;
 use genesis::Genesis;
 use ledger::store::FileLock;
@@ -64,6 +65,7 @@ pub(crate) struct OpenNode {
     listener: std::net::TcpListener,
     tls: PortsTls,
     admin: std::net::TcpListener,
+    component: Option<std::net::TcpListener>,
     beginning: Beginning,
     operator: Operator,
     families: Arc<dyn FamilyRegistry>,
@@ -84,6 +86,8 @@ pub struct Started<'a> {
     pub sources: &'a [ChainSource],
     pub api: SocketAddr,
     pub admin: SocketAddr,
+    pub component: Option<SocketAddr>,
+    pub processors: &'a Arc<Registry>,
     pub scheme: &'static str,
     pub has_dashboard: bool,
     pub height: u64,
@@ -110,7 +114,9 @@ impl OpenNode {
             tracing::warn!("{trouble}");
         }
         let tls = PortsTls::load(&settings.own)?;
-        if let Some(warning) = admin::exposure(&home, &settings.own)? {
+        for warning in
+            admin::exposure(&home, &settings.own)?.into_iter().chain(settings.own.component_exposure())
+        {
             tracing::warn!("{warning}");
         }
         if settings.own.query.enabled && settings.sql_worker.is_none() {
@@ -121,6 +127,7 @@ impl OpenNode {
         // Bind before opening the ledger, which can be slow, so that a port conflict is reported immediately.
         let listener = listen(settings.own.api)?;
         let admin = listen(settings.own.admin)?;
+        let component = settings.own.component.map(listen).transpose()?;
         identity.settle(&home)?;
         let beginning = identity.beginning();
         let Identity { genesis, seat, .. } = identity;
@@ -140,6 +147,7 @@ impl OpenNode {
             ledger,
             listener,
             admin,
+            component,
             tls,
             beginning,
             operator: settings.operator,
@@ -179,6 +187,7 @@ impl OpenNode {
         let ledger = Arc::new(self.ledger);
         let listener = TcpListener::from_std(self.listener)?;
         let admin = TcpListener::from_std(self.admin)?;
+        let component = self.component.map(TcpListener::from_std).transpose()?;
         let epochs = ledger.reader().epochs(self.genesis.topology.clone())?;
         let metrics = Arc::new(Metrics::default());
         let (head_sender, head) = watch::channel(ledger.head().height);
@@ -196,7 +205,9 @@ impl OpenNode {
                 .map(|it| it.above(&ledger.reader(), &self.genesis.lineage))
                 .transpose()?
                 .flatten(),
+            processors: Arc::default(),
         };
+        let processors = context.processors.clone();
         let (role, RoleServices { intake, status }) = match self.seat {
             Some(seat) => boxed(RunningValidator::start(
                 context,
@@ -257,6 +268,8 @@ impl OpenNode {
             listener,
             tls: self.tls,
             admin,
+            component,
+            processors,
             state,
             log,
         };
@@ -279,6 +292,8 @@ struct Service {
     listener: TcpListener,
     tls: PortsTls,
     admin: TcpListener,
+    component: Option<TcpListener>,
+    processors: Arc<Registry>,
     state: ApiState,
     /// Its lines are those of the audit files, if there are any.
     log: ProcessLog,
@@ -307,6 +322,10 @@ impl RunningNode {
         let (stopper, stops) = Stopper::new();
         let admin = service.admin.local_addr()?;
         tracing::info!(address = %admin, "admin port");
+        let component = service.component.as_ref().map(TcpListener::local_addr).transpose()?;
+        if let Some(address) = component {
+            tracing::info!(%address, "component port");
+        }
         let status = service.state.status.status();
         started(&Started {
             home: &service.home,
@@ -316,6 +335,8 @@ impl RunningNode {
             sources: &service.settings.follow,
             api: service.listener.local_addr()?,
             admin,
+            component,
+            processors: &service.processors,
             scheme: if service.tls.api.is_some() { "https" } else { "http" },
             has_dashboard: service.settings.limits.dashboard,
             height: self.ledger.head().height,
@@ -336,6 +357,7 @@ impl RunningNode {
         let servers = Servers {
             audit: Arc::new(AuditLog { node, lines: service.log.lines }),
             admin: (service.admin, api::admin_router(service.state.clone(), services)),
+            component: service.component.map(|port| (port, service.state.clone(), service.processors)),
             api: (service.listener, api::router(service.state, limits.clone())),
             tls: service.tls,
         };

@@ -212,6 +212,9 @@ fn problems_with_settings_and_ports_are_found() {
     doctor(&home, &foreign).only("ports", "error", &["not an address of this machine"]);
     let open = ["--api", "127.0.0.1:0", "--admin", "0.0.0.0:0"];
     doctor(&home, &open).only("ports", "warning", &["other machines can change"]);
+    let with_component = |address| doctor(&home, &[&ANY_PORTS[..], &["--component", address]].concat());
+    with_component("tcp://127.0.0.1:0").assert_no_findings();
+    with_component("tcp://*:0").only("settings", "warning", &["component.address", "no login"]);
 
     let script = format!(
         "ulimit -n 256; exec {} doctor -F json --home {} {}",

@@ -24,13 +24,17 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("dashboard", ""),
     ("api-types", "types"),
     ("api", "types ledger txfamilies dashboard api-types"),
+    ("component", "types ledger api api-types"),
     ("client", "types txfamilies genesis api-types"),
-    ("node", "types ledger txfamilies consensus genesis api api-types client sql"),
+    ("node", "types ledger txfamilies consensus genesis api api-types client component sql"),
     (
         "dgt",
-        "types ledger txfamilies consensus genesis api api-types client sql import mirror node simulator tests",
+        "types ledger txfamilies consensus genesis api api-types client component sql import mirror node simulator tests",
     ),
-    ("tests", "types ledger txfamilies consensus genesis api api-types client sql import mirror simulator"),
+    (
+        "tests",
+        "types ledger txfamilies consensus genesis api api-types client component sql import mirror simulator",
+    ),
     ("simulator", "types ledger consensus"),
     ("mutants", "types ledger mutated-consensus"),
     ("mutated-consensus", "types"),
@@ -44,7 +48,7 @@ const IS_GENERATED: &str = "tests/mutants/core";
 const BELONG_TO: [(&[&str], &[&str]); 7] = [
     (&["rusqlite"], &["sql", "import"]),
     (&["tokio-postgres"], &["mirror", "tests"]),
-    (&["tokio"], &["dgt", "node", "api", "mirror", "tests"]),
+    (&["tokio"], &["dgt", "node", "api", "component", "mirror", "tests"]),
     (&["heed", "rs_merkle", "jmt"], &["ledger"]),
     (&["hyper", "hyper-util", "tokio-tungstenite", "tokio-util"], &["dgt", "node", "api", "tests"]),
     (&["axum", "tower-http"], &["dgt", "node", "api"]),
@@ -65,6 +69,7 @@ const PRODUCTION: &[&str] = &[
     "dashboard/src",
     "api/src",
     "api/client/src",
+    "api/component/src",
     "api/types/src",
     "node/src",
     "node/cli/src",
@@ -74,9 +79,10 @@ const PRODUCTION: &[&str] = &[
 ];
 
 /// Folders that must have no import cycles between their files.
-const WITHOUT_LOOPS: [&str; 8] = [
+const WITHOUT_LOOPS: [&str; 9] = [
     "ledger/src",
     "api/src",
+    "api/component/src",
     "node/src/batches",
     "node/src/engine",
     "node/src/follower",

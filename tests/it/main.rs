@@ -14,6 +14,7 @@ mod boundaries;
 mod cli_commands;
 mod client;
 mod command_line;
+mod component;
 mod consortium;
 mod containers;
 mod copies;

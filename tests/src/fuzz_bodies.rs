@@ -16,6 +16,7 @@ mod families;
 mod imports;
 mod mutation;
 mod permissions;
+mod port;
 mod seeds;
 mod signed;
 mod state;
@@ -32,6 +33,7 @@ pub use families::{
 pub use imports::{csv_file, griddb_properties, json_file, xlsx_sheet};
 pub use mutation::mutate;
 pub use permissions::{identity_payload, identity_state, xcert_payload, xcert_state};
+pub use port::component_port;
 pub use signed::{batch_list, transaction_header};
 pub use state::{presence_record, state_node, state_node_key, state_proof};
 pub use stored::{batch, batch_frame, block, block_header, entry, pages, receipt, rejection};
@@ -57,12 +59,12 @@ macro_rules! bodies {
 }
 
 bodies! {
-    batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, consensus_message,
-    consensus_record, container_payload, container_state, csv_file, dec_payload, entry, presence_record,
-    griddb_properties, identity_payload, identity_state, ids, intkey_payload, json_file, network_file, pages, receipt,
-    rejection, setting_value, settings_payload, settings_proposals, sql_text, state_node, state_node_key, state_proof,
-    statement, topology_change, topology_payload, transaction_header, xcert_payload, xcert_state, xlsx_sheet,
-    xo_payload,
+    batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, component_port,
+    consensus_message, consensus_record, container_payload, container_state, csv_file, dec_payload, entry,
+    presence_record, griddb_properties, identity_payload, identity_state, ids, intkey_payload, json_file, network_file,
+    pages, receipt, rejection, setting_value, settings_payload, settings_proposals, sql_text, state_node,
+    state_node_key, state_proof, statement, topology_change, topology_payload, transaction_header, xcert_payload,
+    xcert_state, xlsx_sheet, xo_payload,
 }
 
 /// Checks that an encoding is canonical: an accepted input must equal the encoding of its value.

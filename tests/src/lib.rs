@@ -7,7 +7,8 @@
 //! - Fault injection: [`control_group`] limits nodes' resources, [`namespaces`] cuts their network, [`faults`] breaks
 //!   their disks, and [`hostile`] attacks them from another process.
 //! - Clients: [`client`] calls a node's REST interface, [`load`] creates signed batches, [`crowd`] submits them while
-//!   faults are injected, and [`refusals`] provides a transaction for each kind of rejection.
+//!   faults are injected, and [`refusals`] provides a transaction for each kind of rejection. [`zmtp`] frames messages
+//!   for the component port.
 //! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`tools`] checks
 //!   that a test has what it needs. [`postgres`] runs a PostgreSQL server.
 //!
@@ -42,5 +43,6 @@ pub mod testnet;
 pub mod tools;
 pub mod trace;
 pub mod workspace;
+pub mod zmtp;
 
 pub use simulator::random;

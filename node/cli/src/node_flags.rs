@@ -26,6 +26,10 @@ pub(super) struct NodeFlags {
     /// Address of the admin port [setting: admin.address].
     #[arg(long, value_name = "ADDRESS")]
     admin: Option<SocketAddr>,
+    /// Open the port for transaction processors and ZeroMQ clients, for example at tcp://127.0.0.1:4004 [setting:
+    /// component.address].
+    #[arg(long, value_name = "ADDRESS")]
+    component: Option<String>,
     /// Run as a non-voting replica, copying the chain from these comma-separated URLs or folders [setting:
     /// network.follow].
     #[arg(long, value_name = "SOURCE", value_parser = clap::builder::NonEmptyStringValueParser::new())]
@@ -64,6 +68,7 @@ impl NodeFlags {
         let named = [
             flag("--api", "api.address", self.api.map(|api| api.to_string())),
             flag("--admin", "admin.address", self.admin.map(|admin| admin.to_string())),
+            flag("--component", "component.address", self.component.clone()),
             flag("--follow", "network.follow", (!self.follow.is_empty()).then(|| self.follow.join(","))),
             flag("--map-gib", "store.map_gib", self.map_gib.map(|gib| gib.to_string())),
             flag("--log-format", "log.format", self.log_format.clone()),

@@ -17,6 +17,7 @@ use crate::runs::{ChainSource, Checkpoint};
 pub(crate) enum Field<'a> {
     Address(&'a mut SocketAddr),
     OptionalAddress(&'a mut Option<SocketAddr>),
+    ZeroMqAddress(&'a mut Option<SocketAddr>),
     Endpoint(&'a mut Option<String>),
     Transport(&'a mut Transport),
     Peers(&'a mut Vec<(String, String)>),
@@ -46,7 +47,9 @@ impl Field<'_> {
     pub(super) fn text(&self) -> String {
         match self {
             Self::Address(address) => address.to_string(),
-            Self::OptionalAddress(address) => address.map(|address| address.to_string()).unwrap_or_default(),
+            Self::OptionalAddress(address) | Self::ZeroMqAddress(address) => {
+                address.map(|address| address.to_string()).unwrap_or_default()
+            }
             Self::Endpoint(endpoint) => endpoint.as_deref().unwrap_or_default().to_owned(),
             Self::Transport(transport) => transport.to_string(),
             Self::Peers(peers) => format_peers(peers),
@@ -70,6 +73,9 @@ impl Field<'_> {
             Self::Address(address) => *address = parse_address(text)?,
             Self::OptionalAddress(address) => {
                 *address = (!text.is_empty()).then(|| parse_address(text)).transpose()?;
+            }
+            Self::ZeroMqAddress(address) => {
+                *address = (!text.is_empty()).then(|| parse_zeromq_address(text)).transpose()?;
             }
             Self::Endpoint(endpoint) => {
                 *endpoint = (!text.is_empty()).then(|| parse_endpoint(text)).transpose()?;
@@ -102,6 +108,21 @@ impl Field<'_> {
 
 fn parse_address(text: &str) -> Result<SocketAddr, String> {
     text.parse().map_err(|_| "expected IP:PORT, for example 127.0.0.1:8108".to_owned())
+}
+
+/// Also accepts the spellings of Sawtooth's settings, except names of interfaces.
+fn parse_zeromq_address(text: &str) -> Result<SocketAddr, String> {
+    let text = text.strip_prefix("tcp://").unwrap_or(text);
+    let address = match text.split_once(':') {
+        Some(("localhost", port)) => format!("127.0.0.1:{port}").parse(),
+        Some(("*", port)) => format!("0.0.0.0:{port}").parse(),
+        _ => text.parse(),
+    };
+    address.map_err(|_| {
+        "expected IP:PORT or tcp://IP:PORT, for example tcp://127.0.0.1:4004; in a Docker container, write 0.0.0.0 \
+         instead of eth0"
+            .to_owned()
+    })
 }
 
 fn parse_number(text: &str, range: &RangeInclusive<u64>) -> Result<u64, String> {

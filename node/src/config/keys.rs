@@ -207,6 +207,12 @@ pub const KEYS: &[SettingKey] = &[
         Field::Path(&mut it.admin_tls_key)
     }),
     SettingKey::text(
+        "component.address",
+        "The address of the port for Sawtooth's transaction processors and ZeroMQ clients, such as \
+         tcp://127.0.0.1:4004; empty to keep it closed.",
+        |it| Field::ZeroMqAddress(&mut it.component),
+    ),
+    SettingKey::text(
         "network.address",
         "The address on which this node listens for the other validators; empty in a single-node network.",
         |it| Field::OptionalAddress(&mut it.network),

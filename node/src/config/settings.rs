@@ -29,6 +29,8 @@ pub struct Settings {
     pub admin: SocketAddr,
     pub admin_tls_certificate: Option<PathBuf>,
     pub(crate) admin_tls_key: Option<PathBuf>,
+    /// The address of the component port. `None` if it is closed.
+    pub component: Option<SocketAddr>,
     /// The address on which this node listens for other validators. `None` in a single-node network.
     pub network: Option<SocketAddr>,
     pub transport: Transport,
@@ -81,6 +83,7 @@ impl Default for Settings {
             admin: admin_beside(api),
             admin_tls_certificate: None,
             admin_tls_key: None,
+            component: None,
             network: None,
             transport: Transport::Tcp,
             peers: Vec::new(),
@@ -98,6 +101,15 @@ impl Default for Settings {
 }
 
 impl Settings {
+    /// A warning if other machines may reach the component port.
+    pub fn component_exposure(&self) -> Option<String> {
+        let address = self.component.filter(|address| !address.ip().to_canonical().is_loopback())?;
+        Some(format!(
+            "component.address is {address}: the port has no login, so whoever reaches it can read the ledger and \
+             answer as a transaction processor"
+        ))
+    }
+
     pub(crate) fn check_bytes(&self) -> u64 {
         (self.check_mib as u64) << 20
     }

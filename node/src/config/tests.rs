@@ -35,7 +35,7 @@ fn flag(key: &str, value: &str) -> Flag {
 fn others(key: &SettingKey) -> [String; 3] {
     let texts = match key.name {
         "api.address" | "admin.address" => ["127.0.0.1:1", "0.0.0.0:2", "[::1]:3"],
-        "network.address" => ["127.0.0.1:1", "0.0.0.0:2", "[::1]:3"],
+        "network.address" | "component.address" => ["127.0.0.1:1", "0.0.0.0:2", "[::1]:3"],
         "network.peers" => {
             ["c1-2=a:1", "c1-2=10.0.0.2:8102,b1=node-3.example:8201", "Bank A=[fd00::2]:65535"]
         }
@@ -201,6 +201,7 @@ fn invalid_values_are_refused_in_every_layer() {
                 "c1-2=tcp://a:1",
             ],
         ),
+        ("component.address", &["4004", "tcp://eth0:4004", "ipc://127.0.0.1:4004", "localhost"]),
         ("log.format", &["JSON", "xml", ""]),
         ("network.transport", &["TCP", "udp", ""]),
         ("log.level", &["inof", "info,", "a=b=c", "api=loud", ""]),

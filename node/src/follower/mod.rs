@@ -41,7 +41,8 @@ impl Follower {
         sources: &[ChainSource],
         linked: Option<(Arc<LinkedSource>, Arc<Pool>)>,
     ) -> Result<(Self, RoleServices)> {
-        let RoleContext { ledger, epochs, lineage, head: head_sender, pipeline, fault, checkpoint } = context;
+        let RoleContext { ledger, epochs, lineage, head: head_sender, pipeline, fault, checkpoint, .. } =
+            context;
         let (links, pool) = linked.unzip();
         let on_panic = {
             let fault = fault.clone();

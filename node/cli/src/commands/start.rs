@@ -135,6 +135,9 @@ fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     }
     writeln!(out, "  data     {}", home.data().display())?;
     writeln!(out, "  API      {scheme}://{api}")?;
+    if let Some(component) = started.component {
+        writeln!(out, "  ZeroMQ   tcp://{component}")?;
+    }
     writeln!(out)?;
     if started.has_dashboard {
         writeln!(out, "Dashboard: {scheme}://{}/dashboard/", reached(*api))?;

@@ -37,6 +37,7 @@ fn inbox_with(bench: &Bench, handle: EngineHandle, links: Links) -> PeerInbox {
         pipeline: api::Metrics::default().pipeline(),
         fault: handle.fault.clone(),
         checkpoint: None,
+        processors: Arc::default(),
     };
     let term = Term::new(
         handle.committee.clone(),

@@ -31,12 +31,11 @@ pub(super) fn limits(home: &Home, settings: &Settings, running: Option<Pid>) -> 
     };
     let mut findings = Vec::new();
     let closed_pairs = u64::from(FileName::newest_in(&home.data(), FileKind::Block).number - 1);
-    let needed = settings.limits.connections as u64 + OTHER_FILES + closed_pairs * FILES_PER_PAIR;
+    let clients = settings.limits.connections as u64 * (1 + u64::from(settings.component.is_some()));
+    let needed = clients + OTHER_FILES + closed_pairs * FILES_PER_PAIR;
     if let Some(limit) = limit(Resource::Nofile, "Max open files").filter(|limit| *limit < needed) {
-        let what = format!(
-            "the limit on open files is {limit}, but {needed} are needed with {} clients",
-            settings.limits.connections
-        );
+        let what =
+            format!("the limit on open files is {limit}, but {needed} are needed with {clients} clients");
         let fix = format!(
             "set LimitNOFILE={needed} in the systemd unit, or run `ulimit -n {needed}` before `dgt start`"
         );

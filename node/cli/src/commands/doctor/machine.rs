@@ -22,6 +22,7 @@ pub(super) const CLOCK_MS: u64 = 500;
 pub(super) fn ports(home: &Home, settings: &Settings) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut places = vec![("api.address", settings.api), ("admin.address", settings.admin)];
+    places.extend(settings.component.map(|address| ("component.address", address)));
     if settings.transport == Transport::Tcp {
         places.extend(settings.network.map(|address| ("network.address", address)));
     } else if let Some(address) = settings.network

@@ -228,7 +228,10 @@ fn of_settings(settings: &Settings) -> Vec<Finding> {
             "correct its name, or remove it",
         )
     });
-    unknown.chain(certificates(settings)).collect()
+    let fix =
+        "use a loopback address such as 127.0.0.1:4004, or let only this member's programs reach the port";
+    let exposure = settings.component_exposure().map(|what| Finding::warning(what, fix));
+    unknown.chain(certificates(settings)).chain(exposure).collect()
 }
 
 fn certificates(settings: &Settings) -> Vec<Finding> {

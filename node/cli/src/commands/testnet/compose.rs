@@ -12,7 +12,7 @@ use anyhow::{Context as _, Result};
 use genesis::NetworkFile;
 use ledger_types::ValidatorId;
 
-use super::plan::Plan;
+use super::plan::{Plan, USUAL_COMPONENT};
 use super::site;
 use dgt::home::network_file::write_whole;
 
@@ -112,9 +112,10 @@ fn project(name: &str, plan: Plan) -> String {
     let nodes = plan.nodes();
     let quorum = plan.quorum().flag(" ");
     let base = plan.port_base().map(|base| format!(" --port-base {base}")).unwrap_or_default();
+    let component = if plan.has_components() { " --component" } else { "" };
     let mut text = format!(
         "# A network of {clusters} x {nodes} nodes on one machine, written by\n\
-         #   dgt testnet create --compose --clusters {clusters} --nodes {nodes}{quorum}{base} --name {name}\n\
+         #   dgt testnet create --compose --clusters {clusters} --nodes {nodes}{quorum}{base}{component} --name {name}\n\
          # `docker-compose up -d` creates the keys at the first start, and returns when all nodes are ready.\n\n"
     );
     text += &CONTAINER.replace("@VERSION@", env!("CARGO_PKG_VERSION"));
@@ -218,7 +219,14 @@ fn node_service(plan: Plan, own: ValidatorId, reach: Reach) -> String {
         "      DGT_API_ADDRESS: 0.0.0.0:{api}\n      DGT_ADMIN_ADDRESS: 127.0.0.1:{}\n      DGT_API_URL: http://127.0.0.1:{api}",
         ports.admin.port()
     );
+    if plan.has_components() {
+        _ = writeln!(text, "      DGT_COMPONENT_ADDRESS: 0.0.0.0:{USUAL_COMPONENT}");
+    }
     text += "    ports:\n";
+    if let Some(component) = ports.component {
+        // `DGT_BIND` does not apply, because whoever reaches this port can answer as a processor.
+        _ = writeln!(text, "      - \"{component}:{USUAL_COMPONENT}\"");
+    }
     if reach == Reach::World {
         _ = writeln!(text, "      - \"{network}:{network}\"");
     }

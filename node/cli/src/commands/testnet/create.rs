@@ -22,6 +22,7 @@ const COLUMNS: &[Column] = &[
     Column { key: "api", heading: "API" },
     Column { key: "admin", heading: "ADMIN" },
     Column { key: "delegate", heading: "DELEGATE" },
+    Column { key: "component", heading: "COMPONENT" },
 ];
 
 #[derive(Debug, Args)]
@@ -44,6 +45,10 @@ pub(crate) struct Create {
     /// for its operator [default: the first node uses 8101, 8108 and 8115, and each further cluster adds 100].
     #[arg(long, value_name = "PORT")]
     port_base: Option<u16>,
+    /// Give each node a port for transaction processors and ZeroMQ clients: 4004, 4005 and so on, and each further
+    /// cluster adds 100. With --port-base, they follow all other ports.
+    #[arg(long)]
+    component: bool,
     /// Write a Docker Compose project instead of node folders. The keys are created when the project first starts.
     #[arg(long)]
     compose: bool,
@@ -55,7 +60,8 @@ pub(crate) struct Create {
 
 impl Create {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let plan = Plan::new(self.clusters, self.nodes, self.port_base)?.with_quorum(self.quorum);
+        let plan =
+            Plan::new(self.clusters, self.nodes, self.port_base, self.component)?.with_quorum(self.quorum);
         let target = std::path::absolute(&self.out).with_context(|| format!("{}", self.out.display()))?;
         if let Some(user) = self.volumes {
             return volumes::fill(out, &target, &self.name, plan, user);
@@ -100,13 +106,15 @@ fn settings(name: &str, plan: Plan, own: ValidatorId) -> String {
     let ports = plan.ports(own);
     let others = plan.validators().filter(|validator| *validator != own);
     let peers: Vec<String> = others.map(|peer| format!("{peer}={}", plan.ports(peer).network)).collect();
+    let component = ports.component.map(|address| format!("[component]\naddress = \"{address}\"\n\n"));
     format!(
         "# The settings of {own} in the test network {name}. `dgt config show` lists all settings.\n\n\
          [api]\naddress = \"{}\"\n\n\
          [admin]\naddress = \"{}\"\n\n\
-         [network]\naddress = \"{}\"\npeers = \"{}\"\n",
+         {}[network]\naddress = \"{}\"\npeers = \"{}\"\n",
         ports.api,
         ports.admin,
+        component.unwrap_or_default(),
         ports.network,
         peers.join(",")
     )
@@ -114,14 +122,15 @@ fn settings(name: &str, plan: Plan, own: ValidatorId) -> String {
 
 /// Prints the list of nodes, followed by the commands to run next.
 fn tell(out: &mut dyn Write, folder: &Path, plan: Plan, network: &NetworkFile) -> Result<()> {
+    let columns = &COLUMNS[..COLUMNS.len() - usize::from(!plan.has_components())];
     let rows = plan.validators().map(|validator| {
         let ports = plan.ports(validator);
         let delegate = if is_delegate(plan, validator) { "yes" } else { "no" };
         let addresses = [ports.network, ports.api, ports.admin].map(|address| address.to_string());
         let texts = [vec![validator.to_string()], addresses.to_vec(), vec![delegate.to_owned()]].concat();
-        texts.into_iter().map(Cell::Text).collect()
+        texts.into_iter().chain(ports.component.map(|address| address.to_string())).map(Cell::Text).collect()
     });
-    List::new(out, Format::Default, COLUMNS).print_all(&rows.collect::<Vec<_>>())?;
+    List::new(out, Format::Default, columns).print_all(&rows.collect::<Vec<_>>())?;
     let quorum = consensus::Quorum::of(network.topology()).flat_quorum();
     let program = std::env::args().next().unwrap_or_else(|| "dgt".to_owned());
     let folder = folder.display();

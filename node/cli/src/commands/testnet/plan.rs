@@ -17,6 +17,8 @@ const PLANNED_CLUSTER: u16 = 100;
 const PLANNED_NETWORK: u16 = 1;
 const PLANNED_API: u16 = 8;
 const PLANNED_ADMIN: u16 = 15;
+/// The component port that Sawtooth's applications expect. In the fixed plan, it is that of the first node.
+pub(super) const USUAL_COMPONENT: u16 = 4_004;
 
 /// Each node has three ports: for peers, for clients and for the operator, in that order.
 const PORTS_PER_NODE: u16 = 3;
@@ -29,6 +31,8 @@ pub(super) struct NodePorts {
     pub(super) api: SocketAddr,
     /// The address of the admin port, for the operator.
     pub(super) admin: SocketAddr,
+    /// The address of the component port, if the nodes have one.
+    pub(super) component: Option<SocketAddr>,
 }
 
 /// The layout of a test network: clusters of equal size, the quorum rule, and the nodes' ports.
@@ -38,11 +42,17 @@ pub(super) struct Plan {
     nodes: u16,
     /// The first port of a consecutive range, or `None` to use the default ports.
     port_base: Option<u16>,
+    has_components: bool,
     quorum: QuorumChoice,
 }
 
 impl Plan {
-    pub(super) fn new(clusters: u16, nodes: u16, port_base: Option<u16>) -> Result<Self> {
+    pub(super) fn new(
+        clusters: u16,
+        nodes: u16,
+        port_base: Option<u16>,
+        has_components: bool,
+    ) -> Result<Self> {
         for (what, count, most) in
             [("--clusters", clusters, limits::CLUSTERS), ("--nodes", nodes, limits::VALIDATORS_PER_CLUSTER)]
         {
@@ -56,8 +66,8 @@ impl Plan {
                  for {clusters} of {nodes}; choose other ports with --port-base"
             ),
             Some(base) => {
-                let last =
-                    u32::from(base) + u32::from(PORTS_PER_NODE) * u32::from(clusters) * u32::from(nodes) - 1;
+                let each = u32::from(PORTS_PER_NODE) + u32::from(has_components);
+                let last = u32::from(base) + each * u32::from(clusters) * u32::from(nodes) - 1;
                 if base == 0 || last > u16::MAX.into() {
                     bail!(
                         "--port-base {base}: the ports {base} to {last} are not all between 1 and {}",
@@ -67,7 +77,7 @@ impl Plan {
             }
             None => {}
         }
-        Ok(Self { clusters, nodes, port_base, quorum: QuorumChoice::default() })
+        Ok(Self { clusters, nodes, port_base, has_components, quorum: QuorumChoice::default() })
     }
 
     pub(super) fn with_quorum(self, quorum: QuorumChoice) -> Self {
@@ -97,6 +107,10 @@ impl Plan {
         self.port_base
     }
 
+    pub(super) fn has_components(self) -> bool {
+        self.has_components
+    }
+
     pub(super) fn ports(self, validator: ValidatorId) -> NodePorts {
         let ValidatorId { cluster, node } = validator;
         let [network, api, admin] = match self.port_base {
@@ -104,9 +118,18 @@ impl Plan {
                 .map(|first| PLANNED_FIRST + PLANNED_CLUSTER * (cluster + 1) + first + node),
             Some(base) => [0, 1, 2].map(|port| base + PORTS_PER_NODE * (cluster * self.nodes + node) + port),
         }
-        .map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
-        NodePorts { network, api, admin }
+        .map(on_loopback);
+        // Component ports follow all others, which are thus the same with and without them.
+        let component = self.has_components.then(|| match self.port_base {
+            None => USUAL_COMPONENT + PLANNED_CLUSTER * cluster + node,
+            Some(base) => base + PORTS_PER_NODE * self.clusters * self.nodes + cluster * self.nodes + node,
+        });
+        NodePorts { network, api, admin, component: component.map(on_loopback) }
     }
+}
+
+fn on_loopback(port: u16) -> SocketAddr {
+    SocketAddr::from((Ipv4Addr::LOCALHOST, port))
 }
 
 #[cfg(test)]
@@ -122,7 +145,7 @@ mod tests {
 
     #[test]
     fn the_fixed_plan_gives_each_cluster_a_hundred_ports() {
-        let largest = ports(Plan::new(9, 6, None).unwrap());
+        let largest = ports(Plan::new(9, 6, None, false).unwrap());
         assert_eq!(largest[..2], [[8101, 8108, 8115], [8102, 8109, 8116]]);
         assert_eq!(largest[6], [8201, 8208, 8215]);
         assert_eq!(largest[53], [8906, 8913, 8920]);
@@ -131,9 +154,10 @@ mod tests {
 
     #[test]
     fn a_port_base_gives_consecutive_ports() {
-        let flat: Vec<u16> = ports(Plan::new(10, 7, Some(20_000)).unwrap()).into_iter().flatten().collect();
+        let flat: Vec<u16> =
+            ports(Plan::new(10, 7, Some(20_000), false).unwrap()).into_iter().flatten().collect();
         assert!(flat.into_iter().eq(20_000..20_000 + 10 * 7 * 3));
-        Plan::new(1, 1, Some(65_533)).unwrap();
+        Plan::new(1, 1, Some(65_533), false).unwrap();
     }
 
     #[test]
@@ -149,7 +173,7 @@ mod tests {
             (1, 1, Some(0), "--port-base 0"),
             (64, 64, Some(60_000), "--port-base 60000"),
         ] {
-            let refusal = Plan::new(clusters, nodes, base).unwrap_err().to_string();
+            let refusal = Plan::new(clusters, nodes, base, false).unwrap_err().to_string();
             assert!(refusal.contains(words), "{refusal}");
         }
     }

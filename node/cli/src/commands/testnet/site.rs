@@ -91,7 +91,7 @@ impl Member {
         let own = resolve(Some(&home.settings_file()), [], [])?.settings;
         let scheme = if own.tls_certificate.is_some() { "https" } else { "http" };
         let network = own.network.filter(|_| own.transport == Transport::Tcp);
-        let listens = [own.api, own.admin].into_iter().chain(network).collect();
+        let listens = [own.api, own.admin].into_iter().chain(network).chain(own.component).collect();
         Ok(Self {
             validator,
             home,

@@ -1,0 +1,341 @@
+//! Accepts connections and serves them.
+//!
+//! A connection's requests are answered one after the other, so batches keep their order, and a peer that sends faster
+//! than it reads is slowed by TCP. Only three things happen beside that: status requests wait, a subscription is
+//! followed, and the node asks a processor.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::service::{ClientService, Closing, accept_connections};
+use bytes::Bytes;
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use prost::Message as _;
+use rustix::net::sockopt;
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, mpsc, watch};
+use tokio::time::timeout;
+use tracing::Instrument as _;
+
+use crate::clients::{self, StatusQuery};
+use crate::limits::{LEAST_WAITING_IDS, SMALL_ANSWER_BYTES, WAITING_IDS, WAITING_PER_CONNECTION};
+use crate::proto::{self, MessageType, Outcome};
+use crate::registry::{Attachment, PROTOCOL_VERSION, Registry};
+use crate::request::{Envelope, Request};
+use crate::subscription::Subscription;
+use crate::zmtp::{self, FrameHeader, violation};
+
+/// Peers may be silent for days and must not be pinged, so TCP finds the dead ones: after a minute of silence, it sends
+/// six probes in another minute.
+const PROBE_AFTER: Duration = Duration::from_secs(60);
+const PROBE_EVERY: Duration = Duration::from_secs(10);
+const PROBES: u32 = 6;
+
+/// Serves the port until `shutdown` completes. Then answers the requests in progress, and closes the connections.
+pub async fn serve(
+    listener: TcpListener,
+    service: ClientService,
+    registry: Arc<Registry>,
+    shutdown: impl Future<Output = ()>,
+) {
+    let (close, closing) = Closing::new();
+    let waiting_ids = Arc::new(Semaphore::new(WAITING_IDS));
+    let start = |stream, peer, slot| {
+        let (service, registry) = (service.for_client(peer), registry.clone());
+        let (waiting_ids, closing) = (waiting_ids.clone(), closing.clone());
+        let task = async move {
+            let _held = (slot, service.node().metrics.component.connection());
+            match converse(stream, service, &registry, waiting_ids, closing).await {
+                Err(error) if error.kind() == io::ErrorKind::InvalidData => {
+                    tracing::warn!(%error, "closed a connection");
+                }
+                ended => tracing::debug!(?ended, "a connection has ended"),
+            }
+        };
+        tokio::spawn(task.instrument(tracing::info_span!("component", %peer)));
+    };
+    accept_connections(listener, service.limits(), shutdown, close, start).await;
+}
+
+async fn converse(
+    stream: TcpStream,
+    service: ClientService,
+    registry: &Registry,
+    waiting_ids: Arc<Semaphore>,
+    mut closing: Closing,
+) -> io::Result<()> {
+    sockopt::set_socket_keepalive(&stream, true)?;
+    sockopt::set_tcp_keepidle(&stream, PROBE_AFTER)?;
+    sockopt::set_tcp_keepintvl(&stream, PROBE_EVERY)?;
+    sockopt::set_tcp_keepcnt(&stream, PROBES)?;
+    let (reader, mut writer) = stream.into_split();
+    let mut reader = BufReader::new(reader);
+    let greeting = zmtp::greet(&mut reader, &mut writer);
+    tokio::select! {
+        greeted = in_time(service.limits().header_timeout, "the greeting did not arrive in time", greeting) => greeted?,
+        () = closing.begun() => return Ok(()),
+    }
+    let (processor, questions) = registry.attach();
+    let connection = Connection {
+        service,
+        processor,
+        writer: Mutex::new(writer),
+        subscription: watch::Sender::new(None),
+        waiting_requests: Arc::new(Semaphore::new(WAITING_PER_CONNECTION)),
+        waiting_ids,
+        closing,
+    };
+    let (waits, begun_waits) = mpsc::unbounded_channel();
+    let requests = async { tokio::try_join!(connection.read(reader, waits), connection.wait(begun_waits)) };
+    tokio::select! {
+        ended = requests => ended.map(drop),
+        ended = connection.follow() => ended,
+        ended = connection.ask(questions) => ended,
+        // A processor that is alive connects and registers again.
+        () = connection.processor.stuck() => Err(violation("the transaction processor has stopped answering")),
+    }
+}
+
+async fn in_time<T>(
+    patience: Duration,
+    reason: &str,
+    work: impl Future<Output = io::Result<T>>,
+) -> io::Result<T> {
+    timeout(patience, work).await.map_err(|_elapsed| violation(reason))?
+}
+
+struct Connection<'a> {
+    service: ClientService,
+    processor: Attachment<'a>,
+    /// Locked for the whole of each frame.
+    writer: Mutex<OwnedWriteHalf>,
+    /// Changed only while `writer` is locked, so no event is cut off or precedes the answer.
+    subscription: watch::Sender<Option<Subscription>>,
+    waiting_requests: Arc<Semaphore>,
+    /// Shared by all connections.
+    waiting_ids: Arc<Semaphore>,
+    closing: Closing,
+}
+
+/// A status request that has got room to wait.
+struct Wait {
+    envelope: Envelope,
+    query: StatusQuery,
+    _request: OwnedSemaphorePermit,
+    ids: OwnedSemaphorePermit,
+}
+
+/// What remains to be done after a request. Each answer is given by its content.
+enum Reply {
+    Nothing,
+    Client(Vec<u8>),
+    /// It needs no budget: the context limits what a processor reads, and one that reads no answers falls silent.
+    Processor(Vec<u8>),
+    /// Replace the subscription, and confirm that.
+    Subscription(Option<Subscription>),
+    Later(StatusQuery, OwnedSemaphorePermit, OwnedSemaphorePermit),
+}
+
+impl Connection<'_> {
+    /// Reads and answers requests until the port closes.
+    async fn read(
+        &self,
+        mut reader: BufReader<OwnedReadHalf>,
+        waits: mpsc::UnboundedSender<Wait>,
+    ) -> io::Result<()> {
+        let mut closing = self.closing.clone();
+        let mut reported = BTreeSet::new();
+        loop {
+            let (header, body, memory) = tokio::select! {
+                biased;
+                () = closing.begun() => return Ok(()),
+                frame = self.next_frame(&mut reader) => frame?,
+            };
+            if header.is_command {
+                if let Some(frame) = zmtp::answer_command(&body) {
+                    self.write(&frame).await?;
+                }
+                continue;
+            }
+            let Some((envelope, request)) = Request::decode(body)? else { continue };
+            let reply = self.handle(&envelope, request, &mut reported).await;
+            // The peer decides how long the answer takes.
+            drop(memory);
+            match reply {
+                Reply::Nothing => {}
+                Reply::Client(content) => self.answer(&envelope, content).await?,
+                Reply::Processor(content) => self.write(&envelope.answer(content)).await?,
+                Reply::Subscription(subscription) => {
+                    let mut writer = self.writer.lock().await;
+                    self.subscription.send_replace(subscription);
+                    writer.write_all(&envelope.answer(envelope.plain(Outcome::Ok))).await?;
+                }
+                Reply::Later(query, request, ids) => {
+                    _ = waits.send(Wait { envelope, query, _request: request, ids });
+                }
+            }
+        }
+    }
+
+    /// Waits for a frame without a time limit, but once it has begun, it must arrive in time.
+    async fn next_frame(
+        &self,
+        reader: &mut BufReader<OwnedReadHalf>,
+    ) -> io::Result<(FrameHeader, Bytes, OwnedSemaphorePermit)> {
+        reader.fill_buf().await?;
+        let limits = self.service.limits();
+        in_time(limits.body_timeout, "a frame did not arrive in time, or found no free memory", async {
+            let header = FrameHeader::read(reader, limits.body_bytes).await?;
+            let memory = self.service.reserve_request(header.len).await.map_err(violation)?;
+            let body = header.read_body(reader).await?;
+            Ok((header, body, memory))
+        })
+        .await
+    }
+
+    /// `reported` has the types of request whose refusal is in the log. Once for each connection is enough.
+    async fn handle(
+        &self,
+        envelope: &Envelope,
+        request: Request,
+        reported: &mut BTreeSet<MessageType>,
+    ) -> Reply {
+        let service = &self.service;
+        let mut report = |reason: &str| {
+            if reported.insert(envelope.kind) {
+                tracing::warn!(message_type = i32::from(envelope.kind), "refused a request: {reason}");
+            }
+        };
+        let refusal = || envelope.plain(Outcome::Refused);
+        Reply::Client(match request {
+            Request::Register(offer) => {
+                // The Python SDK quits unless its own version comes back.
+                let protocol_version = offer.protocol_version.min(PROTOCOL_VERSION);
+                let registered = self.processor.register(offer).inspect_err(|reason| report(reason));
+                let status = if registered.is_ok() { Outcome::Ok } else { Outcome::Refused }.into();
+                proto::RegisterResponse { status, protocol_version }.encode_to_vec()
+            }
+            Request::Unregister => {
+                self.processor.unregister();
+                envelope.plain(Outcome::Ok)
+            }
+            Request::Result(result) => {
+                self.processor.finish(&envelope.correlation_id, result);
+                return Reply::Nothing;
+            }
+            Request::Context(request) => {
+                return Reply::Processor(self.processor.relay(request).await.unwrap_or_else(refusal));
+            }
+            Request::Submit(list) => clients::submit(service, list).await.encode_to_vec(),
+            Request::BatchStatus(request) => match StatusQuery::of(&request, service.limits()) {
+                Ok(query) => match self.room_to_wait(&query) {
+                    Some((request, ids)) => return Reply::Later(query, request, ids),
+                    None => clients::statuses(service, query.ids, Duration::ZERO).await.encode_to_vec(),
+                },
+                Err(refusal) => refusal.encode_to_vec(),
+            },
+            Request::StateGet(request) => clients::state_get(service, request).await.encode_to_vec(),
+            Request::StateList(request) => clients::state_list(service, request).await.encode_to_vec(),
+            Request::BlockByNumber(request) => {
+                clients::block(service, request.block_num).await.encode_to_vec()
+            }
+            Request::Subscribe(request) => {
+                let replaced = self.subscription.borrow().clone();
+                match Subscription::open(service, request, replaced).await {
+                    Ok(subscription) => return Reply::Subscription(Some(subscription)),
+                    Err(refusal) => refusal.encode_to_vec(),
+                }
+            }
+            Request::Unsubscribe => return Reply::Subscription(None),
+            Request::Unsupported => {
+                report("only the REST interface serves it");
+                refusal()
+            }
+            Request::Malformed(reason) => {
+                report(&reason);
+                refusal()
+            }
+        })
+    }
+
+    /// `None` if the request does not want to wait, or too many do.
+    fn room_to_wait(&self, query: &StatusQuery) -> Option<(OwnedSemaphorePermit, OwnedSemaphorePermit)> {
+        let ids = query.ids.len().max(LEAST_WAITING_IDS).try_into().ok().filter(|_| !query.wait.is_zero())?;
+        let request = self.waiting_requests.clone().try_acquire_owned().ok()?;
+        Some((request, self.waiting_ids.clone().try_acquire_many_owned(ids).ok()?))
+    }
+
+    /// Answers the status requests that wait, until the last one is answered.
+    async fn wait(&self, mut begun: mpsc::UnboundedReceiver<Wait>) -> io::Result<()> {
+        let mut waiting = FuturesUnordered::new();
+        loop {
+            tokio::select! {
+                Some(wait) = begun.recv() => waiting.push(self.await_statuses(wait)),
+                Some(answered) = waiting.next() => answered?,
+                else => return Ok(()),
+            }
+        }
+    }
+
+    async fn await_statuses(&self, wait: Wait) -> io::Result<()> {
+        let StatusQuery { ids, wait: patience } = wait.query;
+        let mut closing = self.closing.clone();
+        let statuses = tokio::select! {
+            statuses = clients::statuses(&self.service, ids.clone(), patience) => statuses,
+            () = closing.begun() => clients::statuses(&self.service, ids, Duration::ZERO).await,
+        };
+        let content = statuses.encode_to_vec();
+        // A peer that reads nothing must not keep what all connections share.
+        drop((statuses, wait.ids));
+        self.answer(&wait.envelope, content).await
+    }
+
+    /// Follows the current subscription, if there is one.
+    async fn follow(&self) -> io::Result<()> {
+        let mut changes = self.subscription.subscribe();
+        loop {
+            let current = changes.borrow_and_update().clone();
+            let following = async {
+                match &current {
+                    Some(subscription) => subscription.follow(&self.service, &self.writer).await,
+                    None => std::future::pending().await,
+                }
+            };
+            tokio::select! {
+                biased;
+                _ = changes.changed() => {}
+                ended = following => return ended,
+            }
+        }
+    }
+
+    /// Sends the node's requests to the processor.
+    async fn ask(&self, mut frames: mpsc::Receiver<Vec<u8>>) -> io::Result<()> {
+        while let Some(frame) = frames.recv().await {
+            self.write(&frame).await?;
+        }
+        Ok(())
+    }
+
+    /// Answers a client. A small answer may wait for ever behind events, because a subscriber may be slow.
+    async fn answer(&self, envelope: &Envelope, content: Vec<u8>) -> io::Result<()> {
+        if content.len() <= SMALL_ANSWER_BYTES {
+            return self.write(&envelope.answer(content)).await;
+        }
+        let Some(_memory) = self.service.reserve_answer(content.len()) else {
+            drop(content);
+            return self.write(&envelope.answer(envelope.plain(Outcome::Refused))).await;
+        };
+        let patience = self.service.limits().write_timeout;
+        in_time(patience, "an answer was not read in time", self.write(&envelope.answer(content))).await
+    }
+
+    async fn write(&self, frame: &[u8]) -> io::Result<()> {
+        self.writer.lock().await.write_all(frame).await
+    }
+}

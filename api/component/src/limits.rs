@@ -1,0 +1,42 @@
+//! The fixed limits of the port. Those that an operator can set are in [`api::ApiLimits`].
+
+use std::time::Duration;
+
+/// The size of a ZMTP command, such as READY with the peer's identity.
+pub const COMMAND_BYTES: usize = 4 * 1024;
+pub const CORRELATION_ID_BYTES: usize = 256;
+/// The size of a request that is decoded as a whole, which can take 40 times as much memory. Submissions and the
+/// requests to a context are decoded item by item, and may fill a frame.
+pub const REQUEST_BYTES: usize = 256 * 1024;
+/// A larger answer to a client counts towards `answers_bytes`, and must be read within `write_timeout`.
+pub const SMALL_ANSWER_BYTES: usize = 2 * 1024;
+
+/// How many status requests of one connection may wait. Further ones are answered at once.
+pub const WAITING_PER_CONNECTION: usize = 256;
+/// How many ids the waiting requests of all connections may have.
+pub const WAITING_IDS: usize = 100_000;
+/// A waiting request counts as at least this many ids.
+pub const LEAST_WAITING_IDS: usize = 20;
+
+/// The subscriptions of one connection.
+pub const SUBSCRIPTIONS: usize = 64;
+/// The filters in all subscriptions of one connection.
+pub const FILTERS: usize = 64;
+/// How many of these filters may be regular expressions. Each reads every byte of a block's attributes at most once.
+pub const EXPRESSIONS: usize = 16;
+/// The length of an event type, and of a filter's key or text.
+pub const FILTER_TEXT_BYTES: usize = 1024;
+/// The size of a compiled regular expression. It also bounds the time to compile it.
+pub const AUTOMATON_BYTES: usize = 64 * 1024;
+
+pub const REGISTRATIONS: usize = 256;
+pub const REGISTRATIONS_PER_CONNECTION: usize = 64;
+/// The namespaces of one registration.
+pub const NAMESPACES: usize = 64;
+/// No receipt has room for more, because each attribute takes at least 8 bytes there.
+pub const ATTRIBUTES_PER_EVENT: usize = ledger_types::limits::RECEIPT_BYTES / 8;
+/// A processor counts as absent only once a request has been open for this long, however little time the node had left
+/// for it.
+pub const PROCESSOR_PATIENCE: Duration = Duration::from_millis(250);
+/// How long a processor may remain silent after the node has given up on a request, before its connection is closed.
+pub const PROCESSOR_GRACE: Duration = Duration::from_secs(10);
