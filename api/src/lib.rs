@@ -35,6 +35,7 @@ mod metrics;
 mod node;
 mod openapi;
 mod paging;
+mod processors;
 mod query;
 pub mod render;
 mod router;
@@ -57,16 +58,16 @@ pub use audit::{AuditCategory, AuditEvent, AuditSink, AuditedPort, audited};
 pub use committed::StateAtHeight;
 pub use connection::serve;
 pub use dgt_api_types::{
-    BackupProgress, BackupRequest, BackupSummary, CatchingUp, FollowedSource, NodeRole, Obstacle,
-    ObstacleKind, Offender, OperatorAccount, OperatorRole, ResultSet, SafeName, SqlRequest, Transition,
-    TransitionStage, U64, VotingState, run_headers,
+    BackupProgress, BackupRequest, BackupSummary, CatchingUp, FollowedSource, LastFailure, NodeRole,
+    Obstacle, ObstacleKind, Offender, OperatorAccount, OperatorRole, RegisteredVersion, ResultSet, SafeName,
+    SqlRequest, Transition, TransitionStage, U64, VotingState, run_headers,
 };
 pub use intake::{BatchIntake, ForwardMark, IntakeError, Submission};
 pub use limits::{ApiLimits, Cors};
 pub use metrics::{CommitContents, Metrics, Pipeline, Stage, ViewEnd, ViewLog, ViewRecord};
 pub use node::{
-    FinalitySource, Following, Link, LinkTraffic, NodeDescription, NodeStatus, PeerReport, SeatStatus,
-    StatusSource, Vitals,
+    FamilyStatus, FinalitySource, Following, Link, LinkTraffic, NodeDescription, NodeStatus, PeerReport,
+    SeatStatus, StatusSource, Vitals,
 };
 pub use router::router;
 pub use runs::{PreparedRun, RunError, RunSource};

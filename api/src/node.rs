@@ -1,9 +1,13 @@
 //! The node's description and status, and the traits through which it reports them.
 
-use dgt_api_types::{CatchingUp, FollowedSource, NodeRole, Obstacle, Offender, Transition, VotingState};
+use dgt_api_types::{
+    CatchingUp, FollowedSource, LastFailure, NodeRole, Obstacle, Offender, RegisteredVersion, Transition,
+    VotingState,
+};
 use ledger::Epochs;
 use ledger::reader::{FileUse, ReadError};
 use ledger_types::certificate::Certificate;
+use ledger_types::external::ExternalFamily;
 use ledger_types::family::FamilyDescription;
 use ledger_types::{Lineage, ValidatorId};
 
@@ -81,6 +85,9 @@ pub struct NodeStatus {
     /// `None` unless the node is a replica.
     pub following: Option<Following>,
     pub seat: SeatStatus,
+    pub has_component_port: bool,
+    /// One item for each family that is enabled or registered, in any order.
+    pub processors: Vec<FamilyStatus>,
 }
 
 impl NodeStatus {
@@ -122,6 +129,19 @@ impl SeatStatus {
     pub(crate) fn name(&self) -> String {
         self.place.map_or_else(|| "replica".to_owned(), |place| place.to_string())
     }
+}
+
+/// What the ledger, the component port and the pool know about a family.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct FamilyStatus {
+    pub name: String,
+    /// The family's definition at the head.
+    pub enabled: Option<ExternalFamily>,
+    pub registered: Vec<RegisteredVersion>,
+    pub is_resting: bool,
+    pub waiting_batches: usize,
+    pub dropped_batches: u64,
+    pub last_failure: Option<LastFailure>,
 }
 
 /// The state of a replica.

@@ -66,6 +66,21 @@ groups:
           summary: "{{ $labels.instance }} has proof that a validator signed two conflicting statements"
           description: "See `offenders` in `dgt status`. The usual cause is a shared vote key; see docs/operate/recovery.md, Faulty validators."
 
+      - alert: DgtProcessorMissing
+        expr: dgt_processor_unserved_versions > 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has no processor that answers for {{ $labels.family }}"
+          description: "The family's batches wait once the validators that have one are no quorum. `dgt doctor` names the cause."
+
+      - alert: DgtProcessorFails
+        expr: changes(dgt_processor_failure_timestamp_seconds[15m]) > 2
+        labels: {severity: ticket}
+        annotations:
+          summary: "The processor of {{ $labels.family }} keeps failing at {{ $labels.instance }}"
+          description: "`dgt processor list` shows the last failure; see Processors in docs/operate/troubleshooting.md."
+
       - alert: DgtLags
         expr: dgt_lag_blocks > 100
         for: 5m

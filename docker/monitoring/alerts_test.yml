@@ -191,3 +191,34 @@ tests:
             exp_annotations:
               summary: "a cannot use the files of its api certificate"
               description: "The node serves the earlier certificate until it stops. The log and `dgt doctor` say why."
+
+  - name: Processors
+    interval: 1m
+    input_series:
+      # The processor of `jar` stops for good. That of `box` is only restarted.
+      - series: dgt_processor_unserved_versions{instance="a", family="jar"}
+        values: "0x4 1x10"
+      - series: dgt_processor_unserved_versions{instance="a", family="box"}
+        values: "0x6 1 1 0x6"
+      - series: dgt_processor_failure_timestamp_seconds{instance="a", family="jar"}
+        values: "0x4 300x10"
+      - series: dgt_processor_failure_timestamp_seconds{instance="a", family="box"}
+        values: "0x4 300+60x10"
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: DgtProcessorMissing
+        exp_alerts: []
+      - eval_time: 8m
+        alertname: DgtProcessorMissing
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a, family: jar}
+            exp_annotations:
+              summary: "a has no processor that answers for jar"
+              description: "The family's batches wait once the validators that have one are no quorum. `dgt doctor` names the cause."
+      - eval_time: 10m
+        alertname: DgtProcessorFails
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a, family: box}
+            exp_annotations:
+              summary: "The processor of box keeps failing at a"
+              description: "`dgt processor list` shows the last failure; see Processors in docs/operate/troubleshooting.md."

@@ -129,6 +129,26 @@ fn a_healthy_node_has_no_findings_before_its_first_start_running_or_stopped() {
 }
 
 #[test]
+fn settings_of_sawtooth_that_have_no_effect_are_reported() {
+    let home = Home::new();
+    let node = home.start();
+    let url = node.client().url();
+    let propose = |setting: &str| {
+        run(home.command().args(["proposal", "create", setting, "--url", url, "--home"]).arg(home.path()))
+            .ok()
+    };
+    let api = ["--api", url.strip_prefix("http://").unwrap()];
+    for key in ["sawtooth.validator.batch_injectors", "sawtooth.validator.block_validation_rules"] {
+        propose(&format!("{key}=block_info"));
+        let found = doctor(&home, &api);
+        let finding = found.only("families", "warning", &[key, "has no effect"]);
+        assert!(finding.fix.contains(&format!("`dgt proposal create {key}=`")), "{finding:?}");
+        propose(&format!("{key}="));
+    }
+    doctor(&home, &api).assert_no_findings();
+}
+
+#[test]
 #[ignore = "slow"]
 fn problems_with_keys_and_owners_are_found() {
     let (home, _) = stopped::node();

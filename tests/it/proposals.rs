@@ -30,7 +30,7 @@ fn setting(home: &Home, node: &Node, key: &str) -> Option<String> {
 }
 
 /// Creates a key pair and returns the public key.
-fn keygen(home: &Home, name: &str, scheme: &str) -> String {
+pub(crate) fn keygen(home: &Home, name: &str, scheme: &str) -> String {
     let folder = home.scratch("keys");
     let words = ["keygen", name, "--key-type", scheme, "--key-dir"].map(OsStr::new);
     let printed = home.dgt(words.into_iter().chain([folder.as_os_str()])).ok();
@@ -38,7 +38,7 @@ fn keygen(home: &Home, name: &str, scheme: &str) -> String {
 }
 
 /// The private key file that [`keygen`] wrote.
-fn key_file(home: &Home, name: &str) -> String {
+pub(crate) fn key_file(home: &Home, name: &str) -> String {
     home.scratch("keys").join(format!("{name}.priv")).to_str().unwrap().to_owned()
 }
 
@@ -47,7 +47,7 @@ fn governed(home: &Home, keys: &[&str], threshold: &str) -> Node {
     governed_under("3", home, keys, threshold)
 }
 
-fn governed_under(protocol: &str, home: &Home, keys: &[&str], threshold: &str) -> Node {
+pub(crate) fn governed_under(protocol: &str, home: &Home, keys: &[&str], threshold: &str) -> Node {
     let folder = home.path();
     let file = home.scratch("network.toml");
     let mut new = home.command();
@@ -90,9 +90,11 @@ fn a_mistyped_key_is_applied_with_a_warning() {
     ] {
         assert!(warnings(slip).ends_with(&format!("; did you mean {meant}?\n")), "{slip}");
     }
-    assert!(
-        warnings("sawtooth.validator.block_validation_rules=NofX:1,intkey").contains("ignores the setting")
-    );
+    for key in ["sawtooth.validator.block_validation_rules", "sawtooth.validator.batch_injectors"] {
+        let ran = proposal(&home, &node, &["create", &format!("{key}=block_info")]);
+        assert!(ran.stderr.starts_with(&format!("warning: {key} has no effect: ")), "{ran:?}");
+    }
+    assert_eq!(warnings("sawtooth.validator.batch_injectors="), "");
     for (setting, reason) in NEW_CHECKS {
         assert!(proposal(&home, &node, &["create", setting]).failed(1).contains(reason), "{setting}");
     }

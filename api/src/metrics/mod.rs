@@ -4,6 +4,7 @@
 mod common;
 mod component;
 mod pipeline;
+mod processors;
 mod speed;
 mod standing;
 mod tls;
@@ -28,7 +29,7 @@ pub(crate) use speed::{INTERVAL_SECONDS, SpeedSample};
 use tls::TlsMetrics;
 pub use views::{ViewLog, ViewRecord};
 
-/// The metrics of one node. Labels only take values from fixed lists, so clients cannot add time series.
+/// The metrics of one node. Labels only take values from fixed lists or from votes, so clients cannot add time series.
 #[derive(Debug)]
 pub struct Metrics {
     registry: Registry,

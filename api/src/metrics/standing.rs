@@ -12,7 +12,9 @@ use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::{Registry, Unit};
 
 use super::common::{PREFIX, ValidatorLabels};
+use super::processors;
 use crate::node::{Link, LinkTraffic, NodeDescription, NodeStatus, StatusSource};
+use crate::processors::families;
 
 /// The node's state at the time of a scrape.
 struct NodeState {
@@ -148,6 +150,7 @@ pub(super) fn read(
     register_files(&mut registry, source.files());
     register_links(&mut registry, &node.status.links, topology);
     register_obstacles(&mut registry, obstacle);
+    processors::register(&mut registry, families(&node.status, description));
     let identity = Family::<NodeLabels, Gauge>::default();
     identity.get_or_create(&labels_of(description, &node.status, topology)).set(1);
     registry.register("node", "Always 1; the labels identify this node", identity);

@@ -10,6 +10,7 @@ use crate::call::Call;
 use crate::envelope;
 use crate::error::ApiResult;
 use crate::node::{Link, NodeStatus, Vitals};
+use crate::processors;
 use crate::shared::{ApiContext, ApiState};
 
 /// `GET /peers`.
@@ -62,6 +63,7 @@ fn node_state(status: &NodeStatus, api: &ApiState) -> NodeState {
             .following
             .as_ref()
             .map(|it| Following { behind_ms: it.behind_ms, sources: it.sources.clone() }),
+        has_component_port: status.has_component_port,
         head: head.id,
         heard: status.heard,
         height: U64(head.height),
@@ -78,6 +80,7 @@ fn node_state(status: &NodeStatus, api: &ApiState) -> NodeState {
         obstacle: status.obstacle.clone(),
         offenders: status.offenders.clone(),
         pool_batches: status.pool_batches,
+        processors: processors::families(status, description),
         quorum: status.quorum,
         role: status.role,
         time_ms: U64(status.time_ms),

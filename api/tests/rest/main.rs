@@ -15,6 +15,7 @@ mod lists;
 mod network;
 mod node;
 mod openapi;
+mod processors;
 mod resources;
 mod schema;
 mod serving;

@@ -154,6 +154,8 @@ impl Default for Engine {
             is_quorum_heard: true,
             may_fail: Some(0),
             offenders: Vec::new(),
+            has_component_port: false,
+            processors: Vec::new(),
             seat: SeatStatus { place: Some(ValidatorId { cluster: 0, node: 0 }), ..SeatStatus::default() },
         };
         Self {

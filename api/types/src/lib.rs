@@ -11,6 +11,7 @@ mod error;
 mod name;
 mod network;
 mod obstacle;
+mod processors;
 mod proofs;
 mod query;
 mod role;
@@ -39,6 +40,7 @@ pub use network::{
     ValidatorTag,
 };
 pub use obstacle::{Obstacle, ObstacleKind};
+pub use processors::{EnabledFamily, LastFailure, ProcessorFamily, ProcessorState, RegisteredVersion};
 pub use proofs::{
     CastVote, Certificate, Epoch, FinalBlock, History, Inclusion, ProvenValue, Rollback, RootKind, Section,
     StateProof, Statement, Vote, VoteKind,

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use self::TransitionStage::{Done, Follows, Ready, Serves, Waits};
 use crate::obstacle::Obstacle;
+use crate::processors::ProcessorFamily;
 use crate::scalars::{Hex, U64, words};
 
 /// The response to a probe: `ok` or `ready`.
@@ -47,6 +48,9 @@ pub struct NodeState {
     pub final_height: U64,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub following: Option<Following>,
+    /// Whether the node listens for transaction processors. Left out if it does not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_component_port: bool,
     #[schemars(with = "Hex<128>")]
     pub head: BlockId,
     /// How many validators have been heard from recently, including this one.
@@ -76,6 +80,9 @@ pub struct NodeState {
     pub obstacle: Option<Obstacle>,
     pub offenders: Vec<Offender>,
     pub pool_batches: usize,
+    /// The families that are enabled or registered, by name. Left out if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub processors: Vec<ProcessorFamily>,
     pub quorum: u32,
     pub role: NodeRole,
     pub time_ms: U64,

@@ -8,6 +8,7 @@ import { health } from '../parts/health.js';
 import { button } from '../parts/inline.js';
 import { card, commands, curl, dgt, failure, heading, loading, note } from '../parts/layout.js';
 import { Player, compareViews } from '../parts/player.js';
+import { processorCard } from '../parts/processors.js';
 import { footer } from '../parts/table.js';
 import { validatorTable } from '../parts/validators.js';
 import { labels, network as words } from '../words/en.js';
@@ -31,6 +32,7 @@ class NetworkPage {
   pauseButton = button(words.pause, () => this.setPaused(!this.isPaused));
   isPaused = false;
   boxes = { health: el('div.stack'), strip: el('div'), hint: el('div'), validators: el('div'), blocks: el('div') };
+  processors = el('div.stack');
   /** @type {{ validators: Validator[], views: Rest.View[], at: number, view?: string }} */
   committee = { validators: [], views: [], at: 0 };
   /** @type {Rest.Speed['data']} */
@@ -59,6 +61,7 @@ class NetworkPage {
       boxes.health,
       boxes.strip,
       card(labels.validators, boxes.validators, download),
+      this.processors,
       card(words.newestBlocks, boxes.blocks),
       card(words.agreement, boxes.hint, this.player.element),
     ];
@@ -99,6 +102,7 @@ class NetworkPage {
     if (!node || this.isPaused) return;
     patch(boxes.health, health(node, validators));
     patch(boxes.validators, validatorTable(node, validators, views));
+    patch(this.processors, processorCard(node));
     patch(
       boxes.hint,
       el('div.no-views', {}, node.following ? note(words.noVotes) : [note(words.idle), dgt('bgt set alice 100')]),

@@ -6,6 +6,7 @@ import { duration, fill } from '../words/format.js';
 import { el } from './dom.js';
 import { badge, text, visible } from './inline.js';
 import { notice } from './layout.js';
+import { unservedNotice } from './processors.js';
 
 // The same tolerances as in `dgt doctor`.
 export const CLOCK_TOLERANCE_MS = 500;
@@ -109,6 +110,7 @@ function problems(node) {
     joining && notice('plain', words.joining, text(joining.detail, 500)),
     leaving && notice('plain', words.leaving, text(leaving.detail, 500)),
     change && notice('plain', words.change, text(change, 500)),
+    unservedNotice(node),
     about('bad', words.offenders, offenders),
     about(
       'warn',

@@ -5,4 +5,5 @@ export * from './en/frame.js';
 export * from './en/ledger.js';
 export * from './en/money.js';
 export * from './en/network.js';
+export * from './en/processors.js';
 export * from './en/proofs.js';

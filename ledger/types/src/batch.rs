@@ -66,6 +66,12 @@ pub enum BatchError {
     HeaderNotDecodable,
     #[error("batch header_signature is not 128 lower-case hex characters")]
     IdFormat,
+    #[error(
+        "{}, but a DER signature, which DGT's crypto backend openssl makes. Its keys cannot be used: set \
+         CRYPTO_BACK=bitcoin, and make a key with `dgt keygen --key-type secp256k1`",
+        Self::IdFormat
+    )]
+    DerSignature,
     #[error("batch signer_public_key: {0}")]
     SignerKey(SignatureError),
     #[error("batch header_signature: {0}")]
@@ -88,11 +94,21 @@ pub enum BatchError {
     Codec(#[from] CodecError),
 }
 
+/// Whether the text is an ECDSA signature in DER and hex: a sequence of two integers, each after its tag and length.
+fn is_der(text: &str) -> bool {
+    let Ok(bytes) = data_encoding::HEXLOWER_PERMISSIVE.decode(text.as_bytes()) else { return false };
+    let [0x30, _, 2, r_len, rest @ ..] = &bytes[..] else { return false };
+    matches!(rest.get(usize::from(*r_len)..), Some([2, s_len, s @ ..]) if s.len() == usize::from(*s_len))
+}
+
 impl Batch {
     /// Checks the structure of a received batch, but not its signatures. Drops the fields that are not signed: `trace`,
     /// `timestamp` and any unknown fields.
     pub fn from_proto(message: proto::Batch) -> Result<Self, BatchError> {
-        let id = message.header_signature.parse().map_err(|_| BatchError::IdFormat)?;
+        let id = message.header_signature.parse().map_err(|_| match is_der(&message.header_signature) {
+            true => BatchError::DerSignature,
+            false => BatchError::IdFormat,
+        })?;
         let transactions = message.transactions.into_iter().map(Transaction::from_proto);
         Self::from_parts(id, message.header, transactions)
     }

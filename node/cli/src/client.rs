@@ -87,6 +87,11 @@ impl Connection {
         Self { accepts_any_certificate: true, ..Self::new(Port::Admin.url(settings)) }
     }
 
+    /// Like [`Self::local_admin`], for the REST interface.
+    pub(super) fn local_rest(settings: &Settings) -> Self {
+        Self { accepts_any_certificate: true, ..Self::new(Port::Rest.url(settings)) }
+    }
+
     /// The [`url_flag`] of this node.
     pub(super) fn flag(&self) -> String {
         url_flag(&self.url().unwrap_or_else(|_| self.given.url.clone()))

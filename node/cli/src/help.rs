@@ -9,7 +9,10 @@ pub(super) const WIDTH: usize = 100;
 pub(super) const GROUPS: [(&str, &str); 6] = [
     ("Run a node", "start init config status peer doctor healthcheck log operator"),
     ("Use the ledger", "container query dec bgt batch block transaction receipt state export feed"),
-    ("Set up and govern a network", "testnet keygen genesis join topology rotate settings proposal identity"),
+    (
+        "Set up and govern a network",
+        "testnet keygen genesis join topology rotate settings proposal processor identity",
+    ),
     ("Back up and recover", "backup archive rollback dump load mdb"),
     ("Audit", "verify verify-proof verify-certificate digest"),
     ("About dgt", "completions man version help"),

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 use std::io::Write;
+use std::time::Duration;
 
 use anyhow::Result;
 use dgt_client::Client;
-use dgt_client::api::{Network, NodeState, PeerLink, Status};
+use dgt_client::api::{LastFailure, Network, NodeState, PeerLink, ProcessorFamily, Status};
 use serde_json::Value;
 
 use crate::client::{Connection, typed};
-use crate::output::{Cell, Column, Format, List, Row};
+use crate::output::{Cell, Column, Format, List, Row, printable};
 use dgt::home::names::with_place;
 
 const COLUMNS: &[Column] = &[
@@ -17,6 +18,17 @@ const COLUMNS: &[Column] = &[
     Column { key: "endpoint", heading: "ENDPOINT" },
     Column { key: "state", heading: "STATE" },
     Column { key: "trouble", heading: "WHY" },
+];
+
+const PROCESSOR_COLUMNS: &[Column] = &[
+    Column { key: "name", heading: "FAMILY" },
+    Column { key: "state", heading: "STATE" },
+    Column { key: "versions", heading: "ENABLED" },
+    Column { key: "writes", heading: "WRITES" },
+    Column { key: "registered", heading: "REGISTERED" },
+    Column { key: "waiting", heading: "WAITING" },
+    Column { key: "dropped", heading: "DROPPED" },
+    Column { key: "failure", heading: "LAST_FAILURE" },
 ];
 
 /// A node's status, with each validator's name added to its place.
@@ -43,6 +55,41 @@ pub(super) fn named_status(connection: &Connection) -> Result<NamedStatus> {
 pub(super) fn print_links(out: &mut dyn Write, links: &[PeerLink]) -> Result<()> {
     let rows = Vec::from_iter(links.iter().map(row));
     List::new(out, Format::Default, COLUMNS).print_all(&rows)
+}
+
+/// Prints a table, or CSV, with one row for each family that is enabled or registered.
+pub(super) fn print_processors(out: &mut dyn Write, format: Format, node: &NodeState) -> Result<()> {
+    let rows = Vec::from_iter(node.processors.iter().map(|family| processor_row(node, family)));
+    let mut list = List::new(out, format, PROCESSOR_COLUMNS);
+    list.print(&rows)?;
+    list.finish(None)
+}
+
+fn processor_row(node: &NodeState, family: &ProcessorFamily) -> Row {
+    let enabled = family.enabled.as_ref();
+    let registered = family.registered.iter().map(|it| match (it.is_answering, it.connections) {
+        (false, _) => format!("{} (silent)", it.version),
+        (true, 1) => it.version.clone(),
+        (true, connections) => format!("{} ({connections} connections)", it.version),
+    });
+    let cells = [
+        family.name.clone(),
+        family.state.to_string(),
+        enabled.map(|it| it.versions.join(",")).unwrap_or_default(),
+        enabled.map(|it| it.writes.join(",")).unwrap_or_default(),
+        Vec::from_iter(registered).join(","),
+        family.waiting_batches.to_string(),
+        family.dropped_batches.to_string(),
+        family.last_failure.as_ref().map(|it| last_failure(node, it)).unwrap_or_default(),
+    ];
+    // CSV would pass a processor's control characters on.
+    cells.iter().map(|text| Cell::Text(printable(text))).collect()
+}
+
+/// A failure's age and cause.
+pub(super) fn last_failure(node: &NodeState, failure: &LastFailure) -> String {
+    let age = Duration::from_secs(node.time_ms.0.saturating_sub(failure.time_ms.0) / 1000);
+    format!("{} ago: {}", humantime::format_duration(age), failure.cause)
 }
 
 /// The status line that shows the network's state and how many more node failures the network can tolerate. Replicas
@@ -74,11 +121,53 @@ fn row(link: &PeerLink) -> Row {
     [link.validator.as_str(), &link.endpoint, state, why].iter().map(Cell::shown).collect()
 }
 
+/// The state of a node whose component port is open, with families that differ from an idle one in the given fields.
+#[cfg(test)]
+pub(super) fn with_families(families: &[Value]) -> NodeState {
+    use serde_json::json;
+    let family = |fields: &Value| {
+        let mut family = json!({
+            "dropped_batches": "0", "is_resting": false, "name": "jar", "registered": [], "state": "not_enabled",
+            "unserved_versions": [], "waiting_batches": 0,
+        });
+        family.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+        family
+    };
+    let node = json!({
+        "duty": "votes", "final_height": "0", "has_component_port": true, "head": "00".repeat(64), "heard": 1,
+        "height": "0", "is_quorum_heard": true, "lag": "0", "leader": "c1-1", "links": [], "name": "c1-1",
+        "network_id": "00".repeat(32), "offenders": [], "pool_batches": 0,
+        "processors": Vec::from_iter(families.iter().map(family)), "quorum": 1, "role": "leader",
+        "time_ms": "700000", "validators": 1, "version": "", "view": "1",
+    });
+    typed(&node).unwrap()
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;
 
-    use super::{PeerLink, add_name, print_links, typed};
+    use super::{Format, PeerLink, add_name, print_links, print_processors, typed, with_families};
+
+    #[test]
+    fn each_family_has_a_line_in_which_control_characters_are_escaped() {
+        let registered = |version: &str, connections: usize, is_answering: bool| json!({"connections": connections, "is_answering": is_answering, "namespaces": [], "version": version});
+        let node = with_families(&[
+            json!({
+                "enabled": {"is_paused": false, "versions": ["1"], "writes": ["a4d219"]}, "state": "unserved",
+                "registered": [registered("1", 1, false)], "waiting_batches": 3, "dropped_batches": "4",
+                "last_failure": {"batch_id": "00".repeat(64), "cause": "\u{1b}[2J", "time_ms": "639000"},
+            }),
+            json!({"name": "xo", "state": "built_in", "registered": [registered("1\n", 2, true)]}),
+        ]);
+        let mut out = Vec::new();
+        print_processors(&mut out, Format::Csv, &node).unwrap();
+        let expected = r"FAMILY,STATE,ENABLED,WRITES,REGISTERED,WAITING,DROPPED,LAST_FAILURE
+jar,unserved,1,a4d219,1 (silent),3,4,1m 1s ago: \u{1b}[2J
+xo,built_in,,,1\n (2 connections),0,0,
+";
+        assert_eq!(String::from_utf8(out).unwrap(), expected);
+    }
 
     #[test]
     fn each_peer_has_a_line() {

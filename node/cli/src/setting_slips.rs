@@ -5,10 +5,26 @@ use txfamilies::settings::{ALGORITHM_NAME, ALGORITHM_VERSION, check_value};
 
 use super::output::printable;
 
+/// Sawtooth's settings that a network stores but does not obey, each with the consequence.
+pub(super) const WITHOUT_EFFECT: [(&str, &str); 2] = [
+    ("sawtooth.validator.batch_injectors", "no batch is injected, so there is no block_info"),
+    ("sawtooth.validator.block_validation_rules", "blocks are not checked against these rules"),
+];
+
+/// Describes a setting of [`WITHOUT_EFFECT`], unless its value is empty.
+pub(super) fn without_effect(key: &str, value: &str) -> Option<String> {
+    let (_, consequence) =
+        WITHOUT_EFFECT.into_iter().find(|(known, _)| *known == key && !value.is_empty())?;
+    Some(format!("{key} has no effect: {consequence}"))
+}
+
 /// Describes the probable mistake in a setting for a network that runs `protocol`. Values that the network rejects are
 /// left to it.
 pub(super) fn slip(key: &str, value: &str, protocol: Protocol) -> Option<String> {
     check_value(key, value, protocol).ok()?;
+    if WITHOUT_EFFECT.iter().any(|(known, _)| *known == key) {
+        return without_effect(key, value);
+    }
     if key == setting::PROTOCOL {
         let is_ignored = protocol == Protocol::V1 && value != "2";
         return is_ignored.then(|| format!("under protocol 1, {key} has an effect only with the value 2"));

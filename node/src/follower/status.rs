@@ -194,6 +194,8 @@ impl StatusSource for FollowerStatus {
             pool_bytes: 0,
             pool_oldest_ms: None,
             seat: SeatStatus::default(),
+            has_component_port: false,
+            processors: Vec::new(),
         }
     }
 

@@ -135,6 +135,8 @@ impl ValidatorStatus {
                 consensus::Duty::Observes => VotingState::Observes,
             },
             following: None,
+            has_component_port: false,
+            processors: Vec::new(),
             seat,
             heard: turnout.heard().count(),
             is_quorum_heard: turnout.is_quorum_heard(),

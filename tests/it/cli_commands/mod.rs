@@ -5,6 +5,7 @@ mod batches;
 mod config;
 mod homes;
 mod permissions;
+mod processors;
 mod proofs;
 mod reads;
 mod shell;

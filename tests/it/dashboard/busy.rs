@@ -34,6 +34,11 @@ fn with_64_validators_the_page_stays_small() {
     let mut status = with(&network.status(), &troubles);
     status["links"][0]["clock_offset_ms"] = json!(-4_200);
     status["links"][2]["final_height"] = json!("5");
+    status["processors"] = json!([{
+        "dropped_batches": "4", "enabled": {"is_paused": false, "versions": ["1.0"], "writes": ["a4d219"]},
+        "last_failure": {"cause": "<b>too slow", "time_ms": "0"}, "name": "jar", "state": "unserved",
+        "registered": [{"connections": 1, "is_answering": false, "version": "1.0"}], "waiting_batches": 3,
+    }]);
     // Override `/status` too. If the screenshots took a long time, the page will have given up on the idle event stream
     // and switched to polling.
     network.proxy.answer("/status", Reply::Json(json!({"data": {"node": status}})));
@@ -42,5 +47,6 @@ fn with_64_validators_the_page_stays_small() {
     browser
         .until("/has a fault.*32 MiB.*Byzantine: c1-3.*clock is off on c1-2.*-4.2 sec/.test(probe.text())");
     browser.see("Lagging: c1-4.");
+    browser.until("/No processor answers for jar.*a4d219 1.0 .silent. 3 4 .*<b>too slow/.test(probe.text())");
     browser.screenshots("network-catching-up-with-faults");
 }

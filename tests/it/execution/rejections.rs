@@ -101,6 +101,7 @@ const AFTER_PROTOCOL_2: &[&str] = &[
     "The open proposals of one key ",
     "The proposal names another key ",
     " would lose digits as a ",
+    " must be given by its id, ",
     "txfamilies/src/container/decimal.rs",
     "Invalid setting {key}: ",
     "Family {name} is paused",

@@ -164,19 +164,6 @@ fn dashboard_and_alerts_match_the_metrics_of_a_node() {
         if counted >= 2.0 && has_reports { Ok(scraped) } else { Err(format!("{counted}, {has_reports}")) }
     });
 
-    let dashboard = dashboard();
-    let alerts = alerts();
-    assert!(
-        dashboard.len() > 30 && alerts.len() > 15,
-        "{} queries, {} alerts",
-        dashboard.len(),
-        alerts.len()
-    );
-    for asked in dashboard.iter().chain(&alerts) {
-        check(asked, &before).unwrap();
-    }
-    check_page(&before);
-
     let total = |name: &str| before.sum(name, &[]) as u64;
     assert_eq!(total("dgt_transactions_committed_total"), 2);
     assert_eq!(total("dgt_batches_committed_total"), 1);
@@ -203,7 +190,27 @@ fn dashboard_and_alerts_match_the_metrics_of_a_node() {
     }
 
     missed_votes(&mut network, &wallets);
+    // An external family comes last, because it lengthens the timers.
+    let mut enable = network.home(0).command();
+    enable.args(["processor", "enable", "jar", "--versions", "1", "--writes", "a4d219", "--key"]);
+    run(enable.arg(network.path().join("keys/admin.priv")).args(["--url", network.client(0).url()])).ok();
+    check_names(&scrape(&network, 0));
     network.stop_all();
+}
+
+fn check_names(scrape: &Scrape) {
+    let dashboard = dashboard();
+    let alerts = alerts();
+    assert!(
+        dashboard.len() > 30 && alerts.len() > 15,
+        "{} queries, {} alerts",
+        dashboard.len(),
+        alerts.len()
+    );
+    for asked in dashboard.iter().chain(&alerts) {
+        check(asked, scrape).unwrap();
+    }
+    check_page(scrape);
 }
 
 /// Stops a validator and checks that the metrics attribute the missed votes to it.

@@ -171,6 +171,8 @@ rules! {
             "The target's id is not derived from the signer's key and the target's name"
         TargetExists "A target can be created only once."
             "The target already exists"
+        TargetName { name: Label } "`pay` takes a target's id. Under protocol 2, the error is that of an invalid account."
+            "The target {name} must be given by its id, which is 0x and 44 hex characters with a valid checksum"
         NoTarget "`invoice` and `pay` need an existing target."
             "There is no such target"
         SharedTarget "Only an account owned solely by its own key can create or buy a target."

@@ -23,6 +23,7 @@ mod log_filter;
 mod mdb;
 mod operator;
 mod peer;
+mod processor;
 mod proposal;
 mod query;
 mod receipt;
@@ -107,6 +108,8 @@ enum Command {
     Settings(settings::Settings),
     /// Propose changes to the network's settings and vote on them.
     Proposal(proposal::Proposal),
+    /// List transaction processors, and propose to enable or pause their families.
+    Processor(processor::Processor),
     /// Use policies and roles to control who may submit batches.
     Identity(identity::Identity),
     /// Show the network's clusters and validators, and propose additions, replacements or removals.
@@ -235,6 +238,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Peer(peer) => peer.run(out),
         Command::Settings(settings) => settings.run(out),
         Command::Proposal(proposal) => proposal.run(out),
+        Command::Processor(processor) => processor.run(out),
         Command::Identity(identity) => identity.run(out),
         Command::Topology(topology) => topology.run(out),
         Command::Rotate(rotate) => rotate.run(out),

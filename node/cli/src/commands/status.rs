@@ -11,8 +11,8 @@ use dgt_client::api::{Following, NodeState, Offender, Transition};
 
 use crate::client::Connection;
 use crate::local_node::Port;
-use crate::node_status::{NamedStatus, named_status, network_state, print_links};
-use crate::output::{DocumentFormat, DocumentStyle, print_document, printable};
+use crate::node_status::{NamedStatus, named_status, network_state, print_links, print_processors};
+use crate::output::{DocumentFormat, DocumentStyle, Format, print_document, printable};
 use dgt::home::Home;
 
 #[derive(Debug, Args)]
@@ -32,7 +32,7 @@ impl Status {
     }
 }
 
-/// Prints a node's status as text: one line per field, followed by a table of links if the node has peers.
+/// Prints a node's status as text: one line per field, followed by tables of its links and its processors.
 fn print_status(out: &mut dyn Write, NamedStatus { status, has_epochs }: &NamedStatus) -> Result<()> {
     let node = &status.node;
     let lines = [
@@ -57,6 +57,7 @@ fn print_status(out: &mut dyn Write, NamedStatus { status, has_epochs }: &NamedS
         .chain(membership_lines(node))
         .chain(network_state(node))
         .chain(of_role)
+        .chain(node.has_component_port.then(|| ("component", "open".to_owned())))
         .chain(readiness(node))
     {
         writeln!(out, "{name:<9}  {}", printable(&line))?;
@@ -64,6 +65,10 @@ fn print_status(out: &mut dyn Write, NamedStatus { status, has_epochs }: &NamedS
     if !node.links.is_empty() {
         writeln!(out)?;
         print_links(out, &node.links)?;
+    }
+    if !node.processors.is_empty() {
+        writeln!(out)?;
+        print_processors(out, Format::Default, node)?;
     }
     Ok(())
 }

@@ -11,7 +11,7 @@ use txfamilies::topology::TopologyChange;
 
 use super::checks::check_room;
 use super::decided::{Decided, decide};
-use super::open::{OpenProposal, open_changes};
+use super::open::{self, OpenProposal, open_changes};
 use super::topology::{self, change_in};
 use super::voter::Voters;
 use crate::admin_key::AdminKey;
@@ -77,6 +77,28 @@ impl Voting {
             matter.tell(out, connection, Act::Propose, decided, voters.threshold)?;
         }
         Ok(())
+    }
+
+    /// Proposes a value, or accepts an open proposal of it. A second proposal would split the votes.
+    pub(crate) fn create_or_accept(
+        &self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        key: String,
+        value: String,
+    ) -> Result<()> {
+        let Some(proposal) =
+            open::read(connection)?.into_iter().find(|it| it.key() == key && it.value() == value)
+        else {
+            return self.create(out, connection, &[(key, value)]);
+        };
+        let voters = Voters::read(connection)?;
+        let signer = self.by.among(&voters.keys, "change settings")?;
+        if !proposal.has_voted(&signer.public_key().to_string(), true) {
+            return self.vote(out, connection, &proposal, true);
+        }
+        writeln!(out, "this key has already accepted {} = {}", printable(&key), printable(&value))?;
+        print_next_vote(out, &proposal, voters.threshold)
     }
 
     pub(crate) fn vote(
@@ -156,6 +178,11 @@ pub(crate) fn propose_change(
     how.create(out, connection, &[(setting::TOPOLOGY.to_owned(), change.to_json())])
 }
 
+fn print_next_vote(out: &mut dyn Write, proposal: &OpenProposal, threshold: u64) -> Result<()> {
+    writeln!(out, "{}; to accept it with another key, run", proposal.tally(threshold))?;
+    Ok(writeln!(out, "  dgt proposal vote {} accept", printable(proposal.id()))?)
+}
+
 fn require_protocol_3(connection: &Connection, action: &str, voters: &Voters) -> Result<()> {
     let protocol = connection.protocol()?;
     ensure!(
@@ -196,8 +223,8 @@ impl Matter<'_> {
             None => format!("{} = {}", printable(key), printable(value)),
         };
         if let Some(open) = decided.open.iter().find(|open| open.id() == id) {
-            let tally = open.tally(threshold);
             if matches!(act, Act::Reject | Act::Withdraw) {
+                let tally = open.tally(threshold);
                 writeln!(out, "voted to reject {setting}")?;
                 writeln!(
                     out,
@@ -209,8 +236,7 @@ impl Matter<'_> {
                     "{} {setting}",
                     if act == Act::Propose { "proposed" } else { "voted to accept" }
                 )?;
-                writeln!(out, "{tally}; to accept it with another key, run")?;
-                writeln!(out, "  dgt proposal vote {id} accept")?;
+                print_next_vote(out, open, threshold)?;
             }
         } else if decided.is_change_agreed {
             writeln!(out, "agreed on {setting}")?;

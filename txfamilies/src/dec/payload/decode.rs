@@ -191,7 +191,7 @@ impl CommandReader<'_> {
         let to = self.receiver()?;
         let amount = self.amount()?;
         let number = self.fields.optional("provement_key", PayloadField::parse)?;
-        let target = self.fields.optional("target_info", PayloadField::parse)?;
+        let target = self.fields.optional("target_info", |it| target_id(it.as_str()?))?;
         // A payment with an invoice number but no target would transfer the coins without buying anything.
         require!(target.is_some() || number.is_none(), MissingField { field: "target_info" });
         if self.names_coin() {
@@ -285,6 +285,11 @@ impl CommandReader<'_> {
     fn names_coin(&self) -> bool {
         self.name.is(Emissions, COIN_NAME)
     }
+}
+
+/// The legacy client passes on whatever its user typed, which is often the target's name.
+fn target_id(text: &str) -> Decoded<AccountId> {
+    text.parse().map_err(|invalid| text.parse().map_or(invalid, |name| Violation::TargetName { name }))
 }
 
 fn signers(field: PayloadField<'_>) -> Decoded<Signers> {

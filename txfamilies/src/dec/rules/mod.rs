@@ -18,7 +18,7 @@ use super::book::{Applied, Book};
 use super::command::{Command, Order};
 use super::names::AccountId;
 use super::payload::{Payload, VERBS};
-use super::violation::require;
+use super::violation::{Violation, require};
 
 /// How far a client's clock may be ahead of the block's time.
 pub(super) const CLOCK_SKEW_MS: u64 = 300_000;
@@ -41,7 +41,10 @@ impl TransactionFamily for Dec {
     }
 
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Applied {
-        let payload = Payload::decode(&transaction.payload)?;
+        let payload = Payload::decode(&transaction.payload).map_err(|violation| match violation {
+            Violation::TargetName { .. } if context.protocol() < Protocol::V3 => Violation::InvalidAccount,
+            other => other,
+        })?;
         let key = &transaction.signer;
         check_validity(&payload, key, context)?;
         let by = Approver {

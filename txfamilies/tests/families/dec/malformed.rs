@@ -4,13 +4,15 @@ use std::collections::BTreeSet;
 
 use ledger_types::PublicKey;
 use ledger_types::family::TransactionFamily as _;
+use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, DEC_FAUCET, PROTOCOL};
 use serde_json::{Value, json};
-use txfamilies::dec::{Dec, Payload, Violation};
+use txfamilies::dec::{AccountId, Dec, Payload, Violation};
+use txfamilies::settings::propose;
 use txfamilies::{UnsignedTransaction, describe};
 
 use super::generator::Generator;
 use super::model::Model;
-use super::world::{World, id, public};
+use super::world::{World, id, label, public};
 use super::{cbor_json, vectors};
 
 /// Returns corrupted copies of `value`. In each copy, one part (at any depth) is removed or replaced.
@@ -93,4 +95,22 @@ fn the_same_for_the_payloads_of_the_legacy_client() {
         }
     }
     assert_eq!(verbs.len(), 9);
+}
+
+#[test]
+fn a_payment_for_a_target_by_name_is_told_so_from_protocol_3_on() {
+    let voter = public(0).to_string();
+    let mut world =
+        World::with(public(0), [(AUTHORIZED_KEYS, &voter), (DEC_FAUCET, "1"), (APPROVAL_THRESHOLD, "1")]);
+    let is_purchase = |step: &vectors::Step| vectors::text(&step.0["command"]).contains(" -tg ");
+    let purchase = vectors::steps("everyday").into_iter().find(is_purchase).unwrap().unsigned();
+    let target = AccountId::of_target(&vectors::private_key("alice").public_key(), &label("house"));
+    let payload = cbor_json::decode(&purchase.payload).to_string().replace(&target.to_string(), "house");
+    let payload: Value = payload.parse().unwrap();
+    let by_name = UnsignedTransaction { payload: cbor_json::encode(&payload).into(), ..purchase };
+    assert_eq!(world.apply(public(0), by_name.clone()), Err(Violation::InvalidAccount.to_string()));
+    world.apply(public(0), propose(PROTOCOL, "3", "")).unwrap();
+    world.context.begin_block().unwrap();
+    let message = world.apply(public(0), by_name).unwrap_err();
+    assert!(message.starts_with("The target house must be given by its id"), "{message}");
 }

@@ -3,6 +3,7 @@
 //! It changes nothing, and works whether the node is running or not. It reports only what it can observe.
 
 mod control;
+mod families;
 mod files;
 mod folder;
 mod limits;
@@ -18,6 +19,7 @@ use std::path::PathBuf;
 use anyhow::{Result, bail};
 use clap::Args;
 use consensus::store::Operator;
+use dgt_client::Client;
 use dgt_client::url::without_password;
 use genesis::Genesis;
 use ledger::store::FileKind;
@@ -141,7 +143,10 @@ impl Doctor {
         let clock = machine::is_past(genesis.time_ms, "the network").into_iter().collect();
         report.add("clock", "compared with the network's start time", clock);
         match process {
-            Some(pid) => examine_running(&mut report, &settings, &genesis, pid),
+            Some(pid) => {
+                examine_running(&mut report, &settings, &genesis, pid);
+                examine_families(&mut report, &settings, pid);
+            }
             None => examine_stopped(&mut report, &home, &settings, &genesis, seat.as_ref()),
         }
         for url in &self.other {
@@ -169,6 +174,21 @@ fn examine_running(report: &mut Report, settings: &Settings, genesis: &Genesis, 
         false => running::own(&url, genesis),
     };
     report.add("node", url, findings);
+}
+
+/// Checks the processors of a running node, and the settings that Sawtooth's applications expect to be obeyed.
+fn examine_families(report: &mut Report, settings: &Settings, process: Pid) {
+    if settings.api.port() == 0 || is_of_another_process(settings.api.port(), process) {
+        return;
+    }
+    let connection = Connection::local_rest(settings);
+    // `examine_running` reports a node that does not answer.
+    let Ok(status) = connection.probe(running::PATIENCE, Client::status) else { return };
+    let mut findings = families::findings(&status.node);
+    findings.extend(running::settings_without_effect(&connection));
+    if !findings.is_empty() || !status.node.processors.is_empty() {
+        report.add("families", "transaction processors", findings);
+    }
 }
 
 /// Checks that a stopped node has what it needs for its next start.

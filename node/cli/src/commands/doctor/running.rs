@@ -13,13 +13,14 @@ use super::machine::{CLOCK_FIX, CLOCK_MS};
 use super::report::Finding;
 use crate::client::Connection;
 use crate::local_node::reached;
+use crate::setting_slips::{WITHOUT_EFFECT, without_effect};
 use dgt::clock::wall_ms;
 use dgt::config::Settings;
 use dgt::home::names::with_place;
 use dgt::reason::reason;
 
 /// The timeout for a request.
-const PATIENCE: Duration = Duration::from_secs(5);
+pub(super) const PATIENCE: Duration = Duration::from_secs(5);
 /// How many blocks a node may lag behind before a warning is reported.
 const LAG: u64 = 100;
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -89,6 +90,14 @@ fn obstacle(obstacle: &Obstacle) -> Finding {
 pub(super) fn not_ready(node: &Connection) -> Option<Finding> {
     let error = node.probe(PATIENCE, Client::ready).err()?;
     Some(Finding::error(reason(&error), "see docs/operate/troubleshooting.md, Obstacles"))
+}
+
+pub(super) fn settings_without_effect(node: &Connection) -> impl Iterator<Item = Finding> {
+    WITHOUT_EFFECT.into_iter().filter_map(move |(key, _)| {
+        let stored = node.probe(PATIENCE, |node| node.state(&setting::address(key))).ok()??;
+        let what = without_effect(key, &setting::value_of(key, &stored)?)?;
+        Some(Finding::warning(what, format!("do not rely on it; `dgt proposal create {key}=` clears it")))
+    })
 }
 
 fn committee(url: &str) -> Option<Topology> {

@@ -1,0 +1,56 @@
+//! Metrics of the external families, read at scrape time.
+
+use dgt_api_types::ProcessorFamily;
+use prometheus_client::encoding::EncodeLabelSet;
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::registry::Registry;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct FamilyLabels {
+    family: String,
+}
+
+/// A metric's name (without the prefix), its help text, and a function that reads its value.
+type Read = (&'static str, &'static str, fn(&ProcessorFamily) -> u64);
+
+const GAUGES: &[Read] = &[
+    (
+        "processor_unserved_versions",
+        "Versions that this node needs, but for which no processor answers",
+        |it| it.unserved_versions.len() as u64,
+    ),
+    ("processor_connections", "Registered processors, summed over the family's versions", |it| {
+        it.registered.iter().map(|version| version.connections as u64).sum()
+    }),
+    ("processor_paused", "Whether the members have paused the family", |it| {
+        it.enabled.as_ref().is_some_and(|enabled| enabled.is_paused).into()
+    }),
+    ("processor_resting", "Whether the family rests after a failure", |it| it.is_resting.into()),
+    ("processor_waiting_batches", "Batches of the family in the pool", |it| it.waiting_batches as u64),
+    ("processor_failure_timestamp_seconds", "When a processor last failed, since 1970; 0 if never", |it| {
+        it.last_failure.as_ref().map_or(0, |failure| failure.time_ms.0 / 1000)
+    }),
+];
+
+/// Only enabled families get a label. A processor can register any number of names, with any characters.
+pub(super) fn register(registry: &mut Registry, mut families: Vec<ProcessorFamily>) {
+    families.retain(|family| family.enabled.is_some());
+    if families.is_empty() {
+        return;
+    }
+    let labels = |family: &ProcessorFamily| FamilyLabels { family: family.name.clone() };
+    for (name, help, read) in GAUGES {
+        let gauges = Family::<FamilyLabels, Gauge>::default();
+        for family in &families {
+            gauges.get_or_create(&labels(family)).set(read(family).cast_signed());
+        }
+        registry.register(*name, *help, gauges);
+    }
+    let dropped = Family::<FamilyLabels, Counter>::default();
+    for family in &families {
+        dropped.get_or_create(&labels(family)).inc_by(family.dropped_batches.0);
+    }
+    registry.register("processor_dropped_batches", "Batches of the family that the pool dropped", dropped);
+}

@@ -1,0 +1,26 @@
+// The texts about transaction processors.
+
+export const processors = {
+  title: 'Transaction processors',
+  unserved: 'No processor answers for {0}.',
+  start: 'Start or restart it. “dgt doctor” on this node’s machine has the details.',
+  closed: 'The component port is closed: set component.address.',
+  states: {
+    serving: 'serving',
+    resting: 'resting',
+    unserved: 'unserved',
+    paused: 'paused',
+    replayed: 'not needed here',
+    not_enabled: 'not enabled',
+    built_in: 'idle: built in',
+  },
+  enabled: 'Enabled',
+  writes: 'Writes',
+  registered: 'Registered',
+  silent: '{0} (silent)',
+  waiting: 'Waiting',
+  dropped: 'Dropped',
+  lastFailure: 'Last failure',
+  ago: '{0} ago',
+  more: '“dgt processor list” shows the rest.',
+};
