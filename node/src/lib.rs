@@ -26,6 +26,7 @@ mod file_check;
 mod follower;
 mod network;
 mod node;
+mod processors;
 mod quota;
 mod role;
 mod serving;

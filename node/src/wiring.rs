@@ -29,6 +29,7 @@ use crate::home::file_system::FileSystemKind;
 use crate::home::identity::{Beginning, Identity, Seat};
 use crate::home::peers::endpoint;
 use crate::log::{AuditFiles, AuditLog, ProcessLog};
+use crate::processors::WithProcessors;
 use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, RunServer};
 use crate::serving::{Servers, Stopper, listen};
@@ -225,6 +226,8 @@ impl OpenNode {
         };
         self.tls.watch(&metrics, on_panic.clone())?;
         thread::spawn_task("obstacles", log_obstacles(status.clone()), on_panic.clone());
+        let registry = component.is_some().then(|| processors.clone());
+        let status = Arc::new(WithProcessors { role: status, reader: ledger.reader(), registry });
         let start_sql = |program| {
             SqlService::start(self.settings.query, program, &self.home.data(), ledger.reader(), head.clone())
         };

@@ -49,7 +49,7 @@ impl Broadcast {
         let mut repeated_ms = self.repeated_ms.lock();
         if !self.links.has_peers()
             || !is_old(*repeated_ms)
-            || !self.pool.pending_since_ms().is_some_and(is_old)
+            || !self.pool.resend_since_ms().is_some_and(is_old)
         {
             return;
         }

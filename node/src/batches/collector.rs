@@ -84,9 +84,11 @@ impl Collector {
         batches.retain(|batch| wanted.remove(&batch.id));
         let verified: Result<Vec<_>, _> = batches.into_par_iter().map(Batch::verify).collect();
         let verified = verified.unwrap_or_default();
-        // A batch with dependencies might land in a side queue, which a faulty leader must not be able to fill.
-        let is_free =
-            |batch: &&Verified<Batch>| batch.transactions.iter().all(|it| it.header.dependencies.is_empty());
+        // A faulty leader must not be able to fill the side queues, and a batch with dependencies might land in one.
+        let is_free = |batch: &&Verified<Batch>| {
+            batch.transactions.iter().all(|it| it.header.dependencies.is_empty())
+                && !self.admission.pool.is_external(batch)
+        };
         let free: Vec<Verified<Batch>> = verified.iter().filter(is_free).cloned().collect();
         if !free.is_empty() {
             self.admit(free)?;

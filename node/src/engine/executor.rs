@@ -8,20 +8,22 @@ use api::{Pipeline, Stage};
 use bytes::Bytes;
 use consensus::{Committee, Input, Scrutiny, Timing};
 use ledger::execute::{BlockTemplate, Executed, ProposedEntry};
-use ledger::pool::{Assembler, FoundBatches, Gathered, LeaderTurn, NamedBatch};
+use ledger::pool::{Assembler, FailedBatch, FoundBatches, Gathered, LeaderTurn, NamedBatch};
 use ledger::store::StoreError;
 use ledger::{Ledger, LedgerError, Pool, Proposed, roots};
-use ledger_types::processor::NoProcessors;
+use ledger_types::processor::ProcessorFailure;
 use ledger_types::{BatchId, Block, BlockHeader, BlockId, Entry, ValidatorId};
 
 use super::backlog::Backlog;
 use super::block_sizer::BlockSizer;
 use super::event::EngineEvent;
 use super::pace::{FailedView, ViewPace};
+use super::processors::{self, Dissent, TimedProcessors};
 use super::refs::{self, EntryRef};
 use crate::batches::Collector;
 use crate::clock::Clock;
 use crate::fault::Fault;
+use crate::home::names;
 
 /// Maximum number of pending batches considered for a block.
 const CANDIDATES_PER_BLOCK: usize = 4_000;
@@ -29,7 +31,7 @@ const CANDIDATES_PER_BLOCK: usize = 4_000;
 pub(super) enum Task {
     /// Build this node's proposal. `final_view` is the newest view that is final.
     Build { view: u64, final_view: u64, parent: BlockId, time_ms: u64, allow_empty: bool, lost_views: u64 },
-    /// The view has failed. If this node built its block, leave the slow batches behind.
+    /// The view has failed. If this node built its block, leave the slow and the external batches behind.
     Blame { view: u64 },
     /// Assemble and check another validator's proposal. `refs` lists the proposal's entries (see `refs.rs`). `entries`
     /// contains those of the proposal's batches that a peer has sent, if any.
@@ -52,8 +54,18 @@ pub(super) struct ExecutionThread {
     pub(super) sizer: BlockSizer,
     pub(super) failed_view: Arc<FailedView>,
     pub(super) assembler: Assembler,
-    /// The last view in which this node built a block, and how long its batches took.
-    pub(super) built: Option<(u64, Vec<(BatchId, u64)>)>,
+    pub(super) processors: TimedProcessors,
+    pub(super) dissent: Dissent,
+    pub(super) built: Option<LastBuild>,
+}
+
+/// What is needed to blame batches if the view of this node's last build fails.
+pub(super) struct LastBuild {
+    view: u64,
+    begun: Instant,
+    took_ms: Vec<(BatchId, u64)>,
+    /// The block's batches, if processors were asked about any.
+    proposed: Vec<BatchId>,
 }
 
 impl ExecutionThread {
@@ -75,6 +87,7 @@ impl ExecutionThread {
     }
 
     fn execute(&mut self, task: Task) -> Result<(), LedgerError> {
+        self.processors.reset();
         match task {
             Task::Build { view, final_view, parent, time_ms, allow_empty, lost_views } => {
                 let begun = Instant::now();
@@ -88,9 +101,15 @@ impl ExecutionThread {
                 self.answer_after(begun, answer);
             }
             Task::Blame { view } => {
-                if let Some((_, took_ms)) = self.built.take_if(|(built, _)| *built == view) {
-                    let validators = self.committee.topology().validators().count();
-                    self.pool.blame(&took_ms, validators, self.clock.now().monotonic_ms);
+                if let Some(built) = self.built.take_if(|built| built.view == view) {
+                    let (validators, now_ms) = (self.validators(), self.clock.now().monotonic_ms);
+                    self.pool.blame(&built.took_ms, validators, now_ms);
+                    self.pool.blame_external(
+                        &built.proposed,
+                        millis(built.begun.elapsed()),
+                        validators,
+                        now_ms,
+                    );
                     self.tell(EngineEvent::PoolChanged);
                 }
             }
@@ -123,11 +142,19 @@ impl ExecutionThread {
         let begun = Instant::now();
         let selection = self.pool.draw(turn, self.clock.now().monotonic_ms);
         let pace = ViewPace::begin(view, &self.failed_view);
-        let built =
-            self.ledger.propose(&parent, &slot, &selection, self.sizer.transactions(), &pace, &NoProcessors);
+        let built = self.ledger.propose(
+            &parent,
+            &slot,
+            &selection,
+            self.sizer.transactions(),
+            &pace,
+            &self.processors,
+        );
         let took_ms = pace.into_times();
         self.pool.note_times(&took_ms, self.clock.now().monotonic_ms);
-        self.built = Some((view, took_ms));
+        let asked = built.iter().filter(|_| self.has_asked());
+        let proposed = asked.flat_map(|it| &it.executed.block().entries).map(Entry::batch_id).collect();
+        self.built = Some(LastBuild { view, begun, took_ms, proposed });
         if let Err(LedgerError::UnknownParent { .. } | LedgerError::Store(StoreError::Abandoned)) = built {
             // The other validators gave up this view meanwhile. The core may have dropped the parent.
             return Ok(Input::NothingToPropose { view });
@@ -137,8 +164,14 @@ impl ExecutionThread {
             // the parent is final.
             return Ok(Input::NothingToPropose { view });
         }
-        let Proposed { executed, deferred, .. } = built?;
-        if !deferred.is_empty() {
+        let Proposed { executed, deferred, failed } = built?;
+        for failure in &failed {
+            tracing::warn!(batch = %failure.batch, "left a batch out of the block: {failure}");
+            let (batch, family, lost_ms) = (failure.batch, &failure.family, failure.lost_ms);
+            let failed = FailedBatch { batch, family, cause: &processors::cause(failure), lost_ms };
+            self.pool.fail(failed, self.validators(), self.clock.now().monotonic_ms);
+        }
+        if !deferred.is_empty() || !failed.is_empty() {
             self.pool.defer(&deferred);
             self.tell(EngineEvent::PoolChanged);
         }
@@ -147,7 +180,7 @@ impl ExecutionThread {
             return Ok(Input::NothingToPropose { view });
         }
         // A side queue's batches say nothing about the cost of the others.
-        if selection.side.is_empty() {
+        if selection.side.is_empty() && !self.has_asked() {
             self.sizer.record(executed.block(), begun.elapsed());
         }
         self.measure(Stage::Build, begun, executed.block());
@@ -192,7 +225,12 @@ impl ExecutionThread {
         };
         match self.execute_proposal(header, scrutiny, refs, &batches) {
             Ok(executed) => {
-                self.sizer.record(executed.block(), begun.elapsed());
+                if is_certified {
+                    self.dissent.outvoted(&block);
+                }
+                if !self.has_asked() {
+                    self.sizer.record(executed.block(), begun.elapsed());
+                }
                 self.measure(Stage::Check, begun, executed.block());
                 Ok(Input::ProposalExecuted { block, body: executed.body().clone() })
             }
@@ -202,8 +240,15 @@ impl ExecutionThread {
                 tracing::warn!(%block, %error, "invalid proposal");
                 Ok(failed)
             }
-            Err(error @ (LedgerError::Processor(_) | LedgerError::Disagreement(_))) => {
-                tracing::warn!(%block, %error, "this node's processors do not confirm a proposal");
+            // The status shows that a processor is absent. Each of the family's blocks would repeat it.
+            Err(LedgerError::Processor(failure)) if failure.cause == ProcessorFailure::Absent => Ok(failed),
+            Err(LedgerError::Processor(failure)) => {
+                tracing::warn!(%block, "this node does not vote for a proposal: {failure}");
+                Ok(failed)
+            }
+            Err(LedgerError::Disagreement(disagreement)) => {
+                let leader = names::list(self.committee.topology(), std::iter::once(header.proposer));
+                self.dissent.note(block, &leader, *disagreement);
                 Ok(failed)
             }
             Err(error) if error.is_unknown_protocol() => {
@@ -228,7 +273,7 @@ impl ExecutionThread {
             };
             let entries = refs.into_iter().map(entry).collect::<Result<Vec<_>, LedgerError>>()?;
             let pace = ViewPace::begin(header.view, &self.failed_view);
-            let checked = self.ledger.check(header, &entries, &pace, &NoProcessors);
+            let checked = self.ledger.check(header, &entries, &pace, &self.processors);
             self.pool.note_times(&pace.into_times(), self.clock.now().monotonic_ms);
             return checked;
         }
@@ -280,11 +325,20 @@ impl ExecutionThread {
 
     /// Answers a task. If it took longer than the timers allow, says so first.
     fn answer_after(&self, begun: Instant, input: Input) {
-        let ms = u64::try_from(begun.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let ms = millis(begun.elapsed().saturating_sub(self.processors.waited()));
         if ms > Timing::LAN.execution_ms {
             self.answer(Input::ExecutionTook { ms });
         }
         self.answer(input);
+    }
+
+    /// Whether the running task has asked a processor.
+    fn has_asked(&self) -> bool {
+        !self.processors.waited().is_zero()
+    }
+
+    fn validators(&self) -> usize {
+        self.committee.topology().validators().count()
     }
 
     fn answer(&self, input: Input) {
@@ -295,6 +349,10 @@ impl ExecutionThread {
         // Fails only if the driver has stopped.
         let _ = self.answers.send(event);
     }
+}
+
+fn millis(duration: Duration) -> u64 {
+    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Waits for an item, then takes all other queued items too. Returns `None` once all senders are gone.

@@ -17,6 +17,7 @@ mod halt;
 mod handle;
 mod meter;
 mod pace;
+mod processors;
 mod recovery;
 mod refs;
 #[cfg(test)]
@@ -37,6 +38,7 @@ use consensus::{CommittedHead, Committee, Core, Ed25519Signer, Input, Params, Ti
 use ledger::pool::Assembler;
 use ledger::store::ConsensusFile;
 use ledger::{Ledger, Pool};
+use ledger_types::processor::Processors;
 use ledger_types::{NetworkId, PrivateKey, Topology, ValidatorId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -65,6 +67,7 @@ pub(crate) struct Parts {
     pub links: Links,
     pub(crate) broadcast: Arc<Broadcast>,
     pub(crate) admission: Arc<Admission>,
+    pub(crate) processors: Arc<dyn Processors>,
     /// The file in the keys folder that reveals whether the vote store was restored (see `vote_store.rs`).
     pub(crate) vote_generation: PathBuf,
     pub(crate) occasion: Occasion,
@@ -100,7 +103,7 @@ impl Engine {
     /// Restores the core from the vote store and starts the threads.
     pub(crate) fn start(parts: Parts) -> Result<Self> {
         let Parts { ledger, pool, committee, own, vote_key, timing, clock, links, broadcast, .. } = parts;
-        let Parts { vote_generation, occasion, fault, head, pipeline, admission, .. } = parts;
+        let Parts { vote_generation, occasion, fault, head, pipeline, admission, processors, .. } = parts;
         let (inputs, events) = channel();
         let (work, tasks) = channel();
         let (decided, commits) = channel();
@@ -175,6 +178,8 @@ impl Engine {
             sizer: BlockSizer::new(BlockSizer::BUDGET),
             failed_view,
             assembler: Assembler::default(),
+            processors: processors::TimedProcessors::new(processors),
+            dissent: processors::Dissent::default(),
             built: None,
         };
         let going = Going::default();

@@ -77,6 +77,7 @@ impl RunningValidator {
         let context =
             Arc::new(ValidatorContext::new(role, links.unwrap_or_else(Links::none), public, home, settings));
         let mut head = context.role.head.subscribe();
+        let mut served = context.role.processors.served();
         let supervisor = Supervisor::start(context.clone(), &launch)?;
         let term = supervisor.term();
         let on_panic = {
@@ -110,14 +111,14 @@ impl RunningValidator {
         };
 
         let (wake, wakeups) = sync_channel(1);
-        let on_commit = wake.clone();
-        let report_commits = async move {
-            while head.changed().await.is_ok() {
-                // If the queue is full, the supervisor is about to check the head anyway.
-                let _ = on_commit.try_send(Wakeup::Committed);
+        let on_change = wake.clone();
+        let report_changes = async move {
+            while tokio::select! { it = head.changed() => it, it = served.changed() => it }.is_ok() {
+                // If the queue is full, the supervisor is about to look anyway.
+                let _ = on_change.try_send(Wakeup::Changed);
             }
         };
-        thread::spawn_task("commits", report_commits, on_panic.clone());
+        thread::spawn_task("commits", report_changes, on_panic.clone());
         let recovered_height = supervisor.recovered_height();
         let thread = Joined::spawn("epochs", on_panic, move || supervisor.run(&wakeups))
             .context("starting a thread")?;

@@ -95,14 +95,14 @@ impl Readiness {
         let ValidatorContext { role, pool, clock, .. } = &*self.context;
         let now_ms = clock.now().monotonic_ms;
         let height = role.ledger.head().height;
-        let due = engine.and_then(|engine| match pool.pending_since_ms() {
+        let due = engine.and_then(|engine| match pool.built_in_since_ms() {
             Some(since_ms) => Some((since_ms, "batches that can run are waiting")),
             None => (engine.status().final_height > height).then_some((0, "later blocks are final")),
         });
         let still_ms = self.standstill.lock().note(due.map(|_| height), now_ms);
         let (since_ms, why) = due?;
         let waited_ms = still_ms.min(now_ms.saturating_sub(since_ms));
-        let delta_max_ms = || self.context.timing().unwrap_or(Timing::LAN).delta_max_ms;
+        let delta_max_ms = || self.context.delays().unwrap_or(Timing::LAN).delta_max_ms;
         (waited_ms >= STALL_LEAST_MS && waited_ms / STALL_DELTAS >= delta_max_ms()).then(|| {
             ObstacleKind::Stalled.because(format!(
                 "this node has committed no block for {} s, although {why} and a quorum is heard. Compare \

@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::{
-    BatchIntake, ForwardMark, IntakeError, Link, LinkTraffic, NodeRole, NodeStatus, Offender, PeerReport,
-    StatusSource, Submission, VotingState,
+    BatchIntake, FamilyStatus, ForwardMark, IntakeError, LastFailure, Link, LinkTraffic, NodeRole,
+    NodeStatus, Offender, PeerReport, StatusSource, Submission, U64, VotingState,
 };
-use consensus::{Committee, PeerStatus};
+use consensus::{Committee, Now, PeerStatus};
+use ledger::pool::FamilyFigures;
 use ledger::reader::{FileUse, IdPrefix};
 use ledger_types::{Batch, BatchId, ValidatorId};
 
@@ -136,7 +137,7 @@ impl ValidatorStatus {
             },
             following: None,
             has_component_port: false,
-            processors: Vec::new(),
+            processors: pool.families().into_iter().map(|it| family_status(it, now)).collect(),
             seat,
             heard: turnout.heard().count(),
             is_quorum_heard: turnout.is_quorum_heard(),
@@ -182,5 +183,21 @@ impl StatusSource for ValidatorStatus {
 
     fn disk_free_bytes(&self) -> Option<u64> {
         disk_free_bytes(&self.context.role.ledger)
+    }
+}
+
+fn family_status(figures: FamilyFigures, now: Now) -> FamilyStatus {
+    let last_failure = figures.last_failure.map(|failure| LastFailure {
+        batch_id: failure.batch,
+        cause: failure.cause.to_string(),
+        time_ms: U64(now.wall_ms.saturating_sub(now.monotonic_ms.saturating_sub(failure.at_ms))),
+    });
+    FamilyStatus {
+        name: figures.name,
+        is_resting: figures.resting_until_ms.is_some_and(|until_ms| now.monotonic_ms < until_ms),
+        waiting_batches: figures.waiting,
+        dropped_batches: figures.dropped,
+        last_failure,
+        ..FamilyStatus::default()
     }
 }

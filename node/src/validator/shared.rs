@@ -7,7 +7,9 @@ use api::SeatStatus;
 use bytes::Bytes;
 use consensus::Timing;
 use ledger::Pool;
+use ledger::pool::QueuedFamilies;
 use ledger::store::StoreError;
+use ledger_types::external::ExternalFamily;
 use ledger_types::topology::NetKey;
 use ledger_types::{Epoch, setting};
 use parking_lot::Mutex;
@@ -100,11 +102,26 @@ impl ValidatorContext {
     }
 
     /// The network's delay estimates. They are settings in the ledger's state, so all nodes use the same ones.
-    pub(super) fn timing(&self) -> Result<Timing, StoreError> {
+    pub(super) fn delays(&self) -> Result<Timing, StoreError> {
         let read = |key| self.setting(key).map(|text| text.and_then(|text| text.trim().parse().ok()));
         let delta_ms = read(setting::DELTA0_MS)?.unwrap_or(Timing::LAN.delta_ms);
         // The two settings are changed one at a time, so the initial estimate may exceed the maximum for a while.
         let delta_max_ms = read(setting::DELTA_MAX_MS)?.unwrap_or(Timing::LAN.delta_max_ms).max(delta_ms);
         Ok(Timing { delta_ms, delta_max_ms, ..Timing::LAN })
+    }
+
+    /// The delays, with time for processors if any family needs one.
+    pub(super) fn timing(&self, families: &QueuedFamilies) -> Result<Timing, StoreError> {
+        Ok(Timing { processor_ms: families.processor_ms, ..self.delays()? })
+    }
+
+    /// The external families at the head.
+    pub(super) fn families(&self) -> Result<QueuedFamilies, StoreError> {
+        let reader = self.role.ledger.reader();
+        let defined = reader.external_families()?;
+        let processor_ms = if defined.values().all(|it| it.paused) { 0 } else { reader.processor_ms()? };
+        let running = |it: ExternalFamily| if it.paused { Vec::new() } else { it.versions };
+        let versions = defined.into_iter().map(|(name, it)| (name, running(it))).collect();
+        Ok(QueuedFamilies { versions, processor_ms })
     }
 }

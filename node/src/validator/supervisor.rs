@@ -1,5 +1,5 @@
-//! The `epochs` thread: applies committed membership and timing changes to this node. At a boundary it restarts the
-//! engine from the ledger's head, just as after a crash (SPEC 3.16 E4).
+//! The `epochs` thread: applies committed changes of membership, timing and external families to this node. At a
+//! boundary it restarts the engine from the ledger's head, just as after a crash (SPEC 3.16 E4).
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -30,7 +30,8 @@ use crate::runs::LinkedSource;
 const TICK: Duration = Duration::from_millis(100);
 
 pub(super) enum Wakeup {
-    Committed,
+    /// A block was committed, or a processor has come or gone.
+    Changed,
     Stop,
 }
 
@@ -98,7 +99,7 @@ impl Supervisor {
             }
             let is_settled = self.has_seat() && self.state.membership.agreed.is_empty();
             match wakeups.recv_timeout(if is_settled { Duration::MAX } else { TICK }) {
-                Ok(Wakeup::Committed) | Err(RecvTimeoutError::Timeout) => {}
+                Ok(Wakeup::Changed) | Err(RecvTimeoutError::Timeout) => {}
                 Ok(Wakeup::Stop) | Err(RecvTimeoutError::Disconnected) => return,
             }
         }
@@ -123,9 +124,13 @@ impl Supervisor {
         let term = self.term();
         let Self { context, state, .. } = self;
         state.follow_membership(context)?;
+        let families = context.families()?;
+        if context.pool.set_families(&families, &*context.role.processors, context.clock.now().monotonic_ms) {
+            term.pool_changed();
+        }
         match term.get().engine() {
             Some(engine) => {
-                let timing = context.timing()?;
+                let timing = context.timing(&families)?;
                 if std::mem::replace(&mut state.timing, timing) != timing {
                     engine.set_timing(timing);
                 }
@@ -229,7 +234,7 @@ impl EpochState {
             rejoins: previous.is_some_and(|it| it.rejoins && (it.is_past() || is_alone(&it.epoch.topology))),
             membership: context.membership()?,
             stored_membership: context.state_of(setting::TOPOLOGY)?,
-            timing: context.timing()?,
+            timing: context.timing(&context.families()?)?,
             declarer: Declarer::default(),
             is_guard_cleared: false,
         })
@@ -263,6 +268,7 @@ impl EpochState {
             links: context.links.clone(),
             broadcast: context.broadcast.clone(),
             admission: context.admission.clone(),
+            processors: role.processors.clone(),
             vote_generation: home.vote_generation_file(),
             occasion,
             fault: role.fault.clone(),

@@ -17,6 +17,7 @@ use consensus::store::Operator;
 use consensus::{CoreStatus, Duty, Role, Timing};
 use genesis::Genesis;
 use ledger::{BatchSource, Ledger, Pool};
+use ledger_types::processor::NoProcessors;
 use ledger_types::{Batch, Verified};
 use parking_lot::Mutex;
 
@@ -93,6 +94,8 @@ impl Bench {
             sizer,
             failed_view: self.failed_view.clone(),
             assembler: Default::default(),
+            processors: super::processors::TimedProcessors::new(Arc::new(NoProcessors)),
+            dissent: Default::default(),
             built: None,
         };
         executor.run(&queue);
@@ -154,6 +157,7 @@ fn start(directory: &Path, network: &Genesis) -> anyhow::Result<Engine> {
         links: links.clone(),
         broadcast: Arc::new(Broadcast::new(links, pool)),
         admission,
+        processors: Arc::new(NoProcessors),
         vote_generation: directory.join("vote-generation"),
         occasion: Occasion::Launch(Operator::Silent),
         fault: Arc::new(Fault::none()),

@@ -1,0 +1,49 @@
+//! Adds the external families and their processors to the status of any role.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use api::{FamilyStatus, LinkTraffic, NodeStatus, RegisteredVersion, StatusSource};
+use component::{Registration, Registry};
+use ledger::Reader;
+use ledger::reader::FileUse;
+
+pub(crate) struct WithProcessors {
+    /// It reports the figures of its pool, if it has one.
+    pub(crate) role: Arc<dyn StatusSource>,
+    pub(crate) reader: Reader,
+    /// `None` if the component port is closed.
+    pub(crate) registry: Option<Arc<Registry>>,
+}
+
+impl StatusSource for WithProcessors {
+    fn status(&self) -> NodeStatus {
+        let mut status = self.role.status();
+        let mut families: BTreeMap<String, FamilyStatus> = BTreeMap::new();
+        // Whatever else reads the state reports that it is damaged. The status must still be served then.
+        for (name, definition) in self.reader.external_families().unwrap_or_default() {
+            let pooled = status.processors.iter().find(|it| it.name == name).cloned().unwrap_or_default();
+            families.insert(name, FamilyStatus { enabled: Some(definition), ..pooled });
+        }
+        for registration in self.registry.iter().flat_map(|registry| registry.registrations()) {
+            let Registration { family, version, namespaces, connections, is_answering } = registration;
+            let registered = RegisteredVersion { connections, is_answering, namespaces, version };
+            families.entry(family).or_default().registered.push(registered);
+        }
+        status.processors = families.into_iter().map(|(name, it)| FamilyStatus { name, ..it }).collect();
+        status.has_component_port = self.registry.is_some();
+        status
+    }
+
+    fn traffic(&self) -> LinkTraffic {
+        self.role.traffic()
+    }
+
+    fn files(&self) -> Vec<FileUse> {
+        self.role.files()
+    }
+
+    fn disk_free_bytes(&self) -> Option<u64> {
+        self.role.disk_free_bytes()
+    }
+}
