@@ -54,6 +54,7 @@ mod operations;
 mod partitions;
 mod power_loss;
 mod process;
+mod processors;
 mod proposals;
 mod python;
 mod reference;

@@ -10,7 +10,8 @@
 //!   faults are injected, and [`refusals`] provides a transaction for each kind of rejection. [`zmtp`] frames messages
 //!   for the component port.
 //! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`tools`] checks
-//!   that a test has what it needs. [`postgres`] runs a PostgreSQL server.
+//!   that a test has what it needs. [`postgres`] runs a PostgreSQL server, and [`processors`] Sawtooth's transaction
+//!   processors.
 //!
 //! [`load_generator`] is the implementation of the binary `load`. `fuzz/` and `tests/it/fuzz.rs` run [`fuzz_bodies`].
 #![forbid(unsafe_code)]
@@ -36,6 +37,7 @@ pub mod namespaces;
 pub mod node;
 pub mod pairs;
 pub mod postgres;
+pub mod processors;
 pub mod refusals;
 pub mod released;
 pub mod stopped;

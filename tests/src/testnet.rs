@@ -2,6 +2,7 @@
 //! network is dropped.
 
 mod changes;
+mod components;
 mod moved;
 mod ports;
 
@@ -65,13 +66,19 @@ impl Testnet {
 
     /// Like [`Self::create`], but uses `program`, which may be another version of `dgt`.
     pub fn create_by(program: &Path, clusters: u16, nodes: u16) -> Self {
+        Self::create_as(program, clusters, nodes, false)
+    }
+
+    fn create_as(program: &Path, clusters: u16, nodes: u16, has_components: bool) -> Self {
         let folder = node::folder();
-        let base = free_ports(u64::from(clusters) * u64::from(nodes) * PORTS_PER_NODE);
+        let each = PORTS_PER_NODE + u64::from(has_components);
+        let base = free_ports(u64::from(clusters) * u64::from(nodes) * each);
         let numbers = [clusters, nodes, base].map(|number| number.to_string());
         let [clusters, nodes, base] = numbers.each_ref().map(String::as_str);
         let create = ["testnet", "create", "--out", FOLDER, "--clusters", clusters, "--nodes", nodes];
         let mut command = Home::within(&folder, FOLDER).at_home(program);
-        run(command.args(create).args(["--port-base", base])).ok();
+        run(command.args(create).args(["--port-base", base]).args(has_components.then_some("--component")))
+            .ok();
         Self::read(folder)
     }
 
