@@ -8,6 +8,7 @@
 )]
 
 mod compare;
+mod processors;
 
 use std::path::PathBuf;
 
@@ -82,6 +83,8 @@ enum Part {
     Lone,
     /// Peak throughput of a network that keeps only the newest state versions
     Pruned,
+    /// Peak throughput of an external family, with a Python or a Rust processor beside each node
+    Processors,
 }
 
 fn main() {
@@ -105,6 +108,12 @@ impl Full {
         let mut output = Output::new("consortium", self.json.as_deref());
         for shape in &self.shapes {
             println!("{shape}");
+            if self.has(Part::Processors) {
+                processors::measure(*shape, &self.batch_sizes, runs(), &mut output);
+            }
+            if self.parts == [Part::Processors] {
+                continue;
+            }
             let mut stand = prepare(*shape, None);
             for curve in &self.curves {
                 for batch_size in &self.batch_sizes {

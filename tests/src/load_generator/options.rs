@@ -111,6 +111,8 @@ pub enum FamilyName {
     Intkey,
     /// Token wallets; each transaction is signed by the wallet's owner
     Bgt,
+    /// Counters, whose rules run in the transaction processor docs/examples/tally_processor.py
+    Tally,
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use txfamilies::{UnsignedTransaction, batch_of, bgt, intkey};
 
 use super::options::{FamilyName, Options};
 use crate::load::key;
+use crate::processors::tally;
 use crate::random::Random;
 
 /// The number of signing keys. Account ownership is divided among them. There are many keys so that a node gains
@@ -104,6 +105,7 @@ impl Workload {
         match self.family {
             FamilyName::Intkey => intkey::Payload { verb: intkey::Verb::Set, name, value }.transaction(),
             FamilyName::Bgt => bgt::Payload { verb: bgt::Verb::Set, name, value }.transaction(),
+            FamilyName::Tally => tally(&name),
         }
     }
 
@@ -113,6 +115,8 @@ impl Workload {
         let mut change = match self.family {
             FamilyName::Intkey => intkey::Payload { verb: intkey::Verb::Inc, name, value }.transaction(),
             FamilyName::Bgt => bgt::Payload { verb: bgt::Verb::Inc, name, value }.transaction(),
+            // Its payload is no map, and cannot be padded.
+            FamilyName::Tally => return tally(&name),
         };
         change.payload = padded(change.payload, self.payload_bytes);
         change

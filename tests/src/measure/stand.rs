@@ -79,6 +79,11 @@ impl Stand {
         }
         network.start_all();
         network.wait_ready();
+        Self::on(network)
+    }
+
+    /// Takes a running network that has no accounts.
+    pub fn on(network: Testnet) -> Self {
         Self { network, accounts: 0, runs: 0, transactions: 0 }
     }
 
