@@ -26,6 +26,7 @@ pub enum Protocol {
     /// - checks that `sawtooth.identity.allowed_keys` lists public keys, and that no key below `dgt.protocol` or
     ///   `dgt.topology` is set.
     /// - the column type `DECIMAL(p,s)`.
+    /// - a rejection of its own for a payment that gives a target by name.
     /// - [external families](crate::external), the checks of their settings, and entries with a
     ///   [record](crate::receipt::Record).
     V3,

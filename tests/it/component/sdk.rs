@@ -19,7 +19,7 @@ struct Program {
 
 impl Program {
     fn start(port: &Port, arguments: &[&str]) -> Self {
-        let mut command = Command::new(tools::installed("sawtooth-zmq/bin/python"));
+        let mut command = Command::new(tools::installed("sawtooth-sdk/bin/python"));
         command.arg("-Bu").arg(workspace::root().join("tests/it/python/component_port.py"));
         command.arg(format!("tcp://{}", port.address)).args(arguments);
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
