@@ -64,8 +64,20 @@ pub(super) struct LastBuild {
     view: u64,
     begun: Instant,
     took_ms: Vec<(BatchId, u64)>,
-    /// The block's batches, if processors were asked about any.
+    /// The batches that fail if they are external.
     proposed: Vec<BatchId>,
+}
+
+impl LastBuild {
+    /// `asked` has the block's entries, if it was completed and processors were asked about any. Otherwise an external
+    /// batch may still have cost the view: its built-in transactions can take any time.
+    fn new(view: u64, begun: Instant, took_ms: Vec<(BatchId, u64)>, asked: Option<&[Entry]>) -> Self {
+        let proposed = match asked {
+            Some(entries) => entries.iter().map(Entry::batch_id).collect(),
+            None => took_ms.iter().map(|(id, _)| *id).collect(),
+        };
+        Self { view, begun, took_ms, proposed }
+    }
 }
 
 impl ExecutionThread {
@@ -152,9 +164,8 @@ impl ExecutionThread {
         );
         let took_ms = pace.into_times();
         self.pool.note_times(&took_ms, self.clock.now().monotonic_ms);
-        let asked = built.iter().filter(|_| self.has_asked());
-        let proposed = asked.flat_map(|it| &it.executed.block().entries).map(Entry::batch_id).collect();
-        self.built = Some(LastBuild { view, begun, took_ms, proposed });
+        let asked = built.iter().find(|_| self.has_asked()).map(|it| &it.executed.block().entries[..]);
+        self.built = Some(LastBuild::new(view, begun, took_ms, asked));
         if let Err(LedgerError::UnknownParent { .. } | LedgerError::Store(StoreError::Abandoned)) = built {
             // The other validators gave up this view meanwhile. The core may have dropped the parent.
             return Ok(Input::NothingToPropose { view });
@@ -359,4 +370,17 @@ fn millis(duration: Duration) -> u64 {
 fn take_all<T>(receiver: &Receiver<T>) -> Option<Vec<T>> {
     let first = receiver.recv().ok()?;
     Some(std::iter::once(first).chain(receiver.try_iter()).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_build_that_was_cut_off_blames_the_batches_that_took_its_time() {
+        let slow = BatchId([1; 64]);
+        let proposed = |asked| LastBuild::new(1, Instant::now(), vec![(slow, 3_000)], asked).proposed;
+        assert_eq!(proposed(None), [slow]);
+        assert!(proposed(Some(&[])).is_empty(), "a batch that a completed build left out has failed already");
+    }
 }
