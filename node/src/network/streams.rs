@@ -205,9 +205,33 @@ impl ConnectionHandler for Streams {
                 error: StreamUpgradeError::NegotiationFailed,
                 info: StreamUse::Frames(_),
             }) => self.tell(StreamOutcome::Refused),
+            // Nothing else would notice that a link lacks its stream for blocks or batches.
+            ConnectionEvent::DialUpgradeError(DialUpgradeError {
+                error: StreamUpgradeError::Timeout,
+                info,
+            }) => {
+                self.wanted.push_back(info);
+            }
             // If opening a stream fails for another reason, the link stays down until the peer drops the
             // silent connection.
             _ => {}
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{
+        ConnectionEvent, ConnectionHandler as _, DialUpgradeError, Names, StreamKind, StreamUpgradeError,
+        StreamUse, Streams,
+    };
+
+    #[test]
+    fn a_stream_that_did_not_open_in_time_is_opened_again() {
+        let mut streams = Streams::new(Names::new(None).unwrap());
+        let info = StreamUse::Frames(StreamKind::Blocks);
+        let error = StreamUpgradeError::Timeout;
+        streams.on_connection_event(ConnectionEvent::DialUpgradeError(DialUpgradeError { info, error }));
+        assert_eq!(streams.wanted, [info]);
     }
 }
