@@ -23,7 +23,9 @@ use tokio::time::timeout;
 use tracing::Instrument as _;
 
 use crate::clients::{self, StatusQuery};
-use crate::limits::{LEAST_WAITING_IDS, SMALL_ANSWER_BYTES, WAITING_IDS, WAITING_PER_CONNECTION};
+use crate::limits::{
+    INLINE_FRAME_BYTES, LEAST_WAITING_IDS, SMALL_ANSWER_BYTES, WAITING_IDS, WAITING_PER_CONNECTION,
+};
 use crate::proto::{self, MessageType, Outcome};
 use crate::registry::{Attachment, PROTOCOL_VERSION, Registry};
 use crate::request::{Envelope, Request};
@@ -134,7 +136,7 @@ struct Wait {
 enum Reply {
     Nothing,
     Client(Vec<u8>),
-    /// It needs no budget: the context limits what a processor reads, and one that reads no answers falls silent.
+    /// It needs no budget: its size is limited, and a processor that reads no answers falls silent.
     Processor(Vec<u8>),
     /// Replace the subscription, and confirm that.
     Subscription(Option<Subscription>),
@@ -162,7 +164,13 @@ impl Connection<'_> {
                 }
                 continue;
             }
-            let Some((envelope, request)) = Request::decode(body)? else { continue };
+            // Millions of tiny fields would stall a thread of the runtime, which also serves the votes.
+            let decoded = if memory.is_some() && body.len() > INLINE_FRAME_BYTES {
+                self.service.heavy(move |_| Ok(Request::decode(body))).await.map_err(violation)?
+            } else {
+                Request::decode(body)
+            };
+            let Some((envelope, request)) = decoded? else { continue };
             let reply = self.handle(&envelope, request, &mut reported).await;
             // The peer decides how long the answer takes.
             drop(memory);
@@ -183,15 +191,21 @@ impl Connection<'_> {
     }
 
     /// Waits for a frame without a time limit, but once it has begun, it must arrive in time.
+    ///
+    /// A processor that is being asked reserves no memory, or clients could make it fail by using up the budget. The
+    /// node asks only one at a time.
     async fn next_frame(
         &self,
         reader: &mut BufReader<OwnedReadHalf>,
-    ) -> io::Result<(FrameHeader, Bytes, OwnedSemaphorePermit)> {
+    ) -> io::Result<(FrameHeader, Bytes, Option<OwnedSemaphorePermit>)> {
         reader.fill_buf().await?;
         let limits = self.service.limits();
         in_time(limits.body_timeout, "a frame did not arrive in time, or found no free memory", async {
             let header = FrameHeader::read(reader, limits.body_bytes).await?;
-            let memory = self.service.reserve_request(header.len).await.map_err(violation)?;
+            let memory = match self.processor.is_asked() {
+                true => None,
+                false => Some(self.service.reserve_request(header.len).await.map_err(violation)?),
+            };
             let body = header.read_body(reader).await?;
             Ok((header, body, memory))
         })

@@ -1,7 +1,7 @@
 //! A processor's requests to the context of its transaction.
 //!
 //! Their lists are read one item at a time, up to the first malformed address. So a request takes no more memory than
-//! its frame, and the port needs no limit of its own that would hide a limit of the context.
+//! its frame, and the port needs no limit on changes that would hide a limit of the context.
 
 use std::time::Instant;
 
@@ -11,7 +11,7 @@ use ledger_types::Address;
 use ledger_types::family::{Context, ContextError};
 use prost::Message as _;
 
-use crate::limits::ATTRIBUTES_PER_EVENT;
+use crate::limits::{ATTRIBUTES_PER_EVENT, GET_BYTES};
 use crate::proto::{self, Outcome};
 
 /// The field of a request that has its items, and that of an event that has its attributes.
@@ -84,8 +84,12 @@ impl ContextOperation {
         let status = Outcome::Ok.into();
         let addresses = match self {
             Self::Get(addresses) => {
+                let too_much =
+                    ContextError::Limit { what: "what one get reads, in bytes,", limit: GET_BYTES };
+                let mut room = GET_BYTES;
                 let entries = each(addresses, deadline, |address| {
                     let data = context.get(&address)?.unwrap_or_default();
+                    room = room.checked_sub(data.len()).ok_or_else(|| too_much.clone())?;
                     Ok(proto::StateEntry { address: address.to_string(), data })
                 })?;
                 return Ok(proto::ContextGetResponse { entries, status }.encode_to_vec());

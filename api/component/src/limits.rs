@@ -8,6 +8,8 @@ pub const CORRELATION_ID_BYTES: usize = 256;
 /// The size of a request that is decoded as a whole, which can take 40 times as much memory. Submissions and the
 /// requests to a context are decoded item by item, and may fill a frame.
 pub const REQUEST_BYTES: usize = 256 * 1024;
+/// A larger frame of a client is decoded on a blocking thread.
+pub const INLINE_FRAME_BYTES: usize = 64 * 1024;
 /// A larger answer to a client counts towards `answers_bytes`, and must be read within `write_timeout`.
 pub const SMALL_ANSWER_BYTES: usize = 2 * 1024;
 
@@ -35,6 +37,9 @@ pub const REGISTRATIONS_PER_CONNECTION: usize = 64;
 pub const NAMESPACES: usize = 64;
 /// No receipt has room for more, because each attribute takes at least 8 bytes there.
 pub const ATTRIBUTES_PER_EVENT: usize = ledger_types::limits::RECEIPT_BYTES / 8;
+/// The values in the answer to one get. The context does not limit what a processor reads, and 72 bytes of a request can
+/// name a value of 1 MiB.
+pub const GET_BYTES: usize = 16 * 1024 * 1024;
 /// A processor counts as absent only once a request has been open for this long, however little time the node had left
 /// for it.
 pub const PROCESSOR_PATIENCE: Duration = Duration::from_millis(250);

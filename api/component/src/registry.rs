@@ -332,6 +332,15 @@ impl Attachment<'_> {
         self.registry.publish(&peers);
     }
 
+    /// Whether the node is waiting for this processor's verdict.
+    pub(crate) fn is_asked(&self) -> bool {
+        self.registry
+            .peers
+            .lock()
+            .get(&self.number)
+            .is_some_and(|peer| matches!(peer.work, Work::Asked { .. }))
+    }
+
     /// Returns the content of the answer, or `None` if the context refuses the request or is not this connection's
     /// current one.
     pub(crate) async fn relay(&self, request: ContextRequest) -> Option<Vec<u8>> {

@@ -4,14 +4,17 @@ use std::fmt::Display;
 use std::time::Duration;
 
 use component::Registration;
-use component::limits::{NAMESPACES, PROCESSOR_PATIENCE, REGISTRATIONS, REGISTRATIONS_PER_CONNECTION};
+use component::limits::{
+    GET_BYTES, NAMESPACES, PROCESSOR_PATIENCE, REGISTRATIONS, REGISTRATIONS_PER_CONNECTION,
+};
 use component::proto::process_response::Status;
 use component::proto::register_request::HeaderStyle;
 use component::proto::{self, MessageType, Outcome, ProcessRequest, RegisterRequest, RegisterResponse};
+use ledger_types::limits::STATE_VALUE_BYTES;
 use ledger_types::processor::{ProcessorFailure, ProcessorVerdict, Processors as _};
 use prost::Message as _;
 use tests::testnet::wait;
-use tests::zmtp::context_request;
+use tests::zmtp::{context_request, message};
 use txfamilies::UnsignedTransaction;
 
 use super::common::{LONG, Peer, Port, address, batch};
@@ -48,7 +51,11 @@ fn conclude(peer: &mut Peer, id: &str, status: Status, message: &str) {
 }
 
 fn set(peer: &mut Peer, context_id: &str, address: impl Display) -> proto::ContextResponse {
-    let entry = proto::StateEntry { address: format!("{address}"), data: "oat".into() };
+    set_to(peer, context_id, address, b"oat")
+}
+
+fn set_to(peer: &mut Peer, context_id: &str, address: impl Display, data: &[u8]) -> proto::ContextResponse {
+    let entry = proto::StateEntry { address: format!("{address}"), data: data.to_vec().into() };
     peer.call_with(MessageType::ContextSet, context_request(context_id, &[entry.encode_to_vec()]))
 }
 
@@ -100,6 +107,46 @@ fn requests_are_relayed_to_the_context_and_refusals_leave_the_verdict_to_the_pro
     assert_eq!(asked.outcome, Ok(ProcessorVerdict::Valid));
     assert!(asked.context.state().keys().eq([&address(1)]));
     assert_eq!(set(&mut peer, context, &two).status(), Outcome::Refused);
+}
+
+#[test]
+fn a_get_of_too_many_bytes_is_refused() {
+    let port = Port::open(&[]);
+    let mut peer = processor(&port);
+    let asking = port.ask(&bake(), LONG);
+    let (ProcessRequest { context_id, .. }, id) = question(&mut peer);
+    assert_eq!(set_to(&mut peer, &context_id, address(1), &vec![7; STATE_VALUE_BYTES]).status(), Outcome::Ok);
+    let most = GET_BYTES / STATE_VALUE_BYTES;
+    for (count, expected) in [(most + 1, (Outcome::Refused, 0)), (most, (Outcome::Ok, most))] {
+        let request = context_request(&context_id, &vec![address(1).to_string(); count]);
+        let got: proto::ContextGetResponse = peer.call_with(MessageType::ContextGet, request);
+        assert_eq!((got.status(), got.entries.len()), expected);
+    }
+    conclude(&mut peer, &id, Status::Ok, "");
+    assert_eq!(asking.join().unwrap().outcome, Ok(ProcessorVerdict::Valid));
+}
+
+#[test]
+fn clients_that_hold_all_memory_do_not_hold_up_a_processor() {
+    const BUDGET: u64 = 1 << 20;
+    let budget = BUDGET.to_string();
+    let port = Port::open(&[
+        ("api.limits.body_bytes", budget.as_str()),
+        ("api.limits.bodies_bytes", budget.as_str()),
+        ("api.limits.body_timeout_ms", "3600000"),
+    ]);
+    // The node reads the unfinished frame right after it has answered the request before it.
+    let mut client = port.connect();
+    let request = message(MessageType::Unsubscribe, "first", Vec::new());
+    client.write(&[&request[..], &[2], &BUDGET.to_be_bytes()].concat());
+    client.receive();
+
+    let mut peer = processor(&port);
+    let asking = port.ask(&bake(), LONG);
+    let (request, id) = question(&mut peer);
+    assert_eq!(set_to(&mut peer, &request.context_id, address(1), &vec![7; 100_000]).status(), Outcome::Ok);
+    conclude(&mut peer, &id, Status::Ok, "");
+    assert_eq!(asking.join().unwrap().outcome, Ok(ProcessorVerdict::Valid));
 }
 
 #[test]
