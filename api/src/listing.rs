@@ -20,6 +20,8 @@ pub(crate) trait InBlock: Listed + Sized {
     type Id: Copy + PartialEq + Display + FromStr;
 
     fn id(&self) -> Self::Id;
+    /// The item without a hold on its block. A page counts only its items, but a block's records can be far larger.
+    fn detached(self) -> Self;
     /// All items of a block, in order.
     fn all_of(block: Block) -> Vec<Self>;
     /// The height of the block that contains the item.
@@ -50,7 +52,7 @@ pub(crate) fn page_of_chain<T: InBlock>(
     let start = start.map(|(id, _)| id);
     let from_start =
         items.skip_while(|item| matches!((item, start), (Ok(item), Some(start)) if item.id() != start));
-    Ok(Page::select(from_start, request, filter)?)
+    Ok(Page::select(from_start.map(|item| item.map(T::detached)), request, filter)?)
 }
 
 fn place_of_start<T: InBlock>(reader: &Reader, pin: Pin, text: &str) -> ApiResult<(T::Id, u64)> {
@@ -104,7 +106,7 @@ pub(crate) fn page_of_ids<T: InBlock>(
         }
     };
     let items = present.into_iter().skip(from).map(|id| T::find(reader, &id)?.ok_or_else(|| missing(&id)));
-    Ok(Page::select(items, request, filter)?)
+    Ok(Page::select(items.map(|item| item.map(T::detached)), request, filter)?)
 }
 
 impl Listed for Batch {
@@ -122,6 +124,11 @@ impl InBlock for Batch {
 
     fn id(&self) -> BatchId {
         self.id
+    }
+
+    fn detached(mut self) -> Self {
+        self.detach();
+        self
     }
 
     fn all_of(block: Block) -> Vec<Self> {
@@ -152,6 +159,11 @@ impl InBlock for Transaction {
 
     fn id(&self) -> TransactionId {
         self.id
+    }
+
+    fn detached(mut self) -> Self {
+        self.detach();
+        self
     }
 
     fn all_of(block: Block) -> Vec<Self> {

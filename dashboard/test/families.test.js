@@ -7,6 +7,8 @@ import { toHex } from '../web/codec/bytes.js';
 import { movementOf, payloadFields } from '../web/families/all.js';
 import { accountOf } from '../web/families/dec.js';
 import { outcomeOf } from '../web/families/outcome.js';
+import { readDeeds } from '../web/node/deeds.js';
+import { RestError } from '../web/node/rest.js';
 import { guarded } from '../web/parts/parties.js';
 import { keccak256 } from '../web/proof/keccak.js';
 
@@ -51,4 +53,19 @@ test('a name cannot pose as an account, a pool or another name', () => {
     ['alice\u3164\u00a0\u202e\n', '"alice\\u{3164}\\u{a0}\\u{202e}\\n"'],
   ])
     assert.equal(guarded(name), shown);
+});
+
+test('a list is read in parts if its events are too large for one answer', async () => {
+  const ids = ['1', '2', '3', '4', '5'];
+  const header = { family_name: 'jar', signer_public_key: '02' };
+  const transactions = ids.map(id => ({ header, header_signature: id, payload: '' }));
+  const answering = most => ({
+    async get(_, { id }) {
+      if (id.split(',').length > most) throw new RestError({ title: 'Answer Too Large', message: '', code: 103 });
+      return { data: id.split(',').map(it => ({ time_ms: it, events: [] })) };
+    },
+  });
+  const times = (await readDeeds(answering(2), transactions)).map(it => it.time_ms);
+  assert.deepEqual(times, ids);
+  await assert.rejects(readDeeds(answering(0), transactions), RestError);
 });

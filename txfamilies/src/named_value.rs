@@ -64,8 +64,8 @@ pub(crate) fn absent(verb: &str, name: &str) -> ApplyError {
     ApplyError::invalid(format!("Verb is \"{verb}\" but name \"{name}\" not in state"))
 }
 
-/// The error for invalid data in state. It never occurs in practice, because a family's addresses are written only by
-/// that family.
+/// The error for invalid data in state. Only intkey can meet it, because an external family may be allowed to write
+/// to its addresses.
 pub(crate) fn unreadable_state() -> ApplyError {
     ApplyError::invalid("Failed to load state data")
 }

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use ledger_types::{Block, BlockId};
+use ledger_types::receipt::Record;
+use ledger_types::{Block, BlockId, Entry};
 
 use crate::call::Call;
 use crate::committed::block_at;
@@ -71,8 +72,10 @@ impl Listed for Block {
         format!("{:#018x}", self.header.height)
     }
 
+    /// Records are not shown, but the page has them in memory.
     fn content_bytes(&self) -> usize {
-        self.batches().map(ledger_types::Batch::encoded_len).sum()
+        let records = self.entries.iter().filter_map(Entry::record).map(Record::encoded_len);
+        self.batches().map(ledger_types::Batch::encoded_len).chain(records).sum()
     }
 }
 

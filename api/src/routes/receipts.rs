@@ -20,6 +20,8 @@ use crate::shared::ApiContext;
 /// A request may read this many times the bytes that it may return. That suffices for the receipts of a page of
 /// transactions, unless they wrote far more than their own size.
 const READ_PAGES: usize = 32;
+/// What an event, an attribute or an item of data takes even if it is empty. A processor may add 262,144 of them.
+const ITEM_BYTES: usize = 32;
 
 /// `GET /receipts?id=`.
 pub(crate) async fn by_query(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
@@ -101,8 +103,30 @@ fn receipts(
 fn receipt_bytes(receipt: &Receipt) -> usize {
     let changes = receipt.state_changes.iter().map(|change| 64 + change.value.as_ref().map_or(0, Bytes::len));
     let events = receipt.events.iter().map(|event| {
-        let attributes = event.attributes.iter().map(|(key, value)| key.len() + value.len());
-        event.event_type.len() + event.data.len() + attributes.sum::<usize>()
+        let attributes = event.attributes.iter().map(|(key, value)| ITEM_BYTES + key.len() + value.len());
+        ITEM_BYTES + event.event_type.len() + event.data.len() + attributes.sum::<usize>()
     });
-    changes.chain(events).chain(receipt.data.iter().map(Bytes::len)).sum()
+    changes.chain(events).chain(receipt.data.iter().map(|data| ITEM_BYTES + data.len())).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use ledger_types::receipt::Event;
+
+    use super::{Bytes, Receipt, TransactionId, receipt_bytes};
+
+    #[test]
+    fn empty_items_count_towards_the_size_of_an_answer() {
+        let event = |attributes| Event {
+            event_type: String::new(),
+            attributes: vec![Default::default(); attributes],
+            data: Bytes::new(),
+        };
+        for (events, data) in [(vec![event(0); 1_000], 0), (vec![event(1_000)], 0), (Vec::new(), 1_000)] {
+            let data = vec![Bytes::new(); data];
+            let receipt =
+                Receipt { transaction: TransactionId::ZERO, state_changes: Vec::new(), events, data };
+            assert!(receipt_bytes(&receipt) >= receipt.encoded_len());
+        }
+    }
 }

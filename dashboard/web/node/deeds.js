@@ -1,8 +1,11 @@
-// Reads what transactions did, and the aliases of accounts. The number of requests does not depend on their number.
+// Reads what transactions did, and the aliases of accounts. Neither takes a request for each item.
 
 import { attempt } from '../codec/guess.js';
 import { describePayload, movementOf } from '../families/all.js';
 import { eventsOf, outcomeOf } from '../families/outcome.js';
+import { RestError } from './rest.js';
+
+const ANSWER_TOO_LARGE = 103;
 
 /** @type {(id: string) => string} */
 const storageKey = id => `alias ${id}`;
@@ -49,11 +52,19 @@ export function deedOf({ header, header_signature, payload }, { time_ms, events 
  * Takes at most a page of committed transactions, because their ids go into one URL.
  * @type {(visit: Visit, transactions: Rest.Transaction[]) => Promise<Deed[]>}
  */
-export async function readDeeds({ get }, transactions) {
+export async function readDeeds(visit, transactions) {
   if (!transactions.length) return [];
-  /** @type {Rest.Outcomes} */
-  const { data } = await get('outcomes', { id: transactions.map(it => it.header_signature).join() });
-  return transactions.map((it, at) => deedOf(it, data[at]));
+  try {
+    /** @type {Rest.Outcomes} */
+    const { data } = await visit.get('outcomes', { id: transactions.map(it => it.header_signature).join() });
+    return transactions.map((it, at) => deedOf(it, data[at]));
+  } catch (error) {
+    // The events of an external family can take a megabyte for each transaction.
+    if (!(error instanceof RestError && error.code === ANSWER_TOO_LARGE) || transactions.length < 2) throw error;
+    const half = transactions.length >> 1;
+    const first = await readDeeds(visit, transactions.slice(0, half));
+    return [...first, ...(await readDeeds(visit, transactions.slice(half)))];
+  }
 }
 
 /** @type {(deeds: Movement[]) => (string | undefined)[]} */

@@ -163,12 +163,8 @@ impl Batch {
     /// Copies the batch's bytes out of the buffer they were read from. The buffer may be far larger than the batch, and
     /// would otherwise stay in memory for as long as the batch does.
     pub fn detach(&mut self) {
-        let own = |bytes: &mut Bytes| *bytes = Bytes::copy_from_slice(bytes);
-        own(&mut self.header_bytes);
-        for transaction in &mut self.transactions {
-            own(&mut transaction.header_bytes);
-            own(&mut transaction.payload);
-        }
+        self.header_bytes = Bytes::copy_from_slice(&self.header_bytes);
+        self.transactions.iter_mut().for_each(Transaction::detach);
     }
 
     /// The number of bytes that [`Batch::encode`] writes.

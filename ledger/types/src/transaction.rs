@@ -52,6 +52,12 @@ pub enum TransactionError {
 }
 
 impl Transaction {
+    /// Like [`Batch::detach`](crate::Batch::detach).
+    pub fn detach(&mut self) {
+        self.header_bytes = Bytes::copy_from_slice(&self.header_bytes);
+        self.payload = Bytes::copy_from_slice(&self.payload);
+    }
+
     /// Checks the structure of a received transaction, but not its signature.
     pub fn from_proto(message: proto::Transaction) -> Result<Self, TransactionError> {
         let id = message.header_signature.parse().map_err(|_| TransactionError::IdFormat)?;

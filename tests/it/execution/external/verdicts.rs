@@ -55,6 +55,29 @@ fn external_batches_keep_their_place_among_parallel_ones() {
 }
 
 #[test]
+fn changes_that_no_built_in_family_makes_are_replayed_alike() {
+    let mut chain = chain();
+    let empty = "fill a4d21901 0; fill a4d21902 0; delete a4d21903; set a4d21904 x; delete a4d21904";
+    decide(&chain, &[jar(empty), jars(&["delete a4d21905; fill a4d21905 0", ""])]);
+    decide(&chain, &[jar("fill a4d21901 0; delete a4d21902; delete a4d21903")]);
+    let values = [1, 2, 3, 4, 5].map(|index| chain.state(&address(&format!("a4d2190{index}")).to_string()));
+    assert_eq!(values.map(|value| value.map(|it| it.len())), [Some(0), None, None, None, Some(0)]);
+    let before = chain.digests();
+    chain.rebuild();
+    assert_eq!(chain.digests(), before);
+}
+
+#[test]
+fn a_detached_batch_does_not_keep_its_record_in_memory() {
+    let built = Node::named("leader").propose(&chain(), &[jar("fill a4d219 1000")]).executed;
+    let stored = bytes::Bytes::from(built.block().entries[0].encode());
+    let mut batch = Entry::decode(stored.clone()).unwrap().into_batch().unwrap();
+    assert!(!stored.is_unique());
+    batch.detach();
+    assert!(stored.is_unique());
+}
+
+#[test]
 fn a_refused_address_leaves_the_verdict_to_the_processor() {
     let chain = chain();
     for target in ["c2939e", "000000", "a4d218"] {
