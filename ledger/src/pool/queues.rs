@@ -10,6 +10,8 @@ use super::room::{BatchSource, PoolFull, PoolQueue, PoolSize, Room, RoomClaim};
 
 /// How long a batch waits after its first failure, in milliseconds. Each further failure quadruples it.
 const RETRY_MS: u64 = 1_000;
+/// An external batch that has waited this long gets a reason even if nothing is wrong on this node, in milliseconds.
+const OVERDUE_MS: u64 = 5_000;
 /// For this many dropped batches, the pool remembers the cause.
 const DROPPED: usize = 1_000;
 /// The memory that a decoded input, output or dependency takes beyond its bytes.
@@ -456,7 +458,16 @@ impl PoolQueues {
             return self.dropped.iter().rfind(|(dropped, _)| dropped == id).map(|(_, cause)| cause.clone());
         };
         let was_slow = || "The batch took too long to execute. It is tried again after others".to_owned();
-        pooled.obstacle().or_else(|| (pooled.failures > 0).then(was_slow))
+        // Only the other validators know whether their processors are absent or resting.
+        let is_overdue =
+            pooled.demand.is_some() && pooled.arrived_ms.saturating_add(OVERDUE_MS) <= self.now_ms;
+        let waits_for_others = || {
+            "The batch waits for its family's turn. Other validators may lack a processor, or the family may be \
+             busy or resting: see `dgt processor list` on each"
+                .to_owned()
+        };
+        let reason = pooled.obstacle().or_else(|| (pooled.failures > 0).then(was_slow));
+        reason.or_else(|| is_overdue.then(waits_for_others))
     }
 
     fn find(&mut self, id: &BatchId) -> Option<(Ticket, &mut Pooled)> {

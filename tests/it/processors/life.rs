@@ -146,7 +146,7 @@ fn the_family_waits(network: &Testnet, waiting: &proto::Batch) {
     };
     let reason = reason_on(2);
     assert!(reason.contains("processor") && reason.contains(FAMILY), "{reason}");
-    // A leader with a processor has proposed it in vain.
+    // So has a node with a processor, whether or not it has led a view meanwhile.
     reason_on(0);
     network.commit(0, &batch([wallet("meanwhile")]));
     for index in 0..4 {

@@ -330,3 +330,14 @@ fn random_changes_of_families_and_processors_leave_nothing_behind() {
         assert_eq!(site.fill(BatchSource::Client, |number| by(number as u8, b(number))).0, 12, "seed {seed}");
     }
 }
+
+#[test]
+fn a_batch_that_waits_for_other_validators_gets_a_reason() {
+    let (site, external, built_in) = (site(&BOTH), a(1), put(2, b"c"));
+    site.post(&[&external, &built_in], 0);
+    site.pool.expire(4_999);
+    assert_eq!(site.pool.reason(&external.id), None);
+    site.pool.expire(5_000);
+    assert!(site.pool.reason(&external.id).unwrap().contains("Other validators may lack a processor"));
+    assert_eq!(site.pool.reason(&built_in.id), None);
+}
