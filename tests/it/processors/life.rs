@@ -140,15 +140,21 @@ fn a_client_works_over_the_port(network: &Testnet) {
 /// Nodes 2 and 3 have no processor.
 fn the_family_waits(network: &Testnet, waiting: &proto::Batch) {
     network.client(2).submit(std::slice::from_ref(waiting));
-    let reason_on = |index| {
-        let look = || pending_reason(network.client(index), waiting).ok_or("no reason yet".to_owned());
-        wait("the batch has a reason", look)
-    };
-    let reason = reason_on(2);
+    let reason = pending_reason(network.client(2), waiting).expect("the batch should have a reason");
     assert!(reason.contains("processor") && reason.contains(FAMILY), "{reason}");
     // So has a node with a processor, whether or not it has led a view meanwhile.
-    reason_on(0);
-    network.commit(0, &batch([wallet("meanwhile")]));
+    wait("the batch has a reason", || {
+        pending_reason(network.client(0), waiting).ok_or("none yet".to_owned())
+    });
+    // Other batches commit, and so pass the lead on.
+    let mut wallets = 0..;
+    wait("a leader with a processor has proposed the batch in vain", || {
+        network.commit(0, &batch([wallet(&format!("meanwhile{}", wallets.next().unwrap()))]));
+        let families = [0, 1].map(|index| network.status(index)["processors"][0].take());
+        let has_failed =
+            families.iter().any(|it| it["last_failure"]["batch_id"] == *waiting.header_signature);
+        if has_failed { Ok(()) } else { Err(format!("{families:?}")) }
+    });
     for index in 0..4 {
         let outcomes = network.client(index).try_outcomes(std::slice::from_ref(&waiting.header_signature), 0);
         assert_eq!(outcomes.unwrap(), [Outcome::Pending]);

@@ -22,11 +22,11 @@ struct Site {
     component: String,
 }
 
-/// The page's first command that begins with these words.
+/// The page's first command that begins with these words, in a code block or in the text.
 fn line(beginning: &str) -> String {
     let page = std::fs::read_to_string(workspace::root().join("docs/build/sawtooth.md")).unwrap();
-    let line = page.lines().find(|line| line.starts_with(beginning));
-    line.unwrap_or_else(|| panic!("the page has no command {beginning}")).to_owned()
+    let line = page.split(['\n', '`']).find(|line| line.starts_with(beginning));
+    line.unwrap_or_else(|| panic!("the page has no command {beginning}")).replace("NAME", TALLY)
 }
 
 impl Site {
