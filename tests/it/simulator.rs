@@ -153,8 +153,8 @@ fn no_new_seed_violates_the_protocol() {
         Ok(text) => text.parse().expect("DGT_SIM_FIRST_SEED must be a number"),
         Err(_) => Random::from_env().below(0..1 << 32),
     };
-    play_all(first..first + SEEDS / 2, &Family::default());
-    play_all(first + SEEDS / 2..first + SEEDS, &Family { changes: true, ..Family::default() });
+    play_all(first..first + SEEDS / 5, &Family::default());
+    play_all(first + SEEDS / 5..first + SEEDS, &Family { changes: true, ..Family::default() });
 }
 
 /// Checks coverage: each of the two fault models is used by at least a fifth of the seeds, and every event in `wanted`
