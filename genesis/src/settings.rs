@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use ledger_types::{Protocol, PublicKey, external, limits, setting};
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use txfamilies::settings::{ALGORITHM_NAME, ALGORITHM_VERSION, check_value};
 
 use crate::batches::ALGORITHM;
@@ -47,7 +47,7 @@ pub struct NetworkSettings {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub protocol: Option<u64>,
     /// Additional settings, keyed by their names on the ledger.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, deserialize_with = "texts", skip_serializing_if = "BTreeMap::is_empty")]
     pub other: BTreeMap<String, String>,
 }
 
@@ -65,6 +65,17 @@ fn delta0_ms() -> u64 {
 
 fn delta_max_ms() -> u64 {
     1_000
+}
+
+/// TOML reads a name without quotes as nested tables, so the usual error would speak of a map that nobody wrote.
+fn texts<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<String, String>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged, expecting = "write the name and the value of a setting in quotes: \"NAME\" = 'VALUE'")]
+    enum Value {
+        Text(String),
+    }
+    let values = BTreeMap::<String, Value>::deserialize(deserializer)?;
+    Ok(values.into_iter().map(|(key, Value::Text(text))| (key, text)).collect())
 }
 
 impl NetworkSettings {
@@ -113,6 +124,12 @@ impl NetworkSettings {
             && (key == setting::PROCESSOR_MS || external::name_in(key).is_some())
     }
 
+    /// The protocol under which block 0 stores a setting. Its first batch always runs under protocol 1, because there is
+    /// no earlier state in which another version could be set.
+    pub fn protocol_of(&self, key: &str) -> Protocol {
+        if self.waits_for_protocol_3(key) { Protocol::V3 } else { Protocol::V1 }
+    }
+
     pub(crate) fn authorized_keys_value(&self) -> String {
         self.authorized_keys.iter().map(PublicKey::to_string).collect::<Vec<_>>().join(",")
     }
@@ -144,10 +161,7 @@ impl NetworkSettings {
             }
         }
         let refused = |message| NetworkFileError::Setting { message };
-        // The first batch of block 0 always runs under protocol 1, because there is no earlier state in which another
-        // version could be set.
-        let protocol = |key: &str| if self.waits_for_protocol_3(key) { Protocol::V3 } else { Protocol::V1 };
-        let check = |key: &str, value: &str| check_value(key, value, protocol(key)).map_err(refused);
+        let check = |key: &str, value: &str| check_value(key, value, self.protocol_of(key)).map_err(refused);
         check(setting::AUTHORIZED_KEYS, &self.authorized_keys_value())?;
         for (key, value) in self.on_ledger() {
             check(&key, &value)?;

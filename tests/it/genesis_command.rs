@@ -153,6 +153,26 @@ fn a_member_sees_who_controls_the_network_of_a_file() {
 }
 
 #[test]
+fn a_family_in_a_network_file_needs_quotes_and_protocol_3() {
+    let home = Home::new();
+    home.dgt(["genesis", "new", "--home", "node", "--out", "network.toml"]).ok();
+    let text = std::fs::read_to_string(home.scratch("network.toml")).unwrap();
+    let show = |protocol: u64, key: &str| {
+        let value = r#"{"versions":["1"],"writes":["a4d219"]}"#;
+        let settings = format!("protocol = {protocol}\nother = {{ {key} = '{value}' }}");
+        std::fs::write(home.scratch("jar.toml"), text.replace("protocol = 3", &settings)).unwrap();
+        home.dgt(["genesis", "show", "jar.toml"])
+    };
+    for (protocol, is_lost) in [(2, true), (3, false)] {
+        let shown = show(protocol, "\"dgt.processor.jar\"");
+        assert_eq!(shown.stderr.contains("has no effect"), is_lost, "{shown:?}");
+        assert!(shown.ok().contains("dgt.processor.jar = "));
+    }
+    let refusal = show(3, "dgt.processor.jar").failed(1);
+    assert!(refusal.contains("in quotes"), "{refusal}");
+}
+
+#[test]
 fn a_time_in_seconds_is_refused() {
     let home = Home::new();
     home.dgt(["genesis", "new", "--home", "node", "--out", "network.toml"]).ok();

@@ -32,7 +32,10 @@ pub(super) fn slip(key: &str, value: &str, protocol: Protocol) -> Option<String>
     match check_value(key, value, Protocol::NEWEST) {
         Err(reason) => Some(format!("{}, but protocol {protocol} does not check that", printable(&reason))),
         Ok(()) if external::name_in(key).is_some() => (protocol < Protocol::V3).then(|| {
-            format!("a vote on {key} under protocol {protocol} has no effect, even later: vote for protocol 3 first")
+            format!(
+                "{key} has no effect, even later, if it is set before protocol 3: vote for protocol 3 first, or write \
+                 `protocol = 3` in the file of a new network"
+            )
         }),
         Ok(()) => ignored(key),
     }

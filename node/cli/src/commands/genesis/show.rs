@@ -4,7 +4,6 @@ use std::io::Write;
 
 use anyhow::Result;
 use genesis::NetworkFile;
-use ledger_types::Protocol;
 
 use crate::block_0::execute_block_0;
 use crate::output::printable;
@@ -61,8 +60,7 @@ fn print_control(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     } else if threshold == keys && keys > 1 {
         eprintln!("warning: if one admin key is lost, no setting and no validator can ever be changed");
     }
-    // Block 0 stores these settings under protocol 1.
-    for slip in settings.other.iter().filter_map(|(key, value)| slip(key, value, Protocol::V1)) {
+    for slip in settings.other.iter().filter_map(|(key, value)| slip(key, value, settings.protocol_of(key))) {
         eprintln!("warning: {slip}");
     }
     Ok(())
