@@ -20,8 +20,9 @@ const ADMIN_CONNECTIONS: usize = 32;
 /// The listen backlog.
 const ACCEPT_QUEUE: i32 = 4_096;
 
-pub(crate) fn listen(address: SocketAddr) -> Result<std::net::TcpListener> {
-    let listener = std::net::TcpListener::bind(address).with_context(|| format!("listening on {address}"))?;
+pub(crate) fn listen(setting: &str, address: SocketAddr) -> Result<std::net::TcpListener> {
+    let listener =
+        std::net::TcpListener::bind(address).with_context(|| format!("{setting}: listening on {address}"))?;
     // `bind` sets a backlog of 128, and clients that overflow it must wait for a TCP retransmission. Call `listen`
     // again to raise the backlog. The kernel caps it at net.core.somaxconn.
     rustix::net::listen(&listener, ACCEPT_QUEUE)?;

@@ -126,9 +126,10 @@ impl OpenNode {
         let open_audit = |folder| AuditFiles::open(&home.path().join(folder), settings.log.lines.clone());
         let audit = settings.own.log.audit.as_deref().map(open_audit).transpose()?;
         // Bind before opening the ledger, which can be slow, so that a port conflict is reported immediately.
-        let listener = listen(settings.own.api)?;
-        let admin = listen(settings.own.admin)?;
-        let component = settings.own.component.map(listen).transpose()?;
+        let listener = listen("api.address", settings.own.api)?;
+        let admin = listen("admin.address", settings.own.admin)?;
+        let component =
+            settings.own.component.map(|address| listen("component.address", address)).transpose()?;
         identity.settle(&home)?;
         let beginning = identity.beginning();
         let Identity { genesis, seat, .. } = identity;

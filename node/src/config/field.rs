@@ -118,11 +118,10 @@ fn parse_zeromq_address(text: &str) -> Result<SocketAddr, String> {
         Some(("*", port)) => format!("0.0.0.0:{port}").parse(),
         _ => text.parse(),
     };
-    address.map_err(|_| {
-        "expected IP:PORT or tcp://IP:PORT, for example tcp://127.0.0.1:4004; in a Docker container, write 0.0.0.0 \
-         instead of eth0"
-            .to_owned()
-    })
+    let advice =
+        if text.starts_with("eth") { "; in a Docker container, write 0.0.0.0 instead of eth0" } else { "" };
+    address
+        .map_err(|_| format!("expected IP:PORT or tcp://IP:PORT, for example tcp://127.0.0.1:4004{advice}"))
 }
 
 fn parse_number(text: &str, range: &RangeInclusive<u64>) -> Result<u64, String> {

@@ -46,7 +46,8 @@ pub(crate) fn open(config: Config) -> Result<(Links, Network)> {
     let connections = transport.connections(&key, network_id)?;
     let config = swarm::Config::with_tokio_executor().with_max_negotiating_inbound_streams(NEGOTIATING);
     let mut swarm = Swarm::new(connections, gate, key.public().to_peer_id(), config);
-    listen(&mut swarm, transport, address).with_context(|| format!("listening on {address}"))?;
+    listen(&mut swarm, transport, address)
+        .with_context(|| format!("network.address: listening on {address}"))?;
     let links = Links::new(transport);
     let stop = CancellationToken::new();
     Ok((links.clone(), Network { swarm, links, transport, stop }))

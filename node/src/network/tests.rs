@@ -283,7 +283,7 @@ async fn a_port_in_use_is_reported_at_once(transport: Transport) {
     // Two nodes cannot share a port either.
     let _other = town.start(1).await;
     let error = open(town.config(1)).err().expect("listening on another node's port should fail");
-    let expected = format!("listening on {}: Address already in use", town.addresses[1]);
+    let expected = format!("network.address: listening on {}: Address already in use", town.addresses[1]);
     assert!(format!("{error:#}").starts_with(&expected), "{error:#}");
 }
 

@@ -38,7 +38,7 @@ fn unserved(node: &NodeState, family: &ProcessorFamily) -> Option<Finding> {
         let others = Vec::from_iter(registered.iter().map(|it| it.version.as_str())).join(", ");
         (
             format!("processors have registered only for {others}"),
-            "start a processor for each enabled version",
+            "start a processor for each enabled version, or remove a version with `dgt proposal create`",
         )
     };
     Some(Finding::error(format!("this node cannot run {name} {}: {cause}", versions.join(", ")), fix))
@@ -48,7 +48,7 @@ fn failed(node: &NodeState, family: &ProcessorFamily) -> Option<Finding> {
     let failure = family.last_failure.as_ref()?;
     let what =
         format!("{} failed on batch {} {}", family.name, failure.batch_id, last_failure(node, failure));
-    let fix = "read the processor's log; see docs/operate/troubleshooting.md, Processors";
+    let fix = "look up the cause in docs/operate/troubleshooting.md, Processors";
     (node.time_ms.0.saturating_sub(failure.time_ms.0) < RECENT_MS).then(|| Finding::warning(what, fix))
 }
 

@@ -44,6 +44,15 @@ impl Addition {
         let versions = given_or(&self.versions, registered.iter().map(|it| &it.version));
         let used = registered.iter().filter(|it| versions.contains(&it.version));
         let writes = given_or(&self.writes, used.flat_map(|it| &it.namespaces));
+        // A mistyped version would leave the family unserved, and `enable` cannot remove it again.
+        let offered = Vec::from_iter(registered.iter().map(|it| &it.version));
+        let is_new = |version: &str| old.is_none_or(|old| !old.has_version(version));
+        for version in versions.iter().filter(|it| !offered.is_empty() && !offered.contains(it) && is_new(it))
+        {
+            eprintln!(
+                "warning: this node has no processor for version {version:?} of {name}, only for {offered:?}"
+            );
+        }
         ensure!(
             old.is_some() || !writes.is_empty(),
             "no processor of {name} has registered a namespace for these versions; say with --writes where the family \
@@ -81,7 +90,7 @@ impl Addition {
             return Ok(&[]);
         }
         let cure = match node.has_component_port {
-            true => "Start its processor",
+            true => "Start its processor with the address in component.address, not that of REST",
             false => "The node's component port is closed: set component.address and start the processor",
         };
         let near = suggestion(name, connected.map(|family| &family.name));
