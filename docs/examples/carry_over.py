@@ -45,7 +45,9 @@ def commit(url, batch):
         sys.exit(json.dumps(status, indent=2))
 
 
-old, new = sys.argv[1:]
+if len(sys.argv) != 3:
+    sys.exit(__doc__)
+old, new = sys.argv[1], sys.argv[2].rstrip("/")
 committed = left_out = 0
 stream = Stream(old)
 try:

@@ -14,7 +14,9 @@ from sawtooth_sdk.protobuf.batch_pb2 import Batch, BatchHeader, BatchList
 from sawtooth_sdk.protobuf.transaction_pb2 import Transaction, TransactionHeader
 from sawtooth_signing import CryptoFactory, create_context
 
-url, name = sys.argv[1:]
+if len(sys.argv) != 3:
+    sys.exit(__doc__)
+url, name = sys.argv[1].rstrip("/"), sys.argv[2]
 payload = name.encode()
 address = hashlib.sha512(b"tally").hexdigest()[:6] + hashlib.sha512(payload).hexdigest()[:64]
 

@@ -31,6 +31,8 @@ class Tally(TransactionHandler):
         context.set_state({address: b"%d" % (count + 1)})
 
 
+if len(sys.argv) != 2 or not sys.argv[1].startswith("tcp://"):
+    sys.exit(__doc__)
 processor = TransactionProcessor(sys.argv[1])
 processor.add_handler(Tally())
 try:
