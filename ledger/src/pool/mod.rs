@@ -183,6 +183,11 @@ impl Pool {
     /// has changed; if not, it costs little.
     pub fn set_families(&self, families: &QueuedFamilies, processors: &dyn Processors, now_ms: u64) -> bool {
         let has_changed = self.change(now_ms, |Inner { queues, turns }| {
+            // The members have voted for more time, most likely for the batches that have failed.
+            if families.processor_ms > queues.families.settings.processor_ms {
+                turns.rests.retain(|queue, _| !queue.is_external());
+                queues.retry_external();
+            }
             let has_changed = queues.families.set(families);
             if has_changed {
                 turns.close_queues(queues);

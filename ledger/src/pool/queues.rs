@@ -335,6 +335,16 @@ impl PoolQueues {
         }
     }
 
+    /// Ends the waits of the external batches that have failed.
+    pub(super) fn retry_external(&mut self) {
+        for (ticket, pooled) in self.batches.iter_mut().filter(|(_, pooled)| pooled.demand.is_some()) {
+            if let Some(retry_ms) = pooled.retry_ms.take() {
+                self.retries.remove(&(retry_ms, *ticket));
+                self.unsettled.push_back(*ticket);
+            }
+        }
+    }
+
     /// Notes that a transaction is committed.
     pub(super) fn satisfy(&mut self, dependency: &TransactionId) {
         for ticket in self.dependents.remove(dependency).unwrap_or_default() {

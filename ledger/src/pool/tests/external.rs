@@ -341,3 +341,16 @@ fn a_batch_that_waits_for_other_validators_gets_a_reason() {
     assert!(site.pool.reason(&external.id).unwrap().contains("Other validators may lack a processor"));
     assert_eq!(site.pool.reason(&built_in.id), None);
 }
+
+#[test]
+fn a_vote_for_more_time_ends_waits_and_rests() {
+    let (site, large) = (site(&BOTH), a(1));
+    site.post(&[&large], 0);
+    site.fail(&large, 1_000, 0);
+    let allow =
+        |processor_ms| site.pool.set_families(&QueuedFamilies { processor_ms, ..enabled() }, &BOTH, 1);
+    assert!(allow(500));
+    assert_eq!(site.side(1), []);
+    assert!(allow(2_000));
+    assert_eq!(site.side(1), [large.id]);
+}
