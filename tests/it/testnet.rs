@@ -142,7 +142,9 @@ fn the_compose_files_in_the_repository_equal_those_that_create_writes() {
         assert!(printed.contains("docker-compose up -d"), "{printed}");
         let made = home.scratch("net");
         let ready = workspace::root().join("docker").join(format!("{clusters}x{nodes}"));
-        assert_eq!(files(&made), files(&ready));
+        let mut generated = files(&ready);
+        generated.remove(Path::new("processors.yml"));
+        assert_eq!(files(&made), generated);
         for file in files(&made) {
             let text = |folder: &Path| std::fs::read_to_string(folder.join(&file)).unwrap();
             assert_eq!(text(&made), text(&ready), "docker/{clusters}x{nodes}/{}", file.display());

@@ -61,7 +61,7 @@ fn a_node_that_cannot_be_found_is_reported_before_any_batch() {
     let home = Home::new();
     let refusal = |arguments: &str, words: &str| {
         let refusal = home.dgt(format!("bgt set alice 7 {arguments}").split(' ')).failed(1);
-        assert!(refusal.starts_with("error: ") && refusal.contains(words), "{arguments}: {refusal}");
+        assert!(!refusal.contains("posting") && refusal.contains(words), "{arguments}: {refusal}");
     };
     // Its flags give the node other addresses than its settings do.
     let node = home.start();

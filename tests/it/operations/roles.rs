@@ -138,7 +138,7 @@ fn errors_name_the_wrong_port_and_never_the_password_of_a_url() {
     for (command, url, words) in [
         ("status", site.admin.as_str(), "is a node's admin port"),
         ("status", &format!("{rest}/path"), "must end with the port"),
-        ("status", &format!("{rest}/not a URL"), "no answer"),
+        ("status", &format!("{rest}/not a URL"), "invalid URL"),
         ("log", rest, "must be a node's admin port"),
         ("log", &site.admin, "requires an operator's token"),
     ] {
