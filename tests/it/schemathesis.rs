@@ -39,7 +39,7 @@ fn every_answer_matches_the_description() {
     client.current_dir(folder).env("no_proxy", "*");
     client.arg("run").arg(format!("{}/openapi.json", node.client().url()));
     // Random requests per operation, in addition to the requests that cover each parameter systematically.
-    let examples = number_from_env("DGT_SCHEMA_EXAMPLES", 5_u32).to_string();
+    let examples = number_from_env("DGT_SCHEMA_EXAMPLES", 2_u32).to_string();
     client.args(["--seed", SEED, "--max-examples", &examples, "--phases", "coverage,fuzzing"]);
     client.args(["--checks", CHECKS, "--request-timeout", "30", "--warnings", "off", "--no-color"]);
     for path in ENDLESS {

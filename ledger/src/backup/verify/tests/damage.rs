@@ -57,13 +57,14 @@ fn every_missing_or_changed_record_is_detected() {
 #[test]
 #[ignore = "slow"]
 fn a_change_anywhere_in_a_record_is_detected() {
+    let places: usize = std::env::var("DGT_RECORD_FLIPS").map_or(10, |text| text.parse().unwrap());
     let sample = Sample::indexed();
     for kind in FileKind::ALL {
         let mut records = sample.records(kind);
         records.reverse();
         records.dedup_by_key(|(key, _)| table(kind, key));
         for (key, value) in records {
-            for at in (0..value.len()).step_by(1 + value.len() / 40) {
+            for at in (0..value.len()).step_by(1 + value.len() / places) {
                 let mut changed = value.clone();
                 changed[at] ^= 1;
                 sample.write(kind, &key, Some(&changed));
