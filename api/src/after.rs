@@ -20,7 +20,8 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Delays a read until the batch named by the `after` query parameter is committed.
 pub(crate) async fn wait(State(shared): State<Arc<ApiContext>>, request: Request, next: Next) -> ApiResult {
-    let is_read = [Method::GET, Method::HEAD].contains(request.method()) || request.uri().path() == "/query";
+    let is_read = [Method::GET, Method::HEAD].contains(request.method())
+        || ["/query", "/simulate"].contains(&request.uri().path());
     if is_read && let Some(id) = Query::of(request.uri()).get("after") {
         let committed = timeout(PATIENCE.min(shared.limits.wait_max), committed(&shared, parse_id(id)?));
         committed.await.map_err(|_elapsed| ErrorKind::BatchNotFound)??;

@@ -100,7 +100,7 @@ impl AuditNote {
         self.update(|fields| fields.sql = Some(truncated(sql)));
     }
 
-    /// Records what an admin request changes, when that is not evident from the path.
+    /// Records what an admin request changes, or what is simulated, when that is not evident from the path.
     pub(crate) fn detail(&self, detail: &str) {
         self.update(|fields| fields.detail = Some(truncated(detail)));
     }

@@ -56,6 +56,11 @@ impl ApiError {
         Self { kind, detail: reason.to_string() }
     }
 
+    /// Creates an error whose message ends with the beginning of a text that may quote the client.
+    pub(crate) fn echo(kind: ErrorKind, text: &str) -> Self {
+        Self { kind, detail: text.chars().take(ECHO_CHARS).collect() }
+    }
+
     /// Creates an invalid-filter error (code 112) with the given reason.
     pub(crate) fn invalid_filter(reason: &str) -> Self {
         Self { kind: ErrorKind::FilterInvalid, detail: reason.chars().take(ECHO_CHARS).collect() }
@@ -221,6 +226,9 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (130, 400),
             (131, 409),
             (132, 500),
+            (133, 400),
+            (134, 422),
+            (135, 503),
         ];
         let rows: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.row()).collect();
         assert!(rows.iter().map(|row| (row.0, row.1)).eq(expected));

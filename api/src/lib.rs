@@ -32,6 +32,7 @@ mod limits;
 mod link;
 mod listing;
 mod metrics;
+mod modules;
 mod node;
 mod openapi;
 mod paging;

@@ -88,6 +88,8 @@ pub struct NodeStatus {
     pub has_component_port: bool,
     /// One item for each family that is enabled or registered, in any order.
     pub processors: Vec<FamilyStatus>,
+    /// The pool's figures for each contract. Empty unless the node votes.
+    pub contracts: Vec<FamilyStatus>,
 }
 
 impl NodeStatus {

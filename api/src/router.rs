@@ -11,9 +11,9 @@ use tower_http::compression::CompressionLayer;
 
 use crate::limits::ApiLimits;
 use crate::routes::{
-    batches, blocks, certificates, containers, dag, dec, docs, events, find, health, history, legacy, live,
-    metrics, network, pages, proofs, receipts, rejections, revisions, runs, speed, sql, state, status,
-    statuses, subscriptions, transactions, views,
+    batches, blocks, certificates, containers, dag, dec, docs, events, families, find, health, history,
+    legacy, live, metrics, network, pages, proofs, receipts, rejections, revisions, runs, simulation, speed,
+    sql, state, status, statuses, subscriptions, transactions, views,
 };
 use crate::shared::{ApiContext, ApiState};
 use crate::{after, answers, error};
@@ -64,7 +64,8 @@ fn own_routes() -> Router<Arc<ApiContext>> {
         .route("/network", get(history::network))
         .route("/topology", get(network::topology))
         .route("/gates", get(network::gates))
-        .route("/tx_families", get(network::families))
+        .route("/tx_families", get(families::list))
+        .route("/simulate", post(simulation::simulate))
         .route("/dag", get(dag::list))
         .route("/dag/{id}", get(dag::fetch))
         .route("/graph", get(dag::graph))

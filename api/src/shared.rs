@@ -1,12 +1,15 @@
 //! The state that all handlers share: the node's interfaces, the limits, and the semaphores that enforce them.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use ledger::Reader;
 use ledger::permissions::HeadPermissions;
 use ledger::reader::Head;
 use ledger_types::BlockId;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use ledger_types::family::FamilyRegistry;
+use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, watch};
+use tokio::time::timeout;
 
 use crate::aliases::AliasFinder;
 use crate::committed::StateAtHeight;
@@ -15,17 +18,22 @@ use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::intake::BatchIntake;
 use crate::limits::ApiLimits;
 use crate::metrics::Metrics;
+use crate::modules::Modules;
 use crate::node::{FinalitySource, NodeDescription, StatusSource};
 use crate::runs::RunSource;
 use crate::sql::SqlSource;
 
 /// The number of bytes that each permit of a memory semaphore represents.
 const PERMIT_BYTES: usize = 1024;
+/// How long a simulation waits for the others.
+const SIMULATION_WAIT: Duration = Duration::from_secs(10);
 
 /// Everything that the API needs from the node. Cheap to clone.
 #[derive(Clone)]
 pub struct ApiState {
     pub reader: Reader,
+    /// The same as the ledger's, so that simulations and blocks share compiled modules.
+    pub families: Arc<dyn FamilyRegistry>,
     pub intake: Arc<dyn BatchIntake>,
     /// The height of the newest readable block. It is updated after every commit, once `intake` has dropped the batches
     /// that the commit decided. Requests that wait for a batch status recheck the status only when this height changes.
@@ -45,6 +53,7 @@ pub(crate) struct ApiContext {
     pub(crate) limits: ApiLimits,
     pub(crate) permissions: HeadPermissions,
     pub(crate) aliases: AliasFinder,
+    pub(crate) modules: Arc<Mutex<Modules>>,
     /// The memory budget for request bodies. Each permit represents [`PERMIT_BYTES`] bytes.
     bodies: Arc<Semaphore>,
     /// Limits the memory used by responses that clients have not read yet. Each permit stands for [`PERMIT_BYTES`]
@@ -52,6 +61,8 @@ pub(crate) struct ApiContext {
     answers: Arc<Semaphore>,
     /// Slots for blocking, memory-intensive tasks.
     heavy: Arc<Semaphore>,
+    /// Simulations get at most half of the heavy slots, because anybody can make each take a whole allowance of fuel.
+    simulations: Arc<Semaphore>,
     /// Slots for subscribers.
     streams: Arc<Semaphore>,
     /// The memory budget for messages to subscribers. Each permit represents [`PERMIT_BYTES`] bytes.
@@ -70,11 +81,13 @@ impl ApiContext {
         Self {
             permissions: HeadPermissions::new(api.reader.clone()),
             aliases: AliasFinder::default(),
+            modules: Arc::default(),
             api,
             limits,
             bodies: semaphore(bodies),
             answers: semaphore(answers),
             heavy: semaphore(heavy),
+            simulations: semaphore((heavy / 2).max(1)),
             streams: semaphore(streams),
             messages: semaphore(messages),
             deltas: Deltas::default(),
@@ -109,6 +122,13 @@ impl ApiContext {
     pub(crate) fn stream_slot(&self) -> ApiResult<OwnedSemaphorePermit> {
         let slot = Arc::clone(&self.streams).try_acquire_owned();
         slot.map_err(|_full| ApiError::limit(ErrorKind::TooManyStreams, self.limits.streams))
+    }
+
+    /// Waits for a simulation's turn to ask for a heavy slot.
+    pub(crate) async fn simulation_slot(&self) -> ApiResult<OwnedSemaphorePermit> {
+        let patience = SIMULATION_WAIT.min(self.limits.wait_max);
+        let slot = timeout(patience, Arc::clone(&self.simulations).acquire_owned()).await;
+        slot.ok().and_then(Result::ok).ok_or_else(|| ErrorKind::SimulationsBusy.into())
     }
 
     /// Runs `work` on a blocking thread, so that it does not stall the async runtime. The work keeps its slot in the

@@ -1,13 +1,14 @@
 //! The transaction families of a node: the built-in ones, and those of the program that embeds it.
 
 use anyhow::{Result, bail, ensure};
+use ledger_types::contract::{ContractEngine, sabre};
 use ledger_types::family::{ApplyError, Context, FamilyDescription, FamilyRegistry, TransactionFamily};
 use ledger_types::{Protocol, Transaction};
 
 const NAMESPACE_CHARS: usize = 6;
 
 pub(crate) struct Families {
-    built_in: txfamilies::Registry,
+    built_in: contracts::Families,
     added: Vec<AddedFamily>,
 }
 
@@ -15,7 +16,7 @@ impl Families {
     /// Fails if an added family could be mistaken for another one, or could change the state of a built-in one. Added
     /// families may share a namespace, as two versions of one family do.
     pub(crate) fn with(added: Vec<Box<dyn TransactionFamily>>) -> Result<Self> {
-        let mut families = Self { built_in: txfamilies::registry(), added: Vec::new() };
+        let mut families = Self { built_in: contracts::Families::default(), added: Vec::new() };
         for family in added {
             let description = family.describe();
             families.check(&description)?;
@@ -29,7 +30,8 @@ impl Families {
         let Some(family) = names.first() else { bail!("a transaction family needs a name") };
         let built_in = self.built_in.describe_all();
         for name in names {
-            let is_built_in = built_in.iter().any(|other| other.names.contains(name));
+            let is_built_in =
+                *name == sabre::FAMILY || built_in.iter().any(|other| other.names.contains(name));
             ensure!(!is_built_in, "family {family}: the name {name} belongs to a built-in family");
             ensure!(self.find(name, version).is_none(), "family {name} {version} was added twice");
         }
@@ -56,6 +58,10 @@ impl FamilyRegistry for Families {
     fn describe_all(&self) -> Vec<FamilyDescription> {
         let added = self.added.iter().map(|it| it.description);
         self.built_in.describe_all().into_iter().chain(added).collect()
+    }
+
+    fn contracts(&self) -> Option<&dyn ContractEngine> {
+        self.built_in.contracts()
     }
 }
 

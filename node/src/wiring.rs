@@ -235,6 +235,7 @@ impl OpenNode {
         let sql = self.sql_worker.filter(|_| self.settings.query.enabled).map(start_sql).transpose()?;
         let state = ApiState {
             reader: ledger.reader(),
+            families: self.families.clone(),
             intake,
             head,
             finality: Arc::new(Certificates(ledger.clone())),
@@ -419,6 +420,6 @@ pub fn ledger_options(directory: &Path, genesis: &Genesis) -> OpenOptions {
             time_ms: genesis.time_ms,
             batches: genesis.batches.clone(),
         },
-        registry: Arc::new(txfamilies::registry()),
+        registry: Arc::new(contracts::Families::default()),
     }
 }

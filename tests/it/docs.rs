@@ -49,6 +49,11 @@ fn the_curl_command_posts_a_file() {
     let mut shell = Command::new("sh");
     run(shell.args(["-c", &line]).current_dir(home.scratch("")).env("no_proxy", "*")).ok();
     assert_eq!(node.client().outcome(&id), Outcome::Committed);
+    let line = page.lines().find(|line| line.starts_with("curl") && line.contains("/simulate")).unwrap();
+    let line = line.replace("http://127.0.0.1:8108", node.client().url());
+    let answer =
+        run(Command::new("sh").args(["-c", &line]).env("KEY", "ab".repeat(32)).env("no_proxy", "*")).ok();
+    assert!(answer.contains(r#""rejection": null"#) && answer.contains(r#""5b7349""#), "{answer}");
     node.stop();
 }
 

@@ -16,6 +16,7 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("types", ""),
     ("ledger", "types"),
     ("txfamilies", "types"),
+    ("contracts", "types txfamilies"),
     ("consensus", "types"),
     ("genesis", "types txfamilies"),
     ("sql", "types ledger txfamilies"),
@@ -26,14 +27,14 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("api", "types ledger txfamilies dashboard api-types"),
     ("component", "types ledger api api-types"),
     ("client", "types txfamilies genesis api-types"),
-    ("node", "types ledger txfamilies consensus genesis api api-types client component sql"),
+    ("node", "types ledger txfamilies contracts consensus genesis api api-types client component sql"),
     (
         "dgt",
-        "types ledger txfamilies consensus genesis api api-types client component sql import mirror node simulator tests",
+        "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror node simulator tests",
     ),
     (
         "tests",
-        "types ledger txfamilies consensus genesis api api-types client component sql import mirror simulator",
+        "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror simulator",
     ),
     ("simulator", "types ledger consensus"),
     ("mutants", "types ledger mutated-consensus"),
@@ -45,7 +46,8 @@ const MAY_IMPORT: &[(&str, &str)] = &[
 const IS_GENERATED: &str = "tests/mutants/core";
 
 /// Libraries, and the only crates that may use them.
-const BELONG_TO: [(&[&str], &[&str]); 7] = [
+const BELONG_TO: [(&[&str], &[&str]); 8] = [
+    (&["wasmi", "wasmparser"], &["contracts"]),
     (&["rusqlite"], &["sql", "import"]),
     (&["tokio-postgres"], &["mirror", "tests"]),
     (&["tokio"], &["dgt", "node", "api", "component", "mirror", "tests"]),
@@ -64,6 +66,7 @@ const PRODUCTION: &[&str] = &[
     "ledger/types/src",
     "ledger/src",
     "txfamilies/src",
+    "txfamilies/contracts/src",
     "consensus/src",
     "genesis/src",
     "dashboard/src",
@@ -151,7 +154,8 @@ fn the_client_brings_no_heavy_library() {
     let tree = run(tree.current_dir(workspace::root())).ok();
     let used: BTreeSet<&str> = tree.lines().filter_map(|line| line.split(' ').next()).collect();
     assert!(used.contains("ureq"), "{tree}");
-    for heavy in ["anyhow", "clap", "hyper", "libp2p", "libsqlite3-sys", "lmdb-master-sys", "tokio"] {
+    for heavy in ["anyhow", "clap", "hyper", "libp2p", "libsqlite3-sys", "lmdb-master-sys", "tokio", "wasmi"]
+    {
         assert!(!used.contains(heavy), "dgt-client depends on {heavy}");
     }
 }

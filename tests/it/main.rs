@@ -17,6 +17,7 @@ mod command_line;
 mod component;
 mod consortium;
 mod containers;
+mod contracts;
 mod copies;
 mod crash;
 mod custody;

@@ -11,6 +11,7 @@
 
 mod consensus;
 mod container;
+mod contract;
 mod dec;
 mod families;
 mod imports;
@@ -26,6 +27,7 @@ mod topology;
 
 pub use consensus::{certificate, consensus_message, consensus_record, statement};
 pub use container::{container_payload, container_state};
+pub use contract::contract_module;
 pub use dec::dec_payload;
 pub use families::{
     bgt_payload, bgt_wallets, intkey_payload, setting_value, settings_payload, settings_proposals, xo_payload,
@@ -60,8 +62,9 @@ macro_rules! bodies {
 
 bodies! {
     batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, component_port,
-    consensus_message, consensus_record, container_payload, container_state, csv_file, dec_payload, entry,
-    presence_record, griddb_properties, identity_payload, identity_state, ids, intkey_payload, json_file, network_file,
+    consensus_message, consensus_record, container_payload, container_state, contract_module, csv_file,
+    dec_payload, entry, presence_record,
+    griddb_properties, identity_payload, identity_state, ids, intkey_payload, json_file, network_file,
     pages, receipt, rejection, setting_value, settings_payload, settings_proposals, sql_text, state_node,
     state_node_key, state_proof, statement, topology_change, topology_payload, transaction_header, xcert_payload,
     xcert_state, xlsx_sheet, xo_payload,

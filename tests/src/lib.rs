@@ -10,8 +10,8 @@
 //!   faults are injected, and [`refusals`] provides a transaction for each kind of rejection. [`zmtp`] frames messages
 //!   for the component port.
 //! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`tools`] checks
-//!   that a test has what it needs. [`postgres`] runs a PostgreSQL server, and [`processors`] Sawtooth's transaction
-//!   processors.
+//!   that a test has what it needs. [`postgres`] runs a PostgreSQL server, [`processors`] Sawtooth's transaction
+//!   processors, and [`wasm`] the toolchain that builds contracts.
 //!
 //! [`load_generator`] is the implementation of the binary `load`. `fuzz/` and `tests/it/fuzz.rs` run [`fuzz_bodies`].
 #![forbid(unsafe_code)]
@@ -20,6 +20,8 @@
 pub mod binary;
 pub mod client;
 pub mod containers;
+pub mod contract_runs;
+pub mod contract_vectors;
 pub mod control_group;
 pub mod crowd;
 pub mod faults;
@@ -44,6 +46,7 @@ pub mod stopped;
 pub mod testnet;
 pub mod tools;
 pub mod trace;
+pub mod wasm;
 pub mod workspace;
 pub mod zmtp;
 

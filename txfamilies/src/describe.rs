@@ -4,19 +4,25 @@
 
 use std::fmt::Display;
 
+use bytes::Bytes;
+use ledger_types::contract::{CODE_NAMESPACE, sabre};
+use ledger_types::hash::sha256;
 use ledger_types::identity::{ANY_KEY, POLICY_PREFIX};
 use ledger_types::proto::families::policy::EntryType;
 use ledger_types::proto::families::{Policy, PolicyList, Role, RoleList, Setting};
 use ledger_types::receipt::Receipt;
 use ledger_types::{Address, Protocol, setting};
 use prost::Message as _;
+use serde::de::IgnoredAny;
 
 use crate::cbor::{Item, read_state};
 use crate::topology::{self, Declaration};
-use crate::{bgt, container, dec, identity, intkey, settings, xcert, xo};
+use crate::{bgt, code, container, dec, identity, intkey, settings, xcert, xo};
 
 /// The maximum number of entries listed in a policy's description.
 const POLICY_ENTRIES: usize = 5;
+/// How many bytes of a JSON payload a description shows.
+const JSON_BYTES: usize = 1_000;
 
 /// Describes what a committed transaction did, or returns `None` if the family is unknown.
 pub fn outcome(family: &str, version: &str, payload: &[u8], receipt: &Receipt) -> Option<String> {
@@ -31,7 +37,8 @@ pub fn dec_command(family: &str, version: &str, payload: &[u8]) -> Option<dec::P
     ((family, version) == ("dec", "1.0")).then(|| dec::Payload::decode(payload).ok())?
 }
 
-/// Describes what a transaction asks for, or returns `None` if the family is unknown or the payload invalid.
+/// Describes what a transaction asks for, or returns `None` if the payload is invalid. Of other families, such as
+/// contracts, it shows payloads that are JSON.
 pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String> {
     let text = match (family, version) {
         ("bgt", "1.0") => of_bgt(&bgt::Payload::decode(payload, Protocol::NEWEST).ok()?),
@@ -52,7 +59,13 @@ pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String
             return Some(format!("identity: {text}"));
         }
         ("xcert", "1.0") => of_xcert(&xcert::Payload::decode(payload, Protocol::NEWEST).ok()?),
-        _ => return None,
+        (code::FAMILY, code::VERSION) => format!("store {}", of_code(payload)),
+        _ if sabre::is_sabre(family, version) => {
+            let call = sabre::Execution::of(Bytes::copy_from_slice(payload)).ok()?;
+            let payload = of_json(&call.payload).unwrap_or_else(|| format!("{} bytes", call.payload.len()));
+            format!("call {} {} with {payload}", word(&call.name), word(&call.version))
+        }
+        _ => return Some(format!("{}: {}", word(family), of_json(payload)?)),
     };
     Some(format!("{family}: {text}"))
 }
@@ -65,6 +78,7 @@ pub fn state(address: &Address, value: &[u8]) -> Option<String> {
             let wallets = bgt::decode_wallets(value).ok()?;
             ("bgt", wallets.iter().map(|(name, wallet)| holds(name, wallet.decimals)).collect())
         }
+        CODE_NAMESPACE => (code::FAMILY, vec![of_code(value)]),
         container::NAMESPACE => (container::FAMILY, vec![container::describe_state(address, value)?]),
         dec::NAMESPACE => ("dec", vec![dec::DecRecord::decode(value).ok()?.to_string()]),
         intkey::NAMESPACE => {
@@ -94,6 +108,34 @@ pub fn state(address: &Address, value: &[u8]) -> Option<String> {
 
 fn holds(name: &str, value: impl Display) -> String {
     format!("{} has {value}", word(name))
+}
+
+fn of_code(part: &[u8]) -> String {
+    format!("{} bytes of code with SHA-256 {}", part.len(), sha256(&[part]))
+}
+
+/// The beginning of a JSON text, in one printable line. It is copied, because decoding would round numbers and hide
+/// repeated keys.
+fn of_json(payload: &[u8]) -> Option<String> {
+    let text = str::from_utf8(payload).ok()?;
+    serde_json::from_str::<IgnoredAny>(text).ok()?;
+    let mut line = String::new();
+    let (mut is_quoted, mut is_escaped) = (false, false);
+    for character in text.trim_end().chars() {
+        if line.len() >= JSON_BYTES {
+            return Some(line + "...");
+        }
+        is_quoted ^= character == '"' && !is_escaped;
+        is_escaped = character == '\\' && !is_escaped;
+        match character {
+            _ if character.is_ascii_whitespace() && !is_quoted => {}
+            _ if matches!(character, ' '..='~') || character.escape_debug().len() == 1 => {
+                line.push(character);
+            }
+            _ => line.extend(character.encode_utf16(&mut [0; 2]).iter().map(|unit| format!("\\u{unit:04x}"))),
+        }
+    }
+    Some(line)
 }
 
 fn of_declaration(declaration: &Declaration) -> String {
@@ -184,6 +226,7 @@ fn word(name: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use ledger_types::contract::sabre::Execution;
     use ledger_types::proto::families::setting::Entry;
     use ledger_types::proto::families::{BgtTokenInfo, Setting};
     use ledger_types::setting;
@@ -193,7 +236,7 @@ mod tests {
 
     use super::{state, transaction};
     use crate::client::UnsignedTransaction;
-    use crate::{bgt, intkey, settings, xo};
+    use crate::{bgt, code, intkey, settings, xo};
 
     fn described(transaction: &UnsignedTransaction) -> Option<String> {
         super::transaction(&transaction.family_name, &transaction.family_version, &transaction.payload)
@@ -259,6 +302,28 @@ mod tests {
     }
 
     #[test]
+    fn calls_of_contracts_are_shown_as_json() {
+        let shown = |payload: &str| transaction("parts", "1.0", payload.as_bytes());
+        let exact = shown(
+            "{ \"a b\\\" é\": [18446744073709551617, 1.10, 1e999],\r\n \"\\\\\" : \"\u{9b}\u{202e}\" }\n",
+        );
+        let expected = r#"parts: {"a b\" é":[18446744073709551617,1.10,1e999],"\\":"\u009b\u202e"}"#;
+        assert_eq!(exact.as_deref(), Some(expected));
+        let deep = "[".repeat(500_000) + &"]".repeat(500_000);
+        assert_eq!(shown(&deep), Some(format!("parts: {}...", "[".repeat(1_000))));
+        assert_eq!(shown("{} {}"), None);
+
+        let through_sabre = |payload: &'static str| {
+            let call = Execution { name: "a b".into(), version: "1".into(), payload: payload.into() };
+            transaction("sabre", "0.5", &call.into_payload()).unwrap()
+        };
+        assert_eq!(through_sabre("[1, 2]"), r#"sabre: call "a b" 1 with [1,2]"#);
+        assert_eq!(through_sabre("\u{1b}[2J"), r#"sabre: call "a b" 1 with 4 bytes"#);
+        let (hash, part) = code::parts(b"code").remove(0);
+        assert_eq!(described(&part), Some(format!("dgt_code: store 4 bytes of code with SHA-256 {hash}")));
+    }
+
+    #[test]
     fn unknown_families_and_invalid_payloads_are_not_described() {
         assert_eq!(transaction("bgt", "2.0", b""), None);
         assert_eq!(transaction("bgt", "1.0", b"nonsense"), None);
@@ -268,7 +333,7 @@ mod tests {
     proptest! {
         #[test]
         fn any_payload_gives_one_printable_line(payload in proptest::collection::vec(any::<u8>(), 0..100)) {
-            for family in ["bgt", "intkey", "xo", "sawtooth_settings"] {
+            for family in ["bgt", "intkey", "xo", "sawtooth_settings", "dgt_code", "parts"] {
                 let text = transaction(family, "1.0", &payload).unwrap_or_default();
                 prop_assert!(!text.contains(char::is_control), "{text:?}");
             }

@@ -8,6 +8,7 @@
 
 pub mod bgt;
 pub mod client;
+pub mod code;
 pub mod container;
 pub mod dec;
 pub mod describe;

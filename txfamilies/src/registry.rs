@@ -3,6 +3,7 @@
 use ledger_types::family::{FamilyDescription, FamilyRegistry, TransactionFamily};
 
 use crate::bgt::Bgt;
+use crate::code::CodeFamily;
 use crate::container::ContainerFamily;
 use crate::dec::Dec;
 use crate::identity::IdentityFamily;
@@ -19,8 +20,18 @@ pub fn registry() -> Registry {
     Registry
 }
 
-static FAMILIES: [&dyn TransactionFamily; 9] =
-    [&SettingsFamily, &Bgt, &Intkey, &Xo, &TopologyFamily, &IdentityFamily, &Xcert, &Dec, &ContainerFamily];
+static FAMILIES: [&dyn TransactionFamily; 10] = [
+    &SettingsFamily,
+    &Bgt,
+    &Intkey,
+    &Xo,
+    &TopologyFamily,
+    &IdentityFamily,
+    &Xcert,
+    &Dec,
+    &ContainerFamily,
+    &CodeFamily,
+];
 
 impl FamilyRegistry for Registry {
     fn find(&self, name: &str, version: &str) -> Option<&dyn TransactionFamily> {
@@ -62,6 +73,6 @@ mod tests {
         }
         assert!(registry().find("", "1.0").is_none());
         assert!(registry().find("Intkey", "1.0").is_none());
-        assert_eq!(registry().describe_all().len(), 9);
+        assert_eq!(registry().describe_all().len(), 10);
     }
 }

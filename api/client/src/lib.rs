@@ -2,6 +2,7 @@
 #![forbid(unsafe_code)]
 
 mod client;
+mod contracts;
 mod error;
 mod items;
 mod node;
@@ -20,6 +21,7 @@ pub use ureq::http::{Method, StatusCode};
 pub use {dgt_api_types as api, genesis, ledger_types as types, serde_json as json, txfamilies as families};
 
 pub use client::{Builder, Client};
+pub use contracts::{Declare, Prepared};
 pub use error::{Error, Refusal, Result, TransportError};
 pub use items::{Items, Page};
 pub use request::{Request, Response};

@@ -36,7 +36,7 @@ impl Client {
 
     /// The transaction families that the node executes.
     pub fn families(&self) -> Result<Vec<Family>> {
-        self.data(&Request::get("/tx_families"))
+        self.data(&self.waiting(Request::get("/tx_families")))
     }
 }
 

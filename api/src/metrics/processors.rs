@@ -1,4 +1,4 @@
-//! Metrics of the external families, read at scrape time.
+//! Metrics of the external families and contracts, read at scrape time.
 
 use dgt_api_types::ProcessorFamily;
 use prometheus_client::encoding::EncodeLabelSet;
@@ -6,6 +6,8 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
+
+use crate::node::FamilyStatus;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct FamilyLabels {
@@ -53,4 +55,21 @@ pub(super) fn register(registry: &mut Registry, mut families: Vec<ProcessorFamil
         dropped.get_or_create(&labels(family)).inc_by(family.dropped_batches.0);
     }
     registry.register("processor_dropped_batches", "Batches of the family that the pool dropped", dropped);
+}
+
+pub(super) fn register_contracts(registry: &mut Registry, contracts: &[FamilyStatus]) {
+    if contracts.is_empty() {
+        return;
+    }
+    let [waiting, resting] = [(); 2].map(|()| Family::<FamilyLabels, Gauge>::default());
+    let dropped = Family::<FamilyLabels, Counter>::default();
+    for contract in contracts {
+        let labels = FamilyLabels { family: contract.name.clone() };
+        waiting.get_or_create(&labels).set((contract.waiting_batches as u64).cast_signed());
+        resting.get_or_create(&labels).set(contract.is_resting.into());
+        dropped.get_or_create(&labels).inc_by(contract.dropped_batches);
+    }
+    registry.register("contract_waiting_batches", "Batches of the contract in the pool", waiting);
+    registry.register("contract_resting", "Whether the contract rests after a slow call", resting);
+    registry.register("contract_dropped_batches", "Batches of the contract that the pool dropped", dropped);
 }

@@ -151,6 +151,7 @@ pub(super) fn read(
     register_links(&mut registry, &node.status.links, topology);
     register_obstacles(&mut registry, obstacle);
     processors::register(&mut registry, families(&node.status, description));
+    processors::register_contracts(&mut registry, &node.status.contracts);
     let identity = Family::<NodeLabels, Gauge>::default();
     identity.get_or_create(&labels_of(description, &node.status, topology)).set(1);
     registry.register("node", "Always 1; the labels identify this node", identity);

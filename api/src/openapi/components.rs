@@ -6,8 +6,8 @@ use dgt_api_types::{
     Accepted, Account, AccountSummary, Aliases, Answer, BalanceChange, Base64, Batch, BatchStatus, Block,
     CastVote, Certificate, Coin, Container, Data, ErrorAnswer, Family, Gate, Health, History, Inclusion,
     LegacyGate, List, LiveBlocks, Match, Network, Outcome, Pinned, Receipt, Rejection, ResultSet,
-    RevisionList, Row, RowProof, Speed, SqlRequest, StateProof, StateValue, Status, Transaction, Vertex,
-    View,
+    RevisionList, Row, RowProof, Simulation, SimulationRequest, Speed, SqlRequest, StateProof, StateValue,
+    Status, Transaction, Vertex, View,
 };
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
@@ -48,6 +48,7 @@ pub(super) fn all() -> Map<String, Value> {
         ("Receipts", of!(Data<Vec<Receipt>>)),
         ("Rejections", of!(Answer<Vec<Rejection>>)),
         ("RowList", of!(List<Row>)),
+        ("SimulationAnswer", of!(Data<Simulation>)),
         ("Speed", of!(Answer<Speed>)),
         ("StateList", of!(List<StateValue>)),
         ("Status", of!(Answer<Status>)),
@@ -72,6 +73,7 @@ pub(super) fn body(name: &str) -> Value {
     let id = json!({"type": "string", "pattern": "^[0-9a-f]{128}$"});
     match name {
         "Ids" => json!({"type": "array", "items": id, "minItems": 1, "maxItems": 1000}),
+        "Draft" => SchemaGenerator::new(settings()).subschema_for::<SimulationRequest>().to_value(),
         "Sql" => SchemaGenerator::new(settings()).subschema_for::<SqlRequest>().to_value(),
         _ => json!({"type": "string", "format": "binary"}),
     }

@@ -374,6 +374,13 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/runs/{height}", "getRun", "Final blocks with their receipts and proof, for replicas", &[PathHeight, WaitForBlock],
         text("application/octet-stream", "A run of 1 to 64 blocks, encoded as in ledger/FORMAT.md."),
         &[HeightInvalid, Busy, RunTooLarge]),
+    Operation {
+        method: "post", path: "/simulate", id: "postSimulation", summary: "Executes an unsigned transaction, without any effect",
+        parameters: &[After],
+        body: Some(Body { media: "application/json", schema: "Draft", description: "The transaction." }),
+        answer: json("SimulationAnswer", "What the transaction would do, or why it would be rejected."),
+        errors: &[SimulationInvalid, NotSimulated, SimulationsBusy, InvalidResourceId, BatchNotFound, BODY[0], BODY[1], BODY[2]],
+    },
     get("/speed", "getSpeed", "Throughput and latency in the last 10 minutes, as this node observed them", &[],
         json("Speed", "The complete intervals since the node started, oldest first: the transactions committed, and \
                        the time from a block's proposal to its finality (null if the node saw none)."), &[]),
@@ -411,8 +418,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/transactions/{id}/proof", "getTransactionProof", "A proof that a transaction is in a block",
         &[PathId, FromEpoch],
         json("InclusionAnswer", "The proof."), &[InvalidResourceId, TransactionNotFound, CertificateNotFound, EpochInvalid]),
-    get("/tx_families", "getFamilies", "The transaction families that the node executes", &[],
-        json("Families", "The families."), &[]),
+    get("/tx_families", "getFamilies", "The transaction families that the node executes, and the contracts", &[After],
+        json("Families", "The built-in families, then the contracts by name."), &[InvalidResourceId, BatchNotFound]),
     get("/views", "getViews", "The timeline of the newest views, as this node observed it",
         &[OwnLimit("The maximum number of views. The default is 32. The node keeps the newest 256 in memory.")],
         json("Views", "The views, newest first. Times are relative to the arrival of the proposal (or else the first \

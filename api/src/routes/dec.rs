@@ -92,27 +92,41 @@ fn page_of_history(shared: &ApiContext, call: &Call) -> ApiResult {
     }
     let (pin, state) = shared.state_at(call.query.head()?)?;
     let account = records::account(state, &call.id_before_last::<String>()?)?;
-    let newest = account.last_transaction.map(TransactionId);
-    let find = |id| BalanceEntry::find(state, account.id, id);
+    let find = |id| BalanceEntries::find(state, account.id, id);
     let linked = |id| find(id)?.ok_or_else(|| missing(&id));
     let first = match request.start() {
-        None => newest.map(linked),
+        None => account.last_transaction.map(TransactionId).map(linked),
         Some(start) => {
-            let id = start.parse().map_err(|_| ErrorKind::PagingInvalid)?;
-            Some(Ok(find(id)?.ok_or(ErrorKind::PagingInvalid)?))
+            let (id, skipped) = parse_position(start).ok_or(ErrorKind::PagingInvalid)?;
+            let found = find(id)?.filter(|found| skipped < found.entries.len());
+            let mut found = found.ok_or(ErrorKind::PagingInvalid)?;
+            found.entries.drain(..skipped);
+            Some(Ok(found))
         }
     };
-    let entries = successors(first, |entry| entry.as_ref().ok()?.previous.map(linked));
+    let transactions = successors(first, |found| found.as_ref().ok()?.previous.map(linked));
+    let entries = transactions.flat_map(|found| match found {
+        Ok(found) => found.entries.into_iter().map(Ok).collect(),
+        Err(error) => vec![Err(error)],
+    });
     Page::collect(entries, &request)?.respond(call, &request, pin.id, |entry| Ok(entry.shape))
+}
+
+/// What one transaction adds to an account's history. Only a contract's can add more than one entry.
+struct BalanceEntries {
+    /// Newest first.
+    entries: Vec<BalanceEntry>,
+    /// The transaction that changed the balance before this one.
+    previous: Option<TransactionId>,
 }
 
 struct BalanceEntry {
     shape: dgt_api_types::BalanceChange,
-    /// The transaction that created the previous entry in the account's history.
-    previous: Option<TransactionId>,
+    /// How many newer entries the same transaction has.
+    newer: usize,
 }
 
-impl BalanceEntry {
+impl BalanceEntries {
     /// Returns `None` unless the transaction changed the account's balance in a block at or below `state.height`.
     fn find(
         state: StateAtHeight<'_>,
@@ -122,26 +136,38 @@ impl BalanceEntry {
         let height = state.reader.transaction_place(&id)?.map(|place| place.batch.height);
         let Some(height) = height.filter(|height| *height <= state.height) else { return Ok(None) };
         let receipt = state.reader.receipt(&id)?.ok_or_else(|| missing(&id))?;
-        let Some(found) = BalanceChange::find(&receipt, account) else { return Ok(None) };
-        let BalanceChange { change, balance, with, verb, tid, previous, .. } = found;
+        let changes = BalanceChange::find(&receipt, account);
+        let Some(&BalanceChange { previous, .. }) = changes.first() else { return Ok(None) };
         let time_ms = U64(header_at(state.reader, height)?.time_ms);
-        let shape = dgt_api_types::BalanceChange {
-            balance,
-            block_num: U64(height),
-            change,
-            tid,
-            time_ms,
-            transaction_id: id,
-            verb,
-            with,
+        let entry = |(newer, BalanceChange { change, balance, with, verb, tid, .. })| {
+            let shape = dgt_api_types::BalanceChange {
+                balance,
+                block_num: U64(height),
+                change,
+                tid,
+                time_ms,
+                transaction_id: id,
+                verb,
+                with,
+            };
+            BalanceEntry { shape, newer }
         };
-        Ok(Some(Self { shape, previous }))
+        Ok(Some(Self { entries: changes.into_iter().rev().enumerate().map(entry).collect(), previous }))
     }
+}
+
+/// Reads what [`BalanceEntry::position`] writes.
+fn parse_position(text: &str) -> Option<(TransactionId, usize)> {
+    let (id, newer) = text.split_once('-').unwrap_or((text, "0"));
+    Some((id.parse().ok()?, newer.parse().ok()?))
 }
 
 impl Listed for BalanceEntry {
     fn position(&self) -> String {
-        self.shape.transaction_id.to_string()
+        match self.newer {
+            0 => self.shape.transaction_id.to_string(),
+            newer => format!("{}-{newer}", self.shape.transaction_id),
+        }
     }
 
     fn content_bytes(&self) -> usize {

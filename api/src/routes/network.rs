@@ -1,12 +1,10 @@
-//! `/topology`, `/gates` and `/tx_families`: the node's network, and the transaction families that the node executes.
+//! `/topology` and `/gates`: the node's network.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use axum::extract::State;
-use dgt_api_types::{
-    Activity, Cluster, ClusterTag, Family, Gate, Network, NetworkTag, ValidatorRole, ValidatorTag,
-};
+use dgt_api_types::{Activity, Cluster, ClusterTag, Gate, Network, NetworkTag, ValidatorRole, ValidatorTag};
 use ledger_types::limits::VALIDATORS_PER_CLUSTER;
 use ledger_types::topology::Validator;
 use ledger_types::{Topology, ValidatorId};
@@ -49,19 +47,6 @@ pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> 
     let delegates = topology.validators().filter(|(_, validator)| validator.delegate);
     let gates = delegates.map(|(id, validator)| gate_shape(topology, id, validator, &view));
     Ok(envelope::answer(gates.collect::<Vec<_>>(), &call))
-}
-
-/// `GET /tx_families`.
-pub(crate) async fn families(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
-    let texts = |texts: &[&str]| texts.iter().copied().map(str::to_owned).collect();
-    let families = shared.api.description.families.iter().map(|family| Family {
-        commands: texts(family.commands),
-        name: family.names.first().copied().unwrap_or_default().to_owned(),
-        names: texts(family.names),
-        namespaces: texts(family.namespaces),
-        version: family.version.to_owned(),
-    });
-    Ok(envelope::answer(families.collect::<Vec<_>>(), &call))
 }
 
 /// The current state of the committee, as seen by this node.

@@ -20,6 +20,7 @@ mod resources;
 mod schema;
 mod serving;
 mod signing;
+mod simulation;
 mod subscriptions;
 mod types;
 mod typescript;

@@ -156,6 +156,7 @@ impl Default for Engine {
             offenders: Vec::new(),
             has_component_port: false,
             processors: Vec::new(),
+            contracts: Vec::new(),
             seat: SeatStatus { place: Some(ValidatorId { cluster: 0, node: 0 }), ..SeatStatus::default() },
         };
         Self {
@@ -240,6 +241,7 @@ impl Node {
         metrics.pipeline().set_validators(&topology);
         let state = ApiState {
             reader: ledger.reader(),
+            families: Arc::new(Families),
             intake: held.clone(),
             head: watched,
             metrics: Arc::new(metrics),

@@ -36,6 +36,9 @@
 //! | 130 | 400 | the body or a name is malformed (admin port) |
 //! | 131 | 409 | a name is taken or unknown, or a backup is running (admin port) |
 //! | 132 | 500 | the operation failed (admin port) |
+//! | 133 | 400 | the body of a simulation is malformed |
+//! | 134 | 422 | the family is external, and cannot be simulated |
+//! | 135 | 503 | too many simulations are waiting |
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -208,4 +211,10 @@ error_table! {
         "The request was refused: "
     AdminFailed 132 500 "Operation Failed"
         "The operation failed: "
+    SimulationInvalid 133 400 "Invalid Simulation"
+        "The body must be a JSON object with family, version, payload (in base64) and signer: "
+    NotSimulated 134 422 "Family Not Simulated"
+        "The rules of this family run in a transaction processor, so it cannot be simulated: "
+    SimulationsBusy 135 503 "Too Many Simulations"
+        "Too many simulations are waiting. Please try again later, or at another node."
 }

@@ -6,6 +6,7 @@ mod admin;
 mod chain;
 mod coin;
 mod containers;
+mod contracts;
 mod envelopes;
 mod error;
 mod name;
@@ -16,6 +17,7 @@ mod proofs;
 mod query;
 mod role;
 mod scalars;
+mod simulation;
 mod status;
 mod streams;
 
@@ -32,6 +34,7 @@ pub use coin::{
     Account, AccountSummary, Alias, Aliases, BalanceChange, Coin, Hold, Holding, Pools, Signers, TokenKind,
 };
 pub use containers::{Column, Container, ContainerKind, ResultSet, Row, RowProof, RowStatus, SqlRequest};
+pub use contracts::{ContractDefinition, DeployedContract, ModuleSummary};
 pub use envelopes::{Accepted, Answer, Data, List, Paging, Pinned};
 pub use error::{ErrorAnswer, ErrorDetail, ErrorKind, NOT_FORWARDED};
 pub use name::SafeName;
@@ -48,6 +51,7 @@ pub use proofs::{
 pub use query::{Query, run_headers};
 pub use role::OperatorRole;
 pub use scalars::{Base64, U64};
+pub use simulation::{SimulatedRejection, Simulation, SimulationRequest};
 pub use status::{
     CatchingUp, FollowedSource, Following, Health, NetworkState, NodeRole, NodeState, Offender, Peer,
     PeerLink, Status, Transition, TransitionStage, VotingState,

@@ -7,6 +7,7 @@ use ledger_types::{ConfigHash, VoteKey};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::contracts::DeployedContract;
 use crate::scalars::{Hex, words};
 
 /// The clusters by name.
@@ -112,6 +113,9 @@ pub struct LegacyGate {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Family {
     pub commands: Vec<String>,
+    /// Only a contract has it. Its `version` is the last of those in its definition.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub contract: Option<DeployedContract>,
     pub name: String,
     pub names: Vec<String>,
     pub namespaces: Vec<String>,

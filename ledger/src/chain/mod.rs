@@ -53,7 +53,7 @@ pub struct Proposed {
     pub executed: Arc<Executed>,
     /// Their dependencies are not committed yet.
     pub deferred: Vec<BatchId>,
-    /// A processor failed on them. There is at most one for each family.
+    /// A processor or the engine of contracts failed on them. There is at most one for each external family.
     pub failed: Vec<FailedBatch>,
 }
 

@@ -200,8 +200,11 @@ impl Ground<'_> {
                 let outcome = match self.scope.execute(&before, batches[*place], &mut Answers::Recorded(&[]))
                 {
                     Ok(outcome) => outcome,
+                    // The caller executes the batch again, and decides what its failure means.
+                    Err(Interruption::Failed(_) | Interruption::Fault(StoreError::Contract { .. })) => {
+                        return Ok(outcomes);
+                    }
                     Err(Interruption::Fault(error)) => return Err(error),
-                    Err(Interruption::Failed(_)) => return Ok(outcomes),
                 };
                 *self.work.lock() += outcome.work;
                 if let Ok(effects) = &outcome.verdict

@@ -12,7 +12,7 @@ use thiserror::Error;
 use super::confined::Confined;
 use super::pace::Pace;
 
-/// A batch on which a processor gave no verdict. This says nothing about the batch.
+/// A batch on which a processor or the engine of contracts gave no verdict. This says nothing about the batch.
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[error("family {family}, transaction {transaction}: {}", .cause.to_string().escape_debug())]
 pub struct FailedBatch {

@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use ledger_types::block::RejectionReason;
+use ledger_types::contract::ContractError;
 use ledger_types::family::{ApplyError, ContextError, DecodedValues};
 use ledger_types::processor::ProcessorFailure;
 use ledger_types::receipt::Receipt;
@@ -11,7 +12,8 @@ use ledger_types::{Batch, Hash, Protocol, Rejection, Transaction, TransactionId,
 
 use super::answers::{Answers, FailedBatch};
 use super::confined::{Confined, oversized_record};
-use super::context::{BadPrefix, BatchScope, Family, TransactionContext};
+use super::context::{BadPrefix, BatchScope, Family, Trace, TransactionContext};
+use super::contracts::Deployed;
 use super::effects::{Answered, BatchEffects, BatchResult, ReceiptList, StateChanges};
 use super::scope::{Before, BlockScope};
 use super::work::WorkMeter;
@@ -26,17 +28,31 @@ struct Execution<'a, 'b> {
     answers: &'a mut Answers<'b>,
     answered: Answered,
     began_ms: u64,
+    /// The longest time that it took to load a module.
+    loading_ms: u64,
 }
 
 /// Why a transaction, and with it the batch, is invalid.
-struct Invalid {
-    reason: RejectionReason,
-    message: String,
+pub struct Invalid {
+    pub reason: RejectionReason,
+    pub message: String,
+    /// The engine's own words. They may differ between nodes, so they never reach a block.
+    pub detail: Option<String>,
 }
 
 impl Invalid {
-    fn new(reason: RejectionReason, message: impl Into<String>) -> Self {
-        Self { reason, message: message.into() }
+    pub(super) fn new(reason: RejectionReason, message: impl Into<String>) -> Self {
+        Self { reason, message: message.into(), detail: None }
+    }
+
+    pub(super) fn because(self, detail: String) -> Self {
+        Self { detail: Some(detail), ..self }
+    }
+}
+
+impl From<ApplyError> for Invalid {
+    fn from(error: ApplyError) -> Self {
+        Self::new(reason_of(&error), error.to_string())
     }
 }
 
@@ -52,7 +68,7 @@ impl From<StoreError> for Interruption {
     }
 }
 
-enum Stop {
+pub(super) enum Stop {
     Invalid(Invalid),
     Interrupted(Interruption),
 }
@@ -77,14 +93,42 @@ impl BlockScope<'_> {
         batch: &Batch,
         answers: &mut Answers<'_>,
     ) -> Result<BatchResult, Interruption> {
+        self.execute_with(before, batch, answers, &mut None)
+    }
+
+    /// Like [`Self::execute`]. A `trace` makes it a simulation.
+    pub(super) fn execute_with(
+        &self,
+        before: &Before<'_>,
+        batch: &Batch,
+        answers: &mut Answers<'_>,
+        trace: &mut Option<Trace>,
+    ) -> Result<BatchResult, Interruption> {
         let meter = WorkMeter::new(self.rules.protocol, batch);
-        let shared = BatchScope { changes: StateChanges::new(), meter, decoded: DecodedValues::default() };
-        let (receipts, contents, answered) = Default::default();
+        let shared = BatchScope {
+            changes: StateChanges::new(),
+            meter,
+            decoded: DecodedValues::default(),
+            trace: trace.take(),
+        };
+        let (receipts, contents, answered, loading_ms) = Default::default();
         let began_ms = self.pace.elapsed_ms();
-        let mut run =
-            Execution { scope: self, before, batch: shared, receipts, contents, answers, answered, began_ms };
+        let mut run = Execution {
+            scope: self,
+            before,
+            batch: shared,
+            receipts,
+            contents,
+            answers,
+            answered,
+            began_ms,
+            loading_ms,
+        };
         let applied = run.apply_all(batch);
-        self.pace.executed(&batch.id, self.pace.elapsed_ms().saturating_sub(began_ms));
+        // A module is loaded once, so its first call is not to blame for that time. A batch that loads many is: they
+        // may not fit into the cache together.
+        self.pace.executed(&batch.id, self.pace.elapsed_ms().saturating_sub(began_ms + run.loading_ms));
+        *trace = run.batch.trace;
         let applied = applied?;
         let work =
             if applied.is_ok() { run.batch.meter.done() } else { run.batch.meter.done_without_record() };
@@ -119,7 +163,13 @@ impl Execution<'_, '_> {
             return Ok(Err(rejection));
         }
         for_each_transaction(batch, |earlier, next| {
-            let (changes, receipt) = self.apply(batch, earlier, next)?;
+            let applied = self.apply(batch, earlier, next).map_err(|stop| self.survive(batch, next, stop));
+            match (&mut self.batch.trace, &applied) {
+                (Some(trace), Ok((_, receipt))) => trace.receipt = Some(receipt.clone()),
+                (Some(trace), Err(Stop::Invalid(invalid))) => trace.detail.clone_from(&invalid.detail),
+                _ => {}
+            }
+            let (changes, receipt) = applied?;
             self.batch.changes.extend(changes);
             self.receipts.push(&receipt);
             Ok(())
@@ -142,29 +192,10 @@ impl Execution<'_, '_> {
         if let Some(message) = self.scope.foreign(self.before.past, transaction)? {
             return Err(Invalid::new(RejectionReason::Family, message).into());
         }
-        let header = &transaction.header;
-        let name = header.family_name.as_str();
-        let version = header.family_version.as_str();
-        if !self.scope.rules.permits(name, version, &header.outputs) {
-            let message = format!("The network's settings do not permit family {name} {version} here");
-            return Err(Invalid::new(RejectionReason::FamilyNotPermitted, message).into());
-        }
-        // The members' definition comes before a family of the same name that a program has added to the node.
-        let external = self.scope.rules.external(self.before.past, name)?;
-        let family = match external.as_deref() {
-            Some(family) => family.has_version(version).then_some(Family::External(family)),
-            None => {
-                self.scope.registry.find_under(self.scope.rules.protocol, name, version).map(Family::Native)
-            }
-        };
-        let Some(family) = family else {
-            let message = format!("There is no transaction family {name} {version}");
-            return Err(Invalid::new(RejectionReason::UnknownFamily, message).into());
-        };
-        if external.as_ref().is_some_and(|family| family.paused) {
-            let message = format!("Family {name} is paused");
-            return Err(Invalid::new(RejectionReason::FamilyNotPermitted, message).into());
-        }
+        let routing_ms = self.scope.pace.elapsed_ms();
+        let route = self.scope.route(self.before.past, transaction)?;
+        self.loading_ms = self.loading_ms.max(self.scope.pace.elapsed_ms().saturating_sub(routing_ms));
+        let family = route.family();
         let below = (&mut self.batch, self.before);
         let mut context =
             TransactionContext::new(family, transaction, below, self.scope).map_err(|BadPrefix(text)| {
@@ -175,12 +206,19 @@ impl Execution<'_, '_> {
             // A panic makes the transaction invalid but never stops the node. Any partial changes are dropped with the
             // context.
             Family::Native(family) => {
-                Ok(catch_unwind(AssertUnwindSafe(|| context.apply(family, transaction))))
+                Ok(catch_unwind(AssertUnwindSafe(|| Ok(context.apply(family, transaction)?))))
             }
+            Family::Contract(target, module) => match context.run((target, module), transaction) {
+                Ok(Ok(())) => Ok(Ok(Ok(()))),
+                Ok(Err(error)) => Ok(Ok(Err(invalid_for(&target.deployed, &error)?))),
+                Err(panic) => Ok(Err(panic)),
+            },
             Family::External(family) => {
                 self.answered.last_asked = Some(transaction.id);
                 let confined = Confined::new(&mut context, family, self.scope.record_room(batch));
-                self.answers.apply(transaction, confined, self.scope.pace).map(Ok)
+                self.answers
+                    .apply(transaction, confined, self.scope.pace)
+                    .map(|applied| Ok(applied.map_err(Invalid::from)))
             }
         };
         if let Some(fault) = context.take_fault() {
@@ -195,14 +233,16 @@ impl Execution<'_, '_> {
         }
         let (changes, receipt) = match applied {
             Ok(Ok(())) => context.finish(transaction),
-            Ok(Err(error)) => return Err(Invalid::new(reason_of(&error), error.to_string()).into()),
+            Ok(Err(invalid)) => return Err(invalid.into()),
             Err(_) => {
+                let name = &transaction.header.family_name;
+                let version = &transaction.header.family_version;
                 tracing::error!(transaction = %transaction.id, family = name, "the family panicked");
                 let message = format!("Family {name} {version} failed");
                 return Err(Invalid::new(RejectionReason::Panic, message).into());
             }
         };
-        if external.is_some() {
+        if let Family::External(_) = family {
             self.answered.push(receipt.clone());
             let room = self.scope.record_room(batch);
             if self.answered.record_bytes > room {
@@ -212,8 +252,23 @@ impl Execution<'_, '_> {
         Ok((changes, receipt))
     }
 
+    /// Before a vote, a fault of the engine only fails the batch. A bug in the engine is the same on every node, so one
+    /// call would otherwise stop them all, and nobody could vote to pause the contract.
+    fn survive(&self, batch: &Batch, transaction: &Transaction, stop: Stop) -> Stop {
+        match (stop, &*self.answers) {
+            (
+                Stop::Interrupted(Interruption::Fault(StoreError::Contract { name, reason })),
+                Answers::Asked { .. },
+            ) => {
+                let cause = format!("contract {name} cannot run on this node: {reason}");
+                self.failure(batch, transaction, ProcessorFailure::Engine(cause))
+            }
+            (stop, _) => stop,
+        }
+    }
+
     fn failure(&self, batch: &Batch, transaction: &Transaction, mut cause: ProcessorFailure) -> Stop {
-        if let ProcessorFailure::Internal(message) = &mut cause {
+        if let ProcessorFailure::Internal(message) | ProcessorFailure::Engine(message) = &mut cause {
             shorten(message);
         }
         Stop::Interrupted(Interruption::Failed(Box::new(FailedBatch {
@@ -279,6 +334,21 @@ fn reason_of(error: &ApplyError) -> RejectionReason {
         ApplyError::Context(ContextError::Limit { .. }) => RejectionReason::Limit,
         ApplyError::Context(_) => RejectionReason::Unauthorized,
     }
+}
+
+/// Fails if the error is a fault of this node.
+fn invalid_for(deployed: &Deployed, error: &ContractError) -> Result<Invalid, StoreError> {
+    let invalid = |reason| Invalid::new(reason, error.message(&deployed.name));
+    Ok(match error {
+        ContractError::OutOfFuel | ContractError::TooDeep => invalid(RejectionReason::Limit),
+        ContractError::MayNotWrite(_) | ContractError::MayNotCall(_) => {
+            invalid(RejectionReason::Unauthorized)
+        }
+        ContractError::Apply(error) => invalid(reason_of(error)),
+        ContractError::Rejected(_) | ContractError::Returned(_) => invalid(RejectionReason::Family),
+        ContractError::Failed(detail) => invalid(RejectionReason::Family).because(detail.clone()),
+        ContractError::Fault(reason) => return Err(deployed.fault(reason.clone())),
+    })
 }
 
 fn reject(batch: &Batch, transaction: TransactionId, invalid: Invalid) -> Box<Rejection> {

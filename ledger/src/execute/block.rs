@@ -45,7 +45,7 @@ impl Executor {
         self.propose(parent, slot, &selection, max_transactions, &Unhurried, &NoProcessors)
     }
 
-    /// Like [`Self::build`], but within a leader's time. `max_transactions` applies to each portion.
+    /// Like [`Self::build`], but within a leader's time. `max_transactions` applies only to the main queue.
     ///
     /// An external batch is left out if a processor fails on it, or has failed on one of its families in this block. It
     /// is also left out if it comes too late: the voters' time for processors must suffice for all of them.
@@ -69,6 +69,9 @@ impl Executor {
             let fresh = candidates.iter().filter(|candidate| seen.insert(candidate.batch.id));
             let mut fresh = fresh.filter_map(|candidate| undecided(&past, candidate).transpose()).peekable();
             'portion: loop {
+                if portion.is_side {
+                    run.allow_side_window();
+                }
                 let window = run.window(&mut fresh, |candidate| Some(&candidate.batch))?;
                 if window.is_empty() {
                     break;

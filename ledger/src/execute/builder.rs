@@ -17,6 +17,7 @@ use super::answers::Answers;
 use super::batch::Interruption;
 use super::effects::{BatchResult, Effects, ReceiptList};
 use super::executor::{BlockTemplate, CheckError, Executor};
+use super::filling::side_window;
 use super::pace::{Pace, Unhurried};
 use super::rules::Rules;
 use super::scope::{Before, BlockScope};
@@ -69,6 +70,11 @@ impl Limits {
     const NONE: Self =
         Self { entries: usize::MAX, bytes: usize::MAX, transactions: usize::MAX, work: Work::UNLIMITED };
 
+    fn of(rules: &Rules) -> Self {
+        let work = Work::limit(rules.protocol);
+        Self { entries: rules.max_entries, bytes: rules.max_bytes, work, ..Self::NONE }
+    }
+
     /// Whether a block of this size has room for the batch. An empty block has room even for an oversized batch, so
     /// that the batch can be rejected.
     fn have_room(&self, size: BlockSize, batch: &Batch) -> bool {
@@ -94,8 +100,7 @@ impl<'a> BlockBuilder<'a> {
         template: BlockTemplate,
     ) -> Result<Self, StoreError> {
         let rules = Rules::at(past)?;
-        let work = Work::limit(rules.protocol);
-        let limits = Limits { entries: rules.max_entries, bytes: rules.max_bytes, work, ..Limits::NONE };
+        let limits = Limits::of(&rules);
         Ok(Self {
             executor,
             past,
@@ -121,7 +126,17 @@ impl<'a> BlockBuilder<'a> {
     /// Sets the transaction limit: the builder stops accepting batches once it has taken this many more transactions.
     /// Transactions in rejected batches count too.
     pub(super) fn allow(&mut self, transactions: usize) {
-        self.limits.transactions = self.size.transactions.saturating_add(transactions);
+        let transactions = self.size.transactions.saturating_add(transactions);
+        self.limits = Limits { transactions, ..Limits::of(&self.rules) };
+    }
+
+    /// Sets the limits for the next window of a side queue, with which a block begins: half of each of the block's.
+    pub(super) fn allow_side_window(&mut self) {
+        let Limits { entries, bytes, work, .. } = Limits::of(&self.rules);
+        let (done, work) = (self.size.transactions, work.halved());
+        let more = side_window(done, self.size.work.thousandths_of(work), self.pace.elapsed_ms());
+        self.limits =
+            Limits { entries: entries.div_ceil(2), bytes: bytes / 2, transactions: done + more, work };
     }
 
     /// Disables the size limits for a replay. They were enforced before the block became final.
@@ -147,7 +162,7 @@ impl<'a> BlockBuilder<'a> {
         let record = if result.verdict.is_ok() { result.answered.record_bytes } else { 0 };
         record == 0
             || (self.size.record_bytes + record <= limits::RECORD_BYTES
-                && self.size.bytes + 1 + batch.encoded_len() + record <= self.limits.bytes)
+                && self.size.bytes + 1 + batch.encoded_len() + record <= self.rules.max_bytes)
     }
 
     pub(super) fn is_external(&self, batch: &Batch) -> Result<bool, StoreError> {

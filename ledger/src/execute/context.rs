@@ -1,13 +1,19 @@
 //! The context in which one transaction executes. The transaction can access only its declared addresses. Its reads see
 //! the changes made earlier in the batch and in the block.
 
+use std::collections::BTreeSet;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::thread;
+
 use bytes::Bytes;
+use ledger_types::contract::{ContractError, ContractModule, Invocation};
 use ledger_types::external::ExternalFamily;
 use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, TransactionFamily};
 use ledger_types::ids::ParseIdError;
 use ledger_types::receipt::{Event, Receipt, StateChange};
 use ledger_types::{Address, AddressPrefix, NetworkId, Protocol, Transaction, limits};
 
+use super::contracts::{Deployed, Target};
 use super::effects::StateChanges;
 use super::scope::{Before, BlockScope};
 use super::work::WorkMeter;
@@ -19,6 +25,21 @@ pub(super) struct BatchScope {
     pub(super) changes: StateChanges,
     pub(super) meter: WorkMeter,
     pub(super) decoded: DecodedValues,
+    /// Only a simulation has one. Its transaction may then use every address.
+    pub(super) trace: Option<Trace>,
+}
+
+/// What a simulation learns beyond what a block records.
+#[derive(Default)]
+pub(super) struct Trace {
+    pub(super) reads: BTreeSet<Address>,
+    pub(super) writes: BTreeSet<Address>,
+    /// Where the contract may write, if one ran.
+    pub(super) own: Vec<AddressPrefix>,
+    pub(super) fuel: u64,
+    pub(super) receipt: Option<Receipt>,
+    /// The engine's own words about a rejection.
+    pub(super) detail: Option<String>,
 }
 
 /// Whose rules apply to a transaction.
@@ -26,6 +47,8 @@ pub(super) struct BatchScope {
 pub(super) enum Family<'a> {
     /// The family's code is part of the node.
     Native(&'a dyn TransactionFamily),
+    /// It pays with fuel for what it decodes.
+    Contract(&'a Target, &'a dyn ContractModule),
     /// Only its writes count as work, because a replay cannot know what a processor read.
     External(&'a ExternalFamily),
 }
@@ -87,6 +110,26 @@ impl<'a> TransactionContext<'a> {
         family.apply(transaction, self)
     }
 
+    /// Runs a contract, and counts its fuel. A panic in the node costs the whole allowance.
+    pub(super) fn run(
+        &mut self,
+        (target, module): (&Target, &dyn ContractModule),
+        transaction: &Transaction,
+    ) -> thread::Result<Result<(), ContractError>> {
+        let Deployed { name, contract, .. } = &*target.deployed;
+        let Target { version, payload, .. } = target;
+        let families = self.scope.registry;
+        let invocation = Invocation { name, contract, transaction, version, payload, families };
+        let run = catch_unwind(AssertUnwindSafe(|| module.run(&invocation, self)));
+        let fuel = run.as_ref().map_or(contract.fuel, |run| run.fuel);
+        self.batch.meter.count_fuel(fuel);
+        if let Some(trace) = &mut self.batch.trace {
+            trace.fuel = fuel;
+            trace.own.clone_from(&contract.writes);
+        }
+        run.map(|run| run.outcome)
+    }
+
     /// What this transaction has done to the address so far.
     pub(super) fn change_at(&self, address: &Address) -> Option<&Option<Bytes>> {
         self.changes.get(address)
@@ -110,13 +153,7 @@ impl<'a> TransactionContext<'a> {
     /// The transaction's changes and its receipt. The receipt lists the set operations first and then the deletes. Both
     /// lists are in address order.
     pub(super) fn finish(self, transaction: &Transaction) -> (StateChanges, Receipt) {
-        let change = |(address, value): (&Address, &Option<Bytes>)| StateChange {
-            address: *address,
-            value: value.clone(),
-        };
-        let sets = self.changes.iter().filter(|(_, value)| value.is_some());
-        let deletes = self.changes.iter().filter(|(_, value)| value.is_none());
-        let state_changes = sets.chain(deletes).map(change).collect();
+        let state_changes = StateChange::list(&self.changes);
         let events = self.events;
         let data = self.data;
         (self.changes, Receipt { transaction: transaction.id, state_changes, events, data })
@@ -134,7 +171,7 @@ impl<'a> TransactionContext<'a> {
     fn count_decoding(&mut self, bytes: usize) -> Result<(), ContextError> {
         match self.family {
             Family::Native(family) => self.count_steps(family.steps_per_byte().saturating_mul(bytes)),
-            Family::External(_) => Ok(()),
+            Family::Contract(..) | Family::External(_) => Ok(()),
         }
     }
 
@@ -147,11 +184,19 @@ impl<'a> TransactionContext<'a> {
         Ok(())
     }
 
-    fn may_read(&self, address: &Address) -> bool {
+    fn may_read(&mut self, address: &Address) -> bool {
+        if let Some(trace) = &mut self.batch.trace {
+            trace.reads.insert(*address);
+            return true;
+        }
         self.declared[..self.input_count].iter().any(|prefix| prefix.covers(address))
     }
 
-    fn may_write(&self, address: &Address) -> bool {
+    fn may_write(&mut self, address: &Address) -> bool {
+        if let Some(trace) = &mut self.batch.trace {
+            trace.writes.insert(*address);
+            return true;
+        }
         self.declared[self.input_count..].iter().any(|prefix| prefix.covers(address))
     }
 }
@@ -171,7 +216,7 @@ impl Context for TransactionContext<'_> {
             None => self.read(self.before.past.state(address))?,
         };
         let bytes = value.as_ref().map_or(0, Bytes::len);
-        if let Family::Native(_) = self.family {
+        if !matches!(self.family, Family::External(_)) {
             self.batch.meter.count_read(bytes);
         }
         self.count_decoding(bytes)?;

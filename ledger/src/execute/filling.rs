@@ -10,11 +10,15 @@ use super::executor::PendingBatch;
 pub(super) const SIDE_MS: u64 = 100;
 /// How long it starts batches at all.
 pub const BUILD_MS: u64 = 500;
+/// It starts no batch of a side queue once the block has this many transactions.
+const SIDE_TRANSACTIONS: u64 = 2_000;
+/// A window of a side queue is at most this many times as large as all earlier ones together.
+const GROWTH: u64 = 4;
 
 /// The candidates for one block.
 #[derive(Clone, Default)]
 pub struct Selection {
-    /// Those of one side queue. They come first, and get a part of the block.
+    /// Those of one side queue. They come first, and get half of the block.
     pub side: Vec<PendingBatch>,
     pub main: Vec<PendingBatch>,
 }
@@ -23,8 +27,8 @@ impl Selection {
     /// The candidates in the order in which to try them.
     pub fn portions(&self) -> [(&[PendingBatch], Portion); 2] {
         [
-            (&self.side, Portion { bytes: BLOCK_BYTES / 2, until_ms: SIDE_MS }),
-            (&self.main, Portion { bytes: BLOCK_BYTES, until_ms: BUILD_MS }),
+            (&self.side, Portion { bytes: BLOCK_BYTES / 2, until_ms: SIDE_MS, is_side: true }),
+            (&self.main, Portion { bytes: BLOCK_BYTES, until_ms: BUILD_MS, is_side: false }),
         ]
     }
 }
@@ -34,6 +38,17 @@ impl Selection {
 pub struct Portion {
     bytes: usize,
     pub(super) until_ms: u64,
+    pub(super) is_side: bool,
+}
+
+/// How many more transactions of a side queue to try at once, after `done` of them have used some thousandths of its
+/// work. Parallel execution loses the results behind a batch that it did not start, so a window must fit into what is
+/// left. Only this block's earlier windows can tell: a contract's calls may cost anything.
+pub(super) fn side_window(done: usize, work_thousandths: u64, elapsed_ms: u64) -> usize {
+    let done = done as u64;
+    let used = work_thousandths.max(elapsed_ms.saturating_mul(1_000) / SIDE_MS).clamp(1, 1_000);
+    let fitting = done * (1_000 - used) / used;
+    fitting.min(GROWTH * done).max(1).min(SIDE_TRANSACTIONS.saturating_sub(done)) as usize
 }
 
 /// The batches that a proposal names so far. Rejected ones count in full: the block stores only their rejections, but
@@ -59,5 +74,25 @@ impl Filling {
     /// Notes that the block names a batch that was tried.
     pub fn add(&mut self, batch: &Batch) {
         self.bytes += batch.encoded_len();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::side_window;
+
+    #[test]
+    fn a_window_grows_until_it_fits_what_is_left() {
+        for (done, work_thousandths, elapsed_ms, window) in [
+            (0, 0, 0, 1),
+            (100, 100, 8, 400),
+            (500, 500, 24, 500),
+            (500, 100, 80, 125),
+            (3, 0, 900, 1),
+            (1_900, 0, 0, 100),
+            (2_050, 0, 0, 0),
+        ] {
+            assert_eq!(side_window(done, work_thousandths, elapsed_ms), window, "{done} in {elapsed_ms} ms");
+        }
     }
 }

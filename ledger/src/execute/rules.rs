@@ -5,16 +5,24 @@ use std::collections::HashMap;
 use std::num::NonZeroU64;
 use std::sync::Arc;
 
+use ledger_types::contract::Contract;
 use ledger_types::external::{self, ExternalFamily};
 use ledger_types::setting::PermittedFamily;
-use ledger_types::{Batch, Protocol, identity, limits, setting};
+use ledger_types::{Address, Batch, Protocol, identity, limits, setting};
 use parking_lot::Mutex;
 
+use super::contracts::Deployed;
 use super::view::Past;
 use crate::permissions::{Denial, Permissions};
 use crate::store::StoreError;
 
-#[derive(Debug)]
+/// A family that the members have defined in a setting.
+#[derive(Clone)]
+pub(super) enum Defined {
+    Contract(Arc<Deployed>),
+    External(Arc<ExternalFamily>),
+}
+
 pub(super) struct Rules {
     pub(super) protocol: Protocol,
     pub(super) max_entries: usize,
@@ -27,7 +35,7 @@ pub(super) struct Rules {
     permitted: Option<Vec<PermittedFamily>>,
     permissions: Permissions,
     /// The names that have been looked up so far.
-    external: Mutex<HashMap<String, Option<Arc<ExternalFamily>>>>,
+    defined: Mutex<HashMap<String, Option<Defined>>>,
 }
 
 impl Rules {
@@ -49,25 +57,26 @@ impl Rules {
             permitted: permitted.filter(|list: &Vec<_>| !list.is_empty()),
             permissions: Permissions::default(),
             processor_ms: external::processor_ms(past.setting(setting::PROCESSOR_MS)?.as_deref()),
-            external: Mutex::default(),
+            defined: Mutex::default(),
         })
     }
 
-    /// The definition of an external family. `past` must be the parent state, so block 0 has none. A built-in family's
-    /// name costs neither a read nor a lock, and any other is read once per block.
-    pub(super) fn external(
-        &self,
-        past: &Past<'_>,
-        name: &str,
-    ) -> Result<Option<Arc<ExternalFamily>>, StoreError> {
+    /// The members' definition of a family. A contract hides an external family of the same name. `past` must be the
+    /// parent state, so block 0 has neither. A built-in family's name costs neither a read nor a lock, and any other is
+    /// read once per block.
+    pub(super) fn defined(&self, past: &Past<'_>, name: &str) -> Result<Option<Defined>, StoreError> {
         if self.protocol < Protocol::V3 || external::check_name(name).is_err() {
             return Ok(None);
         }
-        let mut known = self.external.lock();
+        let mut known = self.defined.lock();
         if let Some(family) = known.get(name) {
             return Ok(family.clone());
         }
-        let family = ExternalFamily::find(name, |address| past.state(address))?.map(Arc::new);
+        let state = |address: &Address| past.state(address);
+        let family = match Contract::find(name, state)? {
+            Some(contract) => Some(Defined::Contract(Arc::new(Deployed::new(name, contract)))),
+            None => ExternalFamily::find(name, state)?.map(|family| Defined::External(Arc::new(family))),
+        };
         known.insert(name.to_owned(), family.clone());
         Ok(family)
     }
@@ -75,7 +84,7 @@ impl Rules {
     /// Whether one of the batch's transactions has an external family.
     pub(super) fn is_external(&self, past: &Past<'_>, batch: &Batch) -> Result<bool, StoreError> {
         for transaction in &batch.transactions {
-            if self.external(past, &transaction.header.family_name)?.is_some() {
+            if let Some(Defined::External(_)) = self.defined(past, &transaction.header.family_name)? {
                 return Ok(true);
             }
         }

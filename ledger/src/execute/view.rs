@@ -98,6 +98,17 @@ impl<'a> Past<'a> {
         value.map_err(|error| state.stored.fault(error))
     }
 
+    /// Whether the address has a value. It does not read the value.
+    pub(super) fn has_state(&self, address: &Address) -> Result<bool, StoreError> {
+        if let Some(changed) = self.parent.layers.iter().find_map(|layer| layer.state_change(address)) {
+            return Ok(changed.is_some());
+        }
+        let Some(height) = self.parent.base_height else { return Ok(false) };
+        let state = self.committed_state();
+        let leaf = tree::leaf(&state, height, address);
+        leaf.map(|leaf| leaf.is_some()).map_err(|error| state.stored.fault(error))
+    }
+
     pub(super) fn setting(&self, key: &str) -> Result<Option<String>, StoreError> {
         let value = self.state(&setting::address(key))?;
         Ok(value.and_then(|value| setting::value_of(key, &value)))
@@ -126,15 +137,18 @@ impl<'a> Past<'a> {
         StateOnce { stored, branches: &self.branches }
     }
 
+    /// Fails if the state at the base height was pruned before the snapshot was opened.
+    pub(super) fn require_base(&self) -> Result<(), StoreError> {
+        self.parent.base_height.map_or(Ok(()), |base| require_kept(&self.merkle, base))
+    }
+
     /// Applies the changes of the block at this height to the parent's state tree.
     pub(crate) fn update_tree(
         &self,
         height: u64,
         changes: &BTreeMap<Address, Option<Bytes>>,
     ) -> Result<TreeUpdate, StoreError> {
-        if let Some(base) = self.parent.base_height {
-            require_kept(&self.merkle, base)?;
-        }
+        self.require_base()?;
         let committed = self.committed_state();
         let source = LayeredSource::new(self.parent.layers.iter().map(|layer| layer.tree()), &committed);
         tree::update(&source, height, changes).map_err(|error| committed.stored.fault(error))

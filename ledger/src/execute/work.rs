@@ -1,4 +1,4 @@
-//! Measures the work of executing batches: state accesses and, from protocol 3 on, steps of computation. The block size
+//! Measures the work of executing batches: state accesses and, from protocol 3 on, steps and fuel. The block size
 //! limit alone does not bound this work: an 8 MiB block of small rows would cause 400,000 state changes, and a small
 //! transaction can make a family decode and rewrite a large value.
 
@@ -15,13 +15,19 @@ pub(super) struct Work {
     written_bytes: usize,
     read_bytes: usize,
     steps: usize,
+    fuel: u64,
 }
 
 impl Work {
-    pub(super) const UNLIMITED: Self =
-        Self { changes: usize::MAX, written_bytes: usize::MAX, read_bytes: usize::MAX, steps: usize::MAX };
+    pub(super) const UNLIMITED: Self = Self {
+        changes: usize::MAX,
+        written_bytes: usize::MAX,
+        read_bytes: usize::MAX,
+        steps: usize::MAX,
+        fuel: u64::MAX,
+    };
 
-    /// The work limit. No single batch may exceed it, and a block is full once its total work reaches it.
+    /// The work limit. A block is full once its total work reaches it, and no single batch may exceed it.
     pub(super) fn limit(protocol: Protocol) -> Self {
         if protocol < Protocol::V2 {
             return Self::UNLIMITED;
@@ -31,6 +37,7 @@ impl Work {
             written_bytes: limits::STATE_CHANGE_BYTES,
             read_bytes: limits::STATE_READ_BYTES,
             steps: if protocol >= Protocol::V3 { limits::STEPS } else { usize::MAX },
+            fuel: limits::BLOCK_FUEL,
         }
     }
 
@@ -39,11 +46,31 @@ impl Work {
         self
     }
 
+    pub(super) fn halved(self) -> Self {
+        Self {
+            changes: self.changes / 2,
+            written_bytes: self.written_bytes / 2,
+            read_bytes: self.read_bytes / 2,
+            steps: self.steps / 2,
+            fuel: self.fuel / 2,
+        }
+    }
+
+    /// How many thousandths of `limit` the fullest dimension has used.
+    pub(super) fn thousandths_of(self, limit: Self) -> u64 {
+        let part = |done: u64, limit: u64| done.saturating_mul(1_000) / limit.max(1);
+        let sizes =
+            |it: Self| [it.changes, it.written_bytes, it.read_bytes, it.steps].map(|size| size as u64);
+        let parts = sizes(self).into_iter().zip(sizes(limit)).map(|(done, limit)| part(done, limit));
+        parts.fold(part(self.fuel, limit.fuel), u64::max)
+    }
+
     pub(super) fn is_below(self, limit: Self) -> bool {
         self.changes < limit.changes
             && self.written_bytes < limit.written_bytes
             && self.read_bytes < limit.read_bytes
             && self.steps < limit.steps
+            && self.fuel < limit.fuel
     }
 }
 
@@ -53,6 +80,7 @@ impl AddAssign for Work {
         self.written_bytes = self.written_bytes.saturating_add(more.written_bytes);
         self.read_bytes = self.read_bytes.saturating_add(more.read_bytes);
         self.steps = self.steps.saturating_add(more.steps);
+        self.fuel = self.fuel.saturating_add(more.fuel);
     }
 }
 
@@ -67,7 +95,7 @@ pub(super) struct WorkMeter {
 
 impl WorkMeter {
     pub(super) fn new(protocol: Protocol, batch: &Batch) -> Self {
-        let mut limit = Work::limit(protocol);
+        let mut limit = Work { fuel: limits::BATCH_FUEL, ..Work::limit(protocol) };
         if protocol >= Protocol::V3 {
             let for_size = limits::WRITTEN_BYTES_PER_BYTE.saturating_mul(batch.encoded_len());
             limit.written_bytes =
@@ -86,8 +114,8 @@ impl WorkMeter {
         Work {
             changes: done.changes - external.changes,
             written_bytes: done.written_bytes - external.written_bytes,
-            read_bytes: done.read_bytes,
             steps: done.steps - external.steps,
+            ..*done
         }
     }
 
@@ -95,6 +123,10 @@ impl WorkMeter {
     pub(super) fn count_steps(&mut self, steps: usize) -> bool {
         self.done += Work { steps, ..Work::default() };
         self.done.steps <= self.limit.steps
+    }
+
+    pub(super) fn count_fuel(&mut self, fuel: u64) {
+        self.done += Work { fuel, ..Work::default() };
     }
 
     pub(super) fn count_read(&mut self, read_bytes: usize) {
@@ -112,7 +144,7 @@ impl WorkMeter {
     ) {
         let written_bytes = value_bytes + if self.protocol >= Protocol::V3 { receipt_bytes } else { 0 };
         let steps = STEPS_PER_WRITTEN_BYTE.saturating_mul(written_bytes);
-        let work = Work { changes: changes.max(1), written_bytes, read_bytes: 0, steps };
+        let work = Work { changes: changes.max(1), written_bytes, steps, ..Work::default() };
         self.done += work;
         if is_external {
             self.external += work;
@@ -132,6 +164,8 @@ impl WorkMeter {
             Some(format!("The batch reads more than {} bytes of state", limit.read_bytes))
         } else if done.steps > limit.steps {
             Some(format!("The batch takes more than {} steps to execute", limit.steps))
+        } else if done.fuel > limit.fuel {
+            Some(format!("The batch uses more than {} fuel", limit.fuel))
         } else {
             None
         }

@@ -1,22 +1,55 @@
-//! Assigns batches to the side queues of external families, and keeps the figures of each family.
+//! Assigns batches to the side queues of external families and contracts, and keeps the figures of each family.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use ledger_types::contract::{Contract, sabre};
+use ledger_types::external::ExternalFamily;
 use ledger_types::{Batch, BatchId};
 
 use super::room::PoolQueue;
+use crate::reader::Reader;
+use crate::store::StoreError;
 
 /// The pool keeps this many characters of a failure's cause, which may contain a processor's text.
 const CAUSE_CHARS: usize = 300;
 
-/// What a block's settings say about the families that need a processor.
+/// What a block's settings say about the families that have side queues.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct QueuedFamilies {
-    /// The versions of each family that may run. A paused family has none.
+    /// The versions of each external family that may run. A paused family has none.
     pub versions: BTreeMap<String, Vec<String>>,
-    /// How long a leader waits for its processors on one batch.
+    /// The same for each contract, and for `sabre` if it reaches any.
+    pub contracts: BTreeMap<String, Vec<String>>,
+    /// How long a leader waits for its processors on one batch. 0 if no family needs one.
     pub processor_ms: u64,
+}
+
+impl QueuedFamilies {
+    pub fn at_head(reader: &Reader) -> Result<Self, StoreError> {
+        let contracts = running_contracts(reader.contracts()?);
+        let mut external = reader.external_families()?;
+        // The head may have moved between the two reads.
+        external.retain(|name, _| !contracts.contains_key(name));
+        let processor_ms = if external.values().all(|it| it.paused) { 0 } else { reader.processor_ms()? };
+        let running = |it: ExternalFamily| if it.paused { Vec::new() } else { it.versions };
+        let versions = external.into_iter().map(|(name, it)| (name, running(it))).collect();
+        Ok(Self { versions, contracts, processor_ms })
+    }
+}
+
+fn running_contracts(contracts: BTreeMap<String, Contract>) -> BTreeMap<String, Vec<String>> {
+    let mut running = BTreeMap::new();
+    for (name, contract) in contracts {
+        if contract.sabre {
+            let of_sabre = running.entry(sabre::FAMILY.to_owned()).or_default();
+            if !contract.paused {
+                *of_sabre = sabre::VERSIONS.map(str::to_owned).to_vec();
+            }
+        }
+        running.insert(name, if contract.paused { Vec::new() } else { contract.versions });
+    }
+    running
 }
 
 /// A batch that this node left out of its block, because a processor gave no verdict.
@@ -30,7 +63,7 @@ pub struct FailedBatch<'a> {
     pub lost_ms: u64,
 }
 
-/// How an external family fares in this node's pool. A batch that mixes families counts for each of them.
+/// How an external family or a contract fares in this node's pool. A batch that mixes families counts for each of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FamilyFigures {
     pub name: String,
@@ -52,18 +85,19 @@ pub struct FamilyFailure {
 
 struct FamilyState {
     queue: PoolQueue,
-    /// The versions that may run, and whether this node has a processor for each.
+    /// The versions that may run, and whether this node can run each.
     versions: BTreeMap<String, bool>,
     figures: FamilyFigures,
 }
 
-/// The processors that a batch needs.
+/// The processors and contracts that a batch needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Demand {
     pub(super) queue: PoolQueue,
     families: Vec<String>,
-    /// The index of the first transaction for which this node has none.
+    /// The index of the first transaction for which this node has no processor.
     pub(super) unserved: Option<usize>,
+    pub(super) has_contract: bool,
 }
 
 #[derive(Default)]
@@ -81,31 +115,43 @@ impl Families {
             return false;
         }
         self.settings.clone_from(settings);
-        self.states.retain(|name, _| settings.versions.contains_key(name));
-        for (name, versions) in &settings.versions {
-            let state = self.states.entry(name.clone()).or_insert_with(|| {
-                self.opened += 1;
-                let figures = FamilyFigures { name: name.clone(), ..FamilyFigures::default() };
-                FamilyState { queue: PoolQueue::Family(self.opened), versions: BTreeMap::new(), figures }
-            });
-            let is_served = |version| state.versions.get(version) == Some(&true);
-            state.versions = versions.iter().map(|version| (version.clone(), is_served(version))).collect();
+        let mut before = std::mem::take(&mut self.states);
+        for (families, is_external) in [(&settings.versions, true), (&settings.contracts, false)] {
+            for (name, versions) in families {
+                let (known, figures) = match before.remove(name) {
+                    Some(FamilyState { queue, versions, figures }) => {
+                        // A contract that replaces an external family gets a new queue, and the other way round.
+                        (Some((queue, versions)).filter(|_| queue.is_external() == is_external), figures)
+                    }
+                    None => (None, FamilyFigures { name: name.clone(), ..FamilyFigures::default() }),
+                };
+                let (queue, served) = known.unwrap_or_else(|| {
+                    self.opened += 1;
+                    let open = if is_external { PoolQueue::Family } else { PoolQueue::Contract };
+                    (open(self.opened), BTreeMap::new())
+                });
+                let is_served = |version| !is_external || served.get(version) == Some(&true);
+                let versions = versions.iter().map(|it| (it.clone(), is_served(it))).collect();
+                self.states.insert(name.clone(), FamilyState { queue, versions, figures });
+            }
         }
         true
     }
 
     /// Returns whether this is news.
     pub(super) fn set_served(&mut self, family: &str, version: &str, is_served: bool) -> bool {
-        let known = self.states.get_mut(family).and_then(|state| state.versions.get_mut(version));
+        let known = self.states.get_mut(family).filter(|state| state.queue.is_external());
+        let known = known.and_then(|state| state.versions.get_mut(version));
         known.is_some_and(|known| std::mem::replace(known, is_served) != is_served)
     }
 
     /// Whether a queue is not that of a family that is gone.
     pub(super) fn is_open(&self, queue: PoolQueue) -> bool {
-        !matches!(queue, PoolQueue::Family(_)) || self.states.values().any(|state| state.queue == queue)
+        !matches!(queue, PoolQueue::Family(_) | PoolQueue::Contract(_))
+            || self.states.values().any(|state| state.queue == queue)
     }
 
-    /// `None` if the batch is decided without a processor.
+    /// `None` if the batch is decided without a processor or a contract.
     pub(super) fn demand(&self, batch: &Batch) -> Option<Demand> {
         let mut demand: Option<Demand> = None;
         for (index, transaction) in batch.transactions.iter().enumerate() {
@@ -113,14 +159,20 @@ impl Families {
             let Some(state) = self.states.get(name) else { continue };
             // A paused family or an unlisted version rejects the batch, so no later transaction runs.
             let Some(is_served) = state.versions.get(&transaction.header.family_version) else { break };
-            let demand =
-                demand.get_or_insert(Demand { queue: state.queue, families: Vec::new(), unserved: None });
+            let demand = demand.get_or_insert(Demand {
+                queue: state.queue,
+                families: Vec::new(),
+                unserved: None,
+                has_contract: false,
+            });
             if !demand.families.contains(name) {
                 demand.families.push(name.clone());
             }
             if demand.queue != state.queue {
-                demand.queue = PoolQueue::Mixed;
+                let is_external = demand.queue.is_external() || state.queue.is_external();
+                demand.queue = if is_external { PoolQueue::Mixed } else { PoolQueue::MixedContracts };
             }
+            demand.has_contract |= !state.queue.is_external();
             demand.unserved = demand.unserved.or((!is_served).then_some(index));
         }
         demand

@@ -178,9 +178,8 @@ impl Pool {
         self.inner.lock().queues.get(id).map(|pooled| pooled.batch.clone())
     }
 
-    /// Sets the external families, and moves the batches that are then in the wrong queue. Call it with the settings
-    /// of each new head, and with the parent's if a build finds a batch in the wrong queue. Returns whether anything
-    /// has changed; if not, it costs little.
+    /// Sets the external families and contracts, and moves the batches that are then in the wrong queue. Call it with
+    /// the settings of each new head. Returns whether anything has changed; if not, it costs little.
     pub fn set_families(&self, families: &QueuedFamilies, processors: &dyn Processors, now_ms: u64) -> bool {
         let has_changed = self.change(now_ms, |Inner { queues, turns }| {
             // The members have voted for more time, most likely for the batches that have failed.
@@ -218,19 +217,29 @@ impl Pool {
         })
     }
 
-    /// Whether a batch needs a processor. Such a batch must not be admitted because another node's proposal names it.
-    pub fn is_external(&self, batch: &Batch) -> bool {
-        self.inner.lock().queues.families.demand(batch).is_some()
+    /// Whether a batch needs neither a processor nor a contract. No other may be admitted because another node's
+    /// proposal names it.
+    pub fn is_built_in(&self, batch: &Batch) -> bool {
+        self.inner.lock().queues.families.demand(batch).is_none()
     }
 
     /// The figures of all external families, by name.
     pub fn families(&self) -> Vec<FamilyFigures> {
+        self.figures(PoolQueue::is_external)
+    }
+
+    /// The same for all contracts, and for `sabre` if it reaches any.
+    pub fn contracts(&self) -> Vec<FamilyFigures> {
+        self.figures(|queue| !queue.is_external())
+    }
+
+    fn figures(&self, counts: fn(PoolQueue) -> bool) -> Vec<FamilyFigures> {
         let Inner { queues, turns } = &*self.inner.lock();
         let complete = |(queue, figures): (PoolQueue, &FamilyFigures)| FamilyFigures {
             resting_until_ms: turns.rests.get(&queue).copied(),
             ..figures.clone()
         };
-        queues.families.figures().map(complete).collect()
+        queues.families.figures().filter(|(queue, _)| counts(*queue)).map(complete).collect()
     }
 
     /// The candidates for a block that this node builds.
@@ -291,7 +300,7 @@ impl Pool {
     }
 
     /// Notes that a view which this node led ended without a notarization. `took_ms` has the execution time of its
-    /// batches. The slow built-in ones are left behind, so that the next blocks do not fail in the same way.
+    /// batches. The slow ones that need no processor are left behind, so that the next blocks do not fail like it.
     pub fn blame(&self, took_ms: &[(BatchId, u64)], validators: usize, now_ms: u64) {
         self.change(now_ms, |Inner { queues, turns }| turns.blame(queues, took_ms, validators));
     }
@@ -311,7 +320,7 @@ impl Pool {
     }
 
     /// Notes how long the batches of a block took to build or check. If one took very long, the batches of
-    /// other signers need not share their blocks with the next ones like it.
+    /// other signers or queues need not share their blocks with the next ones like it.
     pub fn note_times(&self, took_ms: &[(BatchId, u64)], now_ms: u64) {
         self.change(now_ms, |Inner { queues, turns }| turns.suspect(queues, took_ms));
     }

@@ -10,7 +10,7 @@ use super::room::{BatchSource, PoolFull, PoolQueue, PoolSize, Room, RoomClaim};
 
 /// How long a batch waits after its first failure, in milliseconds. Each further failure quadruples it.
 const RETRY_MS: u64 = 1_000;
-/// An external batch that has waited this long gets a reason even if nothing is wrong on this node, in milliseconds.
+/// A batch that has waited this long in a family's queue gets a reason even if nothing is wrong here, in milliseconds.
 const OVERDUE_MS: u64 = 5_000;
 /// For this many dropped batches, the pool remembers the cause.
 const DROPPED: usize = 1_000;
@@ -31,12 +31,12 @@ pub(super) type Ticket = u64;
 /// A transaction, and the circle of batches that may run right behind it. Only the order within a queue is certain, so
 /// a dependency in another circle must be committed first.
 type Provision = (Circle, TransactionId);
-/// The queue of an external batch, or `None` for the built-in ones.
+/// The queue of a batch that needs a processor or a contract, or `None` for the built-in ones.
 type Circle = Option<PoolQueue>;
 
 /// What the head says about a batch that is about to enter the pool.
 pub(super) struct Needs {
-    /// The batch's queue while it can run, unless it needs a processor.
+    /// The batch's queue while it can run, unless it needs a processor or a contract.
     home: PoolQueue,
     /// Whose share of the room it takes.
     signer: PublicKey,
@@ -118,6 +118,10 @@ impl Pooled {
         self.demand.as_ref().map(|demand| demand.queue)
     }
 
+    pub(super) fn is_external(&self) -> bool {
+        self.circle().is_some_and(PoolQueue::is_external)
+    }
+
     fn can_run(&self) -> bool {
         self.failures == 0 && self.missing.is_empty()
     }
@@ -131,8 +135,8 @@ impl Pooled {
         }
     }
 
-    /// Whether the batch may go into a block. A missing dependency is rejected without a processor. Otherwise an
-    /// external batch runs only in the turn of its own queue.
+    /// Whether the batch may go into a block. A missing dependency is rejected without a processor. Otherwise a batch
+    /// that is not built in runs only in the turn of its own queue.
     fn is_candidate(&self) -> bool {
         let is_served = |demand: &Demand| demand.unserved.is_none() && demand.queue == self.claim.queue;
         self.retry_ms.is_none()
@@ -310,7 +314,7 @@ impl PoolQueues {
     /// Assigns the batches anew after the families or their processors have changed. A processor cannot make a batch
     /// external, so `only_external` spares looking at the others.
     pub(super) fn reassign(&mut self, only_external: bool) {
-        let concerned = self.batches.iter().filter(|(_, pooled)| !only_external || pooled.demand.is_some());
+        let concerned = self.batches.iter().filter(|(_, pooled)| !only_external || pooled.is_external());
         let changed = concerned.filter_map(|(ticket, pooled)| {
             let demand = self.families.demand(&pooled.batch);
             (demand != pooled.demand).then_some((*ticket, demand))
@@ -337,7 +341,7 @@ impl PoolQueues {
 
     /// Ends the waits of the external batches that have failed.
     pub(super) fn retry_external(&mut self) {
-        for (ticket, pooled) in self.batches.iter_mut().filter(|(_, pooled)| pooled.demand.is_some()) {
+        for (ticket, pooled) in self.batches.iter_mut().filter(|(_, pooled)| pooled.is_external()) {
             if let Some(retry_ms) = pooled.retry_ms.take() {
                 self.retries.remove(&(retry_ms, *ticket));
                 self.unsettled.push_back(*ticket);
@@ -403,7 +407,9 @@ impl PoolQueues {
             }
             let id = pooled.batch.id;
             let cause = match pooled.obstacle() {
-                _ if pooled.claim.queue == PoolQueue::Failed && pooled.cause.is_none() => {
+                _ if (pooled.claim.queue == PoolQueue::Failed || pooled.failures > 0)
+                    && pooled.cause.is_none() =>
+                {
                     "it takes too long to execute. Split it, or raise dgt.consensus.delta_max_ms".to_owned()
                 }
                 Some(obstacle) => format!("no block took it in time. {obstacle}"),
@@ -468,16 +474,20 @@ impl PoolQueues {
             return self.dropped.iter().rfind(|(dropped, _)| dropped == id).map(|(_, cause)| cause.clone());
         };
         let was_slow = || "The batch took too long to execute. It is tried again after others".to_owned();
-        // Only the other validators know whether their processors are absent or resting.
         let is_overdue =
             pooled.demand.is_some() && pooled.arrived_ms.saturating_add(OVERDUE_MS) <= self.now_ms;
-        let waits_for_others = || {
-            "The batch waits for its family's turn. Other validators may lack a processor, or the family may be \
-             busy or resting: see `dgt processor list` on each"
-                .to_owned()
+        let turn = match pooled.is_external() {
+            // Only the other validators know whether their processors are absent or resting.
+            true => {
+                "The batch waits for its family's turn. Other validators may lack a processor, or the family may be \
+                 busy or resting: see `dgt processor list` on each"
+            }
+            false => {
+                "The batch waits for its contract's turn. The contract is busy, or rests after a slow call"
+            }
         };
         let reason = pooled.obstacle().or_else(|| (pooled.failures > 0).then(was_slow));
-        reason.or_else(|| is_overdue.then(waits_for_others))
+        reason.or_else(|| is_overdue.then(|| turn.to_owned()))
     }
 
     fn find(&mut self, id: &BatchId) -> Option<(Ticket, &mut Pooled)> {

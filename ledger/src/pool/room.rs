@@ -30,8 +30,12 @@ pub enum PoolQueue {
     Failed,
     /// The side queue of one external family. The number means nothing outside this pool.
     Family(u64),
-    /// The side queue of batches that mix several external families.
+    /// The side queue of batches that mix an external family with another one, or with a contract.
     Mixed,
+    /// The side queue of one contract, or of the family `sabre`. It is numbered like [`Self::Family`].
+    Contract(u64),
+    /// The side queue of batches that mix several contracts. No processor can hold it up.
+    MixedContracts,
 }
 
 impl PoolQueue {
@@ -39,6 +43,7 @@ impl PoolQueue {
         !matches!(self, Self::Governance | Self::Main)
     }
 
+    /// Whether its batches need a processor.
     pub(super) fn is_external(self) -> bool {
         matches!(self, Self::Family(_) | Self::Mixed)
     }
@@ -51,6 +56,8 @@ impl PoolQueue {
             Self::Failed => "slow batches",
             Self::Family(_) => "batches of an external family",
             Self::Mixed => "batches that mix external families",
+            Self::Contract(_) => "batches of a contract",
+            Self::MixedContracts => "batches that mix contracts",
         }
     }
 }

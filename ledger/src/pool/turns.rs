@@ -17,7 +17,7 @@ const BACKLOG_MS: u64 = 1_000;
 const SLOW_MS: u64 = 100;
 /// A rest is this many times as long as the time that all leaders would lose.
 const REST_FACTOR: u64 = 10;
-/// At most this much time lost to a built-in batch counts towards a rest, in milliseconds.
+/// At most this much time lost to a batch without a processor counts towards a rest, in milliseconds.
 const LOST_MS: u64 = 2_500;
 /// For an external batch, the limit is this many times what a leader waits for its processors.
 const LOST_WAITS: u64 = 5;
@@ -45,6 +45,8 @@ pub(super) struct Turns {
     sent_back: HashMap<PublicKey, Ticket>,
     /// The signers of batches that made a block late, and until when their other batches yield to everybody else's.
     suspects: HashMap<PublicKey, u64>,
+    /// The side queues in which a contract was slow, and until when they yield to all others.
+    yielding: BTreeMap<PoolQueue, u64>,
     /// Until when each side queue is left alone.
     pub(super) rests: BTreeMap<PoolQueue, u64>,
     /// The number of the draw that last served each side queue.
@@ -63,7 +65,9 @@ impl Turns {
         let can_main_wait = main.is_empty() || !had_last_turn && turn.lost_views == 0;
         let is_open = is_idle || turn.open_views < STALLED_VIEWS && can_main_wait;
         let sides = self.awake(queues).filter(|queue| is_open && queue.is_side());
-        let side = sides.min_by_key(|queue| self.served.get(queue)).map(|queue| {
+        let yields = |queue: &PoolQueue| self.yielding.contains_key(queue);
+        let sides = sides.filter(|queue| main.is_empty() || !yields(queue));
+        let side = sides.min_by_key(|queue| (yields(queue), self.served.get(queue))).map(|queue| {
             // A failed batch goes alone, so that its next failure is its own.
             let line = || line(queues, queue).map(|(_, pooled)| pooled).take(turn.limit / 2);
             let unfailed = line().take_while(|pooled| pooled.failures == 0).count();
@@ -144,10 +148,12 @@ impl Turns {
         }
     }
 
-    /// Blames the slow built-in batches of a block whose view failed.
+    /// Blames the slow batches of a block whose view failed. A slow processor has its own rules.
     pub(super) fn blame(&mut self, queues: &mut PoolQueues, took_ms: &[(BatchId, u64)], validators: usize) {
         for (id, took_ms) in took_ms.iter().filter(|(_, took_ms)| *took_ms > SLOW_MS) {
-            let Some(claim) = built_in(queues, id).map(|pooled| pooled.claim) else { continue };
+            let Some(claim) = queues.get(id).filter(|it| !it.is_external()).map(|it| it.claim) else {
+                continue;
+            };
             let until_ms = end_of_rest(queues, LOST_MS.min(*took_ms), validators);
             match claim.queue.is_side() {
                 true => _ = self.rests.insert(claim.queue, until_ms),
@@ -168,7 +174,8 @@ impl Turns {
     ) {
         let cause: Arc<str> = UNCONFIRMED.into();
         for id in proposed {
-            let Some(demand) = queues.get(id).and_then(|pooled| pooled.demand.clone()) else { continue };
+            let external = queues.get(id).filter(|pooled| pooled.is_external());
+            let Some(demand) = external.and_then(|pooled| pooled.demand.clone()) else { continue };
             let failure = FamilyFailure { at_ms: queues.now_ms, batch: *id, cause: cause.clone() };
             queues.families.count(Some(&demand), |figures| figures.last_failure = Some(failure.clone()));
             self.fail_external(queues, failure, lost_ms, validators);
@@ -202,12 +209,22 @@ impl Turns {
         self.rests.retain(|queue, _| queues.families.is_open(*queue));
     }
 
-    /// Suspects the signers of batches that took all the time of a block by themselves. Every node executes the block
-    /// and does the same, so the rest need not grow with their number.
+    /// Suspects the signers of built-in batches that took all the time of a block by themselves. A queue in which a
+    /// contract did so rests, if others had to wait for it, and one in which it took a whole turn yields. Every node
+    /// executes the block and does the same, so the rest need not grow with their number.
     pub(super) fn suspect(&mut self, queues: &PoolQueues, took_ms: &[(BatchId, u64)]) {
-        for (id, took_ms) in took_ms.iter().filter(|(_, took_ms)| *took_ms > BUILD_MS) {
-            let Some(pooled) = built_in(queues, id) else { continue };
-            let until_ms = self.suspects.entry(pooled.claim.signer).or_default();
+        let do_others_wait = queues.lines.keys().any(|queue| !queue.is_side());
+        for (id, took_ms) in took_ms.iter().filter(|(_, took_ms)| *took_ms > SLOW_MS) {
+            let Some(pooled) = queues.get(id) else { continue };
+            let until_ms = match &pooled.demand {
+                None if *took_ms > BUILD_MS => self.suspects.entry(pooled.claim.signer).or_default(),
+                Some(demand) if demand.has_contract => {
+                    let must_rest = do_others_wait && *took_ms > BUILD_MS;
+                    let ends = if must_rest { &mut self.rests } else { &mut self.yielding };
+                    ends.entry(demand.queue).or_default()
+                }
+                _ => continue,
+            };
             *until_ms = end_of_rest(queues, LOST_MS.min(*took_ms), 1).max(*until_ms);
         }
     }
@@ -221,6 +238,7 @@ impl Turns {
         };
         self.sent_back.retain(|signer, _| has_batches(*signer));
         self.suspects.retain(|_, until_ms| queues.now_ms < *until_ms);
+        self.yielding.retain(|_, until_ms| queues.now_ms < *until_ms);
         let rests = self.rests.len();
         self.rests.retain(|_, until_ms| queues.now_ms < *until_ms);
         self.rests.len() < rests
@@ -244,11 +262,6 @@ fn leave_one_out(chosen: &mut Vec<(Ticket, &Pooled)>, tries: u64) {
 
 fn end_of_rest(queues: &PoolQueues, lost_ms: u64, validators: usize) -> u64 {
     queues.now_ms.saturating_add(lost_ms.saturating_mul(REST_FACTOR * validators as u64))
-}
-
-/// A batch that needs no processor. A slow processor is not the fault of a signer, and has its own rules.
-fn built_in<'a>(queues: &'a PoolQueues, id: &BatchId) -> Option<&'a Pooled> {
-    queues.get(id).filter(|pooled| pooled.demand.is_none())
 }
 
 /// A queue's candidates in order, with their places.

@@ -1,28 +1,50 @@
-//! Reads the external families that are in force for the head's child.
+//! Reads the contracts and external families that are in force for the head's child.
 
 use std::collections::BTreeMap;
 
+use ledger_types::contract::{self, Contract};
 use ledger_types::external::{self, ExternalFamily};
-use ledger_types::{Protocol, setting};
+use ledger_types::{Address, AddressPrefix, Protocol, setting};
 
 use super::{ReadError, Reader, StateQuery};
 
 impl Reader {
-    /// All external families by name, including the paused ones. Reads only their settings and the protocol.
+    /// All contracts by name, including the paused ones. Reads only their settings and the protocol.
+    pub fn contracts(&self) -> Result<BTreeMap<String, Contract>, ReadError> {
+        self.under_protocol_3(|height| self.definitions(contract::definitions(), height, Contract::read))
+    }
+
+    pub fn contract(&self, name: &str) -> Result<Option<Contract>, ReadError> {
+        self.under_protocol_3(|height| Contract::find(name, |address| self.state(address, height)))
+    }
+
+    /// Like [`Self::contracts`], for the external families that no contract of the same name hides.
     pub fn external_families(&self) -> Result<BTreeMap<String, ExternalFamily>, ReadError> {
         self.under_protocol_3(|height| {
-            let prefix = external::definitions();
-            let query = StateQuery { prefix, height, start: None, reverse: false, limit: usize::MAX };
-            Ok(self
-                .state_range(&query)?
-                .iter()
-                .filter_map(|(_, value)| ExternalFamily::read(value))
-                .collect())
+            let mut families = self.definitions(external::definitions(), height, ExternalFamily::read)?;
+            if !families.is_empty() {
+                let contracts = self.definitions(contract::definitions(), height, Contract::read)?;
+                families.retain(|name, _| !contracts.contains_key(name));
+            }
+            Ok(families)
         })
     }
 
     pub fn external_family(&self, name: &str) -> Result<Option<ExternalFamily>, ReadError> {
-        self.under_protocol_3(|height| ExternalFamily::find(name, |address| self.state(address, height)))
+        self.under_protocol_3(|height| {
+            let state = |address: &Address| self.state(address, height);
+            if Contract::find(name, state)?.is_some() { Ok(None) } else { ExternalFamily::find(name, state) }
+        })
+    }
+
+    fn definitions<T>(
+        &self,
+        prefix: AddressPrefix,
+        height: u64,
+        read: fn(&[u8]) -> Option<(String, T)>,
+    ) -> Result<BTreeMap<String, T>, ReadError> {
+        let query = StateQuery { prefix, height, start: None, reverse: false, limit: usize::MAX };
+        Ok(self.state_range(&query)?.iter().filter_map(|(_, value)| read(value)).collect())
     }
 
     /// How long a leader asks its processors about one batch.

@@ -14,6 +14,18 @@ impl Reader {
         self.look_at_state(|view| view.value(address, height))
     }
 
+    /// The value at an address after the newest block.
+    pub fn state_at_head(&self, address: &Address) -> Result<Option<Bytes>, ReadError> {
+        loop {
+            let height = self.head().height;
+            match self.state(address, height) {
+                // Concurrent commits have pruned the state at `height`.
+                Err(ReadError::NoState { .. }) if self.head().height > height => {}
+                found => return found,
+            }
+        }
+    }
+
     /// Like [`Reader::state`], but also verifies the tree against the state root in the block's header, so that any
     /// wrong or missing value is detected. Returns `None` if `height` is above the head.
     pub fn proven_state(&self, address: &Address, height: u64) -> Result<Option<Bytes>, ReadError> {

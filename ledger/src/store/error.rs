@@ -61,6 +61,12 @@ pub enum StoreError {
     /// The files are intact, but the next blocks need a newer version of dgt.
     #[error(transparent)]
     UnknownProtocol(#[from] UnknownProtocol),
+    /// The files are intact, but this node lacks memory, or its engine has a fault.
+    #[error(
+        "contract {name} cannot run on this node: {reason}. The files are intact: restart dgt, with more memory if \
+         that is the cause"
+    )]
+    Contract { name: String, reason: String },
     /// Not a fault: the caller no longer needs the result of an execution.
     #[error("the execution was abandoned")]
     Abandoned,

@@ -1,11 +1,14 @@
 //! External families: those whose rules are not part of the node. The members define each one in a setting.
 
+use std::collections::BTreeMap;
+
 use serde::Deserialize;
-use serde_json::{Map, Value, json};
+use serde::de::IgnoredAny;
+use serde_json::{Value, json};
 use thiserror::Error;
 
 use crate::address::{Address, AddressPrefix};
-use crate::{limits, setting};
+use crate::{contract, limits, setting};
 
 /// The key of a definition is this, followed by the family's name.
 pub const KEY_PREFIX: &str = "dgt.processor.";
@@ -15,7 +18,7 @@ pub const DEFINITION_BYTES: usize = 4_096;
 pub const LIST_ITEMS: usize = 16;
 
 /// The built-in families whose names do not begin with one of [`RESERVED_NAME_PREFIXES`].
-const BUILT_IN_NAMES: [&str; 6] = ["bgt", "container", "dec", "intkey", "xcert", "xo"];
+const BUILT_IN_NAMES: [&str; 7] = ["bgt", "container", "dec", "intkey", "sabre", "xcert", "xo"];
 const RESERVED_NAME_PREFIXES: [&str; 2] = ["dgt_", "sawtooth_"];
 /// Only built-in families write here. intkey's namespace is not listed, because its values have no owner.
 pub const RESERVED_NAMESPACES: [&str; 6] = ["00", "176c20", "449095", "55621a", "5b7349", "c2939e"];
@@ -43,8 +46,8 @@ pub enum DefinitionError {
     Name,
     #[error("the name is reserved for built-in families")]
     ReservedName,
-    #[error("the definition exceeds {DEFINITION_BYTES} bytes")]
-    TooLong,
+    #[error("the definition exceeds {0} bytes")]
+    TooLong(usize),
     #[error("the definition must be a JSON object that has each field at most once")]
     NoObject,
     #[error("the field \"{0}\" is unknown")]
@@ -57,35 +60,66 @@ pub enum DefinitionError {
     Writes,
     #[error("writes must avoid {0}, which is reserved for built-in families")]
     ReservedNamespace(&'static str),
-    #[error("paused must be true or false")]
-    Paused,
+    #[error("{0} must be true or false")]
+    Flag(&'static str),
+    #[error("code must list 1 to {} SHA-256 hashes, each of 64 lower-case hex characters", contract::PARTS)]
+    Code,
+    #[error("calls may list only dec and container")]
+    Calls,
+    #[error("fuel must be a whole number from 1 to {}", contract::MAX_FUEL)]
+    Fuel,
+}
+
+/// A field of a definition, or null if no field has such a value. It is not read as a `Value`, because some features of
+/// `serde_json` give a meaning to objects with certain keys.
+#[derive(Default, Deserialize)]
+#[serde(from = "Shape")]
+pub(crate) struct Field(pub(crate) Value);
+
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Shape {
+    Flag(bool),
+    Number(u64),
+    Texts(Vec<String>),
+    Other(IgnoredAny),
+}
+
+impl From<Shape> for Field {
+    fn from(shape: Shape) -> Self {
+        Self(match shape {
+            Shape::Flag(flag) => flag.into(),
+            Shape::Number(number) => number.into(),
+            Shape::Texts(texts) => texts.into(),
+            Shape::Other(IgnoredAny) => Value::Null,
+        })
+    }
 }
 
 #[derive(Deserialize)]
 struct Fields {
     #[serde(default)]
-    versions: Value,
+    versions: Field,
     #[serde(default)]
-    writes: Value,
-    paused: Option<Value>,
+    writes: Field,
+    paused: Option<Field>,
     #[serde(flatten)]
-    unknown: Map<String, Value>,
+    unknown: BTreeMap<String, IgnoredAny>,
 }
 
 impl ExternalFamily {
     pub fn parse(json: &str) -> Result<Self, DefinitionError> {
         if json.len() > DEFINITION_BYTES {
-            return Err(DefinitionError::TooLong);
+            return Err(DefinitionError::TooLong(DEFINITION_BYTES));
         }
         let fields: Fields = serde_json::from_str(json).map_err(|_| DefinitionError::NoObject)?;
-        // The order of a `Map` depends on the features of `serde_json`.
-        if let Some(unknown) = fields.unknown.keys().min() {
+        if let Some(unknown) = fields.unknown.keys().next() {
             return Err(DefinitionError::UnknownField(unknown.clone()));
         }
         Ok(Self {
-            versions: parse_versions(&fields.versions)?,
-            writes: parse_writes(&fields.writes)?,
-            paused: fields.paused.map_or(Some(false), |it| it.as_bool()).ok_or(DefinitionError::Paused)?,
+            versions: parse_versions(&fields.versions.0)?,
+            writes: parse_writes(&fields.writes.0)?,
+            paused: parse_flag("paused", fields.paused.as_ref())?,
         })
     }
 
@@ -186,6 +220,11 @@ pub fn parse_writes(field: &Value) -> Result<Vec<AddressPrefix>, DefinitionError
     }
 }
 
+/// Parses a field of a definition that is false unless it is given.
+pub(crate) fn parse_flag(name: &'static str, field: Option<&Field>) -> Result<bool, DefinitionError> {
+    field.map_or(Some(false), |field| field.0.as_bool()).ok_or(DefinitionError::Flag(name))
+}
+
 fn list<T>(field: &Value, item: impl Fn(&str) -> Option<T>) -> Option<Vec<T>> {
     let items = field.as_array().filter(|items| items.len() <= LIST_ITEMS)?;
     items.iter().map(|it| item(it.as_str()?)).collect()
@@ -215,8 +254,9 @@ mod tests {
             (r#"[["1"],[],false]"#.to_owned(), E::NoObject),
             (with(r#""writes":["a4d219"]"#), E::NoObject),
             (with(r#""pause":true"#), E::UnknownField("pause".into())),
-            (with(r#""paused":1"#), E::Paused),
-            (versions("") + &" ".repeat(4_096), E::TooLong),
+            (with(r#""paused":1"#), E::Flag("paused")),
+            (with(r#""paused":{"$serde_json::private::RawValue":"true"}"#), E::Flag("paused")),
+            (versions("") + &" ".repeat(4_096), E::TooLong(4_096)),
             (versions(""), E::Versions),
             (versions("1.0"), E::Versions),
             (versions(&[r#""1""#; 17].join(",")), E::Versions),

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use thiserror::Error;
 
 use crate::address::Address;
+use crate::contract::ContractEngine;
 use crate::ids::NetworkId;
 use crate::protocol::Protocol;
 use crate::transaction::Transaction;
@@ -57,6 +58,11 @@ pub trait FamilyRegistry: Send + Sync {
     }
 
     fn describe_all(&self) -> Vec<FamilyDescription>;
+
+    /// Without an engine, a block that calls a contract cannot be executed.
+    fn contracts(&self) -> Option<&dyn ContractEngine> {
+        None
+    }
 }
 
 /// The interface through which a transaction accesses the state and its own receipt.

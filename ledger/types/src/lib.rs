@@ -9,6 +9,7 @@ pub mod batch_list;
 pub mod block;
 pub mod certificate;
 pub mod codec;
+pub mod contract;
 pub mod epoch;
 pub mod external;
 pub mod family;

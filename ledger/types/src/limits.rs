@@ -24,6 +24,10 @@ pub const STATE_READ_BYTES: usize = 128 * 1024 * 1024;
 /// Like [`STATE_CHANGES`], but for computation, under protocol 3 and later. A step is about a nanosecond in a release
 /// build. Steps are counted, never timed, so all nodes get the same number.
 pub const STEPS: usize = 250_000_000;
+/// The maximum fuel that the [contracts](crate::contract) of a batch may use.
+pub const BATCH_FUEL: u64 = 100_000_000;
+/// A block is full once its batches together have used this much fuel.
+pub const BLOCK_FUEL: u64 = 500_000_000;
 /// Under protocol 3 and later, a batch may write this many bytes of state, events and receipt data, plus
 /// [`WRITTEN_BYTES_PER_BYTE`] times its own size, and at most [`STATE_CHANGE_BYTES`]. This much lets even the smallest
 /// transaction rewrite two values of the largest size, as a vote or a payment may have to.

@@ -40,6 +40,9 @@ pub enum ProcessorFailure {
     Disconnected,
     #[error("the processor reported an internal error: {0}")]
     Internal(String),
+    /// The engine of contracts is this node's own processor. The text names the contract.
+    #[error("{0}")]
+    Engine(String),
 }
 
 /// For a node without a component port, and for everything that only replays blocks.

@@ -29,6 +29,8 @@ pub enum Protocol {
     /// - a rejection of its own for a payment that gives a target by name.
     /// - [external families](crate::external), the checks of their settings, and entries with a
     ///   [record](crate::receipt::Record).
+    /// - [contracts](crate::contract), the checks of their settings, the limits on fuel, and the families `dgt_code` and
+    ///   `sabre`.
     V3,
 }
 

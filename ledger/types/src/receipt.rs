@@ -1,5 +1,6 @@
 //! Receipts: what committed transactions did. Layout: ledger/FORMAT.md, "receipt".
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -28,6 +29,40 @@ pub struct StateChange {
     pub value: Option<Bytes>,
 }
 
+impl StateChange {
+    /// The changes in the order of a receipt.
+    pub fn list(changes: &BTreeMap<Address, Option<Bytes>>) -> Vec<Self> {
+        let sets = changes.iter().filter(|(_, value)| value.is_some());
+        let deletes = changes.iter().filter(|(_, value)| value.is_none());
+        sets.chain(deletes).map(|(address, value)| Self { address: *address, value: value.clone() }).collect()
+    }
+
+    pub(crate) fn encode_list(changes: &[Self], writer: &mut Encoder) {
+        writer.u32(count(changes.len()));
+        for change in changes {
+            writer.raw(&change.address.0);
+            match &change.value {
+                None => writer.u8(0),
+                Some(value) => writer.u8(1).bytes(value),
+            };
+        }
+    }
+
+    pub(crate) fn decode_list(reader: &mut Decoder) -> Result<Vec<Self>, CodecError> {
+        let mut changes = Vec::new();
+        for _ in 0..reader.count(Address::LEN + 1, "state change count")? {
+            let address = Address(reader.array("address")?);
+            let value = match reader.u8("state change tag")? {
+                0 => None,
+                1 => Some(reader.bytes("value")?),
+                _ => return reader.bad("state change tag"),
+            };
+            changes.push(Self { address, value });
+        }
+        Ok(changes)
+    }
+}
+
 /// A notification from a family to subscribers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
@@ -43,14 +78,8 @@ impl Receipt {
     /// `receipts_root`.
     pub fn encode(&self) -> Vec<u8> {
         let mut writer = Encoder::new();
-        writer.raw(&self.transaction.0).u32(count(self.state_changes.len()));
-        for change in &self.state_changes {
-            writer.raw(&change.address.0);
-            match &change.value {
-                None => writer.u8(0),
-                Some(value) => writer.u8(1).bytes(value),
-            };
-        }
+        writer.raw(&self.transaction.0);
+        StateChange::encode_list(&self.state_changes, &mut writer);
         writer.u32(count(self.events.len()));
         for event in &self.events {
             writer.bytes(event.event_type.as_bytes()).u32(count(event.attributes.len()));
@@ -82,16 +111,7 @@ impl Receipt {
     pub fn decode(bytes: Bytes) -> Result<Self, CodecError> {
         let mut reader = Decoder::new(bytes);
         let transaction = TransactionId(reader.array("transaction id")?);
-        let mut state_changes = Vec::new();
-        for _ in 0..reader.count(Address::LEN + 1, "state change count")? {
-            let address = Address(reader.array("address")?);
-            let value = match reader.u8("state change tag")? {
-                0 => None,
-                1 => Some(reader.bytes("value")?),
-                _ => return reader.bad("state change tag"),
-            };
-            state_changes.push(StateChange { address, value });
-        }
+        let state_changes = StateChange::decode_list(&mut reader)?;
         let mut events = Vec::new();
         for _ in 0..reader.count(12, "event count")? {
             let event_type = reader.string("event type")?;

@@ -39,15 +39,15 @@ pub const PROTOCOL: &str = "dgt.protocol";
 /// The previous value of [`PROTOCOL`]. This entry is stored at the address of [`PROTOCOL`], not at the address derived
 /// from its own key. A direct vote on this key would write to the derived address, so no vote can forge the entry.
 pub const PROTOCOL_BEFORE: &str = "dgt.protocol.before";
-/// Stored beside the definition of an [external family](crate::external) that was voted under protocol 3 or later. Its
-/// value is the definition's key. Like [`PROTOCOL_BEFORE`], no vote can forge it.
+/// Stored beside the definition of an [external family](crate::external) or a [contract](crate::contract) that was voted
+/// under protocol 3 or later. Its value is the definition's key. Like [`PROTOCOL_BEFORE`], no vote can forge it.
 pub const CHECKED: &str = "dgt.protocol.checked";
 /// The committee that votes on the next block, as JSON. Under protocol 1 it is fixed at genesis.
 pub const TOPOLOGY: &str = "dgt.topology";
 /// A JSON map from validator name to `HOST:PORT`. This entry is stored at the same state address as [`TOPOLOGY`].
 pub const TOPOLOGY_ADDRESSES: &str = "dgt.topology.addresses";
 
-/// The settings that dgt reads and members can vote on, besides those of [external families](crate::external).
+/// The settings that dgt reads and members can vote on, besides the definitions of external families and contracts.
 pub const VOTED_KEYS: [&str; 15] = [
     AUTHORIZED_KEYS,
     APPROVAL_THRESHOLD,

@@ -84,6 +84,17 @@ impl Transaction {
         Ok(Self { id, header, header_bytes, payload, signer, content_hash: OnceLock::new() })
     }
 
+    /// A transaction that nobody has signed, and that no block contains: a contract's call, or a simulation.
+    pub fn unsigned(
+        id: TransactionId,
+        signer: PublicKey,
+        header: proto::TransactionHeader,
+        payload: Bytes,
+    ) -> Self {
+        let header = proto::TransactionHeader { signer_public_key: signer.to_string(), ..header };
+        Self { id, header, header_bytes: Bytes::new(), payload, signer, content_hash: OnceLock::new() }
+    }
+
     pub(crate) fn claim(&self) -> SignedMessage<'_> {
         SignedMessage { key: &self.signer, message: &self.header_bytes, signature: Signature(self.id.0) }
     }

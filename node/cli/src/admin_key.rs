@@ -1,6 +1,6 @@
 //! The key with which a member signs changes to the network.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
@@ -10,22 +10,31 @@ use ledger_types::signature::Curve;
 use dgt::home::Home;
 use dgt::home::keys::{ADMIN, KeyFiles, read_pair};
 
+const DEFAULT_HOME: &str = "dgt_clust/c1/dgt1";
+
 #[derive(Debug, Args)]
 pub(super) struct AdminKey {
     /// The private key file [default: keys/admin.priv in the node's folder].
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
-    /// The node's folder.
-    #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
+    /// The node's folder. The default is also looked for in the parent folder.
+    #[arg(long, env = "DGT_HOME", default_value = DEFAULT_HOME, value_name = "DIR")]
     home: PathBuf,
 }
 
 impl AdminKey {
+    /// Whoever starts a node, makes a contract's project beside it and enters that, is one folder below the node.
+    fn folder(&self) -> PathBuf {
+        let above = Path::new("..").join(DEFAULT_HOME);
+        let is_above = self.home == Path::new(DEFAULT_HOME) && !self.home.exists() && above.exists();
+        if is_above { above } else { self.home.clone() }
+    }
+
     /// Reads the user's private key. Fails unless its public key is in `authorized`.
     pub(super) fn among(&self, authorized: &[String], action: &str) -> Result<PrivateKey> {
         let path = match &self.key {
             Some(path) => path.clone(),
-            None => KeyFiles::new(&Home::new(&self.home)?.keys(), "admin").private,
+            None => KeyFiles::new(&Home::new(&self.folder())?.keys(), "admin").private,
         };
         if !path.exists() {
             bail!("{} does not exist; pass an authorized key's file with --key", path.display());

@@ -78,6 +78,8 @@ pub(super) struct Attempt {
     pub(super) token: Token,
     /// Whether the token protects only a batch that is exactly the earlier run's.
     pub(super) must_be_equal: bool,
+    /// What must not be done twice, in messages.
+    pub(super) verb: &'static str,
     is_given: bool,
     /// The batches of unfinished runs.
     earlier: Vec<String>,
@@ -99,7 +101,7 @@ impl Attempt {
             Err(TryLockError::Error(_)) => None,
         };
         let (token, earlier) = note.as_ref().and_then(Note::read).unwrap_or((Token::Made(fresh), Vec::new()));
-        Ok(Self { token, must_be_equal: false, is_given: false, earlier, note })
+        Ok(Self { token, must_be_equal: false, verb: "pay", is_given: false, earlier, note })
     }
 
     /// Uses the token that the user has given. If it is that of an unfinished run, this run finishes it.
@@ -123,6 +125,7 @@ impl Attempt {
         Ok(Self {
             token: Token::Given(given.to_owned()),
             must_be_equal: false,
+            verb: "pay",
             is_given: true,
             earlier,
             note,
@@ -143,17 +146,27 @@ impl Attempt {
         what: &str,
         wait: Duration,
     ) -> Result<Run> {
-        let id = batch.header_signature.clone();
-        if self.is_given {
-            if is_any_committed(connection, std::slice::from_ref(&id))? {
-                self.finish();
-                bail!(AlreadyDone(format!("{what} (batch {id})")));
-            }
-        } else if let Some(note) = self.note.as_ref().filter(|_| !self.earlier.is_empty()) {
-            tell(
-                "the last run of this command ended without an outcome; this run finishes it, and does not pay twice",
-            );
-            let otherwise = format!("to pay a second time, remove {}", note.path.display());
+        self.post_new(out, connection, || Ok(batch), what, wait).map(|(run, _)| run)
+    }
+
+    /// Like [`Self::post`], for a batch that perhaps cannot be made once an earlier run has taken effect. Also returns the
+    /// id of the batch that it has reported.
+    pub(super) fn post_new(
+        self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        make: impl FnOnce() -> Result<proto::Batch>,
+        what: &str,
+        wait: Duration,
+    ) -> Result<(Run, String)> {
+        // If only the earlier batch may be posted again: how to get around that.
+        let mut way_out = None;
+        if let Some(note) = self.note.as_ref().filter(|_| !self.is_given && !self.earlier.is_empty()) {
+            let verb = self.verb;
+            tell(format_args!(
+                "the last run of this command ended without an outcome; this run finishes it, and does not {verb} twice"
+            ));
+            let otherwise = format!("to {verb} a second time, remove {}", note.path.display());
             // If the node cannot tell, the token still keeps the payment from being made twice.
             let known = statuses(connection, &self.earlier, Duration::ZERO).unwrap_or_default();
             let find = |wanted| self.earlier.iter().zip(&known).find(|(_, it)| it.status == wanted);
@@ -163,11 +176,20 @@ impl Attempt {
                 bail!(AlreadyDone(format!("{what} (batch {committed})\n{otherwise}")));
             }
             if let Some(earlier) = committed.or(pending) {
-                return self.follow(out, connection, earlier, what, wait);
+                return Ok((self.follow(out, connection, earlier.clone(), what, wait)?, earlier));
             }
             let is_over = !known.is_empty() && known.iter().all(|it| it.status == BatchState::Invalid);
+            way_out = (self.must_be_equal && !is_over).then_some(otherwise);
+        }
+        let batch = make()?;
+        let id = batch.header_signature.clone();
+        if self.is_given && is_any_committed(connection, std::slice::from_ref(&id))? {
+            self.finish();
+            bail!(AlreadyDone(format!("{what} (batch {id})")));
+        }
+        if let Some(otherwise) = way_out {
             ensure!(
-                !self.must_be_equal || is_over || self.earlier.contains(&id),
+                self.earlier.contains(&id),
                 "the last run had other options, and may still be committed; repeat it unchanged, or, {otherwise}"
             );
         }
@@ -182,7 +204,7 @@ impl Attempt {
         {
             self.finish();
         }
-        posted.map(|()| Run::This)
+        posted.map(|()| (Run::This, id))
     }
 
     /// Reports the batch of an earlier run as if this one had posted it.

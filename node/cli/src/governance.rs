@@ -10,7 +10,7 @@ use super::client::Connection;
 use dgt::clock::wall_ms;
 
 /// How long a transaction is valid. Until then, anybody can post it again if it was rejected.
-const LIFETIME_MS: u64 = 15 * 60 * 1000;
+pub(super) const LIFETIME_MS: u64 = 15 * 60 * 1000;
 
 /// The current value of one setting.
 pub(super) fn read_setting(connection: &Connection, key: &str) -> Result<Option<String>> {

@@ -16,6 +16,8 @@ mod attempt;
 mod block_0;
 mod client;
 mod commands;
+mod contract_keys;
+mod families;
 mod files;
 mod governance;
 mod help;

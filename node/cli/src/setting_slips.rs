@@ -1,6 +1,6 @@
 //! Finds settings that a network would store although they do not do what their author expects.
 
-use ledger_types::{Protocol, external, setting};
+use ledger_types::{Protocol, contract, external, setting};
 use txfamilies::settings::{ALGORITHM_NAME, ALGORITHM_VERSION, check_value};
 
 use super::output::printable;
@@ -31,7 +31,7 @@ pub(super) fn slip(key: &str, value: &str, protocol: Protocol) -> Option<String>
     }
     match check_value(key, value, Protocol::NEWEST) {
         Err(reason) => Some(format!("{}, but protocol {protocol} does not check that", printable(&reason))),
-        Ok(()) if external::name_in(key).is_some() => (protocol < Protocol::V3).then(|| {
+        Ok(()) if external::name_in(key).or(contract::name_in(key)).is_some() => (protocol < Protocol::V3).then(|| {
             format!(
                 "{key} has no effect, even later, if it is set before protocol 3: vote for protocol 3 first, or write \
                  `protocol = 3` in the file of a new network"
@@ -52,9 +52,22 @@ fn ignored(key: &str) -> Option<String> {
         .into_iter()
         .filter(|known| strsim::levenshtein(&lower, known) <= 3 || known.ends_with(&format!(".{lower}")))
         .max_by(|a, b| similarity(a).total_cmp(&similarity(b)));
+    let nearest = nearest.map(str::to_owned).or_else(|| meant_definition(&lower));
     if nearest.is_none() && !["dgt.", "sawtooth."].iter().any(|prefix| lower.starts_with(prefix)) {
         return None;
     }
     let suggestion = nearest.map(|known| format!("; did you mean {known}?")).unwrap_or_default();
     Some(format!("this version of dgt ignores the setting {key:?}{suggestion}"))
+}
+
+/// The key of a contract or an external family, if the part of `key` before the name looks like a slip.
+fn meant_definition(key: &str) -> Option<String> {
+    let (start, name) = key.rsplit_once('.').filter(|(_, name)| external::check_name(name).is_ok())?;
+    let start = format!("{start}.");
+    let is_near =
+        |known: &&str| strsim::levenshtein(&start, known) <= 2 || known.strip_prefix("dgt.") == Some(&start);
+    [contract::KEY_PREFIX, external::KEY_PREFIX]
+        .into_iter()
+        .find(is_near)
+        .map(|known| format!("{known}{name}"))
 }

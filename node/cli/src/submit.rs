@@ -15,6 +15,7 @@ use serde_json::Value;
 use super::ask::tell;
 use super::client::{Connection, PATIENCE, typed};
 use super::in_flight;
+use super::output::printable;
 
 /// The maximum total size of the batches in one request. It is below a node's default limit on request bodies.
 const REQUEST_BYTES: usize = 8 << 20;
@@ -155,7 +156,7 @@ pub(super) fn commit(connection: &Connection, batch: proto::Batch, wait: Duratio
     let status = statuses(connection, std::slice::from_ref(&id), wait)?.remove(0);
     match status.status {
         BatchState::Committed => Ok(()),
-        BatchState::Invalid => Err(BatchRejected(reason(&status).to_owned()).into()),
+        BatchState::Invalid => Err(BatchRejected(reason(&status)).into()),
         _ => bail!("not committed after {} s", start.elapsed().as_secs()),
     }
 }
@@ -207,8 +208,7 @@ pub(super) fn report(
     if failures.is_empty() {
         return printed;
     }
-    let rejection =
-        statuses.iter().find(|status| status.status == BatchState::Invalid).map(|it| reason(it).to_owned());
+    let rejection = statuses.iter().find(|status| status.status == BatchState::Invalid).map(reason);
     Err(NotCommitted { text: failures.join("\n"), rejection }.into())
 }
 
@@ -223,12 +223,13 @@ fn print<'a>(
     }
 }
 
-fn reason(status: &BatchStatus) -> &str {
+/// A contract or a processor may have written it, so it is escaped.
+fn reason(status: &BatchStatus) -> String {
     status
         .invalid_transactions
         .first()
         .filter(|it| !it.message.is_empty())
-        .map_or("no reason given", |it| &it.message)
+        .map_or_else(|| "no reason given".to_owned(), |it| printable(&it.message))
 }
 
 fn read_file(file: &Path) -> Result<Vec<u8>> {

@@ -30,7 +30,7 @@ pub(super) fn verify_files(
         directory: directory.to_owned(),
         genesis: network.as_ref().map(|network| &network.genesis),
         certificates: network.as_ref().map(|network| &network.committee as &dyn CertificateCheck),
-        registry: (!quick).then(|| Arc::new(txfamilies::registry()) as Arc<_>),
+        registry: (!quick).then(|| Arc::new(contracts::Families::default()) as Arc<_>),
     };
     let mut progress = Progress::default();
     let checked = verify(&options, &mut |step, done, all| match step {

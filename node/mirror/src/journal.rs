@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
-use ledger_types::Transaction;
 use ledger_types::receipt::Receipt;
+use ledger_types::{Transaction, TransactionId};
 use tokio_postgres::types::ToSql;
 use txfamilies::container::{
     Column, ColumnType, ContainerChange, Definition, Identifier, TableSchema, Value,
@@ -16,7 +16,7 @@ use crate::copy::{CopyRows, copy};
 use crate::error::{Result, undecodable};
 use crate::history::MirrorPosition;
 
-/// Once a [`JournalStep`] has this many rows, the next ledger transaction starts a new step.
+/// Once a [`JournalStep`] has this many rows, the next change starts a new step.
 const STEP_ROWS: usize = 1_000;
 
 type SqlTexts = Vec<Option<String>>;
@@ -91,21 +91,32 @@ impl<'a> JournalWriter<'a> {
         transaction: &Transaction,
         receipt: &Receipt,
     ) -> Result<()> {
-        match ContainerChange::of(transaction, receipt)
-            .map_err(|reason| undecodable("a container transaction", reason))?
-        {
-            Some(ContainerChange::Defined(definition)) => {
-                let container = match definition.id == transaction.id {
+        let changes = ContainerChange::of(transaction, receipt);
+        for change in changes.map_err(|reason| undecodable("a container transaction", reason))? {
+            self.add_change(at, transaction.id, change).await?;
+        }
+        Ok(())
+    }
+
+    async fn add_change(
+        &mut self,
+        at: MirrorPosition,
+        id: TransactionId,
+        change: ContainerChange,
+    ) -> Result<()> {
+        match change {
+            ContainerChange::Defined(definition) => {
+                let container = match definition.id == id {
                     true => self.step.number + 1,
                     false => self.layout(&definition.name).await?.container,
                 };
                 self.define(at, container, &definition).await?;
             }
-            Some(ContainerChange::Put(name, rows)) => {
+            ContainerChange::Put(name, rows) => {
                 let layout = self.layout(&name).await?;
                 self.append(at, layout.container, "put", rows.iter().map(|row| layout.put(row)).collect());
             }
-            Some(ContainerChange::Deleted(name, keys)) => {
+            ContainerChange::Deleted(name, keys) => {
                 let layout = self.layout(&name).await?;
                 self.append(
                     at,
@@ -114,7 +125,7 @@ impl<'a> JournalWriter<'a> {
                     keys.iter().map(|key| layout.delete(key)).collect(),
                 );
             }
-            Some(ContainerChange::Dropped(name)) => {
+            ContainerChange::Dropped(name) => {
                 let container = self.layout(&name).await?.container;
                 self.append(at, container, "define", vec![JournalEntry::default()]);
                 let record = include_str!("../sql/queries/record_drop.sql");
@@ -122,7 +133,6 @@ impl<'a> JournalWriter<'a> {
                     .execute(record, &[&container, &self.step.number, &at.height, &at.position])
                     .await?;
             }
-            None => {}
         }
         Ok(())
     }
@@ -174,7 +184,7 @@ impl<'a> JournalWriter<'a> {
         Ok(())
     }
 
-    /// Adds one transaction's entries to the current step if they fit, or else to a new one.
+    /// Adds one change's entries to the current step if they fit, or else to a new one.
     fn append(&mut self, at: MirrorPosition, container: i64, verb: &'static str, entries: Vec<JournalEntry>) {
         if entries.is_empty() {
             return;

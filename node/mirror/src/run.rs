@@ -5,7 +5,7 @@ use ledger_types::receipt::Receipt;
 use ledger_types::{
     BatchId, Block, BlockHeader, BlockId, Epoch, Protocol, PublicKey, Rejection, Transaction, setting,
 };
-use txfamilies::container;
+use txfamilies::container::{self, ContainerChange};
 
 use crate::error::{MirrorError, Result, undecodable};
 use crate::history::{HistoryRows, MirrorPosition};
@@ -101,16 +101,13 @@ impl RunRows {
             if let Some(history) = &mut self.history {
                 history.add_transaction(at, batch, transaction, &receipt);
             }
-            if transaction.header.family_name == container::FAMILY {
-                if let Some((name, 0)) = submission::place_of(transaction) {
-                    let (name, signer) = (name.to_owned(), transaction.signer);
-                    self.submissions.push(CommittedSubmission {
-                        name,
-                        signer,
-                        batch: *batch,
-                        height: at.height,
-                    });
-                }
+            if transaction.header.family_name == container::FAMILY
+                && let Some((name, 0)) = submission::place_of(transaction)
+            {
+                let (name, signer) = (name.to_owned(), transaction.signer);
+                self.submissions.push(CommittedSubmission { name, signer, batch: *batch, height: at.height });
+            }
+            if ContainerChange::may_be_in(transaction, &receipt) {
                 self.container_transactions.push((at, transaction.clone(), receipt));
             }
         }

@@ -87,7 +87,7 @@ impl Collector {
         // A faulty leader must not be able to fill the side queues, and a batch with dependencies might land in one.
         let is_free = |batch: &&Verified<Batch>| {
             batch.transactions.iter().all(|it| it.header.dependencies.is_empty())
-                && !self.admission.pool.is_external(batch)
+                && self.admission.pool.is_built_in(batch)
         };
         let free: Vec<Verified<Batch>> = verified.iter().filter(is_free).cloned().collect();
         if !free.is_empty() {

@@ -239,7 +239,7 @@ impl ExecutionThread {
                 if is_certified {
                     self.dissent.outvoted(&block);
                 }
-                if !self.has_asked() {
+                if !self.has_asked() && batches.values().all(|batch| self.pool.is_built_in(batch)) {
                     self.sizer.record(executed.block(), begun.elapsed());
                 }
                 self.measure(Stage::Check, begun, executed.block());

@@ -6,6 +6,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use api::{CommitContents, Pipeline};
+use ledger::store::StoreError;
 use ledger::{Ledger, LedgerError, Pool};
 use tokio::sync::watch;
 
@@ -40,6 +41,9 @@ impl Applier {
         match self.follow(fetched) {
             Ok(()) => {}
             Err(error) if error.is_out_of_space() => self.fault.set(format!("commit: {error}")),
+            Err(error @ LedgerError::Store(StoreError::Contract { .. })) => {
+                self.fault.set(format!("execution: {error}"));
+            }
             Err(LedgerError::Check(difference)) => self.fault.set_fatal(format!(
                 "a final block does not produce the state in its header ({difference}): either this node's \
                  files are damaged, which `dgt start --rebuild` repairs, or it needs another version of dgt"

@@ -196,6 +196,7 @@ impl StatusSource for FollowerStatus {
             seat: SeatStatus::default(),
             has_component_port: false,
             processors: Vec::new(),
+            contracts: Vec::new(),
         }
     }
 

@@ -138,6 +138,7 @@ impl ValidatorStatus {
             following: None,
             has_component_port: false,
             processors: pool.families().into_iter().map(|it| family_status(it, now)).collect(),
+            contracts: pool.contracts().into_iter().map(|it| family_status(it, now)).collect(),
             seat,
             heard: turnout.heard().count(),
             is_quorum_heard: turnout.is_quorum_heard(),

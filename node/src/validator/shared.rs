@@ -9,7 +9,6 @@ use consensus::Timing;
 use ledger::Pool;
 use ledger::pool::QueuedFamilies;
 use ledger::store::StoreError;
-use ledger_types::external::ExternalFamily;
 use ledger_types::topology::NetKey;
 use ledger_types::{Epoch, setting};
 use parking_lot::Mutex;
@@ -115,13 +114,7 @@ impl ValidatorContext {
         Ok(Timing { processor_ms: families.processor_ms, ..self.delays()? })
     }
 
-    /// The external families at the head.
     pub(super) fn families(&self) -> Result<QueuedFamilies, StoreError> {
-        let reader = self.role.ledger.reader();
-        let defined = reader.external_families()?;
-        let processor_ms = if defined.values().all(|it| it.paused) { 0 } else { reader.processor_ms()? };
-        let running = |it: ExternalFamily| if it.paused { Vec::new() } else { it.versions };
-        let versions = defined.into_iter().map(|(name, it)| (name, running(it))).collect();
-        Ok(QueuedFamilies { versions, processor_ms })
+        QueuedFamilies::at_head(&self.role.ledger.reader())
     }
 }

@@ -8,6 +8,7 @@
 )]
 
 mod compare;
+mod contracts;
 mod processors;
 
 use std::path::PathBuf;
@@ -85,6 +86,8 @@ enum Part {
     Pruned,
     /// Peak throughput of an external family, with a Python or a Rust processor beside each node
     Processors,
+    /// Peak throughput of a contract that transfers tokens, beside that of intkey
+    Contracts,
 }
 
 fn main() {
@@ -111,7 +114,10 @@ impl Full {
             if self.has(Part::Processors) {
                 processors::measure(*shape, &self.batch_sizes, runs(), &mut output);
             }
-            if self.parts == [Part::Processors] {
+            if self.has(Part::Contracts) {
+                contracts::measure(self, *shape, &mut output);
+            }
+            if self.parts.iter().all(|part| matches!(part, Part::Processors | Part::Contracts)) {
                 continue;
             }
             let mut stand = prepare(*shape, None);

@@ -60,7 +60,11 @@ fn unsupported_methods_paths_and_content_types_get_their_errors() {
     for body in bodies {
         check(
             &mut victim,
-            &[("400/46", post("/batch_statuses", json, body)), ("400/82", post("/receipts", json, body))],
+            &[
+                ("400/46", post("/batch_statuses", json, body)),
+                ("400/82", post("/receipts", json, body)),
+                ("400/133", post("/simulate", json, body)),
+            ],
         );
     }
     check(&mut victim, &[("400/60", post("/batch_statuses", json, b"[\"\"]"))]);

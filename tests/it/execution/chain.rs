@@ -8,6 +8,7 @@ use genesis::{NetworkFile, NetworkFileError, NetworkSettings};
 use ledger::backup::{FileDigest, digest};
 use ledger::execute::{BlockTemplate, Executed, PendingBatch, ProposedEntry, Unhurried};
 use ledger::{GenesisBlock, Head, Ledger, LedgerError, OpenOptions, Reader};
+use ledger_types::contract::ContractEngine;
 use ledger_types::family::{ApplyError, Context, FamilyDescription, FamilyRegistry, TransactionFamily};
 use ledger_types::processor::NoProcessors;
 use ledger_types::proto::client as proto;
@@ -20,7 +21,7 @@ use ledger_types::{
 use tempfile::TempDir;
 use tests::load::key;
 use tests::node::copy_files;
-use txfamilies::{Registry, UnsignedTransaction, intkey, registry};
+use txfamilies::{UnsignedTransaction, intkey};
 
 const MAP_BYTES: usize = 1 << 30;
 const TIME_MS: u64 = 1_700_000_000_000;
@@ -74,7 +75,7 @@ impl TransactionFamily for Probe {
 }
 
 /// The node's families and the probe family.
-struct WithProbe(Registry);
+struct WithProbe(Arc<dyn FamilyRegistry>);
 
 impl FamilyRegistry for WithProbe {
     fn find(&self, name: &str, version: &str) -> Option<&dyn TransactionFamily> {
@@ -84,12 +85,17 @@ impl FamilyRegistry for WithProbe {
     fn describe_all(&self) -> Vec<FamilyDescription> {
         self.0.describe_all()
     }
+
+    fn contracts(&self) -> Option<&dyn ContractEngine> {
+        self.0.contracts()
+    }
 }
 
 /// A ledger under a test's control.
 pub(crate) struct Chain {
     folder: TempDir,
     genesis: GenesisBlock,
+    families: Arc<dyn FamilyRegistry>,
     /// `None` only while the chain is closed, for example to replace its files.
     ledger: Option<Ledger>,
 }
@@ -111,6 +117,10 @@ impl Chain {
     }
 
     pub(crate) fn of(network: &NetworkFile) -> Self {
+        Self::with_families(network, Arc::new(::contracts::Families::default()))
+    }
+
+    pub(crate) fn with_families(network: &NetworkFile, families: Arc<dyn FamilyRegistry>) -> Self {
         let made = network.genesis().unwrap();
         let genesis = GenesisBlock {
             lineage: made.lineage,
@@ -118,7 +128,7 @@ impl Chain {
             time_ms: made.time_ms,
             batches: made.batches,
         };
-        let mut chain = Self { folder: TempDir::new().unwrap(), genesis, ledger: None };
+        let mut chain = Self { folder: TempDir::new().unwrap(), genesis, families, ledger: None };
         chain.ledger = Some(chain.try_open(false).unwrap());
         chain
     }
@@ -133,7 +143,7 @@ impl Chain {
             file_bytes: 0,
             check_bytes: u64::MAX,
             genesis: self.genesis.clone(),
-            registry: Arc::new(WithProbe(registry())),
+            registry: Arc::new(WithProbe(self.families.clone())),
         })
     }
 

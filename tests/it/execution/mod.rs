@@ -3,6 +3,7 @@
 mod boundaries;
 mod chain;
 mod containers;
+mod contracts;
 mod external;
 mod permissions;
 pub(crate) mod protocol_2;

@@ -23,10 +23,11 @@ pub(super) const GOLDEN_2: &str = "tests/vectors/protocol-2";
 
 /// The source files that define the rejection messages. [`NO_REJECTION`] lists the multi-word string literals in these
 /// files that are not rejection messages.
-const SOURCES: [&str; 5] = [
+const SOURCES: [&str; 6] = [
     "txfamilies/src",
     "ledger/src/execute/batch.rs",
     "ledger/src/execute/context.rs",
+    "ledger/src/execute/route.rs",
     "ledger/types/src/family.rs",
     "ledger/types/src/signature.rs",
 ];
@@ -108,6 +109,9 @@ const AFTER_PROTOCOL_2: &[&str] = &[
     "Event types that begin with ",
     "ledger/types/src/external.rs",
     "ledger/src/execute/confined.rs",
+    "Contract {name} ",
+    "The batch uses more than ",
+    "txfamilies/src/code.rs",
 ];
 
 /// Steps that trigger the hard-to-reach rejections, which need a buggy family, invalid state or a very long wait.

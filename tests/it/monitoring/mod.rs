@@ -16,6 +16,8 @@ use tests::testnet::Testnet;
 use tests::workspace;
 use txfamilies::sign_batch;
 
+use crate::contracts;
+
 /// The labels and metrics that Prometheus itself adds. The labels identify the scraped node, and `up` shows whether it
 /// responded.
 const ADDED_LABELS: [&str; 2] = ["instance", "job"];
@@ -190,6 +192,7 @@ fn dashboard_and_alerts_match_the_metrics_of_a_node() {
     }
 
     missed_votes(&mut network, &wallets);
+    contracts::deploy(&network, "notes", &contracts::module(contracts::NOTES));
     // An external family comes last, because it lengthens the timers.
     let mut enable = network.home(0).command();
     enable.args(["processor", "enable", "jar", "--versions", "1", "--writes", "a4d219", "--key"]);

@@ -39,6 +39,15 @@ use crate::load::{inc, key, set};
 pub(super) use permissions::{identity_payload, identity_state, xcert_payload, xcert_state};
 pub(super) use validators::{certificate, consensus_message, consensus_record, statement};
 
+/// The small ones of the vectors' valid modules.
+pub(super) fn contract_module() -> Vec<Vec<u8>> {
+    let files = ["fuel", "dgt1", "sabre"].map(|name| format!("tests/vectors/contracts/{name}.txt"));
+    let texts = files.map(|file| std::fs::read_to_string(crate::workspace::root().join(file)).unwrap());
+    let mut vectors: Vec<_> = texts.iter().flat_map(|text| crate::contract_vectors::parse(text)).collect();
+    vectors.retain(|vector| vector.text("module").len() < 4_000);
+    vectors.iter().map(crate::contract_vectors::Vector::module).collect()
+}
+
 const EPOCH: u64 = 0;
 const VIEW: u64 = 5;
 

@@ -113,6 +113,8 @@ pub enum FamilyName {
     Bgt,
     /// Counters, whose rules run in the transaction processor docs/examples/tally_processor.py
     Tally,
+    /// Transfers in JSON, whose rules are the contract that `dgt contract new token` writes
+    Token,
 }
 
 #[cfg(test)]

@@ -3,10 +3,13 @@
 use std::ops::Range;
 
 use bytes::Bytes;
+use ledger_types::contract::default_prefix;
+use ledger_types::hash::sha256;
 use ledger_types::limits::TRANSACTIONS_PER_BATCH;
 use ledger_types::proto::client as proto;
-use ledger_types::{BatchId, PrivateKey, TransactionId};
+use ledger_types::{Address, BatchId, PrivateKey, TransactionId};
 use prost::Message as _;
+use serde_json::json;
 use txfamilies::{UnsignedTransaction, batch_of, bgt, intkey};
 
 use super::options::{FamilyName, Options};
@@ -19,6 +22,9 @@ use crate::random::Random;
 const SIGNERS: u32 = 64;
 /// Batches that create accounts are as large as allowed, so that setup is fast.
 const ACCOUNTS_PER_BATCH: u32 = TRANSACTIONS_PER_BATCH as u32;
+/// A transfer costs so much fuel that a full batch would be rejected.
+const TOKEN_ACCOUNTS_PER_BATCH: u32 = 100;
+const TOKEN: &str = "token";
 /// The initial balance of an account.
 const FIRST_VALUE: u32 = 1_000_000;
 
@@ -34,6 +40,8 @@ pub(super) struct Prepared {
 /// The accounts, keys and parameters of one run.
 pub(super) struct Workload {
     signers: Vec<PrivateKey>,
+    /// The signers' public keys, in hex.
+    owners: Vec<String>,
     family: FamilyName,
     accounts: u32,
     batch_size: u32,
@@ -50,8 +58,10 @@ impl Workload {
     pub(super) fn new(options: &Options, seed: u64) -> Self {
         let accounts_seed = options.accounts_of.unwrap_or(seed);
         let signer = |number| key(options.curve.into(), &format!("load {accounts_seed} {number}"));
+        let signers: Vec<_> = (0..SIGNERS).map(signer).collect();
         Self {
-            signers: (0..SIGNERS).map(signer).collect(),
+            owners: signers.iter().map(|signer| signer.public_key().to_string()).collect(),
+            signers,
             family: options.family,
             accounts: options.accounts,
             batch_size: options.batch_size,
@@ -64,11 +74,13 @@ impl Workload {
 
     /// Signs the batches that create the given accounts.
     pub(super) fn sign_accounts(&self, accounts: Range<u32>) -> Vec<Prepared> {
-        let count = (accounts.end - accounts.start).div_ceil(ACCOUNTS_PER_BATCH);
+        let size =
+            if self.family == FamilyName::Token { TOKEN_ACCOUNTS_PER_BATCH } else { ACCOUNTS_PER_BATCH };
+        let count = (accounts.end - accounts.start).div_ceil(size);
         in_parallel(count.into(), |batch| {
             let batches = u32::try_from(batch).expect("invariant: the batch index fits in u32");
-            let first = accounts.start + batches * ACCOUNTS_PER_BATCH;
-            let accounts = first..accounts.end.min(first + ACCOUNTS_PER_BATCH);
+            let first = accounts.start + batches * size;
+            let accounts = first..accounts.end.min(first + size);
             let openings: Vec<_> = accounts.map(|account| (account, self.opening(account))).collect();
             self.sign(batch, &openings)
         })
@@ -106,6 +118,7 @@ impl Workload {
             FamilyName::Intkey => intkey::Payload { verb: intkey::Verb::Set, name, value }.transaction(),
             FamilyName::Bgt => bgt::Payload { verb: bgt::Verb::Set, name, value }.transaction(),
             FamilyName::Tally => tally(&name),
+            FamilyName::Token => self.transfer(account),
         }
     }
 
@@ -115,11 +128,25 @@ impl Workload {
         let mut change = match self.family {
             FamilyName::Intkey => intkey::Payload { verb: intkey::Verb::Inc, name, value }.transaction(),
             FamilyName::Bgt => bgt::Payload { verb: bgt::Verb::Inc, name, value }.transaction(),
-            // Its payload is no map, and cannot be padded.
+            // Their payloads are no CBOR maps, and cannot be padded.
             FamilyName::Tally => return tally(&name),
+            FamilyName::Token => return self.transfer(account),
         };
         change.payload = padded(change.payload, self.payload_bytes);
         change
+    }
+
+    /// The account's owner pays it one token. Only the two balances are declared.
+    fn transfer(&self, account: u32) -> UnsignedTransaction {
+        let from = &self.owners[(account % SIGNERS) as usize];
+        let to = sha256(&[self.name(account).as_bytes()]).to_string();
+        let balance = |key: &str| -> Address {
+            // The balances are the contract's table 0.
+            let address = format!("{}00{}", default_prefix(TOKEN), sha256(&[key.as_bytes()]));
+            address[..2 * Address::LEN].parse().expect("invariant: these are 70 hex characters")
+        };
+        let payload = json!({"transfer": {"to": to, "amount": 1}}).to_string();
+        UnsignedTransaction::new(TOKEN, "1.0", &[balance(from), balance(&to)], payload.into())
     }
 
     /// Signs each transaction with the key of its account's owner. The batch's own signing key is chosen round-robin.

@@ -1,7 +1,8 @@
 //! Describes what a committed transaction changed in a container, so that copies in other databases can be updated.
 
 use ledger_types::Transaction;
-use ledger_types::receipt::Receipt;
+use ledger_types::contract::{CALL_EVENT, ContainerCall};
+use ledger_types::receipt::{Receipt, StateChange};
 
 use super::definition::Definition;
 use super::identifier::Identifier;
@@ -28,14 +29,29 @@ impl ContainerChange {
         }
     }
 
-    /// Derives the change from a transaction and its receipt. Never fails for a committed transaction. Returns `None`
-    /// if the transaction belongs to another family, or if it is a sweep, which has no visible effect.
-    pub fn of(transaction: &Transaction, receipt: &Receipt) -> Result<Option<Self>, String> {
-        if transaction.header.family_name != FAMILY || transaction.header.family_version != VERSION {
-            return Ok(None);
+    /// Whether [`Self::of`] may find a change. Decodes nothing.
+    pub fn may_be_in(transaction: &Transaction, receipt: &Receipt) -> bool {
+        is_of_family(transaction) || receipt.events.iter().any(|event| event.event_type == CALL_EVENT)
+    }
+
+    /// Derives the changes from a transaction and its receipt, in the order in which they were made. A transaction of
+    /// this family makes at most one, and a contract's one for each call. Never fails for a committed transaction.
+    pub fn of(transaction: &Transaction, receipt: &Receipt) -> Result<Vec<Self>, String> {
+        if is_of_family(transaction) {
+            return Self::of_command(&transaction.payload, &receipt.state_changes).map(Vec::from_iter);
         }
-        let Payload { name, verb, .. } = Payload::decode(&transaction.payload)?;
-        let mut written = receipt.state_changes.iter().filter_map(|change| change.value.as_deref());
+        let mut changes = Vec::new();
+        for call in receipt.events.iter().filter_map(ContainerCall::of) {
+            let call = call.map_err(|error| error.to_string())?;
+            changes.extend(Self::of_command(&call.payload, &call.changes)?);
+        }
+        Ok(changes)
+    }
+
+    /// `None` for a sweep, which has no visible effect.
+    fn of_command(payload: &[u8], changes: &[StateChange]) -> Result<Option<Self>, String> {
+        let Payload { name, verb, .. } = Payload::decode(payload)?;
+        let mut written = changes.iter().filter_map(|change| change.value.as_deref());
         Ok(Some(match verb {
             Verb::Create(..) | Verb::Alter(_) | Verb::Drop => {
                 match DefinitionSlot::decode(written.next().ok_or("the receipt has no definition")?)? {
@@ -51,4 +67,8 @@ impl ContainerChange {
             Verb::Sweep(_) => return Ok(None),
         }))
     }
+}
+
+fn is_of_family(transaction: &Transaction) -> bool {
+    transaction.header.family_name == FAMILY && transaction.header.family_version == VERSION
 }

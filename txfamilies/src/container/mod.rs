@@ -4,7 +4,7 @@
 //! - Clients build a [`Payload`], and can check their rows first with [`TableSchema::check_row`].
 //! - To read a container from the state, decode the [`DefinitionSlot`] at [`Identifier::address`], then use its
 //!   [`Definition`] to find and decode rows.
-//! - To maintain a copy in another database, apply the [`ContainerChange`] of each committed transaction.
+//! - To maintain a copy in another database, apply each [`ContainerChange`] of each committed transaction.
 
 mod address;
 mod apply;

@@ -115,7 +115,7 @@ impl Payload {
         Self::decode_under(Protocol::NEWEST, bytes)
     }
 
-    pub(super) fn decode_under(protocol: Protocol, bytes: &[u8]) -> Result<Self, String> {
+    pub fn decode_under(protocol: Protocol, bytes: &[u8]) -> Result<Self, String> {
         let mut fields = PayloadFields::default();
         let keys =
             TypedReader::whole(bytes, |reader| reader.map(|reader, key| fields.read(reader, key, protocol)))?;

@@ -94,7 +94,8 @@ pub(super) fn digest(content: &impl BorshSerialize) -> [u8; 32] {
 pub struct PendingCommand {
     pub(super) digest: [u8; 32],
     begun_by: AccountId,
-    /// The id of the transaction that carried the first approval. Its payload contains the command.
+    /// The id of the transaction that carried the first approval. Its payload contains the command, unless
+    /// it is a contract's.
     pub transaction: [u8; 64],
     pub lapses_ms: u64,
     /// Maps each signer who has approved to the signer's term of office at that time.

@@ -10,9 +10,10 @@ use super::names::AccountId;
 pub const APPROVAL_EVENT: &str = "dec/approval";
 const BALANCE_EVENT: &str = "dec/balance";
 
-/// A change to an account's balance. A transaction emits at most one such event per account. An account's history needs
-/// no index, because the events form a linked list: the account's record points to the latest transaction, and each
-/// event points to the previous transaction.
+/// A change to an account's balance. A command emits at most one such event per account, but a contract can give many
+/// commands in one transaction. An account's history needs no index, because the events form a linked list: the
+/// account's record points to the latest transaction, and the account's first event there points to the previous
+/// transaction. Its other events point to their own.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BalanceChange {
     pub account: AccountId,
@@ -28,9 +29,9 @@ pub struct BalanceChange {
 }
 
 impl BalanceChange {
-    /// Finds the change to `account`'s balance among the events of a receipt.
-    pub fn find(receipt: &Receipt, account: AccountId) -> Option<Self> {
-        receipt.events.iter().filter_map(Self::of).find(|change| change.account == account)
+    /// Finds the changes to `account`'s balance among the events of a receipt, oldest first.
+    pub fn find(receipt: &Receipt, account: AccountId) -> Vec<Self> {
+        receipt.events.iter().filter_map(Self::of).filter(|change| change.account == account).collect()
     }
 
     pub fn of(event: &Event) -> Option<Self> {

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use ledger_types::family::{ApplyError, Context};
 use ledger_types::proto::families::Setting;
 use ledger_types::proto::families::setting::Entry;
-use ledger_types::{Protocol, external, setting};
+use ledger_types::{Protocol, contract, external, setting};
 use prost::Message as _;
 
 pub(super) fn read(context: &mut dyn Context, key: &str) -> Result<Option<String>, ApplyError> {
@@ -22,7 +22,7 @@ pub(super) fn write(context: &mut dyn Context, key: &str, value: &str) -> Result
         // `Protocol::read` would ignore the new number, because protocol 1 allowed any value to be stored.
         entries.push((setting::PROTOCOL_BEFORE, protocol.to_string()));
     }
-    if protocol >= Protocol::V3 && external::name_in(key).is_some() {
+    if protocol >= Protocol::V3 && external::name_in(key).or(contract::name_in(key)).is_some() {
         entries.push((setting::CHECKED, key.to_owned()));
     }
     let address = setting::address(key);

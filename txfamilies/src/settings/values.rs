@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use ledger_types::setting::PermittedFamily;
-use ledger_types::{Protocol, PublicKey, external, identity, limits, setting};
+use ledger_types::{Protocol, PublicKey, contract, external, identity, limits, setting};
 
 /// This setting cannot be changed after genesis.
 pub const ALGORITHM_NAME: &str = "sawtooth.consensus.algorithm.name";
@@ -51,6 +51,10 @@ pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), Str
         }
         if let Some(name) = external::name_in(key) {
             return external::check_setting(name, value)
+                .map_err(|error| format!("Invalid setting {key}: {error}"));
+        }
+        if let Some(name) = contract::name_in(key) {
+            return contract::check_setting(name, value)
                 .map_err(|error| format!("Invalid setting {key}: {error}"));
         }
         // The ledger keeps entries of its own under such keys. A setting of the same name would be listed like them.

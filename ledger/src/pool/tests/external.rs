@@ -10,7 +10,7 @@ use crate::pool::{BatchSource, FailedBatch, LeaderTurn, PoolFull, PoolQueue, Poo
 const END_MS: u64 = limits::DEPENDENCY_WAIT_MS;
 
 /// A port to which processors of these families are connected, for version 1.
-struct Connected(&'static [&'static str]);
+pub(super) struct Connected(&'static [&'static str]);
 
 impl Processors for Connected {
     fn serves(&self, family: &str, version: &str) -> bool {
@@ -27,13 +27,17 @@ impl Processors for Connected {
     }
 }
 
-const BOTH: Connected = Connected(&["a", "b"]);
+pub(super) const BOTH: Connected = Connected(&["a", "b"]);
 
-fn families(versions: &[(&str, &[&str])]) -> QueuedFamilies {
+pub(super) fn families(versions: &[(&str, &[&str])]) -> QueuedFamilies {
     let owned = |(name, versions): &(&str, &[&str])| {
         ((*name).to_owned(), versions.iter().map(|it| (*it).to_owned()).collect())
     };
-    QueuedFamilies { versions: versions.iter().map(owned).collect(), processor_ms: 1_000 }
+    QueuedFamilies {
+        versions: versions.iter().map(owned).collect(),
+        processor_ms: 1_000,
+        ..QueuedFamilies::default()
+    }
 }
 
 fn enabled() -> QueuedFamilies {
@@ -47,7 +51,7 @@ fn site(processors: &dyn Processors) -> Site {
 }
 
 /// The same batch with one transaction of each of these families.
-fn of(names: &[&str], batch: Verified<Batch>) -> Verified<Batch> {
+pub(super) fn of(names: &[&str], batch: Verified<Batch>) -> Verified<Batch> {
     let mut batch = batch.into_inner();
     batch.transactions.resize(names.len(), batch.transactions[0].clone());
     for (transaction, name) in batch.transactions.iter_mut().zip(names) {
@@ -65,7 +69,7 @@ fn b(number: u32) -> Verified<Batch> {
 }
 
 impl Site {
-    fn side(&self, now_ms: u64) -> Vec<BatchId> {
+    pub(super) fn side(&self, now_ms: u64) -> Vec<BatchId> {
         self.draw(now_ms).0
     }
 
@@ -92,7 +96,7 @@ fn each_family_has_a_queue_and_the_one_served_longest_ago_is_next() {
     let turns = [vec![first.id, second.id], vec![other.id], vec![mixed.id]];
     assert_eq!([0; 6].map(|now_ms| site.side(now_ms))[..], [turns.clone(), turns].concat());
     assert_eq!((site.main(0), site.waiting()), (vec![], vec![3, 2]));
-    assert!(site.pool.is_external(&second) && !site.pool.is_external(&put(5, b"x")));
+    assert!(!site.pool.is_built_in(&second) && site.pool.is_built_in(&put(5, b"x")));
 }
 
 #[test]
@@ -287,8 +291,15 @@ fn only_a_batch_of_the_same_queue_runs_right_behind_its_dependency() {
 fn random_changes_of_families_and_processors_leave_nothing_behind() {
     let template = put(0, b"x");
     let mut site = Site::new();
-    let settings =
-        [enabled(), families(&[]), families(&[("a", &[]), ("b", &["1"])]), families(&[("a", &["1"])])];
+    let a = families(&[("a", &["1"])]);
+    let settings = [
+        enabled(),
+        families(&[]),
+        families(&[("a", &[]), ("b", &["1"])]),
+        QueuedFamilies { contracts: enabled().versions, ..QueuedFamilies::default() },
+        QueuedFamilies { contracts: families(&[("b", &["1"])]).versions, ..a.clone() },
+        a,
+    ];
     for seed in 0..200u64 {
         site.pool = crate::Pool::with_budget(PoolSize { batches: 24, ..PoolSize::BUDGET });
         let mut draws = 0u64;
@@ -309,16 +320,18 @@ fn random_changes_of_families_and_processors_leave_nothing_behind() {
                 0 => decide(&site, &[one], &[other]),
                 1 => site.pool.defer(&[one.id]),
                 2 => site.pool.blame_external(&[one.id], 200, 1, now_ms),
+                6 => site.pool.blame(&[(one.id, 200)], 1, now_ms),
                 3 => _ = site.pool.set_served(&processors, now_ms),
-                4 | 5 => _ = site.pool.set_families(&settings[usize::from(below(4))], &processors, now_ms),
+                4 | 5 => _ = site.pool.set_families(&settings[usize::from(below(6))], &processors, now_ms),
                 _ => _ = site.offer(&[one], BatchSource::Client, now_ms),
             }
             site.pool.expire(now_ms);
             let main = site.pool.draw(TURN, now_ms).main;
-            assert!(main.iter().all(|it| !site.pool.is_external(&it.batch)), "seed {seed}");
+            assert!(main.iter().all(|it| site.pool.is_built_in(&it.batch)), "seed {seed}");
         }
         decide(&site, &[], &web.iter().collect::<Vec<_>>());
         assert_eq!((site.pool.pending_since_ms(), site.pool.resend_since_ms()), (None, None), "seed {seed}");
+        assert!(site.pool.contracts().iter().all(|it| it.waiting == 0), "seed {seed}");
         assert!(site.waiting().iter().all(|waiting| *waiting == 0), "seed {seed}");
         site.pool.set_families(&enabled(), &BOTH, 0);
         site.post(&[&of(&["a"], linked(&template, 99, &[(99, vec![below(10)])]))], 0);

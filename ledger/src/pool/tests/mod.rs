@@ -1,3 +1,4 @@
+mod contracts;
 mod external;
 
 use std::collections::HashMap;

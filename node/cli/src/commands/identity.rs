@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
+use ledger_types::contract::sabre;
 use ledger_types::family::FamilyRegistry as _;
 use ledger_types::identity::{self, ALLOWED_KEYS, ANY_KEY, POLICY_PREFIX, ROLE_PREFIX};
 use ledger_types::proto::families::policy::EntryType;
@@ -16,6 +17,7 @@ use txfamilies::identity::Payload;
 
 use crate::admin_key::AdminKey;
 use crate::client::{Connection, UrlFlag};
+use crate::families::Families;
 use crate::governance::read_setting;
 use crate::local_node::HomeFlag;
 use crate::output::{Cell, Column, List, ListStyle, Row};
@@ -125,7 +127,7 @@ impl Identity {
                 signing.submit(out, connection, &Payload::policy(&name, entries))
             }
             Command::Role(RoleCommand::Create { name, policy, signing }) => {
-                warn_unless_enforced(&name);
+                warn_unless_enforced(&name, &Families::read(connection)?);
                 signing.submit(out, connection, &Payload::role(&name, &policy))
             }
             Command::Policy(PolicyCommand::List { home, style }) => {
@@ -175,17 +177,24 @@ fn allowed_keys(connection: &Connection) -> Result<Vec<String>> {
 
 /// Warns about a role that has no effect. The ledger accepts any role name, so a typo would silently leave the network
 /// open.
-fn warn_unless_enforced(role: &str) {
+fn warn_unless_enforced(role: &str, defined: &Families) {
     let families = txfamilies::registry().describe_all();
     let restricted = families
         .iter()
         .flat_map(|family| family.names.iter().filter(|name| !identity::is_governance(name, family.version)));
+    let defined_names = defined.external.keys().chain(defined.contracts.keys()).map(String::as_str);
+    let restricted = restricted.copied().chain([sabre::FAMILY]).chain(defined_names);
     let general =
         [identity::TRANSACTOR, identity::BATCH_SIGNER, identity::TRANSACTION_SIGNER].map(str::to_owned);
-    let enforced: Vec<String> =
-        general.into_iter().chain(restricted.map(|name| identity::family_role(name))).collect();
+    let enforced: Vec<String> = general.into_iter().chain(restricted.map(identity::family_role)).collect();
     if !enforced.iter().any(|name| name == role) {
         eprintln!("warning: the role {role:?} has no effect; the enforced roles are {}", enforced.join(", "));
+    }
+    if defined.contracts.iter().any(|(name, it)| it.sabre && identity::family_role(name) == role) {
+        let other = identity::family_role(sabre::FAMILY);
+        eprintln!(
+            "warning: the family sabre also reaches this contract, and only the role {other} applies there"
+        );
     }
 }
 

@@ -8,6 +8,7 @@ mod block;
 mod completions;
 mod config;
 mod container;
+mod contract;
 mod dec;
 mod digest;
 mod doctor;
@@ -129,6 +130,9 @@ enum Command {
     /// Create tables on the ledger, and write, import, read and export their rows.
     #[command(subcommand)]
     Container(Box<ContainerCommand>),
+    /// Write, deploy and call contracts: the members' own rules, in WebAssembly.
+    #[command(subcommand)]
+    Contract(Box<contract::Contracts>),
     /// Issue the network's coin, pay with it, and trade the members' tokens.
     #[command(subcommand)]
     Dec(Box<dec::Dec>),
@@ -247,6 +251,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Operator(operator) => operator.run(out),
         Command::Bgt(bgt) => bgt.run(out),
         Command::Container(container) => container.run(out),
+        Command::Contract(contract) => contract.run(out),
         Command::Dec(dec) => dec.run(out),
         Command::Digest(digest) => digest.run(out),
         Command::Dump(dump) => dump.run(out),

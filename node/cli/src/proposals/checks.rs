@@ -4,14 +4,15 @@ use std::io::Write;
 
 use anyhow::{Result, ensure};
 use clap::Args;
-use ledger_types::{Protocol, setting};
+use ledger_types::{Protocol, contract, setting};
 use txfamilies::settings::OPEN_PROPOSALS;
 
-use super::open;
+use super::open::{self, OpenProposal};
 use super::topology::{self, change_in};
 use super::voter::{Voters, split};
 use crate::ask::confirm;
 use crate::client::Connection;
+use crate::families::Review;
 use crate::output::printable;
 use crate::setting_slips::slip;
 
@@ -24,12 +25,28 @@ const CROWDED: usize = OPEN_PROPOSALS / 4 * 3;
 pub(crate) struct VoteChecks {
     /// Skip the safety checks. With this flag, you can vote for execution rules (dgt.protocol) that this version does
     /// not support; nodes that do not support them will stop. You can also vote to remove a validator even if the
-    /// evidence against it is invalid, and are not asked about a setting that looks mistyped.
+    /// evidence against it is invalid, and are not asked about a setting that looks mistyped or risky.
     #[arg(long)]
     force: bool,
 }
 
 impl VoteChecks {
+    pub(crate) fn check_open(
+        &self,
+        out: &mut dyn Write,
+        connection: &Connection,
+        proposal: &OpenProposal,
+    ) -> Result<()> {
+        if let Some(doubt) = proposal.doubt().filter(|_| !self.force) {
+            // Scripts for the released version can still vote on the settings that it knew.
+            let is_code = contract::name_in(proposal.key()).is_some();
+            ensure!(!is_code, "nothing was sent: {doubt}. If that shows the same, vote with --force");
+            eprintln!("warning: {doubt}");
+            confirm("Vote for it anyway?")?;
+        }
+        self.check(out, connection, proposal.key(), proposal.value())
+    }
+
     pub(crate) fn check(
         &self,
         out: &mut dyn Write,
@@ -44,8 +61,14 @@ impl VoteChecks {
         if key == setting::AUTHORIZED_KEYS {
             print_key_changes(&Voters::read(connection)?.keys, &split(value));
         }
-        let Some(slip) = slip(key, value, connection.protocol()?) else { return Ok(()) };
-        eprintln!("warning: {slip}");
+        let review = Review::of_setting(connection, key, value)?;
+        // Standard output has only the result of the vote, which scripts read.
+        review.print(&mut std::io::stderr())?;
+        match slip(key, value, connection.protocol()?) {
+            Some(slip) => eprintln!("warning: {slip}"),
+            None if review.warnings.is_empty() => return Ok(()),
+            None => {}
+        }
         if self.force { Ok(()) } else { confirm("Vote for it anyway?") }
     }
 

@@ -4,7 +4,7 @@ use anyhow::{Result, anyhow, bail};
 use ledger_types::proto::families::SettingCandidate;
 use ledger_types::proto::families::setting_vote::Vote;
 use ledger_types::setting;
-use txfamilies::settings::{decode_candidates, proposer_of};
+use txfamilies::settings::{decode_candidates, proposal_id, proposer_of};
 use txfamilies::topology::TopologyChange;
 
 use super::topology::change_in;
@@ -26,6 +26,19 @@ impl OpenProposal {
 
     pub(crate) fn value(&self) -> &str {
         self.0.proposal.as_ref().map_or("", |proposal| &proposal.value)
+    }
+
+    /// Why the key and the value cannot be trusted. A vote names only the id, which is their hash, so a node that showed
+    /// others could get a vote for any proposal.
+    pub(crate) fn doubt(&self) -> Option<String> {
+        let nonce = self.0.proposal.as_ref().map_or("", |proposal| &proposal.nonce);
+        (self.id() != proposal_id(self.key(), self.value(), nonce)).then(|| {
+            format!(
+                "the id {:?} is not the hash of what the node shows for that proposal. Either the node is wrong, or the \
+                 proposer's client has an unusual encoding; compare it on another member's node",
+                self.id()
+            )
+        })
     }
 
     pub(crate) fn proposer(&self) -> &str {

@@ -46,6 +46,15 @@ struct Matter<'a> {
 }
 
 impl Voting {
+    /// The user's key. Fails unless it may vote.
+    pub(crate) fn key(&self, connection: &Connection) -> Result<PrivateKey> {
+        self.by.among(&Voters::read(connection)?.keys, "change settings")
+    }
+
+    pub(crate) fn wait(&self) -> Duration {
+        Duration::from_secs(self.wait)
+    }
+
     pub(crate) fn create(
         &self,
         out: &mut dyn Write,
@@ -87,9 +96,8 @@ impl Voting {
         key: String,
         value: String,
     ) -> Result<()> {
-        let Some(proposal) =
-            open::read(connection)?.into_iter().find(|it| it.key() == key && it.value() == value)
-        else {
+        let is_same = |it: &OpenProposal| it.key() == key && it.value() == value && it.doubt().is_none();
+        let Some(proposal) = open::read(connection)?.into_iter().find(is_same) else {
             return self.create(out, connection, &[(key, value)]);
         };
         let voters = Voters::read(connection)?;

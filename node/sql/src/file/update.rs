@@ -76,12 +76,14 @@ impl FileUpdate<'_> {
         let mut transactions = block.batches().flat_map(|batch| &batch.transactions);
         for receipt in &receipts {
             let transaction = transactions.find(|next| next.id == receipt.transaction).ok_or_else(missing)?;
-            if let Some(change) = ContainerChange::of(transaction, receipt).map_err(FileError::InvalidData)? {
+            for change in ContainerChange::of(transaction, receipt).map_err(FileError::InvalidData)? {
                 self.apply(&change)?;
             }
         }
         let changes = receipts.iter().flat_map(|receipt| &receipt.state_changes);
-        Ok(changes.map(|change| weight(change.value.as_deref().unwrap_or_default())).sum())
+        // A contract's calls may write the same row many times.
+        let calls = receipts.iter().flat_map(|receipt| &receipt.events).map(|event| &event.data[..]);
+        Ok(changes.map(|change| change.value.as_deref().unwrap_or_default()).chain(calls).map(weight).sum())
     }
 
     /// Returns the receipts at `height` that change state in `namespace`. Most blocks do not touch any container, and

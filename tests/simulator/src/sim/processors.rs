@@ -67,7 +67,7 @@ impl Defect {
 impl Scenario {
     pub(super) fn queued_families(&self) -> QueuedFamilies {
         let versions = FAMILIES.map(|name| (name.to_owned(), vec![VERSION.to_owned()])).into();
-        QueuedFamilies { versions, processor_ms: self.timing.processor_ms }
+        QueuedFamilies { versions, processor_ms: self.timing.processor_ms, ..QueuedFamilies::default() }
     }
 
     pub(super) fn processor_faults(&self) -> impl Iterator<Item = &ProcessorFault> {

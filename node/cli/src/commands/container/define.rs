@@ -13,6 +13,8 @@ use txfamilies::container::{Alteration, Column, Identifier, TableOptions, TableS
 use super::edit::{pair, position};
 use super::names::new_name;
 use super::writer::ContainerWriter;
+use crate::client::Connection;
+use crate::contract_keys;
 use crate::output::printable;
 use crate::signing::Signing;
 use dgt::home::keys::read_public;
@@ -34,8 +36,8 @@ pub(crate) struct CreateContainer {
     /// Forbid changing or deleting rows.
     #[arg(long)]
     insert_only: bool,
-    /// Allow this key to write, in addition to the owner: a public key, a public key file, or '*' for anyone; may be
-    /// repeated.
+    /// Allow this key to write, in addition to the owner: a public key, a public key file, contract:NAME, or '*' for
+    /// anyone; may be repeated.
     #[arg(long, value_name = "KEY")]
     writer: Vec<String>,
     #[command(flatten)]
@@ -51,7 +53,7 @@ impl CreateContainer {
         }
         let key: Vec<_> = parsed.key_columns().map(|column| column.name.clone()).collect();
         let schema = TableSchema::new(columns, &key).map_err(Error::msg)?;
-        let writers = changed_writers(&Writers::default(), &self.writer, &[])?;
+        let writers = changed_writers(&self.signing.connection, &Writers::default(), &self.writer, &[])?;
         let options = TableOptions { keep_ms: self.keep.0, insert_only: self.insert_only, writers };
         options.check(&schema).map_err(Error::msg)?;
         let writer = ContainerWriter::connect(&self.signing, &[])?;
@@ -78,13 +80,13 @@ pub(crate) struct AlterContainer {
     /// Expire rows at this age, such as 90d, or keep them `forever`.
     #[arg(long, value_name = "AGE")]
     keep: Option<KeepTime>,
-    /// Add a writer: a public key, a public key file, or '*' for anyone; may be repeated.
+    /// Add a writer: a public key, a public key file, contract:NAME, or '*' for anyone; may be repeated.
     #[arg(long, value_name = "KEY")]
     writer: Vec<String>,
     /// Remove a writer; may be repeated.
     #[arg(long, value_name = "KEY")]
     drop_writer: Vec<String>,
-    /// Transfer the container to a new owner, given as a public key or a public key file.
+    /// Transfer the container to a new owner, given as a public key, a public key file or contract:NAME.
     #[arg(long, value_name = "KEY")]
     owner: Option<String>,
     #[command(flatten)]
@@ -96,14 +98,15 @@ impl AlterContainer {
         let writer = ContainerWriter::connect(&self.signing, &[])?;
         let definition = writer.definition(&self.name)?;
         let added = self.add.iter().map(|text| new_columns(text));
-        let writers = changed_writers(&definition.options.writers, &self.writer, &self.drop_writer)?;
+        let node = &self.signing.connection;
+        let writers = changed_writers(node, &definition.options.writers, &self.writer, &self.drop_writer)?;
         let alteration = Alteration {
             add: added.collect::<Result<Vec<_>>>()?.concat(),
             index: self.indexes(&definition.schema)?,
             rename: self.rename,
             keep_ms: self.keep.map(|keep| keep.0),
             writers: (self.writer.len() + self.drop_writer.len() > 0).then_some(writers),
-            owner: self.owner.as_deref().map(signer).transpose()?,
+            owner: self.owner.as_deref().map(|owner| signer(node, owner)).transpose()?,
         };
         ensure!(alteration != Alteration::default(), "nothing to change; see `dgt container alter --help`");
         writer.send(out, &writer.payload_for(&definition, Verb::Alter(alteration)))
@@ -186,24 +189,35 @@ fn changed<T: Clone + Ord + std::fmt::Display>(
     Ok(items)
 }
 
-fn changed_writers(writers: &Writers, added: &[String], removed: &[String]) -> Result<Writers> {
-    let resolve = |texts: &[String], key: fn(&str) -> Result<PublicKey>| {
+fn changed_writers(
+    node: &Connection,
+    writers: &Writers,
+    added: &[String],
+    removed: &[String],
+) -> Result<Writers> {
+    let resolve = |texts: &[String], key: &dyn Fn(&str) -> Result<PublicKey>| {
         let one = |text: &String| if text == "*" { Ok(text.clone()) } else { Ok(key(text)?.to_string()) };
         texts.iter().map(one).collect::<Result<Vec<_>>>()
     };
-    let (added, removed) = (resolve(added, signer)?, resolve(removed, public_key)?);
+    let (added, removed) = (resolve(added, &|text| signer(node, text))?, resolve(removed, &public_key)?);
     Writers::parse(&changed(writers.to_texts(), &added, &removed, "is not among the writers")?)
         .map_err(Error::msg)
 }
 
 /// A key that is to own or write a container. With a mistyped owner, the container would be lost.
-fn signer(text: &str) -> Result<PublicKey> {
+fn signer(node: &Connection, text: &str) -> Result<PublicKey> {
+    if let Some(key) = contract_keys::resolve(node, text)? {
+        return Ok(key);
+    }
     let key = public_key(text)?;
     ensure!(key.has_private_key(), "{key} cannot be anybody's public key; is it mistyped?");
     Ok(key)
 }
 
 fn public_key(text: &str) -> Result<PublicKey> {
+    if let Some(name) = contract_keys::name_in(text) {
+        return Ok(ledger_types::contract::signer(name));
+    }
     // A private key could be mistaken for a public one, and would then be published on the ledger permanently.
     ensure!(!text.ends_with(".priv"), "{text} is a private key; use the .pub file");
     let key = text.parse().or_else(|_| read_public(Path::new(text)));

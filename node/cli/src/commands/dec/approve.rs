@@ -9,10 +9,11 @@ use ledger_types::TransactionId;
 use txfamilies::dec::{AccountId, Coin, Command, Hold, Label, Order, PendingCommand, RecordName};
 
 use super::lookup::Lookup;
-use super::outcome::SignedCommand;
+use super::outcome::{OF_CONTRACT, SignedCommand};
 use super::transfers::{EXAMINED, Payer, Stage, Transfer, approve_command, explain_use};
 use super::wallet::{AsKey, Wallet};
 use crate::ask::{confirm, tell};
+use crate::output::shell_word;
 use crate::pages::Window;
 use dgt::clock::utc;
 
@@ -51,7 +52,13 @@ impl Approve {
             self.transaction.is_none_or(|expected| expected == first),
             "nothing was approved: {tid} is now another command, which began with the transaction {first}"
         );
-        let mut signed = SignedCommand::fetch(node, first)?;
+        let mut signed = SignedCommand::fetch(node, first)?.with_context(|| {
+            format!(
+                "nothing was approved: {tid} is {OF_CONTRACT}. To approve it, send the same command with --tid {} {}",
+                shell_word(tid.as_str()),
+                transfer.payer.flag().join(" ")
+            )
+        })?;
         let held = pin(node, &coin, &mut signed.payload.command)?;
         let (count, needed) = (pending.approved_by.len(), transfer.signers.needed);
         let approvers = Vec::from_iter(pending.approved_by.keys().map(AccountId::to_string)).join(", ");
@@ -93,7 +100,8 @@ fn choose<'a>(
     }
     let mut lines = Vec::new();
     for (transfer, pending) in own.iter().take(EXAMINED) {
-        let request = SignedCommand::fetch(node, TransactionId(pending.transaction))?.request(None);
+        let signed = SignedCommand::fetch(node, TransactionId(pending.transaction))?;
+        let request = signed.map_or_else(|| OF_CONTRACT.to_owned(), |it| it.request(None));
         lines.push(format!("{request}\n  {}", approve_command(node, transfer.payer, tid)));
     }
     ensure!(

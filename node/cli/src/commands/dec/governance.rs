@@ -11,6 +11,7 @@ use super::charter;
 use super::lookup::direct_account;
 use super::wallet::{AsKey, AsSigner, Wallet};
 use crate::ask::tell;
+use crate::contract_keys;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Governance {
@@ -131,6 +132,10 @@ impl Governance {
             Self::Alias { name, account, listed, key, .. } => {
                 let is_usable = direct_account(name.as_str(), Path::new("")).is_none();
                 ensure!(is_usable, "an alias must not look like an account, a public key or a .pub file");
+                ensure!(
+                    account.is_none() || contract_keys::name_in(name.as_str()).is_none(),
+                    "an alias must not begin with `contract:`, which names a contract's account"
+                );
                 let wallet = key.wallet()?;
                 let account = wallet.node.optional_party(account.as_deref())?;
                 let mut nonce = dgt_client::new_nonce()?;

@@ -3,6 +3,9 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
+use dgt_client::api::Receipt;
+use ledger_types::contract::{self, Callee, Contract};
+use ledger_types::receipt::Event;
 use ledger_types::{AddressPrefix, PublicKey};
 use txfamilies::dec::{
     AccountId, Alias, Coin, DecRecord, RecordKind, RecordName, Signers, Target, Token, TokenId, Violation,
@@ -10,7 +13,9 @@ use txfamilies::dec::{
 
 use crate::ask::{confirm, tell};
 use crate::client::Connection;
+use crate::contract_keys;
 use crate::pages::{End, Window, read_values};
+use crate::readable::events_of;
 use dgt::home::keys::read_public;
 
 #[derive(Clone, Copy)]
@@ -52,8 +57,30 @@ impl Lookup<'_> {
         self.record(&RecordName::Token(id.clone()))?.with_context(|| format!("there is no token {id}"))
     }
 
-    /// Resolves an account id (0x...), a public key, a `.pub` file or an alias.
+    /// The events of a committed transaction. A node that lags behind first waits for the batch `after`.
+    pub(super) fn events(self, transaction: &str, after: Option<&str>) -> Result<Vec<Event>> {
+        let query =
+            Vec::from_iter([("id", transaction)].into_iter().chain(after.map(|batch| ("after", batch))));
+        let [receipt]: [Receipt; 1] = self.0.data("/receipts", &query)?;
+        Ok(events_of(receipt))
+    }
+
+    /// The contract that `text` names. An alias from before there were contracts may look like one, and keeps working
+    /// while no contract has that name.
+    fn contract(self, text: &str) -> Result<Option<String>> {
+        let named = contract_keys::named_by(self.0, text);
+        let is_unknown = named.as_ref().is_err_and(|error| error.is::<contract_keys::Unknown>());
+        if is_unknown && self.record::<Alias>(&RecordName::Alias(AccountId::of_text(text)))?.is_some() {
+            return Ok(None);
+        }
+        named
+    }
+
+    /// Resolves an account id (0x...), a public key, a `.pub` file, `contract:NAME` or an alias.
     pub(super) fn account(self, name: &str) -> Result<AccountId> {
+        if let Some(name) = self.contract(name)? {
+            return Ok(AccountId::of_key(&contract::signer(&name)));
+        }
         if let Some(account) = direct_account(name, Path::new("")) {
             return account;
         }
@@ -67,6 +94,21 @@ impl Lookup<'_> {
 
     /// Resolves an account that is given something: coins, tokens or a role. A slip here cannot be undone.
     pub(super) fn party(self, name: &str) -> Result<AccountId> {
+        if let Some(name) = self.contract(name)? {
+            let defined = Contract::find(&name, |address| self.0.state(address))?;
+            if !defined.is_some_and(|it| it.calls.contains(&Callee::Dec)) {
+                tell(format_args!(
+                    "warning: the contract {name} cannot use what it is given until the members deploy it with \
+                     --calls dec"
+                ));
+                confirm("Go on anyway?")?;
+            }
+            return Ok(AccountId::of_key(&contract::signer(&name)));
+        }
+        if contract_keys::name_in(name).is_some() {
+            tell(format_args!("warning: {name:?} is no contract, but an alias, which anyone can register"));
+            confirm("Go on anyway?")?;
+        }
         let bare_key = name.to_ascii_lowercase().parse::<PublicKey>().ok();
         let id = match &bare_key {
             Some(key) => AccountId::of_key(key),

@@ -4,6 +4,7 @@ mod account;
 mod approvals;
 mod approve;
 mod charter;
+mod delivery;
 mod exchange;
 mod governance;
 mod lookup;
@@ -21,7 +22,7 @@ use anyhow::Result;
 use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]
-#[command(after_help = "An account is given as 0x..., a public key, a .pub file or an alias.")]
+#[command(after_help = "An account is given as 0x..., a public key, a .pub file, an alias or contract:NAME.")]
 pub(super) enum Dec {
     #[command(flatten)]
     Payments(payments::Payments),

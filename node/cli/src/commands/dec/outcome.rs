@@ -1,14 +1,16 @@
 //! Says who pays whom how much: before a command is posted, and from its receipt afterwards.
 
 use anyhow::Result;
-use dgt_client::api::Receipt;
+use ledger_types::contract::Callee;
 use ledger_types::proto::client as proto;
 use ledger_types::{PublicKey, Transaction, TransactionId};
 use txfamilies::dec::{AccountId, BalanceChange, Command, Order, Payload, Settlement, Tally};
 
 use super::lookup::Lookup;
-use crate::readable::events_of;
 use dgt::clock::utc;
+
+/// Stands for a pending command that a contract has begun. The ledger has only its hash.
+pub(super) const OF_CONTRACT: &str = "a contract's command, which the ledger does not show";
 
 /// A command in a transaction.
 pub(super) struct SignedCommand {
@@ -33,10 +35,15 @@ impl SignedCommand {
         Self::new(transaction.id, &transaction.payload, &transaction.signer)
     }
 
-    pub(super) fn fetch(node: Lookup<'_>, id: TransactionId) -> Result<Self> {
+    /// `None` for a contract's transaction. Its payload is not the command that the contract gave, even if it looks
+    /// like one.
+    pub(super) fn fetch(node: Lookup<'_>, id: TransactionId) -> Result<Option<Self>> {
         let found = node.0.ask(|node| node.transaction(&id))?;
+        if found.header.family_name != Callee::Dec.name() {
+            return Ok(None);
+        }
         let signer = found.header.signer_public_key.parse()?;
-        Self::new(id, &found.payload.0, &signer)
+        Self::new(id, &found.payload.0, &signer).map(Some)
     }
 
     fn new(id: TransactionId, payload: &[u8], signer: &PublicKey) -> Result<Self> {
@@ -56,11 +63,7 @@ impl SignedCommand {
 
     /// Reads the receipt. A node that lags behind first waits for the batch `after`.
     pub(super) fn outcome(&self, node: Lookup<'_>, after: Option<&str>) -> Result<Outcome> {
-        let id = self.id.to_string();
-        let query =
-            Vec::from_iter([("id", id.as_str())].into_iter().chain(after.map(|batch| ("after", batch))));
-        let [receipt]: [Receipt; 1] = node.0.data("/receipts", &query)?;
-        let events = events_of(receipt);
+        let events = node.events(&self.id.to_string(), after)?;
         if let Some(tally) = events.iter().find_map(Tally::of_event) {
             return Ok(Outcome::Approval(tally));
         }

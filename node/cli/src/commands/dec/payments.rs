@@ -6,6 +6,7 @@ use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
 use txfamilies::dec::{Command, Decimal, Hold, Label, Order, RecordName, Settlement};
 
+use super::delivery::Delivery;
 use super::wallet::{AsKey, AsOwner, Wallet, deadline};
 
 #[derive(Debug, Subcommand)]
@@ -34,6 +35,10 @@ pub(crate) enum Payments {
         /// A third account, which can release or refund the hold.
         #[arg(long, value_name = "ACCOUNT")]
         arbiter: Option<String>,
+        /// Call the contract that is the arbiter (--arbiter contract:NAME) with this payload, in the same batch. If the
+        /// contract rejects the call, no hold is made.
+        #[arg(long, value_name = "JSON", requires = "arbiter")]
+        call: Option<String>,
         #[command(flatten)]
         owner: AsOwner,
     },
@@ -85,8 +90,13 @@ impl Payments {
                 let wallet = owner.wallet()?;
                 wallet.send(out, Order::Pay { to: wallet.node.party(&to)?, amount, purchase: None })
             }
-            Self::Hold { name, payee, amount, until, arbiter, owner } => {
-                let wallet = owner.wallet()?;
+            Self::Hold { name, payee, amount, until, arbiter, call, owner } => {
+                let mut wallet = owner.wallet()?;
+                if let (Some(arbiter), Some(json)) = (&arbiter, call) {
+                    // The call must not run after a mere approval of the hold.
+                    wallet.now = true;
+                    wallet.delivery = Some(Delivery::new(wallet.node, arbiter, json)?);
+                }
                 let payee = wallet.node.party(&payee)?;
                 let arbiter = wallet.node.optional_party(arbiter.as_deref())?;
                 wallet.send(out, Order::Hold { name, payee, amount, until_ms: until, arbiter })

@@ -11,7 +11,7 @@ use txfamilies::dec::{
 };
 
 use super::lookup::Lookup;
-use super::outcome::{Outcome, SignedCommand, as_typed};
+use super::outcome::{OF_CONTRACT, Outcome, SignedCommand, as_typed};
 use crate::ask::{confirm, tell};
 use crate::output::shell_word;
 use crate::pages::Window;
@@ -139,7 +139,7 @@ impl Transfer {
     fn command(&self, node: Lookup<'_>) -> Result<Option<SignedCommand>> {
         match &self.stage {
             Stage::Pending(first) | Stage::Lapsed(first) => {
-                SignedCommand::fetch(node, TransactionId(first.transaction)).map(Some)
+                SignedCommand::fetch(node, TransactionId(first.transaction))
             }
             Stage::Used => Ok(last_use(node, self.payer, &self.tid)?.map(|(command, _)| command)),
         }
@@ -168,7 +168,7 @@ pub(super) fn check_own(node: Lookup<'_>, own: AccountId, tid: &Label, command: 
         let (payer, flag) = (transfer.payer, transfer.payer.flag().join(" "));
         let theirs = transfer.command(node)?;
         let is_same = theirs.as_ref().is_some_and(|it| as_typed(&it.payload.command) == as_typed(command));
-        let request = theirs.map(|it| it.request(None)).unwrap_or_default();
+        let request = theirs.map_or_else(|| OF_CONTRACT.to_owned(), |it| it.request(None));
         match (&transfer.stage, command) {
             // A refusal would let a stranger keep the key from voiding a payment.
             (Stage::Pending(_), Command::Cancel) => {
@@ -223,7 +223,8 @@ pub(super) fn check_twin(node: Lookup<'_>, own: AccountId, command: &Command) ->
         node.scan(RecordGroup::Accounts.prefix(), &Window::first(SEARCHED_ACCOUNTS), examine)?;
     }
     for (payer, tid, first) in waiting.into_iter().take(EXAMINED) {
-        if as_typed(&SignedCommand::fetch(node, TransactionId(first))?.payload.command) == as_typed(command) {
+        let theirs = SignedCommand::fetch(node, TransactionId(first))?;
+        if theirs.is_some_and(|it| as_typed(&it.payload.command) == as_typed(command)) {
             tell(format_args!(
                 "warning: this pays from the key's own account, but the same payment is pending for {payer}, and \
                  stays so. To approve that one instead:\n  {}",
@@ -280,12 +281,17 @@ fn last_use(node: Lookup<'_>, payer: Payer, tid: &Label) -> Result<Option<(Signe
         }
     }
     let Some(revision) = oldest else { return Ok(None) };
-    // Earlier transactions of the block with this id were only approvals.
+    // Earlier transactions of the block with this id were only approvals. A contract may have given the last one.
+    let mut may_be_contracts = false;
     for id in revision.transactions.into_iter().rev() {
-        let signed = SignedCommand::fetch(node, id)?;
+        let Some(signed) = SignedCommand::fetch(node, id)? else {
+            may_be_contracts = true;
+            continue;
+        };
         let is_payer = Payer::of(&signed.payload.command, signed.account) == Some(payer);
         if is_payer && signed.payload.tid.as_ref() == Some(tid) {
-            return Ok(Some((signed, revision.time_ms.0)));
+            let is_approval = may_be_contracts && matches!(signed.outcome(node, None)?, Outcome::Approval(_));
+            return Ok((!is_approval).then_some((signed, revision.time_ms.0)));
         }
     }
     Ok(None)

@@ -10,6 +10,7 @@ use ledger_types::proto::client as proto;
 use txfamilies::batch_of;
 use txfamilies::dec::{AccountId, Command, Label, Payload, Tally, Violation};
 
+use super::delivery::Delivery;
 use super::lookup::Lookup;
 use super::outcome::{Outcome, SignedCommand, as_typed, is_payment};
 use super::transfers::{
@@ -85,6 +86,8 @@ pub(super) struct Wallet<'a> {
     pub(super) wait: Duration,
     /// The arguments that a safe repeat of the command needs besides its own.
     pub(super) repeat_with: Vec<String>,
+    /// The call that follows the command in its batch.
+    pub(super) delivery: Option<Delivery>,
 }
 
 impl<'a> Wallet<'a> {
@@ -98,6 +101,7 @@ impl<'a> Wallet<'a> {
             valid: Payload::DEFAULT_VALID,
             wait: Duration::from_secs(signing.wait),
             repeat_with: Vec::new(),
+            delivery: None,
         })
     }
 
@@ -137,7 +141,9 @@ impl<'a> Wallet<'a> {
     /// same transaction again.
     fn make_repeatable(&self, payload: &mut Payload, nonce: &mut String) -> Result<Attempt> {
         let (signer, account) = (self.key.public_key(), self.account());
-        let intent = format!("dec {:?} {signer} {account} {:?}", payload.network, as_typed(&payload.command));
+        let mut intent =
+            format!("dec {:?} {signer} {account} {:?}", payload.network, as_typed(&payload.command));
+        intent.extend(self.delivery.as_ref().map(Delivery::json));
         if let Some(tid) = &self.tid {
             return Attempt::with_token(&intent, tid.as_str());
         }
@@ -180,11 +186,15 @@ impl<'a> Wallet<'a> {
     pub(super) fn submit(
         &self,
         out: &mut dyn Write,
-        transactions: Vec<proto::Transaction>,
+        mut transactions: Vec<proto::Transaction>,
         attempt: Option<Attempt>,
     ) -> Result<()> {
         let commands = transactions.iter().map(SignedCommand::of).collect::<Result<Vec<_>>>()?;
-        let what = Vec::from_iter(commands.iter().map(|command| command.request(None))).join("; ");
+        let requests = commands.iter().map(|command| command.request(None));
+        let what = Vec::from_iter(requests.chain(self.delivery.as_ref().map(Delivery::request))).join("; ");
+        let call =
+            self.delivery.as_ref().map(|delivery| (delivery, delivery.sign(&self.key, &transactions[0])));
+        transactions.extend(call.iter().map(|(_, call)| call.clone()));
         let batch = batch_of(&self.key, transactions);
         let id = batch.header_signature.clone();
         let posted = match attempt {
@@ -203,6 +213,14 @@ impl<'a> Wallet<'a> {
         // script pay twice.
         if let Err(error) = commands.iter().try_for_each(|command| self.report(out, command, &id)) {
             tell(format_args!("warning: cannot tell whether more approvals are needed: {error:#}"));
+        }
+        if let Some((delivery, call)) = call {
+            match self.node.events(&call.header_signature, Some(&id)) {
+                Ok(events) => tell(delivery.outcome(&commands[0], &events)),
+                Err(error) => {
+                    tell(format_args!("warning: cannot tell whether the hold is settled: {error:#}"));
+                }
+            }
         }
         Ok(())
     }

@@ -2,6 +2,7 @@
 //!
 //! It changes nothing, and works whether the node is running or not. It reports only what it can observe.
 
+mod contracts;
 mod control;
 mod families;
 mod files;
@@ -176,7 +177,7 @@ fn examine_running(report: &mut Report, settings: &Settings, genesis: &Genesis, 
     report.add("node", url, findings);
 }
 
-/// Checks the processors of a running node, and the settings that Sawtooth's applications expect to be obeyed.
+/// Checks the processors and contracts of a running node, and the settings that Sawtooth's applications expect to be obeyed.
 fn examine_families(report: &mut Report, settings: &Settings, process: Pid) {
     if settings.api.port() == 0 || is_of_another_process(settings.api.port(), process) {
         return;
@@ -188,6 +189,14 @@ fn examine_families(report: &mut Report, settings: &Settings, process: Pid) {
     findings.extend(running::settings_without_effect(&connection));
     if !findings.is_empty() || !status.node.processors.is_empty() {
         report.add("families", "transaction processors", findings);
+    }
+    match contracts::findings(&connection) {
+        Ok((0, _)) => {}
+        Ok((count, findings)) => report.add("contract", format!("{count} defined"), findings),
+        Err(error) => {
+            let finding = Finding::warning(reason(&error), "try again, or run `dgt contract list`");
+            report.add("contract", "not checked", vec![finding]);
+        }
     }
 }
 

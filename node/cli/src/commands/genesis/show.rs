@@ -4,6 +4,7 @@ use std::io::Write;
 
 use anyhow::Result;
 use genesis::NetworkFile;
+use ledger_types::{Protocol, contract};
 
 use crate::block_0::execute_block_0;
 use crate::output::printable;
@@ -62,6 +63,15 @@ fn print_control(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     }
     for slip in settings.other.iter().filter_map(|(key, value)| slip(key, value, settings.protocol_of(key))) {
         eprintln!("warning: {slip}");
+    }
+    let defined = settings
+        .other
+        .iter()
+        .filter(|(key, value)| settings.protocol_of(key) >= Protocol::V3 && !value.is_empty());
+    for name in defined.filter_map(|(key, _)| contract::name_in(key)) {
+        eprintln!(
+            "note: block 0 has no code, so {name} rejects all calls until `dgt contract deploy` stores its module"
+        );
     }
     Ok(())
 }

@@ -1,13 +1,14 @@
 //! Works out the definition that `dgt processor enable` proposes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
-use dgt_client::api::{Family, NodeState, RegisteredVersion};
-use ledger_types::AddressPrefix;
+use dgt_client::api::{NodeState, RegisteredVersion};
 use ledger_types::external::{self, ExternalFamily};
 use serde_json::json;
+
+use crate::families::{Families, suggestion};
 
 #[derive(Debug, Args)]
 pub(super) struct Addition {
@@ -27,19 +28,18 @@ pub(super) struct Addition {
 
 impl Addition {
     /// The family's present definition, if it has one, with the new versions and prefixes.
-    pub(super) fn definition(
-        &self,
-        node: &NodeState,
-        built_in: &[Family],
-        enabled: &BTreeMap<String, ExternalFamily>,
-    ) -> Result<ExternalFamily> {
+    pub(super) fn definition(&self, node: &NodeState, families: &Families) -> Result<ExternalFamily> {
         let name = &self.name;
         ensure!(
-            !built_in.iter().any(|family| family.names.contains(name)),
+            !families.is_built_in(name),
             "the family {name:?} is built in: it runs without a processor, and one that registers stays idle"
         );
+        ensure!(
+            !families.contracts.contains_key(name),
+            "{name} is a contract, which would hide an external family of that name; `dgt contract remove {name}` removes it"
+        );
         external::check_name(name).with_context(|| format!("cannot enable {name:?}"))?;
-        let old = enabled.get(name);
+        let old = families.external.get(name);
         let registered = self.registered(node, old.is_some())?;
         let versions = given_or(&self.versions, registered.iter().map(|it| &it.version));
         let used = registered.iter().filter(|it| versions.contains(&it.version));
@@ -70,7 +70,9 @@ impl Addition {
             })?;
             for prefix in prefixes {
                 if !new.writes.iter().any(|known| known.covers_all_of(&prefix)) {
-                    self.check_sharing(&prefix, built_in, enabled)?;
+                    if !self.share {
+                        families.refuse_overlap(name, &prefix)?;
+                    }
                     new.writes.push(prefix);
                 }
             }
@@ -99,28 +101,6 @@ impl Addition {
             "no processor has registered {name} with this node{end} {cure}, or pass --versions and --writes"
         )
     }
-
-    fn check_sharing(
-        &self,
-        prefix: &AddressPrefix,
-        built_in: &[Family],
-        enabled: &BTreeMap<String, ExternalFamily>,
-    ) -> Result<()> {
-        let built_in = built_in.iter().flat_map(|family| {
-            family.namespaces.iter().filter_map(move |it| Some((&family.name, it.parse().ok()?)))
-        });
-        let enabled =
-            enabled.iter().flat_map(|(name, family)| family.writes.iter().map(move |it| (name, *it)));
-        let overlaps = |other: &AddressPrefix| other.covers_all_of(prefix) || prefix.covers_all_of(other);
-        match built_in.chain(enabled).find(|(name, other)| **name != self.name && overlaps(other)) {
-            Some((name, other)) if !self.share => bail!(
-                "the family {name:?} writes under {other}, so with {prefix}, {} could change its data; pass --share if \
-                 that is intended",
-                self.name
-            ),
-            _ => Ok(()),
-        }
-    }
 }
 
 /// Sorted, so that members whose processors registered in different orders propose the same value.
@@ -128,21 +108,12 @@ fn given_or<'a>(given: &'a [String], registered: impl Iterator<Item = &'a String
     if given.is_empty() { registered.collect() } else { given.iter().collect() }
 }
 
-/// The end of a sentence that suggests the nearest of the `known` names. Empty if none is near.
-pub(super) fn suggestion<'a>(name: &str, known: impl Iterator<Item = &'a String>) -> String {
-    let distances = known.map(|it| (strsim::levenshtein(name, &it.to_ascii_lowercase()), it));
-    let nearest = distances.filter(|(distance, it)| *distance <= 3 || it.contains(name)).min();
-    nearest.map(|(_, it)| format!("; did you mean {it:?}?")).unwrap_or_default()
-}
-
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
-
     use dgt::reason::reason;
     use serde_json::json;
 
-    use super::Addition;
+    use super::{Addition, Families};
     use crate::node_status::with_families;
 
     /// The definition or the refusal, if the family `jar` has registered these versions and namespaces.
@@ -154,7 +125,7 @@ mod tests {
         let writes = writes.iter().map(ToString::to_string).collect();
         let addition = Addition { name: name.into(), versions: Vec::new(), writes, share: false };
         addition
-            .definition(&node, &[], &BTreeMap::new())
+            .definition(&node, &Families::default())
             .map_or_else(|error| reason(&error), |it| it.to_json())
     }
 

@@ -2,23 +2,19 @@
 
 mod enable;
 
-use std::collections::BTreeMap;
 use std::io::Write;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
-use dgt_client::Client;
-use dgt_client::api::StateValue;
-use ledger_types::external::{self, ExternalFamily};
-use ledger_types::{Protocol, setting};
+use ledger_types::external::ExternalFamily;
 use serde_json::json;
 
-use self::enable::{Addition, suggestion};
+use self::enable::Addition;
 use crate::client::{Connection, UrlFlag};
+use crate::families::{Definition, Families, suggestion};
 use crate::local_node::HomeFlag;
 use crate::node_status::print_processors;
-use crate::output::{DocumentFormat, Format, ListStyle, print_document, printable};
-use crate::pages::{Window, read_list};
+use crate::output::{DocumentFormat, Format, ListStyle, print_document};
 use crate::proposals::Voting;
 
 #[derive(Debug, Args)]
@@ -66,14 +62,14 @@ impl Processor {
         match self.command {
             Command::List { home, style } => list(out, &self.url.or(home), style.format),
             Command::Enable { what, how } => {
-                let enabled = enabled(connection)?;
-                let node = connection.node_state()?;
-                let new = what.definition(&node, &connection.ask(Client::families)?, &enabled)?;
+                let families = Families::with_processors(connection)?;
+                let new = what.definition(&connection.node_state()?, &families)?;
                 if new.paused {
                     let resume = format!("dgt processor resume {}{}", what.name, connection.flag());
                     eprintln!("note: the family stays paused until `{resume}`");
                 }
-                propose(out, connection, &how, &what.name, enabled.get(&what.name), &new)
+                Definition::external(&what.name, families.external.get(&what.name), &new)
+                    .propose(out, connection, &how)
             }
             Command::Pause(switch) => switch.run(out, connection, true),
             Command::Resume(switch) => switch.run(out, connection, false),
@@ -84,11 +80,13 @@ impl Processor {
 impl Switch {
     fn run(&self, out: &mut dyn Write, connection: &Connection, paused: bool) -> Result<()> {
         let Self { name, how } = self;
-        let enabled = enabled(connection)?;
-        let old = enabled.get(name).with_context(|| {
-            format!("the family {name:?} is not enabled{}", suggestion(name, enabled.keys()))
+        let Families { external: enabled, contracts, .. } = Families::with_processors(connection)?;
+        let old = enabled.get(name).with_context(|| match contracts.contains_key(name) {
+            true => format!("{name} is a contract: see `dgt contract`"),
+            false => format!("the family {name:?} is not enabled{}", suggestion(name, enabled.keys())),
         })?;
-        propose(out, connection, how, name, Some(old), &ExternalFamily { paused, ..old.clone() })
+        Definition::external(name, Some(old), &ExternalFamily { paused, ..old.clone() })
+            .propose(out, connection, how)
     }
 }
 
@@ -102,39 +100,4 @@ fn list(out: &mut dyn Write, connection: &Connection, format: Format) -> Result<
         Format::Json => print_document(out, DocumentFormat::Json, &json!(node.processors)),
         Format::Yaml => print_document(out, DocumentFormat::Yaml, &json!(node.processors)),
     }
-}
-
-/// The external families by name. Fails if the network's protocol has none.
-fn enabled(connection: &Connection) -> Result<BTreeMap<String, ExternalFamily>> {
-    let protocol = connection.protocol()?;
-    let vote = |number| format!("`dgt proposal create {}={number}{}`", setting::PROTOCOL, connection.flag());
-    ensure!(
-        protocol >= Protocol::V3,
-        "processors need dgt.protocol 3, but the network runs {protocol}. Upgrade all nodes, then vote with {}",
-        Vec::from_iter((protocol.number() + 1..=Protocol::V3.number()).map(vote)).join(" and then ")
-    );
-    let mut families = BTreeMap::new();
-    let prefix = external::definitions().to_string();
-    read_list(connection, "/state", &[("address", &prefix)], &Window::default(), &mut |values: Vec<
-        StateValue,
-    >| {
-        families.extend(values.iter().filter_map(|value| ExternalFamily::read(&value.data.0)));
-        Ok(())
-    })?;
-    Ok(families)
-}
-
-fn propose(
-    out: &mut dyn Write,
-    connection: &Connection,
-    how: &Voting,
-    name: &str,
-    old: Option<&ExternalFamily>,
-    new: &ExternalFamily,
-) -> Result<()> {
-    let (key, value) = (external::key(name), new.to_json());
-    if old == Some(new) {
-        return Ok(writeln!(out, "unchanged {key} = {}", printable(&value))?);
-    }
-    how.create_or_accept(out, connection, key, value)
 }

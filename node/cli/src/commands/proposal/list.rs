@@ -1,4 +1,4 @@
-//! `dgt proposal list`.
+//! `dgt proposal list` and `show`.
 
 use std::io::Write;
 
@@ -6,6 +6,7 @@ use anyhow::Result;
 use ledger_types::proto::families::setting_vote::Vote;
 
 use crate::client::Connection;
+use crate::families::{Review, print_facts};
 use crate::membership::words;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, printable, terminal_width};
 use crate::proposals::open::{self, OpenProposal};
@@ -34,15 +35,48 @@ pub(super) fn run(
     let needed = Voters::read(connection)?.threshold;
     let mut open = open::read(connection)?;
     open.retain(|proposal| proposal.key().starts_with(filter));
+    open.iter().for_each(warn_of_doubt);
     let is_narrow = style.format == Format::Default && terminal_width().is_some();
     let width = if is_narrow { NARROW } else { COLUMNS.len() };
     let mut rows: Vec<Row> = open.iter().map(|proposal| row(proposal, needed, style.format)).collect();
     rows.iter_mut().for_each(|row| row.truncate(width));
     List::new(out, style.format, &COLUMNS[..width]).print_all(&rows)?;
-    if is_narrow {
-        open.iter().try_for_each(|proposal| print_voters(out, proposal))?;
+    for proposal in open.iter().filter(|_| style.format == Format::Default) {
+        let review = Review::of_setting(connection, proposal.key(), proposal.value())?;
+        if is_narrow {
+            print_voters(out, proposal)?;
+            review.print(out)?;
+        } else if !review.facts.is_empty() || !review.warnings.is_empty() {
+            // Scripts expect one line for each proposal.
+            out.flush()?;
+            eprintln!("\n{}", printable(proposal.id()));
+            review.print(&mut std::io::stderr())?;
+        }
     }
     Ok(())
+}
+
+pub(super) fn show(out: &mut dyn Write, connection: &Connection, id: &str) -> Result<()> {
+    let proposal = open::find(connection, id)?;
+    warn_of_doubt(&proposal);
+    let (key, value) = (proposal.key(), proposal.value());
+    let mut facts = vec![
+        ("proposal", proposal.id().to_owned()),
+        ("setting", format!("{key} = {value}")),
+        ("votes", proposal.tally(Voters::read(connection)?.threshold)),
+    ];
+    for (vote, label) in [(Vote::Accept, "accepted"), (Vote::Reject, "rejected")] {
+        facts.extend(proposal.voters(vote).iter().map(|key| (label, format!("by {key}"))));
+    }
+    facts.extend(change_in(key, value).map(|change| ("change", words::summary(&change))));
+    print_facts(out, &facts)?;
+    Review::of_setting(connection, key, value)?.print(out)
+}
+
+fn warn_of_doubt(proposal: &OpenProposal) {
+    if let Some(doubt) = proposal.doubt() {
+        eprintln!("warning: {doubt}");
+    }
 }
 
 fn row(proposal: &OpenProposal, needed: u64, format: Format) -> Row {

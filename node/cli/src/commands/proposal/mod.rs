@@ -42,6 +42,13 @@ enum Command {
         #[command(flatten)]
         style: ListStyle,
     },
+    /// Show an open proposal. For a contract, this says what changes, and has the hash of its module.
+    Show {
+        /// The proposal's id, or a prefix of it.
+        proposal_id: String,
+        #[command(flatten)]
+        home: HomeFlag,
+    },
     /// Vote on a proposal. From dgt.protocol 3 on, this also changes an earlier vote.
     Vote {
         /// The proposal's id, or a prefix of it.
@@ -84,10 +91,11 @@ impl Proposal {
                 how.create(out, connection, &settings)
             }
             Command::List { filter, home, style } => list::run(out, &self.url.or(home), &filter, style),
+            Command::Show { proposal_id, home } => list::show(out, &self.url.or(home), &proposal_id),
             Command::Vote { proposal_id, vote, how, checks } => {
                 let proposal = open::find(connection, &proposal_id)?;
                 if vote == Answer::Accept {
-                    checks.check(out, connection, proposal.key(), proposal.value())?;
+                    checks.check_open(out, connection, &proposal)?;
                 }
                 how.vote(out, connection, &proposal, vote == Answer::Accept)
             }

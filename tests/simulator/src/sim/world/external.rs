@@ -52,7 +52,7 @@ impl World {
         {
             let Actor::Honest(shell) = &self.actors[from] else { continue };
             let pool = &shell.pool.pending;
-            for batch in pool.to_resend(RESENT).iter().filter(|batch| pool.is_external(batch)) {
+            for batch in pool.to_resend(RESENT).iter().filter(|batch| !pool.is_built_in(batch)) {
                 for to in (0..self.actors.len()).filter(|to| *to != from) {
                     self.common.forward(from, to, batches::number(&batch.id.0));
                 }

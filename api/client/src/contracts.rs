@@ -1,0 +1,63 @@
+//! Lists contracts, and simulates transactions.
+
+use dgt_api_types::{Data, DeployedContract, Simulation, SimulationRequest};
+use ledger_types::{Address, limits};
+use serde_json::json;
+use txfamilies::UnsignedTransaction;
+
+use crate::client::Client;
+use crate::error::Result;
+use crate::request::Request;
+
+/// What a transaction declares of the addresses that its simulation used.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Declare {
+    /// Their namespaces. The transaction may use other addresses in them, as it must if the state has changed since.
+    #[default]
+    Namespaces,
+    /// Exactly these, so that calls of one contract can run in parallel. The transaction is rejected if it needs
+    /// another, for example one that derives from its id, the time or a counter.
+    Addresses,
+}
+
+/// A simulation, and the transaction that repeats it on the ledger.
+#[derive(Clone, Debug)]
+pub struct Prepared {
+    /// Look at its `rejection` before you send the transaction.
+    pub simulation: Simulation,
+    pub transaction: UnsignedTransaction,
+}
+
+impl Client {
+    /// The contracts by name, including the paused ones.
+    pub fn contracts(&self) -> Result<Vec<DeployedContract>> {
+        Ok(self.families()?.into_iter().filter_map(|family| family.contract).collect())
+    }
+
+    /// Executes a transaction on the node's newest state, without any effect. A rejection is part of the answer, and no
+    /// error. [`Client::after`] applies, but [`Client::as_of`] does not.
+    pub fn simulate(&self, request: &SimulationRequest) -> Result<Simulation> {
+        let request = self.waiting(Request::post("/simulate", &json!(request)));
+        self.call::<Data<Simulation>>(&request).map(|answer| answer.data)
+    }
+
+    /// Simulates a transaction to learn its inputs and outputs, and returns it ready to [`sign`](crate::sign).
+    pub fn prepare(&self, request: &SimulationRequest, declare: Declare) -> Result<Prepared> {
+        let simulation = self.simulate(request)?;
+        let declared = |addresses: &[Address], namespaces: &[String]| match declare == Declare::Addresses
+            && addresses.len() <= limits::ADDRESSES_PER_TRANSACTION
+        {
+            true => addresses.iter().map(Address::to_string).collect(),
+            false => namespaces.to_vec(),
+        };
+        let transaction = UnsignedTransaction {
+            family_name: request.family.clone(),
+            family_version: request.version.clone(),
+            inputs: declared(&simulation.reads, &simulation.inputs),
+            outputs: declared(&simulation.writes, &simulation.outputs),
+            payload: request.payload.0.clone(),
+            ..UnsignedTransaction::default()
+        };
+        Ok(Prepared { simulation, transaction })
+    }
+}

@@ -1,0 +1,56 @@
+//! Contracts: families whose rules are a WebAssembly module that the members have voted in. This module has what the
+//! ledger, the engine and clients must agree on. The engine itself is the crate `dgt-contracts`.
+
+mod call;
+mod definition;
+mod engine;
+pub mod sabre;
+
+pub use call::{CALL_EVENT, ContainerCall};
+pub use definition::{Callee, Contract, DEFAULT_FUEL, DEFINITION_BYTES, MAX_FUEL, PARTS, check_setting};
+pub use engine::{ContractEngine, ContractError, ContractModule, Invocation, LoadError, Run};
+
+use crate::hash::{sha256, sha512};
+use crate::{Address, AddressPrefix, Hash, PublicKey, setting};
+
+/// The key of a definition is this, followed by the contract's name.
+pub const KEY_PREFIX: &str = "dgt.contract.";
+/// Where the family `dgt_code` stores the parts of modules.
+pub const CODE_NAMESPACE: &str = "00c0de";
+
+/// The key of a contract's definition.
+pub fn key(name: &str) -> String {
+    format!("{KEY_PREFIX}{name}")
+}
+
+/// The name in the key of a definition, valid or not. `None` for other keys.
+pub fn name_in(key: &str) -> Option<&str> {
+    key.strip_prefix(KEY_PREFIX)
+}
+
+/// Covers the addresses of all definitions.
+pub fn definitions() -> AddressPrefix {
+    // The namespace, and the hashes of the key's first two parts.
+    setting::address(KEY_PREFIX).prefix(3 + 2 * 8)
+}
+
+/// The key with which a contract signs its calls. It is a hash, so nobody has its private key, and it need not be a
+/// point on the curve.
+pub fn signer(name: &str) -> PublicKey {
+    PublicKey::Ed25519(sha256(&[key(name).as_bytes()]).0)
+}
+
+/// The namespace that Sawtooth's convention gives to a family of this name.
+pub fn default_prefix(name: &str) -> AddressPrefix {
+    let mut address = Address([0; Address::LEN]);
+    address.0.copy_from_slice(&sha512(&[name.as_bytes()])[..Address::LEN]);
+    address.prefix(3)
+}
+
+/// The address of the part of a module that has this SHA-256.
+pub fn code_address(part: &Hash) -> Address {
+    let mut address = Address([0; Address::LEN]);
+    address.0[..3].copy_from_slice(&[0x00, 0xc0, 0xde]);
+    address.0[3..].copy_from_slice(&part.0);
+    address
+}

@@ -1,0 +1,155 @@
+//! `dgt contract call`.
+
+use std::io::Write;
+use std::time::Duration;
+
+use anyhow::{Context as _, Error, Result, anyhow};
+use clap::Args;
+use dgt::clock::wall_ms;
+use dgt_client::api::{BatchState, SimulatedRejection, SimulationRequest};
+use dgt_client::{Declare, Prepared};
+use ledger_types::contract::{Contract, ContractError};
+use ledger_types::hash::sha256;
+use ledger_types::proto::client as proto;
+use ledger_types::{PrivateKey, nonce};
+
+use super::outcome::Outcome;
+use super::payload::PayloadFlags;
+use crate::ask::tell;
+use crate::attempt::Attempt;
+use crate::families::{contract_named, unpermitted};
+use crate::governance::LIFETIME_MS;
+use crate::in_flight;
+use crate::output::{DocumentFormat, DocumentStyle, printable};
+use crate::signing::Signing;
+
+#[derive(Debug, Args)]
+#[command(override_usage = "dgt contract call [OPTIONS] <NAME> <JSON|--file <FILE>|--binary <FILE>>")]
+pub(crate) struct Call {
+    /// The contract's name.
+    name: String,
+    #[command(flatten)]
+    payload: PayloadFlags,
+    /// Only simulate the call. This is how to query a contract.
+    #[arg(long)]
+    dry_run: bool,
+    /// The family version [default: the last one that the contract lists].
+    #[arg(long, value_name = "VERSION")]
+    family_version: Option<String>,
+    #[command(flatten)]
+    signing: Signing,
+    #[command(flatten)]
+    style: DocumentStyle,
+}
+
+impl Call {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let payload = self.payload.read()?;
+        let contract = contract_named(&self.signing.connection, &self.name)?;
+        let version = self.version(&contract)?;
+        let key = self.signing.private_key()?;
+        let request = SimulationRequest::new(&self.name, version, payload, &key.public_key());
+        if !self.dry_run {
+            return self.send(out, &contract, &request, &key);
+        }
+        let simulation = self.prepare(&request)?.simulation;
+        let refusal = simulation.rejection.as_ref().map(|it| self.refusal(&contract, &request, it));
+        let printed = Outcome::simulated(simulation).print(out, self.style.format);
+        refusal.map_or(printed, Err)
+    }
+
+    fn version<'a>(&'a self, contract: &'a Contract) -> Result<&'a str> {
+        let version = self.family_version.as_ref().or(contract.versions.last());
+        let served = version.filter(|it| contract.has_version(it));
+        served
+            .map(String::as_str)
+            .with_context(|| format!("{} serves only the versions {:?}", self.name, contract.versions))
+    }
+
+    fn prepare(&self, request: &SimulationRequest) -> Result<Prepared> {
+        self.signing.connection.ask(|node| node.prepare(request, Declare::Namespaces))
+    }
+
+    /// The signed batch, whose last transaction is the call. Fails if the simulation does.
+    fn batch(
+        &self,
+        contract: &Contract,
+        request: &SimulationRequest,
+        key: &PrivateKey,
+        nonce: &str,
+    ) -> Result<proto::Batch> {
+        let Prepared { simulation, transaction } = self.prepare(request)?;
+        if let Some(rejection) = &simulation.rejection {
+            return Err(self.refusal(contract, request, rejection));
+        }
+        Ok(txfamilies::sign_batch(key, &[transaction.with_nonce(nonce)]))
+    }
+
+    /// Posts the call once. A rejected one is not tried again, since anybody can still post it until it expires.
+    fn send(
+        &self,
+        out: &mut dyn Write,
+        contract: &Contract,
+        request: &SimulationRequest,
+        key: &PrivateKey,
+    ) -> Result<()> {
+        let connection = &self.signing.connection;
+        let network = connection.network_id()?;
+        let SimulationRequest { family, version, payload, signer } = request;
+        let intent = format!("contract {network} {signer} {family} {version:?} {}", sha256(&[&payload.0]));
+        // The token has all of the nonce, so that a repeat after an interruption signs the same transaction again.
+        let mut attempt =
+            Attempt::begin(&intent, format!("{}-{}", wall_ms() + LIFETIME_MS, dgt_client::new_nonce()?))?;
+        (attempt.must_be_equal, attempt.verb) = (true, "call");
+        if attempt.is_noted() {
+            in_flight::repeat_with(&[]);
+        }
+        let token = attempt.token.text();
+        let until_ms = token.split_once('-').and_then(|(time, _)| time.parse().ok()).unwrap_or(0);
+        let nonce = nonce::expiring(network, until_ms, token);
+
+        let format = self.style.format;
+        let wait = Duration::from_secs(self.signing.wait);
+        let statuses: &mut dyn Write =
+            if format == DocumentFormat::Default { out } else { &mut std::io::sink() };
+        let batch = || self.batch(contract, request, key, &nonce);
+        let (_, id) = attempt.post_new(statuses, connection, batch, &format!("call {family}"), wait)?;
+        if wait.is_zero() {
+            tell("nothing is done until the batch is committed");
+            return Outcome::without_receipt(&id, BatchState::Pending).print(out, format);
+        }
+        // An exit code of 1 would invite a second call.
+        match Outcome::committed(connection, &id) {
+            Ok(outcome) => outcome.print(out, format),
+            Err(error) => {
+                tell(format_args!(
+                    "warning: batch {id} is committed, but its receipt cannot be read: {error:#}"
+                ));
+                Outcome::without_receipt(&id, BatchState::Committed).print(out, format)
+            }
+        }
+    }
+
+    fn refusal(
+        &self,
+        contract: &Contract,
+        request: &SimulationRequest,
+        rejection: &SimulatedRejection,
+    ) -> Error {
+        let (name, connection) = (&self.name, &self.signing.connection);
+        let SimulatedRejection { message, detail, .. } = rejection;
+        let detail = detail.as_ref().map(|it| format!(" ({it})")).unwrap_or_default();
+        let advice = if contract.paused {
+            Some(format!("the members can vote with `dgt contract resume {name}{}`", connection.flag()))
+        } else if *message == ContractError::OutOfFuel.message(name) {
+            Some(format!("a call may use {} fuel; `dgt contract deploy --fuel` changes that", contract.fuel))
+        } else {
+            unpermitted(connection, name, std::slice::from_ref(&request.version)).ok().flatten()
+        };
+        let advice = advice.map(|it| format!("\n{}", printable(&it))).unwrap_or_default();
+        anyhow!(
+            "the call would be rejected, and was not sent: {}{advice}",
+            printable(&format!("{message}{detail}"))
+        )
+    }
+}

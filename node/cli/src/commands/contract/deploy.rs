@@ -1,0 +1,98 @@
+//! `dgt contract deploy`. All checks come before the first write, because stored code stays for ever.
+
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, ensure};
+use clap::Args;
+use contracts::Abi;
+use ledger_types::contract::Contract;
+use ledger_types::external::check_name;
+use ledger_types::signature::Curve;
+
+use super::module::Source;
+use super::store::Parts;
+use super::terms::Terms;
+use crate::ask::confirm;
+use crate::client::UrlFlag;
+use crate::families::{Code, Definition, Families, Review};
+use crate::local_node::HomeFlag;
+use crate::proposals::Voting;
+use dgt::home::keys::read_private;
+
+#[derive(Debug, Args)]
+pub(crate) struct Deploy {
+    /// A project's folder, which is built first, or a .wasm file.
+    #[arg(default_value = ".")]
+    path: PathBuf,
+    /// The contract's name. A .wasm file needs it [default: the project's name].
+    #[arg(long)]
+    name: Option<String>,
+    #[command(flatten)]
+    terms: Terms,
+    /// Only check the module, and say what would change.
+    #[arg(long)]
+    dry_run: bool,
+    /// The private key file with which to store the module, if roles do not let the admin key do that.
+    #[arg(long, value_name = "FILE")]
+    code_key: Option<PathBuf>,
+    #[command(flatten)]
+    url: UrlFlag,
+    #[command(flatten)]
+    how: Voting,
+}
+
+impl Deploy {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let connection = &self.url.or(HomeFlag::default());
+        let source = Source::at(&self.path)?;
+        let name =
+            self.name.as_deref().or(source.name()).context("a module's file needs the contract's --name")?;
+        check_name(name).with_context(|| format!("cannot deploy {name:?}"))?;
+        // These two would otherwise fail only after a long build.
+        Families::with_contracts(connection)?;
+        let admin = (!self.dry_run).then(|| self.how.key(connection)).transpose()?;
+        let code_key = self.code_key.as_deref().map(|file| read_private(file, Curve::Ed25519)).transpose()?;
+
+        let module = source.module()?;
+        let code = Code::of(&module);
+        let compiled = code.module.as_ref().map_err(|reason| source.refusal(reason))?;
+        // Read again: a definition from before the build could undo a vote to pause.
+        let families = Families::read(connection)?;
+        let old = families.contracts.get(name);
+        ensure!(
+            old.is_some() || !families.external.contains_key(name),
+            "{name} is an external family, which the contract would hide. Choose another --name, or first remove the \
+             family with `dgt proposal create dgt.processor.{name}={}`",
+            connection.flag()
+        );
+        let parts = Parts::of(connection, &module, old)?;
+        let new = self.terms.definition(&families, name, parts.hashes.clone(), source.calls())?;
+
+        let mut review = Review::of_contract(connection, &families, name, &new, &code)?;
+        if old.is_none() && compiled.abi() == Abi::Sabre {
+            review.warnings.extend(self.terms.sabre_advice());
+        }
+        review.print(out)?;
+        if new.paused {
+            eprintln!(
+                "note: the contract stays paused until `dgt contract resume {name}{}`",
+                connection.flag()
+            );
+        }
+        let definition = Definition::contract(name, old, Some(&new));
+        let splits_votes = definition.warn_of_rivals(connection)?;
+        let Some(admin) = admin else { return Ok(writeln!(out, "dry run: nothing was sent")?) };
+        if splits_votes {
+            confirm("Make a second proposal?")?;
+        }
+        parts.store(connection, &code_key.unwrap_or(admin), self.how.wait())?;
+        // A proposal that builds on an outdated definition would undo the newer vote.
+        let now = Contract::find(name, |address| connection.state(address))?;
+        ensure!(
+            now.as_ref() == old,
+            "the members have changed {name} meanwhile, so nothing was proposed; run the command again"
+        );
+        definition.send(out, connection, &self.how)
+    }
+}

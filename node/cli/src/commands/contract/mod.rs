@@ -1,0 +1,100 @@
+//! `dgt contract`: builds, deploys and calls contracts.
+
+mod call;
+mod deploy;
+mod module;
+mod outcome;
+mod payload;
+mod project;
+mod schema;
+mod show;
+mod store;
+mod terms;
+
+use std::io::Write;
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use ledger_types::contract::Contract;
+
+use crate::ask::confirm;
+use crate::client::{Connection, UrlFlag};
+use crate::families::{Definition, Review, contract_named};
+use crate::local_node::HomeFlag;
+use crate::output::{DocumentStyle, ListStyle};
+use crate::proposals::Voting;
+
+#[derive(Debug, Subcommand)]
+pub(super) enum Contracts {
+    #[command(flatten)]
+    Project(project::Command),
+    /// Store a contract's module, propose the contract, and vote to accept. If the same contract is already proposed, this
+    /// accepts it. An upgrade keeps the state, and all of the definition that no option changes.
+    Deploy(deploy::Deploy),
+    /// Simulate a call of a contract, send it if it succeeds, and print its output and events.
+    Call(call::Call),
+    /// List the contracts.
+    List {
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        style: ListStyle,
+    },
+    /// Show a contract's definition, its key, the hash of its module, and its commands.
+    Show {
+        /// The contract's name.
+        name: String,
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        style: DocumentStyle,
+    },
+    /// Propose to reject all calls of a contract, and vote to accept. Its state stays.
+    Pause(Switch),
+    /// Propose to let a paused contract run again, and vote to accept.
+    Resume(Switch),
+    /// Propose to remove a contract's definition, and vote to accept. Its state, its coins and its module stay.
+    Remove(Switch),
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Switch {
+    /// The contract's name.
+    name: String,
+    #[command(flatten)]
+    url: UrlFlag,
+    #[command(flatten)]
+    how: Voting,
+}
+
+impl Contracts {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Project(command) => project::run(command, out),
+            Self::Deploy(deploy) => deploy.run(out),
+            Self::Call(call) => call.run(out),
+            Self::List { connection, style } => show::list(out, &connection, style.format),
+            Self::Show { name, connection, style } => show::show(out, &connection, &name, style.format),
+            Self::Pause(switch) => switch.set_paused(out, true),
+            Self::Resume(switch) => switch.set_paused(out, false),
+            Self::Remove(switch) => switch.remove(out),
+        }
+    }
+}
+
+impl Switch {
+    fn set_paused(&self, out: &mut dyn Write, paused: bool) -> Result<()> {
+        let connection = &self.url.or(HomeFlag::default());
+        let old = contract_named(connection, &self.name)?;
+        let new = Contract { paused, ..old.clone() };
+        Definition::contract(&self.name, Some(&old), Some(&new)).propose(out, connection, &self.how)
+    }
+
+    fn remove(&self, out: &mut dyn Write) -> Result<()> {
+        let connection = &self.url.or(HomeFlag::default());
+        let old = contract_named(connection, &self.name)?;
+        Review::of_removal(&self.name).print(out)?;
+        confirm("Vote to remove it?")?;
+        Definition::contract(&self.name, Some(&old), None).propose(out, connection, &self.how)
+    }
+}

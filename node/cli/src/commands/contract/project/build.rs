@@ -1,0 +1,197 @@
+//! `dgt contract build`. Members review a proposal by building its source, so nothing of this machine may get into the
+//! module: no path, and no flag or profile from the environment or from cargo's configuration.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use contracts::{CompiledModule, Refusal, limits};
+use ledger_types::hash::sha256;
+use serde::Deserialize;
+
+use super::manifest::Project;
+use super::record::SCHEMA_VARIABLE;
+use super::toolchain::{TARGET, Toolchain, stdout_of};
+use crate::files::write_output;
+use crate::output::printable;
+
+const PROFILE: [&str; 10] = [
+    "opt-level=3",
+    "lto=true",
+    "codegen-units=1",
+    "panic='abort'",
+    "overflow-checks=true",
+    "debug=false",
+    "debug-assertions=false",
+    "incremental=false",
+    "strip='symbols'",
+    "rpath=false",
+];
+/// Every call pays for the memory of the stack, for which Rust's default is 1 MiB.
+const STACK: &str = "-Clink-arg=-zstack-size=32768";
+
+/// The output of `cargo metadata`.
+#[derive(Deserialize)]
+struct Workspace {
+    packages: Vec<Package>,
+    workspace_root: PathBuf,
+    target_directory: PathBuf,
+}
+
+#[derive(Deserialize)]
+struct Package {
+    name: String,
+    /// `None` for a dependency by path.
+    source: Option<String>,
+    manifest_path: PathBuf,
+}
+
+/// The message of `cargo build` that lists a crate's files.
+#[derive(Deserialize)]
+struct Artifact {
+    manifest_path: PathBuf,
+    filenames: Vec<PathBuf>,
+}
+
+pub(super) struct Builder<'a> {
+    project: &'a Project,
+    pub(super) toolchain: Toolchain,
+    workspace: Workspace,
+}
+
+pub(super) fn run(out: &mut dyn Write, project: &Project, output: Option<PathBuf>) -> Result<()> {
+    let builder = Builder::new(project)?;
+    let module = builder.finish()?;
+    let path =
+        output.unwrap_or_else(|| builder.workspace.target_directory.join(format!("{}.wasm", project.name())));
+    write_output(&path, |file| Ok(file.write_all(&module)?))?;
+    writeln!(out, "module:   {}, {} bytes", path.display(), module.len())?;
+    writeln!(
+        out,
+        "compiler: Rust {} on {}",
+        builder.toolchain.fact("release"),
+        builder.toolchain.fact("host")
+    )?;
+    Ok(writeln!(out, "sha256:   {}", sha256(&[&module]))?)
+}
+
+impl Project {
+    /// The valid module with its schema, as it is deployed.
+    pub(crate) fn build(&self) -> Result<Vec<u8>> {
+        Builder::new(self)?.finish()
+    }
+}
+
+impl<'a> Builder<'a> {
+    pub(super) fn new(project: &'a Project) -> Result<Self> {
+        let toolchain = Toolchain::of(&project.folder)?;
+        let mut cargo = toolchain.cargo();
+        cargo.args(["metadata", "--format-version=1", "--filter-platform", TARGET]);
+        let workspace = stdout_of(&mut cargo, "cargo cannot read the project or fetch its dependencies")?;
+        let workspace = serde_json::from_str(&workspace).context("reading the output of cargo metadata")?;
+        Ok(Self { project, toolchain, workspace })
+    }
+
+    fn finish(&self) -> Result<Vec<u8>> {
+        let (module, _) = self.compile()?;
+        let module = contracts::strip(&module, self.schema()?.as_deref())?;
+        ensure!(module.len() <= limits::MODULE_BYTES, "with its schema, the module is larger than 4 MiB");
+        // Cargo mixes the absolute path of such a package into the names of its functions, which decide their order.
+        let Workspace { packages, workspace_root, .. } = &self.workspace;
+        for package in
+            packages.iter().filter(|it| it.source.is_none() && !it.manifest_path.starts_with(workspace_root))
+        {
+            eprintln!(
+                "warning: {} is outside the project, so another folder may give another hash",
+                package.name
+            );
+        }
+        Ok(module)
+    }
+
+    /// The valid module, without a schema.
+    pub(super) fn compile(&self) -> Result<(Vec<u8>, CompiledModule)> {
+        let mut cargo = self.toolchain.cargo();
+        cargo.args([
+            "build",
+            "--lib",
+            "--release",
+            "--target",
+            TARGET,
+            "--message-format=json-render-diagnostics",
+        ]);
+        cargo.args(PROFILE.map(|setting| format!("--config=profile.release.{setting}")));
+        // This variable overrides all other sources of flags.
+        cargo.env("CARGO_ENCODED_RUSTFLAGS", self.flags().join("\x1f"));
+        let messages = stdout_of(&mut cargo, "the contract does not compile")?;
+
+        let manifest = self.project.folder.join("Cargo.toml");
+        let artifacts = messages.lines().filter_map(|line| serde_json::from_str::<Artifact>(line).ok());
+        let mut files = artifacts.filter(|it| it.manifest_path == manifest).flat_map(|it| it.filenames);
+        let path = files.find(|file| file.extension().is_some_and(|it| it == "wasm"));
+        let path =
+            path.context("cargo built no module. In Cargo.toml, [lib] needs crate-type = [\"cdylib\"]")?;
+        let module = fs::read(&path).with_context(|| format!("reading {}", path.display()))?;
+        let module = contracts::strip(&module, None)?;
+        let compiled = CompiledModule::new(&module).map_err(|refusal| {
+            let refusal = printable(&refusal.to_string());
+            anyhow!("nodes would refuse the module: {refusal}\n{}", advice(&refusal))
+        })?;
+        if compiled.imports("call") && self.project.calls().is_empty() {
+            eprintln!("warning: the contract calls other families, but `calls` in Cargo.toml lists none");
+        }
+        Ok((module, compiled))
+    }
+
+    /// The messages of panics name source files. Those of the project have relative paths already.
+    fn flags(&self) -> Vec<String> {
+        let Workspace { packages, target_directory, .. } = &self.workspace;
+        let fetched = packages.iter().filter(|it| it.source.is_some());
+        let stores: BTreeSet<_> = fetched.filter_map(|it| it.manifest_path.parent()?.parent()).collect();
+        let mut paths = Vec::from_iter(stores.iter().map(|store| format!("{}=/crates", store.display())));
+        paths.push(format!("{}=/target", target_directory.display()));
+        // Where the component rust-src is installed, the compiler puts its path in place of this usual one.
+        let library = self.toolchain.sysroot.join("lib/rustlib/src/rust");
+        paths.push(format!("{}=/rustc/{}", library.display(), self.toolchain.fact("commit-hash")));
+        paths.iter().map(|pair| format!("--remap-path-prefix={pair}")).chain([STACK.into()]).collect()
+    }
+
+    /// Runs the test that `contract!` adds. `None` for a contract that does not use the macro.
+    fn schema(&self) -> Result<Option<String>> {
+        let file = tempfile::NamedTempFile::new().context("creating a temporary file")?;
+        let mut cargo = self.toolchain.cargo();
+        cargo.args(["test", "--lib", "dgt_contract_schema"]).env(SCHEMA_VARIABLE, file.path());
+        stdout_of(&mut cargo, "the tests do not compile or run, and one of them gives the payload's schema")?;
+        let schema = fs::read_to_string(&file).context("reading the schema")?;
+        if schema.len() > limits::SCHEMA_BYTES {
+            eprintln!(
+                "warning: the schema is left out, because it has more than {} bytes",
+                limits::SCHEMA_BYTES
+            );
+        }
+        Ok((1..=limits::SCHEMA_BYTES).contains(&schema.len()).then_some(schema))
+    }
+}
+
+/// What in a Rust project leads to a refusal.
+fn advice(refusal: &str) -> &'static str {
+    let has = |words: &[&str]| words.iter().any(|word| refusal.contains(word));
+    if refusal == Refusal::NoEntry.to_string() {
+        "Name the contract's function once in src/lib.rs: contract!(apply);"
+    } else if has(&["wbindgen", "wasi"]) {
+        "A dependency wants a browser or an operating system, usually for the time or for random numbers. Turn off its \
+         default features; `cargo tree --target wasm32-unknown-unknown` shows it. The time is host.time_ms()."
+    } else if has(&["it imports"]) {
+        "The contract or a dependency declares this function in an `extern` block. A contract can call only its Host."
+    } else if has(&["pages"]) {
+        "A static array or an included file is too large. Keep large data in the state."
+    } else if has(&["frame", "body", "nested", "parameters"]) {
+        "One function is too large, perhaps after inlining. Split it, and mark the parts #[inline(never)]."
+    } else if has(&["more than"]) {
+        "The contract is too large. Remove dependencies or their features, and files that it includes."
+    } else {
+        "Look for #[target_feature], core::arch, assembly or a C library in the contract and its dependencies."
+    }
+}

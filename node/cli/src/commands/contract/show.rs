@@ -1,0 +1,82 @@
+//! `dgt contract list` and `show`.
+
+use std::io::Write;
+
+use anyhow::{Context as _, Result};
+use dgt_client::Client;
+use dgt_client::api::DeployedContract;
+use ledger_types::contract;
+use serde_json::json;
+
+use super::schema;
+use crate::client::Connection;
+use crate::families::{Code, Families, contract_named, fields, print_facts, unpermitted};
+use crate::output::{Cell, Column, DocumentFormat, Format, List, Row, print_document, printable};
+
+const COLUMNS: &[Column] = &[
+    Column { key: "name", heading: "NAME" },
+    Column { key: "state", heading: "STATE" },
+    Column { key: "versions", heading: "VERSIONS" },
+    Column { key: "writes", heading: "WRITES" },
+    Column { key: "calls", heading: "CALLS" },
+    Column { key: "module", heading: "MODULE" },
+];
+
+pub(super) fn list(out: &mut dyn Write, connection: &Connection, format: Format) -> Result<()> {
+    let contracts = connection.ask(Client::contracts)?;
+    if contracts.is_empty() {
+        // The reason may be an old protocol or node.
+        Families::with_contracts(connection)?;
+    }
+    List::new(out, format, COLUMNS).print_all(&Vec::from_iter(contracts.iter().map(|it| row(it, format))))
+}
+
+fn row(DeployedContract { name, definition, module, .. }: &DeployedContract, format: Format) -> Row {
+    let state = match module.problem {
+        _ if definition.paused => "paused",
+        Some(_) => "no_valid_code",
+        None => "running",
+    };
+    let list = |items: &[String]| match format {
+        Format::Json | Format::Yaml => Cell::Json(items.into()),
+        Format::Default | Format::Csv => Cell::Text(items.join(",")),
+    };
+    vec![
+        Cell::shown(name),
+        Cell::shown(&state),
+        list(&definition.versions),
+        list(&definition.writes),
+        list(&definition.calls),
+        module.hash.as_ref().map_or(Cell::Json(json!(null)), Cell::id),
+    ]
+}
+
+pub(super) fn show(
+    out: &mut dyn Write,
+    connection: &Connection,
+    name: &str,
+    format: DocumentFormat,
+) -> Result<()> {
+    let definition = contract_named(connection, name)?;
+    let listed = connection.ask(Client::contracts)?.into_iter().find(|it| it.name == name);
+    let listed = listed.with_context(|| format!("the node does not list the contract {name}"))?;
+    if format != DocumentFormat::Default {
+        return print_document(out, format, &json!(listed));
+    }
+    let mut facts = vec![
+        ("contract", name.to_owned()),
+        ("module", Code::stored(connection, &definition.code)?.to_string()),
+        ("key", contract::signer(name).to_string()),
+    ];
+    facts.extend(fields(&definition));
+    for command in listed.module.schema.iter().flat_map(schema::commands) {
+        facts.push(("command", command.form));
+        facts.extend(command.description.map(|text| ("", format!("  {text}"))));
+    }
+    print_facts(out, &facts)?;
+    out.flush()?;
+    if let Some(obstacle) = unpermitted(connection, name, &definition.versions)? {
+        eprintln!("warning: {}", printable(&obstacle));
+    }
+    Ok(())
+}

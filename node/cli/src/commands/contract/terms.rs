@@ -1,0 +1,117 @@
+//! Works out the definition that `dgt contract deploy` proposes.
+
+use anyhow::{Context as _, Result};
+use clap::Args;
+use ledger_types::contract::{Callee, Contract, DEFAULT_FUEL, MAX_FUEL, default_prefix};
+use ledger_types::external::parse_writes;
+use ledger_types::{AddressPrefix, Hash};
+use serde_json::json;
+
+use crate::families::Families;
+
+/// In place of a list, this empties it.
+const NONE: &str = "none";
+
+#[derive(Debug, Args)]
+pub(super) struct Terms {
+    /// The family versions that the contract serves, separated by commas [default for a new contract: 1.0].
+    #[arg(long, value_name = "VERSIONS", value_delimiter = ',')]
+    versions: Vec<String>,
+    /// The address prefixes under which it may change the state, separated by commas, or `none` [default for a new
+    /// contract: the first 6 hex characters of the SHA-512 of its name].
+    #[arg(long, value_name = "PREFIXES", value_delimiter = ',')]
+    writes: Vec<String>,
+    /// The families that it may call, separated by commas [default: those in the project's manifest].
+    #[arg(long, value_name = "FAMILIES", value_delimiter = ',', value_parser = ["container", "dec", NONE])]
+    calls: Vec<String>,
+    /// The most fuel that a call may use [default for a new contract: 20000000].
+    #[arg(long, value_parser = clap::value_parser!(u64).range(1..=MAX_FUEL))]
+    fuel: Option<u64>,
+    /// Let Sabre's clients reach it through the family `sabre`, whose role then applies in place of the contract's.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    sabre: Option<bool>,
+    /// Allow a prefix under which another family writes. Each of the two can then change the other's data.
+    #[arg(long)]
+    share: bool,
+}
+
+impl Terms {
+    /// The contract's present definition, or else the defaults, with this code and what the options change.
+    pub(super) fn definition(
+        &self,
+        families: &Families,
+        name: &str,
+        code: Vec<Hash>,
+        manifest: &[Callee],
+    ) -> Result<Contract> {
+        let old = families.contracts.get(name);
+        let writes = self.writes(name, old)?;
+        let is_granted = |prefix| old.is_some_and(|old| old.writes.iter().any(|it| it.covers_all_of(prefix)));
+        for prefix in writes.iter().filter(|it| !self.share && !is_granted(it)) {
+            families.refuse_overlap(name, prefix)?;
+        }
+        let versions = match old {
+            _ if !self.versions.is_empty() => distinct(&self.versions),
+            Some(old) => old.versions.clone(),
+            None => vec!["1.0".to_owned()],
+        };
+        // In one order, so that all members propose the same value.
+        let calls = match old {
+            _ if !self.calls.is_empty() => callees(|it| self.calls.iter().any(|given| given == it.name())),
+            Some(old) if manifest.is_empty() => old.calls.clone(),
+            _ => callees(|it| manifest.contains(it)),
+        };
+        let new = Contract {
+            code,
+            versions,
+            writes,
+            calls,
+            fuel: self.fuel.or(old.map(|it| it.fuel)).unwrap_or(DEFAULT_FUEL),
+            sabre: self.sabre.or(old.map(|it| it.sabre)).unwrap_or(false),
+            paused: old.is_some_and(|it| it.paused),
+        };
+        Contract::parse(&new.to_json()).with_context(|| format!("cannot deploy {name}"))
+    }
+
+    fn writes(&self, name: &str, old: Option<&Contract>) -> Result<Vec<AddressPrefix>> {
+        match (&self.writes[..], old) {
+            ([], Some(old)) => Ok(old.writes.clone()),
+            ([], None) => {
+                let prefix = default_prefix(name).to_string();
+                parse_writes(&json!([prefix])).with_context(|| {
+                    format!("the name {name} gives the prefix {prefix} (choose another with --writes)")
+                })
+            }
+            ([only], _) if only == NONE => Ok(Vec::new()),
+            (given, _) => parse_writes(&json!(distinct(given)))
+                .with_context(|| format!("{name} cannot write under {given:?}")),
+        }
+    }
+
+    /// The defaults rarely suit a module that was written for Sabre.
+    pub(super) fn sabre_advice(&self) -> Vec<String> {
+        let advice = [
+            (
+                self.writes.is_empty(),
+                "a Sabre module chooses its own addresses; name their prefixes with --writes",
+            ),
+            (self.sabre.is_none(), "Sabre's clients reach this module only with --sabre"),
+        ];
+        advice.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.to_owned()).collect()
+    }
+}
+
+fn callees(is_wanted: impl Fn(&Callee) -> bool) -> Vec<Callee> {
+    Callee::ALL.into_iter().filter(is_wanted).collect()
+}
+
+/// Keeps the order: the first prefix is the one that the contract is told.
+fn distinct(given: &[String]) -> Vec<String> {
+    let mut kept = Vec::new();
+    for item in given.iter().map(|it| it.trim().to_owned()) {
+        if !kept.contains(&item) {
+            kept.push(item);
+        }
+    }
+    kept
+}

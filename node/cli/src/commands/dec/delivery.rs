@@ -1,0 +1,86 @@
+//! `dgt dec hold --call`: delivery versus payment. One batch has the hold, and a call of the contract that arbitrates it.
+
+use anyhow::{Context as _, Result, ensure};
+use ledger_types::PrivateKey;
+use ledger_types::contract::{Callee, Contract};
+use ledger_types::proto::client as proto;
+use ledger_types::receipt::Event;
+use serde::de::IgnoredAny;
+use txfamilies::dec::{self, BalanceChange, Command, Order};
+use txfamilies::{UnsignedTransaction, container};
+
+use super::lookup::Lookup;
+use super::outcome::SignedCommand;
+use crate::contract_keys;
+
+pub(super) struct Delivery {
+    name: String,
+    contract: Contract,
+    json: String,
+}
+
+impl Delivery {
+    pub(super) fn new(node: Lookup<'_>, arbiter: &str, json: String) -> Result<Self> {
+        let name = contract_keys::name_in(arbiter).context("--call needs --arbiter contract:NAME")?;
+        serde_json::from_str::<IgnoredAny>(&json).context("--call is not JSON")?;
+        contract_keys::resolve(node.0, arbiter)?;
+        let contract = Contract::find(name, |address| node.0.state(address))?;
+        let contract =
+            contract.with_context(|| format!("the contract {name} is proposed, but not deployed yet"))?;
+        ensure!(
+            contract.calls.contains(&Callee::Dec),
+            "the contract {name} may not call dec, so it cannot settle a hold"
+        );
+        Ok(Self { name: name.to_owned(), contract, json })
+    }
+
+    pub(super) fn json(&self) -> &str {
+        &self.json
+    }
+
+    pub(super) fn request(&self) -> String {
+        format!("call {}", self.name)
+    }
+
+    /// The call cannot be simulated before its hold exists, so it declares all that the contract can touch. Its nonce
+    /// comes from the hold, so that the same hold always gives the same batch.
+    pub(super) fn sign(&self, key: &PrivateKey, hold: &proto::Transaction) -> proto::Transaction {
+        let Contract { versions, writes, calls, .. } = &self.contract;
+        let called = calls.iter().map(|callee| match callee {
+            Callee::Container => container::NAMESPACE.to_owned(),
+            Callee::Dec => dec::NAMESPACE.to_owned(),
+        });
+        let call = UnsignedTransaction {
+            family_name: self.name.clone(),
+            family_version: versions.last().cloned().unwrap_or_default(),
+            inputs: vec![String::new()],
+            outputs: writes.iter().map(ToString::to_string).chain(called).collect(),
+            dependencies: Vec::new(),
+            nonce: hold.header_signature.clone(),
+            payload: self.json.clone().into(),
+        };
+        call.sign(key, &key.public_key())
+    }
+
+    /// What the call did with the hold, according to its events.
+    pub(super) fn outcome(&self, hold: &SignedCommand, events: &[Event]) -> String {
+        let (name, payer) = (&self.name, hold.account.to_string());
+        let settlement = |change: BalanceChange| {
+            let Command::Order(Order::Hold { payee, .. }) = hold.payload.command else { return None };
+            let BalanceChange { account, change, with, verb, .. } = change;
+            match verb.as_str() {
+                "release" if account == payee && with == payer => {
+                    Some(format!("{name} paid {change} from {payer} to {payee}"))
+                }
+                "refund" if account == hold.account && with == payee.to_string() => {
+                    Some(format!("{name} refunded {change} to {payer}"))
+                }
+                _ => None,
+            }
+        };
+        let settled = events.iter().filter_map(BalanceChange::of).find_map(settlement);
+        settled.unwrap_or_else(|| {
+            format!("{name} has neither released nor refunded the hold, so the coins stay in it")
+        })
+    }
+}

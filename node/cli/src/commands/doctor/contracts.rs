@@ -1,0 +1,41 @@
+//! Checks that the contracts of a running node's network can be called.
+
+use anyhow::Result;
+use dgt_client::Client;
+use dgt_client::api::DeployedContract;
+
+use super::report::Finding;
+use super::running::PATIENCE;
+use crate::client::Connection;
+use crate::families::{Families, unpermitted};
+
+/// Returns the number of contracts, too. The findings are warnings, because the node itself is sound.
+pub(super) fn findings(node: &Connection) -> Result<(usize, Vec<Finding>)> {
+    let node = &node.probe(PATIENCE, |client| Ok(Connection::of(client)))?;
+    let contracts = node.ask(Client::contracts)?;
+    if contracts.is_empty() {
+        return Ok((0, Vec::new()));
+    }
+    let external = Families::read(node)?.external;
+    let mut findings = Vec::new();
+    for DeployedContract { name, definition, module, .. } in &contracts {
+        if external.contains_key(name) {
+            let fix = format!(
+                "remove one of them: `dgt proposal create dgt.processor.{name}=` removes the external one"
+            );
+            findings.push(Finding::warning(format!("the contract {name} hides an external family"), fix));
+        }
+        if definition.paused {
+            continue;
+        }
+        if let Some(reason) = &module.problem {
+            let fix =
+                format!("store its module with `dgt contract deploy`, or run `dgt contract remove {name}`");
+            findings.push(Finding::warning(format!("the contract {name} has no valid code: {reason}"), fix));
+        }
+        let what = || format!("calls of the contract {name} are rejected");
+        findings
+            .extend(unpermitted(node, name, &definition.versions)?.map(|fix| Finding::warning(what(), fix)));
+    }
+    Ok((contracts.len(), findings))
+}

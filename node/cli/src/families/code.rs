@@ -1,0 +1,57 @@
+//! Judges a contract's module on this machine, by the rules that the nodes apply.
+
+use std::fmt;
+
+use anyhow::{Result, ensure};
+use contracts::CompiledModule;
+use contracts::limits::MODULE_BYTES;
+use ledger_types::Hash;
+use ledger_types::contract::code_address;
+use ledger_types::hash::sha256;
+
+use crate::client::Connection;
+
+pub(crate) struct Code {
+    /// The SHA-256 of the whole module, which `dgt contract build` prints. `None` if there is no whole module.
+    pub(crate) hash: Option<Hash>,
+    pub(crate) bytes: usize,
+    /// The error says why the module is not valid.
+    pub(crate) module: Result<CompiledModule, String>,
+}
+
+impl Code {
+    pub(crate) fn of(module: &[u8]) -> Self {
+        let compiled = CompiledModule::new(module).map_err(|error| error.to_string());
+        Self { hash: Some(sha256(&[module])), bytes: module.len(), module: compiled }
+    }
+
+    /// The module that consists of these parts in the state.
+    pub(crate) fn stored(connection: &Connection, parts: &[Hash]) -> Result<Self> {
+        let incomplete = |reason| Ok(Self { hash: None, bytes: 0, module: Err(reason) });
+        let mut module = Vec::new();
+        for hash in parts {
+            let Some(part) = connection.state(&code_address(hash))? else {
+                return incomplete(format!("the part {hash} is not stored"));
+            };
+            // Members vote by what this shows, so it must not depend on the node's honesty.
+            ensure!(sha256(&[&part]) == *hash, "the node sent other code than the part {hash}");
+            module.extend_from_slice(&part);
+            if module.len() > MODULE_BYTES {
+                return incomplete(format!("it has more than {MODULE_BYTES} bytes"));
+            }
+        }
+        Ok(Self::of(&module))
+    }
+}
+
+impl fmt::Display for Code {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(hash) = self.hash {
+            write!(f, "SHA-256 {hash}, {} bytes, ", self.bytes)?;
+        }
+        match &self.module {
+            Ok(_) => write!(f, "valid"),
+            Err(reason) => write!(f, "not valid: {reason}"),
+        }
+    }
+}

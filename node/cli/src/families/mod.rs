@@ -1,0 +1,14 @@
+//! The families that the members define in settings: external families and contracts. For the commands that propose,
+//! review and check these definitions.
+
+mod code;
+mod defined;
+mod permitted;
+mod proposing;
+mod review;
+
+pub(super) use code::Code;
+pub(super) use defined::{Families, contract_named, suggestion};
+pub(super) use permitted::unpermitted;
+pub(super) use proposing::Definition;
+pub(super) use review::{Review, fields, print_facts};

@@ -1,0 +1,68 @@
+//! Proposes the definition of a family, so that members who run the same command vote for the same proposal.
+
+use std::io::Write;
+
+use anyhow::Result;
+use ledger_types::contract::{self, Contract};
+use ledger_types::external::{self, ExternalFamily};
+
+use crate::client::Connection;
+use crate::output::{printable, shell_word};
+use crate::proposals::{Voting, open};
+
+/// A value for the setting that defines a family.
+pub(crate) struct Definition {
+    key: String,
+    value: String,
+    is_in_force: bool,
+}
+
+impl Definition {
+    pub(crate) fn external(name: &str, old: Option<&ExternalFamily>, new: &ExternalFamily) -> Self {
+        Self { key: external::key(name), value: new.to_json(), is_in_force: old == Some(new) }
+    }
+
+    /// `None` stands for no contract.
+    pub(crate) fn contract(name: &str, old: Option<&Contract>, new: Option<&Contract>) -> Self {
+        let value = new.map(Contract::to_json).unwrap_or_default();
+        Self { key: contract::key(name), value, is_in_force: old == new }
+    }
+
+    /// Warns of open proposals of other values. Returns whether a new proposal would compete with them for votes.
+    pub(crate) fn warn_of_rivals(&self, connection: &Connection) -> Result<bool> {
+        let mut open = open::read(connection)?;
+        open.retain(|it| it.key() == self.key);
+        let (same, rivals): (Vec<_>, Vec<_>) =
+            open.iter().partition(|it| it.value() == self.value && it.doubt().is_none());
+        for rival in &rivals {
+            let (id, url) = (shell_word(rival.id()), connection.flag());
+            let end = match self.is_in_force {
+                true => format!(
+                    "This command leaves it open: `dgt proposal vote {id} reject{url}` votes against it"
+                ),
+                false => {
+                    format!("The first to be accepted closes the other; see `dgt proposal show {id}{url}`")
+                }
+            };
+            eprintln!(
+                "warning: another proposal is open: {} = {}. {end}",
+                self.key,
+                printable(rival.value())
+            );
+        }
+        Ok(!self.is_in_force && same.is_empty() && !rivals.is_empty())
+    }
+
+    pub(crate) fn propose(self, out: &mut dyn Write, connection: &Connection, how: &Voting) -> Result<()> {
+        self.warn_of_rivals(connection)?;
+        self.send(out, connection, how)
+    }
+
+    /// Like [`Self::propose`], for a command that has already warned.
+    pub(crate) fn send(self, out: &mut dyn Write, connection: &Connection, how: &Voting) -> Result<()> {
+        if self.is_in_force {
+            return Ok(writeln!(out, "unchanged {} = {}", self.key, printable(&self.value))?);
+        }
+        how.create_or_accept(out, connection, self.key, self.value)
+    }
+}

@@ -1,0 +1,150 @@
+//! Says what a definition changes and what is risky about it, for those who propose it or vote on it.
+
+use std::io::Write;
+
+use anyhow::Result;
+use ledger_types::contract::{self, Contract};
+use ledger_types::external::{self, ExternalFamily};
+use ledger_types::{AddressPrefix, Protocol};
+use txfamilies::settings::check_value;
+
+use super::code::Code;
+use super::defined::Families;
+use super::permitted::unpermitted;
+use crate::client::Connection;
+use crate::output::printable;
+
+/// A label and its text.
+type Fact = (&'static str, String);
+
+#[derive(Default)]
+pub(crate) struct Review {
+    pub(crate) facts: Vec<Fact>,
+    pub(crate) warnings: Vec<String>,
+}
+
+impl Review {
+    /// Empty unless the setting is a definition that the network would accept.
+    pub(crate) fn of_setting(connection: &Connection, key: &str, value: &str) -> Result<Self> {
+        let Some(name) = contract::name_in(key).or(external::name_in(key)) else {
+            return Ok(Self::default());
+        };
+        if check_value(key, value, Protocol::V3).is_err() || connection.protocol()? < Protocol::V3 {
+            return Ok(Self::default());
+        }
+        let families = Families::read(connection)?;
+        if external::name_in(key).is_some() {
+            return Ok(ExternalFamily::parse(value)
+                .map(|new| Self::of_external(&families, name, &new))
+                .unwrap_or_default());
+        }
+        match Contract::parse(value) {
+            Ok(new) => {
+                Self::of_contract(connection, &families, name, &new, &Code::stored(connection, &new.code)?)
+            }
+            Err(_) => Ok(Self::of_removal(name)),
+        }
+    }
+
+    fn of_external(families: &Families, name: &str, new: &ExternalFamily) -> Self {
+        let old = families.external.get(name).map(|it| &it.writes[..]);
+        let mut warnings = new_overlaps(families, name, old, &new.writes);
+        if families.contracts.contains_key(name) {
+            warnings.push(format!("the contract {name} hides an external family of the same name"));
+        }
+        Self { facts: Vec::new(), warnings }
+    }
+
+    pub(crate) fn of_removal(name: &str) -> Self {
+        let effect = "Its state and its coins stay, and pass to any later contract of this name";
+        Self { facts: vec![("contract", format!("{name}, removed. {effect}"))], warnings: Vec::new() }
+    }
+
+    /// `code` is the module of `new`.
+    pub(crate) fn of_contract(
+        connection: &Connection,
+        families: &Families,
+        name: &str,
+        new: &Contract,
+        code: &Code,
+    ) -> Result<Self> {
+        let old = families.contracts.get(name);
+        let mut facts = vec![("module", code.to_string())];
+        let kind = match old {
+            None => {
+                facts.extend(fields(new));
+                "new"
+            }
+            Some(old) => {
+                if old.code != new.code {
+                    facts.push(("replaces", Code::stored(connection, &old.code)?.to_string()));
+                }
+                let changed = fields(old).into_iter().zip(fields(new)).filter(|(old, new)| old != new);
+                facts.extend(changed.map(|((label, old), (_, new))| (label, format!("{old} -> {new}"))));
+                if old.code == new.code { "with the same module" } else { "upgraded" }
+            }
+        };
+        facts.insert(0, ("contract", format!("{name}, {kind}")));
+
+        let mut warnings = new_overlaps(families, name, old.map(|it| &it.writes[..]), &new.writes);
+        if old.is_none() && families.external.contains_key(name) {
+            warnings.push(format!("the contract would hide the external family {name}"));
+        }
+        if let Some(first) = old.and_then(|it| it.writes.first()).filter(|it| new.writes.first() != Some(it))
+        {
+            warnings.push(format!(
+                "the first prefix changes, so {name} may no longer find its state under {first}"
+            ));
+        }
+        // Nothing must stand in the way of a vote to pause.
+        if !new.paused {
+            warnings.extend(match &code.module {
+                Err(_) => Some(format!("{name} would have no valid code, so all calls would be rejected")),
+                Ok(module) => (module.imports("call") && new.calls.is_empty()).then(|| {
+                    format!(
+                        "the module imports `call`, but {name} may call no family; deploy it with --calls"
+                    )
+                }),
+            });
+            warnings.extend(unpermitted(connection, name, &new.versions)?);
+        }
+        Ok(Self { facts, warnings })
+    }
+
+    /// Prints the facts to `out`, and the warnings to standard error.
+    pub(crate) fn print(&self, out: &mut dyn Write) -> Result<()> {
+        print_facts(out, &self.facts)?;
+        out.flush()?;
+        self.warnings.iter().for_each(|warning| eprintln!("warning: {}", printable(warning)));
+        Ok(())
+    }
+}
+
+/// The overlaps of the prefixes that the family does not have yet.
+fn new_overlaps(
+    families: &Families,
+    name: &str,
+    old: Option<&[AddressPrefix]>,
+    new: &[AddressPrefix],
+) -> Vec<String> {
+    let added = new.iter().filter(|it| !old.unwrap_or_default().iter().any(|known| known.covers_all_of(it)));
+    added.flat_map(|prefix| families.overlaps(name, prefix)).collect()
+}
+
+/// A contract's definition in words, without its code.
+pub(crate) fn fields(contract: &Contract) -> [Fact; 6] {
+    let list = |items: Vec<String>| if items.is_empty() { "none".to_owned() } else { items.join(", ") };
+    let flag = |is_set| if is_set { "yes" } else { "no" }.to_owned();
+    [
+        ("versions", list(contract.versions.clone())),
+        ("writes", list(contract.writes.iter().map(ToString::to_string).collect())),
+        ("calls", list(contract.calls.iter().map(|it| it.name().to_owned()).collect())),
+        ("fuel", contract.fuel.to_string()),
+        ("sabre", flag(contract.sabre)),
+        ("paused", flag(contract.paused)),
+    ]
+}
+
+pub(crate) fn print_facts(out: &mut dyn Write, facts: &[Fact]) -> Result<()> {
+    Ok(facts.iter().try_for_each(|(label, text)| writeln!(out, "{label:<9} {}", printable(text)))?)
+}

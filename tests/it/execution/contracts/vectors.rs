@@ -1,0 +1,232 @@
+//! Runs the files in `tests/vectors/contracts`. Their outcomes and fuel are hashed into blocks, so after the release of
+//! protocol 3 none may change.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use data_encoding::HEXLOWER;
+use ledger::execute::PendingBatch;
+use ledger_types::block::RejectionReason;
+use ledger_types::receipt::Receipt;
+use ledger_types::{Address, Hash, Rejection, TransactionId, contract};
+use tests::contract_runs::{Notes, Recorder, call, deployment};
+use tests::contract_vectors::{Vector, parse};
+use tests::load::set;
+use tests::money::{emission, pay, payout};
+use tests::workspace;
+use txfamilies::container::{
+    self, Alteration, Column, ColumnType, DefinitionSlot, Identifier, RowSuffix, TableOptions, TableSchema,
+    Value, Verb, Writers,
+};
+use txfamilies::dec::{self, AccountId, RecordName};
+use txfamilies::sign_batch;
+
+use super::{admin, chain_with, commit_all};
+use crate::execution::chain::{Chain, put};
+
+const TIME_MS: u64 = 0x0200_0000_0001;
+/// A block with fewer transactions is executed sequentially.
+const PARALLEL_FROM: usize = 50;
+
+/// Keys for the vectors.
+type Keys = Vec<(&'static str, String)>;
+
+#[test]
+fn limits() {
+    check("limits", |_| Keys::new());
+}
+
+#[test]
+fn modules() {
+    check("modules", |_| Keys::new());
+}
+
+#[test]
+fn fuel() {
+    check("fuel", |_| Keys::new());
+}
+
+#[test]
+fn floats() {
+    check("floats", |_| Keys::new());
+}
+
+#[test]
+fn dgt1() {
+    check("dgt1", store_values);
+}
+
+#[test]
+fn sabre() {
+    check("sabre", store_values);
+}
+
+#[test]
+fn calls() {
+    check("calls", |chain| [issue_coins(chain), create_containers(chain)].concat());
+}
+
+fn check(file: &str, prepare: fn(&mut Chain) -> Keys) {
+    let path = workspace::root().join(format!("tests/vectors/contracts/{file}.txt"));
+    let mut vectors = parse(&std::fs::read_to_string(path).unwrap());
+    assert!(!vectors.is_empty());
+    let recorder = Arc::new(Recorder::default());
+    let mut chain = chain_with(recorder.clone());
+    let keys = prepare(&mut chain);
+    let signer = admin();
+    let (mut parts, mut deployments, mut calls) = (Vec::new(), Vec::new(), Vec::new());
+    for (vector, number) in vectors.iter_mut().zip(0..) {
+        keys.iter().for_each(|(key, value)| vector.set(key, value));
+        let (hashes, transactions) = deployment(vector, number);
+        let batch = sign_batch(&signer, &[call(vector)]);
+        vector.set("id", &batch.transactions[0].header_signature);
+        vector.set("signer", &signer.public_key().to_string());
+        vector.set("network", &chain.header().network_id.to_string());
+        vector.set("key", &contract::signer(&vector.text("name")).to_string());
+        parts.push(hashes);
+        deployments.extend(transactions);
+        calls.push(batch);
+    }
+    commit_all(&mut chain, &deployments);
+    let calls = chain.candidates(&calls, true);
+
+    for (is_cold, is_parallel) in [(true, false), (false, true), (true, true), (false, false)] {
+        if is_cold {
+            recorder.empty_cache();
+        }
+        let verdicts = execute(&chain, &calls, is_parallel);
+        let notes = recorder.take_notes();
+        let differences =
+            vectors.iter().zip(&parts).filter_map(|(it, parts)| difference(it, parts, &verdicts, &notes));
+        let differences = differences.collect::<Vec<_>>().join("\n");
+        assert!(differences.is_empty(), "cold: {is_cold}, parallel: {is_parallel}\n{differences}");
+        assert_eq!(notes.parts_read > 0, is_cold);
+    }
+}
+
+type Verdicts = BTreeMap<TransactionId, Result<Receipt, Rejection>>;
+
+/// Builds blocks on the head, without committing them, until each call has been in one.
+fn execute(chain: &Chain, mut calls: &[PendingBatch], is_parallel: bool) -> Verdicts {
+    let padding: Vec<_> = (0..PARALLEL_FROM).map(|name| set(&name.to_string(), 1)).collect();
+    let padding = chain.candidates(&[sign_batch(&admin(), &padding)], true);
+    let mut verdicts = Verdicts::new();
+    while !calls.is_empty() {
+        let candidates = match is_parallel {
+            true => [&padding, calls].concat(),
+            false => calls[..calls.len().min(PARALLEL_FROM - 1)].to_vec(),
+        };
+        let (built, _) =
+            chain.ledger().build(&chain.head().id, &chain.slot(TIME_MS), &candidates, usize::MAX).unwrap();
+        chain.ledger().forget(&built.id());
+        verdicts
+            .extend(built.receipts().iter().map(|(id, it)| (*id, Ok(Receipt::decode(it.clone()).unwrap()))));
+        verdicts.extend(built.block().rejections().map(|it| (it.transaction, Err(it.clone()))));
+        calls = &calls[built.block().entries.len() - usize::from(is_parallel)..];
+    }
+    verdicts
+}
+
+fn difference(vector: &Vector, parts: &[Hash], verdicts: &Verdicts, notes: &Notes) -> Option<String> {
+    let id: TransactionId = vector.text("id").parse().unwrap();
+    let no_code = format!("Contract {} has no valid code", vector.text("name"));
+    let outcome = match &verdicts[&id] {
+        Ok(receipt) => describe(receipt),
+        Err(it) if it.reason == RejectionReason::Family && it.message == no_code => {
+            format!("refused: {}", notes.refusals[parts])
+        }
+        Err(it) => format!("{:?}: {}", it.reason, it.message),
+    };
+    let fuel = notes.runs.get(&id).map_or(0, |run| run.fuel);
+    let expected = vector.text("outcome");
+    let expected_fuel = if expected.starts_with("refused: ") { 0 } else { vector.number("used") };
+    let fits = expected.strip_suffix("...").map_or(outcome == expected, |start| outcome.starts_with(start));
+    (!fits || fuel != expected_fuel).then(|| {
+        format!(
+            "{}\n  expected {expected:.2000} @ {expected_fuel}\n  but got  {outcome:.2000} @ {fuel}",
+            vector.title
+        )
+    })
+}
+
+fn describe(receipt: &Receipt) -> String {
+    let data = receipt.data.iter().map(|data| format!(", data {}", shown(data)));
+    let events = receipt.events.iter().map(|event| {
+        let attributes: String =
+            event.attributes.iter().map(|(key, value)| format!(" {key}={value}")).collect();
+        format!(", event {}{attributes} {}", event.event_type, shown(&event.data))
+    });
+    let changes = receipt.state_changes.iter().map(|change| match &change.value {
+        Some(value) => format!(", set {} {}", change.address, shown(value)),
+        None => format!(", delete {}", change.address),
+    });
+    ["OK".to_owned()].into_iter().chain(data).chain(events).chain(changes).collect()
+}
+
+fn shown(bytes: &[u8]) -> String {
+    match bytes.len() {
+        _ if bytes.iter().all(u8::is_ascii_graphic) => format!("'{}'", String::from_utf8_lossy(bytes)),
+        ..=100 => format!("0x{}", HEXLOWER.encode(bytes)),
+        length => format!("{length} bytes"),
+    }
+}
+
+fn store_values(chain: &mut Chain) -> Keys {
+    let at = |prefix: &str| format!("{prefix:0<70}").parse().unwrap();
+    commit_all(
+        chain,
+        &[put(at("aaaa01"), b"value"), put(at("aaaa04"), b""), put(at("aaaa03"), &vec![0; 1_000_000])],
+    );
+    Keys::new()
+}
+
+fn size_at(chain: &Chain, address: Address) -> String {
+    chain.state(&address.to_string()).unwrap().len().to_string()
+}
+
+fn issue_coins(chain: &mut Chain) -> Keys {
+    let [signer, rich] = [admin().public_key(), contract::signer("rich")].map(|key| AccountId::of_key(&key));
+    let now_ms = chain.header().time_ms;
+    let commands = [emission(signer), payout(signer, 10), payout(rich, 10)];
+    commit_all(chain, &commands.map(|command| dec::Payload::new(command, now_ms).transaction(signer)));
+    let payment = |to, by| {
+        HEXLOWER.encode(&dec::Payload { by, ..dec::Payload::new(pay(to, 100), TIME_MS) }.encode(rich))
+    };
+    vec![
+        ("pay", payment(signer, None)),
+        ("pay_by_signer", payment(rich, Some(signer))),
+        ("signer_account", signer.to_string()),
+        ("rich_account", rich.to_string()),
+        ("account_bytes", size_at(chain, RecordName::Account(rich).address())),
+        ("signer_bytes", size_at(chain, RecordName::Account(signer).address())),
+    ]
+}
+
+fn create_containers(chain: &mut Chain) -> Keys {
+    let [open, closed, column] = ["open", "closed", "n"].map(|name| name.parse::<Identifier>().unwrap());
+    let schema = TableSchema::new(vec![Column::new(column.clone(), ColumnType::Long)], &[column]).unwrap();
+    let create = |writers| Verb::Create(schema.clone(), TableOptions { writers, ..TableOptions::default() });
+    let payload = |name: &Identifier, verb| container::Payload::new(name.clone(), verb);
+    let creations = [payload(&open, create(Writers::Anyone)), payload(&closed, create(Writers::default()))];
+    commit_all(chain, &creations.map(|creation| creation.transaction()));
+
+    let row = vec![Value::Integer(7)];
+    let slot = DefinitionSlot::decode(&chain.state(&open.address().to_string()).unwrap()).unwrap();
+    let row_address = slot.definition_of(&open).unwrap().row_address(&row);
+    let hex = |name, verb| HEXLOWER.encode(&payload(name, verb).encode());
+    vec![
+        ("put", hex(&open, Verb::Put(vec![row.clone()]))),
+        ("put_closed", hex(&closed, Verb::Put(vec![row.clone()]))),
+        ("delete", hex(&open, Verb::Delete(vec![row]))),
+        ("create", hex(&open, create(Writers::Anyone))),
+        (
+            "alter",
+            hex(&open, Verb::Alter(Alteration { writers: Some(Writers::Anyone), ..Default::default() })),
+        ),
+        ("drop", hex(&open, Verb::Drop)),
+        ("sweep", hex(&open, Verb::Sweep(vec![RowSuffix([1; 24])]))),
+        ("row_address", row_address.to_string()),
+        ("open_bytes", size_at(chain, open.address())),
+        ("closed_bytes", size_at(chain, closed.address())),
+    ]
+}

@@ -1,0 +1,35 @@
+//! The Rust toolchain that builds contracts. A test that uses it has `#[ignore = "needs the WebAssembly target"]`.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::process::Command;
+
+use crate::{tools, workspace};
+
+pub const TARGET: &str = "wasm32-unknown-unknown";
+
+/// The environment in which `cargo`, also as a child of `dgt contract`, builds for [`TARGET`] in [`target_dir`].
+/// This cargo is not rustup's proxy, so it ignores a project's `rust-toolchain.toml`.
+pub fn environment() -> [(&'static str, OsString); 4] {
+    tools::installed(&format!("wasm-toolchain/lib/rustlib/{TARGET}"));
+    let programs = tools::installed("wasm-toolchain/bin");
+    let cargo = programs.join("cargo");
+    let inherited = std::env::var_os("PATH").unwrap_or_default();
+    let path = std::env::join_paths([programs].into_iter().chain(std::env::split_paths(&inherited))).unwrap();
+    // A test's `dgt` has a `HOME` of its own, where cargo would download everything again.
+    let home =
+        std::env::var_os("CARGO_HOME").unwrap_or_else(|| std::env::home_dir().unwrap().join(".cargo").into());
+    [("PATH", path), ("CARGO", cargo.into()), ("CARGO_HOME", home), ("CARGO_TARGET_DIR", target_dir().into())]
+}
+
+/// `cargo` with that [`environment`].
+pub fn cargo() -> Command {
+    let mut cargo = Command::new("cargo");
+    cargo.envs(environment());
+    cargo
+}
+
+/// All contracts are built in one folder, so that their dependencies are compiled once.
+pub fn target_dir() -> PathBuf {
+    workspace::target_dir().join("tools/contracts")
+}

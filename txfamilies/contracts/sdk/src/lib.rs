@@ -1,0 +1,89 @@
+//! Write contracts for the dgt ledger in Rust.
+//!
+//! A contract is one function. It gets a [`Host`], which is its only view of the world, and the payload of a
+//! transaction. If it returns an error or panics, the transaction is rejected and changes nothing.
+//!
+//! ```
+//! use dgt_contract_sdk::{Host, Key, Result, Table, TestHost, contract, ensure, json};
+//!
+//! /// The payload, which clients send as JSON.
+//! #[derive(serde::Deserialize)]
+//! #[cfg_attr(test, derive(schemars::JsonSchema))]
+//! struct Claim {
+//!     name: String,
+//! }
+//!
+//! const OWNERS: Table<Key> = Table::new(0);
+//!
+//! contract!(apply);
+//!
+//! fn apply(host: &mut impl Host, Claim { name }: Claim) -> Result {
+//!     ensure!(OWNERS.get(host, &name)?.is_none(), "{name} is taken");
+//!     OWNERS.set(host, &name, &host.signer())
+//! }
+//!
+//! let mut host = TestHost::new(apply);
+//! let (first, second) = (TestHost::key("first"), TestHost::key("second"));
+//! host.send(&first, json!({"name": "north"})).unwrap();
+//! assert_eq!(host.send(&second, json!({"name": "north"})).unwrap_err(), "north is taken");
+//! assert_eq!(OWNERS.get(&host, "north"), Ok(Some(first)));
+//! ```
+
+mod amount;
+mod cbor;
+pub mod container;
+pub mod dec;
+mod error;
+mod hex;
+mod host;
+mod ids;
+#[cfg(target_arch = "wasm32")]
+mod node;
+mod payload;
+mod table;
+#[cfg(not(target_arch = "wasm32"))]
+mod test_host;
+
+pub use error::{Error, Result};
+pub use host::{Event, Host};
+pub use ids::{Address, Key};
+pub use payload::{Payload, Raw};
+pub use serde_json::json;
+pub use table::Table;
+#[cfg(not(target_arch = "wasm32"))]
+pub use test_host::{Receipt, TestHost};
+
+// Projects that share a target folder look alike to cargo, which would give one the module of another. `dgt contract`
+// sets this variable to the project's folder, so that cargo compiles the SDK and the contract again.
+const _: Option<&str> = option_env!("DGT_CONTRACT_FOLDER");
+
+/// Makes a function the contract. Use it once, in `lib.rs`.
+///
+/// The function has the form `fn(&mut impl Host, P) -> Result`, where `P` is a [`Payload`]. In tests, `P` must also
+/// implement `schemars::JsonSchema`: the macro adds a test through which `dgt contract build` gets the schema.
+#[macro_export]
+macro_rules! contract {
+    ($apply:path) => {
+        const _: () = {
+            #[cfg_attr(target_arch = "wasm32", unsafe(export_name = "apply"))]
+            #[allow(dead_code)]
+            extern "C" fn entry() {
+                $crate::__private::enter($apply);
+            }
+        };
+
+        #[cfg(test)]
+        #[test]
+        fn dgt_contract_schema() {
+            $crate::__private::write_schema($apply);
+        }
+    };
+}
+
+#[doc(hidden)]
+pub mod __private {
+    #[cfg(target_arch = "wasm32")]
+    pub use crate::node::enter;
+    #[cfg(not(target_arch = "wasm32"))]
+    pub use crate::test_host::{enter, write_schema};
+}
