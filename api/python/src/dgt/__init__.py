@@ -2,10 +2,11 @@
 
 from ._client import Client, Result
 from ._containers import Column, Container, Definition
-from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, TransferIdUsed, Unavailable
+from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, TransferIdUsed, Unavailable, WouldBeRejected
 from ._events import Block
 from ._keys import Curve, Key
 from ._money import BalanceChange, Payment, PendingApproval, Wallet, account_of
+from ._simulation import Simulation
 from ._transactions import Batch, Transaction
 from ._values import Value
 
@@ -27,10 +28,12 @@ __all__ = [
     "PendingApproval",
     "Rejected",
     "Result",
+    "Simulation",
     "Transaction",
     "TransferIdUsed",
     "Unavailable",
     "Value",
     "Wallet",
+    "WouldBeRejected",
     "account_of",
 ]

@@ -3,6 +3,7 @@
 import base64
 import json
 import math
+import secrets
 import ssl
 import threading
 from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
@@ -11,15 +12,20 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
-from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, reading_answer
+from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, WouldBeRejected, reading_answer
 from ._events import Block, follow
 from ._failover import Failover
 from ._http import Deadline, Node, Passing
-from ._transactions import ADDRESS, ID, PREFIX, Batch, checked, listed
+from ._keys import Key
+from ._simulation import Simulation, simulation_of
+from ._transactions import ADDRESS, ID, PREFIX, PUBLIC_KEY, Batch, Transaction, checked, listed
 from ._values import Value, to_parameter, to_query
 
 _HEAD_NOT_FOUND, _BATCH_NOT_FOUND, _STATE_NOT_FOUND = 50, 71, 75
 _LONGEST_WAIT = 10
+# Anyone can post a rejected call again until it expires.
+_CALL_VALID_SECONDS = 300
+_MOST_DECLARED = 1000
 
 
 @dataclass(frozen=True)
@@ -219,3 +225,50 @@ class Client:
             return result
 
         return self._nodes.run(attempt, is_slow=True)
+
+    def contracts(self) -> dict[str, dict[str, Any]]:
+        """The contracts by name, each with `definition`, `key` and `module`, as `/tx_families` has them."""
+        answer = self.get("/tx_families")
+        with reading_answer():
+            return {family["name"]: dict(family["contract"]) for family in answer["data"] if "contract" in family}
+
+    def simulate(self, signer: str, family: str, version: str, payload: bytes) -> Simulation:
+        """What a transaction of the public key `signer` would do now. Raises `WouldBeRejected` if it would fail."""
+        if not isinstance(payload, bytes):
+            raise TypeError("the payload must be bytes, such as json.dumps(command).encode()")
+        draft = {"family": family, "version": version, "payload": base64.b64encode(payload).decode()}
+        body = ("application/json", json.dumps({**draft, "signer": checked(signer, PUBLIC_KEY)}).encode())
+        _, newest = self._newest
+        query = {"after": newest} if newest else {}
+        answer = self._nodes.run(
+            lambda node, deadline: node.ask(deadline, "/simulate", query, body), [_BATCH_NOT_FOUND]
+        )
+        with reading_answer():
+            found = answer["data"]
+            if rejection := found["rejection"]:
+                raise WouldBeRejected(rejection["message"], rejection["detail"])
+        return simulation_of(found)
+
+    def call(self, key: Key, family: str, version: str, payload: bytes, *, exact: bool = False) -> dict[str, Any]:
+        """Simulates a transaction, declares the namespaces that it used, and submits it. Returns its `receipt`.
+
+        With `exact`, it declares only the addresses used. Such calls can run in parallel, but are rejected if they
+        need another address by then. Raises `WouldBeRejected`, and the errors of `submit`.
+        """
+        simulation = self.simulate(key.public, family, version, payload)
+        inputs = simulation.reads if exact and len(simulation.reads) <= _MOST_DECLARED else simulation.inputs
+        outputs = simulation.writes if exact and len(simulation.writes) <= _MOST_DECLARED else simulation.outputs
+        until_ms = 1000 * (math.ceil(simulation.time.timestamp()) + _CALL_VALID_SECONDS)
+        nonce = f"until={until_ms}:{secrets.token_hex(16)}"
+        transaction = Transaction.sign(
+            key, family, version, payload, inputs=inputs, outputs=outputs, network=self.network_id(), nonce=nonce
+        )
+        batch = Batch.sign(key, [transaction])
+        self.submit(batch)
+        try:
+            return self.receipt(transaction.id)
+        except Error as error:
+            # Any other error would invite the caller to repeat a call that has taken effect.
+            raise OutcomeUnknown(
+                f"it is committed, but reading its receipt failed: {error}", batch.id, batch
+            ) from error

@@ -41,6 +41,17 @@ class Rejected(Error):
         return self.reason
 
 
+class WouldBeRejected(Error):
+    """A simulation was rejected, so nothing was sent. `detail` has the engine's own words, if it has any."""
+
+    def __init__(self, reason: str, detail: str | None = None) -> None:
+        super().__init__(reason, detail)
+        self.reason, self.detail = reason, detail
+
+    def __str__(self) -> str:
+        return self.reason if self.detail is None else f"{self.reason}: {self.detail}"
+
+
 class OutcomeUnknown(Error):
     """A batch may be committed, now or later. Submit the same `batch` again, or wait for `batch_id`."""
 

@@ -1,0 +1,55 @@
+import base64
+import hashlib
+import json
+import pickle
+
+import cbor2
+import pytest
+from conftest import intkey_address, intkey_value
+
+import dgt
+
+# Imports input, take and output, and outputs its payload.
+ECHO = bytes.fromhex(
+    "0061736d01000000 0112 04 60017f017f 60017f00 60027f7f00 600000"
+    "0228 03 046467743105696e7075740000 04646774310474616b650001 0464677431066f75747075740002"
+    "0302 0103 0503 010001 0709 01056170706c790003 0a10 010e00 4100 4100 1000 4100 1001 1002 0b"
+)
+
+
+def test_a_contract_is_listed_simulated_and_called(node, client, key, name):
+    digest = hashlib.sha256(ECHO).hexdigest()
+    client.call(key, "dgt_code", "1.0", ECHO)
+    definition = json.dumps({"code": [digest], "versions": ["1.0"], "writes": ["ec0000"]})
+    node.run("proposal", "create", f"dgt.contract.{name}={definition}", "--key", "home/keys/admin.priv")
+    assert client.contracts()[name]["module"] == {"bytes": len(ECHO), "hash": digest, "problem": None, "schema": None}
+
+    simulation = client.simulate(key.public, name, "1.0", b'"hello"')
+    assert (simulation.data, simulation.changes, simulation.outputs) == ([b'"hello"'], {}, ["ec0000"])
+    assert simulation.fuel > 10_000
+    assert client.call(key, name, "1.0", b'"hello"')["data"] == [base64.b64encode(b'"hello"').decode()]
+
+    with pytest.raises(dgt.WouldBeRejected, match=f"Contract {name} failed") as failed:
+        client.simulate(key.public, name, "1.0", bytes(70_000))
+    assert pickle.loads(pickle.dumps(failed.value)).detail == "a pointer is outside the memory"
+
+
+def test_a_call_declares_what_it_uses_and_is_not_sent_if_it_would_fail(client, key, name):
+    def call(verb, value, **options):
+        payload = cbor2.dumps({"Verb": verb, "Name": name, "Value": value})
+        receipt = client.call(key, "intkey", "1.0", payload, **options)
+        return client.get(f"/transactions/{receipt['id']}")["data"]["header"]
+
+    header = call("set", 1)
+    assert header["inputs"] == header["outputs"] == ["1cf126"]
+    assert header["nonce"].startswith(f"dgt-network:{client.network_id()}:until=")
+    header = call("inc", 1, exact=True)
+    assert header["inputs"] == header["outputs"] == [intkey_address(name)]
+    head = client.get("/blocks", {"limit": 1})["head"]
+    with pytest.raises(dgt.WouldBeRejected, match="less than 0"):
+        call("dec", 3)
+    assert (intkey_value(client, name), client.get("/blocks", {"limit": 1})["head"]) == (2, head)
+    with pytest.raises(TypeError, match="bytes"):
+        client.simulate(key.public, "intkey", "1.0", {"Verb": "set"})
+    with pytest.raises(TypeError, match="public key"):
+        client.simulate(key, "intkey", "1.0", b"")
