@@ -28,10 +28,11 @@ declare namespace Rest {
   type Container = { address: string; columns: Array<Column>; id: string; insert_only: boolean; keep_ms: number | null; key: Array<string>; kind: "COLLECTION" | "TIME_SERIES"; name: string; owner: string; writers: Array<string> };
   type ContainerAnswer = { data: Container; head: string; link: string };
   type ContainerList = { data: Array<Container>; head: string; link: string; paging: Paging };
+  type DeployedContract = { definition: { calls: Array<string>; code: Array<string>; fuel: number; paused: boolean; sabre: boolean; versions: Array<string>; writes: Array<string> }; key: string; module: { bytes: number | null; hash: string | null; problem: string | null; schema: unknown }; name: string };
   type Epoch = { certificate: string | null; epoch: string; header: string; topology: Committee };
   type Error = { error: { code: number; message: string; title: string } };
   type Families = { data: Array<Family>; link: string };
-  type Family = { commands: Array<string>; name: string; names: Array<string>; namespaces: Array<string>; version: string };
+  type Family = { commands: Array<string>; contract?: DeployedContract; name: string; names: Array<string>; namespaces: Array<string>; version: string };
   type FinalBlock = { block_num: string; certificate: string | null; epochs?: Array<Epoch>; headers: Array<string>; id: string };
   type Gates = { data: Array<{ cluster: string; gate: Validator }>; link: string };
   type Health = { status: string };
@@ -61,6 +62,8 @@ declare namespace Rest {
   type RowProof = { block: FinalBlock; columns: Array<string>; container: string; key: string; state: Array<{ address: string; proof: string; value: string | null }>; status: "PRESENT" | "ABSENT" | "EXPIRED" | "NO_CONTAINER"; values: Array<Cell> | null };
   type RowsAnswer = RowList | { data: RowProof; head: string; link: string };
   type Signers = { members: Array<string>; needed: number };
+  type Simulation = { data: Array<string>; events: Array<{ attributes: Array<{ key?: string; value?: string }>; data?: string; event_type?: string }>; fuel: number; head: string; inputs: Array<string>; outputs: Array<string>; reads: Array<string>; rejection: { detail: string | null; message: string; reason: number } | null; state_changes: Array<{ address: string; type: "SET" | "DELETE"; value?: string }>; time_ms: string; writes: Array<string> };
+  type SimulationAnswer = { data: Simulation; link?: string };
   type Speed = { data: { interval_seconds: number; intervals: Array<{ longest_ms: number | null; mean_ms: number | null; transactions: number }> }; link: string };
   type StateList = { data: Array<Value>; head: string; link: string; paging: Paging };
   type StateProof = { address: string; block: FinalBlock; proof: string; value: string | null };

@@ -54,6 +54,8 @@ interface Family {
   payload(bytes: Bytes): string;
   /** The payload's fields by name. */
   fields(bytes: Bytes): object;
+  /** The payload that it passes on to a contract. */
+  carried?(bytes: Bytes): Bytes;
   /** The parties and the amount. By default, a transaction is from its signer. */
   movement?(bytes: Bytes, signer: string, events: ReceiptEvent[]): Movement;
   /** Whether a committed transaction may have been a mere approval or vote. */
@@ -85,6 +87,8 @@ interface Claim {
   signers: string[];
   values?: StateValue[];
   events?: ReceiptEvent[];
+  /** In base64: the data of each event, then the receipt data. */
+  data?: string[];
   transactionId?: string;
   transaction?: ProvenTransaction;
 }

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { toHex } from '../web/codec/bytes.js';
+import { indented } from '../web/codec/json.js';
 import { movementOf, payloadFields } from '../web/families/all.js';
 import { accountOf } from '../web/families/dec.js';
 import { outcomeOf } from '../web/families/outcome.js';
@@ -68,4 +69,12 @@ test('a list is read in parts if its events are too large for one answer', async
   const times = (await readDeeds(answering(2), transactions)).map(it => it.time_ms);
   assert.deepEqual(times, ids);
   await assert.rejects(readDeeds(answering(0), transactions), RestError);
+});
+
+test('JSON is indented without changing a token, and within bounds', () => {
+  const exact = '{"n":18446744073709551617,"n":[1.10, [ ],"a\\" ,]\\\\"]}';
+  const lines = '{\n  "n": 18446744073709551617,\n  "n": [\n    1.10,\n    [],\n    "a\\" ,]\\\\"\n  ]\n}';
+  assert.equal(indented(exact), lines);
+  assert.equal(indented('['.repeat(30_000) + ']'.repeat(30_000)).split('\n').length, 17);
+  for (const other of ['', '{', '1 2', `"${'a'.repeat(70_000)}"`]) assert.throws(() => indented(other));
 });

@@ -10,6 +10,7 @@ import { blocks } from './pages/blocks.js';
 import { check } from './pages/check.js';
 import { container } from './pages/container.js';
 import { containers } from './pages/containers.js';
+import { contracts } from './pages/contracts.js';
 import { money } from './pages/money.js';
 import { network } from './pages/network.js';
 import { search } from './pages/search.js';
@@ -35,6 +36,7 @@ const SECTIONS = [
   [labels.transactions, { transactions, transaction, batch }],
   [labels.state, { state, value }],
   [labels.containers, { containers, container }],
+  [labels.contracts, { contracts }],
   [labels.money, { money, account }],
   [labels.check, { check }],
 ];

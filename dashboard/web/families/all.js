@@ -4,6 +4,7 @@ import { fromBase64 } from '../codec/bytes.js';
 import { attempt, flatten, guess } from '../codec/guess.js';
 import { bgt } from './bgt.js';
 import { container } from './container.js';
+import { code, sabre } from './contracts.js';
 import { dec } from './dec.js';
 import { identity } from './identity.js';
 import { intkey } from './intkey.js';
@@ -12,7 +13,7 @@ import { topology } from './topology.js';
 import { xcert } from './xcert.js';
 import { xo } from './xo.js';
 
-const FAMILIES = [settings, dec, container, bgt, intkey, xo, identity, xcert, topology];
+const FAMILIES = [settings, dec, container, bgt, intkey, xo, identity, xcert, topology, code, sabre];
 
 /** @param {string} name */
 export const familyOf = name => FAMILIES.find(it => it.names.includes(name));

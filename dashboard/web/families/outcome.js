@@ -27,7 +27,8 @@ export const completed = done => ({ tone: done === 'paid' ? 'good' : 'plain', la
  */
 export function outcomeOf(events, done = undefined) {
   const find = (/** @type {string} */ type) => events.find(it => it.type === type)?.values;
-  const tally = find('dec/approval');
+  // A contract can both approve one payment and make another.
+  const tally = !find('dec/balance') && find('dec/approval');
   if (tally) return { tone: 'warn', label: fill(words.approval, tally.approvals, tally.needed, words[done ?? 'paid']) };
   if (find('topology/agreed')) return { tone: 'plain', label: words.agreed };
   const updated = events.flatMap(it => (it.type === 'settings/update' ? it.values.updated : []));

@@ -41,7 +41,7 @@ async function namespaces({ get, query: { at } }, prefix) {
         el(
           'a',
           { href: href('state', it, { at }), 'aria-current': prefix.startsWith(it) },
-          stateOf(it)?.title,
+          stateOf(it)?.title ?? data.find(({ namespaces }) => namespaces.some(own => own.startsWith(it)))?.contract?.name,
           ' ',
           el('small.id', {}, it),
         ),

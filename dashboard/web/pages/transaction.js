@@ -1,5 +1,6 @@
 // The Transaction page: what a transaction does, who signed it, and what it changed.
 
+import { fromBase64 } from '../codec/bytes.js';
 import { describePayload, describeState } from '../families/all.js';
 import { eventsOf } from '../families/outcome.js';
 import { accountsOf, deedOf, readAliases } from '../node/deeds.js';
@@ -8,7 +9,7 @@ import { deedFacts } from '../parts/deeds.js';
 import { badge, blockLink, href, id, idLink, link, longText, signerLink, text, time } from '../parts/inline.js';
 import { familyLink, valueText } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
-import { payloadView } from '../parts/payload.js';
+import { bytesView, payloadView } from '../parts/payload.js';
 import { list } from '../parts/table.js';
 import { checks, labels, ledger as words } from '../words/en.js';
 import { checkBar } from './check-bar.js';
@@ -37,6 +38,7 @@ async function content(visit) {
     data: it.type === 'SET' ? (it.value ?? '') : null,
   }));
   const place = [item, block.block_num, block.time_ms, JSON.stringify(eventsOf(receipt.events))];
+  const blobs = [...receipt.events.map(it => it.data ?? ''), ...receipt.data];
   /** @type {(claim: Claim) => unknown[]} */
   const provenPlace = it => [it.transactionId, it.header.height, it.header.time, JSON.stringify(it.events)];
   return [
@@ -45,8 +47,8 @@ async function content(visit) {
       checks.transaction,
       {
         path: `receipts/${item}/proof`,
-        shown: [...place, JSON.stringify(changes)],
-        proven: claim => [...provenPlace(claim), JSON.stringify(claim.values)],
+        shown: [...place, JSON.stringify([changes, blobs])],
+        proven: claim => [...provenPlace(claim), JSON.stringify([claim.values, claim.data])],
       },
       {
         label: checks.payload,
@@ -95,7 +97,7 @@ function changeList(visit, changes, { parents: [parent] }) {
 }
 
 /** @type {(transaction: Rest.Transaction, receipt: Rest.Receipt) => Content} */
-const related = ({ header: { dependencies } }, { events }) => [
+const related = ({ header: { dependencies } }, { events, data }) => [
   dependencies.length > 0 &&
     card(
       labels.dependencies,
@@ -111,9 +113,20 @@ const related = ({ header: { dependencies } }, { events }) => [
         [labels.name, it => text(it.event_type ?? '')],
         [
           labels.value,
-          it => longText(it.attributes.map(({ key = '', value = '' }) => `${key}: ${value}`).join(', ')),
+          it => [
+            longText(it.attributes.map(({ key = '', value = '' }) => `${key}: ${value}`).join(', ')),
+            it.data && bytesView(fromBase64(it.data)),
+          ],
           'wide',
         ],
       ]),
+    ),
+  data.length > 0 &&
+    card(
+      words.receiptData,
+      list(
+        data.map(base64 => ({ base64 })),
+        [[labels.value, it => bytesView(fromBase64(it.base64)), 'wide']],
+      ),
     ),
 ];

@@ -15,13 +15,13 @@ export const visible = value =>
 /** @type {(value: string, limit?: number) => HTMLElement} */
 export const text = (value, limit = 140) => el('bdi', {}, visible(value.slice(0, limit)), value.length > limit && '…');
 
-/** @type {(value: string, limit?: number) => HTMLElement} */
-export function longText(value, limit = 1200) {
-  const showAll = () => replace(box, el('div.whole', { tabindex: 0 }, text(value, Infinity)));
+/** @type {(value: string, limit?: number, show?: typeof text) => HTMLElement} */
+export function longText(value, limit = 1200, show = text) {
+  const showAll = () => replace(box, el('div.whole', { tabindex: 0 }, show(value, Infinity)));
   const box = el(
     'div.long',
     {},
-    text(value, limit),
+    show(value, limit),
     value.length > limit && button(fill(words.showAll, value.length), showAll),
   );
   return box;

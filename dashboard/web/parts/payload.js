@@ -1,17 +1,32 @@
-// A transaction's payload: its fields, and on request its bytes.
+// A transaction's payload: its fields, and on request its bytes. Also the other bytes that contracts exchange.
 
-import { fromBase64, toHex } from '../codec/bytes.js';
-import { guess } from '../codec/guess.js';
-import { payloadFields } from '../families/all.js';
+import { fromBase64, toHex, toText } from '../codec/bytes.js';
+import { attempt, guess } from '../codec/guess.js';
+import { indented } from '../codec/json.js';
+import { familyOf, payloadFields } from '../families/all.js';
 import { labels, ledger as words } from '../words/en.js';
 import { fill } from '../words/format.js';
 import { el, replace } from './dom.js';
-import { longText, text } from './inline.js';
+import { longText, text, visible } from './inline.js';
 import { list } from './table.js';
+
+/**
+ * JSON cannot have a line break in a string, so these are all from indenting.
+ * @type {typeof text}
+ */
+const lines = (json, limit = Infinity) =>
+  el('code', {}, json.slice(0, limit).split('\n').map(visible).join('\n'), json.length > limit && '…');
+
+/** @type {(bytes: Bytes) => Content} */
+export function bytesView(bytes) {
+  const json = attempt(() => indented(toText(bytes)));
+  return json ? longText(json, 1200, lines) : longText(guess(bytes), 300);
+}
 
 /** @type {(family: string, base64: string) => Content} */
 export function payloadView(family, base64) {
   const [bytes, fields, raw] = [fromBase64(base64), payloadFields(family, base64), el('code')];
+  const carried = attempt(() => familyOf(family)?.carried?.(bytes));
   const toggle = () => replace(raw, longText(toHex(bytes)));
   return [
     fields
@@ -19,7 +34,8 @@ export function payloadView(family, base64) {
           [words.field, it => text(it.field, 64), 'wrap'],
           [labels.value, it => longText(it.value, 300), 'wide'],
         ])
-      : longText(guess(bytes), 300),
+      : bytesView(bytes),
+    carried && bytesView(carried),
     el('details', { toggle }, el('summary', {}, fill(words.rawBytes, bytes.length)), raw),
   ];
 }

@@ -35,11 +35,16 @@ function readReceipt(reader, id) {
   ensure(reader.hex(64) === id, 'transaction');
   const change = () => ({ address: reader.hex(35), data: reader.flag() ? toBase64(reader.framed()) : null });
   const text = () => toText(reader.framed());
+  /** @type {string[]} */
+  const data = [];
+  const blob = () => data.push(toBase64(reader.framed()));
   const event = () => {
-    const [type, pairs] = [text(), reader.list(reader.number(4), () => [text(), text()]), reader.framed()];
+    const [type, pairs] = [text(), reader.list(reader.number(4), () => [text(), text()]), blob()];
     return { type, values: Object.fromEntries(pairs) };
   };
-  return { values: reader.list(reader.number(4), change), events: reader.list(reader.number(4), event) };
+  const [values, events] = [reader.list(reader.number(4), change), reader.list(reader.number(4), event)];
+  reader.list(reader.number(4), blob);
+  return { values, events, data };
 }
 
 /** @type {(reader: Reader, id: string) => Partial<Claim>} */

@@ -1,6 +1,7 @@
 // All texts, in English. {0}, {1} and so on are placeholders.
 
 export * from './en/containers.js';
+export * from './en/contracts.js';
 export * from './en/frame.js';
 export * from './en/ledger.js';
 export * from './en/money.js';

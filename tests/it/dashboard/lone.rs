@@ -87,6 +87,8 @@ fn markup_control_characters_and_a_mebibyte_of_text_stay_text() {
     browser.requests_may_fail = true;
     let csv = browser.go("state/449095").click("CSV").downloaded("dgt.csv");
     assert!(csv.contains(&format!("\r\n\"'{name}\",\"1\",\"{}\"", bgt::address(name))), "{csv}");
+    browser.requests_may_fail = false;
+    super::calls::contracts_and_their_calls(&mut browser, &lone, MARKUP);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 
 mod browser;
 mod busy;
+mod calls;
 mod chromium;
 mod consortium;
 mod containers;

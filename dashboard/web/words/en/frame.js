@@ -16,6 +16,7 @@ export const labels = {
   cluster: 'Cluster',
   committee: 'Committee',
   containers: 'Containers',
+  contracts: 'Contracts',
   dependencies: 'Dependencies',
   details: 'Details',
   events: 'Events',
