@@ -19,6 +19,13 @@ from sawtooth_sdk.protobuf.validator_pb2 import Message
 
 # These describe the old network, not the application.
 LEFT_OUT = {"sawtooth_settings", "sawtooth_identity", "block_info", "dgt_topology"}
+# How a SabrePayload begins whose action is EXECUTE_CONTRACT. Votes replace Sabre's other actions.
+EXECUTE_CONTRACT = b"\x08\x03"
+
+
+def is_left_out(transaction):
+    family = TransactionHeader.FromString(transaction.header).family_name
+    return family in LEFT_OUT or (family == "sabre" and not transaction.payload.startswith(EXECUTE_CONTRACT))
 
 
 def blocks(stream):
@@ -53,7 +60,7 @@ stream = Stream(old)
 try:
     for block in blocks(stream):
         for batch in block.batches:
-            if any(TransactionHeader.FromString(it.header).family_name in LEFT_OUT for it in batch.transactions):
+            if any(map(is_left_out, batch.transactions)):
                 left_out += 1
             else:
                 commit(new, batch)
