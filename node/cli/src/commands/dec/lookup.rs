@@ -69,7 +69,7 @@ impl Lookup<'_> {
     /// while no contract has that name.
     fn contract(self, text: &str) -> Result<Option<String>> {
         let named = contract_keys::named_by(self.0, text);
-        let is_unknown = named.as_ref().is_err_and(|error| error.is::<contract_keys::Unknown>());
+        let is_unknown = named.as_ref().is_err_and(anyhow::Error::is::<contract_keys::Unknown>);
         if is_unknown && self.record::<Alias>(&RecordName::Alias(AccountId::of_text(text)))?.is_some() {
             return Ok(None);
         }
