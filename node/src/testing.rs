@@ -11,7 +11,7 @@ use ledger::execute::{BlockTemplate, Executed, PendingBatch};
 use ledger_types::certificate::{Candidate, Certificate, CertificateVote, Certified, Statement};
 use ledger_types::signature::Curve;
 use ledger_types::topology::{Cluster, NetKey, Validator};
-use ledger_types::{Batch, BlockHeader, PrivateKey, PublicKey, ValidatorId, Verified, VoteKey};
+use ledger_types::{Batch, BlockHeader, PrivateKey, Protocol, PublicKey, ValidatorId, Verified, VoteKey};
 use prost::Message as _;
 use txfamilies::bgt::{Payload, Verb};
 
@@ -41,6 +41,10 @@ pub(crate) fn validator(number: u16) -> ValidatorId {
 
 /// A network of one cluster.
 pub(crate) fn network(validators: u8) -> Genesis {
+    network_under(Protocol::NEWEST, validators)
+}
+
+pub(crate) fn network_under(protocol: Protocol, validators: u8) -> Genesis {
     let validator = |number: u8| Validator {
         name: format!("c1-{number}"),
         vote_key: VoteKey(public(number)),
@@ -49,7 +53,10 @@ pub(crate) fn network(validators: u8) -> Genesis {
     };
     let validators = (1..=validators).map(validator).collect();
     let clusters = vec![Cluster { name: "c1".to_owned(), validators }];
-    let settings = NetworkSettings::new(vec![key(200).public_key()]);
+    let settings = NetworkSettings {
+        protocol: Some(protocol.number()),
+        ..NetworkSettings::new(vec![key(200).public_key()])
+    };
     NetworkFile::new("test", 1, settings, clusters).unwrap().genesis().unwrap()
 }
 

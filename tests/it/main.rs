@@ -71,6 +71,7 @@ mod simulator;
 mod sql;
 mod testnet;
 mod tls;
+mod torsion;
 mod twins;
 mod upgrade;
 mod vote_store;

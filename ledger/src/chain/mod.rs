@@ -23,12 +23,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ledger_types::processor::{NoProcessors, Processors};
-use ledger_types::{BatchId, BlockHeader, BlockId};
+use ledger_types::{BatchId, BlockHeader, BlockId, Protocol};
 use parking_lot::Mutex;
 
 use crate::execute::{
     BlockTemplate, Built, CheckError, Executed, Executor, FailedBatch, Pace, ParentView, PendingBatch,
-    ProposedEntry, Selection, Unhurried, check_rules, list_of,
+    ProposedEntry, Selection, Unhurried, list_of, protocol_after,
 };
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
@@ -154,7 +154,12 @@ impl Ledger {
 
     /// Fails if the next block requires a protocol version that this program does not support.
     pub fn check_rules(&self) -> Result<(), StoreError> {
-        check_rules(&ParentView::new(self.reader(), Some(self.head().height), Vec::new()))
+        protocol_after(&ParentView::new(self.reader(), Some(self.head().height), Vec::new())).map(drop)
+    }
+
+    /// The protocol of a block whose parent is committed or executed.
+    pub fn protocol_after(&self, parent: &BlockId) -> Result<Protocol, LedgerError> {
+        self.on_parent(parent, |view| Ok(protocol_after(view)?))
     }
 
     fn keep(&self, executed: Executed) -> Arc<Executed> {

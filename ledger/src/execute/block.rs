@@ -6,7 +6,7 @@ use std::collections::HashSet;
 use ledger_types::block::RejectionReason;
 use ledger_types::processor::{NoProcessors, Processors};
 use ledger_types::receipt::Record;
-use ledger_types::{Batch, BatchId, Block, BlockHeader, Entry};
+use ledger_types::{Batch, BatchId, Block, BlockHeader, Entry, Protocol};
 
 use super::Executed;
 use super::answers::{Answers, FailedBatch};
@@ -208,9 +208,9 @@ impl Executor {
     }
 }
 
-/// Fails if a child of `parent` requires a protocol version that this program does not support.
-pub(crate) fn check_rules(parent: &ParentView) -> Result<(), StoreError> {
-    Rules::at(&parent.open()?).map(drop)
+/// The protocol of a child of `parent`. Fails if this program does not support it.
+pub(crate) fn protocol_after(parent: &ParentView) -> Result<Protocol, StoreError> {
+    Ok(Rules::at(&parent.open()?)?.protocol)
 }
 
 /// Encodes and hashes the proposed entries. Fails if they do not match the header.

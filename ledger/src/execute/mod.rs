@@ -28,7 +28,7 @@ mod work;
 
 pub use answers::FailedBatch;
 pub use batch::Invalid;
-pub(crate) use block::{Built, check_rules, list_of};
+pub(crate) use block::{Built, list_of, protocol_after};
 pub use comparison::{Difference, Disagreement};
 pub use executed::Executed;
 pub use executor::{BlockTemplate, CheckError, Executor, PendingBatch, ProposedEntry};

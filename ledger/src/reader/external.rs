@@ -54,6 +54,11 @@ impl Reader {
         Ok(external::processor_ms(stored.and_then(|it| setting::value_of(key, &it)).as_deref()))
     }
 
+    /// Whether the head's child has protocol 3 or a later one.
+    pub fn has_protocol_3(&self) -> Result<bool, ReadError> {
+        self.under_protocol_3(|_| Ok(true))
+    }
+
     /// Reads at the head's height. Under an earlier protocol there is nothing to read.
     fn under_protocol_3<T: Default>(
         &self,

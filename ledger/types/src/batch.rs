@@ -11,7 +11,8 @@ use crate::codec::{CodecError, Decoder, Encoder};
 use crate::ids::{BatchId, TransactionId};
 use crate::limits;
 use crate::proto::client as proto;
-use crate::signature::{PublicKey, Signature, SignatureError, SignedMessage, verify_all};
+use crate::protocol::Protocol;
+use crate::signature::{Curve, PublicKey, Signature, SignatureError, SignedMessage, are_valid, verify_all};
 use crate::transaction::{Transaction, TransactionError};
 
 /// A structurally valid batch. [`Batch::verify`] checks the signatures.
@@ -26,7 +27,7 @@ pub struct Batch {
     pub transactions: Vec<Transaction>,
 }
 
-/// A value whose signatures have been checked. The only ways to make one are [`Batch::verify`] and
+/// A value whose signatures have been checked. The only ways to make one are [`Batch::verify`], its variants, and
 /// [`Verified::of_final_block`]. Clones share the value.
 #[derive(Clone, Debug)]
 pub struct Verified<T>(Arc<T>);
@@ -94,6 +95,17 @@ pub enum BatchError {
     Codec(#[from] CodecError),
 }
 
+impl BatchError {
+    /// Whether the signature that was refused is valid from protocol 3 on.
+    pub fn is_torsion(&self) -> bool {
+        matches!(
+            self,
+            Self::Signature(SignatureError::Torsion)
+                | Self::Transaction { error: TransactionError::Signature(SignatureError::Torsion), .. }
+        )
+    }
+}
+
 /// Whether the text is an ECDSA signature in DER and hex: a sequence of two integers, each after its tag and length.
 fn is_der(text: &str) -> bool {
     let Ok(bytes) = data_encoding::HEXLOWER_PERMISSIVE.decode(text.as_bytes()) else { return false };
@@ -148,16 +160,36 @@ impl Batch {
         Ok(batch)
     }
 
-    /// Verifies the signatures of the batch and of every transaction. The error names the first invalid signature.
+    /// Like [`Self::verify_under`], but accepts only signatures that are valid under every protocol.
     pub fn verify(self) -> Result<Verified<Self>, BatchError> {
-        let of_batch =
-            SignedMessage { key: &self.signer, message: &self.header_bytes, signature: Signature(self.id.0) };
-        let claims = std::iter::once(of_batch).chain(self.transactions.iter().map(Transaction::claim));
-        verify_all(claims).map_err(|(number, error)| match number.checked_sub(1) {
+        self.verify_under(Protocol::V1)
+    }
+
+    /// Verifies the signatures of the batch and of every transaction. The error names the first invalid signature.
+    pub fn verify_under(self, protocol: Protocol) -> Result<Verified<Self>, BatchError> {
+        verify_all(protocol, self.claims()).map_err(|(number, error)| match number.checked_sub(1) {
             None => BatchError::Signature(error),
             Some(index) => BatchError::Transaction { index, error: TransactionError::Signature(error) },
         })?;
         Ok(Verified(Arc::new(self)))
+    }
+
+    /// Gives each batch the verdict of [`Self::verify_under`] protocol 3. Those with only ed25519 signatures are tested
+    /// in one sum. If that fails, it was in vain, and each is verified by itself.
+    pub fn verify_together(batches: Vec<Self>) -> Vec<Result<Verified<Self>, BatchError>> {
+        let is_summed = |batch: &Self| batch.claims().all(|claim| claim.key.curve() == Curve::Ed25519);
+        let holds = are_valid(batches.iter().filter(|batch| is_summed(batch)).flat_map(Self::claims));
+        let verdict = |batch: Self| match holds && is_summed(&batch) {
+            true => Ok(Verified(Arc::new(batch))),
+            false => batch.verify_under(Protocol::V3),
+        };
+        batches.into_iter().map(verdict).collect()
+    }
+
+    fn claims(&self) -> impl Iterator<Item = SignedMessage<'_>> {
+        let own =
+            SignedMessage { key: &self.signer, message: &self.header_bytes, signature: Signature(self.id.0) };
+        std::iter::once(own).chain(self.transactions.iter().map(Transaction::claim))
     }
 
     /// Copies the batch's bytes out of the buffer they were read from. The buffer may be far larger than the batch, and

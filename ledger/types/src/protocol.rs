@@ -31,6 +31,7 @@ pub enum Protocol {
     ///   [record](crate::receipt::Record).
     /// - [contracts](crate::contract), the checks of their settings, the limits on fuel, and the families `dgt_code` and
     ///   `sabre`.
+    /// - the cofactor in the rule for clients' ed25519 [signatures](crate::signature).
     V3,
 }
 

@@ -1,7 +1,9 @@
 //! The two signature schemes that clients can use. The length of the public key identifies the scheme.
 //!
 //! - secp256k1: ECDSA over the message's SHA-256; compact signatures (64 bytes) with low S; compressed keys (33 bytes).
-//! - ed25519: exactly the signatures that `verify_strict` accepts; keys of 32 bytes.
+//! - ed25519: keys of 32 bytes. Before protocol 3, exactly the signatures that `verify_strict` accepts. From then on,
+//!   the equation is multiplied by the cofactor, which also admits signatures that their signer crafted with a torsion
+//!   component. In return, many can be verified at once.
 
 use data_encoding::HEXLOWER;
 use ed25519_dalek::Signer as _;
@@ -10,7 +12,9 @@ use zeroize::Zeroizing;
 
 use crate::hash::sha256;
 use crate::ids::fixed_bytes;
-use crate::verifying::{self, Strict};
+use crate::protocol::Protocol;
+pub use crate::verifying::KeyTable;
+use crate::verifying::{self, Equation};
 
 fixed_bytes! {
     /// The 64 bytes of a signature: r and s (secp256k1), or R and s (ed25519).
@@ -27,6 +31,8 @@ pub enum SignatureError {
     /// Also returned for a secp256k1 signature with a high S value.
     #[error("the {0} signature does not verify")]
     Invalid(Curve),
+    #[error("the ed25519 signature does not verify before protocol 3, because it has a torsion component")]
+    Torsion,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,8 +85,20 @@ impl PublicKey {
         }
     }
 
+    /// Accepts only signatures that are valid under every protocol, and for stock libraries. Votes have this rule.
     pub fn verify(&self, message: &[u8], signature: &Signature) -> Result<(), SignatureError> {
-        verify_all([SignedMessage { key: self, message, signature: *signature }]).map_err(|(_, error)| error)
+        self.verify_under(Protocol::V1, message, signature)
+    }
+
+    /// Verifies a client's signature.
+    pub fn verify_under(
+        &self,
+        protocol: Protocol,
+        message: &[u8],
+        signature: &Signature,
+    ) -> Result<(), SignatureError> {
+        let claim = SignedMessage { key: self, message, signature: *signature };
+        verify_all(protocol, [claim]).map_err(|(_, error)| error)
     }
 }
 
@@ -94,33 +112,73 @@ pub struct SignedMessage<'a> {
 
 /// How many ed25519 signatures are verified as one group. The limit bounds the work wasted on a group with an invalid
 /// signature. Larger groups would be barely faster.
-const TOGETHER: usize = 32;
+fn group_size(protocol: Protocol) -> usize {
+    if protocol >= Protocol::V3 { 128 } else { 32 }
+}
 
 /// Verifies each signature according to its scheme. ed25519 signatures are cheaper to verify in groups than
 /// individually. The error contains the index of the first invalid signature.
 pub fn verify_all<'a>(
+    protocol: Protocol,
     claims: impl IntoIterator<Item = SignedMessage<'a>>,
 ) -> Result<(), (usize, SignatureError)> {
-    let unequal = |equations: &Strict| match equations.first_bad() {
-        Some(number) => Err((number, SignatureError::Invalid(Curve::Ed25519))),
-        None => Ok(()),
-    };
-    let mut equations = Strict::default();
+    let mut group = Group { protocol, equations: Vec::new(), numbers: Vec::new() };
     for (number, claim) in claims.into_iter().enumerate() {
-        if let Err(error) = claim.check(number, &mut equations) {
-            // The collected equations belong to earlier signatures, so a failure among them is reported first.
-            return unequal(&equations).and(Err((number, error)));
-        }
-        if equations.len() == TOGETHER {
-            unequal(&std::mem::take(&mut equations))?;
+        match claim.check() {
+            Ok(None) => {}
+            Ok(Some(equation)) => group.add(number, equation)?,
+            // The group's signatures are earlier, so a failure among them is reported first.
+            Err(error) => return group.settle().and(Err((number, error))),
         }
     }
-    unequal(&equations)
+    group.settle()
+}
+
+/// Whether all signatures are valid under protocol 3. Unlike [`verify_all`], it spends no time on finding the invalid one.
+pub(crate) fn are_valid<'a>(claims: impl Iterator<Item = SignedMessage<'a>>) -> bool {
+    let equations: Result<Vec<Equation>, _> = claims.filter_map(|claim| claim.check().transpose()).collect();
+    equations.is_ok_and(|equations| equations.chunks(group_size(Protocol::V3)).all(verifying::hold_together))
+}
+
+/// Equations that have not been tested yet, and the indices of their signatures.
+struct Group {
+    protocol: Protocol,
+    equations: Vec<Equation>,
+    numbers: Vec<usize>,
+}
+
+impl Group {
+    fn add(&mut self, number: usize, equation: Equation) -> Result<(), (usize, SignatureError)> {
+        self.equations.push(equation);
+        self.numbers.push(number);
+        if self.equations.len() == group_size(self.protocol) { self.settle() } else { Ok(()) }
+    }
+
+    /// Tests the equations, and empties the group if all hold.
+    fn settle(&mut self) -> Result<(), (usize, SignatureError)> {
+        let Self { protocol, equations, numbers } = self;
+        let first_bad = if *protocol < Protocol::V3 {
+            verifying::first_unequal(equations)
+        } else if equations.len() > 1 && verifying::hold_together(equations) {
+            None
+        } else {
+            equations.iter().position(|equation| !equation.holds_with_cofactor())
+        };
+        if let Some(bad) = first_bad {
+            let is_early = *protocol < Protocol::V3 && equations[bad].holds_with_cofactor();
+            let error =
+                if is_early { SignatureError::Torsion } else { SignatureError::Invalid(Curve::Ed25519) };
+            return Err((numbers[bad], error));
+        }
+        equations.clear();
+        numbers.clear();
+        Ok(())
+    }
 }
 
 impl SignedMessage<'_> {
-    /// Verifies the signature. For ed25519, the final equation check is deferred: the equation is added to `equations`.
-    fn check(&self, number: usize, equations: &mut Strict) -> Result<(), SignatureError> {
+    /// Verifies a secp256k1 signature. Of an ed25519 signature, it returns the equation that remains to be tested.
+    fn check(&self) -> Result<Option<Equation>, SignatureError> {
         let curve = self.key.curve();
         let key_invalid = SignatureError::KeyInvalid(curve);
         let invalid = SignatureError::Invalid(curve);
@@ -130,12 +188,11 @@ impl SignedMessage<'_> {
                 let signature =
                     secp256k1::ecdsa::Signature::from_compact(&self.signature.0).map_err(|_| invalid)?;
                 let digest = secp256k1::Message::from_digest(sha256(&[self.message]).0);
-                secp256k1::ecdsa::verify(&signature, digest, &key).map_err(|_| invalid)
+                secp256k1::ecdsa::verify(&signature, digest, &key).map(|()| None).map_err(|_| invalid)
             }
             PublicKey::Ed25519(bytes) => {
                 let key = verifying::ed25519_key(bytes).ok_or(key_invalid)?;
-                let is_taken = equations.add(number, &key, self.message, &self.signature.0);
-                if is_taken { Ok(()) } else { Err(invalid) }
+                Equation::new(key, self.message, &self.signature.0).map(Some).ok_or(invalid)
             }
         }
     }
@@ -230,7 +287,8 @@ impl std::fmt::Debug for PrivateKey {
 #[cfg(test)]
 mod tests {
     use super::{
-        Curve, PrivateKey, PublicKey, Signature, SignatureError, SignedMessage, TOGETHER, verify_all,
+        Curve, PrivateKey, Protocol, PublicKey, Signature, SignatureError, SignedMessage, group_size,
+        verify_all,
     };
 
     #[test]
@@ -261,14 +319,19 @@ mod tests {
         let other = claim(&no_point, b"message");
         let [invalid, no_key] =
             [SignatureError::Invalid, SignatureError::KeyInvalid].map(|error| error(Curve::Ed25519));
-        assert_eq!(verify_all([good, bad, other]), Err((1, invalid)));
-        assert_eq!(verify_all([good, other, bad]), Err((1, no_key)));
-        // Put the invalid signature at every position in a list that spans several groups.
-        for at in 0..3 * TOGETHER {
-            let mut claims = [good; 3 * TOGETHER];
-            assert_eq!(verify_all(claims), Ok(()));
-            claims[at] = bad;
-            assert_eq!(verify_all(claims), Err((at, invalid)));
+        for protocol in [Protocol::V2, Protocol::V3] {
+            assert_eq!(verify_all(protocol, [good, bad, other]), Err((1, invalid)));
+            assert_eq!(verify_all(protocol, [good, other, bad]), Err((1, no_key)));
+            // Put the invalid signature at the edges of each group, and from there on everywhere.
+            let size = group_size(protocol);
+            for at in [0, 1, size - 1, size, 2 * size - 1, 2 * size] {
+                let mut claims = vec![good; 2 * size + 1];
+                assert_eq!(verify_all(protocol, claims.clone()), Ok(()));
+                claims[at] = bad;
+                assert_eq!(verify_all(protocol, claims.clone()), Err((at, invalid)));
+                claims[at..].fill(bad);
+                assert_eq!(verify_all(protocol, claims), Err((at, invalid)));
+            }
         }
     }
 
@@ -299,7 +362,9 @@ mod tests {
                 let first = kinds.iter().position(|kind| *kind != 0);
                 let expected =
                     first.map(|number| (number, SignatureError::Invalid(publics[curve_of(number)].curve())));
-                assert_eq!(verify_all(claims).err(), expected, "{kinds:?} {curves:b}");
+                for protocol in [Protocol::V2, Protocol::V3] {
+                    assert_eq!(verify_all(protocol, claims.clone()).err(), expected, "{kinds:?} {curves:b}");
+                }
             }
         }
     }

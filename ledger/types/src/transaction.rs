@@ -10,7 +10,7 @@ use crate::hash::{Hash, sha512, sha512_256};
 use crate::ids::TransactionId;
 use crate::limits;
 use crate::proto::client as proto;
-use crate::signature::{PublicKey, Signature, SignatureError, SignedMessage, verify_all};
+use crate::signature::{PublicKey, Signature, SignatureError, SignedMessage};
 
 /// A structurally valid transaction. Its signature is checked later, either when its batch is verified or by
 /// [`Transaction::verify_signature`].
@@ -99,8 +99,9 @@ impl Transaction {
         SignedMessage { key: &self.signer, message: &self.header_bytes, signature: Signature(self.id.0) }
     }
 
+    /// Accepts only a signature that is valid under every protocol.
     pub fn verify_signature(&self) -> Result<(), TransactionError> {
-        verify_all([self.claim()]).map_err(|(_, error)| TransactionError::Signature(error))
+        self.signer.verify(&self.header_bytes, &Signature(self.id.0)).map_err(TransactionError::Signature)
     }
 
     /// Identifies the transaction independently of its signature, so that signing the same header again does not create

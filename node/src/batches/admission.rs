@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 
 use super::arriving::Arriving;
 use super::governors::Governors;
+use super::signatures::Signatures;
 use crate::clock::Clock;
 
 /// For this many milliseconds after a batch is rejected, a copy from a peer counts as a late duplicate.
@@ -22,6 +23,7 @@ pub(crate) struct Admission {
     /// Batches that have arrived from peers but have not been admitted yet.
     pub(super) arriving: Arc<Arriving>,
     pub(super) governors: Governors,
+    pub(super) signatures: Signatures,
     /// When and why the pool last refused a client's batches.
     full: Mutex<Option<(u64, PoolFull)>>,
     reader: Reader,
@@ -49,7 +51,8 @@ impl KnownChain for Admission {
 impl Admission {
     pub(crate) fn new(pool: Arc<Pool>, reader: Reader, clock: Clock) -> Self {
         let governors = Governors::new(reader.clone());
-        Self { pool, arriving: Arc::default(), governors, full: Mutex::default(), reader, clock }
+        let signatures = Signatures::new(reader.clone());
+        Self { pool, arriving: Arc::default(), governors, signatures, full: Mutex::default(), reader, clock }
     }
 
     /// Adds batches to the pool atomically. Low-priority threads must not call this, because holding the pool's lock

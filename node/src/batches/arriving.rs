@@ -8,6 +8,7 @@ use ledger_types::topology::NetKey;
 use ledger_types::{Batch, BatchId, Verified};
 use parking_lot::{Condvar, Mutex};
 
+use super::signatures::Signatures;
 use crate::quota::Permit;
 
 /// A batch's id and its sender. The id alone is not unique: two peers may send different contents under one id, and one
@@ -127,18 +128,29 @@ impl ArrivingBatches {
 }
 
 impl Begun {
-    /// Verifies the batch. If its signatures are invalid, returns `None` and records an offence against its sender.
-    pub(super) fn verify(self) -> Option<VerifiedBatch> {
-        let Self { batch, end, permit } = self;
-        match batch.verify() {
-            Ok(batch) => Some(VerifiedBatch { batch, _end: end, _permit: permit }),
-            Err(error) => {
-                let (batch, from) = end.arrival;
-                let offence = format!("batch {batch}: {error}");
-                end.arriving.held.lock().offences.insert(from, offence);
-                None
+    pub(super) fn bytes(&self) -> usize {
+        self.batch.encoded_len()
+    }
+
+    /// Returns the batches whose signatures are valid for the pool. Each other one is an offence of its sender.
+    pub(super) fn verify(piece: Vec<Self>, signatures: &Signatures) -> Vec<VerifiedBatch> {
+        let (batches, guards): (Vec<Batch>, Vec<_>) =
+            piece.into_iter().map(|Self { batch, end, permit }| (batch, (end, permit))).unzip();
+        let mut verified = Vec::with_capacity(batches.len());
+        for (verdict, (end, permit)) in
+            signatures.verify(signatures.of_pool(), batches).into_iter().zip(guards)
+        {
+            match verdict {
+                Ok(batch) => verified.push(VerifiedBatch { batch, _end: end, _permit: permit }),
+                // The sender may already have committed the vote for protocol 3.
+                Err(error) if error.is_torsion() => {}
+                Err(error) => {
+                    let (batch, from) = end.arrival;
+                    end.arriving.held.lock().offences.insert(from, format!("batch {batch}: {error}"));
+                }
             }
         }
+        verified
     }
 }
 

@@ -2,8 +2,6 @@
 //! to the peers. Batches queued at the same stage are processed together, which amortizes the overhead for small
 //! batches.
 
-use std::collections::VecDeque;
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
@@ -22,12 +20,11 @@ use super::admission::Admission;
 use super::backpressure::{Backpressure, TakenRoom};
 use super::broadcast::Broadcast;
 use super::hooks::EngineHooks;
+use super::queue::{Queue, Verify};
+use super::signatures::Verdict;
 use super::verifiers::Verifiers;
 use crate::thread::Joined;
 
-/// The maximum total size of the batches in one verification job, unless a single batch is larger. A job takes a few
-/// milliseconds.
-const PIECE_BYTES: usize = 16 << 10;
 /// Submissions are admitted in groups, and a group stops growing at this many bytes. The limit is low because a batch
 /// should reach the peers soon after it enters the pool, and is broadcast only once its whole group has been admitted.
 const GROUP_BYTES: usize = 64 << 10;
@@ -46,27 +43,16 @@ pub(crate) struct ClientAdmission {
 pub(crate) struct ClientIntake {
     admission: Arc<Admission>,
     room: Backpressure,
-    batches: Arc<ClientBatches>,
+    batches: Arc<Queue<ClientBatches>>,
     // Must be declared after `batches`, so that it is dropped later. Dropping this field joins the admission thread,
     // and that thread exits only once `batches` is gone.
     _thread: Joined,
 }
 
-/// Batches queued for verification.
 struct ClientBatches {
-    verifiers: Arc<Verifiers>,
-    /// The maximum number of concurrent jobs: one per CPU core.
-    most_jobs: usize,
-    waiting: Mutex<Waiting>,
+    admission: Arc<Admission>,
     // Must be dropped last: dropping it ends the admission thread, after which shutdown closes the ledger's files.
     verified: Sender<Vec<VerifiedSubmission>>,
-}
-
-#[derive(Default)]
-struct Waiting {
-    batches: VecDeque<Unverified>,
-    /// The number of scheduled jobs. When a job finishes, it schedules a successor if this queue is not empty.
-    jobs: usize,
 }
 
 /// A batch, its submission, and its index in that submission.
@@ -74,7 +60,6 @@ struct Unverified {
     batch: Batch,
     of: Arc<Submitted>,
     place: usize,
-    bytes: usize,
 }
 
 /// Batches that a client submitted together: either all are admitted or none.
@@ -113,8 +98,7 @@ impl ClientIntake {
         let fail = to.engine.fail.clone();
         let thread = Joined::spawn("admit", move |reason| fail(reason), move || to.run(&checked))
             .context("starting the admission thread")?;
-        let most_jobs = std::thread::available_parallelism().map_or(1, usize::from);
-        let batches = Arc::new(ClientBatches { verifiers, most_jobs, waiting: Mutex::default(), verified });
+        let batches = Queue::new(verifiers, ClientBatches { admission: admission.clone(), verified });
         let room = Backpressure::new();
         Ok(Self { admission, room, batches, _thread: thread })
     }
@@ -126,7 +110,16 @@ impl ClientIntake {
         // If a client disconnects while waiting for room, its batches are simply dropped.
         let room = self.room.take(self.payer(&batches), bytes).await.ok_or_else(stops)?;
         let (answer, answered) = oneshot::channel();
-        self.batches.put(batches, &sizes, answer, room);
+        let left = batches.len();
+        let progress =
+            SubmissionProgress { verified: vec![None; left], left, answer: Some(answer), room: Some(room) };
+        let of = Arc::new(Submitted { progress: Mutex::new(progress), since: Instant::now() });
+        let batches = batches.into_iter().zip(0..).map(move |(batch, place)| Unverified {
+            batch,
+            of: of.clone(),
+            place,
+        });
+        self.batches.put(batches.zip(sizes).collect());
         answered.await.unwrap_or_else(|_| Err(stops()))
     }
 
@@ -143,6 +136,7 @@ impl ClientIntake {
     /// Refuses what the pool would not take, before it costs verification or delays that of other batches.
     async fn screen(&self, batches: Vec<Batch>) -> Result<Vec<Batch>, IntakeError> {
         let unreadable = |error| refusal(AdmitError::Store(error));
+        self.admission.signatures.follow_head().map_err(unreadable)?;
         for batch in &batches {
             // A client that posts a committed batch again must not be told that it is invalid.
             if let Some(reason) = self.admission.governors.refusal(batch).map_err(unreadable)?
@@ -162,91 +156,37 @@ impl ClientIntake {
 
     #[cfg(test)]
     pub(super) fn waiting_bytes(&self) -> usize {
-        self.batches.waiting.lock().batches.iter().map(|waiting| waiting.bytes).sum()
+        self.batches.waiting_bytes()
     }
 }
 
-impl ClientBatches {
-    /// Queues batches and schedules jobs to verify them.
-    fn put(self: &Arc<Self>, batches: Vec<Batch>, sizes: &[usize], answer: AdmissionReply, room: TakenRoom) {
-        let left = batches.len();
-        let progress =
-            SubmissionProgress { verified: vec![None; left], left, answer: Some(answer), room: Some(room) };
-        let of = Arc::new(Submitted { progress: Mutex::new(progress), since: Instant::now() });
-        let batches = batches.into_iter().zip(sizes).zip(0..);
-        let batches: Vec<_> = batches
-            .map(|((batch, bytes), place)| Unverified { batch, of: of.clone(), place, bytes: *bytes })
-            .collect();
-        let jobs = {
-            let mut waiting = self.waiting.lock();
-            waiting.batches.extend(batches);
-            let jobs = left.min(self.most_jobs.saturating_sub(waiting.jobs));
-            waiting.jobs += jobs;
-            jobs
-        };
-        (0..jobs).for_each(|_| self.spawn());
-    }
+impl Verify for ClientBatches {
+    const SOURCE: BatchSource = BatchSource::Client;
+    type Item = Unverified;
 
-    fn spawn(self: &Arc<Self>) {
-        // Use a weak reference, so that jobs still queued at shutdown do not keep the ledger's files open.
-        let batches = Arc::downgrade(self);
-        let work = move || batches.upgrade().map_or((), |batches| batches.work());
-        self.verifiers.spawn(BatchSource::Client, work);
-    }
-
-    /// Verifies some batches, then schedules another job if the queue is not empty.
-    fn work(self: &Arc<Self>) {
-        let verified = catch_unwind(AssertUnwindSafe(|| self.verify()));
-        let goes_on = {
-            let mut waiting = self.waiting.lock();
-            let goes_on = !waiting.batches.is_empty();
-            waiting.jobs -= usize::from(!goes_on);
-            goes_on
-        };
-        if goes_on {
-            self.spawn();
-        }
-        // Rethrow a panic only after the job for the remaining batches is scheduled.
-        verified.unwrap_or_else(|panic| resume_unwind(panic));
-    }
-
-    /// Verifies the batches that have waited longest.
-    fn verify(&self) {
-        let mut whole = Vec::new();
-        for Unverified { batch, of, place, .. } in self.take() {
-            whole.extend(of.verify(batch, place));
-        }
+    fn verify(&self, piece: Vec<Unverified>) {
+        let wanted = piece.into_iter().filter(|it| !it.of.is_over());
+        let (places, batches): (Vec<_>, Vec<Batch>) =
+            wanted.map(|Unverified { batch, of, place }| ((of, place, batch.id), batch)).unzip();
+        let signatures = &self.admission.signatures;
+        let verdicts = signatures.verify(signatures.of_pool(), batches).into_iter().zip(places);
+        let whole: Vec<VerifiedSubmission> =
+            verdicts.filter_map(|(verdict, (of, place, id))| of.note(place, id, verdict)).collect();
         if !whole.is_empty() {
             // The result can be ignored: the receiving thread runs until `self` is dropped.
             let _ = self.verified.send(whole);
         }
     }
-
-    fn take(&self) -> Vec<Unverified> {
-        let mut waiting = self.waiting.lock();
-        let mut piece = Vec::new();
-        let mut bytes = 0;
-        while let Some(next) =
-            waiting.batches.pop_front_if(|next| piece.is_empty() || bytes + next.bytes <= PIECE_BYTES)
-        {
-            bytes += next.bytes;
-            piece.push(next);
-        }
-        piece
-    }
 }
 
 impl Submitted {
-    /// Verifies the batch at index `place`, unless the reply has already been sent or the client has disconnected.
-    /// Returns the whole submission once its last batch is verified.
-    fn verify(&self, batch: Batch, place: usize) -> Option<VerifiedSubmission> {
-        let is_over =
-            |progress: &SubmissionProgress| progress.answer.as_ref().is_none_or(oneshot::Sender::is_closed);
-        if is_over(&self.progress.lock()) {
-            return None;
-        }
-        let id = batch.id;
-        let verified = batch.verify();
+    /// Whether the reply has already been sent, or the client has disconnected.
+    fn is_over(&self) -> bool {
+        self.progress.lock().answer.as_ref().is_none_or(oneshot::Sender::is_closed)
+    }
+
+    /// Notes the verdict on the batch at index `place`. Returns the whole submission once its last batch is verified.
+    fn note(&self, place: usize, id: BatchId, verified: Verdict) -> Option<VerifiedSubmission> {
         let mut progress = self.progress.lock();
         match verified {
             Ok(verified) => progress.verified[place] = Some(verified),

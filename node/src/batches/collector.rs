@@ -7,11 +7,12 @@ use bytes::Bytes;
 use ledger::pool::FoundBatches;
 use ledger::store::StoreError;
 use ledger::{AdmitError, BatchSource};
-use ledger_types::{Batch, BatchId, Verified, batch_list};
+use ledger_types::{Batch, BatchId, Protocol, Verified, batch_list};
 use rayon::prelude::*;
 
 use super::admission::Admission;
 use super::arriving::{Begun, VerifiedBatch};
+use super::queue::pieces;
 
 pub(crate) struct Collector {
     admission: Arc<Admission>,
@@ -38,11 +39,17 @@ impl Collector {
     }
 
     /// Looks for the wanted batches in the pool, among the unverified batches from peers, and in `sent`, a batch list
-    /// that a peer sent.
+    /// that a peer sent. `protocol` is that of the proposed block.
     ///
     /// Batches found outside the pool are verified immediately, and added to the pool if it has room. If the
     /// proposal's view fails, they are then still available for the next one.
-    pub(crate) fn collect(&self, wanted: Vec<BatchId>, sent: Bytes) -> Result<FoundBatches, StoreError> {
+    pub(crate) fn collect(
+        &self,
+        wanted: Vec<BatchId>,
+        sent: Bytes,
+        protocol: Protocol,
+    ) -> Result<FoundBatches, StoreError> {
+        self.admission.signatures.follow_head()?;
         let mut search = Search { wanted, found: FoundBatches::new() };
         self.take_pooled(&mut search);
         if !search.wanted.is_empty() {
@@ -50,7 +57,7 @@ impl Collector {
             self.take_pooled(&mut search);
         }
         if !search.wanted.is_empty() && !sent.is_empty() {
-            self.take_sent(&mut search, sent)?;
+            self.take_sent(&mut search, sent, protocol)?;
         }
         Ok(search.found)
     }
@@ -64,7 +71,11 @@ impl Collector {
     /// one, waits for it.
     fn take_arriving(&self, search: &mut Search) -> Result<(), StoreError> {
         let begun = self.admission.arriving.begin_all(&search.wanted);
-        let verified: Vec<VerifiedBatch> = begun.into_par_iter().filter_map(Begun::verify).collect();
+        let signatures = &self.admission.signatures;
+        let verified: Vec<VerifiedBatch> = pieces(begun, Begun::bytes)
+            .into_par_iter()
+            .flat_map_iter(|piece| Begun::verify(piece, signatures))
+            .collect();
         for VerifiedBatch { batch, .. } in &verified {
             self.admit(vec![batch.clone()])?;
         }
@@ -77,12 +88,15 @@ impl Collector {
 
     /// Takes the wanted batches from the list that a peer sent. Ignores the whole list if it is malformed or if a
     /// wanted batch has an invalid signature.
-    fn take_sent(&self, search: &mut Search, sent: Bytes) -> Result<(), StoreError> {
+    fn take_sent(&self, search: &mut Search, sent: Bytes, protocol: Protocol) -> Result<(), StoreError> {
         let mut wanted: HashSet<BatchId> = search.wanted.iter().copied().collect();
         let mut batches = batch_list::decode(sent).unwrap_or_default();
         // Keep only the first copy of each wanted batch, so that duplicates are not verified.
         batches.retain(|batch| wanted.remove(&batch.id));
-        let verified: Result<Vec<_>, _> = batches.into_par_iter().map(Batch::verify).collect();
+        let signatures = &self.admission.signatures;
+        let pieces = pieces(batches, Batch::encoded_len).into_par_iter();
+        let verified: Result<Vec<_>, _> =
+            pieces.flat_map_iter(|piece| signatures.verify(protocol, piece)).collect();
         let verified = verified.unwrap_or_default();
         // A faulty leader must not be able to fill the side queues, and a batch with dependencies might land in one.
         let is_free = |batch: &&Verified<Batch>| {
@@ -90,7 +104,8 @@ impl Collector {
                 && self.admission.pool.is_built_in(batch)
         };
         let free: Vec<Verified<Batch>> = verified.iter().filter(is_free).cloned().collect();
-        if !free.is_empty() {
+        // If the vote for protocol 3 is not final yet, a block under the old rule may still replace it.
+        if !free.is_empty() && protocol <= signatures.of_pool() {
             self.admit(free)?;
         }
         search.add(verified.into_iter().map(Arc::new));

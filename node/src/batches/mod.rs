@@ -16,6 +16,8 @@ mod collector;
 mod governors;
 mod hooks;
 mod peers;
+mod queue;
+mod signatures;
 #[cfg(test)]
 mod tests;
 mod verifiers;

@@ -15,6 +15,7 @@ use tokio::task::spawn_blocking;
 use super::admission::Admission;
 use super::arriving::{Arrival, Begun, VerifiedBatch};
 use super::hooks::EngineHooks;
+use super::queue::{Queue, Verify};
 use super::verifiers::Verifiers;
 use crate::quota::{PeerQuotas, Permit};
 use crate::thread::Joined;
@@ -22,22 +23,18 @@ use crate::thread::Joined;
 /// Per-peer limits on the number and total size of unverified frames.
 pub(super) const ARRIVING_FRAMES: usize = 512;
 const ARRIVING_BYTES: usize = 2 << 20;
-/// The maximum total size of the batches in one verification job, unless a single batch is larger.
-const PIECE_BYTES: usize = 8 << 10;
 /// Frames larger than this are decoded on a blocking thread.
 pub(super) const SMALL_FRAME_BYTES: usize = 32 << 10;
 
 pub(crate) struct PeerIntake {
     quotas: PeerQuotas,
-    batches: Arc<PeerBatches>,
+    batches: Arc<Queue<PeerBatches>>,
     // This field must be declared after `batches`, so that `batches` is dropped first. Dropping this field joins the
     // admission thread, and that thread exits only once `batches` is gone.
     _admission: Joined,
 }
 
-/// Batches queued for verification.
 struct PeerBatches {
-    verifiers: Arc<Verifiers>,
     admission: Arc<Admission>,
     // Must be dropped last: dropping it ends the admission thread, after which shutdown closes the ledger's files.
     verified: Sender<Vec<VerifiedBatch>>,
@@ -58,7 +55,7 @@ impl PeerIntake {
         };
         let thread = Joined::spawn("admit", move |reason| fail(reason), admit)?;
         let quotas = PeerQuotas::new(ARRIVING_FRAMES, ARRIVING_BYTES);
-        let batches = Arc::new(PeerBatches { verifiers, admission, verified });
+        let batches = Queue::new(verifiers, PeerBatches { admission, verified });
         Ok(Self { quotas, batches, _admission: thread })
     }
 
@@ -69,7 +66,7 @@ impl PeerIntake {
     /// If the frame violates the protocol.
     pub(crate) async fn take(&self, from: NetKey, frame: Bytes) -> Result<(), String> {
         let quota = self.quotas.of(from);
-        if let Some(offence) = self.batches.admission.arriving.offence(from) {
+        if let Some(offence) = self.batches.to.admission.arriving.offence(from) {
             return Err(offence);
         }
         let Some(permit) = quota.acquire(frame.len()).await else { return Ok(()) };
@@ -84,40 +81,33 @@ impl PeerIntake {
     }
 }
 
-impl PeerBatches {
+impl Queue<PeerBatches> {
     /// Queues a frame's new batches, if the pool has room, and schedules their verification. Both steps happen in one
     /// synchronous call. Otherwise the task could be cancelled between the two steps when the link closes, and the
     /// batches would stay queued forever.
     fn hold(self: &Arc<Self>, from: NetKey, frame: Bytes, permit: Permit) -> Result<(), String> {
-        let mut batches = unknown(frame, &self.admission)?;
+        let admission = &self.to.admission;
+        let mut batches = unknown(frame, admission)?;
         // Check for room before verifying signatures, so that a peer's batches cost almost nothing while the pool is
         // full.
-        if self.admission.pool.is_crowded() {
+        if admission.pool.is_crowded() {
             // If a proposal names a batch that is dropped here, it is fetched from the proposer.
-            batches.retain(|batch| {
-                self.admission.foresee(std::slice::from_ref(batch), BatchSource::Peer).is_ok()
-            });
+            batches.retain(|batch| admission.foresee(std::slice::from_ref(batch), BatchSource::Peer).is_ok());
         }
-        let mut arrivals =
-            self.admission.arriving.hold(from, batches, &Arc::new(permit)).into_iter().peekable();
-        while let Some((first, mut bytes)) = arrivals.next() {
-            let mut piece = vec![first];
-            while let Some((next, more)) = arrivals.next_if(|(_, more)| bytes + more <= PIECE_BYTES) {
-                bytes += more;
-                piece.push(next);
-            }
-            // Use a weak reference, so that jobs still queued at shutdown do not keep the ledger's files open.
-            let batches = Arc::downgrade(self);
-            let verify = move || batches.upgrade().map_or((), |batches| batches.verify(&piece));
-            self.verifiers.spawn(BatchSource::Peer, verify);
-        }
+        admission.signatures.follow_head().unwrap_or_else(|error| unreadable(&error));
+        self.put(admission.arriving.hold(from, batches, &Arc::new(permit)));
         Ok(())
     }
+}
+
+impl Verify for PeerBatches {
+    const SOURCE: BatchSource = BatchSource::Peer;
+    type Item = Arrival;
 
     /// Verifies the batches that no other thread has claimed.
-    fn verify(&self, arrivals: &[Arrival]) {
-        let begun = arrivals.iter().filter_map(|arrival| self.admission.arriving.begin(*arrival));
-        let checked: Vec<VerifiedBatch> = begun.filter_map(Begun::verify).collect();
+    fn verify(&self, piece: Vec<Arrival>) {
+        let begun = piece.into_iter().filter_map(|arrival| self.admission.arriving.begin(arrival));
+        let checked = Begun::verify(begun.collect(), &self.admission.signatures);
         if !checked.is_empty() {
             // The result can be ignored: the receiving thread runs until `self` is dropped.
             let _ = self.verified.send(checked);

@@ -224,7 +224,9 @@ impl ExecutionThread {
         let name = |entry: &EntryRef| NamedBatch { id: entry.batch, is_rejected: entry.rejection.is_some() };
         let named: Vec<NamedBatch> = refs.iter().map(name).collect();
         let is_certified = scrutiny == Scrutiny::Replay;
-        let find = |wanted| self.collector.collect(wanted, sent);
+        // Without an answer the strictest rule applies, and execution reports the cause.
+        let protocol = self.ledger.protocol_after(&header.parent).unwrap_or_default();
+        let find = |wanted| self.collector.collect(wanted, sent, protocol);
         let batches = match self.assembler.gather(header, &named, is_certified, find)? {
             Gathered::Whole(batches) => batches,
             Gathered::Missing(missing) => return Ok(Input::ProposalMissing { block, missing }),

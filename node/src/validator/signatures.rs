@@ -2,14 +2,37 @@
 //! then in every peer's certificates. A faulty validator may also keep replaying valid messages.
 
 use std::collections::{BTreeMap, HashSet};
+use std::sync::OnceLock;
 
-use consensus::{Committee, Verifier};
+use consensus::{Committee, Ed25519Verifier, Verifier};
 use ledger_types::hash::sha512_256;
+use ledger_types::signature::KeyTable;
 use ledger_types::{Hash, Signature, VoteKey};
 use parking_lot::Mutex;
 
 /// Minimum cache capacity per signer. An honest signer produces fewer signatures than this in all open views combined.
 const REMEMBERED: usize = 256;
+/// So many validators get a table, which makes 54 MiB.
+const TABLES: usize = 256;
+
+/// A verifier with tables for the committee's keys. Each is built when it is first needed.
+pub(super) struct Tables(BTreeMap<VoteKey, OnceLock<Option<KeyTable>>>);
+
+impl Tables {
+    pub(super) fn new(committee: &Committee) -> Self {
+        let validators = committee.topology().validators().take(TABLES);
+        Self(validators.map(|(_, validator)| (validator.vote_key, OnceLock::new())).collect())
+    }
+}
+
+impl Verifier for Tables {
+    fn verify(&self, key: &VoteKey, message: &[u8], signature: &Signature) -> bool {
+        match self.0.get(key).and_then(|table| table.get_or_init(|| KeyTable::new(&key.0)).as_ref()) {
+            Some(table) => table.verify(message, signature),
+            None => Ed25519Verifier.verify(key, message, signature),
+        }
+    }
+}
 
 /// A verifier that caches valid signatures. Each signer has its own cache, so a faulty signer that produces many
 /// signatures evicts only its own entries.
@@ -71,7 +94,7 @@ mod tests {
     use consensus::{Ed25519Verifier, Verifier};
     use ledger_types::{PublicKey, Signature, VoteKey};
 
-    use super::{REMEMBERED, Remembering};
+    use super::{REMEMBERED, Remembering, Tables};
     use crate::testing::{committee, key, ledger, network};
 
     /// Counts the signatures that are actually verified.
@@ -116,6 +139,17 @@ mod tests {
         let before = checks();
         (0..2).for_each(|_| assert!(remembering.verify(&vote_key(9), b"a", &key(9).sign(b"a"))));
         assert_eq!(checks(), before + 2);
+    }
+
+    #[test]
+    fn a_key_is_verified_alike_with_and_without_a_table() {
+        let directory = tempfile::tempdir().unwrap();
+        let network = network(4);
+        let tables = Tables::new(&committee(&ledger(directory.path(), &network), &network));
+        for (owner, signer) in [(1, 1), (2, 2), (1, 2), (9, 9), (9, 1)] {
+            assert_eq!(tables.verify(&vote_key(owner), b"a", &key(signer).sign(b"a")), owner == signer);
+        }
+        assert_eq!(tables.0.values().filter(|table| table.get().is_some()).count(), 2);
     }
 
     #[test]

@@ -4,10 +4,10 @@
 use std::sync::Arc;
 
 use api::Offender;
-use consensus::{Committee, Ed25519Verifier};
+use consensus::Committee;
 use tokio::sync::watch;
 
-use super::signatures::Remembering;
+use super::signatures::{Remembering, Tables};
 use crate::batches::EngineHooks;
 use crate::engine::EngineHandle;
 use crate::fault::Fault;
@@ -17,7 +17,7 @@ use crate::runs::LinkedSource;
 
 pub(crate) struct Term {
     pub(super) committee: Arc<Committee>,
-    pub(super) verifier: Remembering<Ed25519Verifier>,
+    pub(super) verifier: Remembering<Tables>,
     pub(super) activity: Activity,
 }
 
@@ -46,7 +46,11 @@ pub(crate) struct CurrentTerm {
 
 impl Term {
     pub(crate) fn new(committee: Arc<Committee>, activity: Activity) -> Arc<Self> {
-        Arc::new(Self { verifier: Remembering::new(Ed25519Verifier, &committee), committee, activity })
+        Arc::new(Self {
+            verifier: Remembering::new(Tables::new(&committee), &committee),
+            committee,
+            activity,
+        })
     }
 
     pub(super) fn engine(&self) -> Option<&EngineHandle> {

@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 
 /// The default number of batches in flight.
 const WINDOW: u32 = 64;
+/// The default number of signing keys. There are many, so that a node gains nothing by caching the last signer.
+const SIGNERS: u32 = 64;
 /// By default, a closed-loop run pre-signs this many transactions for each second of its duration.
 const SUPPLY_PER_SECOND: u64 = 6_000;
 
@@ -31,6 +33,9 @@ pub struct Options {
     /// Curve used for all signatures (one per batch and one per transaction)
     #[arg(long, value_enum, default_value_t = CurveName::Ed25519)]
     pub curve: CurveName,
+    /// Number of signing keys, among which the accounts are divided
+    #[arg(long, value_name = "N", default_value_t = SIGNERS, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    pub signers: u32,
     /// Transaction family
     #[arg(long, value_enum, default_value_t = FamilyName::Intkey)]
     pub family: FamilyName,

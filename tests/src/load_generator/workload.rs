@@ -17,9 +17,6 @@ use crate::load::key;
 use crate::processors::tally;
 use crate::random::Random;
 
-/// The number of signing keys. Account ownership is divided among them. There are many keys so that a node gains
-/// nothing by caching the last signer.
-const SIGNERS: u32 = 64;
 /// Batches that create accounts are as large as allowed, so that setup is fast.
 const ACCOUNTS_PER_BATCH: u32 = TRANSACTIONS_PER_BATCH as u32;
 /// A transfer costs so much fuel that a full batch would be rejected.
@@ -58,7 +55,7 @@ impl Workload {
     pub(super) fn new(options: &Options, seed: u64) -> Self {
         let accounts_seed = options.accounts_of.unwrap_or(seed);
         let signer = |number| key(options.curve.into(), &format!("load {accounts_seed} {number}"));
-        let signers: Vec<_> = (0..SIGNERS).map(signer).collect();
+        let signers: Vec<_> = (0..options.signers).map(signer).collect();
         Self {
             owners: signers.iter().map(|signer| signer.public_key().to_string()).collect(),
             signers,
@@ -138,7 +135,7 @@ impl Workload {
 
     /// The account's owner pays it one token. Only the two balances are declared.
     fn transfer(&self, account: u32) -> UnsignedTransaction {
-        let from = &self.owners[(account % SIGNERS) as usize];
+        let from = &self.owners[account as usize % self.owners.len()];
         let to = sha256(&[self.name(account).as_bytes()]).to_string();
         let balance = |key: &str| -> Address {
             // The balances are the contract's table 0.
@@ -151,7 +148,7 @@ impl Workload {
 
     /// Signs each transaction with the key of its account's owner. The batch's own signing key is chosen round-robin.
     fn sign(&self, batch: u64, transactions: &[(u32, UnsignedTransaction)]) -> Prepared {
-        let signer = |number: u64| &self.signers[(number % u64::from(SIGNERS)) as usize];
+        let signer = |number: u64| &self.signers[number as usize % self.signers.len()];
         let batcher = signer(batch);
         let public = batcher.public_key();
         let signed = transactions.iter().map(|(account, it)| it.sign(signer((*account).into()), &public));

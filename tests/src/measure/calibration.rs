@@ -6,9 +6,9 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use ledger::store::{Durability, File, FileOptions};
-use ledger_types::PublicKey;
 use ledger_types::hash::sha256;
 use ledger_types::signature::{Curve, SignedMessage, verify_all};
+use ledger_types::{Protocol, PublicKey};
 
 use super::{Figures, Spread, per_second};
 use crate::load::key;
@@ -111,10 +111,18 @@ impl Verifying {
         let key = key(curve, "calibration");
         let public = key.public_key();
         let signature = key.sign(&message);
-        // A typical batch has about 100 signatures.
-        let claims = [SignedMessage { key: &public, message: &message, signature }; 100];
-        let ours =
-            per_second(SPAN, || verify_all(claims).expect("verification failed")) * claims.len() as f64;
+        // Like a batch of the load generator.
+        let keys = (0..100).map(|number| crate::load::key(curve, &format!("calibration {}", number % 64)));
+        let signed: Vec<_> = keys.map(|key| (key.public_key(), key.sign(&message))).collect();
+        let claims = || {
+            signed.iter().map(|(key, signature)| SignedMessage {
+                key,
+                message: &message,
+                signature: *signature,
+            })
+        };
+        let ours = per_second(SPAN, || verify_all(Protocol::NEWEST, claims()).expect("verification failed"))
+            * signed.len() as f64;
         let crates: &(dyn Fn() + Sync) = match &public {
             PublicKey::Ed25519(bytes) => &|| {
                 let key = ed25519_dalek::VerifyingKey::from_bytes(bytes).expect("the key should be valid");

@@ -141,7 +141,8 @@ impl Stand {
     fn options(&self, words: &str) -> Options {
         let urls = self.network.running().into_iter().map(|index| self.network.client(index).url());
         let urls = urls.flat_map(|url| ["--url", url]);
-        Options::parse_from(["load"].into_iter().chain(urls).chain(words.split_whitespace()))
+        let options = Options::parse_from(["load"].into_iter().chain(urls).chain(words.split_whitespace()));
+        Options { signers: number_from_env("DGT_BENCH_SIGNERS", options.signers), ..options }
     }
 
     /// Runs the load generator against the network. `words` are command-line arguments for `load`. The duration comes

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use ledger_types::{Batch, BatchId, batch_list};
+use ledger_types::{Batch, BatchId, Protocol, batch_list};
 
 use super::super::Collector;
 use super::Bench;
@@ -14,7 +14,7 @@ use crate::testing::{batch, forged, net_key};
 fn collect(bench: &Bench, wanted: &[BatchId], sent: Bytes) -> Vec<BatchId> {
     let changed = bench.changed.clone();
     let collector = Collector::new(bench.admission.clone(), move || _ = changed.send(()));
-    let found = collector.collect(wanted.to_vec(), sent).unwrap();
+    let found = collector.collect(wanted.to_vec(), sent, Protocol::NEWEST).unwrap();
     wanted.iter().filter(|id| found.contains_key(id)).copied().collect()
 }
 

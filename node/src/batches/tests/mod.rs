@@ -5,6 +5,7 @@ mod clients;
 mod collector;
 mod encoding;
 mod peers;
+mod signatures;
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -12,6 +13,7 @@ use std::time::Duration;
 
 use genesis::Genesis;
 use ledger::{BatchSource, Ledger, Pool};
+use ledger_types::Protocol;
 use parking_lot::Mutex;
 
 use super::{Admission, EngineHooks, Verifiers};
@@ -32,8 +34,12 @@ struct Bench {
 
 impl Bench {
     fn new() -> Self {
+        Self::under(Protocol::NEWEST)
+    }
+
+    fn under(protocol: Protocol) -> Self {
         let directory = tempfile::tempdir().unwrap();
-        let network = testing::network(4);
+        let network = testing::network_under(protocol, 4);
         let ledger = testing::ledger(directory.path(), &network);
         let pool = Arc::new(Pool::new());
         let admission = Arc::new(Admission::new(pool.clone(), ledger.reader(), Clock::start()));

@@ -126,7 +126,7 @@ fn verify(host: &mut Host<'_>, memory: &mut [u8], arguments: &[u32]) -> Outcome 
     let [key, message, signature] = slices(memory, arguments)?;
     let key = key.try_into().map(PublicKey::Ed25519).or_else(|_| key.try_into().map(PublicKey::Secp256k1));
     let (Ok(key), Ok(signature)) = (key, signature.try_into()) else { return Ok(0) };
-    Ok(key.verify(message, &Signature(signature)).is_ok().into())
+    Ok(key.verify_under(host.context.protocol(), message, &Signature(signature)).is_ok().into())
 }
 
 fn call(host: &mut Host<'_>, memory: &mut [u8], arguments: &[u32]) -> Outcome {

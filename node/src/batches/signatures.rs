@@ -1,0 +1,67 @@
+//! Decides by which rule, and in which groups, the signatures of batches are verified.
+
+use std::sync::atomic::Ordering::{Relaxed, SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
+
+use ledger::Reader;
+use ledger::store::StoreError;
+use ledger_types::{Batch, BatchError, Protocol, Verified};
+
+/// After a sum of several batches was in vain, so many times as many signatures are verified batch by batch. So invalid
+/// signatures add at most a ninth of a sum's cost to others' batches.
+const APART: usize = 8;
+
+pub(super) type Verdict = Result<Verified<Batch>, BatchError>;
+
+pub(super) struct Signatures {
+    reader: Reader,
+    /// No vote lowers the protocol, so what the pool took stays valid.
+    has_protocol_3: AtomicBool,
+    /// The lowest height whose protocol has not been read.
+    unread: AtomicU64,
+    /// How many signatures are still to be verified batch by batch.
+    apart: AtomicUsize,
+}
+
+impl Signatures {
+    pub(super) fn new(reader: Reader) -> Self {
+        Self { reader, has_protocol_3: false.into(), unread: 0.into(), apart: 0.into() }
+    }
+
+    /// Adopts the head's rule. Low-priority threads must not call this, because their reads would delay a map's growth.
+    pub(super) fn follow_head(&self) -> Result<(), StoreError> {
+        let height = self.reader.head().height;
+        if !self.has_protocol_3.load(SeqCst) && self.unread.load(SeqCst) <= height {
+            self.has_protocol_3.fetch_or(self.reader.has_protocol_3()?, SeqCst);
+            self.unread.fetch_max(height + 1, SeqCst);
+        }
+        Ok(())
+    }
+
+    /// The rule for the pool's batches. Protocols 1 and 2 have the same.
+    pub(super) fn of_pool(&self) -> Protocol {
+        if self.has_protocol_3.load(SeqCst) { Protocol::V3 } else { Protocol::V2 }
+    }
+
+    /// One verdict for each batch, in order.
+    pub(super) fn verify(&self, protocol: Protocol, batches: Vec<Batch>) -> Vec<Verdict> {
+        let signatures = batches.iter().map(|batch| 1 + batch.transactions.len()).sum();
+        let pay = |left: usize| (left > 0).then(|| left.saturating_sub(signatures));
+        if protocol < Protocol::V3
+            || self.apart.fetch_update(Relaxed, Relaxed, pay).is_ok()
+            || batches.len() < 2
+        {
+            return batches.into_iter().map(|batch| batch.verify_under(protocol)).collect();
+        }
+        let verdicts = Batch::verify_together(batches);
+        if verdicts.iter().any(Result::is_err) {
+            self.apart.fetch_add(APART * signatures, Relaxed);
+        }
+        verdicts
+    }
+
+    #[cfg(test)]
+    pub(super) fn is_summing(&self) -> bool {
+        self.apart.load(Relaxed) == 0
+    }
+}

@@ -1,0 +1,97 @@
+//! Signatures that their signer has crafted with a point of small order get one verdict everywhere.
+
+use curve25519_dalek::constants::EIGHT_TORSION;
+use curve25519_dalek::{EdwardsPoint, Scalar};
+use ed25519_dalek::VerifyingKey;
+use ledger_types::hash::sha512;
+use ledger_types::proto::client as proto;
+use ledger_types::signature::Curve;
+use ledger_types::{PublicKey, Signature, setting};
+use prost::Message as _;
+use tests::load::{key, set};
+use tests::node::{Home, Start};
+use tests::released::PREVIOUS;
+use tests::testnet::{Testnet, check_stopped, wait};
+use txfamilies::settings::propose;
+use txfamilies::{batch_of, sign_batch};
+
+/// A batch for each pair of torsion components, in A and in R, and whether `verify_strict` accepts its transaction.
+fn crafted(name: &str) -> Vec<(proto::Batch, bool)> {
+    let batcher = key(Curve::Ed25519, "batcher");
+    let secret = Scalar::from(7u8);
+    let craft = |number: usize| {
+        let nonce = Scalar::from(100 + number as u64);
+        let a = (EdwardsPoint::mul_base(&secret) + EIGHT_TORSION[number / 8]).compress().0;
+        let r = (EdwardsPoint::mul_base(&nonce) + EIGHT_TORSION[number % 8]).compress().0;
+        let mut transaction = set(&format!("{name} {number}"), 1).sign(&batcher, &batcher.public_key());
+        let mut header = proto::TransactionHeader::decode(transaction.header).unwrap();
+        header.signer_public_key = PublicKey::Ed25519(a).to_string();
+        transaction.header = header.encode_to_vec().into();
+        let k = Scalar::from_bytes_mod_order_wide(&sha512(&[&r, &a, &transaction.header]));
+        let signature = ed25519_dalek::Signature::from_components(r, (nonce + k * secret).to_bytes());
+        transaction.header_signature = Signature(signature.to_bytes()).to_string();
+        let strict = VerifyingKey::from_bytes(&a).unwrap().verify_strict(&transaction.header, &signature);
+        (batch_of(&batcher, vec![transaction]), strict.is_ok())
+    };
+    (0..64).map(craft).collect()
+}
+
+fn ids(batches: &[proto::Batch]) -> Vec<String> {
+    batches.iter().map(|batch| batch.header_signature.clone()).collect()
+}
+
+#[test]
+fn under_protocol_3_they_are_valid_alone_in_groups_on_a_replica_and_in_proofs() {
+    let network = Testnet::start(1, 2);
+    let home = Home::new();
+    let file = network.home(0).path().join("etc/network.toml");
+    let replica =
+        Start::new(&home).arg("--network").arg(&file).arg("--follow").arg(network.client(1).url()).serve();
+    let [alone, grouped] = ["alone", "grouped"]
+        .map(|name| crafted(name).into_iter().map(|(batch, _)| batch).collect::<Vec<_>>());
+    alone.chunks(1).for_each(|batch| network.client(0).submit(batch));
+    network.client(1).submit(&grouped);
+    network.wait_committed(&[ids(&alone), ids(&grouped)].concat());
+
+    let head = network.wait_same_head();
+    wait("the replica's head", || (replica.client().head() == head).then_some(()).ok_or_else(String::new));
+    let id = &alone[1].transactions[0].header_signature;
+    let proof = home.scratch("proof.json");
+    std::fs::write(&proof, home.dgt(["transaction", "proof", id, "--url", replica.client().url()]).ok())
+        .unwrap();
+    let proven =
+        home.dgt(["verify-proof", proof.to_str().unwrap(), "--network", file.to_str().unwrap()]).ok();
+    assert!(proven.contains("true"), "{proven}");
+    replica.stop();
+    home.dgt(["verify", home.data().to_str().unwrap()]).ok();
+}
+
+#[test]
+#[ignore = "needs the previous release"]
+fn before_the_vote_both_releases_give_the_verdict_of_verify_strict() {
+    let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 2);
+    network.run_under(0, PREVIOUS.instead());
+    network.start_all();
+    network.wait_ready();
+    let mut refused = Vec::new();
+    for (node, words) in [(0, "does not verify"), (1, "does not verify before protocol 3")] {
+        let mut accepted = Vec::new();
+        for (batch, is_strict) in crafted(&format!("to {node}")) {
+            let answer = network.client(node).try_submit(std::slice::from_ref(&batch)).unwrap();
+            assert_eq!(answer.status, if is_strict { 202 } else { 400 }, "{answer:?}");
+            assert!(is_strict || answer.text.contains(words), "{answer:?}");
+            if is_strict { accepted.push(batch) } else { refused.push(batch) }
+        }
+        assert!((2..32).contains(&accepted.len()), "{}", accepted.len());
+        network.wait_committed(&ids(&accepted));
+    }
+
+    network.stop(0);
+    network.run_under(0, Vec::new());
+    network.start_node(0);
+    network.wait_ready();
+    network.commit(1, &sign_batch(&network.admin_key(), &[propose(setting::PROTOCOL, "3", "")]));
+    network.client(1).submit(&refused);
+    network.wait_committed(&ids(&refused));
+    check_stopped(network);
+}
