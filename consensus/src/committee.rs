@@ -21,13 +21,20 @@ pub struct Committee {
     topology: Topology,
     quorum: Quorum,
     schedule: Schedule,
+    /// By cluster.
+    delegates: Vec<Vec<ValidatorId>>,
 }
 
 impl Committee {
     /// Creates the committee of an epoch, using the current network id in `lineage`. `first_block` is the block that
     /// starts the epoch; for epoch 0 it is the genesis block.
     pub fn new(lineage: impl Into<Lineage>, epoch: u64, topology: Topology, first_block: &BlockId) -> Self {
+        let mut delegates = vec![Vec::new(); topology.clusters().len()];
+        for (id, _) in topology.validators().filter(|(_, validator)| validator.delegate) {
+            delegates[usize::from(id.cluster)].push(id);
+        }
         Self {
+            delegates,
             lineage: lineage.into(),
             epoch,
             cfg_hash: topology.cfg_hash(),
@@ -75,6 +82,11 @@ impl Committee {
 
     pub fn leader(&self, view: u64) -> ValidatorId {
         self.schedule.leader(view)
+    }
+
+    /// The validators of a cluster that may be its arbitrator.
+    pub(crate) fn delegates(&self, cluster: u16) -> &[ValidatorId] {
+        self.delegates.get(usize::from(cluster)).map_or(&[], Vec::as_slice)
     }
 
     pub fn vote_key(&self, id: ValidatorId) -> Option<&VoteKey> {

@@ -14,6 +14,19 @@ pub enum Recipients {
     Others,
     /// A single validator other than this node.
     One(ValidatorId),
+    /// Every validator of a cluster, except this one.
+    Cluster(u16),
+}
+
+impl Recipients {
+    /// Whether a validator other than the sender is among them.
+    pub fn contains(self, peer: ValidatorId) -> bool {
+        match self {
+            Self::Others => true,
+            Self::One(one) => one == peer,
+            Self::Cluster(cluster) => cluster == peer.cluster,
+        }
+    }
 }
 
 /// How a proposed block is executed.

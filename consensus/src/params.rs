@@ -18,7 +18,7 @@ pub struct Params {
     pub start: Start,
 }
 
-/// Delays, in milliseconds. They affect how quickly views advance, but never safety.
+/// Delays, in milliseconds, and the routing. They affect how quickly views advance, but never safety.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
     /// The initial estimate of the message delay between connected nodes.
@@ -32,12 +32,20 @@ pub struct Timing {
     pub processor_ms: u64,
     /// How far a proposal's time may be ahead of this node's clock.
     pub drift_ms: u64,
+    /// Whether arbitrators carry proposals and votes between clusters (SPEC 3.17). All peers must know protocol 3.
+    pub relays: bool,
 }
 
 impl Timing {
     /// Defaults for nodes at one site.
-    pub const LAN: Self =
-        Self { delta_ms: 50, delta_max_ms: 1_000, execution_ms: 150, processor_ms: 0, drift_ms: 500 };
+    pub const LAN: Self = Self {
+        delta_ms: 50,
+        delta_max_ms: 1_000,
+        execution_ms: 150,
+        processor_ms: 0,
+        drift_ms: 500,
+        relays: false,
+    };
     /// Defaults for nodes that are far apart.
     pub const WAN: Self = Self { delta_ms: 250, delta_max_ms: 2_000, ..Self::LAN };
 

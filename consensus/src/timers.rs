@@ -1,6 +1,7 @@
 //! The timers of a view (SPEC 3.7). They affect liveness, but never safety.
 
 use ledger_types::ValidatorId;
+use ledger_types::certificate::VoteKind;
 
 use crate::params::Timing;
 
@@ -148,6 +149,13 @@ impl Timers {
     /// it.
     pub(crate) fn tip_deadline(&self) -> u64 {
         self.entered_ms.saturating_add(2 * self.delta_ms())
+    }
+
+    /// How long a vote's certificate may take through the arbitrators. Other nodes may still have to execute the block
+    /// before they can NOTARIZE it.
+    pub(crate) fn relay_ms(&self, kind: VoteKind) -> u64 {
+        let execution_ms = if kind == VoteKind::Notarize { self.execution_ms() } else { 0 };
+        execution_ms.saturating_add(2 * self.delta_ms().max(1))
     }
 
     /// When to resend messages that may have been lost.

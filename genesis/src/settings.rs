@@ -121,7 +121,8 @@ impl NetworkSettings {
     /// Whether block 0 stores the setting only after it has reached protocol 3, because no earlier one checks it.
     pub(crate) fn waits_for_protocol_3(&self, key: &str) -> bool {
         self.protocols().contains(&Protocol::V3.number())
-            && (key == setting::PROCESSOR_MS || external::name_in(key).or(contract::name_in(key)).is_some())
+            && ([setting::PROCESSOR_MS, setting::ROUTING].contains(&key)
+                || external::name_in(key).or(contract::name_in(key)).is_some())
     }
 
     /// The protocol under which block 0 stores a setting. Its first batch always runs under protocol 1, because there is

@@ -78,10 +78,52 @@ fn a_batch_submitted_to_any_node_commits_once_in_two_clusters() {
     check_committed_once(2, 4);
 }
 
+/// The arbitrators of the newest view that has begun, as node 15 sees them. That node is no delegate.
+fn arbitrators(network: &Testnet) -> Vec<usize> {
+    let views = network.client(15).get("/views?limit=1");
+    let named = views["data"][0]["arbitrators"].as_array().cloned().unwrap_or_default();
+    (0..network.len()).filter(|index| named.contains(&network.name(*index).into())).collect()
+}
+
+fn counted(network: &Testnet, metric: &str) -> u64 {
+    let count = |index| {
+        let text = network.client(index).try_get("/metrics").unwrap().text;
+        text.lines().find_map(|line| line.strip_prefix(metric)?.trim().parse::<u64>().ok()).unwrap()
+    };
+    network.running().into_iter().map(count).sum()
+}
+
 #[test]
 #[ignore = "slow"]
-fn a_batch_submitted_to_any_node_commits_once_in_four_clusters() {
-    check_committed_once(4, 4);
+fn four_clusters_keep_committing_while_their_arbitrators_are_killed() {
+    let mut random = Random::from_env();
+    let mut network = Testnet::start(4, 4);
+    let crowd = Crowd::of(&network);
+    crowd.submit_during(&mut random, || {
+        for round in 0..number("DGT_NETWORK_KILLS", 6).div_ceil(6) {
+            let victims = network.wait("an arbitrator in each cluster", || {
+                Some(arbitrators(&network)).filter(|found| found.len() == 4).ok_or_else(String::new)
+            });
+            assert!(victims.iter().all(|index| index % 4 < 2), "only delegates arbitrate: {victims:?}");
+            victims.iter().for_each(|index| drop(network.kill(*index)));
+            (0..3).for_each(|number| network.client(15).commit(&batch(&format!("{round} {number}"))));
+            network.start_all();
+            network.wait_ready();
+        }
+    });
+    network.wait_same_head();
+    eprintln!("{:?}", crowd.check());
+    assert!(
+        counted(&network, "dgt_relay_sections_total") > 0
+            && counted(&network, "dgt_relay_fallbacks_total") > 0
+    );
+
+    let refusal = network.vote(&["proposal", "create", "dgt.consensus.routing=relayed"]).failed(1);
+    assert!(refusal.contains("must be auto, direct or relay"), "{refusal}");
+    network.vote(&["proposal", "create", "dgt.consensus.routing=direct"]).ok();
+    (0..3).for_each(|number| network.commit(0, &batch(&format!("direct {number}"))));
+    assert_eq!(arbitrators(&network), [0; 0]);
+    check_stopped(network);
 }
 
 /// Causes one failure: kills a node, or pauses the leader.

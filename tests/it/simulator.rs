@@ -4,6 +4,7 @@
 use std::ops::Range;
 use std::time::Instant;
 
+use simulator::sim::traffic::{Plan, measure};
 use simulator::sim::{Family, Load, Model, Scenario, Signatures, Step, Summary, Verbosity, play, run};
 use tests::measure::number_from_env;
 use tests::random::Random;
@@ -51,6 +52,9 @@ const WITH_ONE_COMMITTEE: &[&str] = &[
     "fault: old files restored",
     "fault: old files restored on a new machine",
     "fault: power lost",
+    "fault: selective arbitrator",
+    "fault: silent arbitrator",
+    "fault: slow arbitrator",
     "fault: sync failed",
     "fault: unsynced writes lost",
     "processor: batches of a lost view left behind",
@@ -72,6 +76,8 @@ const WITH_ONE_COMMITTEE: &[&str] = &[
     "rule: stored block checked",
     "rule: unassemblable",
     "sent: NULLIFY of a range",
+    "sent: RELAY",
+    "sent: SECTION",
     "sent: REQUEST blocks",
     "sent: REQUEST entries",
     "sent: REQUEST proposal",
@@ -105,6 +111,7 @@ const WITH_CHANGES: &[&str] = &[
     "rule: older boundary served",
     "rule: removed validator switched off",
     "rule: stranded validator follows",
+    "sent: SECTION",
     "start: newcomer trusted",
 ];
 
@@ -259,4 +266,37 @@ fn overloaded_nodes_do_not_flood_each_other_with_repeats() {
         outcome.blocks
     );
     assert!(votes < 2.5 && certificates < 25.0, "a block needs 2 votes and 1 certificate");
+}
+
+const RELAYING: Plan =
+    Plan { clusters: 8, nodes: 8, relays: true, blocks: 8, between_ms: 30, silent_cluster: None };
+
+#[test]
+fn arbitrators_carry_a_tenth_of_the_frames_and_each_batch_once_in_little_more_time() {
+    let [direct, relayed] = [false, true].map(|relays| measure(Plan { relays, ..RELAYING }));
+    println!("{direct:?}\n{relayed:?}");
+    assert!(relayed.crossing_frames * 10 <= direct.crossing_frames);
+    assert_eq!(
+        (relayed.crossing_batches, relayed.fallbacks, relayed.lost_views),
+        (7 * RELAYING.blocks, 0, 0)
+    );
+    assert!(relayed.finality_us * 10 <= direct.finality_us * 11);
+}
+
+/// Sections of exactly a cluster's quorum are no quorum in 4x6, and 2x5 and 3x4 need every cluster.
+#[test]
+fn a_cluster_whose_arbitrators_relay_nothing_costs_no_view() {
+    for (clusters, nodes) in [(4, 4), (4, 6), (2, 5), (3, 4)] {
+        for between_ms in [0, 30] {
+            let plan = Plan { clusters, nodes, between_ms, blocks: 70, ..RELAYING };
+            assert_eq!(measure(Plan { blocks: 8, ..plan }).fallbacks, 0, "{plan:?}");
+            let traffic = measure(Plan { silent_cluster: Some(1), ..plan });
+            assert_eq!(traffic.lost_views, 0, "{plan:?}");
+            // Nodes try their arbitrators again in each stretch of views.
+            assert!(
+                (2 * nodes..=4 * clusters * nodes).contains(&(traffic.fallbacks as usize)),
+                "{plan:?}: {traffic:?}"
+            );
+        }
+    }
 }

@@ -99,6 +99,8 @@ pub struct Pipeline {
     rejected: Counter,
     view_ends: [Counter; VIEW_ENDS.len()],
     missed_votes: Family<ValidatorLabels, Counter>,
+    sections: Counter,
+    fallbacks: Counter,
     validators: Mutex<BTreeMap<ValidatorId, ValidatorLabels>>,
 }
 
@@ -124,6 +126,8 @@ impl Pipeline {
             rejected: Counter::default(),
             view_ends,
             missed_votes: missed.clone(),
+            sections: Counter::default(),
+            fallbacks: Counter::default(),
             validators: Mutex::default(),
         };
         let about = "Duration of each stage, from the arrival of a request until its block is readable";
@@ -154,6 +158,10 @@ impl Pipeline {
         let about =
             "Views in which this node received votes from a quorum, but none from the named validator";
         registry.register("votes_missed", about, missed);
+        let about = "Sections of votes that this node sent or passed on as an arbitrator";
+        registry.register("relay_sections", about, pipeline.sections.clone());
+        let about = "Times that this node fell back to direct routing, because a certificate was overdue";
+        registry.register("relay_fallbacks", about, pipeline.fallbacks.clone());
         Arc::new(pipeline)
     }
 
@@ -228,6 +236,14 @@ impl Pipeline {
 
     pub fn view_ended(&self, outcome: ViewEnd) {
         self.view_ends[outcome as usize].inc();
+    }
+
+    pub fn section_sent(&self) {
+        self.sections.inc();
+    }
+
+    pub fn fell_back(&self, times: u64) {
+        self.fallbacks.inc_by(times);
     }
 
     /// Counts a view in which a validator did not vote.

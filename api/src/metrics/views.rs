@@ -15,6 +15,8 @@ pub struct ViewRecord {
     pub(crate) epoch: u64,
     pub(crate) view: u64,
     pub leader: ValidatorId,
+    /// Empty unless the network relays.
+    pub arbitrators: Vec<ValidatorId>,
     /// The height and id of the view's block.
     pub block: Option<(u64, BlockId)>,
     pub proposed: Option<Instant>,
@@ -39,6 +41,7 @@ impl ViewRecord {
             epoch,
             view,
             leader,
+            arbitrators: Vec::new(),
             block: None,
             proposed: None,
             certified: None,

@@ -30,6 +30,7 @@ pub(crate) fn view_shape(record: &ViewRecord) -> Option<View> {
     let began = record.began()?;
     let ms = |at: Option<Instant>| at.map(|at| milliseconds(at.duration_since(began)));
     Some(View {
+        arbitrators: record.arbitrators.iter().map(ToString::to_string).collect(),
         block_id: record.block.map(|(_, id)| id),
         block_num: record.block.map(|(height, _)| U64(height)),
         certified_ms: ms(record.certified),

@@ -13,6 +13,9 @@ use crate::scalars::{Hex, U64, words};
 /// arrived.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct View {
+    /// The validators that carried the votes between clusters, as this node saw them. Absent unless the network relays.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub arbitrators: Vec<String>,
     #[schemars(with = "Option<Hex<128>>")]
     pub block_id: Option<BlockId>,
     pub block_num: Option<U64>,

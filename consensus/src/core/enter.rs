@@ -24,7 +24,7 @@ impl Core {
         self.is_refused = false;
         self.entry = Some(certificate.clone());
         self.effects.push(Effect::EnterView { view: self.view, leader: self.committee.leader(self.view) });
-        self.send(Recipients::Others, Message::Certificate(certificate));
+        self.announce(certificate);
         true
     }
 

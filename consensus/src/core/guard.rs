@@ -24,6 +24,8 @@ const PATIENCE_MS: u64 = 2_000;
 /// the running machine may be restored, and answers from before the snapshot say nothing about what the node signed
 /// afterwards.
 const QUESTION_MS: u64 = 10_000;
+/// The size of the committee lengthens the pause between two questions to at most this many milliseconds.
+const LONGEST_PAUSE_MS: u64 = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
@@ -389,7 +391,10 @@ impl Core {
             None => self.new_question(),
         };
         let delta_ms = self.timers.delta_ms().max(1);
-        self.guard.ask_at_ms = self.now.monotonic_ms.saturating_add(2 * delta_ms);
+        // When all nodes start together, questions and answers grow with the square of their number.
+        let validators = self.committee.topology().validators().count() as u64;
+        let crowd_ms = (validators * validators / 4).min(LONGEST_PAUSE_MS);
+        self.guard.ask_at_ms = self.now.monotonic_ms.saturating_add(crowd_ms.max(2 * delta_ms));
         self.send(Recipients::Others, Message::GuardRequest(request));
     }
 

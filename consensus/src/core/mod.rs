@@ -11,9 +11,10 @@
 //! | propose | this node leads | `BuildProposal` | `propose` |
 //! | give up | a deadline has passed, or the proposal is invalid | NULLIFY | `vote` |
 //! | repeat | a view or the tip is stalled | `Send` of earlier votes and certificates | `enter` |
+//! | relay | a section is due, or a certificate did not come through the arbitrators | `Send` of a SECTION, or of withheld messages | `relay` |
 //! | gather, catch up | entries or final blocks are missing | `Send` of a REQUEST | `check`, `catch_up` |
 //! | guard | this node may have lost vote history | voting stops, GUARD_REQUEST | `guard` |
-//! | live | once a second | HEARTBEAT | `peers` |
+//! | live | every second or two | HEARTBEAT | `peers` |
 //! | release | records became durable | `Send` of held messages, which this node also handles | `release` |
 
 mod boundary;
@@ -29,6 +30,7 @@ mod passed;
 mod peers;
 mod propose;
 mod receive;
+mod relay;
 mod release;
 mod restore;
 mod state;
@@ -36,5 +38,6 @@ mod status;
 mod vote;
 
 pub use peers::PeerStatus;
+pub use relay::BatchRoute;
 pub use state::Core;
 pub use status::{CommittedHead, CoreStatus, Duty, Role};

@@ -51,6 +51,8 @@ pub(super) struct Peers {
     /// After this time, any peer that has never been heard from counts as unreachable.
     listened_ms: u64,
     heartbeat_at_ms: u64,
+    /// Whether the last heartbeat that was due has been sent.
+    has_beaten: bool,
     /// The last known status of each peer. There is at most one entry per validator.
     known: BTreeMap<ValidatorId, PeerStatus>,
     /// The peers that have signalled that they are not voting, each with the times of its first and latest signal. At
@@ -69,6 +71,7 @@ impl Peers {
         Self {
             listened_ms: now_ms.saturating_add(SILENCE_MS),
             heartbeat_at_ms: now_ms,
+            has_beaten: false,
             known: BTreeMap::new(),
             asking: BTreeMap::new(),
             returned_ms: BTreeMap::new(),
@@ -199,15 +202,11 @@ impl Core {
         let now_ms = self.now.monotonic_ms;
         if self.heartbeat_deadline().is_some_and(|due| due <= now_ms) {
             self.peers.heartbeat_at_ms = now_ms.saturating_add(HEARTBEAT_MS);
-            let heartbeat = self.safety.heartbeat(Heartbeat {
-                signer: self.own,
-                view: self.view,
-                final_view: self.safety.floor(),
-                final_height: self.blocks.head().header.height,
-                wall_ms: self.now.wall_ms,
-                signature: Signature::ZERO,
-            });
-            self.send(Recipients::Others, Message::Heartbeat(heartbeat));
+            // A network that relays is large, and heartbeats are most of what it costs while it is idle.
+            self.peers.has_beaten = !(self.timing.relays && self.peers.has_beaten);
+            if self.peers.has_beaten {
+                self.beat();
+            }
             if self.timers.entered_ms().saturating_add(HEARTBEAT_MS) <= now_ms {
                 self.keep_cover();
                 self.ask_to_leave();
@@ -221,6 +220,18 @@ impl Core {
             self.timers.on_quorum_back();
         }
         false
+    }
+
+    fn beat(&mut self) {
+        let heartbeat = self.safety.heartbeat(Heartbeat {
+            signer: self.own,
+            view: self.view,
+            final_view: self.safety.floor(),
+            final_height: self.blocks.head().header.height,
+            wall_ms: self.now.wall_ms,
+            signature: Signature::ZERO,
+        });
+        self.send(Recipients::Others, Message::Heartbeat(heartbeat));
     }
 
     /// Logs an error, once, when a quorum is reachable but too few of its validators are able to vote.

@@ -33,6 +33,8 @@ impl Core {
             Message::Request(request) => self.on_request(request),
             // These come only from peers, and `on_peer_message` handles them.
             Message::Entries(_)
+            | Message::Section(_)
+            | Message::Relay(_)
             | Message::Run(_)
             | Message::Heartbeat(_)
             | Message::GuardRequest(_)
@@ -63,6 +65,8 @@ impl Core {
         match message {
             Message::Entries(entries) => return self.on_entries(from, entries),
             Message::Run(run) => return self.on_run(from, *run),
+            Message::Section(section) => return self.on_section(from, section),
+            Message::Relay(propose) => return self.on_relay(from, propose),
             Message::Heartbeat(heartbeat) => return self.on_heartbeat(from, &heartbeat),
             Message::GuardAnswer(answer) => return self.on_guard_answer(&answer),
             Message::GuardRequest(request) => {
@@ -74,17 +78,26 @@ impl Core {
                 return self.on_guard_request(&request);
             }
             // Check that this node has a record of every statement that bears its signature.
-            Message::Vote(vote) if vote.signer == self.own => self.check_own_vote(&vote),
             Message::Propose(ref propose) if propose.header.proposer == self.own => {
                 self.check_own_proposal(propose.candidate());
             }
             Message::Propose(ref propose) if !self.is_welcome(from, propose.candidate()) => {
                 return Err(Ignored::Unasked);
             }
-            Message::Vote(vote) => self.guard.note_vote(&vote),
+            Message::Vote(vote) => {
+                self.note_shown(&vote);
+                if vote.signer == from {
+                    self.on_direct_vote(&vote);
+                }
+            }
             _ => {}
         }
         self.on_message(message)
+    }
+
+    /// Shows the rollback guard a vote that a peer has delivered.
+    pub(super) fn note_shown(&mut self, vote: &Vote) {
+        if vote.signer == self.own { self.check_own_vote(vote) } else { self.guard.note_vote(vote) }
     }
 
     /// The cost of a request, based on the size of its answer.
@@ -159,24 +172,42 @@ impl Core {
 
     fn on_vote(&mut self, vote: Vote) -> Result<(), Ignored> {
         let view = vote.statement.view();
-        let floor = self.safety.floor();
+        let is_nullify_left = view < self.view && vote.statement.kind() == VoteKind::Nullify;
+        let outcome = self.add_vote(vote);
+        // A late vote is normal. But a duplicate vote, or a NULLIFY for a past view, means that the signer is lagging.
+        if is_nullify_left || outcome.is_err_and(|cause| cause != Ignored::TooFarAhead) {
+            self.help(vote.signer, view);
+        }
+        outcome.and_then(|()| self.certify_with(&vote))
+    }
+
+    /// Like [`Self::on_vote`], for a vote in a section, which says nothing about how far its signer is. Succeeds if the
+    /// vote is new.
+    pub(super) fn count_vote(&mut self, vote: Vote) -> Result<(), Ignored> {
+        self.add_vote(vote)?;
+        let _ignored = self.certify_with(&vote);
+        Ok(())
+    }
+
+    fn add_vote(&mut self, vote: Vote) -> Result<(), Ignored> {
+        let view = vote.statement.view();
         if view > self.view.saturating_add(VOTE_WINDOW) {
             return Err(Ignored::TooFarAhead);
         }
-        if view < floor {
-            self.help(vote.signer, view);
+        if view < self.safety.floor() {
             return Err(Ignored::Stale);
         }
         self.note_evidence(self.views.contradiction(&vote));
-        let outcome = self.views.add_vote(vote);
-        // A late vote is normal. But a duplicate vote, or a NULLIFY for a past view, means that the signer is lagging.
-        if outcome.is_err() || (view < self.view && vote.statement.kind() == VoteKind::Nullify) {
-            self.help(vote.signer, view);
-        }
-        outcome?;
-        if view <= floor {
+        self.views.add_vote(vote)
+    }
+
+    /// Makes the certificate that a new vote completes.
+    fn certify_with(&mut self, vote: &Vote) -> Result<(), Ignored> {
+        let view = vote.statement.view();
+        if view <= self.safety.floor() {
             return Err(Ignored::Stale);
         }
+        self.note_for_section(vote);
         let certified = vote.statement.certified();
         let Some(slot) = self.views.get(view) else { return Ok(()) };
         let is_news = match certified {
@@ -211,9 +242,7 @@ impl Core {
 
     /// Checks each vote in a certificate for conflicts with its signer's other known votes.
     fn note_contradictions(&mut self, certificate: &Certificate) {
-        for (signer, part) in certificate.votes() {
-            let Some(statement) = certificate.certified().statement(part.from_view) else { continue };
-            let vote = Vote { signer, statement, signature: part.signature };
+        for vote in Vote::all_in(certificate) {
             self.note_evidence(self.views.contradiction(&vote));
         }
     }

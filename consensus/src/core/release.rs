@@ -5,7 +5,7 @@ use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId};
 
 use super::state::Core;
-use crate::effect::{Effect, Recipients};
+use crate::effect::Effect;
 use crate::message::{Message, VerifiedMessage};
 
 #[derive(Debug)]
@@ -45,7 +45,7 @@ impl Core {
     fn let_go(&mut self, held: Held) {
         match held {
             Held::Message(message) => {
-                self.send(Recipients::Others, (*message).clone());
+                self.spread(&message);
                 // This node's own message may be stale by now. That is harmless, as with a stale message from a peer.
                 let _ignored = self.on_message(VerifiedMessage::own(*message).into_message());
             }

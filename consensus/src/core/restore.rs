@@ -10,6 +10,7 @@ use super::gather::Gathers;
 use super::guard::Guard;
 use super::peers::Peers;
 use super::propose::Building;
+use super::relay::Relay;
 use super::release::Held;
 use super::state::Core;
 use super::status::CommittedHead;
@@ -103,6 +104,7 @@ impl Core {
             asked: None,
             guard: Guard::new(start),
             peers: Peers::new(now.monotonic_ms),
+            relay: Relay::default(),
             evidence: BTreeMap::new(),
             questions: BTreeMap::new(),
             answered_ms: BTreeMap::new(),

@@ -16,6 +16,7 @@ use super::gather::Gathers;
 use super::guard::Guard;
 use super::peers::Peers;
 use super::propose::Building;
+use super::relay::Relay;
 use super::release::Held;
 use crate::blocks::BlockTree;
 use crate::committee::Committee;
@@ -65,6 +66,7 @@ pub struct Core {
     pub(super) asked: Option<Asked>,
     pub(super) guard: Guard,
     pub(super) peers: Peers,
+    pub(super) relay: Relay,
     /// The first piece of evidence recorded against each faulty validator.
     pub(super) evidence: BTreeMap<ValidatorId, Evidence>,
     /// For each peer, the start time of its current rate-limit window and the cost of its requests so far. At most one
@@ -106,6 +108,7 @@ impl Core {
             self.catch_up_deadline(),
             self.guard_deadline_above_origin(),
             self.heartbeat_deadline(),
+            self.relay_deadline(),
         ];
         next.into_iter().flatten().min().map(|due| due.max(self.now.monotonic_ms.saturating_add(1)))
     }
@@ -157,10 +160,11 @@ impl Core {
         if self.is_epoch_over() {
             return self.release();
         }
-        let rules: [fn(&mut Self) -> bool; 14] = [
+        let rules: [fn(&mut Self) -> bool; 15] = [
             Self::release,
             Self::guard_above_origin,
             Self::live,
+            Self::relay,
             Self::decide,
             Self::catch_up,
             Self::gather,

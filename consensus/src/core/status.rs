@@ -66,6 +66,10 @@ pub struct CoreStatus {
     pub is_quorum_voting: bool,
     /// The number of validators proven faulty.
     pub offenders: usize,
+    /// Whether the network's votes travel through arbitrators.
+    pub relays: bool,
+    /// How often this core has fallen back to direct routing.
+    pub fallbacks: u64,
 }
 
 impl Core {
@@ -86,6 +90,8 @@ impl Core {
             is_quorum_heard: self.is_quorum_heard(),
             is_quorum_voting: self.is_quorum_voting(),
             offenders: self.evidence.len(),
+            relays: self.timing.relays,
+            fallbacks: self.relay.fallbacks,
         }
     }
 

@@ -34,6 +34,8 @@ const RUN: u8 = 6;
 const HEARTBEAT: u8 = 7;
 const GUARD_REQUEST: u8 = 8;
 const GUARD_ANSWER: u8 = 9;
+const SECTION: u8 = 10;
+const RELAY: u8 = 11;
 
 impl Message {
     pub fn encode(&self) -> Vec<u8> {
@@ -57,6 +59,8 @@ impl Message {
             Self::Heartbeat(heartbeat) => heartbeat.encode(writer.u8(HEARTBEAT)),
             Self::GuardRequest(request) => request.encode(writer.u8(GUARD_REQUEST)),
             Self::GuardAnswer(answer) => answer.encode(writer.u8(GUARD_ANSWER)),
+            Self::Section(section) => section.encode(writer.u8(SECTION)),
+            Self::Relay(propose) => propose.encode(writer.u8(RELAY)),
         }
         writer.finish()
     }
@@ -84,6 +88,8 @@ impl Message {
             HEARTBEAT => Self::Heartbeat(Heartbeat::decode(&mut reader)?),
             GUARD_REQUEST => Self::GuardRequest(GuardRequest::decode(&mut reader)?),
             GUARD_ANSWER => Self::GuardAnswer(Box::new(GuardAnswer::decode(&mut reader)?)),
+            SECTION => Self::Section(Certificate::decode(&mut reader)?),
+            RELAY => Self::Relay(Box::new(Propose::decode(&mut reader)?)),
             _ => return reader.bad("message tag"),
         };
         reader.finish()?;

@@ -38,6 +38,10 @@ pub enum Message {
     GuardRequest(GuardRequest),
     /// Answers a [`GuardRequest`].
     GuardAnswer(Box<GuardAnswer>),
+    /// NOTARIZE or FINALIZE votes of one cluster, on their way to the others. They need not be a quorum.
+    Section(Certificate),
+    /// A leader's block, which the receiver passes on to its cluster.
+    Relay(Box<Propose>),
 }
 
 /// A leader's proposal, without the block's entries.
@@ -69,6 +73,16 @@ pub struct Vote {
     pub signer: ValidatorId,
     pub statement: Statement,
     pub signature: Signature,
+}
+
+impl Vote {
+    /// The votes that a certificate or a section consists of.
+    pub fn all_in(certificate: &Certificate) -> impl Iterator<Item = Self> + '_ {
+        certificate.votes().filter_map(|(signer, part)| {
+            let statement = certificate.certified().statement(part.from_view)?;
+            Some(Self { signer, statement, signature: part.signature })
+        })
+    }
 }
 
 /// A signed request. There is no dedicated response type: the peer replies with ordinary messages.
@@ -125,7 +139,7 @@ pub const RUN_HEADERS: usize = 1_024;
 /// The maximum number of bodies in one [`BlockRange`]. Fewer are sent if they are large, but always at least one.
 pub const RUN_BODIES: usize = 64;
 
-/// Every validator sends a heartbeat once a second. Heartbeats reveal unreachable and lagging validators and are used
+/// Every validator sends a heartbeat every second or two. Heartbeats reveal unreachable and lagging validators and are used
 /// for monitoring. They never affect which blocks become final.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Heartbeat {

@@ -5,7 +5,7 @@ use ledger_types::hash::sha512_256;
 use ledger_types::{BlockHeader, BlockId, Hash, Rollback, Signature, ValidatorId};
 use thiserror::Error;
 
-use super::{BlockRange, GuardAnswer, GuardRequest, Heartbeat, Message, Propose, Wanted};
+use super::{BlockRange, GuardAnswer, GuardRequest, Heartbeat, Message, Propose, Vote, Wanted};
 use crate::certificates::{self, CertificateError};
 use crate::committee::Committee;
 use crate::crypto::Verifier;
@@ -37,6 +37,8 @@ pub enum VerifyError {
     /// The answer attributes another validator's statement to the asker.
     #[error("the answer contains a statement that the asker did not sign")]
     MisplacedAnswer,
+    #[error("the section does not consist of one cluster's votes for a block of this epoch")]
+    BrokenSection,
     #[error(transparent)]
     Certificate(#[from] CertificateError),
 }
@@ -111,7 +113,13 @@ impl Message {
                     certificates::check(proof, committee, verifier)?;
                 }
             }
-            Self::Propose(propose) => {
+            Self::Section(section) => {
+                check_section(section, committee)?;
+                for vote in Vote::all_in(section) {
+                    signed(vote.signer, &committee.statement_bytes(&vote.statement), &vote.signature)?;
+                }
+            }
+            Self::Propose(propose) | Self::Relay(propose) => {
                 check_header(&propose.header, committee)?;
                 if propose.header.network_id != committee.network_id() {
                     return Err(VerifyError::ForeignHeader);
@@ -164,6 +172,14 @@ pub(crate) fn answer_bytes(committee: &Committee, answer: &GuardAnswer) -> Vec<u
     let mut writer = committee.signed_bytes(GUARD_ANSWER_KIND);
     answer.encode_fields(&mut writer);
     writer.finish()
+}
+
+fn check_section(section: &Certificate, committee: &Committee) -> Result<(), VerifyError> {
+    let mut clusters = section.signers().map(|signer| signer.cluster);
+    let is_of_one = clusters.next().is_some_and(|first| clusters.all(|cluster| cluster == first));
+    let is_right =
+        is_of_one && section.certified().candidate().is_some() && section.epoch() == committee.epoch();
+    is_right.then_some(()).ok_or(VerifyError::BrokenSection)
 }
 
 fn check_seen(answer: &GuardAnswer) -> Result<(), VerifyError> {

@@ -215,7 +215,9 @@ fn evidence() -> impl Strategy<Value = Evidence> {
 fn messages() -> impl Strategy<Value = Message> {
     prop_oneof![
         proposals().prop_map(|propose| Message::Propose(Box::new(propose))),
+        proposals().prop_map(|propose| Message::Relay(Box::new(propose))),
         votes().prop_map(Message::Vote),
+        certificates().prop_map(Message::Section),
         certificates().prop_map(Message::Certificate),
         requests().prop_map(Message::Request),
         entries().prop_map(Message::Entries),

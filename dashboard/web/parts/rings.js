@@ -104,7 +104,8 @@ function ring(view, now, validators, radius, closedAt, nameOf) {
         isLeader || room >= LABEL_ROOM
           ? el(isLeader ? 'text.stage' : 'text', { x, y }, short, isLeader && words.leads)
           : el('title', {}, name);
-      return el('g', { transform: `translate(${point(radius, turn)})` }, dot(votes, size), label);
+      const halo = view.arbitrators?.includes(validator) && el('circle.arbitrator', { r: 1.45 * size });
+      return el('g', { transform: `translate(${point(radius, turn)})` }, halo, dot(votes, size), label);
     }),
   );
 }

@@ -26,6 +26,8 @@ pub const DELTA0_MS: &str = "dgt.consensus.delta0_ms";
 pub const DELTA_MAX_MS: &str = "dgt.consensus.delta_max_ms";
 /// How long a leader asks its transaction processors about one batch ([`processor_ms`](crate::external::processor_ms)).
 pub const PROCESSOR_MS: &str = "dgt.consensus.processor_ms";
+/// How votes, proposals and batches travel between clusters: `auto`, `direct` or `relay`. Since protocol 3.
+pub const ROUTING: &str = "dgt.consensus.routing";
 /// Has no effect. The key is still accepted because network files and settings proposals may contain it.
 pub const RETAIN_HEIGHTS: &str = "dgt.consensus.retain_heights";
 /// The maximum number of coins that the `dec` faucet pays per request. If unset or 0, the faucet is disabled.
@@ -48,7 +50,7 @@ pub const TOPOLOGY: &str = "dgt.topology";
 pub const TOPOLOGY_ADDRESSES: &str = "dgt.topology.addresses";
 
 /// The settings that dgt reads and members can vote on, besides the definitions of external families and contracts.
-pub const VOTED_KEYS: [&str; 15] = [
+pub const VOTED_KEYS: [&str; 16] = [
     AUTHORIZED_KEYS,
     APPROVAL_THRESHOLD,
     crate::identity::ALLOWED_KEYS,
@@ -58,6 +60,7 @@ pub const VOTED_KEYS: [&str; 15] = [
     DELTA0_MS,
     DELTA_MAX_MS,
     PROCESSOR_MS,
+    ROUTING,
     RETAIN_HEIGHTS,
     DEC_FAUCET,
     CONTAINER_ADMINS,

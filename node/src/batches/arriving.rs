@@ -15,6 +15,14 @@ use crate::quota::Permit;
 /// copy may be forged.
 pub(super) type Arrival = (BatchId, NetKey);
 
+/// The frame in which batches came.
+pub(super) struct Delivery {
+    /// Counts the frame against its sender's quota.
+    pub(super) _permit: Permit,
+    /// Whether the sender has to answer for the signatures. A carrier does not.
+    pub(super) is_vouched: bool,
+}
+
 /// Unverified batches from peers. Their total size is bounded, because each peer has a quota.
 #[derive(Default)]
 pub(crate) struct Arriving {
@@ -31,7 +39,7 @@ struct ArrivingBatches {
 
 enum VerificationStage {
     /// Not being verified yet.
-    Waits(Batch, Arc<Permit>),
+    Waits(Batch, Arc<Delivery>),
     /// Being verified.
     Begun,
 }
@@ -40,7 +48,7 @@ enum VerificationStage {
 pub(super) struct Begun {
     batch: Batch,
     end: End,
-    permit: Arc<Permit>,
+    delivery: Arc<Delivery>,
 }
 
 /// A batch with valid signatures. It stays in the [`Arriving`] set until this guard is dropped, which happens once the
@@ -48,7 +56,7 @@ pub(super) struct Begun {
 pub(super) struct VerifiedBatch {
     pub(super) batch: Verified<Batch>,
     _end: End,
-    _permit: Arc<Permit>,
+    _delivery: Arc<Delivery>,
 }
 
 /// Removes a batch from the arriving set on drop.
@@ -63,7 +71,7 @@ impl Arriving {
         &self,
         from: NetKey,
         batches: Vec<Batch>,
-        permit: &Arc<Permit>,
+        delivery: &Arc<Delivery>,
     ) -> Vec<(Arrival, usize)> {
         let mut held = self.held.lock();
         let mut new = Vec::with_capacity(batches.len());
@@ -71,7 +79,7 @@ impl Arriving {
             let arrival = (batch.id, from);
             held.batches.entry(arrival).or_insert_with(|| {
                 new.push((arrival, batch.encoded_len()));
-                VerificationStage::Waits(batch, permit.clone())
+                VerificationStage::Waits(batch, delivery.clone())
             });
         }
         new
@@ -83,8 +91,8 @@ impl Arriving {
         let stage = held.batches.get_mut(&arrival)?;
         match std::mem::replace(stage, VerificationStage::Begun) {
             VerificationStage::Begun => None,
-            VerificationStage::Waits(batch, permit) => {
-                Some(Begun { batch, end: End { arriving: self.clone(), arrival }, permit })
+            VerificationStage::Waits(batch, delivery) => {
+                Some(Begun { batch, end: End { arriving: self.clone(), arrival }, delivery })
             }
         }
     }
@@ -135,15 +143,16 @@ impl Begun {
     /// Returns the batches whose signatures are valid for the pool. Each other one is an offence of its sender.
     pub(super) fn verify(piece: Vec<Self>, signatures: &Signatures) -> Vec<VerifiedBatch> {
         let (batches, guards): (Vec<Batch>, Vec<_>) =
-            piece.into_iter().map(|Self { batch, end, permit }| (batch, (end, permit))).unzip();
+            piece.into_iter().map(|Self { batch, end, delivery }| (batch, (end, delivery))).unzip();
         let mut verified = Vec::with_capacity(batches.len());
-        for (verdict, (end, permit)) in
+        for (verdict, (end, delivery)) in
             signatures.verify(signatures.of_pool(), batches).into_iter().zip(guards)
         {
             match verdict {
-                Ok(batch) => verified.push(VerifiedBatch { batch, _end: end, _permit: permit }),
+                Ok(batch) => verified.push(VerifiedBatch { batch, _end: end, _delivery: delivery }),
                 // The sender may already have committed the vote for protocol 3.
                 Err(error) if error.is_torsion() => {}
+                Err(_) if !delivery.is_vouched => {}
                 Err(error) => {
                     let (batch, from) = end.arrival;
                     end.arriving.held.lock().offences.insert(from, format!("batch {batch}: {error}"));

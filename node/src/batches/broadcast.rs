@@ -1,14 +1,16 @@
-//! Sends batches from this node's clients to all peers, and resends batches that stay pending.
+//! Sends batches from this node's clients to all peers, directly or through carriers, and resends batches that stay
+//! pending.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
-use consensus::Recipients;
+use consensus::{BatchRoute, Recipients};
 use ledger::Pool;
 use ledger_types::limits::BATCHES_PER_LIST;
 use ledger_types::{Batch, Verified, batch_list};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
 
+use super::hop::Hop;
 use crate::network::{Links, StreamKind};
 
 /// The maximum total size of the batches in one frame, in bytes. A larger batch gets a frame of its own.
@@ -24,20 +26,53 @@ pub(crate) struct Broadcast {
     pool: Arc<Pool>,
     /// When pending batches were last resent.
     repeated_ms: Mutex<u64>,
+    /// `None` unless the network relays.
+    route: RwLock<Option<BatchRoute>>,
 }
 
 impl Broadcast {
     pub(crate) fn new(links: Links, pool: Arc<Pool>) -> Self {
-        Self { links, pool, repeated_ms: Mutex::default() }
+        Self { links, pool, repeated_ms: Mutex::default(), route: RwLock::default() }
+    }
+
+    pub(crate) fn set_route(&self, route: Option<BatchRoute>) {
+        *self.route.write() = route;
+    }
+
+    pub(super) fn relays(&self) -> bool {
+        self.route.read().is_some()
     }
 
     /// Sends admitted batches to all connected peers. A peer that is disconnected catches up later: it requests the
     /// batches when a block refers to them, or receives them through [`Self::repeat`].
     pub(crate) fn send(&self, batches: &[Verified<Batch>]) {
-        if self.links.has_peers() {
-            for frame in frames(batches.iter().map(|batch| &**batch)) {
-                self.links.put(Recipients::Others, StreamKind::Batches, &frame);
+        if !self.links.has_peers() {
+            return;
+        }
+        let route = self.route.read().clone();
+        let put = |to, frame: &Bytes| self.links.put(to, StreamKind::Batches, frame);
+        for frame in frames(batches.iter().map(|batch| &**batch)) {
+            let Some(BatchRoute { cluster, carriers }) = &route else {
+                put(Recipients::Others, &frame);
+                continue;
+            };
+            put(Recipients::Cluster(*cluster), &frame);
+            let marked = Hop::ToCarrier.mark(&frame);
+            for carrier in carriers {
+                match self.links.reaches(*carrier) {
+                    true => put(Recipients::One(*carrier), &marked),
+                    false => put(Recipients::Cluster(carrier.cluster), &frame),
+                }
             }
+        }
+    }
+
+    /// Passes another cluster's batches on to this node's own. They are not verified yet: if they waited for that, the
+    /// proposal that names them would overtake them.
+    pub(super) fn pass_on(&self, batches: &[Batch]) {
+        let Some(cluster) = self.route.read().as_ref().map(|route| route.cluster) else { return };
+        for frame in frames(batches.iter()) {
+            self.links.put(Recipients::Cluster(cluster), StreamKind::Batches, &Hop::FromCarrier.mark(&frame));
         }
     }
 

@@ -15,6 +15,7 @@ mod clients;
 mod collector;
 mod governors;
 mod hooks;
+mod hop;
 mod peers;
 mod queue;
 mod signatures;

@@ -13,8 +13,10 @@ use ledger_types::{Batch, batch_list};
 use tokio::task::spawn_blocking;
 
 use super::admission::Admission;
-use super::arriving::{Arrival, Begun, VerifiedBatch};
+use super::arriving::{Arrival, Begun, Delivery, VerifiedBatch};
+use super::broadcast::Broadcast;
 use super::hooks::EngineHooks;
+use super::hop::Hop;
 use super::queue::{Queue, Verify};
 use super::verifiers::Verifiers;
 use crate::quota::{PeerQuotas, Permit};
@@ -36,6 +38,7 @@ pub(crate) struct PeerIntake {
 
 struct PeerBatches {
     admission: Arc<Admission>,
+    broadcast: Arc<Broadcast>,
     // Must be dropped last: dropping it ends the admission thread, after which shutdown closes the ledger's files.
     verified: Sender<Vec<VerifiedBatch>>,
 }
@@ -45,6 +48,7 @@ impl PeerIntake {
     pub(crate) fn start(
         verifiers: Arc<Verifiers>,
         admission: Arc<Admission>,
+        broadcast: Arc<Broadcast>,
         engine: EngineHooks,
     ) -> std::io::Result<Self> {
         let (verified, checked) = channel();
@@ -55,7 +59,7 @@ impl PeerIntake {
         };
         let thread = Joined::spawn("admit", move |reason| fail(reason), admit)?;
         let quotas = PeerQuotas::new(ARRIVING_FRAMES, ARRIVING_BYTES);
-        let batches = Queue::new(verifiers, PeerBatches { admission, verified });
+        let batches = Queue::new(verifiers, PeerBatches { admission, broadcast, verified });
         Ok(Self { quotas, batches, _admission: thread })
     }
 
@@ -86,8 +90,9 @@ impl Queue<PeerBatches> {
     /// synchronous call. Otherwise the task could be cancelled between the two steps when the link closes, and the
     /// batches would stay queued forever.
     fn hold(self: &Arc<Self>, from: NetKey, frame: Bytes, permit: Permit) -> Result<(), String> {
-        let admission = &self.to.admission;
-        let mut batches = unknown(frame, admission)?;
+        let PeerBatches { admission, broadcast, .. } = &self.to;
+        let (hop, list) = Hop::read(frame);
+        let mut batches = unknown(list, admission)?;
         // Check for room before verifying signatures, so that a peer's batches cost almost nothing while the pool is
         // full.
         if admission.pool.is_crowded() {
@@ -95,7 +100,11 @@ impl Queue<PeerBatches> {
             batches.retain(|batch| admission.foresee(std::slice::from_ref(batch), BatchSource::Peer).is_ok());
         }
         admission.signatures.follow_head().unwrap_or_else(|error| unreadable(&error));
-        self.put(admission.arriving.hold(from, batches, &Arc::new(permit)));
+        if hop == Some(Hop::ToCarrier) {
+            broadcast.pass_on(&batches);
+        }
+        let is_vouched = !(hop == Some(Hop::FromCarrier) && broadcast.relays());
+        self.put(admission.arriving.hold(from, batches, &Arc::new(Delivery { _permit: permit, is_vouched })));
         Ok(())
     }
 }

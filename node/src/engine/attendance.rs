@@ -1,5 +1,5 @@
-//! Detects missed votes. Every vote is broadcast to all validators. If a view reaches a quorum but this node receives
-//! no vote from a validator, that validator counts as having missed the vote.
+//! Detects missed votes. If a view reaches a quorum but this node receives no vote from a validator, that validator
+//! counts as having missed the vote. While the network relays, that holds only for this node's own cluster.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

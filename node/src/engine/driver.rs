@@ -22,6 +22,7 @@ use super::halt::HaltFile;
 use super::handle::Shown;
 use super::meter::BlockTimer;
 use super::pace::FailedView;
+use crate::batches::Broadcast;
 use crate::clock::Clock;
 use crate::fault::Fault;
 use crate::network::Links;
@@ -43,6 +44,7 @@ pub(super) struct Driver {
     pub(super) decided: Sender<Decided>,
     pub(super) questions: Questions,
     pub(super) links: Links,
+    pub(super) broadcast: Arc<Broadcast>,
     pub(super) shown: Arc<Mutex<Shown>>,
     pub(super) meter: BlockTimer,
     pub(super) fault: Arc<Fault>,
@@ -68,6 +70,7 @@ impl Driver {
         turn.inputs.push_back(self.pending());
         let ended = self.perform(&mut turn, restored).and_then(|()| self.finish(turn));
         let ended = ended.and_then(|()| self.turns(events));
+        self.broadcast.set_route(None);
         // After a fault, the other threads exit, so sending to them fails. Do not report that error as a second fault.
         if let Some(error) = ended.err().filter(|_| self.fault.get().is_none()) {
             // A full disk is not fatal. No message that depends on the failed write has been sent, so the node can
@@ -80,10 +83,18 @@ impl Driver {
     }
 
     fn turns(&mut self, events: &Receiver<EngineEvent>) -> Result<()> {
+        let mut routed = None;
         while let Some(turn) = self.next_turn(events) {
             self.finish(turn)?;
-            *self.shown.lock() = Shown::of(&self.core);
-            self.meter.turn_ended(&self.shown.lock().status);
+            let shown = Shown::of(&self.core);
+            let status = shown.status;
+            *self.shown.lock() = shown;
+            self.meter.turn_ended(&status);
+            let route_of = status.relays.then_some((status.view, status.heard));
+            if std::mem::replace(&mut routed, route_of) != route_of {
+                self.broadcast.set_route(self.core.batch_route());
+                self.meter.arbitrated(status.view, self.core.arbitrators(status.view));
+            }
             if self.fault.get().is_some() {
                 break;
             }

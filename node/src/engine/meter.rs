@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::{Pipeline, Stage, ViewEnd};
-use consensus::{Change, Committee, CoreStatus, Effect, Input, Message, Record};
+use consensus::{Change, Committee, CoreStatus, Effect, Input, Message, Record, Vote};
 use ledger_types::certificate::{Candidate, Certified};
 use ledger_types::{BlockId, ValidatorId};
 
@@ -21,6 +21,11 @@ pub(super) struct BlockTimer {
     blocks: VecDeque<Timed>,
     attendance: Attendance,
     views: ViewRecorder,
+    /// While the network relays, the one cluster whose every vote this node sees.
+    seen_cluster: Option<u16>,
+    own: ValidatorId,
+    /// The core's fallbacks that are counted already.
+    fallbacks: u64,
 }
 
 struct Timed {
@@ -32,7 +37,15 @@ struct Timed {
 impl BlockTimer {
     pub(super) fn new(pipeline: Arc<Pipeline>, committee: Arc<Committee>, own: ValidatorId) -> Self {
         let views = ViewRecorder::new(pipeline.clone(), committee.clone());
-        Self { pipeline, views, blocks: VecDeque::new(), attendance: Attendance::new(committee, own) }
+        Self {
+            pipeline,
+            views,
+            blocks: VecDeque::new(),
+            attendance: Attendance::new(committee, own),
+            seen_cluster: None,
+            own,
+            fallbacks: 0,
+        }
     }
 
     /// Called before the core handles an input.
@@ -40,11 +53,13 @@ impl BlockTimer {
         self.views.input(input);
         match input {
             Input::ProposalBuilt { header, .. } => self.proposed(header.id()),
-            Input::Message { message, .. } => {
-                if let Message::Vote(vote) = message.message() {
-                    self.attendance.voted(vote);
+            Input::Message { message, .. } => match message.message() {
+                Message::Vote(vote) => self.attendance.voted(vote),
+                Message::Section(section) => {
+                    Vote::all_in(section).for_each(|vote| self.attendance.voted(&vote));
                 }
-            }
+                _ => {}
+            },
             _ => {}
         }
     }
@@ -58,18 +73,27 @@ impl BlockTimer {
             Effect::Commit { block, .. } => self.decided(block),
             Effect::Abandon { block } => self.blocks.retain(|timed| timed.block != *block),
             Effect::EnterView { view, .. } => {
-                let missed = self.attendance.entered(*view);
-                missed.into_iter().for_each(|validator| self.pipeline.vote_missed(validator));
+                let missed = self.attendance.entered(*view).into_iter();
+                let missed =
+                    missed.filter(|it| self.seen_cluster.is_none_or(|cluster| it.cluster == cluster));
+                missed.for_each(|validator| self.pipeline.vote_missed(validator));
             }
+            Effect::Send { message: Message::Section(_), .. } => self.pipeline.section_sent(),
             _ => {}
         }
     }
 
     /// Called after each iteration of the consensus thread's loop.
-    pub(super) fn turn_ended(&self, status: &CoreStatus) {
+    pub(super) fn turn_ended(&mut self, status: &CoreStatus) {
+        self.seen_cluster = status.relays.then_some(self.own.cluster);
+        self.pipeline.fell_back(status.fallbacks - std::mem::replace(&mut self.fallbacks, status.fallbacks));
         if status.is_quorum_heard {
             self.pipeline.quorum_heard();
         }
+    }
+
+    pub(super) fn arbitrated(&self, view: u64, arbitrators: Vec<ValidatorId>) {
+        self.views.update(view, |record, _| record.arbitrators = arbitrators);
     }
 
     /// Starts timing a block, unless it is already being timed. A block can be reported twice, because a proposal is

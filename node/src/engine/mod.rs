@@ -153,6 +153,7 @@ impl Engine {
             decided,
             questions,
             links,
+            broadcast: broadcast.clone(),
             shown: shown.clone(),
             meter: meter::BlockTimer::new(pipeline.clone(), committee.clone(), own),
             fault: fault.clone(),

@@ -30,7 +30,8 @@ impl ViewRecorder {
         match input {
             Input::ProposalBuilt { header, .. } => self.proposed(header),
             Input::Message { message, .. } => match message.message() {
-                Message::Propose(propose) => self.proposed(&propose.header),
+                Message::Section(section) => self.voted(section.certified(), section.signers()),
+                Message::Propose(propose) | Message::Relay(propose) => self.proposed(&propose.header),
                 Message::Vote(vote) => self.voted(vote.statement.certified(), [vote.signer]),
                 _ => {}
             },
@@ -89,7 +90,7 @@ impl ViewRecorder {
         });
     }
 
-    fn update(&self, view: u64, change: impl FnOnce(&mut ViewRecord, Instant)) {
+    pub(super) fn update(&self, view: u64, change: impl FnOnce(&mut ViewRecord, Instant)) {
         if (self.first..=self.current.saturating_add(AHEAD)).contains(&view) {
             let committee = &self.committee;
             let validators = committee.topology().validators().map(|(id, _)| id);

@@ -15,9 +15,10 @@ use super::traffic::{RateLimiter, Traffic};
 
 /// How long a peer may stay silent on the consensus stream, or stop reading it, before the link is dropped.
 pub(super) const SILENCE: Duration = Duration::from_secs(5);
-/// How often a keep-alive is sent when there is nothing else to send. A validator's heartbeats come more often, so it
-/// needs none on the consensus stream.
+/// How often a keep-alive is sent when there is nothing else to send.
 const LIFE: Duration = Duration::from_millis(1_500);
+/// The same on the consensus stream. A validator's heartbeats come more often, so it needs none.
+const CONSENSUS_LIFE: Duration = Duration::from_millis(2_500);
 /// How many bytes are allocated at a time. Memory is allocated as data arrives, not up front for a frame's declared
 /// length.
 const CHUNK: usize = 64 << 10;
@@ -119,20 +120,16 @@ pub(super) async fn send_all<S: AsyncWrite + Unpin>(
     mut stream: S,
     needs_keep_alive: impl Fn() -> bool,
 ) -> StreamError {
+    let life = if way == StreamKind::Consensus { CONSENSUS_LIFE } else { LIFE };
     loop {
-        let frames = match timeout(LIFE, lane.take()).await {
-            Ok(frames) => frames,
-            Err(_) if needs_keep_alive() => vec![Bytes::new()],
-            Err(_) => continue,
+        let frames = match needs_keep_alive() {
+            true => timeout(life, lane.take()).await.unwrap_or_else(|_| vec![Bytes::new()]),
+            false => lane.take().await,
         };
-        for frame in &frames {
-            if let Err(error) = send(way, &mut stream, frame).await {
-                return error;
-            }
-            if !frame.is_empty() {
-                sent.add(frame.len());
-            }
+        if let Err(error) = send(way, &mut stream, &frames).await {
+            return error;
         }
+        frames.iter().filter(|frame| !frame.is_empty()).for_each(|frame| sent.add(frame.len()));
         match in_time(way, stream.flush()).await {
             None => return StreamError::Stuck,
             Some(Err(error)) => return error.into(),
@@ -141,18 +138,36 @@ pub(super) async fn send_all<S: AsyncWrite + Unpin>(
     }
 }
 
-/// Writes a frame in chunks. The timeout applies to each chunk.
+/// Writes frames in chunks. The timeout applies to each chunk. Small frames share one, because each write becomes a frame
+/// of the multiplexer, and may become a packet.
 async fn send<S: AsyncWrite + Unpin>(
     way: StreamKind,
     stream: &mut S,
-    frame: &Bytes,
+    frames: &[Bytes],
 ) -> Result<(), StreamError> {
-    let length = u32::try_from(frame.len()).map_err(|_| StreamError::TooLarge(frame.len()))?;
-    let head = length.to_be_bytes();
-    for piece in std::iter::once(&head[..]).chain(frame.chunks(CHUNK)) {
-        in_time(way, stream.write_all(piece)).await.ok_or(StreamError::Stuck)??;
+    let bytes: usize = frames.iter().map(|frame| LENGTH + frame.len()).sum();
+    let mut gathered = Vec::with_capacity(bytes.min(2 * PIECE));
+    for frame in frames {
+        gathered.put_u32(u32::try_from(frame.len()).map_err(|_| StreamError::TooLarge(frame.len()))?);
+        let (first, rest) = frame.split_at(frame.len().min(PIECE));
+        gathered.extend_from_slice(first);
+        if gathered.len() >= PIECE {
+            write(way, stream, &gathered).await?;
+            gathered.clear();
+        }
+        for piece in rest.chunks(CHUNK) {
+            write(way, stream, piece).await?;
+        }
     }
-    Ok(())
+    write(way, stream, &gathered).await
+}
+
+async fn write<S: AsyncWrite + Unpin>(
+    way: StreamKind,
+    stream: &mut S,
+    piece: &[u8],
+) -> Result<(), StreamError> {
+    Ok(in_time(way, stream.write_all(piece)).await.ok_or(StreamError::Stuck)??)
 }
 
 #[cfg(test)]

@@ -167,6 +167,18 @@ impl Links {
         !self.table.read().entries.is_empty()
     }
 
+    pub(crate) fn count(&self) -> usize {
+        self.table.read().entries.len()
+    }
+
+    pub(crate) fn reaches(&self, place: ValidatorId) -> bool {
+        self.table
+            .read()
+            .entries
+            .values()
+            .any(|entry| entry.config.place == Some(place) && entry.peer.is_up())
+    }
+
     pub(crate) fn is_up(&self, key: &NetKey) -> bool {
         self.peer(key).is_some_and(|peer| peer.is_up())
     }
@@ -203,7 +215,7 @@ impl Links {
     /// Queues a frame to be sent to the validators in `to`.
     pub(crate) fn put(&self, to: Recipients, way: StreamKind, frame: &Bytes) {
         for LinkEntry { config, peer } in self.table.read().entries.values() {
-            if config.place.is_some_and(|place| to == Recipients::Others || to == Recipients::One(place)) {
+            if config.place.is_some_and(|place| to.contains(place)) {
                 peer.push(way, frame);
             }
         }

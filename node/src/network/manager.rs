@@ -30,6 +30,9 @@ use crate::thread;
 
 /// How many strangers may become peers, if the gate is open.
 const STRANGERS: usize = 8;
+/// How many peers are dialled at once. If all nodes of a large network started all their handshakes together, each would
+/// time out, and be repeated.
+const DIALS: usize = 4;
 
 /// A connection and its tasks. Dropping it aborts the tasks.
 struct Connection {
@@ -119,21 +122,31 @@ impl<I: Inbox> ConnectionManager<I> {
     }
 
     fn next_due(&self) -> Instant {
-        let due = self.remotes.values().filter_map(Remote::due).min();
-        due.unwrap_or_else(|| Instant::now() + SILENCE)
+        let now = Instant::now();
+        let may_dial = self.free_dials(now) > 0;
+        self.remotes.values().filter_map(|remote| remote.due(now, may_dial)).min().unwrap_or(now + SILENCE)
+    }
+
+    fn free_dials(&self, now: Instant) -> usize {
+        DIALS.saturating_sub(self.remotes.values().filter(|remote| remote.is_dialling(now)).count())
     }
 
     fn on_time(&mut self, resolved: &mpsc::Sender<ResolvedPeer>) {
         let now = Instant::now();
         self.close_stuck(now);
-        for (peer, remote) in &mut self.remotes {
+        for remote in self.remotes.values_mut() {
             if remote.lift_expired_ban(now) {
                 self.swarm.behaviour_mut().set_banned(remote.id, false);
             }
-            if !remote.begin_dial(now) || self.looking_up.contains(peer) {
+        }
+        let due: BTreeSet<(Instant, NetKey)> =
+            self.remotes.iter().filter_map(|(peer, remote)| Some((remote.dial_due(now)?, *peer))).collect();
+        for (_, peer) in due.into_iter().take(self.free_dials(now)) {
+            let Some(remote) = self.remotes.get_mut(&peer) else { continue };
+            remote.begin_dial(now);
+            if self.looking_up.contains(&peer) {
                 continue;
             }
-            let peer = *peer;
             let Some(address) = remote.next_address() else { continue };
             let resolved = resolved.clone();
             if let Ok(address) = address.parse() {

@@ -12,6 +12,8 @@ use super::transport::HANDSHAKE;
 /// The backoff after a failed dial. It doubles each time, up to `RETRY_MOST`.
 const RETRY: Duration = Duration::from_millis(250);
 const RETRY_MOST: Duration = Duration::from_secs(2);
+/// How long a dial keeps another from starting, at most. An unreachable peer must not hold up the others for longer.
+const DIAL_TURN: Duration = Duration::from_millis(500);
 /// The length of a ban after a protocol violation. It doubles each time, up to `BAN_MOST`.
 const BAN: Duration = Duration::from_secs(1);
 const BAN_MOST: Duration = Duration::from_secs(60);
@@ -44,6 +46,8 @@ pub(super) struct Remote {
     hang_ups: u32,
     failures: u32,
     dial_at: Option<Instant>,
+    /// Until when the last dial counts as running. It ends earlier if it succeeds or fails.
+    dials_until: Option<Instant>,
     faults: u32,
     /// When the peer's ban ends.
     banned_until: Option<Instant>,
@@ -67,6 +71,7 @@ impl Remote {
             hang_ups: 0,
             failures: 0,
             dial_at: Some(Instant::now()),
+            dials_until: None,
             faults: 0,
             banned_until: None,
             told: None,
@@ -98,25 +103,31 @@ impl Remote {
         self.told = Some(Instant::now());
     }
 
-    /// When the next action is due.
-    pub(super) fn due(&self) -> Option<Instant> {
-        [self.dial_at, self.banned_until, self.up_by].into_iter().flatten().min()
+    /// When the next action is due. A dial is one only if it `may_dial`.
+    pub(super) fn due(&self, now: Instant, may_dial: bool) -> Option<Instant> {
+        let dial = if may_dial { self.dial_at } else { self.dials_until.filter(|_| self.is_dialling(now)) };
+        [dial, self.banned_until, self.up_by].into_iter().flatten().min()
     }
 
-    /// Whether to dial now. If so, also schedules a retry in case this attempt fails.
-    pub(super) fn begin_dial(&mut self, now: Instant) -> bool {
-        let is_due = self.dial_at.is_some_and(|due| due <= now);
-        if is_due {
-            self.dial_at = Some(now + RETRY_MOST * 2);
-        }
-        is_due
+    pub(super) fn is_dialling(&self, now: Instant) -> bool {
+        self.dials_until.is_some_and(|until| now < until)
+    }
+
+    /// Since when a dial is due, if one is.
+    pub(super) fn dial_due(&self, now: Instant) -> Option<Instant> {
+        self.dial_at.filter(|due| *due <= now)
+    }
+
+    /// Also schedules a retry in case this attempt fails.
+    pub(super) fn begin_dial(&mut self, now: Instant) {
+        (self.dial_at, self.dials_until) = (Some(now + RETRY_MOST * 2), Some(now + DIAL_TURN));
     }
 
     /// Whether a dial is still needed after the peer's address has been resolved. If not, cancels the scheduled retry.
     pub(super) fn wants_dial(&mut self) -> bool {
         let is_wanted = self.connections.is_empty() && self.banned_until.is_none();
         if !is_wanted {
-            self.dial_at = None;
+            (self.dial_at, self.dials_until) = (None, None);
         }
         is_wanted
     }
@@ -124,6 +135,7 @@ impl Remote {
     /// Schedules the next dial, if there is no connection.
     pub(super) fn retry(&mut self) {
         if self.connections.is_empty() {
+            self.dials_until = None;
             let wait = (RETRY * 2_u32.pow(self.failures.min(8))).min(RETRY_MOST);
             self.failures = self.failures.saturating_add(1);
             let at = Instant::now() + wait;
@@ -154,6 +166,7 @@ impl Remote {
     /// Records that the peer accepts this node's messages.
     pub(super) fn up(&mut self) {
         (self.failures, self.hang_ups, self.busy_since, self.up_by) = (0, 0, None, None);
+        self.dials_until = None;
     }
 
     /// Records that the peer closed a connection. Returns whether the peer keeps closing connections before the link
@@ -219,7 +232,7 @@ mod tests {
     use libp2p::swarm::ConnectionId;
     use tokio::time::Instant;
 
-    use super::{BAN, BAN_MOST, CONNECTIONS, RETRY, RETRY_MOST, Remote};
+    use super::{BAN, BAN_MOST, CONNECTIONS, DIAL_TURN, RETRY, RETRY_MOST, Remote};
 
     fn remote() -> Remote {
         Remote::new(PeerId::random())
@@ -228,11 +241,15 @@ mod tests {
     #[test]
     fn dialling_backs_off_until_the_link_is_up() {
         let mut remote = remote();
-        assert!(remote.begin_dial(Instant::now()), "the first dial should be allowed immediately");
-        assert!(!remote.begin_dial(Instant::now()), "only one dial should run at a time");
+        let now = Instant::now();
+        assert!(remote.dial_due(now).is_some(), "the first dial should be allowed immediately");
+        remote.begin_dial(now);
+        assert!(remote.dial_due(now).is_none(), "only one dial should run at a time");
+        assert_eq!(remote.due(now, false), Some(now + DIAL_TURN), "the next peer's turn should come");
+        assert!(remote.is_dialling(now) && !remote.is_dialling(now + DIAL_TURN));
         let waits = |remote: &mut Remote| {
             remote.retry();
-            let due = remote.due().map(|due| due.saturating_duration_since(Instant::now()));
+            let due = remote.due(now, true).map(|due| due.saturating_duration_since(Instant::now()));
             due.expect("a retry should be scheduled").as_millis().next_multiple_of(50)
         };
         let first = RETRY.as_millis();
@@ -241,9 +258,9 @@ mod tests {
         remote.up();
         assert_eq!(waits(&mut remote), first);
         let connection = ConnectionId::new_unchecked(1);
-        assert!(remote.connected(connection) && remote.due().is_none());
+        assert!(remote.connected(connection) && remote.due(now, true).is_none());
         remote.retry();
-        assert_eq!(remote.due(), None, "a connected peer should not be dialled");
+        assert_eq!(remote.due(now, true), None, "a connected peer should not be dialled");
     }
 
     #[test]

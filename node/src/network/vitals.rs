@@ -16,6 +16,8 @@ use tokio::task::spawn_blocking;
 use tokio::time::sleep;
 
 const EVERY: Duration = Duration::from_secs(2);
+/// The interval grows by [`EVERY`] for each eight peers, up to this length.
+const RAREST: Duration = Duration::from_secs(8);
 /// After this time, a report no longer says how the peer is.
 pub(super) const VALID: Duration = Duration::from_secs(15);
 const VERSION_BYTES: usize = 36;
@@ -45,6 +47,7 @@ pub(super) fn decode(report: &VitalsReport) -> Vitals {
 /// Keeps this node's report up to date. `data` is the folder of the ledger's files.
 pub(crate) async fn measure_vitals(
     own: watch::Sender<Option<VitalsReport>>,
+    peers: impl Fn() -> usize,
     pipeline: Arc<Pipeline>,
     data: PathBuf,
 ) {
@@ -52,7 +55,7 @@ pub(crate) async fn measure_vitals(
         let data = data.clone();
         let free = spawn_blocking(move || ledger::store::free_bytes(&data).ok()).await.ok().flatten();
         own.send_replace(Some(encode(&Vitals::own(&pipeline, free))));
-        sleep(EVERY).await;
+        sleep(RAREST.min(EVERY * u32::try_from(1 + peers() / 8).unwrap_or(1))).await;
     }
 }
 

@@ -25,6 +25,8 @@ use crate::runs::{FollowerFrame, LinkAnswer};
 /// If a peer's first frame for the next epoch arrives before this node has entered that epoch, the frame is held for at
 /// most this long.
 const EARLY: Duration = Duration::from_millis(500);
+/// A message up to this size is verified within a millisecond, and mostly in less time than waking a thread takes.
+const CHEAP_BYTES: usize = 2 << 10;
 /// Per-peer limits on the number and total size of messages queued for the driver.
 pub(crate) const WAITING_MESSAGES: usize = 256;
 pub(crate) const WAITING_BYTES: usize = 32 << 20;
@@ -82,7 +84,9 @@ impl PeerInbox {
         match (frame.route(&term.committee, validators.is_some()), validators) {
             // Stale messages are dropped before their signatures are verified: a peer could replay them forever.
             (Route::Core, Some((engine, peer))) if !engine.status().has_passed(&frame.message) => {
-                let Some(message) = Self::verify(term.clone(), frame.message).await? else { return Ok(()) };
+                let Some(message) = Self::verify(term.clone(), frame.message, len).await? else {
+                    return Ok(());
+                };
                 let Some(permit) = self.quotas.of(from).acquire(len).await else { return Ok(()) };
                 engine.take(peer, message, permit);
             }
@@ -107,19 +111,14 @@ impl PeerInbox {
         self.term.get()
     }
 
-    /// Verifies a message. Messages that carry certificates are verified on a blocking thread. Returns `None` if the
-    /// node is shutting down.
-    async fn verify(term: Arc<Term>, message: Message) -> Result<Option<VerifiedMessage>, String> {
-        let is_cheap = match message {
-            Message::Vote(_)
-            | Message::Request(_)
-            | Message::Heartbeat(_)
-            | Message::GuardRequest(_)
-            | Message::Entries(_) => true,
-            Message::Propose(_) | Message::Certificate(_) | Message::Run(_) | Message::GuardAnswer(_) => {
-                false
-            }
-        };
+    /// Verifies a message of `len` bytes, on a blocking thread unless it has few signatures. Returns `None` if the node
+    /// is shutting down.
+    async fn verify(
+        term: Arc<Term>,
+        message: Message,
+        len: usize,
+    ) -> Result<Option<VerifiedMessage>, String> {
+        let is_cheap = len <= CHEAP_BYTES || matches!(message, Message::Entries(_));
         let verify =
             move || message.verify(&term.committee, &term.verifier).map_err(|error| error.to_string());
         match is_cheap {

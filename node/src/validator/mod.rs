@@ -91,11 +91,18 @@ impl RunningValidator {
         let network = match network {
             None => None,
             Some(network) => {
-                let batches = PeerIntake::start(verifiers.clone(), context.admission.clone(), term.hooks())?;
+                let batches = PeerIntake::start(
+                    verifiers.clone(),
+                    context.admission.clone(),
+                    context.broadcast.clone(),
+                    term.hooks(),
+                )?;
                 let inbox =
                     PeerInbox::new(term.clone(), batches, context.role.clone(), context.links.clone());
+                let links = context.links.clone();
                 let vitals = network::measure_vitals(
-                    context.links.own_vitals.clone(),
+                    links.own_vitals.clone(),
+                    move || links.count(),
                     context.role.pipeline.clone(),
                     home.data(),
                 );

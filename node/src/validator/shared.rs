@@ -17,6 +17,7 @@ use txfamilies::topology::Membership;
 use super::term::CurrentTerm;
 use crate::batches::{Admission, Broadcast, ClientAdmission};
 use crate::clock::Clock;
+use crate::clusters;
 use crate::config::Settings;
 use crate::home::Home;
 use crate::network::{Handover, Links};
@@ -24,6 +25,8 @@ use crate::role::RoleContext;
 
 /// The duration of a [`Handover`].
 const HANDOVER_MS: u64 = 3_600_000;
+/// Up to this many validators, arbitrators save too few messages to be worth their hops.
+const FEW_VALIDATORS: usize = 8;
 
 pub(super) struct ValidatorContext {
     pub(super) role: RoleContext,
@@ -109,9 +112,22 @@ impl ValidatorContext {
         Ok(Timing { delta_ms, delta_max_ms, ..Timing::LAN })
     }
 
-    /// The delays, with time for processors if any family needs one.
+    /// The delays, with time for processors if any family needs one, and the routing.
     pub(super) fn timing(&self, families: &QueuedFamilies) -> Result<Timing, StoreError> {
-        Ok(Timing { processor_ms: families.processor_ms, ..self.delays()? })
+        Ok(Timing { processor_ms: families.processor_ms, relays: self.relays()?, ..self.delays()? })
+    }
+
+    /// Released nodes know no arbitrators, and only protocol 3 proves that none is left.
+    fn relays(&self) -> Result<bool, StoreError> {
+        let topology = &self.role.epochs.current().topology;
+        if clusters::count(topology) < 2 || !self.role.ledger.reader().has_protocol_3()? {
+            return Ok(false);
+        }
+        Ok(match self.setting(setting::ROUTING)?.as_deref() {
+            Some("direct") => false,
+            Some("relay") => true,
+            _ => topology.validators().count() > FEW_VALIDATORS,
+        })
     }
 
     pub(super) fn families(&self) -> Result<QueuedFamilies, StoreError> {

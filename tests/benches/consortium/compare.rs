@@ -10,6 +10,8 @@ use tests::binary::run;
 use tests::load_generator::CurveName;
 use tests::measure::{Calibration, Figures, Output, Shape, Summary, number_from_env};
 
+use super::scale::Scale;
+
 /// The default number of runs of each build. `DGT_BENCH_RUNS` overrides it.
 const RUNS: u32 = 5;
 /// The default duration of a measurement. `DGT_BENCH_SECONDS` overrides it.
@@ -39,6 +41,11 @@ pub(crate) enum Compare {
         /// Measure latency at this fixed rate (open loop) instead of peak throughput
         #[arg(long, value_name = "TX_PER_S")]
         rate: Option<u32>,
+        /// Run the part `scale` instead of measuring throughput
+        #[arg(long = "scale")]
+        is_scale: bool,
+        #[command(flatten)]
+        scale: Scale,
         /// Append the figures to this file, as lines of JSON
         #[arg(long, value_name = "FILE")]
         json: Option<PathBuf>,
@@ -47,7 +54,7 @@ pub(crate) enum Compare {
 
 impl Compare {
     pub(crate) fn run(&self) {
-        let Self::Compare { base, with, shape, curve, batch_size, rate, json } = self;
+        let Self::Compare { base, with, shape, curve, batch_size, rate, is_scale, scale, json } = self;
         let curve = Curve::from(*curve);
         let mut output = Output::new("compare", json.as_deref());
         let calibration = Calibration::measure();
@@ -58,6 +65,12 @@ impl Compare {
         );
         if let Some(rate) = rate {
             words += &format!(" --rate {rate}");
+        }
+        if *is_scale {
+            words = format!(
+                "{shape} --only scale --delta0-ms {} --between-ms {}",
+                scale.delta0_ms, scale.between_ms
+            );
         }
         let mut of_base = Vec::new();
         let mut of_with = Vec::new();

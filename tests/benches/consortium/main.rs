@@ -10,12 +10,14 @@
 mod compare;
 mod contracts;
 mod processors;
+mod scale;
 
 use std::path::PathBuf;
 
 use clap::{Parser, ValueEnum};
 use compare::Compare;
 use ledger_types::signature::Curve;
+use scale::Scale;
 use tests::load_generator::CurveName;
 use tests::measure::{
     Calibration, Figures, Output, Shape, Stand, Summary, at_most, ceiling, number_from_env, words,
@@ -64,6 +66,8 @@ struct Full {
     /// Measure at this fixed rate (open loop) instead of at peak throughput
     #[arg(long, value_name = "TX_PER_S")]
     rate: Option<u32>,
+    #[command(flatten)]
+    scale: Scale,
     /// Signature verifications per second across all cores; skips the calibration
     #[arg(long, hide = true)]
     verifications: Option<f64>,
@@ -88,6 +92,8 @@ enum Part {
     Processors,
     /// Peak throughput of a contract that transfers tokens, beside that of intkey
     Contracts,
+    /// Time and CPU for single transactions, and the CPU of idle nodes; meant for large networks
+    Scale,
 }
 
 fn main() {
@@ -117,7 +123,11 @@ impl Full {
             if self.has(Part::Contracts) {
                 contracts::measure(self, *shape, &mut output);
             }
-            if self.parts.iter().all(|part| matches!(part, Part::Processors | Part::Contracts)) {
+            if self.has(Part::Scale) {
+                self.scale.measure(*shape, runs(), &mut output);
+            }
+            if self.parts.iter().all(|part| matches!(part, Part::Processors | Part::Contracts | Part::Scale))
+            {
                 continue;
             }
             let mut stand = prepare(*shape, None);

@@ -48,7 +48,7 @@ const NO_RULES: [&str; 4] = ["client.rs", "describe.rs", "memory.rs", "registry.
 const LATER_FAMILIES: [&str; 5] = ["container", "dec", "identity", "topology", "xcert"];
 
 /// String literals that contain a space but do not appear in any rejection under protocol version 1.
-const NO_REJECTION: [&str; 9] = [
+const NO_REJECTION: [&str; 10] = [
     " public keys, separated by commas",
     "the bits of a double",
     "invariant: ",
@@ -58,6 +58,7 @@ const NO_REJECTION: [&str; 9] = [
     // These errors are reported at admission, so they never appear in a block.
     "the public key is not a valid ",
     "the {0} signature does not verify",
+    " because it has a torsion component",
     "PrivateKey(of ",
 ];
 
@@ -105,11 +106,13 @@ const AFTER_PROTOCOL_2: &[&str] = &[
     " must be given by its id, ",
     "txfamilies/src/container/decimal.rs",
     "Invalid setting {key}: ",
+    " must be auto, direct or relay",
     "Family {name} is paused",
     "Event types that begin with ",
     "ledger/types/src/external.rs",
     "ledger/src/execute/confined.rs",
     "Contract {name} ",
+    "contract {name} cannot run on this node",
     "The batch uses more than ",
     "txfamilies/src/code.rs",
 ];

@@ -57,6 +57,8 @@ pub fn plan(name: &str) -> Option<Plan> {
             violation(&[attack::DRILL])
         }
         "guard-lost-at-crash" => violation(&[attack::FORGETS_AND_DIES]),
+        "section-unsigned" => violation(&[attack::FORGED_SECTIONS]),
+        "relay-without-fallback" => violation(&[attack::SILENT_ARBITRATORS]),
         "proposes-twice" => violation(&[attack::CRASHES]),
         "conflict-ignored" => Some(Plan { attacks: &[attack::TWO_OF_FOUR], sign: Sign::NoHalt }),
         "nothing-repeated" => violation(&[attack::ROUGH_CLUSTERS, attack::PARTITIONS_OF_SIX]),

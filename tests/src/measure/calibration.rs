@@ -187,8 +187,8 @@ pub fn ceiling(verifications: f64, nodes: usize, batch_size: u32) -> f64 {
 pub fn at_most(ceiling: f64, nodes: usize, batch_size: u32) -> f64 {
     /// The number of verifications per second on two otherwise idle cores.
     const QUIET: f64 = 40_000.0;
-    /// The fraction of CPU time available for verification. The rest goes to other work on the same cores.
-    const SHARE: f64 = 0.9;
+    /// A node needs less time for a signature than the calibration, but shares its cores with other work.
+    const SHARE: f64 = 1.3;
     SHARE * ceiling.max(self::ceiling(QUIET, nodes, batch_size))
 }
 

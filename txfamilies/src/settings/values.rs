@@ -49,6 +49,9 @@ pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), Str
         if key == setting::PROCESSOR_MS {
             return check_integer(key, value, &external::PROCESSOR_MS);
         }
+        if key == setting::ROUTING && !["auto", "direct", "relay"].contains(&value) {
+            return Err(format!("{key} must be auto, direct or relay"));
+        }
         if let Some(name) = external::name_in(key) {
             return external::check_setting(name, value)
                 .map_err(|error| format!("Invalid setting {key}: {error}"));

@@ -153,7 +153,7 @@ impl World {
         self.sent.push((from, message));
         for index in 0..self.nodes.len() {
             let place = self.nodes[index].place;
-            let is_meant = to == Recipients::Others && place != from || to == Recipients::One(place);
+            let is_meant = place != from && to.contains(place);
             let is_lost = self.loses_one_in > 0
                 && self.draw(usize::try_from(self.loses_one_in).expect("the value should fit in usize")) == 0;
             if is_meant && !is_lost && self.nodes[index].core.is_some() {

@@ -329,13 +329,13 @@ pub fn candidate(header: &BlockHeader) -> Candidate {
 /// The signer of a message, if the message has exactly one signer.
 pub fn signer_of(message: &Message) -> Option<ValidatorId> {
     match message {
-        Message::Propose(propose) => Some(propose.header.proposer),
+        Message::Propose(propose) | Message::Relay(propose) => Some(propose.header.proposer),
         Message::Vote(vote) => Some(vote.signer),
         Message::Request(request) => Some(request.signer),
         Message::Heartbeat(heartbeat) => Some(heartbeat.signer),
         Message::GuardRequest(request) => Some(request.signer),
         Message::GuardAnswer(answer) => Some(answer.signer),
-        Message::Certificate(_) | Message::Entries(_) | Message::Run(_) => None,
+        Message::Certificate(_) | Message::Section(_) | Message::Entries(_) | Message::Run(_) => None,
     }
 }
 

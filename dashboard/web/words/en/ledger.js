@@ -119,6 +119,7 @@ export const settingMeanings = new Map([
   ['dgt.consensus.delta0_ms', 'The initial estimate of the network delay'],
   ['dgt.consensus.delta_max_ms', 'The largest estimate of the network delay'],
   ['dgt.consensus.processor_ms', 'How long a leader asks its transaction processors about one batch'],
+  ['dgt.consensus.routing', 'Whether arbitrators carry votes between clusters'],
   ['dgt.dec.faucet', 'How many coins anyone can take from the sale pool at once'],
   ['dgt.protocol', 'The version of the rules by which blocks are executed'],
   ['dgt.protocol.before', 'The version before the current one'],

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use ledger_types::{Batch, BatchId, Protocol, batch_list};
 
 use super::super::Collector;
+use super::super::arriving::Delivery;
 use super::Bench;
 use crate::quota::Permit;
 use crate::testing::{batch, forged, net_key};
@@ -25,7 +26,11 @@ fn an_arriving_batch_is_verified_at_once() {
     let other = batch(2);
     let wanted = [one.id, other.id];
     let hold = |from, batch: Batch| {
-        let held = bench.admission.arriving.hold(net_key(from), vec![batch], &Arc::new(Permit::unlimited()));
+        let held = bench.admission.arriving.hold(
+            net_key(from),
+            vec![batch],
+            &Arc::new(Delivery { _permit: Permit::unlimited(), is_vouched: true }),
+        );
         assert_eq!(held.len(), 1);
     };
     // A faulty peer sends a forged batch that has the id of a wanted batch.

@@ -1,6 +1,7 @@
 //! Tests of the admission pipeline, with a real ledger but no engine.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "tests")]
 
+mod carriers;
 mod clients;
 mod collector;
 mod encoding;
@@ -16,8 +17,9 @@ use ledger::{BatchSource, Ledger, Pool};
 use ledger_types::Protocol;
 use parking_lot::Mutex;
 
-use super::{Admission, EngineHooks, Verifiers};
+use super::{Admission, Broadcast, EngineHooks, PeerIntake, Verifiers};
 use crate::clock::Clock;
+use crate::network::Links;
 use crate::testing;
 
 struct Bench {
@@ -46,6 +48,14 @@ impl Bench {
         let verifiers = Arc::new(Verifiers::start(|reason| panic!("{reason}")).unwrap());
         let (changed, changes) = channel();
         Self { _directory: directory, network, ledger, pool, admission, verifiers, changed, changes }
+    }
+
+    fn peers(&self, broadcast: Arc<Broadcast>) -> PeerIntake {
+        PeerIntake::start(self.verifiers.clone(), self.admission.clone(), broadcast, self.hooks()).unwrap()
+    }
+
+    fn broadcast(&self, links: &Links) -> Arc<Broadcast> {
+        Arc::new(Broadcast::new(links.clone(), self.pool.clone()))
     }
 
     /// Hooks that simulate an engine.

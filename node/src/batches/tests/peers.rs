@@ -12,10 +12,11 @@ use super::super::admission::LATE_MS;
 use super::super::peers::{ARRIVING_FRAMES, PeerIntake, SMALL_FRAME_BYTES};
 use super::{Bench, occupy, stops};
 use crate::clock::Clock;
+use crate::network::Links;
 use crate::testing::{batch, commit_at, forged, large_batch, net_key, rejected_batch};
 
 fn intake(bench: &Bench) -> PeerIntake {
-    PeerIntake::start(bench.verifiers.clone(), bench.admission.clone(), bench.hooks()).unwrap()
+    bench.peers(bench.broadcast(&Links::none()))
 }
 
 #[tokio::test]

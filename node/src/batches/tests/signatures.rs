@@ -11,8 +11,9 @@ use txfamilies::bgt::{Payload, Verb};
 use txfamilies::settings::propose;
 use txfamilies::{batch_of, sign_batch};
 
-use super::super::{Collector, PeerIntake};
+use super::super::Collector;
 use super::Bench;
+use crate::network::Links;
 use crate::testing::{batch, commit, forged, key, net_key};
 
 fn payload(name: &str) -> txfamilies::UnsignedTransaction {
@@ -61,7 +62,7 @@ fn an_invalid_batch_spoils_one_sum_in_nine_and_no_other_verdict() {
 #[test]
 fn the_pool_has_the_rule_of_the_head_and_a_block_that_of_its_parent() {
     let bench = Bench::under(Protocol::V2);
-    let intake = PeerIntake::start(bench.verifiers.clone(), bench.admission.clone(), bench.hooks()).unwrap();
+    let intake = bench.peers(bench.broadcast(&Links::none()));
     let collector = Collector::new(bench.admission.clone(), || ());
     let crafted = crafted();
     let frame = batch_list::encode([&crafted]);

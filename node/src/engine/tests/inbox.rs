@@ -44,7 +44,13 @@ fn inbox_with(bench: &Bench, handle: EngineHandle, links: Links) -> PeerInbox {
         Activity::Votes { engine: handle, earlier_offenders: Vec::new() },
     );
     let term = CurrentTerm::new(watch::channel(term).1, role.fault.clone());
-    let batches = PeerIntake::start(verifiers, bench.admission.clone(), term.hooks()).unwrap();
+    let batches = PeerIntake::start(
+        verifiers,
+        bench.admission.clone(),
+        Arc::new(crate::batches::Broadcast::new(Links::none(), bench.pool.clone())),
+        term.hooks(),
+    )
+    .unwrap();
     PeerInbox::new(term, batches, role, links)
 }
 

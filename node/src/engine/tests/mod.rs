@@ -119,6 +119,8 @@ impl Bench {
             is_quorum_heard,
             is_quorum_voting: is_quorum_heard,
             offenders: 0,
+            relays: false,
+            fallbacks: 0,
         };
         EngineHandle {
             inputs: self.sender.clone(),

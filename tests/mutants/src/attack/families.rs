@@ -3,7 +3,8 @@
 use super::Attack;
 use crate::byzantine::Casting;
 use crate::sim::{
-    Defect, External, Family, Flaw, Flood, Mishap, Model, ProcessorFault, Scenario, Share, Trouble,
+    BadArbitrators, Defect, External, Family, Flaw, Flood, Mishap, Model, Neglect, ProcessorFault, Scenario,
+    Share, Trouble,
 };
 
 pub const CALM: Attack = Attack { name: "calm, 1x4", draw: |seed| Scenario::draw(seed, &calm(&[4])) };
@@ -150,6 +151,23 @@ pub const LIAR_ABOUT_ITS_PAST: Attack = Attack {
     draw: |seed| {
         let family = gang(&[7], Model::M1, Some(1), Casting::LiarAboutItsPast);
         Scenario::draw(seed, &Family { restores: Share::Always, losses: Share::Always, ..family })
+    },
+};
+
+pub const FORGED_SECTIONS: Attack = Attack {
+    name: "lying arbitrator, relays, 4x1",
+    draw: |seed| {
+        let family = gang(&[1, 1, 1, 1], Model::M1, Some(1), Casting::LyingArbitrator);
+        Scenario::draw(seed, &Family { relays: Share::Always, ..family })
+    },
+};
+
+/// No node relays anything.
+pub const SILENT_ARBITRATORS: Attack = Attack {
+    name: "silent arbitrators, 2x2",
+    draw: |seed| Scenario {
+        arbitrators: Some(BadArbitrators { nodes: 0b1111, neglect: Neglect::Silent }),
+        ..Scenario::draw(seed, &Family { relays: Share::Always, ..calm(&[2, 2]) })
     },
 };
 

@@ -10,7 +10,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use clap::{Args, Parser, Subcommand};
 use serde_json::{Value, json};
 use simulator::byzantine::Casting;
-use simulator::sim::{self, Family, Model, Scenario, Share, Summary, Verbosity};
+use simulator::sim::{self, Family, Model, Scenario, Share, Summary, Verbosity, traffic};
 use simulator::twins;
 
 /// The state file is saved each time this many seeds have been run.
@@ -53,6 +53,18 @@ enum Command {
         /// Number of threads
         #[arg(long, default_value_t = 2)]
         jobs: u64,
+    },
+    /// Print what a block costs each node of a network without faults, with direct routing and with arbitrators
+    Traffic {
+        /// Networks, as CLUSTERSxNODES
+        #[arg(default_values = ["1x4", "4x4", "8x8", "16x16"], value_parser = shape)]
+        shapes: Vec<(usize, usize)>,
+        /// Number of blocks
+        #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=10_000))]
+        blocks: u64,
+        /// Delay between clusters, in milliseconds
+        #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u64).range(..=200))]
+        between_ms: u64,
     },
     /// Run one seed and print its events; if it breaks an invariant, also shrink it to a short scenario
     Replay {
@@ -104,7 +116,7 @@ struct FamilyArgs {
     #[arg(long, value_delimiter = ',')]
     casting: Option<Vec<String>>,
     /// Faults to exclude: losses, partitions, crashes, disks, clocks, restores, rollbacks, drills, floods, overloads,
-    /// processors or all
+    /// processors, relays or all
     #[arg(long, value_delimiter = ',')]
     without: Vec<String>,
     /// Faults to include in every scenario; takes the same names as `--without`
@@ -161,6 +173,7 @@ fn set(family: &mut Family, name: &str, share: Share) -> Result<()> {
         ("floods", &mut family.floods),
         ("overloads", &mut family.overloads),
         ("processors", &mut family.processors),
+        ("relays", &mut family.relays),
     ];
     let mut is_known = false;
     for (known, field) in all {
@@ -171,6 +184,35 @@ fn set(family: &mut Family, name: &str, share: Share) -> Result<()> {
     if is_known { Ok(()) } else { bail!("unknown fault: {name}") }
 }
 
+fn shape(text: &str) -> Result<(usize, usize)> {
+    let size = |text: &str| text.parse().ok().filter(|size| (1..=64).contains(size));
+    let sizes = text.split_once('x').and_then(|(clusters, nodes)| size(clusters).zip(size(nodes)));
+    sizes.context("expected two numbers from 1 to 64, such as 4x8")
+}
+
+fn print_traffic(shapes: Vec<(usize, usize)>, blocks: u64, between_ms: u64) {
+    println!(
+        "network  routing  frames  between clusters      bytes  verifications  ms to finality  lost views"
+    );
+    for (clusters, nodes) in shapes {
+        for (routing, relays) in [("direct", false), ("relay", true)].into_iter().take(clusters) {
+            let plan = traffic::Plan { clusters, nodes, relays, blocks, between_ms, silent_cluster: None };
+            let it = traffic::measure(plan);
+            let each = |count: u64| count as f64 / (blocks as f64 * (clusters * nodes) as f64);
+            println!(
+                "{:>7}  {routing:<7} {:>7.1} {:>17.1} {:>10.0} {:>14.1} {:>15.1} {:>11}",
+                format!("{clusters}x{nodes}"),
+                each(it.frames),
+                each(it.crossing_frames),
+                each(it.bytes),
+                each(it.verifications),
+                it.finality_us as f64 / 1e3 / blocks as f64,
+                it.lost_views,
+            );
+        }
+    }
+}
+
 fn main() -> Result<ExitCode> {
     match Cli::parse().command {
         Command::Run { seeds, from, jobs, state, family } => {
@@ -179,6 +221,10 @@ fn main() -> Result<ExitCode> {
             println!("{summary}");
             summary.shrink(&family).for_each(|shrunk| println!("{shrunk}"));
             Ok(if summary.violations.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+        }
+        Command::Traffic { shapes, blocks, between_ms } => {
+            print_traffic(shapes, blocks, between_ms);
+            Ok(ExitCode::SUCCESS)
         }
         Command::Twins { scenarios, jobs } => {
             let report = twins::run(0..scenarios.min(twins::SCENARIOS), jobs);

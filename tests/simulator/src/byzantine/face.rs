@@ -225,7 +225,8 @@ fn born(stage: &Stage<'_>, head: &BlockHeader) -> (Core, Vec<Effect>) {
         committee: stage.committee.clone(),
         own: stage.own,
         // Accept proposals no matter how far in the future they are dated.
-        timing: Timing { drift_ms: u64::MAX / 2, ..stage.timing },
+        // The character chooses its own recipients, so as an arbitrator it relays nothing.
+        timing: Timing { drift_ms: u64::MAX / 2, relays: false, ..stage.timing },
         // The character sends votes that this core is unaware of. The rollback guard must not react to those votes.
         start: Start { previous: None, current, standing: Standing::Trusted },
     };

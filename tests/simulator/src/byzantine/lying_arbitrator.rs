@@ -64,6 +64,14 @@ impl LyingArbitrator {
         let nothing = CertificateVote { from_view: view, signature: Signature::ZERO };
         let everybody: Vec<_> = everybody.map(|(id, _)| (id, nothing)).collect();
         let own = self.ballots.with_liars(stage, certified);
+        if stage.timing.relays {
+            let honest = stage.honest();
+            for cluster in everybody.chunk_by(|(a, _), (b, _)| a.cluster == b.cluster) {
+                let Some(section) = paste(stage, certified, cluster.iter().copied()) else { continue };
+                stage.send(&honest, &Message::Section(section));
+                stage.act("sent a section with forged signatures");
+            }
+        }
         match stage.random.below(0..3) {
             0 => {
                 let mut votes = own;

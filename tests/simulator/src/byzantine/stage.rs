@@ -44,7 +44,7 @@ impl Stage<'_> {
     pub(super) fn audience(&self, to: Recipients) -> Vec<ValidatorId> {
         let others = || self.committee.topology().validators().map(|(id, _)| id).filter(|id| *id != self.own);
         match to {
-            Recipients::Others => others().collect(),
+            Recipients::Others | Recipients::Cluster(_) => others().filter(|id| to.contains(*id)).collect(),
             Recipients::One(id) => vec![id],
         }
     }

@@ -201,12 +201,16 @@ impl Common {
 
     /// Sends a message over the simulated network.
     pub(super) fn transmit(&mut self, from: usize, to: usize, bytes: &Bytes) {
+        self.transmit_after(0, from, to, bytes);
+    }
+
+    pub(super) fn transmit_after(&mut self, delay_ms: u64, from: usize, to: usize, bytes: &Bytes) {
         // Faulty validators have a reliable connection to each other.
         if self.lying >> from & 1 == 1 && self.lying >> to & 1 == 1 {
             return self.plan_in(1, Event::Deliver { from, to, bytes: bytes.clone() });
         }
         for at_ms in self.arrivals(from, to).into_iter().flatten() {
-            self.queue.plan(at_ms, Event::Deliver { from, to, bytes: bytes.clone() });
+            self.queue.plan(at_ms + delay_ms, Event::Deliver { from, to, bytes: bytes.clone() });
         }
     }
 
@@ -245,7 +249,7 @@ impl Common {
     }
 }
 
-fn genesis(topology: &Topology) -> BlockHeader {
+pub(super) fn genesis(topology: &Topology) -> BlockHeader {
     BlockHeader {
         network_id: NetworkId([1; 32]),
         epoch: 0,

@@ -31,7 +31,7 @@ pub enum Share {
 
 impl Share {
     /// Decides whether a scenario includes the fault. For [`Share::Drawn`], the probability is `1 / one_in`.
-    fn draw(self, random: &mut Random, one_in: u64) -> bool {
+    pub(super) fn draw(self, random: &mut Random, one_in: u64) -> bool {
         let is_drawn = random.once_in(one_in);
         match self {
             Self::Never => false,
@@ -72,6 +72,8 @@ pub struct Family {
     pub overloads: Share,
     /// External families, with processors that have faults.
     pub processors: Share,
+    /// Routing through arbitrators, some of them bad. `Always` leaves out networks of one cluster.
+    pub relays: Share,
     pub signatures: Option<Signatures>,
     /// Whether to draw short scenarios with committee changes instead of long ones with a fixed committee.
     pub changes: bool,
@@ -95,6 +97,7 @@ impl Family {
             floods: never,
             overloads: never,
             processors: never,
+            relays: never,
             ..Self::default()
         }
     }
@@ -129,6 +132,14 @@ const SHAPES: [(u64, &[usize]); 21] = [
 impl Scenario {
     /// Derives all parts of a scenario from a seed, within the limits of the family.
     pub fn draw(seed: u64, family: &Family) -> Self {
+        let needs_clusters = family.relays == Share::Always && family.shape.is_none();
+        let seeds = std::iter::successors(Some(seed), |seed| Some(mixing::mix(*seed, 0xc105)));
+        let mut drawn = seeds.map(|seed| Self::draw_direct(seed, family));
+        let fitting = drawn.find(|it| !needs_clusters || it.shape.len() > 1).expect("the seeds never end");
+        Self { seed, ..fitting }.with_relays(family)
+    }
+
+    fn draw_direct(seed: u64, family: &Family) -> Self {
         if family.changes {
             return Self::draw_with_changes(seed, family).with_strain(family).with_processors(family);
         }
@@ -159,6 +170,7 @@ impl Scenario {
             flood: None,
             message_us: 0,
             external: None,
+            arbitrators: None,
             signatures: family.signatures.unwrap_or(signatures),
             shape,
         };

@@ -5,6 +5,7 @@ use consensus::message::MESSAGE_BYTES;
 use consensus::{Frame, Input, Message, Recipients, Route};
 use ledger_types::ValidatorId;
 
+use super::arbitrators::is_relayed;
 use super::common::Common;
 use super::membership::Moment;
 use super::names;
@@ -18,11 +19,21 @@ impl Shell {
     pub(super) fn send(&mut self, common: &mut Common, to: Recipients, message: &Message) {
         let bytes = self.frame(common, to, message);
         let peers = match to {
-            Recipients::Others => common.roster(self.epoch).nodes() & !(1 << self.node),
+            Recipients::Others | Recipients::Cluster(_) => {
+                common.roster(self.epoch).nodes() & !(1 << self.node)
+            }
             Recipients::One(place) => self.peer_at(common, place).map_or(0, |peer| 1 << peer),
         };
-        for peer in (0..common.places.len()).filter(|peer| has(peers, *peer)) {
-            common.transmit(self.node, peer, &bytes);
+        let is_relayed = is_relayed(self.place, message, matches!(to, Recipients::Cluster(_)));
+        let neglect = common.scenario.neglect_of(self.node).filter(|_| is_relayed);
+        neglect.inspect(|neglect| common.recorder.count(neglect.counter()));
+        for peer in 0..common.places.len() {
+            if has(peers, peer)
+                && to.contains(common.places[peer])
+                && let Some(delay_ms) = neglect.map_or(Some(0), |neglect| neglect.delay_ms(&mut self.random))
+            {
+                common.transmit_after(delay_ms, self.node, peer, &bytes);
+            }
         }
         if matches!(message, Message::Propose(propose) if propose.header.is_boundary()) {
             common.reach(self.epoch, Moment::Proposed);

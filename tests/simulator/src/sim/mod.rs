@@ -8,6 +8,7 @@
 //! store, the pool, and the choice and assembly of a block's batches. The network, disks, clocks, execution, processors
 //! and clients are simulated.
 
+mod arbitrators;
 mod batches;
 mod boundary;
 mod clock;
@@ -40,9 +41,11 @@ mod sightings;
 mod smaller;
 mod summary;
 mod text;
+pub mod traffic;
 mod words;
 mod world;
 
+pub use arbitrators::{BadArbitrators, Neglect};
 pub use batches::Flaw;
 pub use clock::ClockPlan;
 pub use crypto::Signatures;

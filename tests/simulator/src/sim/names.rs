@@ -28,6 +28,8 @@ pub(super) fn sent(message: &Message) -> &'static str {
         Message::Heartbeat(_) => "sent: HEARTBEAT",
         Message::GuardRequest(_) => "sent: GUARD_REQUEST",
         Message::GuardAnswer(_) => "sent: GUARD_ANSWER",
+        Message::Section(_) => "sent: SECTION",
+        Message::Relay(_) => "sent: RELAY",
     }
 }
 
@@ -41,6 +43,7 @@ pub(super) fn tell_sent(recorder: &mut Recorder, from: ValidatorId, to: Recipien
         let to = match to {
             Recipients::Others => "all".to_owned(),
             Recipients::One(place) => place.to_string(),
+            Recipients::Cluster(cluster) => format!("cluster {}", cluster + 1),
         };
         format!("{from} -> {to}: {}", describe(message))
     });
@@ -68,6 +71,10 @@ pub(super) fn describe(message: &Message) -> String {
                 signers.join(" ")
             )
         }
+        Message::Section(section) => {
+            describe(&Message::Certificate(section.clone())).replacen("CERT", "SECTION", 1)
+        }
+        Message::Relay(propose) => format!("RELAY view {}", propose.header.view),
         Message::Request(request) => format!("REQUEST {:?}", request.wanted),
         Message::Entries(entries) => format!("ENTRIES {:?}, {} bytes", entries.block, entries.entries.len()),
         Message::Run(run) => {

@@ -3,6 +3,7 @@
 use consensus::Timing;
 use serde::{Deserialize, Serialize};
 
+use super::arbitrators::BadArbitrators;
 use super::batches::Flaw;
 use super::clock::ClockPlan;
 use super::crypto::Signatures;
@@ -188,6 +189,8 @@ struct TimingFields {
     #[serde(default)]
     processor_ms: u64,
     drift_ms: u64,
+    #[serde(default)]
+    relays: bool,
 }
 
 /// The plan for one simulation run.
@@ -227,6 +230,9 @@ pub struct Scenario {
     /// Needs `timing.processor_ms`.
     #[serde(default)]
     pub external: Option<External>,
+    /// Needs `timing.relays`.
+    #[serde(default)]
+    pub arbitrators: Option<BadArbitrators>,
 }
 
 impl Scenario {

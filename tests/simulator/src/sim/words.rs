@@ -42,6 +42,10 @@ impl Scenario {
             (0, format!("messages take {}", delay(&network.calm))),
             (self.heal_ms, "all faults end".into()),
         ];
+        if self.timing.relays {
+            let bad = self.arbitrators.map(|bad| format!("; {:?} ones: {}", bad.neglect, named(bad.nodes)));
+            events.push((0, format!("arbitrators relay{}", bad.unwrap_or_default())));
+        }
         if let Some(flood) = &self.flood {
             events.push((
                 0,

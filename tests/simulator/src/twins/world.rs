@@ -185,11 +185,8 @@ impl<'a> World<'a> {
             // signs with the same key.
             self.processes[from].spoken.say(place, &message)?;
         }
-        let is_meant = |process: &Process| match to {
-            // Twins do not send to each other: a process never expects messages from its own validator.
-            Recipients::Others => process.place != place,
-            Recipients::One(one) => process.place == one,
-        };
+        // Twins do not send to each other: a process never expects messages from its own validator.
+        let is_meant = |process: &Process| process.place != place && to.contains(process.place);
         let meant: Vec<usize> = (0..PROCESSES).filter(|it| is_meant(&self.processes[*it])).collect();
         let (reached, withheld): (Vec<usize>, Vec<usize>) =
             meant.into_iter().partition(|to| self.is_heard(from, *to, &message, is_answer));

@@ -164,12 +164,20 @@ fn guard_answer(standing: AnswerStanding, is_full: bool) -> GuardAnswer {
     }
 }
 
+fn section() -> Certificate {
+    let whole = certificates().swap_remove(0);
+    let votes = whole.votes().filter(|(signer, _)| signer.cluster == SIGNER.cluster);
+    Certificate::new(EPOCH, whole.certified(), votes).expect("a part of a certificate should be well-formed")
+}
+
 fn messages() -> Vec<Message> {
     let entries = Entries { block: candidate().block, entries: Bytes::from_static(b"entries") };
     let answers =
         [(AnswerStanding::Asking, false), (AnswerStanding::Guarded, false), (AnswerStanding::Voting, true)];
     let mut messages = vec![
         Message::Propose(Box::new(propose(b"refs"))),
+        Message::Relay(Box::new(propose(b"refs"))),
+        Message::Section(section()),
         Message::Entries(entries),
         Message::Run(Box::new(run())),
         Message::Heartbeat(heartbeat()),
@@ -248,6 +256,8 @@ mod tests {
             Message::Heartbeat(_) => 7,
             Message::GuardRequest(_) => 8,
             Message::GuardAnswer(_) => 9,
+            Message::Section(_) => 10,
+            Message::Relay(_) => 11,
         }
     }
 
@@ -275,7 +285,7 @@ mod tests {
             assert_eq!(verdict, Ok(()), "{message:?}");
         }
         let numbers: BTreeSet<u8> = messages().iter().map(number).collect();
-        assert_eq!(numbers, (1..=9).collect());
+        assert_eq!(numbers, (1..=11).collect());
     }
 
     #[test]

@@ -9,6 +9,7 @@ mod guard;
 mod kept;
 mod progress;
 mod quorums;
+mod relaying;
 mod scrutiny;
 mod signatures;
 mod voting;
@@ -46,6 +47,7 @@ pub fn mutants() -> impl Iterator<Item = &'static Mutant> {
         progress::MUTANTS,
         epochs::MUTANTS,
         scrutiny::MUTANTS,
+        relaying::MUTANTS,
     ];
     themes.into_iter().flatten()
 }

@@ -74,6 +74,7 @@ impl Scenario {
             flood: None,
             message_us: 0,
             external: None,
+            arbitrators: None,
         };
         Draft { scenario, family, may_stall: random.once_in(5), random }.complete()
     }
