@@ -210,6 +210,17 @@ fn a_module_is_deployed_and_called_and_slips_change_nothing() {
     assert!(!shared.stderr.contains("storing") && shared.ok().contains("applied "));
     assert_says(&user.dgt("contract remove tally").ok(), &["Its state and its coins stay", "applied "]);
     assert_says(&user.refusal("contract show tally"), &["there is no contract"]);
+    assert_says(
+        &user.dgt("proposal create dgt.contract.othr=").stderr,
+        &["no contract", "did you mean \"other\""],
+    );
+    assert_says(&user.dgt("contract resume other").stderr, &["other is not paused"]);
+    for (option, words) in
+        [("--versions none", "needs a version"), ("--calls none,dec", "either families or")]
+    {
+        assert_says(&user.refusal(&format!("contract deploy tally.wasm --name other {option}")), &[words]);
+    }
+    assert_says(&user.dgt("contract remove other").ok(), &[&format!("deployed with --writes {prefix}")]);
 }
 
 #[test]

@@ -87,6 +87,29 @@ fn the_tutorial_works_and_another_folder_gives_the_same_module() {
     );
     assert!(modules[0].contains(hash) && !modules.last().unwrap().contains(hash), "{built}\n{modules:?}");
 
+    let url = node.client().url();
+    let old = home.scratch("old.wasm");
+    for (module, words) in [
+        (fs::read(elsewhere.join("token.wasm")).unwrap(), "has this module already"),
+        (
+            wat::parse_str(r#"(module (memory (export "memory") 1) (func (export "apply")))"#).unwrap(),
+            "has no schema",
+        ),
+    ] {
+        fs::write(&old, module).unwrap();
+        let said = home.dgt([
+            "contract",
+            "deploy",
+            old.to_str().unwrap(),
+            "--name",
+            "token",
+            "--dry-run",
+            "--url",
+            url,
+        ]);
+        assert!(said.stderr.contains(words), "{said:?}");
+    }
+
     let other = elsewhere.join("token");
     fs::write(other.join("src/lib.rs"), source("txfamilies/contracts/sdk/tests/every_function.rs")).unwrap();
     let manifest = fs::read_to_string(other.join("Cargo.toml")).unwrap();
@@ -98,7 +121,8 @@ fn the_tutorial_works_and_another_folder_gives_the_same_module() {
         assert!(error.contains(words), "{words}: {error}");
     }
 
-    fs::write(other.join("src/lib.rs"), "").unwrap();
+    // Like a restored file, it is older than the last build.
+    fs::File::create(other.join("src/lib.rs")).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
     let error = run(&mut dgt(&other, &["build"])).failed(1);
     assert!(
         error.contains("nodes would refuse the module") && error.contains("contract!(apply);"),

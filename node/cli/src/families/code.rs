@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use contracts::CompiledModule;
 use contracts::limits::MODULE_BYTES;
 use ledger_types::Hash;
-use ledger_types::contract::code_address;
+use ledger_types::contract::{ContractModule as _, code_address};
 use ledger_types::hash::sha256;
 
 use crate::client::Connection;
@@ -23,6 +23,10 @@ impl Code {
     pub(crate) fn of(module: &[u8]) -> Self {
         let compiled = CompiledModule::new(module).map_err(|error| error.to_string());
         Self { hash: Some(sha256(&[module])), bytes: module.len(), module: compiled }
+    }
+
+    pub(super) fn has_schema(&self) -> bool {
+        self.module.as_ref().is_ok_and(|module| module.schema().is_some())
     }
 
     /// The module that consists of these parts in the state.

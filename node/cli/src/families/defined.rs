@@ -48,7 +48,7 @@ impl Families {
         self.built_in.iter().flat_map(|family| &family.names).any(|known| known == name)
     }
 
-    fn contract(&self, name: &str) -> Result<&Contract> {
+    pub(super) fn contract(&self, name: &str) -> Result<&Contract> {
         self.contracts.get(name).with_context(|| {
             let hint = match suggestion(name, self.contracts.keys()) {
                 _ if self.external.contains_key(name) => "; it is an external family: see `dgt processor`".into(),

@@ -42,7 +42,10 @@ impl Review {
             Ok(new) => {
                 Self::of_contract(connection, &families, name, &new, &Code::stored(connection, &new.code)?)
             }
-            Err(_) => Ok(Self::of_removal(name)),
+            Err(_) => Ok(match families.contract(name) {
+                Ok(old) => Self::of_removal(name, old),
+                Err(unknown) => Self { facts: Vec::new(), warnings: vec![unknown.to_string()] },
+            }),
         }
     }
 
@@ -55,8 +58,14 @@ impl Review {
         Self { facts: Vec::new(), warnings }
     }
 
-    pub(crate) fn of_removal(name: &str) -> Self {
-        let effect = "Its state and its coins stay, and pass to any later contract of this name";
+    pub(crate) fn of_removal(name: &str, old: &Contract) -> Self {
+        let mut effect =
+            "Its state and its coins stay, and pass to any later contract of this name".to_owned();
+        if !old.writes.is_empty() && old.writes != [contract::default_prefix(name)] {
+            let prefixes: Vec<String> = old.writes.iter().map(ToString::to_string).collect();
+            effect +=
+                &format!(". It finds the state only if it is deployed with --writes {}", prefixes.join(","));
+        }
         Self { facts: vec![("contract", format!("{name}, removed. {effect}"))], warnings: Vec::new() }
     }
 
@@ -70,6 +79,7 @@ impl Review {
     ) -> Result<Self> {
         let old = families.contracts.get(name);
         let mut facts = vec![("module", code.to_string())];
+        let mut loses_schema = false;
         let kind = match old {
             None => {
                 facts.extend(fields(new));
@@ -77,7 +87,9 @@ impl Review {
             }
             Some(old) => {
                 if old.code != new.code {
-                    facts.push(("replaces", Code::stored(connection, &old.code)?.to_string()));
+                    let replaced = Code::stored(connection, &old.code)?;
+                    loses_schema = replaced.has_schema() && !code.has_schema();
+                    facts.push(("replaces", replaced.to_string()));
                 }
                 let changed = fields(old).into_iter().zip(fields(new)).filter(|(old, new)| old != new);
                 facts.extend(changed.map(|((label, old), (_, new))| (label, format!("{old} -> {new}"))));
@@ -87,6 +99,11 @@ impl Review {
         facts.insert(0, ("contract", format!("{name}, {kind}")));
 
         let mut warnings = new_overlaps(families, name, old.map(|it| &it.writes[..]), &new.writes);
+        if loses_schema {
+            warnings.push(
+                "the new module has no schema of its payloads; `dgt contract build` adds one".to_owned(),
+            );
+        }
         if old.is_none() && families.external.contains_key(name) {
             warnings.push(format!("the contract would hide the external family {name}"));
         }

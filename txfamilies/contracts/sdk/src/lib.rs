@@ -53,9 +53,10 @@ pub use table::Table;
 #[cfg(not(target_arch = "wasm32"))]
 pub use test_host::{Receipt, TestHost};
 
-// Projects that share a target folder look alike to cargo, which would give one the module of another. `dgt contract`
-// sets this variable to the project's folder, so that cargo compiles the SDK and the contract again.
-const _: Option<&str> = option_env!("DGT_CONTRACT_FOLDER");
+// Cargo goes by the times of files. It would keep the module of an edit that a restored file has undone, or of another
+// project in the same target folder. `dgt contract` gives this variable a new value each time, so that cargo compiles the
+// SDK and the contract again.
+const _: Option<&str> = option_env!("DGT_CONTRACT_BUILD");
 
 /// Makes a function the contract. Use it once, in `lib.rs`.
 ///

@@ -74,6 +74,11 @@ impl Deploy {
             review.warnings.extend(self.terms.sabre_advice());
         }
         review.print(out)?;
+        if parts.are_stored() && old.is_some_and(|old| old.code != new.code) {
+            eprintln!(
+                "note: the ledger has this module already, so it is an earlier one, or another member proposes it"
+            );
+        }
         if new.paused {
             eprintln!(
                 "note: the contract stays paused until `dgt contract resume {name}{}`",

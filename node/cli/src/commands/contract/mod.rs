@@ -86,6 +86,9 @@ impl Switch {
     fn set_paused(&self, out: &mut dyn Write, paused: bool) -> Result<()> {
         let connection = &self.url.or(HomeFlag::default());
         let old = contract_named(connection, &self.name)?;
+        if old.paused == paused {
+            eprintln!("note: {} is {}", self.name, if paused { "already paused" } else { "not paused" });
+        }
         let new = Contract { paused, ..old.clone() };
         Definition::contract(&self.name, Some(&old), Some(&new)).propose(out, connection, &self.how)
     }
@@ -93,7 +96,7 @@ impl Switch {
     fn remove(&self, out: &mut dyn Write) -> Result<()> {
         let connection = &self.url.or(HomeFlag::default());
         let old = contract_named(connection, &self.name)?;
-        Review::of_removal(&self.name).print(out)?;
+        Review::of_removal(&self.name, &old).print(out)?;
         confirm("Vote to remove it?")?;
         Definition::contract(&self.name, Some(&old), None).propose(out, connection, &self.how)
     }

@@ -60,6 +60,10 @@ impl Parts {
         Ok(Self { hashes, missing })
     }
 
+    pub(super) fn are_stored(&self) -> bool {
+        self.missing.is_empty()
+    }
+
     /// Waits for each part even if `wait` is zero: a vote must not overtake the code.
     pub(super) fn store(self, connection: &Connection, key: &PrivateKey, wait: Duration) -> Result<()> {
         let count = self.missing.len();

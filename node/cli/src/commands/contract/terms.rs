@@ -1,6 +1,6 @@
 //! Works out the definition that `dgt contract deploy` proposes.
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use ledger_types::contract::{Callee, Contract, DEFAULT_FUEL, MAX_FUEL, default_prefix};
 use ledger_types::external::parse_writes;
@@ -44,6 +44,12 @@ impl Terms {
         code: Vec<Hash>,
         manifest: &[Callee],
     ) -> Result<Contract> {
+        let has_none = |list: &[String]| list.iter().any(|it| it == NONE);
+        ensure!(
+            !has_none(&self.versions),
+            "a contract needs a version; `dgt contract pause` stops all calls"
+        );
+        ensure!(self.calls.len() == 1 || !has_none(&self.calls), "--calls takes either families or `none`");
         let old = families.contracts.get(name);
         let writes = self.writes(name, old)?;
         let is_granted = |prefix| old.is_some_and(|old| old.writes.iter().any(|it| it.covers_all_of(prefix)));

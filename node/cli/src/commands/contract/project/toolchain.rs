@@ -3,6 +3,7 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::time::SystemTime;
 use std::{env, fs};
 
 use anyhow::{Context as _, Result, bail, ensure};
@@ -16,6 +17,7 @@ pub(super) struct Toolchain {
     pin: Option<String>,
     /// What `rustc -vV` prints.
     version: String,
+    began: SystemTime,
     pub(super) sysroot: PathBuf,
 }
 
@@ -27,7 +29,13 @@ impl Toolchain {
             let file: toml::Value = toml::from_str(&text).ok()?;
             Some(file.get("toolchain")?.get("channel")?.as_str()?.to_owned())
         });
-        let mut tools = Self { folder: folder.into(), pin, version: String::new(), sysroot: PathBuf::new() };
+        let mut tools = Self {
+            folder: folder.into(),
+            pin,
+            version: String::new(),
+            began: SystemTime::now(),
+            sysroot: PathBuf::new(),
+        };
         let rustc = env::var("RUSTC").unwrap_or_else(|_| "rustc".into());
         tools.ask("cargo", &["--version"])?;
         tools.version = tools.ask(&rustc, &["-vV"])?;
@@ -72,7 +80,7 @@ impl Toolchain {
             }
         }
         // The SDK's lib.rs says why.
-        cargo.env("DGT_CONTRACT_FOLDER", &self.folder);
+        cargo.env("DGT_CONTRACT_BUILD", format!("{:?} {}", self.began, std::process::id()));
         cargo
     }
 
