@@ -39,8 +39,7 @@ pub(crate) async fn topology(State(shared): State<Arc<ApiContext>>, call: Call) 
     Ok(envelope::answer(shape, &call))
 }
 
-/// `GET /gates`: the delegates, which are the validators designated to relay votes between clusters. Relaying is not
-/// implemented.
+/// `GET /gates`: the delegates, which are the validators designated to relay votes between clusters.
 pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let topology = &shared.api.description.epochs.current().topology;
     let view = CommitteeState::of(&shared);

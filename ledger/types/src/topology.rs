@@ -48,8 +48,7 @@ pub struct Validator {
     pub name: String,
     pub vote_key: VoteKey,
     pub net_key: NetKey,
-    /// Whether the validator may serve as an arbitrator. Arbitrators are intended to relay votes between clusters, but
-    /// relaying is not implemented.
+    /// Whether the validator may serve as an arbitrator, which relays votes between clusters.
     pub delegate: bool,
 }
 
