@@ -78,7 +78,7 @@ declare namespace Rest {
   type Vertex = { block_num: string; children: Array<string>; entries: number; id: string; parents: Array<string>; proposer: string; proposer_name: string | null; state_root_hash: string; time_ms: string; transactions: number; view: string };
   type VertexAnswer = { data: Vertex; head: string; link: string };
   type VertexList = { data: Array<Vertex>; head: string; link: string; paging: Paging };
-  type View = { block_id: string | null; block_num: string | null; certified_ms: number | null; epoch: string; final_ms: number | null; leader: string; notarized_ms: number | null; nullified_ms: number | null; outcome: "OPEN" | "NOTARIZED" | "FINAL" | "NULLIFIED"; view: string; votes: Record<string, Array<number | null>> };
+  type View = { arbitrators?: Array<string>; block_id: string | null; block_num: string | null; certified_ms: number | null; epoch: string; final_ms: number | null; leader: string; notarized_ms: number | null; nullified_ms: number | null; outcome: "OPEN" | "NOTARIZED" | "FINAL" | "NULLIFIED"; view: string; votes: Record<string, Array<number | null>> };
   type Views = { data: Array<View>; link: string };
   type Vote = { from_view: string; kind: "FINALIZE" | "NOTARIZE" | "NULLIFY"; name: string; signature: string; validator: string; vote_key: string };
   type Votes = { data: Array<CastVote>; link: string };

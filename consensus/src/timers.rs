@@ -21,8 +21,8 @@ pub(crate) struct Timers {
     /// How many views in a row have timed out although the estimate was at its limit.
     overruns: u64,
     slowest: Option<SlowExecution>,
-    /// The view of this node's newest FINALIZE, and when it was signed.
-    finalized: Option<(u64, u64)>,
+    /// The view of this node's newest FINALIZE, when it was signed, and whether it was left to an arbitrator.
+    finalized: Option<(u64, u64, bool)>,
     /// The share by which this node's pauses are longer, in 32nds, so that the nodes do not all repeat at once.
     offset: u64,
     entered_ms: u64,
@@ -87,10 +87,10 @@ impl Timers {
     }
 
     /// Starts to measure how long a quorum takes to finalize the view.
-    pub(crate) fn on_finalize_signed(&mut self, now_ms: u64, view: u64) {
+    pub(crate) fn on_finalize_signed(&mut self, now_ms: u64, view: u64, is_relayed: bool) {
         // Under load, the next FINALIZE is signed before this view is final. The older measurement goes on.
-        if self.finalized.is_none_or(|(earlier, _)| earlier + 2 < view) {
-            self.finalized = Some((view, now_ms));
+        if self.finalized.is_none_or(|(earlier, ..)| earlier + 2 < view) {
+            self.finalized = Some((view, now_ms, is_relayed));
         }
     }
 
@@ -99,12 +99,16 @@ impl Timers {
     pub(crate) fn on_final(&mut self, now_ms: u64, view: u64) {
         self.overruns = 0;
         self.doublings = self.doublings.saturating_sub(1);
+        let before_ms = self.observed_ms.max(self.timing.delta_ms);
         self.observed_ms -= self.observed_ms.div_ceil(8);
         // A later view's finalization says nothing about the delay: the measured view may have failed.
-        if let Some((measured, signed_ms)) = self.finalized.take_if(|(measured, _)| *measured <= view)
+        if let Some((measured, signed_ms, is_relayed)) =
+            self.finalized.take_if(|(measured, ..)| *measured <= view)
             && measured == view
         {
-            let sample_ms = now_ms.saturating_sub(signed_ms).saturating_mul(2);
+            // One slow arbitrator must not raise the estimate by more than the next delegate's view lowers it.
+            let most_ms = if is_relayed { before_ms.saturating_add(before_ms / 8) } else { u64::MAX };
+            let sample_ms = now_ms.saturating_sub(signed_ms).saturating_mul(2).min(most_ms);
             self.observed_ms = self.observed_ms.max(sample_ms).min(self.timing.delta_max_ms);
         }
     }

@@ -282,6 +282,7 @@ impl Core {
             let signers = certificate.signers().filter(|signer| *signer != self.own);
             if let Some((peer, wanted)) = self.fetches.next_request(block, signers, now_ms, &self.timers) {
                 self.request_from(peer, wanted);
+                self.stop_relaying();
             }
         }
     }

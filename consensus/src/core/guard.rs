@@ -344,6 +344,7 @@ impl Core {
         self.obey_guard();
         // Drop unsent votes, because they may conflict with the lost ones.
         self.held.retain(|held| !held.is(Held::is_signed));
+        self.relay.drop_withheld();
     }
 
     /// Called when a peer sends back a vote that this node signed. Checks that the vote is in the vote store.

@@ -27,7 +27,7 @@ impl CoreStatus {
                     matches!(certificate.certified(), Certified::Finalization(it) if it.height >= goal);
                 certificate.view() < self.final_view && !is_of_goal
             }
-            Message::Section(section) => section.view() <= self.final_view,
+            Message::Section(section) => section.view() < self.final_view,
             Message::Propose(propose) | Message::Relay(propose) => {
                 // This node may still need a block above its head, even if the block's view is below the floor.
                 propose.header.view < self.final_view && propose.header.height <= self.decided_height

@@ -65,7 +65,10 @@ impl Core {
         match message {
             Message::Entries(entries) => return self.on_entries(from, entries),
             Message::Run(run) => return self.on_run(from, *run),
-            Message::Section(section) => return self.on_section(from, section),
+            Message::Section(section) => {
+                self.on_section(from, section);
+                return Ok(());
+            }
             Message::Relay(propose) => return self.on_relay(from, propose),
             Message::Heartbeat(heartbeat) => return self.on_heartbeat(from, &heartbeat),
             Message::GuardAnswer(answer) => return self.on_guard_answer(&answer),
@@ -250,8 +253,12 @@ impl Core {
     fn on_request(&mut self, request: Request) -> Result<(), Ignored> {
         match request.wanted {
             Wanted::Proposal { block } => {
-                let propose = self.blocks.proposal(&block).cloned().ok_or(Ignored::Stale)?;
-                self.answer(request.signer, Message::Propose(Box::new(propose)));
+                match self.blocks.proposal(&block).cloned() {
+                    Some(propose) => self.answer(request.signer, Message::Propose(Box::new(propose))),
+                    // The block is probably decided, and an arbitrator has kept that from the asker, too.
+                    None if self.timing.relays => self.help(request.signer, self.safety.floor()),
+                    None => return Err(Ignored::Stale),
+                }
             }
             Wanted::Range { from_view, to_view } => {
                 if self.is_silent_in(request.signer, (from_view, to_view)) {

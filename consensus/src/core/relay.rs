@@ -38,6 +38,8 @@ pub(super) struct Relay {
     peer_until: BTreeMap<ValidatorId, u64>,
     /// What this node carries as arbitrator, for views above the floor.
     sections: BTreeMap<Certified, Carried>,
+    /// The signers whose votes this node has passed on to its cluster, by view and kind, from the floor on.
+    passed: BTreeMap<(u64, VoteKind), BTreeSet<ValidatorId>>,
     /// How often this node has fallen back.
     pub(super) fallbacks: u64,
 }
@@ -55,6 +57,13 @@ struct Carried {
     sent: BTreeSet<ValidatorId>,
     /// When the votes that are not sent yet leave at the latest. `None` if there are none.
     due_ms: Option<u64>,
+}
+
+impl Relay {
+    /// Withheld votes may conflict with ones that this node has lost.
+    pub(super) fn drop_withheld(&mut self) {
+        self.withheld.clear();
+    }
 }
 
 fn end_of_stretch(view: u64) -> u64 {
@@ -98,7 +107,7 @@ impl Core {
     }
 
     /// Whether this node leaves its messages of a view to the arbitrators.
-    fn is_relaying(&self, view: u64) -> bool {
+    pub(super) fn is_relaying(&self, view: u64) -> bool {
         self.timing.relays
             && view >= self.relay.all_until
             && self.arbitrator(self.own.cluster, view).is_some()
@@ -164,30 +173,40 @@ impl Core {
             && self.committee.delegates(self.own.cluster).contains(&self.own)
     }
 
-    /// Only a new proposal is passed on, so a faulty leader cannot make this node flood its cluster.
+    /// Only a view's first proposal is passed on, once, so a faulty leader cannot make this node flood its cluster.
     pub(super) fn on_relay(&mut self, from: ValidatorId, propose: Box<Propose>) -> Result<(), Ignored> {
-        let is_asked = from == propose.header.proposer && self.passes_on(from);
+        let view = propose.header.view;
+        let is_proposed = |core: &Self| core.views.get(view).is_some_and(|slot| slot.proposal.is_some());
+        let is_asked = from == propose.header.proposer && self.passes_on(from) && !is_proposed(self);
         let message = Message::Propose(propose);
         self.on_peer_message(from, message.clone())?;
-        if is_asked {
+        if is_asked && is_proposed(self) {
             self.send(Recipients::Cluster(self.own.cluster), message);
         }
         Ok(())
     }
 
-    /// Only a section with new votes that the cluster still needs is passed on.
-    pub(super) fn on_section(&mut self, from: ValidatorId, section: Certificate) -> Result<(), Ignored> {
+    /// Only a section with a vote that the cluster still lacks is passed on.
+    pub(super) fn on_section(&mut self, from: ValidatorId, section: Certificate) {
         let subject = section.certified();
-        let is_needed = !self.is_settled(subject);
+        // A node that has fallen back gets votes that its cluster does not, so its own certificate says nothing.
+        let is_needed =
+            self.passes_on(from) && !(self.is_settled(subject) && self.is_relaying(subject.view()));
         let mut is_new = false;
         for vote in Vote::all_in(&section) {
             self.note_shown(&vote);
-            is_new |= self.count_vote(vote).is_ok();
+            if matches!(self.count_vote(vote), Ok(()) | Err(Ignored::Duplicate)) && is_needed {
+                is_new |= self
+                    .relay
+                    .passed
+                    .entry((subject.view(), subject.kind()))
+                    .or_default()
+                    .insert(vote.signer);
+            }
         }
-        if is_new && is_needed && self.passes_on(from) {
+        if is_new {
             self.send(Recipients::Cluster(self.own.cluster), Message::Section(section));
         }
-        is_new.then_some(()).ok_or(Ignored::Duplicate)
     }
 
     /// A validator of another cluster that sends its vote itself has fallen back, so its arbitrator may not serve it
@@ -232,6 +251,8 @@ impl Core {
                 self.relay.sections.insert(subject, carried);
             }
         }
+        let floor = self.safety.floor();
+        self.relay.passed.retain(|(view, _), _| *view >= floor);
         let mut withheld = std::mem::take(&mut self.relay.withheld);
         withheld.retain(|it| !self.is_settled(it.subject));
         match withheld.iter().any(|it| it.due_ms <= self.now.monotonic_ms) {
@@ -241,8 +262,16 @@ impl Core {
         false
     }
 
+    /// Falls back at once, because an arbitrator has not passed a proposal on.
+    pub(super) fn stop_relaying(&mut self) {
+        if self.is_relaying(self.view) {
+            let withheld = std::mem::take(&mut self.relay.withheld);
+            self.fall_back(withheld);
+        }
+    }
+
     fn fall_back(&mut self, withheld: Vec<Withheld>) {
-        tracing::debug!(own = %self.own, view = self.view, "no certificate through the arbitrators");
+        tracing::debug!(own = %self.own, view = self.view, "falling back to direct routing");
         self.relay.fallbacks += 1;
         self.relay.all_until = end_of_stretch(self.view);
         for Withheld { message, .. } in withheld {

@@ -141,7 +141,8 @@ impl Core {
         let certificates: Vec<Certificate> = self.views.iter().filter_map(ready).collect();
         certificates.iter().fold(false, |voted, certificate| {
             let vote = self.safety.finalize(&mut self.journal, certificate);
-            self.timers.on_finalize_signed(self.now.monotonic_ms, certificate.view());
+            let is_relayed = self.is_relaying(certificate.view());
+            self.timers.on_finalize_signed(self.now.monotonic_ms, certificate.view(), is_relayed);
             self.hold_vote(vote) | voted
         })
     }

@@ -1,7 +1,7 @@
 //! Batches that peers have sent and that are still waiting for signature verification. If a proposal refers to such a
 //! batch, the execution thread verifies it immediately instead of requesting it from a peer.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ledger_types::topology::NetKey;
@@ -83,6 +83,12 @@ impl Arriving {
             });
         }
         new
+    }
+
+    /// The batches that no peer has sent yet, each once.
+    pub(super) fn first_copies<'a>(&self, batches: &'a [Batch]) -> Vec<&'a Batch> {
+        let (held, mut seen) = (self.held.lock(), BTreeSet::new());
+        batches.iter().filter(|batch| held.of(&batch.id).next().is_none() && seen.insert(batch.id)).collect()
     }
 
     /// Claims a batch for verification. Returns `None` if another thread has already claimed it.

@@ -39,10 +39,6 @@ impl Broadcast {
         *self.route.write() = route;
     }
 
-    pub(super) fn relays(&self) -> bool {
-        self.route.read().is_some()
-    }
-
     /// Sends admitted batches to all connected peers. A peer that is disconnected catches up later: it requests the
     /// batches when a block refers to them, or receives them through [`Self::repeat`].
     pub(crate) fn send(&self, batches: &[Verified<Batch>]) {
@@ -69,9 +65,9 @@ impl Broadcast {
 
     /// Passes another cluster's batches on to this node's own. They are not verified yet: if they waited for that, the
     /// proposal that names them would overtake them.
-    pub(super) fn pass_on(&self, batches: &[Batch]) {
+    pub(super) fn pass_on(&self, batches: Vec<&Batch>) {
         let Some(cluster) = self.route.read().as_ref().map(|route| route.cluster) else { return };
-        for frame in frames(batches.iter()) {
+        for frame in frames(batches.into_iter()) {
             self.links.put(Recipients::Cluster(cluster), StreamKind::Batches, &Hop::FromCarrier.mark(&frame));
         }
     }

@@ -28,3 +28,12 @@ impl Hop {
         (Some(hop), frame.slice(NO_ID.len() + 1..))
     }
 }
+
+/// Where a frame's sender is, in a network of several clusters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Side {
+    /// In this node's cluster, so it may be a carrier.
+    Near,
+    /// In another cluster, so it may need a carrier.
+    Far,
+}

@@ -28,5 +28,6 @@ pub(crate) use broadcast::Broadcast;
 pub(crate) use clients::{ClientAdmission, ClientIntake};
 pub(crate) use collector::Collector;
 pub(crate) use hooks::EngineHooks;
+pub(crate) use hop::Side;
 pub(crate) use peers::PeerIntake;
 pub(crate) use verifiers::Verifiers;

@@ -16,7 +16,7 @@ use super::admission::Admission;
 use super::arriving::{Arrival, Begun, Delivery, VerifiedBatch};
 use super::broadcast::Broadcast;
 use super::hooks::EngineHooks;
-use super::hop::Hop;
+use super::hop::{Hop, Side};
 use super::queue::{Queue, Verify};
 use super::verifiers::Verifiers;
 use crate::quota::{PeerQuotas, Permit};
@@ -64,11 +64,11 @@ impl PeerIntake {
     }
 
     /// Accepts a frame of batches, which are verified later. If a signature turns out to be invalid, the sender's next
-    /// frame is refused.
+    /// frame is refused. `side` is `None` if the sender cannot be a carrier or ask for one.
     ///
     /// # Errors
     /// If the frame violates the protocol.
-    pub(crate) async fn take(&self, from: NetKey, frame: Bytes) -> Result<(), String> {
+    pub(crate) async fn take(&self, from: NetKey, side: Option<Side>, frame: Bytes) -> Result<(), String> {
         let quota = self.quotas.of(from);
         if let Some(offence) = self.batches.to.admission.arriving.offence(from) {
             return Err(offence);
@@ -76,7 +76,7 @@ impl PeerIntake {
         let Some(permit) = quota.acquire(frame.len()).await else { return Ok(()) };
         let batches = self.batches.clone();
         let is_small = frame.len() <= SMALL_FRAME_BYTES;
-        let hold = move || batches.hold(from, frame, permit);
+        let hold = move || batches.hold(from, side, frame, permit);
         match is_small {
             true => hold(),
             // If the task is cancelled, the runtime is stopping, so the batches could not be verified anyway.
@@ -89,7 +89,13 @@ impl Queue<PeerBatches> {
     /// Queues a frame's new batches, if the pool has room, and schedules their verification. Both steps happen in one
     /// synchronous call. Otherwise the task could be cancelled between the two steps when the link closes, and the
     /// batches would stay queued forever.
-    fn hold(self: &Arc<Self>, from: NetKey, frame: Bytes, permit: Permit) -> Result<(), String> {
+    fn hold(
+        self: &Arc<Self>,
+        from: NetKey,
+        side: Option<Side>,
+        frame: Bytes,
+        permit: Permit,
+    ) -> Result<(), String> {
         let PeerBatches { admission, broadcast, .. } = &self.to;
         let (hop, list) = Hop::read(frame);
         let mut batches = unknown(list, admission)?;
@@ -100,10 +106,10 @@ impl Queue<PeerBatches> {
             batches.retain(|batch| admission.foresee(std::slice::from_ref(batch), BatchSource::Peer).is_ok());
         }
         admission.signatures.follow_head().unwrap_or_else(|error| unreadable(&error));
-        if hop == Some(Hop::ToCarrier) {
-            broadcast.pass_on(&batches);
+        if (hop, side) == (Some(Hop::ToCarrier), Some(Side::Far)) {
+            broadcast.pass_on(admission.arriving.first_copies(&batches));
         }
-        let is_vouched = !(hop == Some(Hop::FromCarrier) && broadcast.relays());
+        let is_vouched = (hop, side) != (Some(Hop::FromCarrier), Some(Side::Near));
         self.put(admission.arriving.hold(from, batches, &Arc::new(Delivery { _permit: permit, is_vouched })));
         Ok(())
     }

@@ -57,6 +57,7 @@ impl AsyncWrite for Sink {
         if self.0.len() >= self.1 {
             return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into()));
         }
+        let bytes = &bytes[..bytes.len().min(self.1 - self.0.len())];
         self.0.extend_from_slice(bytes);
         Poll::Ready(Ok(bytes.len()))
     }
@@ -157,7 +158,8 @@ proptest! {
     }
 
     #[test]
-    fn sent_frames_read_back(frames in prop::collection::vec(prop::collection::vec(any::<u8>(), 1..3_000), 1..12)) {
+    fn sent_frames_read_back(frames in prop::collection::vec(prop::collection::vec(any::<u8>(), 1..3_000), 1..12), large in 0..40_000usize) {
+        let frames = [&frames[..1], &[vec![7; 1 + large]], &frames[1..]].concat();
         let runtime = runtime();
         let lane = Lane::new(1 << 20, Overflow::Refuse);
         frames.iter().for_each(|frame| lane.push(Bytes::from(frame.clone())));

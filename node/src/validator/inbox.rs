@@ -15,7 +15,8 @@ use tokio::time::timeout;
 
 use super::history::HistoryServer;
 use super::term::{Activity, CurrentTerm, Term};
-use crate::batches::PeerIntake;
+use crate::batches::{PeerIntake, Side};
+use crate::clusters;
 use crate::home::names;
 use crate::network::{Inbox, Links, StreamKind};
 use crate::quota::PeerQuotas;
@@ -55,6 +56,16 @@ impl PeerInbox {
             links,
             awaited: Mutex::default(),
         }
+    }
+
+    /// It does not depend on whether this node relays now, because a carrier may learn of a vote earlier.
+    fn side_of(&self, peer: NetKey) -> Option<Side> {
+        let term = self.term.get();
+        let topology = term.committee.topology();
+        let peer = topology.find_by_net_key(&peer).filter(|_| clusters::count(topology) > 1)?;
+        // A validator that is catching up has no engine, but carriers serve it.
+        let is_far = term.engine().is_some_and(|engine| engine.own().cluster != peer.cluster);
+        Some(if is_far { Side::Far } else { Side::Near })
     }
 
     async fn take_follower_frame(&self, from: NetKey, frame: FollowerFrame) {
@@ -132,7 +143,7 @@ impl Inbox for PeerInbox {
     async fn take(&self, from: NetKey, way: StreamKind, frame: Bytes) -> Result<(), String> {
         match (way, FollowerFrame::decode(&frame)) {
             (StreamKind::Batches, _) if self.links.ended_handover(&from).is_some() => Ok(()),
-            (StreamKind::Batches, _) => self.batches.take(from, frame).await,
+            (StreamKind::Batches, _) => self.batches.take(from, self.side_of(from), frame).await,
             (StreamKind::Consensus, Some(frame)) => {
                 self.take_follower_frame(from, frame).await;
                 Ok(())

@@ -4,7 +4,7 @@ use consensus::BatchRoute;
 use futures_util::FutureExt as _;
 use ledger_types::{ValidatorId, batch_list};
 
-use super::super::hop::Hop;
+use super::super::hop::{Hop, Side};
 use super::Bench;
 use crate::network::{Links, StreamKind};
 use crate::testing::{batch, forged, net_key};
@@ -38,23 +38,34 @@ fn a_carrier_passes_new_batches_on_and_only_their_first_sender_is_blamed() {
     let (bench, links) = (Bench::new(), Links::to(PEERS));
     let broadcast = bench.broadcast(&links);
     let intake = bench.peers(broadcast.clone());
-    let is_blamed = |hop: Hop, batch| {
+    let is_blamed = |hop: Hop, side, batch| {
         let frame = hop.mark(&batch_list::encode([&batch]));
-        assert_eq!(intake.take(net_key(2), frame).now_or_never(), Some(Ok(())));
+        assert_eq!(intake.take(net_key(2), side, frame).now_or_never(), Some(Ok(())));
         bench.admission.arriving.settle();
         bench.admission.arriving.offence(net_key(2)).is_some()
     };
+    let (near, far) = (Some(Side::Near), Some(Side::Far));
     // Released nodes may be among the peers as long as the network does not relay.
-    assert!(
-        !is_blamed(Hop::ToCarrier, batch(1).into_inner()) && is_blamed(Hop::FromCarrier, forged(&batch(9)))
-    );
+    assert!(!is_blamed(Hop::ToCarrier, far, batch(1).into_inner()));
     assert_eq!(frames(&links), [0; 5]);
 
     broadcast.set_route(Some(route()));
-    for (hop, number) in [(Hop::ToCarrier, 2), (Hop::ToCarrier, 2), (Hop::FromCarrier, 3)] {
-        assert!(!is_blamed(hop, batch(number).into_inner()));
+    for (hop, side, number) in [
+        (Hop::ToCarrier, far, 2),
+        (Hop::ToCarrier, far, 2),
+        (Hop::ToCarrier, near, 3),
+        (Hop::FromCarrier, near, 4),
+    ] {
+        assert!(!is_blamed(hop, side, batch(number).into_inner()));
     }
-    assert_eq!((frames(&links), bench.pool.size().0), ([1, 0, 0, 0, 0], 3));
-    assert!(is_blamed(Hop::ToCarrier, forged(&batch(9))) && !is_blamed(Hop::FromCarrier, forged(&batch(9))));
-    assert_eq!(bench.pool.size().0, 3);
+    assert_eq!((frames(&links), bench.pool.size().0), ([1, 0, 0, 0, 0], 4));
+    broadcast.set_route(None);
+    for hop in [Hop::ToCarrier, Hop::FromCarrier] {
+        for side in [None, near, far] {
+            assert_eq!(is_blamed(hop, side, forged(&batch(9))), (hop, side) != (Hop::FromCarrier, near));
+        }
+    }
+    assert_eq!(bench.pool.size().0, 4);
+    let twice = [5, 5].map(|number| batch(number).into_inner());
+    assert_eq!(bench.admission.arriving.first_copies(&twice).len(), 1);
 }

@@ -65,6 +65,9 @@ enum Command {
         /// Delay between clusters, in milliseconds
         #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u64).range(..=200))]
         between_ms: u64,
+        /// Let the nodes of the first cluster relay nothing
+        #[arg(long)]
+        silent: bool,
     },
     /// Run one seed and print its events; if it breaks an invariant, also shrink it to a short scenario
     Replay {
@@ -190,13 +193,20 @@ fn shape(text: &str) -> Result<(usize, usize)> {
     sizes.context("expected two numbers from 1 to 64, such as 4x8")
 }
 
-fn print_traffic(shapes: Vec<(usize, usize)>, blocks: u64, between_ms: u64) {
+fn print_traffic(shapes: Vec<(usize, usize)>, blocks: u64, between_ms: u64, silent: bool) {
     println!(
         "network  routing  frames  between clusters      bytes  verifications  ms to finality  lost views"
     );
     for (clusters, nodes) in shapes {
         for (routing, relays) in [("direct", false), ("relay", true)].into_iter().take(clusters) {
-            let plan = traffic::Plan { clusters, nodes, relays, blocks, between_ms, silent_cluster: None };
+            let plan = traffic::Plan {
+                clusters,
+                nodes,
+                relays,
+                blocks,
+                between_ms,
+                silent_cluster: silent.then_some(0),
+            };
             let it = traffic::measure(plan);
             let each = |count: u64| count as f64 / (blocks as f64 * (clusters * nodes) as f64);
             println!(
@@ -222,8 +232,8 @@ fn main() -> Result<ExitCode> {
             summary.shrink(&family).for_each(|shrunk| println!("{shrunk}"));
             Ok(if summary.violations.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
         }
-        Command::Traffic { shapes, blocks, between_ms } => {
-            print_traffic(shapes, blocks, between_ms);
+        Command::Traffic { shapes, blocks, between_ms, silent } => {
+            print_traffic(shapes, blocks, between_ms, silent);
             Ok(ExitCode::SUCCESS)
         }
         Command::Twins { scenarios, jobs } => {
