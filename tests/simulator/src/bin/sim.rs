@@ -54,17 +54,20 @@ enum Command {
         #[arg(long, default_value_t = 2)]
         jobs: u64,
     },
-    /// Print what a block costs each node of a network without faults, with direct routing and with arbitrators
+    /// Print what a block costs each node of a network without faults
     Traffic {
         /// Networks, as CLUSTERSxNODES
         #[arg(default_values = ["1x4", "4x4", "8x8", "16x16"], value_parser = shape)]
         shapes: Vec<(usize, usize)>,
         /// Number of blocks
-        #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=10_000))]
+        #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=10_000))]
         blocks: u64,
         /// Delay between clusters, in milliseconds
         #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u64).range(..=200))]
         between_ms: u64,
+        /// Route directly also between clusters; 256 validators then take a minute for each block
+        #[arg(long)]
+        direct: bool,
         /// Let the nodes of the first cluster relay nothing
         #[arg(long)]
         silent: bool,
@@ -193,33 +196,24 @@ fn shape(text: &str) -> Result<(usize, usize)> {
     sizes.context("expected two numbers from 1 to 64, such as 4x8")
 }
 
-fn print_traffic(shapes: Vec<(usize, usize)>, blocks: u64, between_ms: u64, silent: bool) {
+fn print_traffic(plans: impl Iterator<Item = traffic::Plan>) {
     println!(
         "network  routing  frames  between clusters      bytes  verifications  ms to finality  lost views"
     );
-    for (clusters, nodes) in shapes {
-        for (routing, relays) in [("direct", false), ("relay", true)].into_iter().take(clusters) {
-            let plan = traffic::Plan {
-                clusters,
-                nodes,
-                relays,
-                blocks,
-                between_ms,
-                silent_cluster: silent.then_some(0),
-            };
-            let it = traffic::measure(plan);
-            let each = |count: u64| count as f64 / (blocks as f64 * (clusters * nodes) as f64);
-            println!(
-                "{:>7}  {routing:<7} {:>7.1} {:>17.1} {:>10.0} {:>14.1} {:>15.1} {:>11}",
-                format!("{clusters}x{nodes}"),
-                each(it.frames),
-                each(it.crossing_frames),
-                each(it.bytes),
-                each(it.verifications),
-                it.finality_us as f64 / 1e3 / blocks as f64,
-                it.lost_views,
-            );
-        }
+    for plan in plans {
+        let it = traffic::measure(plan);
+        let each = |count: u64| count as f64 / (plan.blocks as f64 * (plan.clusters * plan.nodes) as f64);
+        println!(
+            "{:>7}  {:<7} {:>7.1} {:>17.1} {:>10.0} {:>14.1} {:>15.1} {:>11}",
+            format!("{}x{}", plan.clusters, plan.nodes),
+            if plan.relays { "relay" } else { "direct" },
+            each(it.frames),
+            each(it.crossing_frames),
+            each(it.bytes),
+            each(it.verifications),
+            it.finality_us as f64 / 1e3 / plan.blocks as f64,
+            it.lost_views,
+        );
     }
 }
 
@@ -232,8 +226,12 @@ fn main() -> Result<ExitCode> {
             summary.shrink(&family).for_each(|shrunk| println!("{shrunk}"));
             Ok(if summary.violations.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
         }
-        Command::Traffic { shapes, blocks, between_ms, silent } => {
-            print_traffic(shapes, blocks, between_ms, silent);
+        Command::Traffic { shapes, blocks, between_ms, direct, silent } => {
+            let silent_cluster = silent.then_some(0);
+            print_traffic(shapes.into_iter().map(|(clusters, nodes)| {
+                let relays = !direct && clusters > 1;
+                traffic::Plan { clusters, nodes, relays, blocks, between_ms, silent_cluster }
+            }));
             Ok(ExitCode::SUCCESS)
         }
         Command::Twins { scenarios, jobs } => {
