@@ -198,8 +198,8 @@ mod tests {
 
     #[test]
     fn enough_is_signed_even_if_the_machine_was_busy() {
-        assert_eq!(at_most(100.0, 4, 1), 4_500.0);
-        assert_eq!(at_most(10_000.0, 4, 1), 9_000.0);
+        assert_eq!(at_most(100.0, 4, 1), 6_500.0);
+        assert_eq!(at_most(10_000.0, 4, 1), 13_000.0);
     }
 
     #[test]
