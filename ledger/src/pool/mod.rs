@@ -359,7 +359,8 @@ impl Pool {
     /// Removes the batches that a committed block contains or rejects, and wakes the batches that were waiting for one
     /// of the block's transactions.
     pub fn remove_decided(&self, block: &Block) {
-        self.change(0, |Inner { queues, .. }| {
+        self.change(0, |Inner { queues, turns }| {
+            turns.has_advanced = true;
             block.batches().flat_map(|batch| &batch.transactions).for_each(|it| queues.satisfy(&it.id));
             block.entries.iter().for_each(|entry| queues.remove(&entry.batch_id()));
         });

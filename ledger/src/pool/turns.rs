@@ -26,6 +26,9 @@ const UNCONFIRMED: &str = "Too few validators confirmed a block with this batch.
                            slow, or give other results";
 /// After this many views in a row without finality, side queues get a turn only in an idle network.
 const STALLED_VIEWS: u64 = 3;
+/// A leader passes over the side queues at most this often in a row, unless no block is committed meanwhile. Otherwise
+/// a faulty leader that loses each of its views could keep them out for as long as the main queue has candidates.
+const PASSED_OVER: u64 = 3;
 
 /// The situation in which a leader builds a block.
 #[derive(Clone, Copy, Debug)]
@@ -52,6 +55,10 @@ pub(super) struct Turns {
     /// The number of the draw that last served each side queue.
     served: BTreeMap<PoolQueue, u64>,
     draws: u64,
+    /// Whether a block was committed since the last draw.
+    pub(super) has_advanced: bool,
+    /// How many draws in a row came after a commit and left out a side queue that had candidates.
+    passed_over: u64,
     resends: usize,
 }
 
@@ -63,7 +70,11 @@ impl Turns {
         // One batch can fill a block, so the main queue gets at least every other block for itself.
         let had_last_turn = self.served.values().any(|draw| draw + 1 == self.draws);
         let can_main_wait = main.is_empty() || !had_last_turn && turn.lost_views == 0;
-        let is_open = is_idle || turn.open_views < STALLED_VIEWS && can_main_wait;
+        let has_advanced = std::mem::take(&mut self.has_advanced);
+        let is_overdue = has_advanced && self.passed_over >= PASSED_OVER;
+        let is_open = is_idle || is_overdue || turn.open_views < STALLED_VIEWS && can_main_wait;
+        let is_passed_over = !is_open && self.awake(queues).any(PoolQueue::is_side);
+        self.passed_over = if is_passed_over { self.passed_over + u64::from(has_advanced) } else { 0 };
         let sides = self.awake(queues).filter(|queue| is_open && queue.is_side());
         let yields = |queue: &PoolQueue| self.yielding.contains_key(queue);
         let sides = sides.filter(|queue| main.is_empty() || !yields(queue));

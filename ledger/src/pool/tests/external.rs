@@ -125,6 +125,21 @@ fn after_three_open_views_a_family_gets_a_turn_only_in_an_idle_network() {
 }
 
 #[test]
+fn lost_views_cannot_keep_a_family_out_while_blocks_are_committed() {
+    let site = site(&BOTH);
+    site.post(&[&a(1), &put(2, b"x")], 0);
+    let has_side = |is_after_commit| {
+        if is_after_commit {
+            site.commit(&[]);
+        }
+        let turn = LeaderTurn { open_views: 3, lost_views: 1, is_parent_final: false, ..TURN };
+        !site.pool.draw(turn, 0).side.is_empty()
+    };
+    assert_eq!([true; 8].map(has_side), [false, false, false, true, false, false, false, true]);
+    assert_eq!([true, true, true, false, false].map(has_side), [false; 5]);
+}
+
+#[test]
 fn a_batch_without_a_processor_arms_no_timer_and_wakes_when_one_registers() {
     let site = site(&NoProcessors);
     let (first, second, mixed) = (a(1), a(2), of(&["a", "b"], put(3, b"x")));
