@@ -17,6 +17,8 @@ use crate::clock::Clock;
 pub(super) const LATE_MS: u64 = 10_000;
 /// How long a full pool is reported after it last refused a client, in milliseconds.
 const FULL_MS: u64 = 10_000;
+/// How many of the peers' batches are admitted under one lock of the pool.
+const LOCKED_BATCHES: usize = 16;
 
 pub(crate) struct Admission {
     pub(super) pool: Arc<Pool>,
@@ -63,6 +65,29 @@ impl Admission {
         admitted.inspect_err(|error| self.note(error, source))
     }
 
+    /// Admits as many of the peers' batches as there is room for. Returns whether there was room for any.
+    pub(super) fn admit_fitting(&self, batches: &[Verified<Batch>]) -> Result<bool, StoreError> {
+        let fits = |batches: &[Verified<Batch>]| match self.admit(batches.to_vec(), BatchSource::Peer) {
+            Ok(()) => Ok(true),
+            Err(AdmitError::Store(error)) => Err(error),
+            Err(error @ AdmitError::Full(_)) => {
+                tracing::debug!(%error, count = batches.len(), "no room for a peer's batches");
+                Ok(false)
+            }
+        };
+        let mut has_any = false;
+        for group in batches.chunks(LOCKED_BATCHES) {
+            if fits(group)? {
+                has_any = true;
+            } else if group.len() > 1 {
+                for single in group.chunks(1) {
+                    has_any |= fits(single)?;
+                }
+            }
+        }
+        Ok(has_any)
+    }
+
     /// Fails if the pool has no room for these batches, whose signatures need not be verified yet.
     pub(super) fn foresee(&self, batches: &[Batch], source: BatchSource) -> Result<(), AdmitError> {
         self.pool.foresee(batches, source, self).inspect_err(|error| self.note(error, source))
@@ -80,14 +105,16 @@ impl Admission {
         }
     }
 
-    /// Whether a batch is committed or was rejected recently. A peer's copy of a recently rejected batch is a late
-    /// duplicate and must not change the status that the client sees. A copy that arrives more than `LATE_MS` after the
-    /// rejection counts as a retry by the client.
+    /// Whether a batch is committed or was rejected recently.
     pub(super) fn is_decided(&self, id: &BatchId) -> Result<bool, StoreError> {
-        let wall_ms = self.clock.now().wall_ms;
+        Ok(self.is_just_rejected(id)? || self.has_batch(id)?)
+    }
+
+    /// A peer's copy of a recently rejected batch is a late duplicate and must not change the status that the client
+    /// sees. A copy that arrives more than `LATE_MS` after the rejection counts as a retry by the client.
+    pub(super) fn is_just_rejected(&self, id: &BatchId) -> Result<bool, StoreError> {
         let rejected = self.reader.rejection_height(id)?;
         let rejected = rejected.map(|height| self.reader.header(height)).transpose()?.flatten();
-        let is_late = rejected.is_some_and(|block| block.time_ms.saturating_add(LATE_MS) > wall_ms);
-        Ok(is_late || self.reader.batch_place(id)?.is_some())
+        Ok(rejected.is_some_and(|block| block.time_ms.saturating_add(LATE_MS) > self.clock.now().wall_ms))
     }
 }

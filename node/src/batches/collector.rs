@@ -6,7 +6,6 @@ use std::sync::Arc;
 use bytes::Bytes;
 use ledger::pool::FoundBatches;
 use ledger::store::StoreError;
-use ledger::{AdmitError, BatchSource};
 use ledger_types::{Batch, BatchId, Protocol, Verified, batch_list};
 use rayon::prelude::*;
 
@@ -76,10 +75,9 @@ impl Collector {
             .into_par_iter()
             .flat_map_iter(|piece| Begun::verify(piece, signatures))
             .collect();
-        for VerifiedBatch { batch, .. } in &verified {
-            self.admit(vec![batch.clone()])?;
-        }
-        search.add(verified.iter().map(|verified| Arc::new(verified.batch.clone())));
+        let batches = Vec::from_iter(verified.iter().map(|verified| verified.batch.clone()));
+        self.admit(&batches)?;
+        search.add(batches.into_iter().map(Arc::new));
         // Drop the guards before waiting: while they exist, `wait_for` counts these batches as still being verified.
         drop(verified);
         self.admission.arriving.wait_for(&search.wanted);
@@ -105,18 +103,16 @@ impl Collector {
         };
         let free: Vec<Verified<Batch>> = verified.iter().filter(is_free).cloned().collect();
         // If the vote for protocol 3 is not final yet, a block under the old rule may still replace it.
-        if !free.is_empty() && protocol <= signatures.of_pool() {
-            self.admit(free)?;
+        if protocol <= signatures.of_pool() {
+            self.admit(&free)?;
         }
         search.add(verified.into_iter().map(Arc::new));
         Ok(())
     }
 
-    fn admit(&self, batches: Vec<Verified<Batch>>) -> Result<(), StoreError> {
-        match self.admission.admit(batches, BatchSource::Peer) {
-            Ok(()) => (self.pool_changed)(),
-            Err(AdmitError::Full(_)) => {}
-            Err(AdmitError::Store(error)) => return Err(error),
+    fn admit(&self, batches: &[Verified<Batch>]) -> Result<(), StoreError> {
+        if self.admission.admit_fitting(batches)? {
+            (self.pool_changed)();
         }
         Ok(())
     }

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
 use bytes::Bytes;
+use ledger::BatchSource;
 use ledger::store::StoreError;
-use ledger::{AdmitError, BatchSource};
 use ledger_types::limits::BATCHES_PER_LIST;
 use ledger_types::topology::NetKey;
-use ledger_types::{Batch, batch_list};
+use ledger_types::{Batch, Verified, batch_list};
 use tokio::task::spawn_blocking;
 
 use super::admission::Admission;
@@ -134,24 +134,13 @@ impl Verify for PeerBatches {
 fn admit_all(checked: &Receiver<Vec<VerifiedBatch>>, admission: &Admission, engine: &EngineHooks) {
     while let Ok(first) = checked.recv() {
         let group: Vec<Vec<VerifiedBatch>> = std::iter::once(first).chain(checked.try_iter()).collect();
-        let mut is_new = false;
-        for VerifiedBatch { batch, .. } in group.iter().flatten() {
-            // The batch may have been committed or rejected while it was queued.
-            match admission.is_decided(&batch.id) {
-                Ok(false) => {}
-                Ok(true) => continue,
-                Err(error) => {
-                    unreadable(&error);
-                    continue;
-                }
-            }
-            match admission.admit(vec![batch.clone()], BatchSource::Peer) {
-                Ok(()) => is_new = true,
-                Err(error @ AdmitError::Full(_)) => tracing::debug!(%error, "dropped a peer's batch"),
-                Err(AdmitError::Store(error)) => unreadable(&error),
-            }
-        }
-        if is_new {
+        // A batch may have been rejected while it was queued. The pool itself skips those that were committed.
+        let is_wanted = |batch: &&Verified<Batch>| {
+            !admission.is_just_rejected(&batch.id).inspect_err(unreadable).unwrap_or(true)
+        };
+        let wanted = Vec::from_iter(group.iter().flatten().map(|it| &it.batch).filter(is_wanted).cloned());
+        // After an error, some of them may be in the pool.
+        if admission.admit_fitting(&wanted).inspect_err(unreadable).unwrap_or(true) {
             (engine.pool_changed)();
         }
     }

@@ -3,11 +3,14 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use ledger::Pool;
+use ledger::pool::PoolSize;
 use ledger_types::{Batch, BatchId, Protocol, batch_list};
 
-use super::super::Collector;
 use super::super::arriving::Delivery;
+use super::super::{Admission, Collector};
 use super::Bench;
+use crate::clock::Clock;
 use crate::quota::Permit;
 use crate::testing::{batch, forged, net_key};
 
@@ -42,8 +45,20 @@ fn an_arriving_batch_is_verified_at_once() {
     hold(3, other.into_inner());
     assert_eq!(collect(&bench, &wanted, Bytes::new()), wanted);
     assert_eq!(bench.pool.size().0, 2);
-    assert!(bench.changes.try_iter().count() > 0, "the engine should be notified");
+    assert_eq!(bench.changes.try_iter().count(), 1, "the engine should be woken once for both");
     bench.admission.arriving.settle();
+}
+
+#[test]
+fn a_pool_without_room_for_all_takes_those_that_fit() {
+    let bench = Bench::new();
+    let pool = Arc::new(Pool::with_budget(PoolSize { batches: 8, ..PoolSize::BUDGET }));
+    let admission = Admission::new(pool.clone(), bench.ledger.reader(), Clock::start());
+    let batches = Vec::from_iter((0..12).map(batch));
+    assert!(admission.admit_fitting(&batches).unwrap());
+    let (held, _) = pool.size();
+    assert!((1..=8).contains(&held) && pool.contains(&batches[0].id), "{held}");
+    assert!(!admission.admit_fitting(&batches[held..]).unwrap());
 }
 
 #[test]
