@@ -7,7 +7,7 @@ use bytes::Bytes;
 use consensus::{BatchRoute, Recipients};
 use ledger::Pool;
 use ledger_types::limits::BATCHES_PER_LIST;
-use ledger_types::{Batch, Verified, batch_list};
+use ledger_types::{Batch, ValidatorId, Verified, batch_list};
 use parking_lot::{Mutex, RwLock};
 
 use super::hop::Hop;
@@ -69,6 +69,17 @@ impl Broadcast {
         let Some(cluster) = self.route.read().as_ref().map(|route| route.cluster) else { return };
         for frame in frames(batches.into_iter()) {
             self.links.put(Recipients::Cluster(cluster), StreamKind::Batches, &Hop::FromCarrier.mark(&frame));
+        }
+    }
+
+    /// Call it when this node gives up on a leader. If that leader hangs, it has carried nothing, so its cluster sees
+    /// no work and would not give up on it before the next resend. One batch starts the timers there.
+    pub(crate) fn bypass(&self, leader: ValidatorId) {
+        let is_carrier = self.route.read().as_ref().is_some_and(|route| route.carriers.contains(&leader));
+        if is_carrier && self.links.reaches(leader) {
+            for frame in frames(self.pool.to_resend(1).iter().map(|batch| &***batch)) {
+                self.links.put(Recipients::Cluster(leader.cluster), StreamKind::Batches, &frame);
+            }
         }
     }
 

@@ -8,9 +8,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use consensus::store::VoteStore as _;
-use consensus::{Change, Core, Effect, Input, PersistId};
+use consensus::{Change, Core, Effect, Input, Message, PersistId, Recipients};
 use ledger::store::StoreError;
 use ledger::{Ledger, Pool};
+use ledger_types::certificate::VoteKind;
 use parking_lot::Mutex;
 
 use super::answers::{Question, Questions};
@@ -187,7 +188,7 @@ impl Driver {
                     self.decided.send(decided).context("the commit thread has stopped")?;
                 }
                 Effect::Abandon { block } => self.ledger.forget(&block),
-                Effect::Send { to, message } => self.links.send(to, &message),
+                Effect::Send { to, message } => self.send(to, &message),
                 Effect::SendEntries { to, block, indices } => {
                     self.questions.ask(to, Question::Entries { block, indices });
                 }
@@ -203,6 +204,17 @@ impl Driver {
             }
         }
         Ok(())
+    }
+
+    fn send(&self, to: Recipients, message: &Message) {
+        self.links.send(to, message);
+        if let (Recipients::Others, Message::Vote(vote)) = (to, message)
+            && vote.statement.kind() == VoteKind::Nullify
+            && let status = self.core.status()
+            && status.view == vote.statement.view()
+        {
+            self.broadcast.bypass(status.leader);
+        }
     }
 
     fn give(&self, task: Task) -> Result<()> {

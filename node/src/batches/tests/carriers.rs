@@ -34,6 +34,19 @@ fn a_batch_enters_another_cluster_once_unless_its_carrier_is_unreachable() {
 }
 
 #[test]
+fn the_cluster_of_a_carrier_that_does_not_lead_its_view_gets_one_batch() {
+    let (bench, links) = (Bench::new(), Links::to(PEERS));
+    let broadcast = bench.broadcast(&links);
+    assert!(bench.admission.admit_fitting(&[batch(1), batch(2)]).unwrap());
+    broadcast.bypass(place(1, 1));
+    broadcast.set_route(Some(route()));
+    [place(0, 1), place(1, 0), place(2, 2)].into_iter().for_each(|leader| broadcast.bypass(leader));
+    assert_eq!(frames(&links), [0; 5], "none of these was given batches to carry");
+    broadcast.bypass(place(1, 1));
+    assert_eq!(frames(&links), [0, 1, 1, 0, 0]);
+}
+
+#[test]
 fn a_carrier_passes_new_batches_on_and_only_their_first_sender_is_blamed() {
     let (bench, links) = (Bench::new(), Links::to(PEERS));
     let broadcast = bench.broadcast(&links);
