@@ -149,6 +149,30 @@ fn settings_of_sawtooth_that_have_no_effect_are_reported() {
 }
 
 #[test]
+fn a_routing_that_an_earlier_protocol_did_not_check_is_reported() {
+    let home = Home::new();
+    let admin = crate::proposals::keygen(&home, "admin", "secp256k1");
+    let node = crate::proposals::governed_under("2", &home, &[&admin], "1");
+    let (url, key) = (node.client().url(), crate::proposals::key_file(&home, "admin"));
+    let propose = |setting: &str| {
+        let ran = home.dgt(["proposal", "create", setting, "--url", url, "--key", &key]);
+        assert_eq!(ran.code, Some(0), "{ran:?}");
+        ran.stderr
+    };
+    let is_reported = || {
+        let found = doctor(&home, &["--api", url.strip_prefix("http://").unwrap()]);
+        found.findings.iter().any(|it| it.fix.contains("dgt proposal create dgt.consensus.routing="))
+    };
+    assert!(propose("dgt.consensus.routing=relay").contains("until the members vote for protocol 3"));
+    assert!(!is_reported());
+    propose("dgt.consensus.routing=Direct");
+    propose("dgt.protocol=3");
+    assert!(is_reported());
+    propose("dgt.consensus.routing=direct");
+    assert!(!is_reported());
+}
+
+#[test]
 #[ignore = "slow"]
 fn problems_with_keys_and_owners_are_found() {
     let (home, _) = stopped::node();

@@ -37,6 +37,9 @@ pub(super) fn slip(key: &str, value: &str, protocol: Protocol) -> Option<String>
                  `protocol = 3` in the file of a new network"
             )
         }),
+        Ok(()) if key == setting::ROUTING && value == "relay" && protocol < Protocol::V3 => {
+            Some(format!("{key} has no effect until the members vote for protocol 3"))
+        }
         Ok(()) => ignored(key),
     }
 }

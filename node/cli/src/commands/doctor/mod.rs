@@ -187,6 +187,7 @@ fn examine_families(report: &mut Report, settings: &Settings, process: Pid) {
     let Ok(status) = connection.probe(running::PATIENCE, Client::status) else { return };
     let mut findings = families::findings(&status.node);
     findings.extend(running::settings_without_effect(&connection));
+    findings.extend(running::invalid_settings(&connection));
     if !findings.is_empty() || !status.node.processors.is_empty() {
         report.add("families", "transaction processors", findings);
     }

@@ -6,7 +6,8 @@ use dgt_client::Client;
 use dgt_client::api::{FollowedSource, Following, NodeState, Obstacle, ObstacleKind, Offender, PeerLink};
 use dgt_client::url::without_password;
 use genesis::Genesis;
-use ledger_types::{Topology, setting};
+use ledger_types::{Protocol, Topology, setting};
+use txfamilies::settings::check_value;
 use txfamilies::topology::Membership;
 
 use super::machine::{CLOCK_FIX, CLOCK_MS};
@@ -97,6 +98,19 @@ pub(super) fn settings_without_effect(node: &Connection) -> impl Iterator<Item =
         let stored = node.probe(PATIENCE, |node| node.state(&setting::address(key))).ok()??;
         let what = without_effect(key, &setting::value_of(key, &stored)?)?;
         Some(Finding::warning(what, format!("do not rely on it; `dgt proposal create {key}=` clears it")))
+    })
+}
+
+/// An earlier protocol stores any value under these keys. An invalid one counts as the default.
+pub(super) fn invalid_settings(node: &Connection) -> impl Iterator<Item = Finding> {
+    [setting::ROUTING, setting::PROCESSOR_MS].into_iter().filter_map(move |key| {
+        let stored = node.probe(PATIENCE, |node| node.state(&setting::address(key))).ok()??;
+        let reason = check_value(key, &setting::value_of(key, &stored)?, Protocol::NEWEST).err()?;
+        let fix = format!("vote for a valid value with `dgt proposal create {key}=VALUE`");
+        Some(Finding::warning(
+            format!("the default applies, because the stored value is invalid: {reason}"),
+            fix,
+        ))
     })
 }
 
