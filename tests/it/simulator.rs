@@ -193,6 +193,13 @@ fn each_seed_gives_one_reproducible_and_distinct_run() {
 }
 
 #[test]
+fn a_given_shape_gets_only_the_models_that_fit_it() {
+    let family = Family { shape: Some(vec![2, 2, 1]), ..Family::default() };
+    let models = Vec::from_iter((0..50).map(|seed| Scenario::draw(seed, &family).model));
+    assert!(models.contains(&Model::M1) && !models.contains(&Model::M2), "{models:?}");
+}
+
+#[test]
 fn verbosity_does_not_affect_a_run() {
     let scenario = Scenario::draw(7, &Family::default());
     let short = run(&scenario, Verbosity::Figures);

@@ -158,6 +158,15 @@ impl FamilyArgs {
         {
             set(&mut family, name, share)?;
         }
+        if let (Some(model), Some(shape), None, false) =
+            (family.model, &family.shape, family.liars, family.changes)
+        {
+            ensure!(
+                model.suits(shape),
+                "this shape has no room for a faulty validator of the model {}",
+                model.name()
+            );
+        }
         ensure!(
             !family.changes || family.model != Some(Model::Beyond),
             "committee changes require a model that stays within the fault bounds"

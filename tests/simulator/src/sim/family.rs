@@ -144,11 +144,14 @@ impl Scenario {
             return Self::draw_with_changes(seed, family).with_strain(family).with_processors(family);
         }
         let random = &mut Random::new(mixing::mix(seed, 0x5ce0));
-        let model = family.model.unwrap_or_else(|| match random.below(0..100) {
-            0..=27 => Model::Honest,
-            28..=58 => Model::M1,
-            59..=89 => Model::M2,
-            _ => Model::Beyond,
+        let model = family.model.unwrap_or_else(|| {
+            let drawn = match random.below(0..100) {
+                0..=27 => Model::Honest,
+                28..=58 => Model::M1,
+                59..=89 => Model::M2,
+                _ => Model::Beyond,
+            };
+            if family.shape.as_ref().is_none_or(|shape| drawn.suits(shape)) { drawn } else { Model::Honest }
         });
         let shape = family.shape.clone().unwrap_or_else(|| draw_shape(model, random));
         let size: usize = shape.iter().sum();
@@ -281,17 +284,21 @@ fn draw_duration(size: usize, random: &mut Random) -> u64 {
     })
 }
 
-fn draw_shape(model: Model, random: &mut Random) -> Vec<usize> {
-    let suits = |shape: &[usize]| {
+impl Model {
+    /// Whether clusters of these sizes have room for the faulty validators of this model.
+    pub fn suits(self, shape: &[usize]) -> bool {
         let in_clusters = tolerated(shape.len()) + shape.iter().map(|size| tolerated(*size)).sum::<usize>();
-        match model {
-            Model::Honest => true,
-            Model::M1 => tolerated(shape.iter().sum()) > 0,
-            Model::M2 => in_clusters > 0,
-            Model::Beyond => shape.iter().sum::<usize>() >= 4,
+        match self {
+            Self::Honest => true,
+            Self::M1 => tolerated(shape.iter().sum()) > 0,
+            Self::M2 => in_clusters > 0,
+            Self::Beyond => shape.iter().sum::<usize>() >= 4,
         }
-    };
-    let fitting = || SHAPES.iter().filter(|(_, shape)| suits(shape));
+    }
+}
+
+fn draw_shape(model: Model, random: &mut Random) -> Vec<usize> {
+    let fitting = || SHAPES.iter().filter(|(_, shape)| model.suits(shape));
     let mut left = random.below(0..fitting().map(|(weight, _)| weight).sum());
     for (weight, shape) in fitting() {
         if left < *weight {
