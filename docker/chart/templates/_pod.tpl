@@ -1,0 +1,89 @@
+{{/* What the pods of the node, the Job and the CronJob have in common. */}}
+{{- define "dgt.pod" -}}
+automountServiceAccountToken: false
+# A Service named dgt would set DGT_PORT and other variables that look like settings.
+enableServiceLinks: false
+securityContext:
+  {{- /* By default, each start would let the group read the private keys. */}}
+  {{- $own := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+  {{- merge $own (.Values.podSecurityContext | default dict) | toYaml | nindent 2 }}
+imagePullSecrets:
+  {{- range .Values.image.pullSecrets }}
+  - name: {{ quote . }}
+  {{- else }} []
+  {{- end }}
+nodeSelector: {{ toJson .Values.nodeSelector }}
+affinity: {{ toJson .Values.affinity }}
+tolerations: {{ toJson .Values.tolerations }}
+{{- end -}}
+
+{{- define "dgt.container" -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+imagePullPolicy: {{ quote .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end -}}
+
+{{/* A container that works in the node's folder. Its list of mounts can be continued. */}}
+{{- define "dgt.homeContainer" -}}
+{{ include "dgt.container" . }}
+resources: {{ toJson .Values.resources }}
+env:
+  - {name: DGT_HOME, value: /dgt}
+  - {name: DGT_CONFIG, value: /etc/dgt/config/dgt.toml}
+  - {name: DGT_ADMIN_URL, value: "https://{{ include "dgt.node" . }}:8115"}
+  - {name: SSL_CERT_DIR, value: /etc/dgt/trusted}
+  {{- range .Values.extraEnv }}
+  - {{ toJson . }}
+  {{- end }}
+volumeMounts:
+  - {name: data, mountPath: /dgt}
+  - {name: keys, mountPath: /dgt/keys}
+  - {name: config, mountPath: /etc/dgt/config}
+  - {name: trusted, mountPath: /etc/dgt/trusted}
+  - {name: tmp, mountPath: /tmp}
+  {{- range .Values.extraVolumeMounts }}
+  - {{ toJson . }}
+  {{- end }}
+{{- end -}}
+
+{{/* A node cannot run from a Secret, because it must be able to replace its keys. */}}
+{{- define "dgt.importKeys" -}}
+- name: keys
+  args: [keys, import, /etc/dgt/bundle/node.keys]
+  {{- include "dgt.homeContainer" . | nindent 2 }}
+    - {name: bundle, mountPath: /etc/dgt/bundle}
+{{- end -}}
+
+{{- define "dgt.homeVolumes" -}}
+- name: data
+  persistentVolumeClaim: {claimName: {{ include "dgt.claim" (list . "data") }}}
+- name: keys
+  persistentVolumeClaim: {claimName: {{ include "dgt.claim" (list . "keys") }}}
+- name: bundle
+  secret:
+    secretName: {{ include "dgt.secret" . }}
+    defaultMode: 0440
+    items: [{key: "{{ include "dgt.node" . }}.keys", path: node.keys}]
+- name: config
+  configMap: {name: {{ include "dgt.node" . | quote }}}
+{{ include "dgt.trustedVolume" . }}
+- name: tmp
+  emptyDir: {}
+{{- range .Values.extraVolumes }}
+- {{ toJson . }}
+{{- end }}
+{{- end -}}
+
+{{- define "dgt.trustedVolume" -}}
+- name: trusted
+  projected:
+    sources:
+      - secret: {name: {{ include "dgt.secret" . }}, items: [{key: admin.crt, path: admin.crt}]}
+      {{- if .Values.trustedCertificates }}
+      - configMap: {name: {{ include "dgt.node" . | quote }}, items: [{key: trusted.crt, path: trusted.crt}]}
+      {{- end }}
+{{- end -}}

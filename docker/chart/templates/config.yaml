@@ -1,0 +1,11 @@
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ include "dgt.node" . | quote }}
+  labels: {{- include "dgt.labels" . | nindent 4 }}
+data:
+  network.toml: {{ required "`network` is missing: the text of network.toml" .Values.network | toJson }}
+  dgt.toml: {{ include "dgt.settings" . | toJson }}
+  {{- with .Values.trustedCertificates }}
+  trusted.crt: {{ toJson . }}
+  {{- end }}

@@ -1,0 +1,103 @@
+# One release is one node. `dgt deploy helm` writes the values of the first section.
+
+# The node's name, and that of its Kubernetes objects: up to 40 of a-z, 0-9 and '-'. Empty for the release's name.
+node: ""
+# The company that runs the node, with the same rule for its name. Required.
+member: ""
+# The text of network.toml. Required.
+network: ""
+# The HOST:PORT at which the other validators reach this node. Required.
+advertise: ""
+# For a node that joins a running network: the URLs of nodes to copy the chain from, separated by commas.
+join: ""
+# The name of a Secret that you create. Empty for the node's name. It has these entries:
+#   NODE.keys       the node's key bundle; only the init container sees it
+#   admin.crt       the admin port's certificate, valid for the host name NODE
+#   admin.key       its private key
+#   operators.toml  the admin port's operators, one of them with the role `backup`
+#   backup.token    that operator's token; only the CronJob sees it
+secret: ""
+# What a member's nodes share. Set these in exactly one of its releases.
+disruptionBudget:
+  # Evictions must leave this many of the member's nodes ready. 0 for no budget.
+  minAvailable: 0
+# Whether to create the Service MEMBER-ready, which leads to those of the member's nodes that are ready.
+memberService: false
+
+image:
+  repository: dgt
+  # Empty for the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Names of Secrets.
+  pullSecrets: []
+
+# Any setting of a node that the chart does not set itself, such as `log.format: json`.
+settings: {}
+
+# The Service NODE-peers, for the other validators. Its port is that of `advertise`.
+peerService:
+  # LoadBalancer, NodePort or ClusterIP.
+  type: LoadBalancer
+  annotations: {}
+  # The other members' addresses, as CIDR. Empty for all.
+  loadBalancerSourceRanges: []
+
+# The REST interface, at port 8108 of the Service NODE-api.
+api:
+  type: ClusterIP
+  annotations: {}
+  # The name of a Secret with tls.crt and tls.key. Empty for http.
+  tlsSecret: ""
+  # Whether clients need a token. Requires tlsSecret.
+  login: false
+  # Tokens from an identity provider. Requires login.
+  jwt:
+    issuer: ""
+    audience: ""
+    keys: ""
+    roles: ""
+
+# Certificates that the node and its commands trust, as PEM text: for https in `join`, for example. The image has none.
+trustedCertificates: ""
+
+# The claims NODE-data, NODE-keys and NODE-backups. They stay when the release is uninstalled. Choose a class that
+# encrypts. With `existingClaim`, the chart uses that claim and creates none.
+storage:
+  data: {size: 100Gi, storageClass: "", existingClaim: ""}
+  # Never snapshot or clone this claim. It is how the node notices that its data is old.
+  keys: {size: 1Gi, storageClass: "", existingClaim: ""}
+  backups: {size: 100Gi, storageClass: "", existingClaim: ""}
+
+# The CronJob NODE-backup copies a set of the running node into the backups claim.
+backup:
+  # Empty for no CronJob.
+  schedule: "0 3 * * *"
+  # How many sets stay.
+  keep: 7
+
+# Stops the node, and keeps everything else.
+stopped: false
+job:
+  # Arguments of `dgt`, to run once on the stopped node's claims. The backups claim is at /backups.
+  args: []
+
+# For the node and the Job. The limit includes the cached pages of the ledger's files.
+resources:
+  requests: {cpu: "1", memory: 1Gi}
+  limits: {memory: 4Gi}
+# These three apply to all pods, so that all claims are created in the same zone.
+nodeSelector: {}
+affinity: {}
+tolerations: []
+podAnnotations: {}
+# Null lets the platform choose, as OpenShift does.
+podSecurityContext:
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+# For the node's pod, in the form that Kubernetes has for them.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+extraContainers: []
