@@ -1,11 +1,13 @@
 //! Builds and signs transactions and batches, producing the same bytes as existing clients. Signing is deterministic,
 //! because the caller chooses the nonce.
 
+use std::convert::Infallible;
+
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
 use ledger_types::hash::sha512;
 use ledger_types::proto::client as proto;
-use ledger_types::{Address, PrivateKey, PublicKey};
+use ledger_types::{Address, PrivateKey, PublicKey, Signature};
 use prost::Message as _;
 
 /// A transaction before it is signed. Each family's module builds these with the right input and output addresses.
@@ -53,39 +55,88 @@ impl UnsignedTransaction {
 
     /// Signs the transaction. Any batch that includes the transaction must be signed by `batcher`.
     pub fn sign(&self, signer: &PrivateKey, batcher: &PublicKey) -> proto::Transaction {
-        let header = proto::TransactionHeader {
-            batcher_public_key: batcher.to_string(),
-            dependencies: self.dependencies.clone(),
-            family_name: self.family_name.clone(),
-            family_version: self.family_version.clone(),
-            inputs: self.inputs.clone(),
-            nonce: self.nonce.clone(),
-            outputs: self.outputs.clone(),
-            payload_sha512: HEXLOWER.encode(&sha512(&[&self.payload])),
-            signer_public_key: signer.public_key().to_string(),
-        };
-        let header = header.encode_to_vec();
-        let header_signature = signer.sign(&header).to_string();
-        proto::Transaction { header: header.into(), header_signature, payload: self.payload.clone() }
+        let Ok(transaction) = signer.sign_transaction(self, batcher);
+        transaction
     }
 }
 
 /// Signs the transactions, puts them in a batch and signs the batch, all with the same key.
 pub fn sign_batch(key: &PrivateKey, transactions: &[UnsignedTransaction]) -> proto::Batch {
-    let batcher = key.public_key();
-    batch_of(key, transactions.iter().map(|transaction| transaction.sign(key, &batcher)).collect())
+    let Ok(batch) = key.sign_batch(transactions);
+    batch
 }
 
 /// Signs a batch of already signed transactions. Each must name `batcher` as its batcher; their signers may differ.
 pub fn batch_of(batcher: &PrivateKey, transactions: Vec<proto::Transaction>) -> proto::Batch {
-    let header = proto::BatchHeader {
-        signer_public_key: batcher.public_key().to_string(),
-        transaction_ids: transactions
-            .iter()
-            .map(|transaction| transaction.header_signature.clone())
-            .collect(),
-    };
-    let header = header.encode_to_vec();
-    let header_signature = batcher.sign(&header).to_string();
-    proto::Batch { header: header.into(), header_signature, transactions, ..proto::Batch::default() }
+    let Ok(batch) = batcher.batch_of(transactions);
+    batch
+}
+
+/// A key that may fail to sign, as one in an HSM does.
+pub trait BatchSigner {
+    type Error: std::error::Error;
+
+    fn public_key(&self) -> PublicKey;
+
+    /// Must give the same signature for the same message, because signatures are the ids of transactions and batches.
+    fn try_sign(&self, message: &[u8]) -> Result<Signature, Self::Error>;
+
+    /// Like [`UnsignedTransaction::sign`].
+    fn sign_transaction(
+        &self,
+        transaction: &UnsignedTransaction,
+        batcher: &PublicKey,
+    ) -> Result<proto::Transaction, Self::Error> {
+        let header = proto::TransactionHeader {
+            batcher_public_key: batcher.to_string(),
+            dependencies: transaction.dependencies.clone(),
+            family_name: transaction.family_name.clone(),
+            family_version: transaction.family_version.clone(),
+            inputs: transaction.inputs.clone(),
+            nonce: transaction.nonce.clone(),
+            outputs: transaction.outputs.clone(),
+            payload_sha512: HEXLOWER.encode(&sha512(&[&transaction.payload])),
+            signer_public_key: self.public_key().to_string(),
+        };
+        let header = header.encode_to_vec();
+        let header_signature = self.try_sign(&header)?.to_string();
+        Ok(proto::Transaction {
+            header: header.into(),
+            header_signature,
+            payload: transaction.payload.clone(),
+        })
+    }
+
+    /// Like [`sign_batch`].
+    fn sign_batch(&self, transactions: &[UnsignedTransaction]) -> Result<proto::Batch, Self::Error> {
+        let batcher = self.public_key();
+        let signed = transactions.iter().map(|transaction| self.sign_transaction(transaction, &batcher));
+        self.batch_of(signed.collect::<Result<_, _>>()?)
+    }
+
+    /// Like [`batch_of`].
+    fn batch_of(&self, transactions: Vec<proto::Transaction>) -> Result<proto::Batch, Self::Error> {
+        let header = proto::BatchHeader {
+            signer_public_key: self.public_key().to_string(),
+            transaction_ids: transactions
+                .iter()
+                .map(|transaction| transaction.header_signature.clone())
+                .collect(),
+        };
+        let header = header.encode_to_vec();
+        let header_signature = self.try_sign(&header)?.to_string();
+        Ok(proto::Batch { header: header.into(), header_signature, transactions, ..proto::Batch::default() })
+    }
+}
+
+impl BatchSigner for PrivateKey {
+    type Error = Infallible;
+
+    fn public_key(&self) -> PublicKey {
+        Self::public_key(self)
+    }
+
+    fn try_sign(&self, message: &[u8]) -> Result<Signature, Infallible> {
+        Ok(self.sign(message))
+    }
 }

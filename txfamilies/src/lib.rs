@@ -26,6 +26,6 @@ mod message_map;
 mod named_value;
 mod registry;
 
-pub use client::{UnsignedTransaction, batch_of, sign_batch};
+pub use client::{BatchSigner, UnsignedTransaction, batch_of, sign_batch};
 pub use memory::MemoryContext;
 pub use registry::{Registry, registry};
