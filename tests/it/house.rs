@@ -27,14 +27,16 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("api", "types ledger txfamilies dashboard api-types"),
     ("component", "types ledger api api-types"),
     ("client", "types txfamilies genesis api-types"),
-    ("node", "types ledger txfamilies contracts consensus genesis api api-types client component sql"),
+    ("agent", ""),
+    ("hsm", "agent"),
+    ("node", "types ledger txfamilies contracts consensus genesis api api-types client component sql agent"),
     (
         "dgt",
-        "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror node simulator tests",
+        "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror node simulator tests agent",
     ),
     (
         "tests",
-        "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror simulator",
+        "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror simulator agent",
     ),
     ("simulator", "types ledger consensus"),
     ("mutants", "types ledger mutated-consensus"),
@@ -46,7 +48,8 @@ const MAY_IMPORT: &[(&str, &str)] = &[
 const IS_GENERATED: &str = "tests/mutants/core";
 
 /// Libraries, and the only crates that may use them.
-const BELONG_TO: [(&[&str], &[&str]); 8] = [
+const BELONG_TO: [(&[&str], &[&str]); 9] = [
+    (&["cryptoki"], &["hsm"]),
     (&["wasmi", "wasmparser"], &["contracts"]),
     (&["rusqlite"], &["sql", "import"]),
     (&["tokio-postgres"], &["mirror", "tests"]),
@@ -75,7 +78,9 @@ const PRODUCTION: &[&str] = &[
     "api/component/src",
     "api/types/src",
     "node/src",
+    "node/agent/src",
     "node/cli/src",
+    "node/hsm/src",
     "node/sql/src",
     "node/import/src",
     "node/mirror/src",

@@ -42,6 +42,7 @@ mod fuzz_rest;
 mod genesis_command;
 mod hostile;
 mod house;
+mod hsm;
 mod idle;
 mod load;
 mod mdb_tools;

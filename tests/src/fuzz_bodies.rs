@@ -9,6 +9,7 @@
 //! Formats that clients sign (protobuf, CBOR, text) allow several encodings of a value. Signatures are always verified
 //! against the original bytes, so for these formats the bodies compare only the decoded values.
 
+mod agent;
 mod consensus;
 mod container;
 mod contract;
@@ -25,6 +26,7 @@ mod stored;
 mod texts;
 mod topology;
 
+pub use agent::agent_message;
 pub use consensus::{certificate, consensus_message, consensus_record, statement};
 pub use container::{container_payload, container_state};
 pub use contract::contract_module;
@@ -61,6 +63,7 @@ macro_rules! bodies {
 }
 
 bodies! {
+    agent_message,
     batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, component_port,
     consensus_message, consensus_record, container_payload, container_state, contract_module, csv_file,
     dec_payload, entry, presence_record,

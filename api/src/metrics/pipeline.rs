@@ -89,6 +89,7 @@ pub struct Pipeline {
     stages: [Histogram; STAGES.len()],
     finality: Histogram,
     decision: Histogram,
+    vote_signing: Histogram,
     views: ViewLog,
     started: Instant,
     speed: Mutex<SpeedLog>,
@@ -116,6 +117,7 @@ impl Pipeline {
             stages,
             finality: durations(),
             decision: durations(),
+            vote_signing: durations(),
             views: ViewLog::default(),
             started: Instant::now(),
             speed: Mutex::default(),
@@ -143,6 +145,7 @@ impl Pipeline {
                 "Time from a batch's admission on this node until its block is readable",
                 &pipeline.decision,
             ),
+            ("vote_signing", "Time that the vote key takes for a signature", &pipeline.vote_signing),
         ] {
             registry.register_with_unit(name, help, Unit::Seconds, histogram.clone());
         }
@@ -196,6 +199,11 @@ impl Pipeline {
     /// Records the time from a batch's admission to its decision.
     pub fn decision(&self, took: Duration) {
         self.decision.observe(took.as_secs_f64());
+    }
+
+    /// Records how long the vote key took for a signature.
+    pub fn vote_signing(&self, took: Duration) {
+        self.vote_signing.observe(took.as_secs_f64());
     }
 
     pub fn views(&self) -> &ViewLog {

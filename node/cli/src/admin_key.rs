@@ -9,6 +9,7 @@ use ledger_types::signature::Curve;
 
 use dgt::home::Home;
 use dgt::home::keys::{ADMIN, KeyFiles, read_pair};
+use dgt::home::signing_key::SigningKey;
 
 const DEFAULT_HOME: &str = "dgt_clust/c1/dgt1";
 
@@ -31,7 +32,7 @@ impl AdminKey {
     }
 
     /// Reads the user's private key. Fails unless its public key is in `authorized`.
-    pub(super) fn among(&self, authorized: &[String], action: &str) -> Result<PrivateKey> {
+    pub(super) fn among(&self, authorized: &[String], action: &str) -> Result<SigningKey> {
         let path = match &self.key {
             Some(path) => path.clone(),
             None => KeyFiles::new(&Home::new(&self.folder())?.keys(), "admin").private,
@@ -42,8 +43,10 @@ impl AdminKey {
         let (key, is_assumed) = read_pair(&path, ADMIN)?;
         let public = key.public_key();
         // Without a .pub file the curve is unknown, so also try ed25519, which earlier versions used for this key.
-        let earlier = PrivateKey::from_bytes(Curve::Ed25519, *key.secret_bytes()).ok().filter(|_| is_assumed);
-        let is_authorized = |key: &PrivateKey| authorized.contains(&key.public_key().to_string());
+        let secret = key.secret().filter(|_| is_assumed);
+        let earlier = secret.and_then(|key| PrivateKey::from_bytes(Curve::Ed25519, *key.secret_bytes()).ok());
+        let earlier = earlier.map(SigningKey::Secret);
+        let is_authorized = |key: &SigningKey| authorized.contains(&key.public_key().to_string());
         [Some(key), earlier].into_iter().flatten().find(is_authorized).with_context(|| {
             let path = path.display();
             let authorized = authorized.join(", ");

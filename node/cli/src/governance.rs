@@ -3,11 +3,12 @@
 use anyhow::Result;
 use dgt_client::api::History;
 use ledger_types::proto::client as proto;
-use ledger_types::{PrivateKey, Protocol, nonce, setting};
-use txfamilies::{UnsignedTransaction, sign_batch};
+use ledger_types::{Protocol, nonce, setting};
+use txfamilies::{BatchSigner as _, UnsignedTransaction};
 
 use super::client::Connection;
 use dgt::clock::wall_ms;
+use dgt::home::signing_key::SigningKey;
 
 /// How long a transaction is valid. Until then, anybody can post it again if it was rejected.
 pub(super) const LIFETIME_MS: u64 = 15 * 60 * 1000;
@@ -20,7 +21,7 @@ pub(super) fn read_setting(connection: &Connection, key: &str) -> Result<Option<
 /// Signs a batch in which each transaction names the network of the node. A nonce that it has becomes the end of the new one.
 pub(super) fn sign(
     connection: &Connection,
-    key: &PrivateKey,
+    key: &SigningKey,
     transactions: impl IntoIterator<Item = UnsignedTransaction>,
 ) -> Result<proto::Batch> {
     let network = connection.network_id()?;
@@ -35,7 +36,7 @@ pub(super) fn sign(
         let unique = dgt_client::new_nonce()? + &it.nonce;
         Ok(it.with_nonce(nonce::expiring(network, until_ms, unique)))
     };
-    Ok(sign_batch(key, &transactions.into_iter().map(named).collect::<Result<Vec<_>>>()?))
+    Ok(key.sign_batch(&transactions.into_iter().map(named).collect::<Result<Vec<_>>>()?)?)
 }
 
 fn was_rolled_back(connection: &Connection) -> bool {

@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::Args;
-use ledger_types::PrivateKey;
 use ledger_types::signature::Curve;
 
 use crate::client::Connection;
 use dgt::home::keys::{KeyFiles, client_folder, generate, read_private};
+use dgt::home::signing_key::SigningKey;
 
 #[derive(Debug, Args)]
 pub(super) struct Signing {
@@ -23,7 +23,7 @@ pub(super) struct Signing {
 }
 
 impl Signing {
-    pub(super) fn private_key(&self) -> Result<PrivateKey> {
+    pub(super) fn private_key(&self) -> Result<SigningKey> {
         if let Some(path) = &self.key {
             return read_private(path, Curve::Ed25519);
         }

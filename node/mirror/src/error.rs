@@ -16,6 +16,8 @@ pub enum MirrorError {
         "the schema `ledger` is not a complete mirror: a restore is under way, or another program uses that name"
     )]
     Incomplete,
+    #[error("cannot sign the published rows: {0}")]
+    Signing(String),
     /// The only error that reconnecting cannot fix.
     #[error("{0}")]
     Incompatible(String),
@@ -25,6 +27,10 @@ impl From<tokio_postgres::Error> for MirrorError {
     fn from(error: tokio_postgres::Error) -> Self {
         Self::Database(error)
     }
+}
+
+pub(crate) fn unsigned(reason: impl std::fmt::Display) -> MirrorError {
+    MirrorError::Signing(reason.to_string())
 }
 
 pub(crate) fn undecodable(what: &str, reason: impl std::fmt::Display) -> MirrorError {

@@ -8,12 +8,13 @@
 //! batch's id, which is stored only for a submission that is sent alone.
 
 use ledger_types::limits::TRANSACTIONS_PER_BATCH;
-use ledger_types::{Batch, PrivateKey, PublicKey, TransactionId};
+use ledger_types::{Batch, PublicKey, TransactionId};
 use tokio_postgres::{Client, Transaction};
+use txfamilies::BatchSigner;
 
 use crate::columns::decode_definition;
 use crate::copy::without_nul;
-use crate::error::{Result, undecodable};
+use crate::error::{Result, unsigned};
 use crate::run::RunRows;
 use crate::schema::begin;
 use crate::submission::{self, PublishedRows};
@@ -44,7 +45,7 @@ pub struct PublishQueue<'a>(pub(crate) &'a mut Client);
 impl PublishQueue<'_> {
     /// Signs the pending submissions, stores their batch ids, and looks for their verdicts in the history. Call this
     /// before applying blocks: a restored dump can contain rows whose batch already has a verdict on the ledger.
-    pub async fn sign_all(self, key: &PrivateKey) -> Result<()> {
+    pub async fn sign_all(self, key: &impl BatchSigner) -> Result<()> {
         let query = "SELECT submission FROM ledger.outbox WHERE height IS NULL AND refusal IS NULL AND rows_so_far = 1";
         let rows = self.0.query_typed(query, &[]).await?;
         for chunk in rows.chunks(SIGNED_AT_ONCE) {
@@ -63,7 +64,7 @@ impl PublishQueue<'_> {
     }
 
     /// The next batch to post, with at most `limit` submissions.
-    pub async fn next(self, key: &PrivateKey, limit: usize) -> Result<Option<OutboxBatch>> {
+    pub async fn next(self, key: &impl BatchSigner, limit: usize) -> Result<Option<OutboxBatch>> {
         let database = begin(self.0).await?;
         let mut submissions = Vec::new();
         let mut batches = Vec::new();
@@ -87,8 +88,7 @@ impl PublishQueue<'_> {
         if batches.is_empty() {
             return Ok(None);
         }
-        let batch =
-            submission::merge(key, &batches).map_err(|error| undecodable("a batch of the outbox", error))?;
+        let batch = submission::merge(key, &batches)?;
         Ok(Some(OutboxBatch { batch, submissions }))
     }
 
@@ -107,8 +107,15 @@ impl PublishQueue<'_> {
 
 /// Builds and signs the batch that a submission (the rows of one database transaction) has when it is sent alone. If
 /// there is no such batch, stores the reason.
-async fn sign(database: &Transaction<'_>, key: &PrivateKey, submission: &str) -> Result<Option<Batch>> {
-    match read(database, submission).await?.and_then(|parts| submission::sign(key, submission, &parts)) {
+async fn sign(database: &Transaction<'_>, key: &impl BatchSigner, submission: &str) -> Result<Option<Batch>> {
+    let batch =
+        match read(database, submission).await?.and_then(|it| submission::transactions(submission, &it)) {
+            // A key that fails is no reason to give up on the rows.
+            Ok(transactions) => Batch::from_proto(key.sign_batch(&transactions).map_err(unsigned)?)
+                .map_err(|error| error.to_string()),
+            Err(reason) => Err(reason),
+        };
+    match batch {
         Ok(batch) => Ok(Some(batch)),
         Err(reason) => refuse(database, submission, &reason).await.map(|()| None),
     }

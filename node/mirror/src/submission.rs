@@ -2,12 +2,13 @@
 //! transactions, so the ledger commits them only once, no matter how often they are signed and posted.
 
 use ledger_types::limits::PAYLOAD_BYTES;
-use ledger_types::{Batch, BatchError, PrivateKey, Transaction};
+use ledger_types::{Batch, Transaction};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{Definition, Payload, Row, Verb, encoded_len};
-use txfamilies::{UnsignedTransaction, batch_of, sign_batch};
+use txfamilies::{BatchSigner, UnsignedTransaction};
 
 use crate::columns::from_sql_text;
+use crate::error::{MirrorError, undecodable, unsigned};
 
 /// The size limit for the rows in one payload. It leaves room for the payload's other fields.
 const ROWS_BYTES: usize = PAYLOAD_BYTES - 1024;
@@ -54,15 +55,18 @@ impl PublishedRows {
     }
 }
 
-/// Builds and signs the batch for a submission. The error says why the rows cannot form a batch.
-pub(crate) fn sign(key: &PrivateKey, submission: &str, parts: &[PublishedRows]) -> Result<Batch, String> {
+/// The transactions of a submission. The error says why the rows cannot form any.
+pub(crate) fn transactions(
+    submission: &str,
+    parts: &[PublishedRows],
+) -> Result<Vec<UnsignedTransaction>, String> {
     let mut transactions = Vec::new();
     for part in parts {
         for transaction in part.transactions()? {
             transactions.push(transaction.with_nonce(format!("{submission}-{}", transactions.len())));
         }
     }
-    Batch::from_proto(sign_batch(key, &transactions)).map_err(|error| error.to_string())
+    Ok(transactions)
 }
 
 /// The submission that a transaction's nonce names, and the transaction's index in it.
@@ -72,6 +76,7 @@ pub(crate) fn place_of(transaction: &Transaction) -> Option<(&str, usize)> {
 }
 
 /// Puts the transactions of several batches into one. A single batch stays the same.
-pub(crate) fn merge(key: &PrivateKey, batches: &[Batch]) -> Result<Batch, BatchError> {
-    Batch::from_proto(batch_of(key, batches.iter().flat_map(|batch| batch.to_proto().transactions).collect()))
+pub(crate) fn merge(key: &impl BatchSigner, batches: &[Batch]) -> Result<Batch, MirrorError> {
+    let merged = key.batch_of(batches.iter().flat_map(|batch| batch.to_proto().transactions).collect());
+    Batch::from_proto(merged.map_err(unsigned)?).map_err(|error| undecodable("a batch of the outbox", error))
 }

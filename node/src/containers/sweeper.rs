@@ -9,18 +9,19 @@ use api::ApiState;
 use api::scan::{ALL_ADDRESSES, ScannedState, ascending, slots};
 use ledger::permissions::HeadPermissions;
 use ledger_types::signature::Curve;
-use ledger_types::{Address, Batch, PrivateKey};
+use ledger_types::{Address, Batch};
 use tokio::runtime::Handle;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::{CancellationToken, DropGuard};
+use txfamilies::BatchSigner as _;
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{DefinitionSlot, Identifier, Payload, RowSuffix, Value, Verb};
-use txfamilies::sign_batch;
 
 use super::sweepable::sweepable;
 use crate::clock::wall_ms;
 use crate::home::Home;
 use crate::home::keys::KeyFiles;
+use crate::home::signing_key::SigningKey;
 use crate::thread::Joined;
 
 const INTERVAL: Duration = Duration::from_secs(10);
@@ -52,7 +53,7 @@ impl Sweeper {
 
 struct SweepWorker {
     node: ApiState,
-    key: PrivateKey,
+    key: SigningKey,
     runtime: Handle,
     stop: CancellationToken,
     /// How far each container has been swept. The next search resumes from this mark, so that it does not have to skip
@@ -159,7 +160,7 @@ impl SweepWorker {
         let sweep = Payload::new(name.clone(), Verb::Sweep(rows)).transaction();
         // Until the head changes, a retry produces the same batch, so retries do not pile up in the pool.
         let nonce = self.node.reader.head().id.to_string();
-        let batch = Batch::from_proto(sign_batch(&self.key, &[sweep.with_nonce(nonce)]))?;
+        let batch = Batch::from_proto(self.key.sign_batch(&[sweep.with_nonce(nonce)])?)?;
         if let Some(denial) = HeadPermissions::new(self.node.reader.clone()).denial(&batch)? {
             bail!(denial.message);
         }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use consensus::store::VoteStore as _;
 use consensus::{Change, Core, Effect, Input, Message, PersistId, Recipients};
 use ledger::store::StoreError;
@@ -19,10 +19,12 @@ use super::backlog::Backlog;
 use super::committer::Decided;
 use super::event::EngineEvent;
 use super::executor::Task;
+use super::guard_pace::GuardPace;
 use super::halt::HaltFile;
 use super::handle::Shown;
 use super::meter::BlockTimer;
 use super::pace::FailedView;
+use super::signer::SignerHealth;
 use crate::batches::Broadcast;
 use crate::clock::Clock;
 use crate::fault::Fault;
@@ -52,7 +54,15 @@ pub(super) struct Driver {
     pub(super) halt_file: HaltFile,
     pub(super) backlog: Arc<Backlog>,
     pub(super) failed_view: Arc<FailedView>,
+    pub(super) signer: Arc<SignerHealth>,
+    /// `None` if the vote key is in a file, where a signature costs no more than verifying the request did.
+    pub(super) guard_pace: Option<GuardPace>,
 }
+
+/// Ends the driver without a fault: the supervisor starts a new engine when the key works again.
+#[derive(Debug, thiserror::Error)]
+#[error("the vote key has failed")]
+struct SignerFailed;
 
 /// The inputs of one turn, and the records to write before it ends.
 #[derive(Default)]
@@ -73,7 +83,9 @@ impl Driver {
         let ended = ended.and_then(|()| self.turns(events));
         self.broadcast.set_route(None);
         // After a fault, the other threads exit, so sending to them fails. Do not report that error as a second fault.
-        if let Some(error) = ended.err().filter(|_| self.fault.get().is_none()) {
+        if let Some(error) = ended.err().filter(|_| self.fault.get().is_none())
+            && !error.is::<SignerFailed>()
+        {
             // A full disk is not fatal. No message that depends on the failed write has been sent, so the node can
             // continue after the operator frees space and restarts it.
             match error.downcast_ref::<StoreError>().is_some_and(StoreError::is_out_of_space) {
@@ -148,6 +160,9 @@ impl Driver {
     fn finish(&mut self, mut turn: Turn) -> Result<()> {
         loop {
             while let Some(input) = turn.inputs.pop_front() {
+                if self.is_too_soon(&input) {
+                    continue;
+                }
                 self.meter.input(&input);
                 let effects = self.core.handle(self.clock.now(), input);
                 self.perform(&mut turn, effects)?;
@@ -161,7 +176,20 @@ impl Driver {
         }
     }
 
-    fn perform(&mut self, turn: &mut Turn, effects: Vec<Effect>) -> Result<()> {
+    fn is_too_soon(&mut self, input: &Input) -> bool {
+        self.guard_pace.as_mut().zip(GuardPace::asker(input)).is_some_and(|(pace, peer)| {
+            let delta_ms = self.core.status().delta_ms;
+            !pace.admits(peer, self.clock.now().monotonic_ms, delta_ms, self.signer.signing_time())
+        })
+    }
+
+    /// Takes the result of every call into the core.
+    fn perform(&mut self, turn: &mut Turn, mut effects: Vec<Effect>) -> Result<()> {
+        if self.signer.has_failed() {
+            // The effects may contain zeros in place of a signature. Only the proof of a halt must not be lost.
+            effects.retain(|effect| matches!(effect, Effect::Halt { .. }));
+            ensure!(!effects.is_empty(), SignerFailed);
+        }
         for effect in effects {
             self.meter.effect(&effect);
             match effect {

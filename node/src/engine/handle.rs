@@ -9,6 +9,7 @@ use ledger_types::ValidatorId;
 use parking_lot::Mutex;
 
 use super::event::EngineEvent;
+use super::signer::SignerHealth;
 use crate::fault::Fault;
 use crate::progress::CatchUpRate;
 use crate::quota::Permit;
@@ -52,6 +53,7 @@ pub(crate) struct EngineHandle {
     /// The reason why the node could not vote at startup, if any.
     pub(super) doubt: Option<String>,
     pub(super) fault: Arc<Fault>,
+    pub(super) signer: Arc<SignerHealth>,
 }
 
 impl EngineHandle {
@@ -104,6 +106,10 @@ impl EngineHandle {
     /// The fault that took the node out of consensus, if any.
     pub(crate) fn fault(&self) -> Option<String> {
         self.fault.get()
+    }
+
+    pub(crate) fn signer(&self) -> &SignerHealth {
+        &self.signer
     }
 
     /// Why the vote guard keeps this node from voting, if that may last.

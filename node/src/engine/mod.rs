@@ -13,6 +13,7 @@ mod committer;
 mod driver;
 mod event;
 mod executor;
+mod guard_pace;
 mod halt;
 mod handle;
 mod meter;
@@ -20,6 +21,7 @@ mod pace;
 mod processors;
 mod recovery;
 mod refs;
+mod signer;
 #[cfg(test)]
 mod tests;
 mod view_recorder;
@@ -34,12 +36,12 @@ use std::thread::JoinHandle;
 use anyhow::{Context as _, Result};
 use api::Pipeline;
 use consensus::guard::Standing;
-use consensus::{CommittedHead, Committee, Core, Ed25519Signer, Input, Params, Timing};
+use consensus::{CommittedHead, Committee, Core, Input, Params, Timing};
 use ledger::pool::Assembler;
 use ledger::store::ConsensusFile;
 use ledger::{Ledger, Pool};
 use ledger_types::processor::Processors;
-use ledger_types::{NetworkId, PrivateKey, Topology, ValidatorId};
+use ledger_types::{NetworkId, Topology, ValidatorId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -47,6 +49,7 @@ use crate::batches::{Admission, Broadcast, Collector};
 use crate::clock::Clock;
 use crate::fault::Fault;
 use crate::home::Home;
+use crate::home::signing_key::SigningKey;
 use crate::network::Links;
 use crate::thread;
 use crate::votes::LedgerVotes;
@@ -54,6 +57,7 @@ use block_sizer::BlockSizer;
 use event::EngineEvent;
 pub(crate) use handle::EngineHandle;
 use handle::{Going, Shown};
+use signer::VoteSigner;
 pub(crate) use vote_store::{Occasion, VoteHistory, begin_incarnation, vote_history};
 
 pub(crate) struct Parts {
@@ -61,7 +65,7 @@ pub(crate) struct Parts {
     pub pool: Arc<Pool>,
     pub committee: Arc<Committee>,
     pub own: ValidatorId,
-    pub vote_key: PrivateKey,
+    pub vote_key: SigningKey,
     pub(crate) timing: Timing,
     pub clock: Clock,
     pub links: Links,
@@ -100,7 +104,8 @@ pub fn foresee(
 }
 
 impl Engine {
-    /// Restores the core from the vote store and starts the threads.
+    /// Restores the core from the vote store and starts the threads. If the vote key's agent cannot be used, they end at
+    /// once, and the handle says why.
     pub(crate) fn start(parts: Parts) -> Result<Self> {
         let Parts { ledger, pool, committee, own, vote_key, timing, clock, links, broadcast, .. } = parts;
         let Parts { vote_generation, occasion, fault, head, pipeline, admission, processors, .. } = parts;
@@ -111,7 +116,9 @@ impl Engine {
         let keys = vote_generation.parent().context("the vote-generation file has no parent folder")?;
         let halt_file = halt::HaltFile::new(keys, committee.network_id());
         halt_file.check()?;
-        let signer = Ed25519Signer::new(vote_key).context("the vote key is not an ed25519 key")?;
+        let guard_pace = vote_key.agent().map(|_| guard_pace::GuardPace::default());
+        let signer = VoteSigner::connect(vote_key, pipeline.clone());
+        let health = signer.health();
         let votes = LedgerVotes(ledger.clone());
         let (start, loaded) = begin_incarnation(&ledger, &vote_generation, &committee, Some(own), occasion)?;
         let doubt = vote_store::doubt(&start, &loaded, committee.topology());
@@ -132,6 +139,8 @@ impl Engine {
             effects
                 .extend(core.handle(clock.now(), Input::Reachable(links.reachable().into_keys().collect())));
         }
+        // Without a signer nothing is recovered, and reads must not wait for that.
+        let recovered_height = if health.has_failed() { 0 } else { recovered_height };
         let shown = Arc::new(Mutex::new(Shown::of(&core)));
 
         let (questions, answerer) = {
@@ -158,6 +167,8 @@ impl Engine {
             meter: meter::BlockTimer::new(pipeline.clone(), committee.clone(), own),
             fault: fault.clone(),
             halt_file,
+            signer: health.clone(),
+            guard_pace,
             backlog: backlog.clone(),
         };
         let collector = {
@@ -203,7 +214,7 @@ impl Engine {
             spawn("commit", &fault, commits, move |commits| committer.run(commits))?,
             spawn("answer", &fault, (), move |()| answerer.run())?,
         ];
-        let handle = EngineHandle { inputs, committee, own, shown, going, doubt, fault };
+        let handle = EngineHandle { inputs, committee, own, shown, going, doubt, fault, signer: health };
         Ok(Self { handle, recovered_height, threads })
     }
 

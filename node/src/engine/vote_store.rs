@@ -37,7 +37,7 @@ impl VoteStore for Untouched<'_> {
 pub(crate) enum Occasion {
     /// The process is starting. Holds what the operator has declared about the vote store.
     Launch(Operator),
-    /// The running process enters the next epoch.
+    /// The running process enters the next epoch, or resumes after its vote key has failed.
     Boundary,
     /// The running process has proof that no earlier process voted in the upcoming epoch (SPEC 3.16 E5).
     NoLostVotes,

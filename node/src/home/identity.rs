@@ -15,9 +15,10 @@ use crate::config::Settings;
 use crate::home::Home;
 use crate::home::names;
 use crate::home::network_file::{check_time, read_network, write_whole};
-use crate::home::node_keys::{NewNode, ed25519, read_needed};
+use crate::home::node_keys::{NewNode, ed25519, net_secret, read_needed};
 use crate::home::peers::{check_first_committee, may_have_later_committee};
 use crate::home::refusal::{Refusal, Subject};
+use crate::home::signing_key::SigningKey;
 use crate::home::unused::{self, Stored};
 use crate::reason::reason;
 
@@ -51,7 +52,7 @@ impl Seat {
         operator: Operator,
     ) -> Result<Self, Refusal> {
         let vote_key = read_needed(home, "vote")?;
-        let net_key = read_needed(home, "net")?;
+        let net_key = net_secret(home, &read_needed(home, "net")?)?;
         // After a restore, the vote key may be missing from the network file because it belongs to a later committee.
         // That cannot be checked here: only the ledger records later committees, and the ledger may be empty.
         let has_restored_later_key =
@@ -151,7 +152,7 @@ impl Identity {
             )
         })?;
         let own = ValidatorId { cluster: 0, node: 0 };
-        let seat = Some(Seat { own: Some(own), net_key: keys.net.clone() });
+        let seat = Some(Seat { own: Some(own), net_key: net_secret(home, &keys.net)? });
         let new_node = Some(keys);
         let new_file = Some(network);
         Ok(Self { genesis, seat, new_node, new_file, is_ledger_stale: false })
@@ -270,7 +271,7 @@ fn ids(network: &Lineage) -> impl Iterator<Item = NetworkId> + '_ {
 fn place(
     topology: &Topology,
     home: &Home,
-    vote: &PrivateKey,
+    vote: &SigningKey,
     net: &PrivateKey,
 ) -> Result<ValidatorId, Refusal> {
     let vote_key = ed25519(vote)?;

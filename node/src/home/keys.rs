@@ -1,4 +1,5 @@
-//! Key files: `NAME.priv` (mode 0600) and `NAME.pub`. Each contains one line of lower-case hex.
+//! Key files: `NAME.priv` (mode 0600) and `NAME.pub`. Each contains one line of lower-case hex. In place of
+//! a secret, `NAME.priv` may contain `agent PUBLIC_KEY SOCKET`.
 
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
@@ -10,20 +11,22 @@ use ledger_types::signature::Curve;
 use ledger_types::{PrivateKey, PublicKey};
 use zeroize::Zeroizing;
 
+use crate::home::agent_key::AgentKey;
+use crate::home::signing_key::SigningKey;
 use crate::text_file::read_text_file;
 
 /// The signature scheme of new admin keys. Sawtooth's clients use the same one.
 pub const ADMIN: Curve = Curve::Secp256k1;
 
 /// Generates a key with the operating system's random number generator.
-pub fn generate(curve: Curve) -> Result<PrivateKey> {
+pub fn generate(curve: Curve) -> Result<SigningKey> {
     loop {
         let mut secret = Zeroizing::new([0; 32]);
         getrandom::fill(&mut *secret)
             .map_err(|error| anyhow::anyhow!("the system's random number generator failed: {error}"))?;
         // A tiny fraction of 32-byte values are not valid secp256k1 keys.
         if let Ok(key) = PrivateKey::from_bytes(curve, *secret) {
-            return Ok(key);
+            return Ok(SigningKey::Secret(key));
         }
     }
 }
@@ -45,7 +48,7 @@ impl KeyFiles {
     }
 
     /// Writes both files and creates their folder if needed. Existing files are replaced only with `force`.
-    pub fn write(&self, key: &PrivateKey, force: bool) -> Result<()> {
+    pub fn write(&self, key: &SigningKey, force: bool) -> Result<()> {
         if let Some(folder) = self.private.parent() {
             std::fs::create_dir_all(folder).with_context(|| format!("creating {}", folder.display()))?;
         }
@@ -54,8 +57,7 @@ impl KeyFiles {
                 bail!("{} exists; use --force to replace it", path.display());
             }
         }
-        let secret = Zeroizing::new(HEXLOWER.encode(key.secret_bytes()));
-        write_line(&self.private, &secret, 0o600)?;
+        write_line(&self.private, &key.line(), 0o600)?;
         write_line(&self.public, &key.public_key().to_string(), 0o644)
     }
 
@@ -63,7 +65,7 @@ impl KeyFiles {
     ///
     /// # Errors
     /// Fails if only the `.pub` file exists, or if [`read_private`] fails.
-    pub fn read(&self, curve: Curve) -> Result<Option<PrivateKey>> {
+    pub fn read(&self, curve: Curve) -> Result<Option<SigningKey>> {
         self.is_there()?.then(|| read_private(&self.private, curve)).transpose()
     }
 
@@ -72,7 +74,7 @@ impl KeyFiles {
     ///
     /// # Errors
     /// Fails in the same cases as [`Self::read`].
-    pub fn read_of(&self, only: Curve) -> Result<Option<PrivateKey>> {
+    pub fn read_of(&self, only: Curve) -> Result<Option<SigningKey>> {
         self.is_there()?.then(|| Ok(read_pair(&self.private, only)?.0)).transpose()
     }
 
@@ -88,7 +90,7 @@ impl KeyFiles {
 
     /// Reads the private key, or creates a new key pair if there is none. The returned flag is true if a pair was
     /// created.
-    pub fn read_or_make(&self, curve: Curve) -> Result<(PrivateKey, bool)> {
+    pub fn read_or_make(&self, curve: Curve) -> Result<(SigningKey, bool)> {
         if let Some(key) = self.read(curve)? {
             return Ok((key, false));
         }
@@ -112,22 +114,30 @@ fn is_there(path: &Path) -> Result<bool> {
 ///
 /// # Errors
 /// Fails if the file does not contain a private key, or if the key does not match the `.pub` file next to it.
-pub fn read_private(path: &Path, curve: Curve) -> Result<PrivateKey> {
+pub fn read_private(path: &Path, curve: Curve) -> Result<SigningKey> {
     let (key, is_assumed) = read_pair(path, curve)?;
-    if is_assumed {
+    if let Some(key) = key.secret().filter(|_| is_assumed) {
         // Ignore a write error: if standard error is closed, nobody can read the warning anyway.
-        let _ = writeln!(std::io::stderr(), "{}", assumed(path, &key));
+        let _ = writeln!(std::io::stderr(), "{}", assumed(path, key));
     }
     Ok(key)
 }
 
 /// Like [`read_private`], but prints nothing. The returned flag is true if the signature scheme had to be assumed.
-pub fn read_pair(path: &Path, curve: Curve) -> Result<(PrivateKey, bool)> {
+pub fn read_pair(path: &Path, curve: Curve) -> Result<(SigningKey, bool)> {
     let name = path.display();
     if path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("pub")) {
         bail!("{name} holds a public key; the private one is in {}", path.with_extension("priv").display());
     }
     let text = Zeroizing::new(read_text_file(path)?);
+    let beside = path.with_extension("pub");
+    if let Some(key) = AgentKey::parse(&text) {
+        let key = SigningKey::Agent(key.with_context(|| name.to_string())?);
+        if is_there(&beside)? {
+            check_pair(path, &key, read_public(&beside)?)?;
+        }
+        return Ok((key, false));
+    }
     let text = Zeroizing::new(text.trim().to_ascii_lowercase());
     let bytes = HEXLOWER.decode(text.as_bytes()).ok().map(Zeroizing::new);
     let secret: Option<[u8; 32]> = bytes.and_then(|bytes| bytes.as_slice().try_into().ok());
@@ -137,15 +147,24 @@ pub fn read_pair(path: &Path, curve: Curve) -> Result<(PrivateKey, bool)> {
             Err(_) => bail!("{name} does not hold a private key: expected 64 hex characters"),
         }
     };
-    let beside = path.with_extension("pub");
+    let key_of = |curve| {
+        PrivateKey::from_bytes(curve, secret).map(SigningKey::Secret).with_context(|| name.to_string())
+    };
     if !is_there(&beside)? {
-        return Ok((PrivateKey::from_bytes(curve, secret).with_context(|| name.to_string())?, true));
+        return Ok((key_of(curve)?, true));
     }
     let public = read_public(&beside)?;
     if public.to_string() == *text {
         bail!("{name} holds the same public key as {}, not a private key", beside.display());
     }
-    let key = PrivateKey::from_bytes(public.curve(), secret).with_context(|| name.to_string())?;
+    let key = key_of(public.curve())?;
+    check_pair(path, &key, public)?;
+    Ok((key, false))
+}
+
+/// `public` is the key in the `.pub` file beside `path`.
+fn check_pair(path: &Path, key: &SigningKey, public: PublicKey) -> Result<()> {
+    let (name, beside) = (path.display(), path.with_extension("pub"));
     if key.public_key() != public {
         bail!(
             "{} is not the public key of {name}: the files belong to different key pairs (if the private key is \
@@ -154,7 +173,7 @@ pub fn read_pair(path: &Path, curve: Curve) -> Result<(PrivateKey, bool)> {
             key.public_key()
         );
     }
-    Ok((key, false))
+    Ok(())
 }
 
 pub fn read_public(path: &Path) -> Result<PublicKey> {
@@ -292,7 +311,7 @@ mod tests {
         std::fs::remove_file(&files.public).unwrap();
         let (key, is_assumed) = read_pair(&files.private, Curve::Ed25519).unwrap();
         assert!(is_assumed);
-        let text = assumed(&files.private, &key);
+        let text = assumed(&files.private, key.secret().unwrap());
         for words in ["scheme ed25519", &key.public_key().to_string(), "joe.pub", &right.to_string()] {
             assert!(text.contains(words), "{words} is not in {text}");
         }

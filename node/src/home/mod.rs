@@ -1,5 +1,6 @@
 //! The layout and permissions of a node's folder: `<home>/{etc,keys,data,logs,backup}`.
 
+pub mod agent_key;
 pub mod file_system;
 pub mod identity;
 pub mod keys;
@@ -9,6 +10,7 @@ pub mod network_file;
 pub mod node_keys;
 pub mod peers;
 pub mod refusal;
+pub mod signing_key;
 pub mod unused;
 pub mod vote_keys;
 

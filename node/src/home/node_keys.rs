@@ -4,11 +4,13 @@ use anyhow::Result;
 use ledger_types::signature::Curve;
 use ledger_types::topology::NetKey;
 use ledger_types::{PrivateKey, PublicKey, VoteKey};
+use txfamilies::BatchSigner;
 
 use crate::home::Home;
 use crate::home::keys::{ADMIN, KeyFiles, generate};
 use crate::home::member::Member;
 use crate::home::refusal::{Refusal, Subject};
+use crate::home::signing_key::SigningKey;
 use crate::home::unused;
 use crate::reason::reason;
 
@@ -17,10 +19,10 @@ const PUT_BACK: &str =
 
 /// All keys of a node. The node may be new, so some of them may not be on disk yet.
 pub struct NewNode {
-    pub vote: PrivateKey,
-    pub net: PrivateKey,
+    pub vote: SigningKey,
+    pub net: SigningKey,
     /// The key used to vote on changes to the network's settings.
-    pub admin: PrivateKey,
+    pub admin: SigningKey,
     /// The names of the keys that are missing from the node's folder.
     missing: Vec<&'static str>,
 }
@@ -33,7 +35,7 @@ impl NewNode {
     pub fn read_or_make(home: &Home) -> Result<Self, Refusal> {
         let mut missing = Vec::new();
         let has_lived = unused::has_ledger(&home.data()) || home.vote_generation_file().exists();
-        let mut read_or_make = |name, found: Option<PrivateKey>, curve| match found {
+        let mut read_or_make = |name, found: Option<SigningKey>, curve| match found {
             Some(key) => Ok(key),
             None if has_lived && name != "admin" => Err(lacking(home, name, PUT_BACK)),
             None => {
@@ -80,15 +82,16 @@ impl NewNode {
 }
 
 /// Reads the vote or net key, if it exists.
-pub fn read(home: &Home, name: &str) -> Result<Option<PrivateKey>, Refusal> {
+pub fn read(home: &Home, name: &str) -> Result<Option<SigningKey>, Refusal> {
     let key = KeyFiles::new(&home.keys(), name).read_of(Curve::Ed25519);
     let key = key.map_err(|error| unreadable(home, &error))?;
     key.as_ref().map(ed25519).transpose()?;
+    key.as_ref().filter(|_| name == "net").map(|key| net_secret(home, key)).transpose()?;
     Ok(key)
 }
 
 /// Reads the vote or net key, and fails if it is missing. A node that belongs to a network needs both.
-pub fn read_needed(home: &Home, name: &str) -> Result<PrivateKey, Refusal> {
+pub fn read_needed(home: &Home, name: &str) -> Result<SigningKey, Refusal> {
     let fix = || {
         format!(
             "{PUT_BACK}. For a new node, create keys with `dgt init`, and a network file that names them. \
@@ -111,7 +114,16 @@ pub fn unreadable(home: &Home, error: &anyhow::Error) -> Refusal {
     Refusal::new(Subject::Keys, reason(error), fix)
 }
 
-pub fn ed25519(key: &PrivateKey) -> Result<[u8; 32], Refusal> {
+/// The secret of the net key, which the handshake of the links needs.
+pub fn net_secret(home: &Home, key: &SigningKey) -> Result<PrivateKey, Refusal> {
+    key.secret().cloned().ok_or_else(|| {
+        let path = KeyFiles::new(&home.keys(), "net").private;
+        let what = format!("{} names an agent, but the net key cannot be in one", path.display());
+        Refusal::new(Subject::Keys, what, "put the file with the key's secret there")
+    })
+}
+
+pub fn ed25519(key: &impl BatchSigner) -> Result<[u8; 32], Refusal> {
     match key.public_key() {
         PublicKey::Ed25519(bytes) => Ok(bytes),
         other => {

@@ -4,14 +4,15 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use ledger::durable::{sync_folder, unless_missing};
 use ledger_types::signature::Curve;
-use ledger_types::{PrivateKey, Topology, ValidatorId, VoteKey};
+use ledger_types::{Topology, ValidatorId, VoteKey};
 
 use crate::home::Home;
 use crate::home::keys::KeyFiles;
 use crate::home::node_keys::ed25519;
+use crate::home::signing_key::SigningKey;
 
 const CURRENT: &str = "vote";
 const NEXT: &str = "vote.next";
@@ -25,8 +26,14 @@ pub struct VoteKeys {
 pub struct StoredVoteKey {
     /// The name of the key's files, without the extension.
     pub name: String,
-    pub private: PrivateKey,
+    pub private: SigningKey,
     pub public: VoteKey,
+}
+
+impl StoredVoteKey {
+    fn new(name: &str, private: SigningKey) -> Result<Self> {
+        Ok(Self { name: name.to_owned(), public: VoteKey(ed25519(&private)?), private: private.for_votes() })
+    }
 }
 
 impl VoteKeys {
@@ -46,11 +53,7 @@ impl VoteKeys {
             if let Some(name) = name.filter(|name| [CURRENT, NEXT].contains(name) || is_retired(name))
                 && let Some(private) = KeyFiles::new(&folder, name).read_of(Curve::Ed25519)?
             {
-                keys.push(StoredVoteKey {
-                    name: name.to_owned(),
-                    public: VoteKey(ed25519(&private)?),
-                    private,
-                });
+                keys.push(StoredVoteKey::new(name, private)?);
             }
         }
         Ok(Self { folder, keys })
@@ -90,6 +93,10 @@ impl VoteKeys {
         self.keys.iter().filter(|key| key.name != CURRENT).map(|key| self.files(&key.name).private).collect()
     }
 
+    pub fn current(&self) -> Option<&StoredVoteKey> {
+        self.named(CURRENT)
+    }
+
     /// The new key from an unfinished rotation, if there is one.
     pub fn next(&self) -> Option<&StoredVoteKey> {
         self.named(NEXT)
@@ -107,7 +114,26 @@ impl VoteKeys {
             Some(next) => next.private.clone(),
             None => self.files(NEXT).read_or_make(Curve::Ed25519)?.0,
         };
-        Ok(StoredVoteKey { name: NEXT.to_owned(), public: VoteKey(ed25519(&private)?), private })
+        StoredVoteKey::new(NEXT, private)
+    }
+
+    /// Stores `key` durably as the new key of a rotation. Fails if an unfinished rotation has another one.
+    pub fn write_next(&self, key: &SigningKey) -> Result<StoredVoteKey> {
+        let new = StoredVoteKey::new(NEXT, key.clone())?;
+        if let Some(next) = self.next().filter(|next| next.public != new.public) {
+            bail!(
+                "a rotation to the key {} is not finished. Finish it with `dgt rotate` alone, or give it up: wait \
+                 15 minutes, so that its announcement expires, and delete keys/{NEXT}.* if they are still there",
+                next.public
+            );
+        }
+        self.files(NEXT).write(key, true)?;
+        Ok(new)
+    }
+
+    /// Whether this is the current key or a retired one.
+    pub fn has_used(&self, key: VoteKey) -> bool {
+        self.keys.iter().any(|own| own.public == key && own.name != NEXT)
     }
 
     /// Deletes the retired keys that are neither in the committee nor in `awaited` (the keys of pending changes), and

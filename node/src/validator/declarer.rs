@@ -9,7 +9,7 @@ use consensus::{Duty, Quorum};
 use ledger::store::StoreError;
 use ledger_types::topology::Validator;
 use ledger_types::{Batch, BatchId, Topology, ValidatorId, nonce};
-use txfamilies::sign_batch;
+use txfamilies::BatchSigner as _;
 use txfamilies::topology::{AgreedChange, Declaration, Membership, newcomers};
 
 use super::shared::ValidatorContext;
@@ -106,7 +106,10 @@ impl Declarer {
             .map_err(|error| anyhow!("the system's random number generator failed: {error}"))?;
         let ready = Declaration::Ready { change: agreed.id.clone(), until_ms: wall_ms() + VALID_MS };
         let nonce = nonce::naming(term.get().committee.network_id(), random);
-        let batch = sign_batch(&key.private, &[ready.transaction().with_nonce(nonce)]);
+        let batch = match key.private.sign_batch(&[ready.transaction().with_nonce(nonce)]) {
+            Ok(batch) => batch,
+            Err(error) => return Ok(Some(format!("this node cannot sign its READY: {error}"))),
+        };
         let batch = Batch::from_proto(batch)?.verify()?;
         self.sent.insert(agreed.id.clone(), SentDeclaration { batch: batch.id, at: Instant::now() });
         let refusal = context.client_admission(term).admit_own(batch).err();
@@ -132,10 +135,11 @@ impl Prospect<'_> {
         let of_activity = match &term.activity {
             Activity::Votes { engine, .. } => {
                 let status = engine.status();
+                let is_voting = status.duty == Duty::Votes && !engine.signer().has_failed();
                 // Wait for the newcomers before declaring. They may take days to become ready, and every renewal of
                 // this node's declaration in the meantime would add a block.
                 self.waiting_for(newcomers(term.committee.topology(), &self.next))
-                    .or_else(|| (status.duty != Duty::Votes).then(|| "this node is not voting".to_owned()))
+                    .or_else(|| (!is_voting).then(|| "this node is not voting".to_owned()))
                     .or_else(|| lag(status.final_height))
             }
             Activity::Follows { services, .. } => {

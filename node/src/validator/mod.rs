@@ -4,6 +4,7 @@
 //! epoch (a [`Term`]), and the [`Supervisor`] replaces it at each boundary. That component is the engine if the
 //! committee lists one of this node's vote keys, and a follower otherwise.
 
+mod agent_watch;
 mod declarer;
 mod founder;
 mod history;

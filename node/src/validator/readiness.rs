@@ -57,6 +57,11 @@ impl Readiness {
         }
         match &term.activity {
             Activity::Votes { engine, .. } => {
+                if let Some(failure) = engine.signer().failure() {
+                    return Err(ObstacleKind::NoVoteKey.because(format!(
+                        "this node cannot use its vote key, and tries again every second: {failure}"
+                    )));
+                }
                 let turnout = Turnout::of(&term.committee, engine, links);
                 let shortage = turnout.shortage();
                 let Some(own) = engine.why_not_voting() else {

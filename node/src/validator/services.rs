@@ -101,7 +101,9 @@ impl ValidatorStatus {
         let ValidatorContext { pool, clock, seat, links, .. } = &*self.context;
         let status = engine.status();
         let turnout = Turnout::of(committee, engine, links);
+        let lacks_signer = engine.signer().has_failed();
         let role = match status.role {
+            _ if lacks_signer => NodeRole::Observer,
             _ if engine.fault().is_some() || engine.why_not_voting().is_some() => NodeRole::Observer,
             consensus::Role::Leader => NodeRole::Leader,
             consensus::Role::Voter => NodeRole::Validator,
@@ -128,6 +130,7 @@ impl ValidatorStatus {
             pool_bytes,
             pool_oldest_ms: pool.pending_since_ms().map(|since_ms| now.monotonic_ms.saturating_sub(since_ms)),
             duty: match status.duty {
+                _ if lacks_signer => VotingState::Observes,
                 consensus::Duty::Votes => VotingState::Votes,
                 consensus::Duty::Asks => VotingState::Asks,
                 consensus::Duty::Forgot => VotingState::Forgot,

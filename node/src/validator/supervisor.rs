@@ -1,5 +1,6 @@
 //! The `epochs` thread: applies committed changes of membership, timing and external families to this node. At a
-//! boundary it restarts the engine from the ledger's head, just as after a crash (SPEC 3.16 E4).
+//! boundary it restarts the engine from the ledger's head, just as after a crash (SPEC 3.16 E4). It does the same
+//! when the vote key's agent works again after a failure.
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
@@ -14,6 +15,7 @@ use ledger_types::{Epoch, ValidatorId, setting};
 use tokio::sync::watch;
 use txfamilies::topology::Membership;
 
+use super::agent_watch::{AgentState, AgentWatch};
 use super::declarer::Declarer;
 use super::founder::{Launch, is_alone};
 use super::seat::{self, Departure, Restraint};
@@ -39,8 +41,10 @@ pub(super) struct Supervisor {
     context: Arc<ValidatorContext>,
     terms: watch::Sender<Arc<Term>>,
     state: EpochState,
-    /// `None` between two epochs.
+    /// `None` between two epochs, and while the vote key's agent fails.
     worker: Option<EpochWorker>,
+    /// `None` unless this node has a seat, and its key is in an agent.
+    agent: Option<AgentWatch>,
 }
 
 /// The threads that add blocks to the ledger. Dropping them syncs the ledger to disk.
@@ -69,8 +73,11 @@ struct EpochState {
 impl Supervisor {
     pub(super) fn start(context: Arc<ValidatorContext>, launch: &Launch) -> Result<Self> {
         let state = EpochState { rejoins: launch.rejoins, ..EpochState::read(&context, None)? };
-        let (worker, term) = state.begin(&context, Occasion::Launch(launch.operator))?;
-        let supervisor = Self { context, terms: watch::Sender::new(term), state, worker: Some(worker) };
+        let occasion = Occasion::Launch(launch.operator);
+        let (worker, term) = state.begin(&context, occasion)?;
+        let agent = state.watch_agent(&term, occasion);
+        let supervisor =
+            Self { context, terms: watch::Sender::new(term), state, worker: Some(worker), agent };
         supervisor.report(None)?;
         Ok(supervisor)
     }
@@ -98,7 +105,8 @@ impl Supervisor {
                 }
             }
             let is_settled = self.has_seat() && self.state.membership.agreed.is_empty();
-            match wakeups.recv_timeout(if is_settled { Duration::MAX } else { TICK }) {
+            let idle = self.agent.as_ref().map_or(Duration::MAX, |agent| agent.pause().max(TICK));
+            match wakeups.recv_timeout(if is_settled { idle } else { TICK }) {
                 Ok(Wakeup::Changed) | Err(RecvTimeoutError::Timeout) => {}
                 Ok(Wakeup::Stop) | Err(RecvTimeoutError::Disconnected) => return,
             }
@@ -110,16 +118,27 @@ impl Supervisor {
     }
 
     fn step(&mut self) -> Result<()> {
+        let agent = self.agent.as_mut().map_or(AgentState::Works, AgentWatch::look);
+        if agent == AgentState::Fails {
+            self.worker = None;
+        }
         let is_over = self.context.role.epochs.current().number > self.state.epoch.number;
         self.clear_guard_if_proven()?;
+        // The next epoch may need another key, or none.
+        if agent == AgentState::Fails && !is_over {
+            return Ok(());
+        }
         // A node that has waited for its checkpoint takes its seat in the middle of an epoch.
-        if is_over || (!self.has_seat() && self.state.seat(&self.context).is_some()) {
+        if is_over
+            || agent == AgentState::IsBack
+            || (!self.has_seat() && self.state.seat(&self.context).is_some())
+        {
             self.worker = None;
             // Dropping the worker syncs the boundary block. If that sync failed, the next epoch must not start.
             if self.context.role.fault.get().is_some() {
                 return Ok(());
             }
-            self.enter_next_epoch()?;
+            self.begin_anew()?;
         }
         let term = self.term();
         let Self { context, state, .. } = self;
@@ -165,9 +184,13 @@ impl Supervisor {
         Ok(())
     }
 
-    fn enter_next_epoch(&mut self) -> Result<()> {
+    /// Starts the worker for the epoch at the ledger's head.
+    fn begin_anew(&mut self) -> Result<()> {
+        let (epoch_before, had_seat) = (self.state.epoch.number, self.has_seat());
+        let occasion = self.agent.as_ref().map_or(Occasion::Boundary, AgentWatch::next_occasion);
         self.state = EpochState::read(&self.context, Some(&self.state))?;
-        let (worker, term) = self.state.begin(&self.context, Occasion::Boundary)?;
+        let (worker, term) = self.state.begin(&self.context, occasion)?;
+        self.agent = self.state.watch_agent(&term, occasion);
         self.worker = Some(worker);
         self.terms.send_replace(term);
         // If batches arrived during the switch, the new engine has not been notified of them, and the new validators
@@ -175,6 +198,10 @@ impl Supervisor {
         self.term().pool_changed();
         self.context.broadcast.send_pending();
         let Epoch { number, height, topology, .. } = &*self.state.epoch;
+        if had_seat && *number == epoch_before {
+            tracing::info!(height = self.context.role.ledger.head().height, "the vote key's agent is back");
+            return Ok(());
+        }
         let validators = topology.validators().count();
         tracing::info!(
             epoch = number,
@@ -280,6 +307,11 @@ impl EpochState {
             earlier_offenders: offenders::earlier(role, &self.epoch)?,
         };
         Ok((EpochWorker::Engine(engine), Term::new(committee, activity)))
+    }
+
+    fn watch_agent(&self, term: &Term, occasion: Occasion) -> Option<AgentWatch> {
+        let (_, key) = self.keys.seat_in(&self.epoch.topology)?;
+        Some(AgentWatch::new(key.private.agent()?.clone(), term.engine()?.clone(), occasion))
     }
 
     /// This node's place and key, if it may take its seat.

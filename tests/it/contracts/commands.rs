@@ -294,7 +294,7 @@ fn two_members_review_an_upgrade_and_vote_with_the_same_commands() {
     payload.data = [&payload.data[..], &[0x78, 1]].concat().into();
     removal.payload = payload.encode_to_vec().into();
     let proposer = read_private(key_file(&home, "a").as_ref(), Curve::Secp256k1).unwrap();
-    node.client().commit(&txfamilies::sign_batch(&proposer, &[removal]));
+    node.client().commit(&txfamilies::sign_batch(proposer.secret().unwrap(), &[removal]));
     let id = sha256(&[&payload.data]);
     assert_says(&user.dgt("proposal list").stderr, &["is not the hash"]);
     assert_says(&by("b", &format!("proposal vote {id} accept")).failed(1), &["is not the hash"]);

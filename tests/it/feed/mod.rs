@@ -10,5 +10,5 @@ mod publishing;
 mod queries;
 mod refusals;
 mod rollback;
-mod site;
+pub(crate) mod site;
 mod tables;

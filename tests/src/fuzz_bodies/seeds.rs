@@ -27,6 +27,7 @@ use ledger_types::{
 use prost::Message as _;
 use txfamilies::{MemoryContext, UnsignedTransaction, bgt, intkey, registry, settings, sign_batch};
 
+pub(super) use super::agent::valid_messages as agent_message;
 pub(super) use super::container::{valid_payloads as container_payload, valid_values as container_state};
 pub(super) use super::imports::{
     valid_csv_files as csv_file, valid_griddb_properties as griddb_properties, valid_json_files as json_file,

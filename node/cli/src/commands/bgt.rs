@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
 use dgt_client::Request;
 use serde_json::json;
+use txfamilies::BatchSigner as _;
 use txfamilies::bgt::{NAMESPACE, Payload, Verb, Wallets, address, decode_wallets};
 
 use crate::ask::tell;
@@ -141,7 +142,7 @@ impl Posting {
         let added = ["--nonce".to_owned(), attempt.token.text().to_owned()];
         in_flight::repeat_with(if self.nonce.is_some() { &[] } else { &added });
         // Signing is deterministic, so the same nonce gives the same batch, which is committed at most once.
-        let batch = txfamilies::sign_batch(&key, &[payload.transaction().with_nonce(attempt.token.text())]);
+        let batch = key.sign_batch(&[payload.transaction().with_nonce(attempt.token.text())])?;
         let ([verb, done], what) = words(payload);
         let wait = Duration::from_secs(self.signing.wait);
         let run = attempt.post(out, &self.signing.connection, batch, &format!("{verb} {what}"), wait)?;

@@ -1,13 +1,17 @@
 //! `dgt keygen`.
 
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use anyhow::Result;
+use anyhow::{Result, bail, ensure};
 use clap::{Args, ValueEnum};
+use ledger_types::PublicKey;
 use ledger_types::signature::Curve;
 
+use crate::output::printable;
+use dgt::home::agent_key::AgentKey;
 use dgt::home::keys::{KeyFiles, client_folder, generate};
+use dgt::home::signing_key::SigningKey;
 
 #[derive(Debug, Args)]
 pub(super) struct Keygen {
@@ -20,6 +24,12 @@ pub(super) struct Keygen {
     /// The signature scheme; Sawtooth clients use secp256k1.
     #[arg(long, value_enum, default_value_t = KeyType::Ed25519)]
     key_type: KeyType,
+    /// Make no secret, but refer to an ed25519 key of the ssh-agent or dgt-hsm at this socket.
+    #[arg(long, value_name = "SOCKET")]
+    agent: Option<PathBuf>,
+    /// Which of the agent's keys, by its comment, label or public key [default: the only one, or else NAME].
+    #[arg(long, value_name = "KEY", requires = "agent")]
+    agent_key: Option<String>,
     /// Replace existing files.
     #[arg(long)]
     force: bool,
@@ -34,7 +44,7 @@ enum KeyType {
 impl Keygen {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         if self.name.is_empty() || self.name.contains(['/', '\0']) || self.name.starts_with('.') {
-            anyhow::bail!(
+            bail!(
                 "{:?} is not a valid key name: it must not be empty, contain a slash or begin with a dot",
                 self.name
             );
@@ -43,13 +53,42 @@ impl Keygen {
             KeyType::Ed25519 => Curve::Ed25519,
             KeyType::Secp256k1 => Curve::Secp256k1,
         };
-        let folder = self.key_dir.map_or_else(client_folder, Ok)?;
+        let folder = self.key_dir.clone().map_or_else(client_folder, Ok)?;
         let files = KeyFiles::new(&folder, &self.name);
-        let key = generate(curve)?;
+        let key = match &self.agent {
+            None => generate(curve)?,
+            Some(_) if curve != Curve::Ed25519 => bail!("a key in an agent must be ed25519, not {curve}"),
+            Some(socket) => SigningKey::Agent(self.key_at(&std::path::absolute(socket)?)?),
+        };
         files.write(&key, self.force)?;
         writeln!(out, "private key: {}", files.private.display())?;
         writeln!(out, "public key:  {}", files.public.display())?;
         writeln!(out, "{}", key.public_key())?;
         Ok(())
+    }
+
+    /// Chooses one of an agent's keys, and tests it.
+    fn key_at(&self, socket: &Path) -> Result<AgentKey> {
+        let offered = AgentKey::offered_at(socket)?;
+        let offered = Vec::from_iter(offered.iter().filter_map(|key| Some((key.ed25519?, &key.comment))));
+        ensure!(!offered.is_empty(), "the agent at {} has no ed25519 key", socket.display());
+        let wanted = self.agent_key.as_ref().unwrap_or(&self.name);
+        let is_wanted = |(key, comment): &&([u8; 32], &String)| {
+            (self.agent_key.is_none() && offered.len() == 1)
+                || *comment == wanted
+                || PublicKey::Ed25519(*key).to_string().eq_ignore_ascii_case(wanted)
+        };
+        let [(public, _)] = Vec::from_iter(offered.iter().filter(is_wanted))[..] else {
+            let line = |(key, comment): &(_, &String)| {
+                format!("\n  {} {}", PublicKey::Ed25519(*key), printable(comment))
+            };
+            let keys: String = offered.iter().map(line).collect();
+            bail!(
+                "{wanted:?} does not name exactly one key of the agent; choose with --agent-key from:{keys}"
+            );
+        };
+        let key = AgentKey::new(*public, socket)?;
+        key.connect()?;
+        Ok(key)
     }
 }

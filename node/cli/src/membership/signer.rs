@@ -3,8 +3,8 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
+use ledger_types::NetworkId;
 use ledger_types::topology::Validator;
-use ledger_types::{NetworkId, PrivateKey};
 use txfamilies::topology::{Declaration, Membership, TopologyFamily};
 
 use super::read_changeable;
@@ -14,12 +14,13 @@ use crate::output::printable;
 use crate::submit::{BatchRejected, commit};
 use dgt::home::Home;
 use dgt::home::network_file::read_network;
+use dgt::home::signing_key::SigningKey;
 use dgt::home::vote_keys::VoteKeys;
 
 pub(crate) struct NodeSigner<'a> {
     connection: &'a Connection,
     /// The private key of `validator`.
-    key: PrivateKey,
+    pub(crate) key: SigningKey,
     pub(crate) validator: Validator,
     pub(crate) keys: VoteKeys,
     pub(crate) membership: Membership,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use dgt_client::api::Receipt;
-use ledger_types::{PrivateKey, setting};
+use ledger_types::setting;
 use txfamilies::UnsignedTransaction;
 use txfamilies::settings::CLOSED_EVENT;
 
@@ -13,6 +13,7 @@ use super::open::{self, OpenProposal};
 use crate::client::Connection;
 use crate::governance;
 use crate::submit::{commit, submit};
+use dgt::home::signing_key::SigningKey;
 
 pub(super) struct Decided {
     /// The open proposals after the transaction, if it changed them.
@@ -31,7 +32,7 @@ pub(super) struct Decided {
 /// If the batch is rejected (the error includes the reason) or is not committed in time.
 pub(super) fn decide(
     connection: &Connection,
-    key: &PrivateKey,
+    key: &SigningKey,
     transactions: impl IntoIterator<Item = UnsignedTransaction>,
     wait: Duration,
 ) -> Result<Option<Vec<Decided>>> {

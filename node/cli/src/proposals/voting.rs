@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Error, Result, anyhow, bail, ensure};
 use clap::Args;
-use ledger_types::{PrivateKey, Protocol, setting};
+use ledger_types::{Protocol, setting};
 use txfamilies::settings::{CHANGED_VOTE, proposal_id, propose, proposer_nonce, vote};
 use txfamilies::topology::TopologyChange;
 
@@ -19,6 +19,7 @@ use crate::client::Connection;
 use crate::membership::words;
 use crate::output::printable;
 use crate::submit::BatchRejected;
+use dgt::home::signing_key::SigningKey;
 
 #[derive(Debug, Args)]
 pub(crate) struct Voting {
@@ -47,7 +48,7 @@ struct Matter<'a> {
 
 impl Voting {
     /// The user's key. Fails unless it may vote.
-    pub(crate) fn key(&self, connection: &Connection) -> Result<PrivateKey> {
+    pub(crate) fn key(&self, connection: &Connection) -> Result<SigningKey> {
         self.by.among(&Voters::read(connection)?.keys, "change settings")
     }
 
@@ -146,7 +147,7 @@ impl Voting {
         &self,
         out: &mut dyn Write,
         connection: &Connection,
-        signer: &PrivateKey,
+        signer: &SigningKey,
         proposal: &OpenProposal,
         act: Act,
         voters: &Voters,

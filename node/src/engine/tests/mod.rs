@@ -30,6 +30,7 @@ use crate::batches::{Admission, Broadcast, Collector};
 use crate::clock::Clock;
 use crate::engine::{Engine, Occasion, Parts};
 use crate::fault::Fault;
+use crate::home::signing_key::SigningKey;
 use crate::network::Links;
 use crate::testing;
 
@@ -135,6 +136,7 @@ impl Bench {
                 peers: Vec::new(),
             })),
             doubt: None,
+            signer: Arc::default(),
             fault: Arc::new(Fault::none()),
         }
     }
@@ -153,7 +155,7 @@ fn start(directory: &Path, network: &Genesis) -> anyhow::Result<Engine> {
         pool: pool.clone(),
 
         own: testing::validator(1),
-        vote_key: testing::key(1),
+        vote_key: SigningKey::Secret(testing::key(1)),
         timing: Timing::LAN,
         clock,
         links: links.clone(),

@@ -5,13 +5,15 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Error, Result, bail};
 use ledger_types::proto::client as proto;
-use ledger_types::{NetworkId, PrivateKey, Protocol, PublicKey, nonce};
+use ledger_types::{NetworkId, Protocol, PublicKey, nonce};
+use txfamilies::BatchSigner as _;
 use txfamilies::container::{ColumnType, Definition, Identifier, Payload, Verb};
 
 use super::failover::Failover;
 use super::remote;
 use crate::signing::Signing;
 use crate::submit;
+use dgt::home::signing_key::SigningKey;
 
 /// How long a signed transaction stays valid. Anyone can resubmit a rejected transaction until it expires.
 const VALID_MS: u64 = 3_600_000;
@@ -19,7 +21,7 @@ const VALID_MS: u64 = 3_600_000;
 /// A signing key, and the nodes to which the signed batches are submitted.
 pub(super) struct ContainerWriter {
     pub(super) nodes: Failover,
-    key: PrivateKey,
+    key: SigningKey,
     network: NetworkId,
     wait: Duration,
     /// The time that the node reported, and when it was read. Expiry times are based on the node's clock, because the
@@ -72,7 +74,7 @@ impl ContainerWriter {
     pub(super) fn sign(&self, payload: &Payload) -> Result<proto::Batch> {
         self.check_types(&payload.verb)?;
         let nonce = nonce::naming(self.network, dgt_client::new_nonce()?);
-        Ok(txfamilies::sign_batch(&self.key, &[payload.transaction().with_nonce(nonce)]))
+        Ok(self.key.sign_batch(&[payload.transaction().with_nonce(nonce)])?)
     }
 
     /// Refuses a column type that the network does not have yet. Its rejection would only call the type unknown.

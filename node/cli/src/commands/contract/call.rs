@@ -10,8 +10,9 @@ use dgt_client::api::{BatchState, SimulatedRejection, SimulationRequest};
 use dgt_client::{Declare, Prepared};
 use ledger_types::contract::{Contract, ContractError};
 use ledger_types::hash::sha256;
+use ledger_types::nonce;
 use ledger_types::proto::client as proto;
-use ledger_types::{PrivateKey, nonce};
+use txfamilies::BatchSigner as _;
 
 use super::outcome::Outcome;
 use super::payload::PayloadFlags;
@@ -22,6 +23,7 @@ use crate::governance::LIFETIME_MS;
 use crate::in_flight;
 use crate::output::{DocumentFormat, DocumentStyle, printable};
 use crate::signing::Signing;
+use dgt::home::signing_key::SigningKey;
 
 #[derive(Debug, Args)]
 #[command(override_usage = "dgt contract call [OPTIONS] <NAME> <JSON|--file <FILE>|--binary <FILE>>")]
@@ -75,14 +77,14 @@ impl Call {
         &self,
         contract: &Contract,
         request: &SimulationRequest,
-        key: &PrivateKey,
+        key: &SigningKey,
         nonce: &str,
     ) -> Result<proto::Batch> {
         let Prepared { simulation, transaction } = self.prepare(request)?;
         if let Some(rejection) = &simulation.rejection {
             return Err(self.refusal(contract, request, rejection));
         }
-        Ok(txfamilies::sign_batch(key, &[transaction.with_nonce(nonce)]))
+        Ok(key.sign_batch(&[transaction.with_nonce(nonce)])?)
     }
 
     /// Posts the call once. A rejected one is not tried again, since anybody can still post it until it expires.
@@ -91,7 +93,7 @@ impl Call {
         out: &mut dyn Write,
         contract: &Contract,
         request: &SimulationRequest,
-        key: &PrivateKey,
+        key: &SigningKey,
     ) -> Result<()> {
         let connection = &self.signing.connection;
         let network = connection.network_id()?;

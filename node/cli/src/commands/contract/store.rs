@@ -7,7 +7,7 @@ use dgt::reason::reason;
 use ledger_types::contract::{Contract, PARTS, code_address};
 use ledger_types::hash::sha256;
 use ledger_types::setting::BLOCK_MAX_BYTES;
-use ledger_types::{Hash, PrivateKey, identity, limits};
+use ledger_types::{Hash, identity, limits};
 use txfamilies::{UnsignedTransaction, code};
 
 use crate::ask::tell;
@@ -15,6 +15,7 @@ use crate::client::{Connection, PATIENCE};
 use crate::families::{Code, unpermitted};
 use crate::governance::{self, read_setting};
 use crate::submit::commit;
+use dgt::home::signing_key::SigningKey;
 
 /// More than the headers and signatures of a part's batch.
 const BATCH_OVERHEAD: usize = 2_048;
@@ -65,7 +66,7 @@ impl Parts {
     }
 
     /// Waits for each part even if `wait` is zero: a vote must not overtake the code.
-    pub(super) fn store(self, connection: &Connection, key: &PrivateKey, wait: Duration) -> Result<()> {
+    pub(super) fn store(self, connection: &Connection, key: &SigningKey, wait: Duration) -> Result<()> {
         let count = self.missing.len();
         for (index, (_, transaction)) in self.missing.into_iter().enumerate() {
             let what = format!("storing part {} of {count}", index + 1);

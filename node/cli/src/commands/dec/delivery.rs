@@ -1,17 +1,17 @@
 //! `dgt dec hold --call`: delivery versus payment. One batch has the hold, and a call of the contract that arbitrates it.
 
 use anyhow::{Context as _, Result, ensure};
-use ledger_types::PrivateKey;
 use ledger_types::contract::{Callee, Contract};
 use ledger_types::proto::client as proto;
 use ledger_types::receipt::Event;
 use serde::de::IgnoredAny;
 use txfamilies::dec::{self, BalanceChange, Command, Order};
-use txfamilies::{UnsignedTransaction, container};
+use txfamilies::{BatchSigner as _, UnsignedTransaction, container};
 
 use super::lookup::Lookup;
 use super::outcome::SignedCommand;
 use crate::contract_keys;
+use dgt::home::signing_key::SigningKey;
 
 pub(super) struct Delivery {
     name: String,
@@ -44,7 +44,7 @@ impl Delivery {
 
     /// The call cannot be simulated before its hold exists, so it declares all that the contract can touch. Its nonce
     /// comes from the hold, so that the same hold always gives the same batch.
-    pub(super) fn sign(&self, key: &PrivateKey, hold: &proto::Transaction) -> proto::Transaction {
+    pub(super) fn sign(&self, key: &SigningKey, hold: &proto::Transaction) -> Result<proto::Transaction> {
         let Contract { versions, writes, calls, .. } = &self.contract;
         let called = calls.iter().map(|callee| match callee {
             Callee::Container => container::NAMESPACE.to_owned(),
@@ -59,7 +59,7 @@ impl Delivery {
             nonce: hold.header_signature.clone(),
             payload: self.json.clone().into(),
         };
-        call.sign(key, &key.public_key())
+        Ok(key.sign_transaction(&call, &key.public_key())?)
     }
 
     /// What the call did with the hold, according to its events.

@@ -12,6 +12,7 @@ use ledger_types::Transaction;
 use ledger_types::proto::client as proto;
 use prost::Message as _;
 use serde::de::IgnoredAny;
+use txfamilies::BatchSigner as _;
 use txfamilies::dec::{Decimal, Offer, Order};
 
 use super::lookup::Lookup;
@@ -104,7 +105,7 @@ impl Exchange {
                 let to = wallet.node.party(&to)?;
                 let quantity = lot.quantity()?;
                 let order = Order::TokenTransfer { token: lot.token, to, quantity, price: Some(price) };
-                let transfer = wallet.sign(&wallet.payload(order)?, dgt_client::new_nonce()?);
+                let transfer = wallet.sign(&wallet.payload(order)?, dgt_client::new_nonce()?)?;
                 eprintln!("{}", terms(wallet.node, &checked(wallet.node, &transfer)?)?);
                 eprintln!("nothing was paid yet: the buyer must accept the offer, and you must settle it");
                 print(out, &[transfer])
@@ -133,7 +134,7 @@ fn accept(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) ->
         offer.tid()
     );
     eprintln!("nothing was paid yet: the seller must settle the exchange");
-    print(out, &[transfer, offer.payment().sign(&wallet.key, &offer.transfer.signer)])
+    print(out, &[transfer, wallet.key.sign_transaction(&offer.payment(), &offer.transfer.signer)?])
 }
 
 fn settle(out: &mut dyn Write, wallet: &Wallet<'_>, file: &Path, deal: &Deal) -> Result<()> {

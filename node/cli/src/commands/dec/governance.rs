@@ -149,7 +149,7 @@ impl Governance {
                 }
                 let payload =
                     wallet.payload(Command::Alias { alias: AccountId::of_text(name.as_str()), account })?;
-                wallet.submit(out, vec![wallet.sign(&payload, nonce)], None)
+                wallet.submit(out, vec![wallet.sign(&payload, nonce)?], None)
             }
         }
     }

@@ -5,9 +5,8 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::Result;
 use clap::Args;
-use ledger_types::PrivateKey;
 use ledger_types::proto::client as proto;
-use txfamilies::batch_of;
+use txfamilies::BatchSigner as _;
 use txfamilies::dec::{AccountId, Command, Label, Payload, Tally, Violation};
 
 use super::delivery::Delivery;
@@ -22,6 +21,7 @@ use crate::in_flight;
 use crate::signing::Signing;
 use crate::submit::{self, NotCommitted};
 use dgt::clock::{utc, wall_ms};
+use dgt::home::signing_key::SigningKey;
 
 /// The options for commands in which the signer acts on its own behalf.
 #[derive(Debug, Args)]
@@ -78,7 +78,7 @@ impl AsOwner {
 /// A key, a node, and the options that apply when a command is signed.
 pub(super) struct Wallet<'a> {
     pub(super) node: Lookup<'a>,
-    pub(super) key: PrivateKey,
+    pub(super) key: SigningKey,
     pub(super) by: Option<AccountId>,
     pub(super) tid: Option<Label>,
     pub(super) now: bool,
@@ -134,7 +134,7 @@ impl<'a> Wallet<'a> {
             check_twin(self.node, self.account(), &payload.command)?;
         }
         let attempt = is_payment.then(|| self.make_repeatable(&mut payload, &mut nonce)).transpose()?;
-        self.submit(out, vec![self.sign(&payload, nonce)], attempt)
+        self.submit(out, vec![self.sign(&payload, nonce)?], attempt)
     }
 
     /// Gives a payment a transfer id. One that cannot have any gets a time and a nonce with which a repeat signs the
@@ -178,8 +178,9 @@ impl<'a> Wallet<'a> {
         })
     }
 
-    pub(super) fn sign(&self, payload: &Payload, nonce: String) -> proto::Transaction {
-        payload.transaction(self.account()).with_nonce(nonce).sign(&self.key, &self.key.public_key())
+    pub(super) fn sign(&self, payload: &Payload, nonce: String) -> Result<proto::Transaction> {
+        let transaction = payload.transaction(self.account()).with_nonce(nonce);
+        Ok(self.key.sign_transaction(&transaction, &self.key.public_key())?)
     }
 
     /// Submits transactions in one batch, and says what they did.
@@ -192,10 +193,10 @@ impl<'a> Wallet<'a> {
         let commands = transactions.iter().map(SignedCommand::of).collect::<Result<Vec<_>>>()?;
         let requests = commands.iter().map(|command| command.request(None));
         let what = Vec::from_iter(requests.chain(self.delivery.as_ref().map(Delivery::request))).join("; ");
-        let call =
-            self.delivery.as_ref().map(|delivery| (delivery, delivery.sign(&self.key, &transactions[0])));
+        let call = self.delivery.as_ref().map(|delivery| delivery.sign(&self.key, &transactions[0]));
+        let call = self.delivery.as_ref().zip(call.transpose()?);
         transactions.extend(call.iter().map(|(_, call)| call.clone()));
-        let batch = batch_of(&self.key, transactions);
+        let batch = self.key.batch_of(transactions)?;
         let id = batch.header_signature.clone();
         let posted = match attempt {
             Some(attempt) => attempt.post(out, self.node.0, batch, &what, self.wait),

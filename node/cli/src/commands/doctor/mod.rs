@@ -2,6 +2,7 @@
 //!
 //! It changes nothing, and works whether the node is running or not. It reports only what it can observe.
 
+mod agents;
 mod contracts;
 mod control;
 mod families;
@@ -109,6 +110,7 @@ impl Doctor {
             Err(refusal) => (None, vec![refusal.into()]),
         };
         report.add("keys", keys_place, keys);
+        agents::examine(&mut report, &home);
         let mut findings = of_settings(&settings);
         findings.extend(folder::readable_password(&home.settings_file()));
         report.add("settings", home.settings_file().display().to_string(), findings);

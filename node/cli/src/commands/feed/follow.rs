@@ -4,7 +4,7 @@ use std::io::Write;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use ledger_types::{BatchId, PrivateKey};
+use ledger_types::BatchId;
 use mirror::connect::DatabaseSession;
 use mirror::{Mirror, MirrorCursor, MirrorError};
 use tokio::signal::unix::{SignalKind, signal};
@@ -16,6 +16,7 @@ use super::post::PostResult;
 use super::publish::Publisher;
 use super::report::FeedReport;
 use crate::sources::check_copied;
+use dgt::home::signing_key::SigningKey;
 use dgt::runs::Cursor;
 
 const RECONNECT: Duration = Duration::from_millis(500);
@@ -188,7 +189,7 @@ impl<'a, 'out> Following<'a, 'out> {
             anyhow::Ok(())
         });
         // Even if a fetch failed, the runs that arrived before the failure are valid, so store them.
-        self.mirror.apply(&runs, self.plan.key.as_ref().map(PrivateKey::public_key)).await?;
+        self.mirror.apply(&runs, self.plan.key.as_ref().map(SigningKey::public_key)).await?;
         let is_decided = self.publisher.mirrored(&mut self.mirror, &runs).await?;
         drop((runs, shares));
         fetched?;

@@ -3,11 +3,12 @@
 use anyhow::{Context as _, Result};
 use bytes::Bytes;
 use genesis::Genesis;
-use ledger_types::{Epoch, Lineage, PrivateKey};
+use ledger_types::{Epoch, Lineage};
 use mirror::connect::Destination;
 use mirror::{MirrorScope, RunRows};
 
 use crate::block_0::with_block_0;
+use dgt::home::signing_key::SigningKey;
 use dgt::runs::{ChainSource, Cursor};
 
 pub(super) struct FeedPlan {
@@ -18,7 +19,7 @@ pub(super) struct FeedPlan {
     pub(super) first_epoch: Epoch,
     pub(super) block_0: RunRows,
     pub(super) scope: MirrorScope,
-    pub(super) key: Option<PrivateKey>,
+    pub(super) key: Option<SigningKey>,
     pub(super) once: bool,
     pub(super) strict: bool,
 }

@@ -6,11 +6,12 @@
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
+use ledger_types::BatchId;
 use ledger_types::block::RejectionReason;
-use ledger_types::{BatchId, PrivateKey};
 use mirror::{Mirror, OutboxBatch, RunRows};
 
 use super::post::{PostResult, Poster};
+use dgt::home::signing_key::SigningKey;
 use dgt::runs::ChainSource;
 
 /// How long a batch may stay undecided before its rows are posted again. A node can lose a batch that it has accepted.
@@ -37,7 +38,7 @@ impl Publisher {
     pub(super) async fn publish(
         &mut self,
         mirror: &mut Mirror,
-        key: &PrivateKey,
+        key: &SigningKey,
         sources: &[usize],
     ) -> Result<()> {
         if self.poster.is_busy() || self.sent.as_ref().is_some_and(|(_, at)| at.elapsed() < PATIENCE) {

@@ -4,9 +4,9 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use genesis::NetworkFile;
+use ledger_types::VoteKey;
 use ledger_types::signature::Curve;
 use ledger_types::topology::NetKey;
-use ledger_types::{PrivateKey, VoteKey};
 use txfamilies::topology::{TopologyChange, is_endpoint};
 
 use super::flags::Join;
@@ -17,6 +17,7 @@ use dgt::home::Home;
 use dgt::home::keys::{KeyFiles, generate};
 use dgt::home::network_file::{read_network, write_whole, write_with_mode};
 use dgt::home::node_keys::{self, ed25519};
+use dgt::home::signing_key::SigningKey;
 use dgt::home::{names, unused};
 
 /// How far the API port is above the network port. Test networks use the same offset: 8101 and 8108.
@@ -25,8 +26,8 @@ const API_PORT_DISTANCE: u16 = 7;
 const CHANGE_FILE: &str = "change.json";
 
 pub(super) struct MachineKeys {
-    vote: PrivateKey,
-    net: PrivateKey,
+    vote: SigningKey,
+    net: SigningKey,
 }
 
 impl MachineKeys {

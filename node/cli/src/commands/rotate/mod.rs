@@ -1,15 +1,18 @@
 //! `dgt rotate`. It is safe to interrupt the command at any point: the new key is written to disk before it is
 //! announced, and every retry uses the same key.
 
+mod checks;
+
 use std::io::Write;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use ledger::store::FileLock;
-use ledger_types::VoteKey;
+use ledger_types::{PublicKey, VoteKey};
+use txfamilies::BatchSigner as _;
 use txfamilies::topology::{Declaration, ROTATION_INTERVAL_MS, TopologyChange};
 
 use crate::client::Connection;
@@ -22,6 +25,10 @@ use crate::process::{holder, wait_until};
 use crate::proposals::open_changes;
 use dgt::clock;
 use dgt::home::Home;
+use dgt::home::agent_key::AgentKey;
+use dgt::home::node_keys::ed25519;
+use dgt::home::signing_key::SigningKey;
+use dgt::home::vote_keys::StoredVoteKey;
 
 #[derive(Debug, Args)]
 pub(super) struct Rotate {
@@ -31,6 +38,9 @@ pub(super) struct Rotate {
     /// URL of the node's REST interface [default: taken from the node's settings].
     #[arg(long, env = "DGT_API_URL", hide_env_values = true)]
     url: Option<String>,
+    /// Rotate to the key in this file, instead of a random one. It may name an agent (`dgt keygen --agent`).
+    #[arg(long, value_name = "FILE", conflicts_with = "forget")]
+    to: Option<PathBuf>,
     /// Instead of rotating, delete the old keys from earlier rotations. This node will then be unable to vote if the
     /// network is rolled back to a block before those rotations.
     #[arg(long)]
@@ -44,6 +54,10 @@ impl Rotate {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let home = Home::new(&self.home)?;
         check_node_can_read(&home)?;
+        if !self.forget {
+            checks::check_replaceable(&home)?;
+        }
+        let to = self.to.as_deref().map(checks::read_new_key).transpose()?;
         // Take a lock, because a concurrent `dgt rotate` could overwrite a key that has already been announced.
         let _lock = FileLock::take(&home.keys().join("rotate.lock"))?;
         let connection = Connection::new(match &self.url {
@@ -54,13 +68,19 @@ impl Rotate {
         if self.forget {
             return forget(out, &connection, &signer);
         }
-        let key = rotate(&connection, &signer, Duration::from_secs(self.wait))?;
+        let key = rotate(&home, &connection, &signer, to.as_ref(), Duration::from_secs(self.wait))?;
         writeln!(out, "{} now votes with the key {key}", signer.name())?;
         let keys = home.keys();
         writeln!(out, "Save all files in {} again, except vote-generation.", keys.display())?;
+        let home = shell_word(&self.home.to_string_lossy());
+        writeln!(
+            out,
+            "If the keys come from a bundle, as in a Kubernetes Secret, replace it with a new one from"
+        )?;
+        writeln!(out, "  dgt keys export FILE --home {home}")?;
         writeln!(out, "The old key is kept in case of a rollback. To delete it, run")?;
         let url = self.url.map(|_| connection.flag()).unwrap_or_default();
-        Ok(writeln!(out, "  dgt rotate --forget --home {}{url}", shell_word(&self.home.to_string_lossy()))?)
+        Ok(writeln!(out, "  dgt rotate --forget --home {home}{url}")?)
     }
 }
 
@@ -79,11 +99,31 @@ fn check_node_can_read(home: &Home) -> Result<()> {
 }
 
 /// Rotates the vote key, and returns the new key once the node has switched to it.
-fn rotate(connection: &Connection, signer: &NodeSigner<'_>, wait: Duration) -> Result<VoteKey> {
+fn rotate(
+    home: &Home,
+    connection: &Connection,
+    signer: &NodeSigner<'_>,
+    to: Option<&SigningKey>,
+    wait: Duration,
+) -> Result<VoteKey> {
     let listed = signer.validator.vote_key;
-    let new = match signer.keys.next() {
-        Some(next) if next.public == listed => listed,
-        _ => announce_next_key(connection, signer, wait)?,
+    let new = match (to, signer.keys.next()) {
+        (None, Some(next)) if next.public == listed => listed,
+        (Some(to), next)
+            if to.public_key() == PublicKey::Ed25519(listed.0)
+                && next.is_none_or(|it| it.public == listed) =>
+        {
+            let [given, used] = [to, &signer.key].map(|key| key.agent().map(AgentKey::socket));
+            ensure!(
+                given == used,
+                "{} already votes with this key, but keeps it elsewhere. To move it, copy the file to keys/vote.priv \
+                 and restart the node",
+                signer.name()
+            );
+            // An earlier, interrupted attempt has succeeded.
+            listed
+        }
+        _ => announce(connection, signer, &prepare_next_key(home, signer, to)?, wait)?,
     };
     ensure!(
         wait_until(Instant::now() + wait, || Ok(!signer.keys.is_next_on_disk()))?,
@@ -93,7 +133,8 @@ fn rotate(connection: &Connection, signer: &NodeSigner<'_>, wait: Duration) -> R
     Ok(new)
 }
 
-fn announce_next_key(connection: &Connection, signer: &NodeSigner<'_>, wait: Duration) -> Result<VoteKey> {
+/// Writes `vote.next`, unless anything speaks against the rotation.
+fn prepare_next_key(home: &Home, signer: &NodeSigner<'_>, to: Option<&SigningKey>) -> Result<StoredVoteKey> {
     if let Some(last_ms) = signer.membership.rotated_ms.get(&signer.validator.name) {
         let left_ms = last_ms.saturating_add(ROTATION_INTERVAL_MS).saturating_sub(clock::wall_ms());
         ensure!(
@@ -103,8 +144,35 @@ fn announce_next_key(connection: &Connection, signer: &NodeSigner<'_>, wait: Dur
             left_ms.div_ceil(1_000)
         );
     }
-    let next = signer.keys.read_or_make_next()?;
-    let proof = next.private.sign(&Declaration::rotation_bytes(signer.network_id, signer.validator.vote_key));
+    if let Some(current) = signer.key.agent() {
+        current.connect().context("the current key must sign the rotation")?;
+    }
+    match (to, signer.keys.next()) {
+        (Some(to), _) => {
+            checks::check_unused(signer, VoteKey(ed25519(to)?))?;
+            checks::check_agent(home, to)?;
+            signer.keys.write_next(to)
+        }
+        (None, Some(next)) => {
+            checks::check_agent(home, &next.private)?;
+            signer.keys.read_or_make_next()
+        }
+        (None, None) if signer.key.agent().is_some() => bail!(
+            "the vote key is in an agent, but a random one would be in a file. Make the new key with `dgt keygen`, \
+             and pass its file with --to"
+        ),
+        (None, None) => signer.keys.read_or_make_next(),
+    }
+}
+
+fn announce(
+    connection: &Connection,
+    signer: &NodeSigner<'_>,
+    next: &StoredVoteKey,
+    wait: Duration,
+) -> Result<VoteKey> {
+    let proof =
+        next.private.try_sign(&Declaration::rotation_bytes(signer.network_id, signer.validator.vote_key))?;
     let declared = signer.declare(&Declaration::Rotate { vote_key: next.public, proof }, wait);
     // Ignore a failure if the committee already lists the new key: the declaration of an earlier, interrupted attempt
     // may have been committed first.

@@ -1,0 +1,108 @@
+//! The socket. Each client has a thread, and the main thread alone talks to the device.
+
+use std::convert::Infallible;
+use std::io::{ErrorKind, Write as _};
+use std::os::unix::fs::FileTypeExt as _;
+use std::os::unix::net::{UnixListener, UnixStream};
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
+use std::thread;
+use std::time::Duration;
+
+use agent::{AgentAnswer, AgentRequest, OfferedKey, read_frame};
+use anyhow::{Context as _, Result, bail, ensure};
+use rustix::fs::Mode;
+use rustix::process::{Signal, getpid, kill_process, umask};
+
+use crate::token::Token;
+
+/// Further clients are turned away.
+const CLIENTS: usize = 64;
+/// After this time, the device counts as hanging.
+const PATIENCE: Duration = Duration::from_secs(20);
+
+/// A client's message, and where its answer goes.
+type Job = (Vec<u8>, Sender<AgentAnswer>);
+
+/// Creates the socket with mode 0660. It replaces one that a killed process has left, but nothing else.
+pub(crate) fn listen(path: &Path) -> Result<UnixListener> {
+    let create = || {
+        if let Ok(found) = path.symlink_metadata() {
+            ensure!(found.file_type().is_socket(), "it exists and is not a socket");
+            match agent::open(path, Duration::from_secs(1)) {
+                Err(error) if error.kind() == ErrorKind::ConnectionRefused => std::fs::remove_file(path)?,
+                Err(error) if error.kind() != ErrorKind::WouldBlock => bail!(error),
+                _ => bail!("another program listens there"),
+            }
+        }
+        let before = umask(Mode::from_raw_mode(0o117));
+        let listener = UnixListener::bind(path);
+        umask(before);
+        Ok(listener?)
+    };
+    create().with_context(|| format!("creating the socket {}", path.display()))
+}
+
+/// Answers requests until the device fails.
+pub(crate) fn serve(listener: UnixListener, token: &Token) -> Result<Infallible> {
+    let (jobs, queue) = channel();
+    thread::Builder::new().spawn(move || accept(&listener, jobs)).context("starting a thread")?;
+    loop {
+        let (message, reply) = queue.recv()??;
+        // The client may have left.
+        let _ = reply.send(answer(token, &message)?);
+    }
+}
+
+fn answer(token: &Token, message: &[u8]) -> Result<AgentAnswer> {
+    Ok(match AgentRequest::decode(message) {
+        Some(AgentRequest::List) => {
+            let keys = token.keys().iter();
+            AgentAnswer::Keys(
+                keys.map(|key| OfferedKey { ed25519: Some(key.public), comment: key.label.clone() })
+                    .collect(),
+            )
+        }
+        Some(AgentRequest::Sign { key, message }) => {
+            token.sign(&key, message)?.map_or(AgentAnswer::Failure, AgentAnswer::Signature)
+        }
+        None => AgentAnswer::Failure,
+    })
+}
+
+fn accept(listener: &UnixListener, jobs: Sender<Result<Job>>) {
+    // Each client's thread holds one reference.
+    let jobs = Arc::new(jobs);
+    let serve_next = || {
+        let (client, _) = listener.accept()?;
+        if Arc::strong_count(&jobs) <= CLIENTS {
+            let jobs = jobs.clone();
+            thread::Builder::new().spawn(move || converse(client, &jobs))?;
+        }
+        std::io::Result::Ok(())
+    };
+    loop {
+        if let Err(error) = serve_next() {
+            let _ = jobs.send(Err(error).context("accepting a client"));
+            return;
+        }
+    }
+}
+
+fn converse(mut client: UnixStream, jobs: &Sender<Result<Job>>) {
+    while let Ok(message) = read_frame(&mut client) {
+        let (reply, answer) = channel();
+        // If the main thread has ended, this drops `reply`.
+        let _ = jobs.send(Ok((message, reply)));
+        match answer.recv_timeout(PATIENCE) {
+            Ok(answer) if client.write_all(&answer.frame()).is_ok() => {}
+            Ok(_) | Err(RecvTimeoutError::Disconnected) => return,
+            Err(RecvTimeoutError::Timeout) => {
+                eprintln!("error: the device has not answered for {} s", PATIENCE.as_secs());
+                // An ordinary exit would run the library's clean-up, which may hang as well.
+                let _ = kill_process(getpid(), Signal::KILL);
+            }
+        }
+    }
+}

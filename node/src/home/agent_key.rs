@@ -1,0 +1,245 @@
+//! An Ed25519 key whose secret is in an ssh-agent, or in an HSM behind `dgt-hsm` (docs/operate/hsm.md).
+
+use std::io::{self, ErrorKind};
+use std::os::unix::net::UnixStream;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use agent::{AgentAnswer, AgentRequest, OfferedKey, SIGNED_BYTES};
+use anyhow::{Context as _, Result, bail, ensure};
+use ledger_types::{PublicKey, Signature};
+use parking_lot::Mutex;
+
+/// The first word of a key file that names an agent.
+const WORD: &str = "agent";
+/// It is neither a vote, which begins with `FBFT1`, nor the header of a transaction or batch, since no protobuf message
+/// begins with a zero.
+const TEST_MESSAGE: &[u8] = b"\0dgt tests this key";
+
+pub struct AgentKey {
+    public: [u8; 32],
+    socket: PathBuf,
+    purpose: Purpose,
+    /// Opened for the first signature, and closed after any failure.
+    connection: Mutex<Option<UnixStream>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Purpose {
+    Votes,
+    Commands,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("the agent at {} {problem}", socket.display())]
+pub struct AgentError {
+    socket: PathBuf,
+    problem: AgentProblem,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum AgentProblem {
+    #[error("cannot be reached: {0}")]
+    Unreachable(io::Error),
+    #[error("has not answered within {} s", .0.as_secs())]
+    Silent(Duration),
+    #[error("has closed the connection: it has stopped, or does not serve this user")]
+    Closed,
+    #[error("does not speak the ssh-agent protocol")]
+    Garbled,
+    #[error("does not offer the key {0}")]
+    Lacks(PublicKey),
+    #[error(
+        "offers other keys besides the vote key. Whoever reaches a node's socket can sign with all of them, so give \
+         the vote key an agent of its own"
+    )]
+    Shared,
+    #[error("has refused to sign")]
+    Refused,
+    #[error("cannot sign {0} bytes at once; the limit is {SIGNED_BYTES}")]
+    TooLong(usize),
+    #[error("has returned an invalid signature")]
+    Invalid,
+    #[error(
+        "gives different signatures for the same message, so a repeated vote or payment would count as a new one"
+    )]
+    Randomized,
+}
+
+impl Purpose {
+    fn patience(self) -> Duration {
+        match self {
+            // The consensus thread waits meanwhile.
+            Self::Votes => Duration::from_secs(1),
+            // A person may have to confirm.
+            Self::Commands => Duration::from_secs(30),
+        }
+    }
+}
+
+impl AgentKey {
+    /// Does not contact the agent.
+    pub fn new(public: [u8; 32], socket: &Path) -> Result<Self> {
+        let is_one_line = |text: &str| text == text.trim() && !text.contains(char::is_control);
+        ensure!(socket.to_str().is_some_and(is_one_line), "the socket's path must be one line of text");
+        ensure!(socket.is_absolute(), "the socket's path must begin with /");
+        Ok(Self {
+            public,
+            socket: socket.to_owned(),
+            purpose: Purpose::Commands,
+            connection: Mutex::default(),
+        })
+    }
+
+    /// Parses the text of a key file. Returns `None` if it does not name an agent.
+    pub(super) fn parse(text: &str) -> Option<Result<Self>> {
+        fn split(text: &str) -> (&str, &str) {
+            let text = text.trim();
+            text.split_once(char::is_whitespace).unwrap_or((text, ""))
+        }
+        let (word, rest) = split(text);
+        let (public, socket) = split(rest);
+        let key = || match public.to_ascii_lowercase().parse() {
+            Ok(PublicKey::Ed25519(public)) => Self::new(public, Path::new(socket.trim_start())),
+            _ => bail!("the public key must be an ed25519 key of 64 hex characters"),
+        };
+        word.eq_ignore_ascii_case(WORD).then(|| key().context("expected `agent PUBLIC_KEY SOCKET`"))
+    }
+
+    /// The text of its key file.
+    pub(super) fn line(&self) -> String {
+        format!("{WORD} {} {}", self.public_key(), self.socket.display())
+    }
+
+    /// The keys of the agent at `socket`.
+    pub fn offered_at(socket: &Path) -> Result<Vec<OfferedKey>, AgentError> {
+        let patience = Purpose::Commands.patience();
+        let keys = open(socket, patience).and_then(|stream| list(&stream, patience));
+        keys.map_err(|problem| AgentError { socket: socket.to_owned(), problem })
+    }
+
+    /// Makes this a vote key: its agent must answer within a second, and offer no other key.
+    #[must_use]
+    pub fn for_votes(self) -> Self {
+        Self { purpose: Purpose::Votes, connection: Mutex::default(), ..self }
+    }
+
+    pub fn public_key(&self) -> PublicKey {
+        PublicKey::Ed25519(self.public)
+    }
+
+    pub fn socket(&self) -> &Path {
+        &self.socket
+    }
+
+    /// Checks that the agent still offers the right keys. It signs nothing, and never delays [`Self::sign`].
+    pub fn check_offer(&self) -> Result<(), AgentError> {
+        self.open_offering().map(drop).map_err(|problem| self.error(problem))
+    }
+
+    /// Makes a new connection, and tests the agent on it.
+    pub fn connect(&self) -> Result<(), AgentError> {
+        *self.connection.lock() = Some(self.open_tested().map_err(|problem| self.error(problem))?);
+        Ok(())
+    }
+
+    /// The signature is verified.
+    pub fn sign(&self, message: &[u8]) -> Result<Signature, AgentError> {
+        let mut connection = self.connection.lock();
+        let mut sign = || {
+            let stream = connection.take().map_or_else(|| self.open_tested(), Ok)?;
+            let signature = self.sign_on(&stream, message)?;
+            *connection = Some(stream);
+            Ok(signature)
+        };
+        sign().map_err(|problem| self.error(problem))
+    }
+
+    /// How long the agent takes for a signature: the median of five.
+    pub fn signing_time(&self) -> Result<Duration, AgentError> {
+        self.connect()?;
+        let mut times = [Duration::ZERO; 5];
+        for time in &mut times {
+            let began = Instant::now();
+            self.sign(TEST_MESSAGE)?;
+            *time = began.elapsed();
+        }
+        times.sort_unstable();
+        Ok(times[2])
+    }
+
+    fn open_offering(&self) -> Result<UnixStream, AgentProblem> {
+        let stream = open(&self.socket, self.purpose.patience())?;
+        let keys = list(&stream, self.purpose.patience())?;
+        match keys.iter().filter(|key| key.ed25519 == Some(self.public)).count() {
+            0 => Err(AgentProblem::Lacks(self.public_key())),
+            own if own < keys.len() && self.purpose == Purpose::Votes => Err(AgentProblem::Shared),
+            _ => Ok(stream),
+        }
+    }
+
+    /// Some devices add randomness to Ed25519. But signatures are the ids of transactions and batches, and the core
+    /// needs the same signature for the same message.
+    fn open_tested(&self) -> Result<UnixStream, AgentProblem> {
+        let stream = self.open_offering()?;
+        let is_repeatable = self.sign_on(&stream, TEST_MESSAGE)? == self.sign_on(&stream, TEST_MESSAGE)?;
+        is_repeatable.then_some(stream).ok_or(AgentProblem::Randomized)
+    }
+
+    fn sign_on(&self, stream: &UnixStream, message: &[u8]) -> Result<Signature, AgentProblem> {
+        if message.len() > SIGNED_BYTES {
+            return Err(AgentProblem::TooLong(message.len()));
+        }
+        let request = AgentRequest::Sign { key: self.public, message };
+        let AgentAnswer::Signature(bytes) = ask(stream, request, self.purpose.patience())? else {
+            return Err(AgentProblem::Refused);
+        };
+        let signature = Signature(bytes);
+        self.public_key().verify(message, &signature).map(|()| signature).map_err(|_| AgentProblem::Invalid)
+    }
+
+    fn error(&self, problem: AgentProblem) -> AgentError {
+        AgentError { socket: self.socket.clone(), problem }
+    }
+}
+
+impl Clone for AgentKey {
+    /// The clone gets its own connection, so that no thread waits for another's signature.
+    fn clone(&self) -> Self {
+        Self { socket: self.socket.clone(), connection: Mutex::default(), ..*self }
+    }
+}
+
+impl std::fmt::Debug for AgentKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.line())
+    }
+}
+
+fn open(socket: &Path, patience: Duration) -> Result<UnixStream, AgentProblem> {
+    agent::open(socket, patience).map_err(|error| explain(error, patience))
+}
+
+fn list(stream: &UnixStream, patience: Duration) -> Result<Vec<OfferedKey>, AgentProblem> {
+    match ask(stream, AgentRequest::List, patience)? {
+        AgentAnswer::Keys(keys) => Ok(keys),
+        AgentAnswer::Failure | AgentAnswer::Signature(_) => Err(AgentProblem::Garbled),
+    }
+}
+
+fn ask(
+    stream: &UnixStream,
+    request: AgentRequest<'_>,
+    patience: Duration,
+) -> Result<AgentAnswer, AgentProblem> {
+    agent::exchange(stream, request, patience).map_err(|error| explain(error, patience))
+}
+
+fn explain(error: io::Error, patience: Duration) -> AgentProblem {
+    match error.kind() {
+        ErrorKind::WouldBlock | ErrorKind::TimedOut => AgentProblem::Silent(patience),
+        ErrorKind::UnexpectedEof | ErrorKind::BrokenPipe | ErrorKind::ConnectionReset => AgentProblem::Closed,
+        ErrorKind::InvalidData => AgentProblem::Garbled,
+        _ => AgentProblem::Unreachable(error),
+    }
+}

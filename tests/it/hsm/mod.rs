@@ -1,0 +1,11 @@
+//! Keys in an ssh-agent, and in an HSM through `dgt-hsm` (docs/operate/hsm.md).
+
+mod common;
+mod key_files;
+mod kills;
+mod mock;
+mod page;
+mod program;
+mod rotating;
+mod timing;
+mod voting;

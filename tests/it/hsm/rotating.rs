@@ -1,0 +1,96 @@
+//! `dgt rotate --to`, and what it checks before it announces a key.
+
+use std::process::Command;
+
+use tests::binary::{self, run};
+use tests::testnet::Testnet;
+
+use super::common::{Agent, read, ssh_add};
+use super::mock::{ALL, Defect, MockAgent};
+use crate::membership::common::{assert_says, batch, dgt};
+
+const ROTATE: &str = "rotate --home net/dgt_clust/c1/dgt1";
+
+#[test]
+#[ignore = "needs ssh-agent"]
+fn no_key_is_announced_with_which_the_node_could_not_vote() {
+    let network = Testnet::start(1, 1);
+    let home = network.home(0);
+    let keys = home.path().join("keys");
+    let rotate = |file: &str| dgt(&network, &format!("{ROTATE} --to {file}"));
+    let socket = home.scratch("agent.sock");
+    let _agent = Agent::of_openssh(&socket);
+    ["new", "other"].into_iter().for_each(|name| ssh_add(home, &socket, "ed25519", name));
+    dgt(&network, "keygen next --key-dir . --agent agent.sock --agent-key new").ok();
+    for (file, words) in [
+        ("next.priv", "offers other keys besides the vote key"),
+        ("next.pub", "holds a public key"),
+        ("net/keys/admin.priv", "a vote key must be ed25519"),
+        ("net/dgt_clust/c1/dgt1/keys/net.priv", "a validator uses or has used the key"),
+    ] {
+        assert_says(&rotate(file).failed(1), words);
+        assert!(!keys.join("vote.next.priv").exists());
+    }
+    run(home.at_home("ssh-add").env("SSH_AUTH_SOCK", &socket).args(["-d", "other"])).ok();
+
+    // An interrupted rotation may have announced its key already.
+    std::fs::write(keys.join("vote.next.priv"), "07".repeat(32)).unwrap();
+    assert_says(&rotate("next.priv").failed(1), "is not finished");
+    assert_eq!(read(keys.join("vote.next.priv")), "07".repeat(32));
+    std::fs::copy(home.scratch("next.priv"), keys.join("vote.next.priv")).unwrap();
+
+    let public = read(home.scratch("next.pub"));
+    for _ in ["rotates", "is repeated"] {
+        let printed = rotate("next.priv").ok();
+        assert_says(&printed, &format!("now votes with the key {public}"));
+        assert_says(&printed, "dgt keys export");
+    }
+    assert_eq!(read(keys.join("vote.priv")), read(home.scratch("next.priv")));
+    network.commit(0, &batch("with the agent's key"));
+}
+
+#[test]
+fn a_key_leaves_its_agent_only_on_request() {
+    let mut network = Testnet::create(1, 1);
+    let agent = MockAgent::for_vote_key(network.home(0));
+    network.start_node(0);
+    network.wait_ready();
+    assert_says(&dgt(&network, ROTATE).failed(1), "a random one would be in a file");
+    dgt(&network, "keygen plain --key-dir .").ok();
+    dgt(&network, &format!("{ROTATE} --to plain.priv")).ok();
+    agent.set(Defect::Refuses, ALL);
+    network.commit(0, &batch("without the agent"));
+    assert_eq!(agent.asked(ALL), 0);
+}
+
+#[test]
+#[ignore = "needs root"]
+fn mounts_that_would_stop_the_node_are_found_beforehand() {
+    tests::tools::require_root();
+    let mut network = Testnet::create(1, 1);
+    let home = network.home(0).beside(".");
+    std::fs::create_dir(home.scratch("hidden")).unwrap();
+    // Each process gets mounts of its own, which end with it.
+    let unshare = |mounts: &str| {
+        ["unshare", "--mount", "sh", "-c", &format!("{mounts} && exec \"$@\""), "sh"].map(Into::into)
+    };
+    network.run_under(0, unshare("mount -t tmpfs dgt-test hidden").into());
+    network.start_node(0);
+    network.wait_ready();
+    let keys = "net/dgt_clust/c1/dgt1/keys";
+    for (mounts, words) in [
+        (
+            format!("mount --bind {keys}/vote.pub {keys}/vote.pub"),
+            "vote.pub cannot be replaced: it is mounted by itself",
+        ),
+        (format!("mount --bind -o ro {keys} {keys}"), "keys cannot be replaced: Read-only file system"),
+    ] {
+        let [program, arguments @ ..]: [std::ffi::OsString; 6] = unshare(&mounts);
+        let mut rotate: Command = home.at_home(program);
+        assert_says(&run(rotate.args(arguments).arg(binary::dgt()).args(ROTATE.split(' '))).failed(1), words);
+    }
+    dgt(&network, "keygen new --key-dir .").ok();
+    MockAgent::for_file(&home.scratch("new.priv"), &home.scratch("hidden/agent.sock"));
+    assert_says(&dgt(&network, &format!("{ROTATE} --to new.priv")).failed(1), "the node's sandbox hides");
+    assert!(!home.scratch(keys).join("vote.next.priv").exists());
+}

@@ -1,0 +1,158 @@
+//! A node whose vote key is in an agent that fails. The names begin with the rules of ARCHITECTURE.md, Keys in an agent.
+
+use std::time::{Duration, Instant};
+
+use consensus::{Message, Record};
+use ledger_types::Signature;
+use rustix::process::{Pid, Signal, kill_process};
+use tests::binary::run;
+use tests::hostile::liar::Liar;
+use tests::hostile::link::{Ears, say};
+use tests::testnet::{Testnet, check_stopped, wait};
+
+use super::common::{Agent, metric, ssh_add, wait_refusal};
+use super::mock::{ALL, Defect, FINALIZE, GUARD_ANSWER, MockAgent, NOTARIZE, PROPOSE};
+use crate::membership::common::{assert_says, batch, dgt};
+
+const HOME: &str = "--home net/dgt_clust/c1/dgt1";
+
+fn lone_node() -> (Testnet, MockAgent) {
+    let mut network = Testnet::create(1, 1);
+    let agent = MockAgent::for_vote_key(network.home(0));
+    network.start_node(0);
+    (network, agent)
+}
+
+/// A lone node verifies no vote, so only the driver keeps it from committing a block with zeros for signatures.
+#[test]
+#[ignore = "slow"]
+fn k1_k3_a_failed_or_invalid_signature_is_neither_stored_nor_used() {
+    let (mut network, agent) = lone_node();
+    for (defect, message, words) in [
+        (Defect::Refuses, PROPOSE, "has refused to sign"),
+        (Defect::Silent, NOTARIZE, "has not answered within 1 s"),
+        (Defect::Invalid, FINALIZE, "has returned an invalid signature"),
+    ] {
+        network.wait_ready();
+        let (head, batch) = (network.client(0).head(), batch(words.get(..10).unwrap()));
+        agent.set(defect, message);
+        network.client(0).submit(std::slice::from_ref(&batch));
+        wait_refusal(network.client(0), words);
+        assert_eq!(network.client(0).head(), head);
+        if message == FINALIZE {
+            network.stop(0);
+            let records = network.consensus_file(0).records_below(u8::MAX).unwrap().sound;
+            let signatures =
+                records.into_iter().filter_map(|(key, value)| match Record::decode(&key, value) {
+                    Ok(Record::Voted { vote, .. }) => Some(vote.signature),
+                    _ => None,
+                });
+            let signatures = Vec::from_iter(signatures);
+            assert!(!signatures.is_empty() && !signatures.contains(&Signature::ZERO), "{signatures:?}");
+            network.start_node(0);
+        }
+        agent.repair();
+        network.wait_committed(&[batch.header_signature]);
+    }
+    check_stopped(network);
+}
+
+#[test]
+#[ignore = "slow"]
+fn k3_an_agent_whose_signatures_differ_is_refused() {
+    const WORDS: &str = "gives different signatures for the same message";
+    let mut network = Testnet::create(1, 1);
+    let agent = MockAgent::for_vote_key(network.home(0));
+    agent.set(Defect::Randomized, ALL);
+    network.start_node(0);
+    wait_refusal(network.client(0), WORDS);
+    assert_says(&dgt(&network, "bgt set a 1 --key net/dgt_clust/c1/dgt1/keys/vote.priv").failed(1), WORDS);
+    assert_says(&dgt(&network, "keygen other --agent mock.sock").failed(1), WORDS);
+    assert_eq!(agent.asked(b"FBFT1"), 0);
+}
+
+#[test]
+#[ignore = "needs ssh-agent"]
+fn k2_k4_a_node_waits_for_an_agent_that_works_and_has_no_other_key() {
+    let mut network = Testnet::start(1, 1);
+    let home = network.home(0).beside(".");
+    let socket = home.scratch("agent.sock");
+    let agent = Agent::of_openssh(&socket);
+    let add =
+        |arguments: &[&str]| run(home.at_home("ssh-add").env("SSH_AUTH_SOCK", &socket).args(arguments)).ok();
+    ssh_add(&home, &socket, "ed25519", "vote");
+    dgt(&network, "keygen new --key-dir . --agent agent.sock").ok();
+    dgt(&network, &format!("rotate --to new.priv {HOME}")).ok();
+    network.commit(0, &batch("before"));
+    assert!(metric(network.client(0), "dgt_vote_signing_seconds_count") >= 3.0);
+
+    ssh_add(&home, &socket, "ecdsa", "other");
+    wait_refusal(network.client(0), "offers other keys besides the vote key");
+    assert_says(&dgt(&network, &format!("doctor {HOME}")).stdout, "the node cannot vote: the agent at");
+
+    // The node is idle, so it must notice each of these without signing.
+    let signal = |signal| kill_process(Pid::from_child(&agent.0), signal).unwrap();
+    signal(Signal::STOP);
+    wait_refusal(network.client(0), "has not answered within 1 s");
+    drop(agent);
+    network.stop(0);
+    network.start_node(0);
+    let node = network.client(0);
+    wait_refusal(node, &format!("the agent at {} cannot be reached", socket.display()));
+    assert_eq!(network.status(0)["obstacle"]["kind"], "no_vote_key");
+    assert_eq!(metric(node, "dgt_votes"), 0.0);
+    assert_eq!(node.get("/blocks")["data"].as_array().unwrap().len(), 3);
+    assert_eq!(node.try_submit(&[batch("refused")]).unwrap().status, 503);
+
+    std::fs::remove_file(&socket).unwrap();
+    let _agent = Agent::of_openssh(&socket);
+    add(&["vote"]);
+    network.commit(0, &batch("after"));
+    check_stopped(network);
+}
+
+#[test]
+#[ignore = "slow"]
+fn k2_the_operators_word_on_the_vote_store_waits_for_the_agent() {
+    let mut network = Testnet::create(1, 4);
+    let agent = MockAgent::for_vote_key(network.home(0));
+    agent.set(Defect::Refuses, ALL);
+    network.start_with(0, &["--trust-vote-store"]);
+    wait_refusal(network.client(0), "has refused to sign");
+    agent.repair();
+    // Without the flag, it would wait for the answers of its peers, which are down.
+    wait("the node votes", || {
+        let status = network.status(0);
+        if status["duty"] == "votes" { Ok(()) } else { Err(status.to_string()) }
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_peer_gets_only_a_small_share_of_a_slow_key_and_the_doctor_warns_of_it() {
+    let mut network = Testnet::create(1, 4);
+    let peer = Liar::instead_of(&network, 3);
+    let is_question =
+        |word: &bytes::Bytes| matches!(Message::decode(word.clone()), Ok(Message::GuardRequest(_)));
+    let question = peer.useless(400).into_iter().find(is_question).unwrap();
+    let agent = MockAgent::for_vote_key(network.home(0));
+    agent.set(Defect::Slow(Duration::from_millis(20)), ALL);
+    network.start_node(0);
+
+    let began = Instant::now();
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        let (_link, mut ways) = peer.link(peer.doors[0], Ears::Open).await.unwrap();
+        let mut pace = tokio::time::interval(Duration::from_millis(10));
+        while agent.asked(GUARD_ANSWER) < 3 {
+            assert!(began.elapsed() < tests::testnet::PATIENCE, "a repeated question must be answered");
+            say(&mut ways.consensus, &question).await.unwrap();
+            pace.tick().await;
+        }
+    });
+    // Each of the two pauses is 20 times the time for a signature.
+    assert!(began.elapsed() >= Duration::from_millis(790), "three answers in {:?}", began.elapsed());
+    assert_says(
+        &dgt(&network, &format!("doctor {HOME}")).stdout,
+        "ms for a signature, and a block waits for four",
+    );
+}
