@@ -107,6 +107,12 @@ fn a_co_signer_who_forgets_the_account_pays_nothing() {
         for bank in 1 2; do dgt dec payout foundation 5000 --tid P1 --key bank$bank.priv; done
         dgt dec payout minting 30 --to bob.pub --tid P2 --key bank1.priv",
     );
+    // The consortium's account begins with a spend period of 1 s, and a fast machine pays twice within it.
+    bank.says(
+        "for bank in 1 2; do
+            dgt dec account set --spend-period 0 --by consortium.pub --tid period --key bank$bank.priv
+        done",
+    );
     for (account, tid) in [("consortium", "S1"), ("joint", "S2")] {
         bank.says(&format!("dgt dec send bob.pub 30 --by {account}.pub --tid {tid} --key bank1.priv"));
         let slip = format!("dgt dec send bob.pub 30 --tid {tid} --key bank2.priv");
