@@ -71,6 +71,8 @@ impl AuditEvent {
 struct HandlerFields {
     #[serde(skip_serializing_if = "Option::is_none")]
     operator: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    client: Option<String>,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     keys: BTreeSet<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -90,6 +92,10 @@ impl AuditNote {
 
     pub(crate) fn operator(&self, name: &str) {
         self.update(|fields| fields.operator = Some(name.to_owned()));
+    }
+
+    pub(crate) fn client(&self, name: &str) {
+        self.update(|fields| fields.client = Some(truncated(name)));
     }
 
     pub(crate) fn signers(&self, batches: &[Batch]) {
@@ -122,15 +128,19 @@ async fn observe(
     mut request: Request,
     next: Next,
 ) -> Response {
-    let Some(category) = category_of(port, &request).filter(|category| sink.is_enabled(*category)) else {
+    let Some(category) = category_of(port, &request) else { return next.run(request).await };
+    let is_wanted = sink.is_enabled(category);
+    // Any request may turn out to lack a valid token.
+    if !is_wanted && !sink.is_enabled(AuditCategory::Connect) {
         return next.run(request).await;
-    };
+    }
     let mut pending = PendingEvent::begin(sink, category, &request);
+    pending.is_wanted = is_wanted;
     request.extensions_mut().insert(pending.note.clone());
     let response = next.run(request).await;
     pending.event.status = Some(response.status().as_u16());
     if response.status() == StatusCode::UNAUTHORIZED {
-        pending.event.category = AuditCategory::Connect;
+        (pending.event.category, pending.is_wanted) = (AuditCategory::Connect, true);
     }
     response
 }
@@ -169,6 +179,7 @@ struct PendingEvent {
     event: AuditEvent,
     note: AuditNote,
     began: Instant,
+    is_wanted: bool,
 }
 
 impl PendingEvent {
@@ -193,17 +204,17 @@ impl PendingEvent {
             ms: 0,
             fields: HandlerFields::default(),
         };
-        Self { sink, event, note: AuditNote(Some(Arc::default())), began: Instant::now() }
+        Self { sink, event, note: AuditNote(Some(Arc::default())), began: Instant::now(), is_wanted: true }
     }
 }
 
 impl Drop for PendingEvent {
     fn drop(&mut self) {
-        let Self { sink, event, note, began } = self;
+        let Self { sink, event, note, began, is_wanted } = self;
         event.ms = began.elapsed().as_millis();
         note.update(|fields| event.fields = std::mem::take(fields));
         // Successful requests to this route are not recorded, because a progress bar polls it several times a second.
-        if (event.path.as_str(), event.status) != ("/backup_progress", Some(200)) {
+        if *is_wanted && (event.path.as_str(), event.status) != ("/backup_progress", Some(200)) {
             sink.record(event);
         }
     }

@@ -124,6 +124,7 @@ async fn converse<S>(
     let router = TowerToHyperService::new(router);
     let answer = service_fn(move |mut request: Request<Incoming>| {
         request.extensions_mut().insert(ConnectInfo(client));
+        request.extensions_mut().insert(turns.clone());
         let turn = turns.begin();
         let answering = router.call(request);
         async move {

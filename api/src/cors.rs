@@ -1,6 +1,6 @@
 //! Decides which cross-origin web pages may call this node from a browser.
 
-use axum::http::header::{CONTENT_TYPE, HOST, HeaderName, HeaderValue, ORIGIN};
+use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, ORIGIN};
 use axum::http::{HeaderMap, Method};
 use tower_http::cors::{AllowOrigin, CorsLayer};
 
@@ -10,7 +10,7 @@ use crate::link::forwarded_host;
 impl Cors {
     /// The layer that adds the CORS headers, or `None` if CORS is off. Ignores origins that are not valid header
     /// values.
-    pub(crate) fn layer(&self) -> Option<CorsLayer> {
+    pub(crate) fn layer(&self, has_login: bool) -> Option<CorsLayer> {
         let origins = match self {
             Self::Off => return None,
             Self::Any => AllowOrigin::any(),
@@ -18,7 +18,8 @@ impl Cors {
                 AllowOrigin::list(origins.iter().filter_map(|origin| HeaderValue::from_str(origin).ok()))
             }
         };
-        let headers = [CONTENT_TYPE, HeaderName::from_static("last-event-id")];
+        let mut headers = vec![CONTENT_TYPE, HeaderName::from_static("last-event-id")];
+        headers.extend(has_login.then_some(AUTHORIZATION));
         Some(
             CorsLayer::new()
                 .allow_origin(origins)

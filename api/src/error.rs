@@ -229,6 +229,8 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (133, 400),
             (134, 422),
             (135, 503),
+            (136, 401),
+            (137, 503),
         ];
         let rows: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.row()).collect();
         assert!(rows.iter().map(|row| (row.0, row.1)).eq(expected));

@@ -31,6 +31,7 @@ mod json;
 mod limits;
 mod link;
 mod listing;
+mod login;
 mod metrics;
 mod modules;
 mod node;
@@ -65,6 +66,7 @@ pub use dgt_api_types::{
 };
 pub use intake::{BatchIntake, ForwardMark, IntakeError, Submission};
 pub use limits::{ApiLimits, Cors};
+pub use login::{ClientDirectory, ClientRole, KnownClient, LoginError};
 pub use metrics::{CommitContents, Metrics, Pipeline, Stage, ViewEnd, ViewLog, ViewRecord};
 pub use node::{
     FamilyStatus, FinalitySource, Following, Link, LinkTraffic, NodeDescription, NodeStatus, PeerReport,

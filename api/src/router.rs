@@ -10,6 +10,7 @@ use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::compression::CompressionLayer;
 
 use crate::limits::ApiLimits;
+use crate::login::{self, ClientDirectory, Login};
 use crate::routes::{
     batches, blocks, certificates, containers, dag, dec, docs, events, families, find, health, history,
     legacy, live, metrics, network, pages, proofs, receipts, rejections, revisions, runs, simulation, speed,
@@ -18,9 +19,10 @@ use crate::routes::{
 use crate::shared::{ApiContext, ApiState};
 use crate::{after, answers, error};
 
-/// Builds the router for a node's API. Every GET route also supports HEAD.
-pub fn router(state: ApiState, limits: ApiLimits) -> Router {
-    let cors = limits.cors.layer();
+/// Builds the router for a node's API. Every GET route also supports HEAD. With `clients`, requests need a login.
+pub fn router(state: ApiState, limits: ApiLimits, clients: Option<Arc<dyn ClientDirectory>>) -> Router {
+    let cors = limits.cors.layer(clients.is_some());
+    let login = clients.map(|clients| Arc::new(Login::new(clients, &limits.cors)));
     let shared = Arc::new(ApiContext::new(state, limits));
     let router = sawtooth_routes()
         .merge(own_routes())
@@ -33,6 +35,11 @@ pub fn router(state: ApiState, limits: ApiLimits) -> Router {
         .layer(from_fn_with_state(Arc::clone(&shared), answers::hold))
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
         .layer(CatchPanicLayer::custom(error::of_panic));
+    // Routes go above this point. Only CORS is outside, because browsers send no token with a preflight.
+    let router = match login {
+        Some(login) => router.layer(from_fn_with_state(login, login::require)),
+        None => router,
+    };
     let router = match cors {
         Some(cors) => router.layer(cors),
         None => router,

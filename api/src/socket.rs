@@ -4,14 +4,16 @@ use std::future::Future;
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use futures_util::task::AtomicWaker;
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::sync::OwnedSemaphorePermit;
+use tokio::task::AbortHandle;
 use tokio::time::{Sleep, sleep};
 
 use crate::closing::Closing;
@@ -36,6 +38,20 @@ struct Count {
     /// The waker of the task that reads from the client. It is woken when a response ends, because the read timeout
     /// changes at that point.
     reader: AtomicWaker,
+    /// Whether the socket must neither read nor write any more.
+    is_cut: AtomicBool,
+    /// The task that may cut the request in progress.
+    cutter: Mutex<Option<Cutter>>,
+}
+
+/// A task that ends when this is dropped.
+#[derive(Debug)]
+struct Cutter(AbortHandle);
+
+impl Drop for Cutter {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
 }
 
 /// A guard that marks a request as in progress until the guard is dropped.
@@ -46,6 +62,27 @@ impl RequestCounter {
     pub(crate) fn begin(&self) -> RequestInProgress {
         self.0.turns.fetch_add(1, Ordering::Relaxed);
         RequestInProgress(Some(self.clone()))
+    }
+
+    /// Cuts the connection if `event` happens before the request in progress ends. That stops any kind of stream,
+    /// whatever its handler waits for.
+    pub(crate) fn cut_when(&self, event: impl Future<Output = ()> + Send + 'static) {
+        let count = Arc::downgrade(&self.0);
+        let task = tokio::spawn(async move {
+            event.await;
+            if let Some(count) = count.upgrade() {
+                count.is_cut.store(true, Ordering::Release);
+                count.reader.wake();
+            }
+        });
+        *self.0.cutter.lock() = Some(Cutter(task.abort_handle()));
+    }
+
+    fn unless_cut(&self) -> io::Result<()> {
+        match self.0.is_cut.load(Ordering::Acquire) {
+            true => Err(io::ErrorKind::ConnectionAborted.into()),
+            false => Ok(()),
+        }
     }
 
     fn count(&self) -> u64 {
@@ -63,6 +100,7 @@ impl RequestInProgress {
 impl Drop for RequestInProgress {
     fn drop(&mut self) {
         if let Some(turns) = &self.0 {
+            turns.0.cutter.lock().take();
             turns.0.turns.fetch_add(1, Ordering::Relaxed);
             turns.0.reader.wake();
         }
@@ -163,6 +201,7 @@ impl ReadTimeouts {
         if self.awaited == Awaited::Body {
             self.turns.0.reader.register(context.waker());
         }
+        self.turns.unless_cut()?;
         match (self.awaited, outcome) {
             // Trickling bytes must not reset the header timeout.
             (Awaited::Head, Poll::Ready(outcome)) => Poll::Ready(outcome),
@@ -221,6 +260,7 @@ impl AsyncWrite for ClientSocket {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
+        self.reading.turns.unless_cut()?;
         let outcome = Pin::new(&mut self.stream).poll_write(context, bytes);
         self.writing.limit(context, outcome)
     }
@@ -230,6 +270,7 @@ impl AsyncWrite for ClientSocket {
         context: &mut Context<'_>,
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
+        self.reading.turns.unless_cut()?;
         let outcome = Pin::new(&mut self.stream).poll_write_vectored(context, slices);
         self.writing.limit(context, outcome)
     }

@@ -1,8 +1,10 @@
 //! TLS for nodes that are not behind a proxy. The certificate chain and its key come from PEM files.
 
+use std::net::SocketAddr;
 use std::ops::Range;
 use std::sync::Arc;
 
+use axum::extract::{ConnectInfo, Request};
 use parking_lot::RwLock;
 use rustls::ServerConfig;
 use rustls::crypto::ring;
@@ -80,3 +82,13 @@ impl TlsCertificate {
 /// Marks a request that arrived over TLS, so that the links in the response use `https`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct OverTls;
+
+pub(crate) fn is_from_loopback(request: &Request) -> bool {
+    let client = request.extensions().get::<ConnectInfo<SocketAddr>>();
+    client.is_some_and(|client| client.ip().to_canonical().is_loopback())
+}
+
+/// Whether a token in this request was hidden from the network.
+pub(crate) fn is_confidential(request: &Request) -> bool {
+    is_from_loopback(request) || request.extensions().get::<OverTls>().is_some()
+}

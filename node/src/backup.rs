@@ -10,6 +10,7 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use api::{AdminError, BackupSummary, CreatedBackup};
 use consensus::guard::Incarnation;
 use consensus::{Change, Record, RecordKey};
+use dgt_client::Credentials;
 use genesis::Genesis;
 use ledger::Ledger;
 use ledger::backup::{
@@ -93,7 +94,12 @@ pub fn apply_runs(
     let epochs = ledger.reader().epochs(genesis.topology.clone())?;
     let verifier = RunVerifier::new(&genesis.lineage, &epochs.current());
     let cursor = Cursor { height: base.height, block: base.id };
-    let mut reader = RunReader::new(&[ChainSource::Folder(set.folder.clone())], verifier, cursor)?;
+    let mut reader = RunReader::new(
+        &[ChainSource::Folder(set.folder.clone())],
+        &Credentials::default(),
+        verifier,
+        cursor,
+    )?;
     let mut certificates = CertificateWriter::open(ledger.clone(), genesis.lineage.origin())?;
     while ledger.head().height < set.manifest.height {
         progress(blocks("executing", ledger.head().height - base.height, set.manifest.height - base.height))?;

@@ -66,6 +66,8 @@ pub mod home;
 #[doc(hidden)]
 pub mod log;
 #[doc(hidden)]
+pub mod login;
+#[doc(hidden)]
 pub mod progress;
 #[doc(hidden)]
 pub mod reason;
@@ -77,6 +79,8 @@ pub mod text_file;
 pub mod thread;
 #[doc(hidden)]
 pub mod tls;
+#[doc(hidden)]
+pub mod token_file;
 
 #[doc(hidden)]
 pub use self::{

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use api::{BatchIntake, Pipeline, StatusSource};
 use component::Registry;
+use dgt_client::Credentials;
 use ledger::{Epochs, Ledger};
 use ledger_types::Lineage;
 use tokio::sync::watch;
@@ -26,6 +27,8 @@ pub(crate) struct RoleContext {
     pub(crate) checkpoint: Option<Cursor>,
     /// The transaction processors on the component port. There are none while it is closed.
     pub(crate) processors: Arc<Registry>,
+    /// For sources that have a login.
+    pub(crate) credentials: Credentials,
 }
 
 /// Dropping a role stops its threads, and syncs all committed blocks to disk.

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::Result;
-use api::{AdminServices, ApiState, Metrics, NodeDescription, SeatStatus};
+use api::{AdminServices, ApiState, ClientDirectory, Metrics, NodeDescription, SeatStatus};
 use component::Registry;
 use consensus::store::Operator;
 use genesis::Genesis;
@@ -29,6 +29,7 @@ use crate::home::file_system::FileSystemKind;
 use crate::home::identity::{Beginning, Identity, Seat};
 use crate::home::peers::endpoint;
 use crate::log::{AuditFiles, AuditLog, ProcessLog};
+use crate::login::{self, Clients, credentials};
 use crate::processors::WithProcessors;
 use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, RunServer};
@@ -65,6 +66,7 @@ pub(crate) struct OpenNode {
     ledger: Ledger,
     listener: std::net::TcpListener,
     tls: PortsTls,
+    clients: Option<Clients>,
     admin: std::net::TcpListener,
     component: Option<std::net::TcpListener>,
     beginning: Beginning,
@@ -115,9 +117,12 @@ impl OpenNode {
             tracing::warn!("{trouble}");
         }
         let tls = PortsTls::load(&settings.own)?;
-        for warning in
-            admin::exposure(&home, &settings.own)?.into_iter().chain(settings.own.component_exposure())
-        {
+        let exposures = [
+            login::exposure(&home, &settings.own)?,
+            admin::exposure(&home, &settings.own)?,
+            settings.own.component_exposure(),
+        ];
+        for warning in exposures.into_iter().flatten() {
             tracing::warn!("{warning}");
         }
         if settings.own.query.enabled && settings.sql_worker.is_none() {
@@ -131,6 +136,7 @@ impl OpenNode {
         let component =
             settings.own.component.map(|address| listen("component.address", address)).transpose()?;
         identity.settle(&home)?;
+        let clients = Clients::open(&home, &settings.own, listener.local_addr()?)?;
         let beginning = identity.beginning();
         let Identity { genesis, seat, .. } = identity;
         let ledger = Ledger::open(&OpenOptions {
@@ -151,6 +157,7 @@ impl OpenNode {
             admin,
             component,
             tls,
+            clients,
             beginning,
             operator: settings.operator,
             families: settings.families,
@@ -208,6 +215,7 @@ impl OpenNode {
                 .transpose()?
                 .flatten(),
             processors: Arc::default(),
+            credentials: credentials::of_node(&self.home),
         };
         let processors = context.processors.clone();
         let (role, RoleServices { intake, status }) = match self.seat {
@@ -272,6 +280,7 @@ impl OpenNode {
             settings: self.settings,
             listener,
             tls: self.tls,
+            clients: self.clients.map(|clients| Arc::new(clients) as _),
             admin,
             component,
             processors,
@@ -296,6 +305,7 @@ struct Service {
     settings: Settings,
     listener: TcpListener,
     tls: PortsTls,
+    clients: Option<Arc<dyn ClientDirectory>>,
     admin: TcpListener,
     component: Option<TcpListener>,
     processors: Arc<Registry>,
@@ -354,6 +364,7 @@ impl RunningNode {
         let limits = &service.settings.limits;
         let services = AdminServices {
             levels: service.log.levels,
+            has_login: service.clients.is_some(),
             operators: Arc::new(OperatorFile::of(&service.home)),
             backups: Arc::new(LiveBackups::new(service.home, self.ledger.clone(), service.genesis.lineage)),
         };
@@ -363,7 +374,7 @@ impl RunningNode {
             audit: Arc::new(AuditLog { node, lines: service.log.lines }),
             admin: (service.admin, api::admin_router(service.state.clone(), services)),
             component: service.component.map(|port| (port, service.state.clone(), service.processors)),
-            api: (service.listener, api::router(service.state, limits.clone())),
+            api: (service.listener, api::router(service.state, limits.clone(), service.clients)),
             tls: service.tls,
         };
         self.runtime.block_on(servers.run(limits, self.fault.fatal(), stops))

@@ -45,6 +45,7 @@ mod house;
 mod hsm;
 mod idle;
 mod load;
+mod login;
 mod mdb_tools;
 mod membership;
 mod memory_limit;

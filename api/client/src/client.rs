@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use ledger_types::{BatchId, BlockId};
 use serde::de::DeserializeOwned;
 
+use crate::credentials::Credentials;
 use crate::error::{Error, Result};
 use crate::node::{Node, Rules};
 use crate::request::{Request, Response};
@@ -61,6 +62,7 @@ impl Client {
             uses_proxy: true,
             verifies_certificate: true,
             token: None,
+            credentials: Credentials::default(),
         };
         Builder { urls: vec![url.to_owned()], rules, on_retry: None }
     }
@@ -227,9 +229,17 @@ impl Builder {
         self
     }
 
-    /// Sends an operator's token, for a node's admin port. Other machines then need HTTPS.
+    /// Sends this token to all of the client's nodes: a client's, a JWT, or an operator's for an admin port. Other
+    /// machines then need HTTPS.
     pub fn token(mut self, token: &str) -> Self {
         self.rules.token = Some(token.trim().to_owned());
+        self
+    }
+
+    /// Sends each node the token that these files have for it, unless there is a [`token`](Self::token) or the node's
+    /// URL has a password.
+    pub fn credentials(mut self, files: Credentials) -> Self {
+        self.rules.credentials = files;
         self
     }
 

@@ -3,6 +3,7 @@
 
 mod client;
 mod contracts;
+mod credentials;
 mod error;
 mod items;
 mod node;
@@ -22,6 +23,7 @@ pub use {dgt_api_types as api, genesis, ledger_types as types, serde_json as jso
 
 pub use client::{Builder, Client};
 pub use contracts::{Declare, Prepared};
+pub use credentials::Credentials;
 pub use error::{Error, Refusal, Result, TransportError};
 pub use items::{Items, Page};
 pub use request::{Request, Response};

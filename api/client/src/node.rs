@@ -4,14 +4,17 @@ use std::fmt;
 use std::str::FromStr;
 use std::time::Duration;
 
-use ureq::http::header::AUTHORIZATION;
+use dgt_api_types::ErrorKind;
+use ureq::config::RedirectAuthHeaders;
+use ureq::http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
 use ureq::http::{self, Method};
 use ureq::{Agent, AsSendBody, Body};
 
+use crate::credentials::Credentials;
 use crate::error::{Error, Result, TransportError};
 use crate::request::{Request, Response, TimeLimit};
 use crate::transport;
-use crate::url::{base, check, is_own_machine, without_password};
+use crate::url::{base, check, has_token, is_own_machine, without_password};
 
 /// How many redirects a read follows.
 const REDIRECTS: u32 = 10;
@@ -33,6 +36,7 @@ pub(crate) struct Rules {
     pub(crate) uses_proxy: bool,
     pub(crate) verifies_certificate: bool,
     pub(crate) token: Option<String>,
+    pub(crate) credentials: Credentials,
 }
 
 #[derive(Clone)]
@@ -52,12 +56,15 @@ pub(crate) struct Opened {
 }
 
 impl Node {
-    pub(crate) fn new(given: &str, rules: Rules) -> Result<Self> {
+    pub(crate) fn new(given: &str, mut rules: Rules) -> Result<Self> {
         let whole = base(given.trim());
         check(&whole).map_err(Error::InvalidUrl)?;
         let url = without_password(&whole);
-        if rules.token.is_some() && !url.starts_with("https:") && !is_own_machine(&url) {
-            return Err(Error::ExposedToken { url });
+        if rules.token.is_some() || has_token(&whole) {
+            check_confidential(&url)?;
+        }
+        if rules.token.is_some() || url != whole {
+            rules.credentials = Credentials::default();
         }
         let config =
             if rules.uses_proxy { transport::config(&whole) } else { transport::direct_config(&whole) };
@@ -75,9 +82,14 @@ impl Node {
     pub(crate) fn open(&self, request: &Request, silence: Option<Duration>) -> Result<Opened> {
         let url = format!("{}{}", self.url, request.path);
         let silence = self.rules.silence.or(silence);
+        let found = self.rules.credentials.token_for(&self.url)?;
+        if found.is_some() {
+            check_confidential(&self.url)?;
+        }
+        let token = found.as_ref().map(|found| &*found.token).or(self.rules.token.as_deref());
         let response = match request.method {
-            Method::GET => self.run(request, (), silence),
-            _ => self.run(request, &request.body, silence),
+            Method::GET => self.run(request, (), token, silence),
+            _ => self.run(request, &request.body, token, silence),
         };
         let response = match response {
             Ok(response) => response,
@@ -89,9 +101,17 @@ impl Node {
             }
             Err(error) => return Err(Error::NoAnswer { url, cause: TransportError::new(error) }),
         };
-        match transport::redirection(&response) {
-            Some(problem) => Err(Error::Unexpected { url, problem }),
-            None => Ok(Opened { url, response, limit: self.rules.response_bytes }),
+        if let Some(problem) = transport::redirection(&response) {
+            return Err(Error::Unexpected { url, problem });
+        }
+        let opened = Opened { url, response, limit: self.rules.response_bytes };
+        let advice = || match found {
+            Some(found) => Some(format!("it is from {}", found.place)),
+            None => self.rules.credentials.advice(&self.url),
+        };
+        match opened.asks_for_login().then(advice).flatten() {
+            Some(advice) => Err(opened.refuse_login(&advice)),
+            None => Ok(opened),
         }
     }
 
@@ -99,6 +119,7 @@ impl Node {
         &self,
         request: &Request,
         body: impl AsSendBody,
+        token: Option<&str>,
         silence: Option<Duration>,
     ) -> Result<http::Response<Body>, ureq::Error> {
         let mut head =
@@ -106,7 +127,7 @@ impl Node {
         for (name, value) in &request.headers {
             head = head.header(*name, value);
         }
-        if let Some(token) = &self.rules.token {
+        if let Some(token) = token {
             head = head.header(AUTHORIZATION, format!("Bearer {token}"));
         }
         let is_read = request.method == Method::GET;
@@ -114,13 +135,24 @@ impl Node {
             TimeLimit::After(wait) => Some(self.rules.timeout.saturating_add(wait)),
             TimeLimit::Exactly(limit) => limit,
         };
-        let configured = self
+        let mut configured = self
             .agent
             .configure_request(head.body(body)?)
             .timeout_global(finite(time))
             .timeout_per_read(finite(silence))
             .max_redirects(if is_read && self.rules.follows_redirects { REDIRECTS } else { 0 });
+        if token.is_some() {
+            // The same host may redirect to another port.
+            configured = configured.redirect_auth_headers(RedirectAuthHeaders::Never);
+        }
         self.agent.run(configured.build())
+    }
+}
+
+fn check_confidential(url: &str) -> Result<()> {
+    match url.starts_with("https:") || is_own_machine(url) {
+        true => Ok(()),
+        false => Err(Error::ExposedToken { url: url.to_owned() }),
     }
 }
 
@@ -145,6 +177,23 @@ impl Opened {
             }
             body => Ok(Response { url, status, body: body.unwrap_or_default() }),
         }
+    }
+
+    fn asks_for_login(&self) -> bool {
+        let challenge = self.header::<String>(WWW_AUTHENTICATE.as_str());
+        self.response.status() == http::StatusCode::UNAUTHORIZED
+            && challenge.is_some_and(|it| it.contains(r#"realm="dgt""#))
+    }
+
+    /// The node's refusal, with what only the client knows: where its tokens are.
+    fn refuse_login(self, advice: &str) -> Error {
+        let mut error = self.read().map_or_else(|error| error, Response::into_error);
+        if let Error::Refused(refusal) = &mut error
+            && refusal.code == ErrorKind::LoginRequired.code()
+        {
+            refusal.message += &format!("; {advice}");
+        }
+        error
     }
 
     /// The error for a response that has another status than `expected`.

@@ -85,6 +85,12 @@ pub(crate) fn authorization(url: &str) -> Option<HeaderValue> {
     Some(header)
 }
 
+/// Whether a URL's user or password is a token from `dgt client add`.
+pub(crate) fn has_token(url: &str) -> bool {
+    let is_token = |word: &str| word.strip_prefix("dgt_").is_some_and(|random| random.len() == 64);
+    split(url).1.is_some_and(|credentials| credentials.split(':').any(is_token))
+}
+
 /// Whether a URL refers to this machine. Such a URL must bypass the proxy, because on the proxy, `localhost` means a
 /// different machine.
 pub fn is_own_machine(url: &str) -> bool {

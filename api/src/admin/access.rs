@@ -1,8 +1,8 @@
 //! Access control for the admin routes.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 
-use axum::extract::{ConnectInfo, Request, State};
+use axum::extract::{Request, State};
 use axum::http::header::{AUTHORIZATION, HOST, ORIGIN, WWW_AUTHENTICATE};
 use axum::http::uri::Authority;
 use axum::middleware::Next;
@@ -13,7 +13,7 @@ use super::context::AdminContext;
 use super::services::{AdminError, AdminServices, Authentication};
 use crate::audit::AuditNote;
 use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::tls::OverTls;
+use crate::tls::{is_confidential, is_from_loopback};
 
 /// Passes a request on only if its sender has the required role.
 pub(super) async fn require(
@@ -21,9 +21,9 @@ pub(super) async fn require(
     request: Request,
     next: Next,
 ) -> ApiResult {
-    let token = bearer_token(&request);
+    let (token, has_login) = (bearer_token(&request), admin.services.has_login);
     let decision = match admin.call(move |services| authenticate(&services, token.as_deref())).await? {
-        Authentication::NotRequired => check_anonymous(&request),
+        Authentication::NotRequired => check_anonymous(&request, has_login),
         Authentication::Accepted(account) => {
             AuditNote::of(request.extensions()).operator(account.name.as_str());
             check_operator(&request, &account, required)
@@ -58,7 +58,7 @@ fn check_operator(
     required: OperatorRole,
 ) -> Result<(), String> {
     let OperatorAccount { name, role } = account;
-    if !is_from_loopback(request) && request.extensions().get::<OverTls>().is_none() {
+    if !is_confidential(request) {
         return Err("other machines must use TLS; set admin.tls_certificate and admin.tls_key".to_owned());
     }
     match *role >= required {
@@ -69,12 +69,13 @@ fn check_operator(
 
 /// Checks a request to a node that has no operators. Such a node trusts local programs, but not web pages, even if the
 /// browser is local.
-fn check_anonymous(request: &Request) -> Result<(), String> {
+fn check_anonymous(request: &Request, has_login: bool) -> Result<(), String> {
     let reason = match request.uri().path() {
         // Browsers send this header with every method except GET and HEAD, and pages cannot remove it.
         _ if request.headers().contains_key(ORIGIN) => "web pages may not use the admin port",
-        // Allowed from any address, for compatibility: version 0.1.0 serves this route on any `admin.address`.
-        "/log" => return Ok(()),
+        // Allowed from any address, for compatibility: version 0.1.0 serves this route on any `admin.address`. With a
+        // login it is not, because the filter decides which requests of clients are audited.
+        "/log" if !has_login => return Ok(()),
         // If anonymous requests could add an operator, any user of the machine could lock out the node's owner.
         "/operators" if !request.method().is_safe() => {
             "add the first operator with `dgt operator add --home`"
@@ -83,11 +84,6 @@ fn check_anonymous(request: &Request) -> Result<(), String> {
         _ => "a node without operators accepts this request only via localhost; see `dgt operator add`",
     };
     Err(reason.to_owned())
-}
-
-fn is_from_loopback(request: &Request) -> bool {
-    let client = request.extensions().get::<ConnectInfo<SocketAddr>>();
-    client.is_some_and(|client| client.ip().to_canonical().is_loopback())
 }
 
 /// Whether `Host` is an IP address or `localhost`. Any other name could be used for DNS rebinding: a website makes its
@@ -101,9 +97,13 @@ fn has_literal_host(request: &Request) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::net::SocketAddr;
+
     use axum::body::Body;
+    use axum::extract::ConnectInfo;
 
     use super::*;
+    use crate::tls::OverTls;
 
     fn request(client: &str, path: &str) -> Request {
         let client = ConnectInfo(SocketAddr::new(client.parse().unwrap(), 1));
@@ -113,10 +113,10 @@ mod tests {
     #[test]
     fn without_operators_other_machines_reach_only_the_log_filter() {
         for local in ["127.0.0.1", "::1", "::ffff:127.0.0.1"] {
-            assert_eq!(check_anonymous(&request(local, "/backups")), Ok(()));
+            assert_eq!(check_anonymous(&request(local, "/backups"), false), Ok(()));
         }
-        assert!(check_anonymous(&request("192.0.2.1", "/backups")).unwrap_err().contains("localhost"));
-        assert_eq!(check_anonymous(&request("192.0.2.1", "/log")), Ok(()));
+        assert!(check_anonymous(&request("192.0.2.1", "/backups"), false).unwrap_err().contains("localhost"));
+        assert_eq!(check_anonymous(&request("192.0.2.1", "/log"), false), Ok(()));
     }
 
     #[test]

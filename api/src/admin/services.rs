@@ -15,6 +15,8 @@ pub struct AdminServices {
     pub levels: Arc<dyn LogLevels>,
     pub operators: Arc<dyn OperatorStore>,
     pub backups: Arc<dyn BackupStore>,
+    /// Whether the REST interface has a login.
+    pub has_login: bool,
 }
 
 #[derive(Debug, Error)]

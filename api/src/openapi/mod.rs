@@ -12,6 +12,9 @@ use crate::error::ErrorKind;
 use components::reference;
 use operations::{Body, OPERATIONS, Operation, Parameter};
 
+const LOGIN: &str = "A client's token or a JWT. A node with `api.login` needs one for every route except /healthz and \
+                     /readyz, and otherwise answers with error 136 (401), 129 (403) or 137 (503).";
+
 pub(crate) fn document() -> Value {
     let mut paths: BTreeMap<&str, Map<String, Value>> = BTreeMap::new();
     for operation in OPERATIONS {
@@ -28,7 +31,15 @@ pub(crate) fn document() -> Value {
         },
         "servers": [{"url": "/"}],
         "paths": paths,
-        "components": {"schemas": components::all()},
+        // The empty requirement stands for a node without a login.
+        "security": [{}, {"bearer": []}, {"basic": []}],
+        "components": {
+            "schemas": components::all(),
+            "securitySchemes": {
+                "bearer": {"type": "http", "scheme": "bearer", "description": LOGIN},
+                "basic": {"type": "http", "scheme": "basic", "description": "The same token as the password."},
+            },
+        },
     })
 }
 

@@ -261,7 +261,7 @@ impl Node {
         let address = listener.local_addr().unwrap();
         let (stop, stopped) = oneshot::channel::<()>();
         let api_state = state.clone();
-        let router = api::router(state, limits.clone());
+        let router = api::router(state, limits.clone(), None);
         let served = tokio::spawn(async move {
             let shutdown = async { drop(stopped.await) };
             api::serve(listener, router, &limits, None, shutdown).await

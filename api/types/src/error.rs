@@ -217,4 +217,8 @@ error_table! {
         "The rules of this family run in a transaction processor, so it cannot be simulated: "
     SimulationsBusy 135 503 "Too Many Simulations"
         "Too many simulations are waiting. Please try again later, or at another node."
+    LoginRequired 136 401 "Login Required"
+        "This node needs a valid token: "
+    LoginUnavailable 137 503 "Login Unavailable"
+        "The token cannot be checked now: "
 }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
-use dgt_client::api::{Data, ErrorAnswer};
+use dgt_client::api::{Data, ErrorAnswer, ErrorKind};
 use dgt_client::{Client, Method, Request, Response, StatusCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -106,6 +106,11 @@ impl AdminClient {
     fn data_of(&self, Response { url, status, body }: Response) -> Result<Value> {
         match (status, serde_json::from_slice(&body), serde_json::from_slice(&body)) {
             (_, Ok(Data { data, .. }), _) if status.is_success() => Ok(data),
+            (.., Ok(ErrorAnswer { error })) if error.code == ErrorKind::LoginRequired.code() => {
+                bail!(
+                    "{url} is a node's REST interface; --url must be its admin port (setting admin.address)"
+                )
+            }
             (StatusCode::UNAUTHORIZED, ..) if self.has_token => bail!("{url}: the token was rejected"),
             (StatusCode::UNAUTHORIZED, ..) => {
                 bail!("{url} requires an operator's token: set {TOKEN_VARIABLE} or pass --token-file")

@@ -6,11 +6,12 @@ use anyhow::{Context as _, Result, anyhow};
 use bytes::Bytes;
 use clap::Args;
 use dgt_client::api::{Data, NodeState};
-use dgt_client::{Builder, Client, Error, Request, StatusCode, url};
+use dgt_client::{Builder, Client, Credentials, Error, Request, StatusCode, url};
 use ledger_types::{Address, NetworkId, Protocol, setting};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use super::credentials;
 use super::local_node::{HomeFlag, Port};
 use super::output::shell_word;
 use dgt::config::Settings;
@@ -61,6 +62,9 @@ pub(super) struct Connection {
     given: UrlFlag,
     #[arg(skip)]
     accepts_any_certificate: bool,
+    /// The tokens to use instead of the command's.
+    #[arg(skip)]
+    credentials: Option<Credentials>,
     /// The client to use instead of a new one.
     #[arg(skip)]
     client: Option<Client>,
@@ -72,6 +76,7 @@ impl Connection {
             home: HomeFlag::default(),
             given: UrlFlag { url },
             accepts_any_certificate: false,
+            credentials: None,
             client: None,
         }
     }
@@ -85,11 +90,17 @@ impl Connection {
     /// rarely valid for the local address, and a probe sends no secrets.
     pub(super) fn local_admin(settings: &Settings) -> Self {
         Self { accepts_any_certificate: true, ..Self::new(Port::Admin.url(settings)) }
+            .with(Credentials::default())
     }
 
-    /// Like [`Self::local_admin`], for the REST interface.
+    /// Like [`Self::local_admin`], for the REST interface. It sends no token but the one that this node has made.
     pub(super) fn local_rest(settings: &Settings) -> Self {
         Self { accepts_any_certificate: true, ..Self::new(Port::Rest.url(settings)) }
+            .with(credentials::of_own_node())
+    }
+
+    pub(super) fn with(self, credentials: Credentials) -> Self {
+        Self { credentials: Some(credentials), ..self }
     }
 
     /// The [`url_flag`] of this node.
@@ -102,7 +113,8 @@ impl Connection {
     }
 
     pub(super) fn builder(&self) -> Result<Builder> {
-        Ok(Client::builder(&self.url()?).timeout(PATIENCE))
+        let credentials = self.credentials.clone().unwrap_or_else(credentials::all);
+        Ok(Client::builder(&self.url()?).timeout(PATIENCE).credentials(credentials))
     }
 
     pub(super) fn client(&self) -> Result<Client> {

@@ -23,6 +23,14 @@ pub(super) fn reached(mut api: SocketAddr) -> SocketAddr {
     api
 }
 
+/// Refuses a folder in which no node was set up.
+pub(super) fn existing_home(folder: &Path) -> Result<Home> {
+    let home = Home::new(folder)?;
+    let is_node = home.settings_file().try_exists()? || home.network_file().try_exists()?;
+    ensure!(is_node, "{} is not a node's folder: pass --home, or run `dgt init`", home.path().display());
+    Ok(home)
+}
+
 #[derive(Clone, Copy)]
 pub(super) enum Port {
     Rest,

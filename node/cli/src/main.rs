@@ -17,6 +17,7 @@ mod block_0;
 mod client;
 mod commands;
 mod contract_keys;
+mod credentials;
 mod families;
 mod files;
 mod governance;

@@ -18,10 +18,11 @@ use crate::reason::reason;
 /// # Errors
 /// Fails if the operators file is invalid.
 pub fn exposure(home: &Home, settings: &Settings) -> anyhow::Result<Option<String>> {
-    let problem = match (OperatorFile::of(home).requires_token()?, &settings.admin_tls_certificate) {
+    let problem = match (OperatorFile::of(home).read()?.is_some(), &settings.admin_tls_certificate) {
         _ if settings.admin.ip().is_loopback() => return Ok(None),
         (true, Some(_)) => return Ok(None),
         (true, None) => "without TLS, operators on other machines are refused",
+        (false, _) if settings.login => return Ok(None),
         (false, _) => "no operators are defined, so other machines can change this node's log level",
     };
     Ok(Some(format!("admin.address is {}: {problem}", settings.admin)))

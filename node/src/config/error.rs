@@ -22,6 +22,8 @@ pub enum ConfigError {
     Value { place: SettingSource, key: &'static str, value: String, reason: String },
     #[error("{low} ({low_value}) must not be above {high} ({high_value})")]
     Order { low: &'static str, low_value: String, high: &'static str, high_value: String },
+    #[error("{given} has no effect without {missing}")]
+    Incomplete { given: &'static str, missing: &'static str },
 }
 
 fn suggestion(nearest: Option<&str>) -> String {

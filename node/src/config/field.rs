@@ -30,6 +30,7 @@ pub(crate) enum Field<'a> {
     Format(&'a mut LogFormat),
     Path(&'a mut Option<PathBuf>),
     Level(&'a mut String),
+    Text(&'a mut String),
 }
 
 impl Field<'_> {
@@ -63,7 +64,7 @@ impl Field<'_> {
             Self::Cors(Cors::Origins(origins)) => origins.join(","),
             Self::Format(format) => format.to_string(),
             Self::Path(path) => path.as_ref().map(|path| path.display().to_string()).unwrap_or_default(),
-            Self::Level(level) => level.to_string(),
+            Self::Level(text) | Self::Text(text) => text.to_string(),
         }
     }
 
@@ -101,6 +102,7 @@ impl Field<'_> {
                 log::parse_filter(text)?;
                 text.clone_into(level);
             }
+            Self::Text(value) => text.trim().clone_into(value),
         }
         Ok(())
     }

@@ -79,6 +79,27 @@ pub const KEYS: &[SettingKey] = &[
     SettingKey::text("api.dashboard", "Whether the node serves its dashboard at /dashboard/.", |it| {
         Field::Switch(&mut it.limits.dashboard)
     }),
+    SettingKey::text(
+        "api.login",
+        "Whether the REST interface needs a token from `dgt client add`, or a JWT. Other machines then need https.",
+        |it| Field::Switch(&mut it.login),
+    ),
+    SettingKey::text(
+        "api.jwt.issuer",
+        "The identity provider whose JWTs are accepted, exactly as in their claim iss; empty for none.",
+        |it| Field::Text(&mut it.jwt.issuer),
+    ),
+    SettingKey::text("api.jwt.audience", "What a JWT must list in its claim aud.", |it| {
+        Field::Text(&mut it.jwt.audience)
+    }),
+    SettingKey::text("api.jwt.keys", "The file or https URL of the identity provider's keys (JWKS).", |it| {
+        Field::Text(&mut it.jwt.keys)
+    }),
+    SettingKey::text(
+        "api.jwt.roles",
+        "The claim that lists dgt.read or dgt.write, as a JSON pointer such as /realm_access/roles.",
+        |it| Field::Text(&mut it.jwt.roles),
+    ),
     SettingKey::number("api.limits.body_bytes", "The request body limit, in bytes.", 1..=1024 * MIB, |it| {
         Field::Number(&mut it.limits.body_bytes)
     }),

@@ -10,7 +10,8 @@ use super::settings::{Settings, admin_beside};
 use super::source::SettingSource;
 
 /// Environment variables that configure CLI commands and do not correspond to a node setting.
-const OTHER_VARIABLES: [&str; 5] = ["DGT_ADMIN_URL", "DGT_API_URL", "DGT_CONFIG", "DGT_HOME", "DGT_TOKEN"];
+const OTHER_VARIABLES: [&str; 6] =
+    ["DGT_ADMIN_URL", "DGT_API_URL", "DGT_CONFIG", "DGT_CREDENTIALS", "DGT_HOME", "DGT_TOKEN"];
 
 /// A value from the command line.
 pub struct Flag {
@@ -59,7 +60,19 @@ impl ResolvedSettings {
                 return Err(ConfigError::Order { low, low_value, high, high_value });
             }
         }
-        Ok(())
+        // Whoever names an identity provider believes that the port is closed.
+        let Settings { jwt, login, .. } = &self.settings;
+        let parts = [
+            ("api.jwt.issuer", &jwt.issuer),
+            ("api.jwt.audience", &jwt.audience),
+            ("api.jwt.keys", &jwt.keys),
+        ];
+        let first =
+            |is_empty| parts.iter().find(|(_, text)| text.is_empty() == is_empty).map(|(name, _)| *name);
+        match (first(false), first(true).or((!login).then_some("api.login = true"))) {
+            (Some(given), Some(missing)) => Err(ConfigError::Incomplete { given, missing }),
+            _ => Ok(()),
+        }
     }
 }
 

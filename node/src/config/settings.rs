@@ -7,6 +7,7 @@ use std::str::FromStr;
 
 use api::ApiLimits;
 
+use crate::login::JwtSettings;
 use crate::network::Transport;
 use crate::runs::{ChainSource, Checkpoint};
 use crate::sql::SqlSettings;
@@ -23,6 +24,9 @@ pub struct Settings {
     pub api: SocketAddr,
     pub tls_certificate: Option<PathBuf>,
     pub tls_key: Option<PathBuf>,
+    /// Whether the REST interface needs a token.
+    pub login: bool,
+    pub(crate) jwt: JwtSettings,
     pub limits: ApiLimits,
     pub query: SqlSettings,
     /// The address of the admin port.
@@ -78,6 +82,8 @@ impl Default for Settings {
             api,
             tls_certificate: None,
             tls_key: None,
+            login: false,
+            jwt: JwtSettings::default(),
             limits: ApiLimits::default(),
             query: SqlSettings::default(),
             admin: admin_beside(api),

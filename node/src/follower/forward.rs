@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use api::{BatchIntake, ForwardMark, IntakeError, Submission};
-use dgt_client::StatusCode;
 use dgt_client::api::NOT_FORWARDED;
+use dgt_client::{Credentials, StatusCode};
 use ledger::reader::IdPrefix;
 use ledger_types::limits::REST_BODY_BYTES;
 use ledger_types::{Batch, BatchId};
@@ -56,6 +56,7 @@ pub(super) struct Forwarder {
 impl Forwarder {
     pub(super) fn new(
         sources: &[ChainSource],
+        credentials: &Credentials,
         pending: Arc<ForwardedBatches>,
         status: Arc<FollowerStatus>,
     ) -> Self {
@@ -63,7 +64,7 @@ impl Forwarder {
             ChainSource::Node(url) => Some(ForwardTarget {
                 index,
                 name: source.to_string(),
-                node: RemoteNode::new(url),
+                node: RemoteNode::new(url, credentials),
                 led_back: Arc::default(),
             }),
             ChainSource::Folder(_) => None,

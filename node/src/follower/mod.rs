@@ -41,8 +41,17 @@ impl Follower {
         sources: &[ChainSource],
         linked: Option<(Arc<LinkedSource>, Arc<Pool>)>,
     ) -> Result<(Self, RoleServices)> {
-        let RoleContext { ledger, epochs, lineage, head: head_sender, pipeline, fault, checkpoint, .. } =
-            context;
+        let RoleContext {
+            ledger,
+            epochs,
+            lineage,
+            head: head_sender,
+            pipeline,
+            fault,
+            checkpoint,
+            credentials,
+            ..
+        } = context;
         let (links, pool) = linked.unzip();
         let on_panic = {
             let fault = fault.clone();
@@ -52,9 +61,14 @@ impl Follower {
         let cursor = Cursor { height: head.height, block: head.id };
         let names =
             sources.iter().map(ToString::to_string).chain(links.is_some().then(|| "links".to_owned()));
-        let mut reader =
-            RunReader::with_links(sources, links, RunVerifier::new(&lineage, &epochs.current()), cursor)?
-                .through(checkpoint);
+        let mut reader = RunReader::with_links(
+            sources,
+            &credentials,
+            links,
+            RunVerifier::new(&lineage, &epochs.current()),
+            cursor,
+        )?
+        .through(checkpoint);
         let pending = Arc::new(pending::ForwardedBatches::new(ledger.reader()));
         let status =
             Arc::new(status::FollowerStatus::new(ledger.clone(), epochs, names, checkpoint, fault.clone())?);
@@ -77,7 +91,7 @@ impl Follower {
         thread::spawn("fetch", (), fetch, on_panic.clone()).context("starting a thread")?;
         let thread =
             Joined::spawn("follow", on_panic, move || applier.run(&fetched)).context("starting a thread")?;
-        let intake = Arc::new(forward::Forwarder::new(sources, pending, status.clone()));
+        let intake = Arc::new(forward::Forwarder::new(sources, &credentials, pending, status.clone()));
         Ok((Self { stopped, _thread: thread }, RoleServices { intake, status }))
     }
 }

@@ -175,6 +175,10 @@ impl Home {
         self.root.join("etc").join("operators.toml")
     }
 
+    pub(crate) fn clients_file(&self) -> PathBuf {
+        self.root.join("etc").join("clients.toml")
+    }
+
     pub fn settings_file(&self) -> PathBuf {
         self.root.join("etc").join("dgt.toml")
     }

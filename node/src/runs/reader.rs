@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
+use dgt_client::Credentials;
 use ledger_types::BlockId;
 
 use super::folder::RunFolder;
@@ -72,21 +73,27 @@ pub struct RunReader {
 }
 
 impl RunReader {
-    pub fn new(sources: &[ChainSource], verifier: RunVerifier, cursor: Cursor) -> Result<Self> {
-        Self::with_links(sources, None, verifier, cursor)
+    pub fn new(
+        sources: &[ChainSource],
+        credentials: &Credentials,
+        verifier: RunVerifier,
+        cursor: Cursor,
+    ) -> Result<Self> {
+        Self::with_links(sources, credentials, None, verifier, cursor)
     }
 
     /// Creates a reader with `links` as its last source. Runs that arrive over links have no receipts, so the reader
     /// cannot learn the next committee from them. The reader must therefore be replaced at each epoch boundary.
     pub(crate) fn with_links(
         sources: &[ChainSource],
+        credentials: &Credentials,
         links: Option<Arc<LinkedSource>>,
         verifier: RunVerifier,
         cursor: Cursor,
     ) -> Result<Self> {
         ensure!(!sources.is_empty() || links.is_some(), "there is no source to follow");
         let open = |source: &ChainSource| match source {
-            ChainSource::Node(url) => OpenSource::Node(RemoteNode::new(url)),
+            ChainSource::Node(url) => OpenSource::Node(RemoteNode::new(url, credentials)),
             ChainSource::Folder(path) => OpenSource::Folder(RunFolder::new(path.clone())),
         };
         let now = Instant::now();

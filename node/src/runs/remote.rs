@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow, bail, ensure};
 use api::ForwardMark;
-use dgt_client::{Client, Error, Request, StatusCode};
+use dgt_client::{Client, Credentials, Error, Request, StatusCode};
 use ledger_types::Batch;
 
 use super::format::EncodedRun;
@@ -42,9 +42,10 @@ pub struct SourceFailure {
 }
 
 impl RemoteNode {
-    pub fn new(url: &str) -> Self {
+    pub fn new(url: &str, credentials: &Credentials) -> Self {
         // A source must not be able to direct a node to other hosts.
         let client = Client::builder(url)
+            .credentials(credentials.clone())
             .no_redirects()
             .connect_timeout(CONNECT)
             .silence_timeout(SILENCE)

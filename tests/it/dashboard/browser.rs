@@ -46,6 +46,14 @@ impl Browser {
         self.see("Newest blocks Height");
     }
 
+    /// Answers the node's request for a password. The browser remembers it, as if it had been typed.
+    pub(crate) fn log_in(&mut self, url: &str, token: &str) {
+        let url = url.replace("127.0.0.1", &format!("anybody:{token}@{HOST}")) + "/docs/page.css";
+        self.chromium.call("Page.navigate", &json!({"url": url}));
+        self.chromium.call("Page.navigate", &json!({"url": "about:blank"}));
+        self.chromium.events.clear();
+    }
+
     pub(crate) fn leave(&mut self) {
         self.chromium.call("Page.navigate", &json!({"url": "about:blank"}));
         self.check_events();

@@ -11,6 +11,7 @@ mod epochs;
 mod files;
 mod first_screen;
 mod large;
+mod login;
 mod lone;
 mod money;
 mod outcomes;

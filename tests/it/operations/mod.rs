@@ -2,7 +2,7 @@
 //! several pairs of files.
 
 mod audit;
-mod common;
+pub(crate) mod common;
 mod live;
 mod numbered;
 mod pages;

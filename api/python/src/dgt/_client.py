@@ -15,7 +15,7 @@ from urllib.parse import parse_qsl, urlsplit
 from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, WouldBeRejected, reading_answer
 from ._events import Block, follow
 from ._failover import Failover
-from ._http import Deadline, Node, Passing
+from ._http import Deadline, Node, Passing, Token
 from ._keys import Key
 from ._simulation import Simulation, simulation_of
 from ._transactions import ADDRESS, ID, PREFIX, PUBLIC_KEY, Batch, Transaction, checked, listed
@@ -41,7 +41,8 @@ class Client:
     """Talks to one node, or to several of one network. Threads may share it.
 
     A request is repeated, on the next node if there is one, for up to `timeout` seconds. Reads see every batch
-    that this client has seen committed. `tls` replaces the system's trusted certificates.
+    that this client has seen committed. `tls` replaces the system's trusted certificates. `token` is for nodes with a
+    login. It may be a function, which gets the node's URL before each request.
     """
 
     def __init__(
@@ -50,8 +51,9 @@ class Client:
         *,
         timeout: float = 60.0,
         tls: ssl.SSLContext | None = None,
+        token: Token = None,
     ) -> None:
-        nodes = [Node(url, tls) for url in ([urls] if isinstance(urls, str) else urls)]
+        nodes = [Node(url, tls, token) for url in ([urls] if isinstance(urls, str) else urls)]
         if not nodes:
             raise ValueError("a client needs the URL of at least one node")
         if not 0 < timeout <= 86_400:

@@ -4,12 +4,14 @@ import base64
 import email.utils
 import http.client
 import io
+import ipaddress
 import json
 import math
+import re
 import socket
 import ssl
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from typing import Any, cast
 from urllib.parse import quote, unquote, urlencode, urlsplit
@@ -20,6 +22,10 @@ _LARGEST_ANSWER = 256 << 20
 _LARGEST_ERROR = 64 << 10
 _CONNECT_SECONDS = 5.0
 _PASSING_STATUSES = (408, 429, 500, 502, 503, 504)
+_TOKEN = re.compile(r"[A-Za-z0-9._~+/=-]+")
+_NODES_TOKEN = re.compile(r"dgt_[0-9a-f]{64}")
+
+Token = str | Callable[[str], str] | None
 
 
 class Passing(Exception):
@@ -77,7 +83,7 @@ class _TimedSocket(io.RawIOBase):
 class Node:
     """The address of a node. `name` is its URL without user and password."""
 
-    def __init__(self, url: str, tls: ssl.SSLContext | None) -> None:
+    def __init__(self, url: str, tls: ssl.SSLContext | None, token: Token = None) -> None:
         if not isinstance(url, str) or not isinstance(tls, ssl.SSLContext | None):
             raise TypeError("a URL must be a str, and `tls` a context such as ssl.create_default_context(cafile=...)")
         # The errors of `urlsplit` quote the URL, so they must not even become the context of ours.
@@ -100,12 +106,28 @@ class Node:
             login = f"{unquote(parts.username)}:{unquote(parts.password or '')}"
             self._headers["Authorization"] = f"Basic {base64.b64encode(login.encode()).decode()}"
         self.name = f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{self._path}"
+        is_secret = token is not None or _NODES_TOKEN.search(parts.netloc)
+        if is_secret and not self._tls and not _is_own_machine(host):
+            raise ValueError(f"{self.name}: https is required to send a token to another machine")
+        self._token = token
+        if not callable(token):
+            self._login()
+
+    def _login(self) -> dict[str, str]:
+        """The header with the current token."""
+        if self._token is None:
+            return {}
+        token = self._token(self.name) if callable(self._token) else self._token
+        if not isinstance(token, str) or not _TOKEN.fullmatch(token.strip()):
+            raise ValueError("a token must be the word that `dgt client add` printed, or a JWT")
+        return {"Authorization": f"Bearer {token.strip()}"}
 
     @contextmanager
     def open(
         self, deadline: Deadline, path: str, query: Mapping[str, str], headers: Mapping[str, str], body: bytes | None
     ) -> Iterator[http.client.HTTPResponse]:
         """Sends a request, and gives the answer if it is a success."""
+        headers = {**self._headers, **self._login(), **headers}
         timeout = min(deadline.left(), _CONNECT_SECONDS)
         connection = (
             http.client.HTTPSConnection(self._host, self._port, timeout=timeout, context=self._tls)
@@ -118,7 +140,7 @@ class Node:
             connected = cast(socket.socket, connection.sock)
             connected.settimeout(deadline.left())
             try:
-                connection.request("GET" if body is None else "POST", target, body, {**self._headers, **headers})
+                connection.request("GET" if body is None else "POST", target, body, headers)
             except (BrokenPipeError, ConnectionResetError):
                 # A node that refuses a large body answers before it has read it.
                 if body is None:
@@ -153,6 +175,13 @@ class Node:
             return json.loads(content)
         except (ValueError, RecursionError):
             raise BadAnswer(f"the answer of {self.name} is not JSON; is this a node's REST port?") from None
+
+
+def _is_own_machine(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"
 
 
 def _refusal(answer: http.client.HTTPResponse) -> Exception:

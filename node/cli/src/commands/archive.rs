@@ -44,7 +44,8 @@ impl Archive {
         }
         let first = Epoch::first(genesis.topology, block_0);
         let verifier = RunVerifier::new(&genesis.lineage, archive.epoch().unwrap_or(&first));
-        let mut reader = RunReader::new(&self.from, verifier, archive.cursor())?.through(checkpoint);
+        let mut reader = RunReader::new(&self.from, &crate::credentials::all(), verifier, archive.cursor())?
+            .through(checkpoint);
         let mut tracker = SourceTracker::new(&self.from);
         let mut is_done = false;
         while !is_done {

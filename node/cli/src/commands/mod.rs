@@ -5,6 +5,7 @@ mod backup;
 mod batch;
 mod bgt;
 mod block;
+mod client;
 mod completions;
 mod config;
 mod container;
@@ -124,6 +125,9 @@ enum Command {
     /// Manage the tokens and roles that control access to a node's admin port.
     #[command(subcommand)]
     Operator(operator::Operators),
+    /// Manage the tokens and roles with which clients log in to a node's REST interface.
+    #[command(subcommand)]
+    Client(client::Clients),
     /// Create, update and list wallets that hold demo tokens.
     #[command(subcommand)]
     Bgt(bgt::Bgt),
@@ -202,6 +206,7 @@ pub(crate) fn run() -> ExitCode {
 fn parse() -> Result<Cli, clap::Error> {
     let mut program = help::grouped(Cli::command());
     let mut matches = program.try_get_matches_from_mut(std::env::args_os())?;
+    crate::credentials::note_home(&matches);
     Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))
 }
 
@@ -249,6 +254,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Status(status) => status.run(out),
         Command::Log(log) => log.run(out),
         Command::Operator(operator) => operator.run(out),
+        Command::Client(client) => client.run(out),
         Command::Bgt(bgt) => bgt.run(out),
         Command::Container(container) => container.run(out),
         Command::Contract(contract) => contract.run(out),

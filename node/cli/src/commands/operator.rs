@@ -3,15 +3,15 @@
 use std::io::Write;
 use std::path::PathBuf;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use api::{OperatorAccount, OperatorRole, OperatorStore as _, SafeName};
 use clap::{Args, Subcommand};
 use dgt_client::api::OperatorToken;
 
 use crate::admin_client::{AdminClient, OptionalAdmin};
+use crate::local_node::existing_home;
 use crate::output::{Cell, Column, List, ListStyle, printable};
 use dgt::admin::OperatorFile;
-use dgt::home::Home;
 
 const COLUMNS: &[Column] =
     &[Column { key: "name", heading: "NAME" }, Column { key: "role", heading: "ROLE" }];
@@ -87,10 +87,7 @@ impl TargetNode {
         if let Some(client) = self.admin.client()? {
             return Ok(OperatorSource::Remote(client));
         }
-        let home = Home::new(&self.home)?;
-        let is_node = home.settings_file().try_exists()? || home.network_file().try_exists()?;
-        ensure!(is_node, "{} is not a node's folder: pass --home, or run `dgt init`", home.path().display());
-        Ok(OperatorSource::Local(OperatorFile::of(&home)))
+        Ok(OperatorSource::Local(OperatorFile::of(&existing_home(&self.home)?)))
     }
 }
 

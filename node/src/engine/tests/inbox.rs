@@ -30,6 +30,7 @@ fn inbox_of(bench: &Bench, handle: EngineHandle) -> PeerInbox {
 fn inbox_with(bench: &Bench, handle: EngineHandle, links: Links) -> PeerInbox {
     let verifiers = Arc::new(Verifiers::start(|reason| panic!("{reason}")).unwrap());
     let role = RoleContext {
+        credentials: Default::default(),
         ledger: bench.ledger.clone(),
         epochs: bench.ledger.reader().epochs(bench.network.topology.clone()).unwrap(),
         lineage: bench.network.lineage.clone(),

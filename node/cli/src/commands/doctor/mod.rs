@@ -111,7 +111,7 @@ impl Doctor {
         };
         report.add("keys", keys_place, keys);
         agents::examine(&mut report, &home);
-        let mut findings = of_settings(&settings);
+        let mut findings = of_settings(&home, &settings);
         findings.extend(folder::readable_password(&home.settings_file()));
         report.add("settings", home.settings_file().display().to_string(), findings);
 
@@ -253,7 +253,7 @@ fn outside(committee: &Topology, seat: &Seat) -> Finding {
 }
 
 /// Finds problems in the settings that the parser does not catch.
-fn of_settings(settings: &Settings) -> Vec<Finding> {
+fn of_settings(home: &Home, settings: &Settings) -> Vec<Finding> {
     let unknown = unknown_variables(environment()).into_iter().map(|variable| {
         Finding::warning(
             format!("the environment variable {variable} is not a known setting"),
@@ -263,7 +263,12 @@ fn of_settings(settings: &Settings) -> Vec<Finding> {
     let fix =
         "use a loopback address such as 127.0.0.1:4004, or let only this member's programs reach the port";
     let exposure = settings.component_exposure().map(|what| Finding::warning(what, fix));
-    unknown.chain(certificates(settings)).chain(exposure).collect()
+    let fix = "set up both api.login and TLS, or let only this member's programs reach the port";
+    let login = match dgt::login::exposure(home, settings) {
+        Ok(exposure) => exposure.map(|what| Finding::warning(what, fix)),
+        Err(error) => Some(Finding::error(reason(&error), "correct that file or setting")),
+    };
+    unknown.chain(certificates(settings)).chain(login).chain(exposure).collect()
 }
 
 fn certificates(settings: &Settings) -> Vec<Finding> {

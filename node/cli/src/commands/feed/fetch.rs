@@ -46,8 +46,13 @@ pub(super) fn start(
     epoch: &Epoch,
     cursor: Cursor,
 ) -> Result<mpsc::Receiver<Result<Arrival>>> {
-    let mut reader = RunReader::new(&plan.sources, RunVerifier::new(&plan.lineage, epoch), cursor)?
-        .through(plan.checkpoint);
+    let mut reader = RunReader::new(
+        &plan.sources,
+        &crate::credentials::all(),
+        RunVerifier::new(&plan.lineage, epoch),
+        cursor,
+    )?
+    .through(plan.checkpoint);
     let mut tracker = SourceTracker::new(&plan.sources);
     let converter = PartConverter {
         scope: plan.scope,

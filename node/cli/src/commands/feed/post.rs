@@ -30,7 +30,9 @@ pub(super) struct Poster {
 impl Poster {
     pub(super) fn start(sources: &[ChainSource]) -> Result<Self> {
         let nodes = Vec::from_iter(sources.iter().map(|source| match source {
-            ChainSource::Node(url) => Some((source.to_string(), RemoteNode::new(url))),
+            ChainSource::Node(url) => {
+                Some((source.to_string(), RemoteNode::new(url, &crate::credentials::all())))
+            }
             ChainSource::Folder(_) => None,
         }));
         let (requests, mut queue) = mpsc::channel(1);

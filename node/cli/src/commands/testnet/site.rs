@@ -107,7 +107,7 @@ impl Member {
     }
 
     pub(super) fn connection(&self) -> Connection {
-        Connection::new(self.url.clone())
+        Connection::new(self.url.clone()).with(dgt::login::credentials::own(&self.home))
     }
 
     /// A connection to the admin port, where the node reports whether it is ready.

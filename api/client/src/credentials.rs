@@ -1,0 +1,163 @@
+//! Files that have a line `URL TOKEN` for each node with a login.
+
+use std::fs::File;
+use std::io::{self, ErrorKind, Read as _};
+use std::path::{Path, PathBuf};
+
+use crate::error::{Error, Result};
+use crate::url::{base, check, parsed};
+
+const FILE_BYTES: u64 = 1 << 20;
+
+/// The files in which a client looks for a node's token. The first file with a line for the node decides.
+///
+/// They are read for each request, so a token can be replaced while a program runs. A token goes only to the scheme,
+/// host and port of its line, and only below the line's path. If several lines fit, the last with the longest path counts.
+#[derive(Clone, Debug, Default)]
+pub struct Credentials(Vec<CredentialsFile>);
+
+#[derive(Clone, Debug)]
+struct CredentialsFile {
+    path: PathBuf,
+    is_required: bool,
+}
+
+/// It has no `Debug`, so that it cannot end up in a log.
+pub(crate) struct FoundToken {
+    pub(crate) token: String,
+    /// Its file and line.
+    pub(crate) place: String,
+}
+
+impl Credentials {
+    /// The environment variable that replaces `~/.dgt/credentials`.
+    pub const VARIABLE: &str = "DGT_CREDENTIALS";
+
+    /// A file that must exist.
+    pub fn file(path: impl Into<PathBuf>) -> Self {
+        Self(vec![CredentialsFile { path: path.into(), is_required: true }])
+    }
+
+    /// The file in `DGT_CREDENTIALS`, or else `~/.dgt/credentials` if it exists.
+    pub fn of_user() -> Self {
+        match (std::env::var_os(Self::VARIABLE).filter(|path| !path.is_empty()), std::env::home_dir()) {
+            (Some(path), _) => Self::file(path),
+            (None, Some(home)) => Self::default().or_file(home.join(".dgt/credentials")),
+            (None, None) => Self::default(),
+        }
+    }
+
+    /// Adds a file that counts only if it exists, and if this user may read it.
+    #[must_use]
+    pub fn or_file(self, path: impl Into<PathBuf>) -> Self {
+        self.or(Self(vec![CredentialsFile { path: path.into(), is_required: false }]))
+    }
+
+    /// Adds the files of `others`.
+    #[must_use]
+    pub fn or(mut self, others: Self) -> Self {
+        self.0.extend(others.0);
+        self
+    }
+
+    pub(crate) fn token_for(&self, url: &str) -> Result<Option<FoundToken>> {
+        let Some(node) = Scope::of(url) else { return Ok(None) };
+        self.0.iter().find_map(|file| file.token_for(&node).transpose()).transpose()
+    }
+
+    /// What to do about a node for which there is no token.
+    pub(crate) fn advice(&self, url: &str) -> Option<String> {
+        let first = self.0.first()?.path.display();
+        Some(match self.0.iter().find(|file| is_forbidden(&file.path)) {
+            Some(file) => {
+                format!("add the line `{url} TOKEN` to {first}; {} is not readable", file.path.display())
+            }
+            None => format!("add the line `{url} TOKEN` to {first}"),
+        })
+    }
+}
+
+fn is_forbidden(path: &Path) -> bool {
+    path.is_file() && File::open(path).is_err()
+}
+
+impl CredentialsFile {
+    fn token_for(&self, node: &Scope) -> Result<Option<FoundToken>> {
+        let file = self.path.display();
+        let text = match read(&self.path) {
+            Ok(text) => text,
+            Err(error) => match error.kind() {
+                ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::PermissionDenied
+                    if !self.is_required =>
+                {
+                    return Ok(None);
+                }
+                _ => return Err(Error::Credentials(format!("reading {file}: {error}"))),
+            },
+        };
+        let mut fitting = Vec::new();
+        for (number, line) in (1..).zip(text.lines().flat_map(|line| line.split('\r'))) {
+            let place = || format!("{file}, line {number}");
+            let entry =
+                entry_in(line).map_err(|problem| Error::Credentials(format!("{}: {problem}", place())))?;
+            if let Some((scope, token)) = entry.filter(|(scope, _)| scope.contains(node)) {
+                fitting.push((scope.path.len(), FoundToken { token: token.to_owned(), place: place() }));
+            }
+        }
+        Ok(fitting.into_iter().max_by_key(|(length, _)| *length).map(|(_, found)| found))
+    }
+}
+
+fn read(path: &Path) -> io::Result<String> {
+    // A pipe would be empty at the second request, or never open.
+    if !path.metadata()?.is_file() {
+        return Err(io::Error::other("it is not a regular file"));
+    }
+    let mut bytes = Vec::new();
+    File::open(path)?.take(FILE_BYTES + 1).read_to_end(&mut bytes)?;
+    match bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&bytes) {
+        _ if bytes.len() as u64 > FILE_BYTES => Err(io::Error::other("it is larger than 1 MiB")),
+        text if text.contains(&0) => Err(io::Error::other("it is not UTF-8; save the file as UTF-8")),
+        // Only comments have other characters than ASCII.
+        text => Ok(String::from_utf8_lossy(text).into_owned()),
+    }
+}
+
+/// A problem never quotes the line, because any part of it may be a token.
+fn entry_in(line: &str) -> Result<Option<(Scope, &str)>, &'static str> {
+    let mut words = line.split_whitespace().take_while(|word| !word.starts_with('#'));
+    match (words.next(), words.next(), words.next()) {
+        (None, ..) => Ok(None),
+        (Some(url), Some(token), None) if url.contains("://") && !url.contains('@') => {
+            let scope = check(&base(url)).map(|()| Scope::of(&base(url)))?.ok_or("the URL is invalid")?;
+            let is_token =
+                token.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._~+/=".contains(&byte));
+            is_token
+                .then_some(Some((scope, token)))
+                .ok_or("the token has quotes, or other characters that none has")
+        }
+        _ => Err("expected a URL with its scheme, a space, and a token"),
+    }
+}
+
+/// Where a token may go.
+struct Scope {
+    /// Scheme, host and port.
+    origin: (String, String, u16),
+    /// Ends with a slash.
+    path: String,
+}
+
+impl Scope {
+    fn of(url: &str) -> Option<Self> {
+        let url = parsed(url)?;
+        let scheme = url.scheme_str()?.to_ascii_lowercase();
+        let port = url.port_u16().unwrap_or(if scheme == "https" { 443 } else { 80 });
+        let path = format!("{}/", url.path().trim_end_matches('/'));
+        Some(Self { origin: (scheme, url.host()?.to_ascii_lowercase(), port), path })
+    }
+
+    fn contains(&self, other: &Self) -> bool {
+        self.origin == other.origin && other.path.starts_with(&self.path)
+    }
+}

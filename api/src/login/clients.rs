@@ -1,0 +1,69 @@
+//! What the login needs to know about clients.
+
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+/// Says whose a token is. The node implements this trait.
+pub trait ClientDirectory: Send + Sync + 'static {
+    /// May block.
+    fn identify(&self, token: &str) -> Result<KnownClient, LoginError>;
+}
+
+/// The owner of a valid token.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KnownClient {
+    pub name: String,
+    /// `None` if an identity provider knows the client, but gives it no role here.
+    pub role: Option<ClientRole>,
+}
+
+impl KnownClient {
+    pub(super) fn has(&self, role: ClientRole) -> bool {
+        self.role >= Some(role)
+    }
+}
+
+/// The reasons go to clients that have not logged in, so they name no file and quote no token.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LoginError {
+    Refused(String),
+    /// The token may be valid.
+    Unavailable(String),
+}
+
+/// What a client may do. Each role includes those before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
+#[serde(rename_all = "lowercase", try_from = "String")]
+pub enum ClientRole {
+    Read,
+    Write,
+}
+
+impl ClientRole {
+    pub const ALL: [Self; 2] = [Self::Read, Self::Write];
+}
+
+impl fmt::Display for ClientRole {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(f)
+    }
+}
+
+impl FromStr for ClientRole {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let mut roles = Self::ALL.into_iter();
+        roles.find(|role| role.to_string().eq_ignore_ascii_case(text)).ok_or("expected read or write")
+    }
+}
+
+impl TryFrom<String> for ClientRole {
+    type Error = &'static str;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        text.parse()
+    }
+}

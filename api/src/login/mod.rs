@@ -1,0 +1,117 @@
+//! The login of the REST interface: one layer around all routes, which refuses whatever it does not know to be allowed.
+
+mod clients;
+mod sessions;
+
+use std::sync::Arc;
+
+use axum::extract::{Request, State};
+use axum::http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
+use axum::http::{HeaderMap, Method, StatusCode};
+use axum::middleware::Next;
+use axum::response::{IntoResponse as _, Response};
+use data_encoding::BASE64;
+
+use crate::audit::AuditNote;
+use crate::error::{ApiError, ApiResult, ErrorKind};
+use crate::limits::Cors;
+use crate::socket::RequestCounter;
+use crate::tls::is_confidential;
+pub use clients::{ClientDirectory, ClientRole, KnownClient, LoginError};
+use sessions::Sessions;
+
+/// With Basic, a browser asks for the token and sends it with all requests of the dashboard.
+const CHALLENGE: &str = r#"Basic realm="dgt", charset="UTF-8""#;
+/// The routes that only read, although they take a body.
+const READING_POSTS: [&str; 4] = ["/batch_statuses", "/query", "/receipts", "/simulate"];
+/// The size limit of the header. Identity providers list a person's groups in a JWT.
+const HEADER_BYTES: usize = 16 * 1024;
+
+pub(crate) struct Login {
+    sessions: Arc<Sessions>,
+    cors: Cors,
+}
+
+impl Login {
+    pub(crate) fn new(clients: Arc<dyn ClientDirectory>, cors: &Cors) -> Self {
+        // A browser adds Basic credentials to the requests of any site, so only sites that are named may send some.
+        let cors = if *cors == Cors::Any { Cors::Off } else { cors.clone() };
+        Self { sessions: Arc::new(Sessions::new(clients)), cors }
+    }
+
+    async fn admit(&self, request: Request) -> ApiResult<Request> {
+        let Some(needed) = needed_role(request.method(), request.uri().path()) else { return Ok(request) };
+        let denied = |reason: &str| ApiError::with_reason(ErrorKind::AccessDenied, reason);
+        // These come first, or a browser would ask for a token and send it.
+        if !is_confidential(&request) {
+            return Err(denied("other machines must use TLS; set api.tls_certificate and api.tls_key"));
+        }
+        if !self.cors.permits(request.headers()) {
+            return Err(denied("with a login, a page of another site must be named in api.cors"));
+        }
+        let token = token_in(request.headers())?;
+        let client = self.sessions.identify(&token).await?;
+        AuditNote::of(request.extensions()).client(&client.name);
+        if !client.has(needed) {
+            let has = client.role.map_or("no role".to_owned(), |role| format!("the role {role}"));
+            return Err(denied(&format!("it requires the role {needed}, but the token has {has}")));
+        }
+        if let Some(connection) = request.extensions().get::<RequestCounter>() {
+            connection.cut_when(Arc::clone(&self.sessions).until_revoked(token, needed));
+        }
+        Ok(request)
+    }
+}
+
+/// Passes a request on only if its sender may make it. Its body has not been read yet.
+pub(crate) async fn require(State(login): State<Arc<Login>>, request: Request, next: Next) -> Response {
+    match login.admit(request).await {
+        Ok(request) => next.run(request).await,
+        Err(error) => match error.into_response() {
+            refusal if refusal.status() == StatusCode::UNAUTHORIZED => {
+                ([(WWW_AUTHENTICATE, CHALLENGE)], refusal).into_response()
+            }
+            refusal => refusal,
+        },
+    }
+}
+
+/// The least role for a request, or `None` if it is open to all.
+pub(crate) fn needed_role(method: &Method, path: &str) -> Option<ClientRole> {
+    match (method, path.strip_prefix("/legacy").unwrap_or(path)) {
+        (&Method::GET | &Method::HEAD, _) if ["/healthz", "/readyz"].contains(&path) => None,
+        (&Method::GET | &Method::HEAD, _) => Some(ClientRole::Read),
+        (&Method::POST, route) if READING_POSTS.contains(&route) => Some(ClientRole::Read),
+        _ => Some(ClientRole::Write),
+    }
+}
+
+/// The token of `Bearer`, or the password of `Basic`.
+fn token_in(headers: &HeaderMap) -> Result<String, LoginError> {
+    let refused = |reason: &str| LoginError::Refused(reason.to_owned());
+    let header = headers.get(AUTHORIZATION).ok_or_else(|| refused("the request has no token"))?;
+    if header.len() > HEADER_BYTES {
+        return Err(refused("the token is larger than 16 KiB"));
+    }
+    let password = |encoded: &str| {
+        let decoded = String::from_utf8(BASE64.decode(encoded.trim().as_bytes()).ok()?).ok()?;
+        Some(decoded.split_once(':')?.1.trim().to_owned())
+    };
+    let token = match header.to_str().ok().and_then(|header| header.split_once(' ')) {
+        Some((scheme, token)) if scheme.eq_ignore_ascii_case("Bearer") => Some(token.trim().to_owned()),
+        Some((scheme, encoded)) if scheme.eq_ignore_ascii_case("Basic") => password(encoded),
+        _ => None,
+    };
+    token
+        .filter(|token| !token.is_empty())
+        .ok_or_else(|| refused("send the token as 'Authorization: Bearer TOKEN', or as the password"))
+}
+
+impl From<LoginError> for ApiError {
+    fn from(error: LoginError) -> Self {
+        match error {
+            LoginError::Refused(reason) => Self::with_reason(ErrorKind::LoginRequired, reason),
+            LoginError::Unavailable(reason) => Self::with_reason(ErrorKind::LoginUnavailable, reason),
+        }
+    }
+}

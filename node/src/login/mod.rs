@@ -1,0 +1,77 @@
+//! Who may use the REST interface: the clients in `etc/clients.toml`, those of an identity provider, and commands that
+//! can read the node's keys. Also the tokens with which this machine logs in elsewhere.
+
+mod clients;
+pub mod credentials;
+mod jwt;
+mod provider_keys;
+
+use std::net::SocketAddr;
+
+use anyhow::Result;
+use api::{ClientDirectory, ClientRole, KnownClient, LoginError};
+use ledger_types::Hash;
+
+use crate::config::Settings;
+use crate::home::Home;
+use crate::reason::reason;
+use crate::token_file::{TOKEN_PREFIX, hash_of, new_token};
+pub use clients::ClientFile;
+use clients::ListedClients;
+use jwt::IdentityProvider;
+pub use jwt::JwtSettings;
+
+/// The name under which the audit log lists the node's own token. No other client's name has brackets.
+const OWN_NAME: &str = "(own)";
+
+pub(crate) struct Clients {
+    listed: ListedClients,
+    provider: Option<IdentityProvider>,
+    own: Hash,
+}
+
+impl Clients {
+    /// Makes the token of this start, and saves it for commands that reach the node at `address`. Returns `None` if the
+    /// login is off.
+    pub(crate) fn open(home: &Home, settings: &Settings, address: SocketAddr) -> Result<Option<Self>> {
+        if !settings.login {
+            return Ok(None);
+        }
+        let token = new_token()?;
+        if let Err(error) = credentials::save_own(home, address, settings.tls_certificate.is_some(), &token) {
+            tracing::warn!(reason = reason(&error), "commands on this machine need a token of their own");
+        }
+        let provider = IdentityProvider::of(&settings.jwt)?;
+        Ok(Some(Self { listed: ListedClients::of(home), provider, own: hash_of(&token) }))
+    }
+}
+
+impl ClientDirectory for Clients {
+    fn identify(&self, token: &str) -> Result<KnownClient, LoginError> {
+        match (&self.provider, hash_of(token)) {
+            (_, hash) if hash == self.own => {
+                Ok(KnownClient { name: OWN_NAME.to_owned(), role: Some(ClientRole::Write) })
+            }
+            (Some(provider), _) if !token.starts_with(TOKEN_PREFIX) => provider.identify(token),
+            (_, hash) => self.listed.identify(&hash),
+        }
+    }
+}
+
+/// Returns a warning if other machines can use the REST interface without a login, or cannot use it at all.
+///
+/// # Errors
+/// Fails if the login is on, and the file of the clients or of the identity provider's keys is invalid.
+pub fn exposure(home: &Home, settings: &Settings) -> Result<Option<String>> {
+    if settings.login {
+        ClientFile::of(home).read()?;
+        IdentityProvider::of(&settings.jwt)?;
+    }
+    let problem = match (settings.login, &settings.tls_certificate) {
+        _ if settings.api.ip().to_canonical().is_loopback() => return Ok(None),
+        (true, Some(_)) => return Ok(None),
+        (true, None) => "without TLS, the login refuses clients on other machines",
+        (false, _) => "api.login is off, so whoever reaches the port can read the whole ledger",
+    };
+    Ok(Some(format!("api.address is {}: {problem}", settings.api)))
+}

@@ -1,0 +1,133 @@
+//! The files of operators and clients: their names, their roles, and the hashes of their tokens.
+
+use std::fs::{File, Permissions};
+use std::io::{ErrorKind, Write as _};
+use std::marker::PhantomData;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::PathBuf;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use api::{AdminError, SafeName};
+use data_encoding::HEXLOWER;
+use ledger::durable::TempFile;
+use ledger_types::Hash;
+use ledger_types::hash::sha256;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::home::Home;
+use crate::text_file::read_text_file;
+
+/// A prefix that lets people and secret scanners recognize a token.
+pub(crate) const TOKEN_PREFIX: &str = "dgt_";
+
+/// The content of one kind of file.
+pub trait TokenList: Default + Serialize + DeserializeOwned {
+    type Role;
+    /// What the holder of a token is called.
+    const NOUN: &str;
+    const HEADING: &str;
+
+    fn path_in(home: &Home) -> PathBuf;
+
+    fn holders(&mut self) -> &mut Vec<TokenHolder<Self::Role>>;
+}
+
+#[derive(Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct TokenHolder<Role> {
+    pub name: SafeName,
+    pub role: Role,
+    /// The token's SHA-256 hash. A token has 256 random bits, so unlike a password it needs neither a salt nor a slow
+    /// hash. The comparison need not be constant-time either: its timing does not help an attacker guess the token.
+    pub(crate) token_sha256: Hash,
+}
+
+impl<Role> TokenHolder<Role> {
+    fn has_name(&self, name: &SafeName) -> bool {
+        self.name.as_str().eq_ignore_ascii_case(name.as_str())
+    }
+}
+
+/// It is read whenever a token is checked, so any process can change it while the node runs.
+pub struct TokenFile<List>(PathBuf, PhantomData<fn() -> List>);
+
+impl<List: TokenList> TokenFile<List> {
+    pub fn of(home: &Home) -> Self {
+        Self(List::path_in(home), PhantomData)
+    }
+
+    /// `None` opens the admin port, so it is returned only if the file does not exist, and never for an empty or
+    /// unreadable file or a dangling symlink.
+    pub fn read(&self) -> Result<Option<Vec<TokenHolder<List::Role>>>> {
+        self.text()?.map(|text| self.parse(&text)).transpose()
+    }
+
+    pub(crate) fn text(&self) -> Result<Option<String>> {
+        if self.0.symlink_metadata().is_err_and(|error| error.kind() == ErrorKind::NotFound) {
+            return Ok(None);
+        }
+        read_text_file(&self.0).map(Some)
+    }
+
+    pub(crate) fn parse(&self, text: &str) -> Result<Vec<TokenHolder<List::Role>>> {
+        // Build a custom message: the parser's error quotes the offending line, which might contain a pasted token.
+        let mut list: List = toml::from_str(text).map_err(|error| {
+            let before = text.bytes().take(error.span().map_or(0, |span| span.start));
+            let line = 1 + before.filter(|byte| *byte == b'\n').count();
+            anyhow!("{}, line {line}: {}", self.0.display(), error.message())
+        })?;
+        Ok(std::mem::take(list.holders()))
+    }
+
+    /// Returns the only copy of the new token.
+    pub fn issue(&self, name: SafeName, role: List::Role) -> Result<String> {
+        self.update(|holders| {
+            let is_taken = holders.iter().any(|holder| holder.has_name(&name));
+            ensure!(!is_taken, AdminError::Conflict(format!("the {} {name} already exists", List::NOUN)));
+            let token = new_token()?;
+            holders.push(TokenHolder { name, role, token_sha256: hash_of(&token) });
+            Ok(token)
+        })
+    }
+
+    pub fn revoke(&self, name: &SafeName) -> Result<()> {
+        self.update(|holders| {
+            let count = holders.extract_if(.., |holder| holder.has_name(name)).count();
+            ensure!(count > 0, AdminError::Conflict(format!("there is no {} {name}", List::NOUN)));
+            Ok(())
+        })
+    }
+
+    fn update<T>(&self, change: impl FnOnce(&mut Vec<TokenHolder<List::Role>>) -> Result<T>) -> Result<T> {
+        // Lock the folder rather than the file, because writing replaces the file.
+        let folder = self.0.with_file_name("");
+        let lock = File::open(&folder).and_then(|folder| folder.lock().map(|()| folder));
+        let _lock = lock.with_context(|| format!("locking {}", folder.display()))?;
+        let mut list = List::default();
+        *list.holders() = self.read()?.unwrap_or_default();
+        let result = change(list.holders())?;
+        self.write(&list).with_context(|| format!("writing {}", self.0.display()))?;
+        Ok(result)
+    }
+
+    fn write(&self, list: &List) -> Result<()> {
+        let mut file = TempFile::create(&self.0, 0o600)?;
+        write!(file, "# {}\n\n{}", List::HEADING, toml::to_string(list)?)?;
+        // Make the file world-readable, so that the node can read it even if root wrote it with a strict umask. The
+        // file contains no secrets.
+        std::fs::set_permissions(file.path(), Permissions::from_mode(0o644))?;
+        Ok(file.publish()?)
+    }
+}
+
+pub(crate) fn new_token() -> Result<String> {
+    let mut random = [0; 32];
+    getrandom::fill(&mut random)
+        .map_err(|error| anyhow!("the system's random number generator failed: {error}"))?;
+    Ok(format!("{TOKEN_PREFIX}{}", HEXLOWER.encode(&random)))
+}
+
+pub(crate) fn hash_of(token: &str) -> Hash {
+    sha256(&[token.as_bytes()])
+}

@@ -1,0 +1,63 @@
+//! Invariant L3: what a token has opened ends with the token.
+
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
+use std::time::{Duration, Instant};
+
+use tests::load::{key, set};
+use tokio_tungstenite::tungstenite::{self, ClientRequestBuilder, WebSocket};
+
+use crate::login::common::Closed;
+
+pub(super) const LIMIT: Duration = Duration::from_secs(5);
+
+/// Sends a request. Reading the answer fails if the node is silent for much longer than the limit.
+pub(super) fn open(node: &Closed, path: &str, token: &str) -> TcpStream {
+    let mut stream = connect(node);
+    write!(stream, "GET {path} HTTP/1.1\r\nHost: node\r\nAuthorization: Bearer {token}\r\n\r\n").unwrap();
+    stream
+}
+
+fn connect(node: &Closed) -> TcpStream {
+    let stream = TcpStream::connect(node.url.strip_prefix("http://").unwrap()).unwrap();
+    stream.set_read_timeout(Some(3 * LIMIT)).unwrap();
+    stream
+}
+
+fn subscribe(node: &Closed, token: &str) -> WebSocket<TcpStream> {
+    let url = format!("{}/subscriptions", node.url.replace("http", "ws")).parse().unwrap();
+    let request = ClientRequestBuilder::new(url).with_header("Authorization", format!("Bearer {token}"));
+    let mut socket = tungstenite::client(request, connect(node)).unwrap().0;
+    socket.send(r#"{"action": "subscribe"}"#.into()).unwrap();
+    assert!(socket.read().unwrap().to_text().unwrap().contains("block_id"));
+    socket
+}
+
+#[test]
+fn the_streams_of_a_removed_client_end_and_those_of_others_go_on() {
+    let node = Closed::start(&["log.level=info,audit=debug"]);
+    let (removed, kept) = (node.add("removed", "read"), node.add("kept", "write"));
+    let mut waiting = open(&node, "/runs/2?wait=60", &removed);
+    let mut streams = ["/events", "/live"].map(|path| open(&node, path, &removed));
+    for stream in &mut streams {
+        let mut status = [0; 12];
+        stream.read_exact(&mut status).unwrap();
+        assert_eq!(&status, b"HTTP/1.1 200");
+    }
+    let (mut socket, mut other) = (subscribe(&node, &removed), subscribe(&node, &kept));
+
+    node.remove("removed");
+    let since = Instant::now();
+    assert!(socket.read().is_err());
+    for stream in streams.iter_mut().chain([&mut waiting]) {
+        stream.read_to_end(&mut Vec::new()).unwrap();
+    }
+    assert!(since.elapsed() < LIMIT, "{:?}", since.elapsed());
+    assert_eq!(node.send("GET /status", &removed).status, 401);
+    node.site.audited(&serde_json::json!({"path": "/runs/2", "status": null, "client": "removed"}));
+
+    let client = dgt_client::Client::builder(&node.url).token(&kept).build().unwrap();
+    let signer = key(ledger_types::signature::Curve::Ed25519, "alice");
+    client.commit(&txfamilies::sign_batch(&signer, &[set("a", 1)]), 6 * LIMIT).unwrap();
+    assert!(other.read().unwrap().to_text().unwrap().contains("state_changes"));
+}
