@@ -128,13 +128,13 @@ async fn observe(
     mut request: Request,
     next: Next,
 ) -> Response {
-    let Some(category) = category_of(port, &request) else { return next.run(request).await };
-    let is_wanted = sink.is_enabled(category);
-    // Any request may turn out to lack a valid token.
+    let category = category_of(port, &request).filter(|category| sink.is_enabled(*category));
+    let is_wanted = category.is_some();
+    // Any other request may turn out to lack a valid token.
     if !is_wanted && !sink.is_enabled(AuditCategory::Connect) {
         return next.run(request).await;
     }
-    let mut pending = PendingEvent::begin(sink, category, &request);
+    let mut pending = PendingEvent::begin(sink, category.unwrap_or(AuditCategory::Connect), &request);
     pending.is_wanted = is_wanted;
     request.extensions_mut().insert(pending.note.clone());
     let response = next.run(request).await;

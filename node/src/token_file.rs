@@ -75,7 +75,11 @@ impl<List: TokenList> TokenFile<List> {
         let mut list: List = toml::from_str(text).map_err(|error| {
             let before = text.bytes().take(error.span().map_or(0, |span| span.start));
             let line = 1 + before.filter(|byte| *byte == b'\n').count();
-            anyhow!("{}, line {line}: {}", self.0.display(), error.message())
+            let message = match error.message().contains(TOKEN_PREFIX) {
+                true => "a token is not allowed here; the file has only their hashes",
+                false => error.message(),
+            };
+            anyhow!("{}, line {line}: {message}", self.0.display())
         })?;
         Ok(std::mem::take(list.holders()))
     }

@@ -18,6 +18,8 @@ use crate::url::{base, check, has_token, is_own_machine, without_password};
 
 /// How many redirects a read follows.
 const REDIRECTS: u32 = 10;
+/// A shorter token is no secret, and may be a part of any word.
+const SECRET_BYTES: usize = 16;
 /// Longer time limits count as none. ureq adds them to the current time, and would panic on `Duration::MAX`.
 const LONGEST: Duration = Duration::from_secs(u32::MAX as u64);
 
@@ -53,6 +55,8 @@ pub(crate) struct Opened {
     pub(crate) url: String,
     pub(crate) response: http::Response<Body>,
     limit: u64,
+    /// The token that was sent. Errors end up in logs, and a server may quote it.
+    token: Option<String>,
 }
 
 impl Node {
@@ -60,7 +64,8 @@ impl Node {
         let whole = base(given.trim());
         check(&whole).map_err(Error::InvalidUrl)?;
         let url = without_password(&whole);
-        if rules.token.is_some() || has_token(&whole) {
+        let has_token = has_token(&whole);
+        if rules.token.is_some() || has_token {
             check_confidential(&url)?;
         }
         if rules.token.is_some() || url != whole {
@@ -72,6 +77,9 @@ impl Node {
             .timeout_resolve(finite(rules.silence))
             .timeout_connect(finite(rules.connect_timeout.or(Some(rules.timeout))))
             .timeout_per_write(finite(rules.silence));
+        if has_token {
+            config = config.redirect_auth_headers(RedirectAuthHeaders::Never);
+        }
         if !rules.verifies_certificate {
             config = config.tls_config(transport::tls().disable_verification(true).build());
         }
@@ -104,7 +112,8 @@ impl Node {
         if let Some(problem) = transport::redirection(&response) {
             return Err(Error::Unexpected { url, problem });
         }
-        let opened = Opened { url, response, limit: self.rules.response_bytes };
+        let opened =
+            Opened { url, response, limit: self.rules.response_bytes, token: token.map(str::to_owned) };
         let advice = || match found {
             Some(found) => Some(format!("it is from {}", found.place)),
             None => self.rules.credentials.advice(&self.url),
@@ -169,13 +178,20 @@ impl Opened {
 
     /// Reads the body. An error keeps its status even if its body cannot be read.
     pub(crate) fn read(self) -> Result<Response> {
-        let Self { url, mut response, limit } = self;
+        let Self { url, mut response, limit, token } = self;
         let status = response.status();
         match response.body_mut().with_config().limit(limit).read_to_vec() {
             Err(error) if status.is_success() => {
                 Err(Error::BrokenAnswer { url, cause: TransportError::new(error) })
             }
-            body => Ok(Response { url, status, body: body.unwrap_or_default() }),
+            body => match (body.unwrap_or_default(), token) {
+                (body, Some(token)) if !status.is_success() && token.len() >= SECRET_BYTES => Ok(Response {
+                    url,
+                    status,
+                    body: String::from_utf8_lossy(&body).replace(&token, "***").into(),
+                }),
+                (body, _) => Ok(Response { url, status, body }),
+            },
         }
     }
 

@@ -85,9 +85,12 @@ pub(crate) fn authorization(url: &str) -> Option<HeaderValue> {
     Some(header)
 }
 
-/// Whether a URL's user or password is a token from `dgt client add`.
+/// Whether a URL's user or password is a token from `dgt client add`, or a JWT.
 pub(crate) fn has_token(url: &str) -> bool {
-    let is_token = |word: &str| word.strip_prefix("dgt_").is_some_and(|random| random.len() == 64);
+    let is_token = |word: &str| match word.strip_prefix("dgt_") {
+        Some(random) => random.len() == 64,
+        None => word.starts_with("eyJ") && word.split('.').count() == 3,
+    };
     split(url).1.is_some_and(|credentials| credentials.split(':').any(is_token))
 }
 

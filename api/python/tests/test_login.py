@@ -24,6 +24,10 @@ def test_a_token_or_a_function_logs_in(tmp_path, key, name):
 
         client = dgt.Client(node.url, token=reader)
         assert intkey_value(client, name) == 1
+        # The function fails after the post.
+        answers = iter([writer])
+        with pytest.raises(dgt.OutcomeUnknown, match="`token` failed"):
+            dgt.Client(node.url, timeout=0.5, token=lambda _: next(answers)).submit(batch)
         with closing(client.events()) as events:
             assert next(events).height == 1
 
@@ -34,6 +38,7 @@ def test_a_token_or_a_function_logs_in(tmp_path, key, name):
         ("http://node.example:8108", "secret"),
         ("http://127.0.0.1.example", lambda _: "secret"),
         (f"http://ann:dgt_{'0' * 64}@node.example", None),
+        ("http://ann:eyJh.secret.c@node.example", None),
         ("https://node.example", "secret\r\nHost: other"),
         ("https://node.example", ""),
     ],

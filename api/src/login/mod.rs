@@ -27,6 +27,10 @@ const READING_POSTS: [&str; 4] = ["/batch_statuses", "/query", "/receipts", "/si
 /// The size limit of the header. Identity providers list a person's groups in a JWT.
 const HEADER_BYTES: usize = 16 * 1024;
 
+/// Marks a request to an open route of a node with a login.
+#[derive(Clone, Copy)]
+pub(crate) struct Anonymous;
+
 pub(crate) struct Login {
     sessions: Arc<Sessions>,
     cors: Cors,
@@ -39,8 +43,11 @@ impl Login {
         Self { sessions: Arc::new(Sessions::new(clients)), cors }
     }
 
-    async fn admit(&self, request: Request) -> ApiResult<Request> {
-        let Some(needed) = needed_role(request.method(), request.uri().path()) else { return Ok(request) };
+    async fn admit(&self, mut request: Request) -> ApiResult<Request> {
+        let Some(needed) = needed_role(request.method(), request.uri().path()) else {
+            request.extensions_mut().insert(Anonymous);
+            return Ok(request);
+        };
         let denied = |reason: &str| ApiError::with_reason(ErrorKind::AccessDenied, reason);
         // These come first, or a browser would ask for a token and send it.
         if !is_confidential(&request) {
@@ -77,7 +84,7 @@ pub(crate) async fn require(State(login): State<Arc<Login>>, request: Request, n
 }
 
 /// The least role for a request, or `None` if it is open to all.
-pub(crate) fn needed_role(method: &Method, path: &str) -> Option<ClientRole> {
+fn needed_role(method: &Method, path: &str) -> Option<ClientRole> {
     match (method, path.strip_prefix("/legacy").unwrap_or(path)) {
         (&Method::GET | &Method::HEAD, _) if ["/healthz", "/readyz"].contains(&path) => None,
         (&Method::GET | &Method::HEAD, _) => Some(ClientRole::Read),

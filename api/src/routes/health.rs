@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
+use axum::Extension;
 use axum::extract::State;
 use axum::response::Response;
 use dgt_api_types::Health;
 
 use crate::envelope;
 use crate::error::{ApiError, ApiResult};
+use crate::login::Anonymous;
 use crate::shared::ApiContext;
 
 /// `GET /healthz`: 200 as long as the process responds.
@@ -16,9 +18,14 @@ pub(crate) async fn alive() -> Response {
 }
 
 /// `GET /readyz`: 200 if a write to this node can be committed, otherwise 503 with the reason. Reads work in both cases.
-pub(crate) async fn ready(State(shared): State<Arc<ApiContext>>) -> ApiResult {
+pub(crate) async fn ready(
+    State(shared): State<Arc<ApiContext>>,
+    anonymous: Option<Extension<Anonymous>>,
+) -> ApiResult {
     match shared.api.status.status().not_ready() {
         None => Ok(envelope::ok(&Health { status: "ready".to_owned() })),
+        // A reason may name validators, sources and files.
+        Some(_) if anonymous.is_some() => Err(ApiError::not_ready("`dgt status` says why")),
         Some(reason) => Err(ApiError::not_ready(reason)),
     }
 }

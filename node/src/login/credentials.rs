@@ -37,13 +37,19 @@ fn own_file(home: &Home) -> PathBuf {
     home.keys().join("own-token")
 }
 
+/// If that fails, commands send a token that no node knows.
+pub(super) fn forget_own(home: &Home) {
+    let _ = std::fs::remove_file(own_file(home));
+}
+
 /// Saves a token that lasts until the node stops. Whoever can read it can read the node's keys and data anyway.
 pub(super) fn save_own(home: &Home, address: SocketAddr, has_tls: bool, token: &str) -> Result<()> {
     let (scheme, port) = (if has_tls { "https" } else { "http" }, address.port());
     let loopback = [Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()];
     let ips = match address.ip() {
         ip if ip.is_unspecified() => loopback[..if ip.is_ipv4() { 1 } else { 2 }].to_vec(),
-        ip => vec![ip],
+        ip if ip.is_loopback() || has_tls => vec![ip],
+        _ => Vec::new(),
     };
     let name = ips.iter().any(|ip| loopback.contains(ip)).then(|| format!("localhost:{port}"));
     let hosts = ips.iter().map(|ip| SocketAddr::new(*ip, port).to_string()).chain(name);

@@ -3,6 +3,8 @@
 //! A token names its algorithm and key, but only a key of the provider can verify it, with the one algorithm of its
 //! type. Headers that bring or locate a key have no effect.
 
+use std::sync::Arc;
+
 use anyhow::{Result, ensure};
 use api::{ClientRole, KnownClient, LoginError};
 use data_encoding::BASE64URL_NOPAD;
@@ -45,7 +47,7 @@ struct JwtHeader {
 
 pub(super) struct IdentityProvider {
     settings: JwtSettings,
-    keys: ProviderKeys,
+    keys: Arc<ProviderKeys>,
 }
 
 impl IdentityProvider {
@@ -57,7 +59,7 @@ impl IdentityProvider {
             settings.roles.starts_with('/'),
             "api.jwt.roles must be a JSON pointer, such as /roles or /realm_access/roles"
         );
-        Ok(Some(Self { keys: ProviderKeys::open(&settings.keys)?, settings: settings.clone() }))
+        Ok(Some(Self { keys: Arc::new(ProviderKeys::open(&settings.keys)?), settings: settings.clone() }))
     }
 
     pub(super) fn identify(&self, token: &str) -> Result<KnownClient, LoginError> {
@@ -100,7 +102,7 @@ impl JwtSettings {
             list => list.into_iter().flat_map(texts).collect(),
         });
         let role = ClientRole::ALL.into_iter().filter(|role| roles.contains(&&*format!("dgt.{role}"))).max();
-        Ok(KnownClient { name: name.to_owned(), role })
+        Ok(KnownClient { name: format!("jwt:{name}"), role })
     }
 }
 

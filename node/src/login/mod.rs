@@ -21,7 +21,7 @@ use clients::ListedClients;
 use jwt::IdentityProvider;
 pub use jwt::JwtSettings;
 
-/// The name under which the audit log lists the node's own token. No other client's name has brackets.
+/// The name under which the audit log lists the node's own token.
 const OWN_NAME: &str = "(own)";
 
 pub(crate) struct Clients {
@@ -34,6 +34,7 @@ impl Clients {
     /// Makes the token of this start, and saves it for commands that reach the node at `address`. Returns `None` if the
     /// login is off.
     pub(crate) fn open(home: &Home, settings: &Settings, address: SocketAddr) -> Result<Option<Self>> {
+        credentials::forget_own(home);
         if !settings.login {
             return Ok(None);
         }

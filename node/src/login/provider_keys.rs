@@ -11,7 +11,7 @@ use api::LoginError;
 use data_encoding::BASE64URL_NOPAD;
 use dgt_client::url::{is_own_machine, masked};
 use dgt_client::{Client, Request};
-use parking_lot::Mutex;
+use parking_lot::{Mutex, MutexGuard};
 use ring::signature::{
     ECDSA_P256_SHA256_FIXED, RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents, UnparsedPublicKey,
 };
@@ -19,6 +19,7 @@ use serde_json::Value;
 
 use crate::reason::reason;
 use crate::text_file::read_text_file;
+use crate::thread;
 
 const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
@@ -155,7 +156,7 @@ impl ProviderKeys {
 
     /// The keys that may have signed a token with this header.
     pub(super) fn matching(
-        &self,
+        self: &Arc<Self>,
         algorithm: Algorithm,
         id: Option<&str>,
     ) -> Result<Vec<Arc<ProviderKey>>, LoginError> {
@@ -166,11 +167,15 @@ impl ProviderKeys {
             Vec::from_iter(loaded.keys.iter().flat_map(|(keys, _)| keys).filter(fits).cloned())
         };
         let mut loaded = self.loaded.lock();
-        if self.is_due(&loaded, matching(&loaded).is_empty()) {
+        let is_key_missing = matching(&loaded).is_empty();
+        if self.is_due(&loaded, is_key_missing) {
             (loaded.tried, loaded.is_loading) = (Some(Instant::now()), true);
-            // Other tokens must not wait for a slow provider.
-            let keys = parking_lot::MutexGuard::unlocked(&mut loaded, || self.source.load());
-            loaded.update(keys);
+            // A token whose key is known must not wait for a slow provider.
+            let (is_urgent, this) =
+                (is_key_missing || matches!(self.source, KeySource::File(_)), self.clone());
+            if is_urgent || thread::detach("provider keys", move || this.reload()).is_err() {
+                MutexGuard::unlocked(&mut loaded, || self.reload());
+            }
         }
         match matching(&loaded) {
             keys if keys.is_empty() && (loaded.is_loading || loaded.keys.is_none()) => {
@@ -178,6 +183,11 @@ impl ProviderKeys {
             }
             keys => Ok(keys),
         }
+    }
+
+    fn reload(&self) {
+        let keys = self.source.load();
+        self.loaded.lock().update(keys);
     }
 
     fn is_due(&self, loaded: &LoadedKeys, is_key_missing: bool) -> bool {

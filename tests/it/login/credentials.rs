@@ -62,7 +62,7 @@ fn a_file_works_as_people_save_it_or_is_refused_without_showing_the_token() {
     }
 }
 
-/// A server that reports the `Authorization` header of each request, and always answers with this head.
+/// A server that reports the `Authorization` header of each request, and answers with this head and that header.
 fn server(head: String) -> (String, Receiver<Option<String>>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -73,8 +73,9 @@ fn server(head: String) -> (String, Receiver<Option<String>>) {
                 BufReader::new(&stream).lines().map_while(Result::ok).take_while(|line| !line.is_empty());
             let header =
                 lines.filter_map(|line| Some(line.strip_prefix("authorization: ")?.to_owned())).last();
+            let quote = header.clone().unwrap_or_default();
             sender.send(header).unwrap();
-            write!(stream, "HTTP/1.1 {head}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n").unwrap();
+            write!(stream, "HTTP/1.1 {head}\r\nConnection: close\r\n\r\n{quote}").unwrap();
         }
     });
     (url, seen)
@@ -102,6 +103,10 @@ fn a_token_goes_only_to_the_url_of_its_line() {
     }
     ask(&moved, &format!("{moved} right")).unwrap();
     assert_eq!([seen_before.recv().unwrap(), seen.recv().unwrap()], [Some("Bearer right".to_owned()), None]);
+    ask(&moved.replace("//", &format!("//ann:dgt_{}@", "0".repeat(64))), "").unwrap();
+    assert_eq!([seen_before.recv().unwrap().is_some(), seen.recv().unwrap().is_some()], [true, false]);
+    let (quoting, _seen) = server("500 Oops".to_owned());
+    assert_eq!(ask(&quoting, &format!("{quoting} a-long-test-token")).unwrap().body, b"Bearer ***");
 
     // A host name counts as another machine, even if it leads to this one.
     let other_machine = url.replace("127.0.0.1", "node.localhost");

@@ -138,7 +138,7 @@ fn only_current_tokens_of_the_provider_for_this_audience_are_accepted() {
         let forged = format!("{}.{}", writer.rsplit_once('.').unwrap().0, reader.rsplit_once('.').unwrap().1);
         refuses(&forged, "invalid signature");
     }
-    node.site.audited(&json!({"path": "/status", "status": 200, "client": "ann"}));
+    node.site.audited(&json!({"path": "/status", "status": 200, "client": "jwt:ann"}));
     refuses(&weak.sign(&none), "names no key");
     refuses(&stranger.sign(&none), "names no key");
     refuses(&stranger.sign_with(&json!({"kid": "p256", "jwk": stranger.jwk}), &none), "invalid signature");

@@ -7,7 +7,7 @@ use data_encoding::BASE64;
 use serde_json::{Value, json};
 use tests::binary::run;
 use tests::node::{Home, Start};
-use tests::testnet::wait;
+use tests::testnet::{Testnet, wait};
 use tests::{tools, workspace};
 
 use crate::login::common::Closed;
@@ -79,9 +79,21 @@ fn only_a_clients_token_is_accepted_and_none_is_logged() {
 fn refused_requests_are_audited_as_connections() {
     let node = Closed::start(&["log.level=info,audit::connect=debug"]);
     assert_eq!(node.send("GET /blocks", &node.add("teller", "read")).status, 200);
-    assert_eq!(node.send("POST /batches", "wrong").status, 401);
-    node.site.audited(&json!({"category": "CONNECT", "path": "/batches"}));
+    for (method, path) in [("POST", "/batches"), ("GET", "/metrics")] {
+        assert_eq!(node.send(&format!("{method} {path}"), "wrong").status, 401);
+        node.site.audited(&json!({"category": "CONNECT", "path": path}));
+    }
     assert!(!node.site.audit_text().contains("/blocks"));
+}
+
+#[test]
+fn a_probe_without_a_token_does_not_learn_why_the_node_is_not_ready() {
+    let network = Testnet::create(1, 4);
+    let node = Closed::start_in(network.home(0).beside("net/dgt_clust/c1/dgt1"), &[]);
+    let probe = node.exchange("GET /readyz", &[]);
+    assert_eq!(probe.status(), 503);
+    assert_says(probe.body(), ": `dgt status` says why\"");
+    assert_says(&node.site.send("GET /readyz", &[], "").text, "quorum");
 }
 
 #[test]
@@ -110,17 +122,22 @@ fn a_missing_or_invalid_list_of_clients_never_opens_the_port() {
     std::fs::remove_file(&file).unwrap();
     becomes(401);
     let windows = format!("\u{feff}{}", valid.replace('\n', "\r\n"));
-    for (text, status) in
-        [("[[operator]]", 503), ("", 401), (&windows, 200), (&valid[..valid.len() - 9], 503)]
-    {
+    for (text, status) in [
+        (&*format!("client = [{token:?}]"), 503),
+        ("", 401),
+        (&windows, 200),
+        (&valid[..valid.len() - 9], 503),
+    ] {
         std::fs::write(&file, text).unwrap();
         becomes(status);
     }
     let Site { node, home, .. } = node.site;
-    assert_eq!(node.stop().matches("clients.toml, line").count(), 2);
+    let log = node.stop();
+    assert!(log.matches("clients.toml, line").count() == 2 && !log.contains(&token), "{log}");
     assert_says(&Start::new(&home).arg("--set=api.login=true").refusal(), "clients.toml, line 6");
     // Without a login, the file is not read.
     home.start().client().get("/status");
+    assert!(!home.path().join("keys/own-token").exists());
 }
 
 #[test]

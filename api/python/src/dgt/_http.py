@@ -23,7 +23,7 @@ _LARGEST_ERROR = 64 << 10
 _CONNECT_SECONDS = 5.0
 _PASSING_STATUSES = (408, 429, 500, 502, 503, 504)
 _TOKEN = re.compile(r"[A-Za-z0-9._~+/=-]+")
-_NODES_TOKEN = re.compile(r"dgt_[0-9a-f]{64}")
+_TOKEN_IN_URL = re.compile(r"(dgt_[0-9a-f]{64}|eyJ[\w-]+\.[\w-]+\.[\w-]+)[:@]")
 
 Token = str | Callable[[str], str] | None
 
@@ -106,7 +106,7 @@ class Node:
             login = f"{unquote(parts.username)}:{unquote(parts.password or '')}"
             self._headers["Authorization"] = f"Basic {base64.b64encode(login.encode()).decode()}"
         self.name = f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{self._path}"
-        is_secret = token is not None or _NODES_TOKEN.search(parts.netloc)
+        is_secret = token is not None or _TOKEN_IN_URL.search(parts.netloc)
         if is_secret and not self._tls and not _is_own_machine(host):
             raise ValueError(f"{self.name}: https is required to send a token to another machine")
         self._token = token
@@ -127,7 +127,11 @@ class Node:
         self, deadline: Deadline, path: str, query: Mapping[str, str], headers: Mapping[str, str], body: bytes | None
     ) -> Iterator[http.client.HTTPResponse]:
         """Sends a request, and gives the answer if it is a success."""
-        headers = {**self._headers, **self._login(), **headers}
+        try:
+            headers = {**self._headers, **self._login(), **headers}
+        except Exception as error:
+            # This may happen after a batch was posted, so it must count as any other failure of a request.
+            raise Passing(f"the function in `token` failed: {type(error).__name__}: {error}"[:200]) from error
         timeout = min(deadline.left(), _CONNECT_SECONDS)
         connection = (
             http.client.HTTPSConnection(self._host, self._port, timeout=timeout, context=self._tls)
