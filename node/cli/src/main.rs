@@ -16,6 +16,7 @@ mod attempt;
 mod block_0;
 mod client;
 mod commands;
+mod compose_file;
 mod contract_keys;
 mod credentials;
 mod families;

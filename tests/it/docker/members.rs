@@ -80,6 +80,10 @@ fn two_members_run_one_cluster_each_and_connect_by_host_address() {
     for (project, name, _) in &members {
         project.wait_healthy(name);
     }
+    for (_, name, client) in &members {
+        let advertised = client.get("/network")["data"]["addresses"][name].to_string();
+        assert!(advertised.starts_with(&format!("\"{machine}:")), "{advertised}");
+    }
     let batch = new_batch();
     members[0].2.commit(&batch);
     wait("the other member has the block", || match members[1].2.head() {

@@ -1,5 +1,5 @@
-# The nodes of cluster c1, for its member's machine. This folder must contain:
-# - .env with the host name of every other cluster, in lines such as C2_HOST=node.example
+# The nodes of the member that runs c1, for its machine. This folder must contain:
+# - .env with the host name of every member, including this one, in lines such as C1_HOST=node.example
 # - network/network.toml, the network file that all members agreed on
 # `docker-compose run --rm c1-1 init` creates a node's keys; run it once for each node.
 
@@ -38,7 +38,7 @@ services:
     environment:
       <<: *c1
       DGT_NETWORK_ADDRESS: 0.0.0.0:8101
-      DGT_NETWORK_ADVERTISE: c1-1:8101
+      DGT_NETWORK_ADVERTISE: ${C1_HOST:-c1-1}:8101
       DGT_API_ADDRESS: 0.0.0.0:8108
       DGT_ADMIN_ADDRESS: 127.0.0.1:8115
       DGT_API_URL: http://127.0.0.1:8108
@@ -57,7 +57,7 @@ services:
     environment:
       <<: *c1
       DGT_NETWORK_ADDRESS: 0.0.0.0:8102
-      DGT_NETWORK_ADVERTISE: c1-2:8102
+      DGT_NETWORK_ADVERTISE: ${C1_HOST:-c1-2}:8102
       DGT_API_ADDRESS: 0.0.0.0:8109
       DGT_ADMIN_ADDRESS: 127.0.0.1:8116
       DGT_API_URL: http://127.0.0.1:8109
@@ -76,7 +76,7 @@ services:
     environment:
       <<: *c1
       DGT_NETWORK_ADDRESS: 0.0.0.0:8103
-      DGT_NETWORK_ADVERTISE: c1-3:8103
+      DGT_NETWORK_ADVERTISE: ${C1_HOST:-c1-3}:8103
       DGT_API_ADDRESS: 0.0.0.0:8110
       DGT_ADMIN_ADDRESS: 127.0.0.1:8117
       DGT_API_URL: http://127.0.0.1:8110
@@ -95,7 +95,7 @@ services:
     environment:
       <<: *c1
       DGT_NETWORK_ADDRESS: 0.0.0.0:8104
-      DGT_NETWORK_ADVERTISE: c1-4:8104
+      DGT_NETWORK_ADVERTISE: ${C1_HOST:-c1-4}:8104
       DGT_API_ADDRESS: 0.0.0.0:8111
       DGT_ADMIN_ADDRESS: 127.0.0.1:8118
       DGT_API_URL: http://127.0.0.1:8111

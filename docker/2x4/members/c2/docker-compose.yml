@@ -1,5 +1,5 @@
-# The nodes of cluster c2, for its member's machine. This folder must contain:
-# - .env with the host name of every other cluster, in lines such as C2_HOST=node.example
+# The nodes of the member that runs c2, for its machine. This folder must contain:
+# - .env with the host name of every member, including this one, in lines such as C2_HOST=node.example
 # - network/network.toml, the network file that all members agreed on
 # `docker-compose run --rm c2-1 init` creates a node's keys; run it once for each node.
 
@@ -38,7 +38,7 @@ services:
     environment:
       <<: *c2
       DGT_NETWORK_ADDRESS: 0.0.0.0:8201
-      DGT_NETWORK_ADVERTISE: c2-1:8201
+      DGT_NETWORK_ADVERTISE: ${C2_HOST:-c2-1}:8201
       DGT_API_ADDRESS: 0.0.0.0:8208
       DGT_ADMIN_ADDRESS: 127.0.0.1:8215
       DGT_API_URL: http://127.0.0.1:8208
@@ -57,7 +57,7 @@ services:
     environment:
       <<: *c2
       DGT_NETWORK_ADDRESS: 0.0.0.0:8202
-      DGT_NETWORK_ADVERTISE: c2-2:8202
+      DGT_NETWORK_ADVERTISE: ${C2_HOST:-c2-2}:8202
       DGT_API_ADDRESS: 0.0.0.0:8209
       DGT_ADMIN_ADDRESS: 127.0.0.1:8216
       DGT_API_URL: http://127.0.0.1:8209
@@ -76,7 +76,7 @@ services:
     environment:
       <<: *c2
       DGT_NETWORK_ADDRESS: 0.0.0.0:8203
-      DGT_NETWORK_ADVERTISE: c2-3:8203
+      DGT_NETWORK_ADVERTISE: ${C2_HOST:-c2-3}:8203
       DGT_API_ADDRESS: 0.0.0.0:8210
       DGT_ADMIN_ADDRESS: 127.0.0.1:8217
       DGT_API_URL: http://127.0.0.1:8210
@@ -95,7 +95,7 @@ services:
     environment:
       <<: *c2
       DGT_NETWORK_ADDRESS: 0.0.0.0:8204
-      DGT_NETWORK_ADVERTISE: c2-4:8204
+      DGT_NETWORK_ADVERTISE: ${C2_HOST:-c2-4}:8204
       DGT_API_ADDRESS: 0.0.0.0:8211
       DGT_ADMIN_ADDRESS: 127.0.0.1:8218
       DGT_API_URL: http://127.0.0.1:8211

@@ -14,12 +14,11 @@ use ledger_types::ValidatorId;
 
 use super::plan::{Plan, USUAL_COMPONENT};
 use super::site;
+use crate::compose_file::{FILE, container_anchors};
 use dgt::home::network_file::write_whole;
 
 /// The user id in the image (`docker/Dockerfile`).
 const USER: u32 = 65_532;
-/// The file name used for Compose files. docker-compose 1.29 does not always accept the newer name `compose.yaml`.
-const FILE: &str = "docker-compose.yml";
 /// The node's folder in the image. Docker containers that do not run a node mount a tmpfs at this path, so that Docker
 /// does not create an anonymous volume.
 const HOME: &str = "/dgt";
@@ -29,26 +28,6 @@ const NET: &str = "/net";
 const TARGETS: &str = "targets/dgt.json";
 /// A Docker network that all clusters are attached to.
 const BACKBONE: &str = "backbone";
-
-/// The settings that all Docker containers share.
-const CONTAINER: &str = "\
-x-container: &container
-  image: ${DGT_IMAGE:-dgt:@VERSION@}
-  read_only: true
-  cap_drop: [ALL]
-  security_opt: [\"no-new-privileges:true\"]
-  mem_limit: ${DGT_MEMORY:-4g}
-  cpus: ${DGT_CPUS:-1}
-  pids_limit: 1024
-  logging: {driver: json-file, options: {max-size: 10m, max-file: \"5\"}}
-
-x-node: &node
-  <<: *container
-  init: true
-  tmpfs: [\"/tmp:size=16m\"]
-  restart: unless-stopped
-  stop_grace_period: 1m
-";
 
 /// Prometheus and Grafana, started by `docker-compose --profile monitoring up -d`.
 const MONITORING: &str = "
@@ -77,15 +56,41 @@ const MONITORING: &str = "
     networks: [c1]
 ";
 
-/// Writes a Compose project for the whole network. If there are several clusters, also writes one project per cluster,
-/// for the member that runs it.
+/// The nodes that one member runs on its machine: a cluster, or one node if the network has a single cluster.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Share {
+    Cluster(u16),
+    Node(ValidatorId),
+}
+
+impl Share {
+    fn of(plan: Plan, validator: ValidatorId) -> Self {
+        if plan.clusters() > 1 { Self::Cluster(validator.cluster) } else { Self::Node(validator) }
+    }
+
+    fn name(self) -> String {
+        match self {
+            Self::Cluster(cluster) => cluster_name(cluster),
+            Self::Node(validator) => validator.to_string(),
+        }
+    }
+
+    /// The variable in `.env` that names the member's machine.
+    fn host_variable(self) -> String {
+        format!("{}_HOST", self.name().to_ascii_uppercase().replace('-', "_"))
+    }
+}
+
+/// Writes a Compose project for the whole network. If there are several nodes, also writes one project per member.
 pub(super) fn write(root: &Path, name: &str, plan: Plan) -> Result<()> {
     NetworkFile::check_name(name)?;
     write_file(&root.join(FILE), &project(name, plan))?;
     write_file(&root.join(TARGETS), &targets(plan))?;
-    for cluster in (0..plan.clusters()).filter(|_| plan.clusters() > 1) {
-        let folder = root.join("members").join(cluster_name(cluster));
-        write_file(&folder.join(FILE), &member(plan, cluster))?;
+    let mut firsts: Vec<ValidatorId> = plan.validators().collect();
+    firsts.dedup_by_key(|validator| Share::of(plan, *validator));
+    for first in firsts.iter().filter(|_| firsts.len() > 1) {
+        let folder = root.join("members").join(Share::of(plan, *first).name());
+        write_file(&folder.join(FILE), &member(plan, *first))?;
     }
     Ok(())
 }
@@ -118,11 +123,10 @@ fn project(name: &str, plan: Plan) -> String {
          #   dgt testnet create --compose --clusters {clusters} --nodes {nodes}{quorum}{base}{component} --name {name}\n\
          # `docker-compose up -d` creates the keys at the first start, and returns when all nodes are ready.\n\n"
     );
-    text += &CONTAINER.replace("@VERSION@", env!("CARGO_PKG_VERSION"));
+    text += &container_anchors();
     text += "  depends_on: {create: {condition: service_completed_successfully}}\n";
     for cluster in 0..clusters {
-        text +=
-            &peers(plan, cluster, |other| format!("c{}-{}.{BACKBONE}", other.cluster + 1, other.node + 1));
+        text += &peers(plan, cluster, |peer| (peer.cluster != cluster).then(|| format!("{peer}.{BACKBONE}")));
     }
     text += "\nservices:\n";
     text += &create_service(name, plan);
@@ -150,35 +154,35 @@ fn targets(plan: Plan) -> String {
     format!("[{{\"targets\": [\n{}\n]}}]\n", targets.join(",\n"))
 }
 
-/// The Compose file for one member's cluster. Its nodes reach the other clusters through the other members' machines.
-fn member(plan: Plan, cluster: u16) -> String {
-    let own = cluster_name(cluster);
+/// The Compose file of the member whose first node is `first`. Its nodes reach the others through their members' machines.
+fn member(plan: Plan, first: ValidatorId) -> String {
+    let share = Share::of(plan, first);
+    let (name, variable) = (share.name(), share.host_variable());
     let mut text = format!(
-        "# The nodes of cluster {own}, for its member's machine. This folder must contain:\n\
-         # - .env with the host name of every other cluster, in lines such as C2_HOST=node.example\n\
+        "# The nodes of the member that runs {name}, for its machine. This folder must contain:\n\
+         # - .env with the host name of every member, including this one, in lines such as {variable}=node.example\n\
          # - network/network.toml, the network file that all members agreed on\n\
-         # `docker-compose run --rm {own}-1 init` creates a node's keys; run it once for each node.\n\n"
+         # `docker-compose run --rm {first} init` creates a node's keys; run it once for each node.\n\n"
     );
-    text += &CONTAINER.replace("@VERSION@", env!("CARGO_PKG_VERSION"));
-    text += &peers(plan, cluster, |other| {
-        let host = format!("C{}_HOST", other.cluster + 1);
-        format!("${{{host}:?{host} is not set in .env}}")
+    text += &container_anchors();
+    text += &peers(plan, first.cluster, |peer| {
+        let host = Some(Share::of(plan, peer)).filter(|other| *other != share)?.host_variable();
+        Some(format!("${{{host}:?{host} is not set in .env}}"))
     });
     text += "\nservices:";
-    let own_nodes = || plan.validators().filter(|validator| validator.cluster == cluster);
+    let own_nodes = || plan.validators().filter(|validator| Share::of(plan, *validator) == share);
     own_nodes().for_each(|validator| text += &node_service(plan, validator, Reach::World));
-    _ = writeln!(text, "\nnetworks:\n  {own}:\n\nvolumes:");
+    _ = writeln!(text, "\nnetworks:\n  {}:\n\nvolumes:", cluster_name(first.cluster));
     own_nodes().for_each(|validator| _ = writeln!(text, "  {validator}:"));
     text
 }
 
 /// A YAML anchor that sets `DGT_NETWORK_PEERS` to the addresses of all validators, as seen from `cluster`. `far`
-/// returns the host name of a validator in another cluster.
-fn peers(plan: Plan, cluster: u16, far: impl Fn(ValidatorId) -> String) -> String {
+/// returns the host name of a validator that is not on the cluster's Docker network.
+fn peers(plan: Plan, cluster: u16, far: impl Fn(ValidatorId) -> Option<String>) -> String {
     let name = cluster_name(cluster);
-    let near = |peer: ValidatorId| format!("{peer}.{name}");
     let line = |peer: ValidatorId| {
-        let host = if peer.cluster == cluster { near(peer) } else { far(peer) };
+        let host = far(peer).unwrap_or_else(|| format!("{peer}.{name}"));
         format!("{peer}={host}:{}", plan.ports(peer).network.port())
     };
     let lines: Vec<String> = plan.validators().map(line).collect();
@@ -209,9 +213,14 @@ fn node_service(plan: Plan, own: ValidatorId, reach: Reach) -> String {
     }
     text += "    environment:\n";
     if !is_alone {
+        let host = match reach {
+            Reach::Host => own.to_string(),
+            // The variable is optional, because earlier versions did not ask for it.
+            Reach::World => format!("${{{}:-{own}}}", Share::of(plan, own).host_variable()),
+        };
         _ = writeln!(
             text,
-            "      <<: *{cluster}\n      DGT_NETWORK_ADDRESS: 0.0.0.0:{network}\n      DGT_NETWORK_ADVERTISE: {own}:{network}"
+            "      <<: *{cluster}\n      DGT_NETWORK_ADDRESS: 0.0.0.0:{network}\n      DGT_NETWORK_ADVERTISE: {host}:{network}"
         );
     }
     _ = writeln!(
