@@ -1,9 +1,12 @@
 //! Parses and validates the network file, which is TOML and may be written by hand. Unknown keys are errors.
 
+use std::collections::BTreeMap;
+
 use ledger_types::topology::{Cluster, NetKey, QuorumRule, TooFewDelegates, TopologyError, Validator};
 use ledger_types::{BatchError, ConfigHash, Lineage, NetworkId, PublicKey, Rollback, Topology, VoteKey};
 use serde::{Deserialize, Serialize};
 use thiserror::Error;
+use txfamilies::topology::is_endpoint;
 
 use crate::canonical;
 use crate::settings::{NetworkSettings, PROTOCOLS};
@@ -19,6 +22,7 @@ pub struct NetworkFile {
     pub(crate) settings: NetworkSettings,
     pub(crate) topology: Topology,
     pub(crate) rollbacks: Vec<Rollback>,
+    addresses: BTreeMap<String, String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
@@ -35,6 +39,10 @@ pub enum NetworkFileError {
     Topology(#[from] TopologyError),
     #[error(transparent)]
     Delegates(#[from] TooFewDelegates),
+    #[error("addresses: {0:?} is not the name of a validator")]
+    Addressee(String),
+    #[error("addresses: {name:?} has {address:?}, which is not HOST:PORT")]
+    Address { name: String, address: String },
     #[error("settings: {message}")]
     Setting { message: String },
     /// `settings.other` contains a setting that has a dedicated key in the file, or that dgt itself writes.
@@ -69,6 +77,8 @@ struct Layout {
     #[serde(default, skip_serializing_if = "QuorumRule::is_default")]
     quorum: QuorumRule,
     settings: NetworkSettings,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    addresses: BTreeMap<String, String>,
     clusters: Vec<Cluster>,
     #[serde(default, rename = "rollback", skip_serializing_if = "Vec::is_empty")]
     rollbacks: Vec<Rollback>,
@@ -91,7 +101,8 @@ impl NetworkFile {
         let topology = Topology::new(clusters)?;
         topology.check_delegates()?;
         settings.check()?;
-        Ok(Self { name: name.to_owned(), time_ms, settings, topology, rollbacks: Vec::new() })
+        let (rollbacks, addresses) = Default::default();
+        Ok(Self { name: name.to_owned(), time_ms, settings, topology, rollbacks, addresses })
     }
 
     /// Checks that a network's name is usable as a folder name.
@@ -107,7 +118,27 @@ impl NetworkFile {
         let layout: Layout =
             toml::from_str(text).map_err(|error| NetworkFileError::Layout(error.to_string()))?;
         let without_rollbacks = Self::new(&layout.name, layout.time_ms, layout.settings, layout.clusters)?;
-        Ok(Self { rollbacks: layout.rollbacks, ..without_rollbacks.with_rule(layout.quorum) })
+        Self { rollbacks: layout.rollbacks, ..without_rollbacks.with_rule(layout.quorum) }
+            .with_addresses(layout.addresses)
+    }
+
+    /// Replaces the [addresses](Self::addresses).
+    pub fn with_addresses(self, addresses: BTreeMap<String, String>) -> Result<Self, NetworkFileError> {
+        for (name, address) in &addresses {
+            if !self.topology.validators().any(|(_, validator)| validator.name == *name) {
+                return Err(NetworkFileError::Addressee(name.clone()));
+            }
+            if !is_endpoint(address) {
+                return Err(NetworkFileError::Address { name: name.clone(), address: address.clone() });
+            }
+        }
+        Ok(Self { addresses, ..self })
+    }
+
+    /// Only what the network's id vouches for. Earlier versions can read that, too.
+    #[must_use]
+    pub fn without_addresses(&self) -> Self {
+        Self { addresses: BTreeMap::new(), ..self.clone() }
     }
 
     #[must_use]
@@ -134,6 +165,7 @@ impl NetworkFile {
             time_ms: self.time_ms,
             quorum: self.topology.rule(),
             settings: self.settings.clone(),
+            addresses: self.addresses.clone(),
             clusters: self.topology.clusters().to_vec(),
             rollbacks: self.rollbacks.clone(),
         };
@@ -156,6 +188,12 @@ impl NetworkFile {
 
     pub fn topology(&self) -> &Topology {
         &self.topology
+    }
+
+    /// Validators' `HOST:PORT`, by name. They are not part of the network's id, so they can be corrected. A wrong one
+    /// cannot deceive a node, because every link authenticates its peer.
+    pub fn addresses(&self) -> &BTreeMap<String, String> {
+        &self.addresses
     }
 
     /// The configuration hash that identifies the first committee.

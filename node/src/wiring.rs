@@ -27,7 +27,7 @@ use crate::follower::Follower;
 use crate::home::Home;
 use crate::home::file_system::FileSystemKind;
 use crate::home::identity::{Beginning, Identity, Seat};
-use crate::home::peers::endpoint;
+use crate::home::peers::{endpoint, with_file_addresses};
 use crate::log::{AuditFiles, AuditLog, ProcessLog};
 use crate::login::{self, Clients, credentials};
 use crate::processors::WithProcessors;
@@ -149,9 +149,9 @@ impl OpenNode {
         })?;
         Ok(Self {
             home,
+            settings: with_file_addresses(&settings.own, &genesis.file),
             genesis,
             seat,
-            settings: settings.own,
             ledger,
             listener,
             admin,
@@ -254,7 +254,7 @@ impl OpenNode {
             description: Arc::new(NodeDescription {
                 endpoint: endpoint(&self.settings, listener.local_addr()?),
                 lineage: self.genesis.lineage.clone(),
-                network_file: self.genesis.file.to_toml(),
+                network_file: self.genesis.file.without_addresses().to_toml(),
                 epochs,
                 families: self.families.describe_all(),
             }),

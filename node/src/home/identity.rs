@@ -16,7 +16,7 @@ use crate::home::Home;
 use crate::home::names;
 use crate::home::network_file::{check_time, read_network, write_whole};
 use crate::home::node_keys::{NewNode, ed25519, net_secret, read_needed};
-use crate::home::peers::{check_first_committee, may_have_later_committee};
+use crate::home::peers::{check_first_committee, may_have_later_committee, with_file_addresses};
 use crate::home::refusal::{Refusal, Subject};
 use crate::home::signing_key::SigningKey;
 use crate::home::unused::{self, Stored};
@@ -61,6 +61,7 @@ impl Seat {
             return Ok(Self { own: None, net_key });
         }
         let own = place(&genesis.topology, home, &vote_key, &net_key)?;
+        let settings = &with_file_addresses(settings, &genesis.file);
         check_first_committee(settings, &genesis.topology, own, &net_key).map_err(|error| {
             let fix =
                 "correct etc/dgt.toml, or put the right net key into keys/ (docs/operate/network.md, Addresses)";
@@ -218,7 +219,14 @@ fn told(home: &Home, given: Option<&Path>) -> Result<Option<Told>, Refusal> {
     };
     let is_ledger_stale = match stored {
         Some((stored, old)) if genesis.lineage.is_begin_of(&old.lineage) => {
-            return Ok(Some(Told { file: stored, genesis: old, is_new: false, is_ledger_stale: false }));
+            // The stored file may have later rollbacks, so only the addresses are taken from the given one.
+            let is_new = !file.addresses().is_empty() && file.addresses() != stored.addresses();
+            let addresses = if is_new { file.addresses() } else { stored.addresses() }.clone();
+            let file = stored
+                .with_addresses(addresses)
+                .map_err(|error| Refusal::new(Subject::Network, error.to_string(), OTHER_FILE))?;
+            let genesis = Genesis { file: file.clone(), ..old };
+            return Ok(Some(Told { file, genesis, is_new, is_ledger_stale: false }));
         }
         Some((_, old)) if old.lineage.is_begin_of(&genesis.lineage) => {
             // Without a ledger there is nothing to roll back, so it is enough to adopt the newer file.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use anyhow::{Result, bail};
+use genesis::NetworkFile;
 use ledger_types::topology::Validator;
 use ledger_types::{PrivateKey, PublicKey, Topology, ValidatorId};
 
@@ -29,6 +30,23 @@ pub fn listen_address(settings: &Settings, topology: &Topology) -> Result<Option
             bail!("network.address is not set: to join a network, this node needs an IP:PORT to listen on")
         }
     }
+}
+
+/// Completes `network.peers` with the network file's addresses of those validators that it does not name.
+pub fn with_file_addresses(settings: &Settings, file: &NetworkFile) -> Settings {
+    let topology = file.topology();
+    let mut peers = settings.peers.clone();
+    for (id, validator) in topology.validators() {
+        let is_meant = |name: &str| names::find(topology, name) == Some(id);
+        if let Some(address) = file.addresses().get(&validator.name)
+            && !settings.peers.iter().any(|(name, _)| is_meant(name))
+        {
+            // One validator's name may be another's place.
+            let name = if is_meant(&validator.name) { validator.name.clone() } else { id.to_string() };
+            peers.push((name, address.clone()));
+        }
+    }
+    Settings { peers, ..settings.clone() }
 }
 
 /// Whether this node's committee may differ from the one in the network file.

@@ -68,7 +68,8 @@ fn check_peers(home: &Home, settings: &Settings) -> Result<()> {
     }
     let network = read_network(&home.network_file())?;
     let topology = network.topology();
-    let (addresses, strangers) = peers::resolve(settings, topology)?;
+    let settings = peers::with_file_addresses(settings, &network);
+    let (addresses, strangers) = peers::resolve(&settings, topology)?;
     let own = VoteKeys::read(home).ok().and_then(|keys| Some(keys.seat_in(topology)?.0));
     let is_complete = topology.validators().all(|(id, _)| Some(id) == own || addresses.contains_key(&id));
     match peers::refuse_strangers(&strangers) {

@@ -138,6 +138,7 @@ impl Doctor {
             );
             return Ok(report);
         };
+        let settings = peers::with_file_addresses(&settings, &genesis.file);
         network.extend(
             seat.as_ref().and_then(|seat| network::unreachable(&genesis.topology, &settings, seat.own)),
         );

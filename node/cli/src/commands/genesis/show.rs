@@ -45,6 +45,9 @@ fn print_control(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
             "            vote key {}\n            net key  {}",
             validator.vote_key, validator.net_key
         )?;
+        if let Some(address) = network.addresses().get(&validator.name) {
+            writeln!(out, "            address  {address}")?;
+        }
     }
     let settings = network.settings();
     for key in &settings.authorized_keys {
