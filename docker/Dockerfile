@@ -6,6 +6,8 @@
 FROM scratch
 COPY root/ /
 COPY --chown=65532:65532 volume/ /dgt/
+# A volume of its own for the keys takes its owner from this folder.
+COPY --chown=65532:65532 volume/ /dgt/keys/
 USER 65532:65532
 WORKDIR /dgt
 ENV HOME=/dgt DGT_HOME=/dgt DGT_API_ADDRESS=0.0.0.0:8108

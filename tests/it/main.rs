@@ -24,6 +24,7 @@ mod custody;
 mod damage;
 mod dashboard;
 mod debian;
+mod deploy;
 mod docker;
 mod docs;
 mod doctor;

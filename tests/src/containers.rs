@@ -61,6 +61,10 @@ impl Project {
         Self { name, files, release: Release::This, address: "127.0.0.1", _folder: folder.clone() }
     }
 
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
     /// Adds a Compose file that overrides the others.
     pub fn change(&mut self, text: &str) {
         let file = self.files[0].with_file_name(format!("change-{}.yml", self.files.len()));

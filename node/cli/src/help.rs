@@ -11,9 +11,9 @@ pub(super) const GROUPS: [(&str, &str); 6] = [
     ("Use the ledger", "container query contract dec bgt batch block transaction receipt state export feed"),
     (
         "Set up and govern a network",
-        "testnet keygen genesis join topology rotate settings proposal processor identity",
+        "testnet keygen member genesis deploy join topology rotate settings proposal processor identity",
     ),
-    ("Back up and recover", "backup archive rollback dump load mdb"),
+    ("Back up and recover", "backup keys archive rollback dump load mdb"),
     ("Audit", "verify verify-proof verify-certificate digest"),
     ("About dgt", "completions man version help"),
 ];

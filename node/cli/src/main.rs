@@ -25,6 +25,7 @@ mod governance;
 mod help;
 mod history;
 mod in_flight;
+mod joining;
 mod local_node;
 mod log;
 mod membership;

@@ -1,8 +1,11 @@
 //! The layout and permissions of a node's folder: `<home>/{etc,keys,data,logs,backup}`.
 
 pub mod agent_key;
+pub mod company;
 pub mod file_system;
 pub mod identity;
+pub mod key_bundle;
+pub mod key_import;
 pub mod keys;
 pub mod member;
 pub mod names;
@@ -171,7 +174,7 @@ impl Home {
         self.root.join("logs")
     }
 
-    pub(crate) fn operators_file(&self) -> PathBuf {
+    pub fn operators_file(&self) -> PathBuf {
         self.root.join("etc").join("operators.toml")
     }
 

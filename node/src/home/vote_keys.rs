@@ -173,6 +173,6 @@ impl VoteKeys {
     }
 }
 
-fn is_retired(name: &str) -> bool {
+pub(super) fn is_retired(name: &str) -> bool {
     name.strip_prefix(RETIRED).is_some_and(|epoch| epoch.split('-').all(|part| part.parse::<u64>().is_ok()))
 }

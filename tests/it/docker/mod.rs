@@ -1,5 +1,6 @@
 //! Runs networks in Docker containers to test fault tolerance, the Docker image's guarantees, and operator tasks.
 
+mod companies;
 mod joining;
 mod limits;
 mod members;

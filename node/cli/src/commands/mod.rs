@@ -11,6 +11,7 @@ mod config;
 mod container;
 mod contract;
 mod dec;
+mod deploy;
 mod digest;
 mod doctor;
 mod dumps;
@@ -21,8 +22,10 @@ mod identity;
 mod init;
 mod join;
 mod keygen;
+mod keys;
 mod log_filter;
 mod mdb;
+mod member;
 mod operator;
 mod peer;
 mod processor;
@@ -80,9 +83,18 @@ enum Command {
     Config(config::Config),
     /// Create a key pair: NAME.priv and NAME.pub.
     Keygen(keygen::Keygen),
+    /// Export a node's secret keys as one file, and import them into a node's folder.
+    #[command(subcommand)]
+    Keys(keys::Keys),
+    /// Create the keys of a company that takes part in a network.
+    #[command(subcommand)]
+    Member(member::Members),
     /// Create and inspect network files, which define a network and its block 0.
     #[command(subcommand)]
     Genesis(genesis::Genesis),
+    /// Write the files with which a company runs its nodes, for Docker Compose or Helm.
+    #[command(subcommand)]
+    Deploy(deploy::Deploy),
     /// Run a whole test network on this machine.
     #[command(subcommand)]
     Testnet(testnet::Testnet),
@@ -235,7 +247,10 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Start(start) => start.run(),
         Command::Config(config) => config.run(out),
         Command::Keygen(keygen) => keygen.run(out),
+        Command::Keys(keys) => keys.run(out),
+        Command::Member(member) => member.run(out),
         Command::Genesis(genesis) => genesis.run(out),
+        Command::Deploy(deploy) => deploy.run(out),
         Command::Testnet(testnet) => testnet.run(out),
         Command::Batch(batch) => batch.run(out),
         Command::Block(block) => block.run(out),

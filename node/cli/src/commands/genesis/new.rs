@@ -1,5 +1,6 @@
 //! `dgt genesis new`.
 
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::PathBuf;
 
@@ -13,13 +14,13 @@ use ledger_types::topology::{Cluster, Validator};
 use crate::quorum::{QuorumChoice, print_quorum};
 use dgt::clock;
 use dgt::home::Home;
-use dgt::home::member::Member;
+use dgt::home::company::{Company, CompanyNode};
 use dgt::home::network_file;
 use dgt::home::node_keys::NewNode;
 
 #[derive(Debug, Args)]
 pub(crate) struct New {
-    /// The public keys of the network's nodes: the NAME.pub files that `dgt init` created.
+    /// The public keys of the network's nodes: the NAME.pub files that `dgt member init` or `dgt init` created.
     #[arg(long = "member", value_name = "FILE", num_args = 1.., conflicts_with = "home")]
     members: Vec<PathBuf>,
     /// The number of clusters, all of equal size. Nodes are assigned to them in the order of the --member files.
@@ -53,7 +54,7 @@ impl New {
         let network = match self.members.is_empty() {
             true => self.network("lone", &[self.own_node()?])?,
             false => {
-                let members = self.members.iter().map(|file| Member::read(file));
+                let members = self.members.iter().map(|file| Company::read(file));
                 self.network("network", &members.collect::<Result<Vec<_>>>()?)?
             }
         };
@@ -74,6 +75,16 @@ impl New {
         let threshold = settings.approval_threshold;
         let keys = settings.authorized_keys.len();
         writeln!(out, "settings    can be changed by {threshold} of {keys} admin keys")?;
+        if network.addresses().len() == network.topology().validators().count() {
+            let id = network.network_id();
+            writeln!(
+                out,
+                "Send {file} to all members. Each checks it with `dgt genesis show {file}`, compares the"
+            )?;
+            writeln!(out, "network's id with the others by phone, and runs this, or `dgt deploy helm`:")?;
+            writeln!(out, "  dgt deploy compose MEMBER --network {file} --network-id {id} --out site")?;
+            return Ok(());
+        }
         writeln!(
             out,
             "Send {file} to all members. Each checks it with `dgt genesis show {file}`, sets network.address and"
@@ -86,45 +97,47 @@ impl New {
     }
 
     /// Returns the public keys of the node in `--home`. Creates any keys that are missing.
-    fn own_node(&self) -> Result<Member> {
+    fn own_node(&self) -> Result<Company> {
         let home = Home::or_default(self.home.as_deref())?;
         home.create()?;
         let keys = NewNode::read_or_make(&home)?;
         keys.write(&home)?;
-        Ok(keys.member("c1-1")?)
+        Company::of_node(&keys.member("c1-1")?)
     }
 
-    fn network(&self, name: &str, members: &[Member]) -> Result<NetworkFile> {
-        let count = members.len();
+    fn network(&self, name: &str, members: &[Company]) -> Result<NetworkFile> {
+        let nodes: Vec<CompanyNode> = members.iter().flat_map(|member| member.nodes.clone()).collect();
+        let count = nodes.len();
         let clusters = self.clusters;
         if clusters == 0 || !count.is_multiple_of(clusters) {
             bail!("--clusters {clusters}: {count} nodes cannot be divided into clusters of equal size");
         }
         let size = count / clusters;
-        let validator = |(index, member): (usize, &Member)| Validator {
+        let validator = |(index, member): (usize, &CompanyNode)| Validator {
             name: member.name.clone(),
             vote_key: member.vote_key,
             net_key: member.net_key,
             // The first f + 1 nodes are delegates, where f is the number of faulty nodes that the cluster tolerates.
             delegate: index <= faulty(size),
         };
-        let cluster = |(number, members): (usize, &[Member])| Cluster {
+        let cluster = |(number, members): (usize, &[CompanyNode])| Cluster {
             name: format!("c{number}"),
             validators: members.iter().enumerate().map(validator).collect(),
         };
-        let clusters = (1..).zip(members.chunks(size)).map(cluster).collect();
+        let clusters = (1..).zip(nodes.chunks(size)).map(cluster).collect();
         let settings = self.settings(members)?;
         let name = self.name.as_deref().unwrap_or(name);
-        Ok(self.quorum.apply(NetworkFile::new(name, clock::wall_ms(), settings, clusters)?))
+        let network = NetworkFile::new(name, clock::wall_ms(), settings, clusters)?;
+        Ok(self.quorum.apply(network.with_addresses(addresses(&nodes)?)?))
     }
 
     /// Builds the network's settings. The authorized keys are those given with `--authorized-key`, or by default the
     /// distinct admin keys of all nodes.
-    fn settings(&self, members: &[Member]) -> Result<NetworkSettings> {
+    fn settings(&self, members: &[Company]) -> Result<NetworkSettings> {
         let mut keys = self.authorized_keys.clone();
         if keys.is_empty() {
             for member in members {
-                let key = member.admin_key()?;
+                let key = member.admin_key;
                 if !keys.contains(&key) {
                     keys.push(key);
                 }
@@ -135,4 +148,16 @@ impl New {
         let approval_threshold = self.approval_threshold.unwrap_or(default);
         Ok(NetworkSettings { approval_threshold, ..NetworkSettings::new(keys) })
     }
+}
+
+fn addresses(nodes: &[CompanyNode]) -> Result<BTreeMap<String, String>> {
+    let known = nodes.iter().filter_map(|node| Some((node.name.clone(), node.address.clone()?)));
+    let addresses: BTreeMap<String, String> = known.collect();
+    let mut owners = BTreeMap::new();
+    for (name, address) in &addresses {
+        if let Some(other) = owners.insert(address.to_ascii_lowercase(), name) {
+            bail!("{other:?} and {name:?} both have the address {address}");
+        }
+    }
+    Ok(addresses)
 }

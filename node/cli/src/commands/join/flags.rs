@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use clap::Args;
 use ledger_types::{BlockId, NetworkId};
 
+use crate::joining::node_url;
 use dgt::config::parse_endpoint;
-use dgt::runs::ChainSource;
 
 #[derive(Debug, Args)]
 pub(crate) struct Join {
@@ -42,11 +42,4 @@ pub(crate) struct Join {
     /// The node's folder. Existing keys and data are kept.
     #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
     pub(super) home: PathBuf,
-}
-
-fn node_url(text: &str) -> Result<String, String> {
-    match text.parse()? {
-        ChainSource::Node(url) => Ok(url),
-        ChainSource::Folder(_) => Err("expected a URL such as http://node.example:8108".to_owned()),
-    }
 }

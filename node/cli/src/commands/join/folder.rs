@@ -7,23 +7,20 @@ use genesis::NetworkFile;
 use ledger_types::VoteKey;
 use ledger_types::signature::Curve;
 use ledger_types::topology::NetKey;
-use txfamilies::topology::{TopologyChange, is_endpoint};
+use txfamilies::topology::TopologyChange;
 
 use super::flags::Join;
-use super::network::ServedNetwork;
-use crate::output::printable;
+use crate::joining::{CHANGE_FILE, ServedNetwork, peers};
 use dgt::config::{FileValues, file_values, format_peers, has_password, parse_peers, template_with};
 use dgt::home::Home;
 use dgt::home::keys::{KeyFiles, generate};
 use dgt::home::network_file::{read_network, write_whole, write_with_mode};
 use dgt::home::node_keys::{self, ed25519};
 use dgt::home::signing_key::SigningKey;
-use dgt::home::{names, unused};
+use dgt::home::unused;
 
 /// How far the API port is above the network port. Test networks use the same offset: 8101 and 8108.
 const API_PORT_DISTANCE: u16 = 7;
-/// The name of the file that is written to the node's folder as input for `dgt topology change`.
-const CHANGE_FILE: &str = "change.json";
 
 pub(super) struct MachineKeys {
     vote: SigningKey,
@@ -115,7 +112,8 @@ fn settings(join: &Join, network: &ServedNetwork, mut values: FileValues) -> Res
         );
     }
     let known = parse_peers(values.get("network.peers").map_or("", String::as_str));
-    let peers = peers(join, network, known.map_err(anyhow::Error::msg).context("network.peers")?);
+    let known = known.map_err(anyhow::Error::msg).context("network.peers")?;
+    let peers = peers(network, &join.urls[0], Some(&join.name), known);
     // Remove `network.follow`, which would make the node a replica. A replica never votes.
     values.remove("network.follow");
     values.extend([
@@ -142,58 +140,14 @@ fn listen_address(address: &str) -> Result<SocketAddr> {
     Ok(SocketAddr::new(ip, port.parse()?))
 }
 
-/// Adds the validators that are missing from `peers`.
-fn peers(join: &Join, network: &ServedNetwork, mut peers: Vec<(String, String)>) -> Vec<(String, String)> {
-    let committee = &network.committee;
-    for (id, validator) in committee.validators().filter(|(_, validator)| validator.name != join.name) {
-        let is_meant = |name: &str| names::find(committee, name) == Some(id);
-        if peers.iter().any(|(name, _)| is_meant(name)) {
-            continue;
-        }
-        let name = &validator.name;
-        match network.addresses.get(name).and_then(|address| dialable(address, &join.urls[0])) {
-            Some(address) if is_meant(name) && !name.contains([',', '=', ' ']) => {
-                peers.push((name.clone(), address));
-            }
-            Some(address) => peers.push((id.to_string(), address)),
-            None => eprintln!(
-                "warning: the address of {} is unknown; add it to network.peers, or this node cannot dial that peer",
-                printable(name)
-            ),
-        }
-    }
-    peers
-}
-
-/// Makes a reported address dialable, or returns `None` if it is invalid. A wildcard IP is replaced with the host of
-/// `url`: the node at `url` reports its own address as a wildcard if it listens on all interfaces and has no advertised
-/// address.
-fn dialable(address: &str, url: &str) -> Option<String> {
-    let address = match address.parse::<SocketAddr>() {
-        Ok(socket) if socket.ip().is_unspecified() => {
-            format!("{}:{}", dgt_client::url::parsed(url)?.host()?, socket.port())
-        }
-        _ => address.to_owned(),
-    };
-    is_endpoint(&address).then_some(address)
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{dialable, listen_address};
+    use super::listen_address;
 
     #[test]
     fn a_node_listens_on_all_interfaces_unless_its_address_is_loopback() {
         let listens = ["localhost:1", "[::1]:1", "new.example:1", "[2001:db8::1]:1"]
             .map(|address| listen_address(address).unwrap().to_string());
         assert_eq!(listens, ["127.0.0.1:1", "[::1]:1", "0.0.0.0:1", "[::]:1"]);
-    }
-
-    #[test]
-    fn a_wildcard_stands_for_the_node_that_was_asked_and_invalid_addresses_are_dropped() {
-        let url = "https://a1.example:8108";
-        assert_eq!(dialable("0.0.0.0:8101", url).unwrap(), "a1.example:8101");
-        assert_eq!(dialable("a2.example:8101", url).unwrap(), "a2.example:8101");
-        assert_eq!(dialable("a2.example:1,b1=b1.example:1", url), None);
     }
 }

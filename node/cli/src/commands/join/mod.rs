@@ -2,24 +2,22 @@
 
 mod flags;
 mod folder;
-mod network;
 mod next_steps;
 
 use std::io::Write;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Result, ensure};
 use ledger_types::Topology;
-use txfamilies::topology::{ChangeStep, TopologyChange, check_name};
+use txfamilies::topology::TopologyChange;
 
 pub(super) use self::flags::Join;
 use self::folder::MachineKeys;
-use self::network::ServedNetwork;
 use crate::client::Connection;
+use crate::joining::{NewValidator, ServedNetwork};
 use crate::local_node::Port;
 use crate::membership::read_changeable;
 use crate::node_flags::settings_of;
 use crate::output::printable;
-use dgt::config::parse_validator;
 use dgt::home::Home;
 use dgt::home::unused;
 
@@ -62,33 +60,11 @@ impl Join {
             );
             return Ok(None);
         }
-        let name = self.name.clone();
-        let address = self.address.clone();
-        let step = match committee.validators().any(|(_, validator)| validator.name == name) {
-            true => ChangeStep::Replace { name, vote_key, net_key, address },
-            false => {
-                check_name(&name).map_err(anyhow::Error::msg).context("--name")?;
-                let cluster = self.cluster(committee)?;
-                ChangeStep::Add { name, cluster, vote_key, net_key, address, delegate: true }
-            }
-        };
+        let machine =
+            NewValidator { name: self.name.clone(), address: self.address.clone(), vote_key, net_key };
+        let step = machine.step(committee, self.cluster.as_deref())?;
         // Do not check the step against the committee. The step may be valid only when combined with the steps that
         // admit other machines.
         Ok(Some(TopologyChange { steps: vec![step], force: false }))
-    }
-
-    fn cluster(&self, committee: &Topology) -> Result<String> {
-        let clusters = committee.clusters();
-        let occupied: Vec<&str> =
-            clusters.iter().filter(|it| it.size() > 0).map(|it| it.name.as_str()).collect();
-        let index = parse_validator(&self.name).map(|id| usize::from(id.cluster));
-        Ok(match (&self.cluster, index, &occupied[..]) {
-            (Some(cluster), ..) => cluster.clone(),
-            (_, Some(index), _) => {
-                clusters.get(index).map_or_else(|| format!("c{}", index + 1), |it| it.name.clone())
-            }
-            (.., [only]) => (*only).to_owned(),
-            _ => bail!("choose a cluster with --cluster: {}, or a new one", printable(&occupied.join(", "))),
-        })
     }
 }

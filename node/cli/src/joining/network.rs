@@ -10,20 +10,20 @@ use ledger_types::{BlockId, NetworkId, Topology};
 use crate::client::Connection;
 use dgt::runs::{Checkpoint, Cursor};
 
-pub(super) struct ServedNetwork {
-    pub(super) file: NetworkFile,
-    pub(super) epoch: u64,
-    pub(super) committee: Topology,
-    pub(super) checkpoint: Option<Checkpoint>,
+pub(crate) struct ServedNetwork {
+    pub(crate) file: NetworkFile,
+    pub(crate) epoch: u64,
+    pub(crate) committee: Topology,
+    pub(crate) checkpoint: Option<Checkpoint>,
     /// Each validator's `HOST:PORT`, by name. Unlike the other fields, the addresses are not verified. This is safe
     /// because every link authenticates its peer.
-    pub(super) addresses: BTreeMap<String, String>,
+    pub(crate) addresses: BTreeMap<String, String>,
 }
 
 impl ServedNetwork {
     /// Fetches the network's details from `node` and verifies them against the network id. If `block` is given, the
     /// node must also prove that this block is final in its chain.
-    pub(super) fn fetch(node: &Connection, id: NetworkId, block: Option<BlockId>) -> Result<Self> {
+    pub(crate) fn fetch(node: &Connection, id: NetworkId, block: Option<BlockId>) -> Result<Self> {
         let NetworkHistory { mut anchor, answer } = node.ask(|node| node.history(id))?;
         let mut checkpoint = None;
         if let Some(block) = block {

@@ -1,0 +1,101 @@
+//! A member's Compose project.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use anyhow::{Context as _, Result, bail};
+
+use super::deployment::{DeployedNode, Deployment};
+use super::site::SiteFile;
+use crate::compose_file::{FILE, container_anchors};
+
+/// The ports in the container.
+const PEER_PORT: u16 = 8101;
+const API_PORT: u16 = 8108;
+
+pub(super) fn files(deployment: &Deployment) -> Result<Vec<SiteFile>> {
+    let project = format!("{}-{}", deployment.member, deployment.network.name().replace('.', "-"));
+    let variables = format!(
+        "# The volumes are named after the project, so this folder can be moved.\n\
+         COMPOSE_PROJECT_NAME={}\n\n\
+         # DGT_IMAGE=dgt:{}\n\
+         # DGT_MEMORY=4g\n\
+         # DGT_CPUS=1\n\
+         # The address of this machine on which the REST interface is published.\n\
+         # DGT_BIND=127.0.0.1\n",
+        project.to_ascii_lowercase(),
+        env!("CARGO_PKG_VERSION")
+    );
+    Ok(vec![
+        SiteFile::public("network.toml", deployment.network.to_toml()),
+        SiteFile::initial(".env", variables),
+        SiteFile::derived(FILE, services(deployment)?, deployment.has_password()),
+    ])
+}
+
+pub(super) fn commands(deployment: &Deployment, bundle: impl Fn(&str) -> String) -> Vec<String> {
+    let import = |DeployedNode { name, .. }: &DeployedNode| {
+        format!("docker compose run --rm -T {name} keys import - < {}", bundle(name))
+    };
+    deployment.nodes.iter().map(import).chain(["docker compose up -d".to_owned()]).collect()
+}
+
+fn services(deployment: &Deployment) -> Result<String> {
+    let mut text = format!(
+        "# The nodes of {} in the network {}, written by `dgt deploy compose`.\n\
+         # Put your own changes into .env and docker-compose.override.yml.\n\n{}\nservices:",
+        deployment.member,
+        deployment.network.name(),
+        container_anchors()
+    );
+    let mut volumes = String::new();
+    for (node, api_port) in deployment.nodes.iter().zip(api_ports(&deployment.nodes)?) {
+        let DeployedNode { name, port, .. } = node;
+        writeln!(text, "\n  \"{name}\":\n    <<: *node\n    command: [start, --network, /network.toml]")?;
+        writeln!(text, "    environment:")?;
+        let own =
+            [("network.address", format!("0.0.0.0:{PEER_PORT}")), ("network.advertise", node.address())];
+        for (setting, value) in own.iter().chain(&deployment.settings) {
+            writeln!(
+                text,
+                "      DGT_{}: {}",
+                setting.replace('.', "_").to_ascii_uppercase(),
+                literal(value)
+            )?;
+        }
+        writeln!(text, "    ports:\n      - \"{port}:{PEER_PORT}\"")?;
+        writeln!(text, "      - \"${{DGT_BIND:-127.0.0.1}}:{api_port}:{API_PORT}\"")?;
+        writeln!(text, "    volumes:\n      - {name}_data:/dgt\n      - {name}_keys:/dgt/keys")?;
+        writeln!(text, "      - ./network.toml:/network.toml:ro")?;
+        writeln!(volumes, "  {name}_data:\n  {name}_keys:")?;
+    }
+    text += "\n# Never snapshot or copy a volume with keys: it is how a node notices that its data is old.\n";
+    Ok(text + "volumes:\n" + &volumes)
+}
+
+/// The machine's port for each node's REST interface: as far above its port for peers as in the container, or else the
+/// next one that the project does not use.
+fn api_ports(nodes: &[DeployedNode]) -> Result<Vec<u16>> {
+    let mut used = BTreeMap::new();
+    for DeployedNode { name, port, .. } in nodes {
+        if let Some(other) = used.insert(*port, name) {
+            bail!(
+                "{other} and {name} both need port {port}: write a project for each machine, with --node NAME"
+            );
+        }
+    }
+    let mut ports = Vec::new();
+    for node in nodes {
+        let usual = node.port.checked_add(API_PORT - PEER_PORT).unwrap_or(API_PORT);
+        let free = (usual..=u16::MAX).chain(API_PORT..usual).find(|port| !used.contains_key(port));
+        let port = free.context("no port is left for the REST interface")?;
+        used.insert(port, &node.name);
+        ports.push(port);
+    }
+    Ok(ports)
+}
+
+/// Quotes text for YAML, whose strings include JSON's, and keeps Compose from substituting variables in it.
+fn literal(text: &str) -> String {
+    serde_json::Value::from(text.replace('$', "$$")).to_string()
+}

@@ -1,0 +1,183 @@
+//! What a member's nodes need to run, checked against the network's id. Compose and Helm differ only in how they write it.
+
+use std::path::Path;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use dgt_client::url::{is_own_machine, masked};
+use genesis::NetworkFile;
+use ledger_types::{NetworkId, PublicKey, Topology};
+use txfamilies::topology::TopologyChange;
+
+use super::flags::DeployFlags;
+use crate::client::Connection;
+use crate::joining::{NewValidator, ServedNetwork, peers};
+use crate::membership::read_changeable;
+use crate::output::printable;
+use dgt::config::format_peers;
+use dgt::home::company::{Company, CompanyNode, parse_label};
+use dgt::home::network_file::{check_time, read_network};
+
+pub(super) struct Deployment {
+    /// Like the nodes' names, it has passed [`parse_label`].
+    pub(super) member: String,
+    pub(super) admin_key: PublicKey,
+    pub(super) network: NetworkFile,
+    pub(super) nodes: Vec<DeployedNode>,
+    /// The settings that all nodes need to join, by name. Empty for the founders of a network.
+    pub(super) settings: Vec<(&'static str, String)>,
+    /// Admits the nodes that the committee does not list yet.
+    pub(super) change: Option<TopologyChange>,
+}
+
+pub(super) struct DeployedNode {
+    pub(super) name: String,
+    host: String,
+    /// The port at which the other validators reach it.
+    pub(super) port: u16,
+}
+
+impl DeployedNode {
+    fn new(node: &CompanyNode, network: &NetworkFile) -> Result<Self> {
+        let name = parse_label(&node.name).map_err(anyhow::Error::msg)?;
+        let listed = network.addresses().get(&name);
+        let address = node.address.as_ref().or(listed);
+        let address = address
+            .with_context(|| format!("neither the member nor the network has an address for {name}"))?;
+        if let Some(listed) = listed.filter(|listed| *listed != address) {
+            eprintln!(
+                "warning: {name} is at {address}, but the network file tells the others to dial {listed}"
+            );
+        }
+        warn_of_loopback(&format!("http://{address}"), address);
+        let (host, port) = address.rsplit_once(':').context("the address has no port")?;
+        Ok(Self { name, host: host.to_owned(), port: port.parse()? })
+    }
+
+    pub(super) fn address(&self) -> String {
+        format!("{}:{}", self.host, self.port)
+    }
+}
+
+impl Deployment {
+    pub(super) fn read(flags: &DeployFlags) -> Result<Self> {
+        let file = flags.member_file();
+        ensure!(file.exists(), "{} does not exist; `dgt member init` creates it", file.display());
+        let company = Company::read(&file)?;
+        let member = parse_label(&company.name).map_err(anyhow::Error::msg)?;
+        let own = selected(&company, &flags.nodes)?;
+        let given = flags.network.as_deref().map(|path| verified(path, flags.network_id)).transpose()?;
+        let connection = flags.join.first().map(|url| Connection::new(url.clone()));
+        let fetch = |connection| ServedNetwork::fetch(connection, flags.network_id, flags.block);
+        let served = connection.as_ref().map(fetch).transpose()?;
+        let network =
+            given.or_else(|| Some(served.as_ref()?.file.clone())).context("pass --network or --join")?;
+        let nodes = own.iter().map(|node| DeployedNode::new(node, &network)).collect::<Result<_>>()?;
+        let mut deployment =
+            Self { member, admin_key: company.admin_key, network, nodes, settings: Vec::new(), change: None };
+        match connection.zip(served) {
+            Some((connection, served)) => deployment.join(flags, &own, &connection, &served)?,
+            None => deployment.check_founders(&own)?,
+        }
+        Ok(deployment)
+    }
+
+    /// Whether a URL in the settings has a password, which makes the files that contain them secret.
+    pub(super) fn has_password(&self) -> bool {
+        self.settings.iter().any(|(_, value)| masked(value) != *value)
+    }
+
+    fn check_founders(&self, own: &[&CompanyNode]) -> Result<()> {
+        let topology = self.network.topology();
+        check_time(&self.network)?;
+        for node in own {
+            let name = &node.name;
+            ensure!(
+                is_listed(topology, node)?,
+                "the network file does not list the keys of {name}. If the network is new, it was created from \
+                 other keys; to join a running one, or to deploy a node that joined it, pass --join URL"
+            );
+            ensure!(
+                topology.find(&node.vote_key) == topology.find_by_net_key(&node.net_key),
+                "the network file lists the net key of {name}, but with another vote key"
+            );
+        }
+        let names = topology.validators().map(|(_, validator)| validator.name.as_str());
+        let is_alone = |name: &str| matches!(own, [only] if only.name == name);
+        let lacking: Vec<&str> =
+            names.filter(|name| !self.network.addresses().contains_key(*name) && !is_alone(name)).collect();
+        ensure!(
+            lacking.is_empty(),
+            "the network file has no address for {}: add lines such as a1 = \"HOST:PORT\" under [addresses], which \
+             does not change the network's id",
+            printable(&lacking.join(", "))
+        );
+        if !self.network.settings().authorized_keys.contains(&self.admin_key) {
+            eprintln!("warning: the network file does not list the admin key of {}", self.member);
+        }
+        Ok(())
+    }
+
+    fn join(
+        &mut self,
+        flags: &DeployFlags,
+        own: &[&CompanyNode],
+        connection: &Connection,
+        served: &ServedNetwork,
+    ) -> Result<()> {
+        let mut change = TopologyChange::default();
+        for (node, deployed) in own.iter().zip(&self.nodes) {
+            if !is_listed(&served.committee, node)? {
+                let CompanyNode { name, vote_key, net_key, .. } = (*node).clone();
+                let new = NewValidator { name, address: deployed.address(), vote_key, net_key };
+                change.steps.push(new.step(&served.committee, flags.cluster.as_deref())?);
+            }
+        }
+        if !change.steps.is_empty() {
+            if let Err(reason) = read_changeable(connection)?.check(&change) {
+                eprintln!("warning: as it stands, the change will be refused. {}", printable(&reason));
+            }
+            self.change = Some(change);
+        }
+        flags.join.iter().for_each(|url| warn_of_loopback(url, &masked(url)));
+        self.settings.push(("network.join", flags.join.join(",")));
+        self.settings.extend(served.checkpoint.map(|it| ("network.checkpoint", it.to_string())));
+        let in_file = Vec::from_iter(self.network.addresses().clone());
+        let others = peers(served, &flags.join[0], None, in_file.clone()).split_off(in_file.len());
+        self.settings.extend((!others.is_empty()).then(|| ("network.peers", format_peers(&others))));
+        Ok(())
+    }
+}
+
+fn selected<'a>(company: &'a Company, names: &[String]) -> Result<Vec<&'a CompanyNode>> {
+    if let Some(name) = names.iter().find(|name| !company.nodes.iter().any(|node| node.name == **name)) {
+        let known = Vec::from_iter(company.nodes.iter().map(|node| node.name.as_str())).join(", ");
+        bail!("--node {}: {} has only {}", printable(name), company.name, printable(&known));
+    }
+    Ok(company.nodes.iter().filter(|node| names.is_empty() || names.contains(&node.name)).collect())
+}
+
+fn verified(path: &Path, id: NetworkId) -> Result<NetworkFile> {
+    let network = read_network(path)?;
+    let found = network.genesis().with_context(|| path.display().to_string())?.lineage.current();
+    ensure!(
+        found == id,
+        "{} belongs to network {found}, not to {id}: ask for the right file",
+        path.display()
+    );
+    Ok(network)
+}
+
+/// Looks for the net key, because a node may have rotated its vote key.
+fn is_listed(committee: &Topology, node: &CompanyNode) -> Result<bool> {
+    let listed = committee.find_by_net_key(&node.net_key).and_then(|id| committee.validator(id));
+    if let Some(other) = listed.filter(|validator| validator.name != node.name) {
+        bail!("the network lists the keys of {} under the name {}", node.name, printable(&other.name));
+    }
+    Ok(listed.is_some())
+}
+
+fn warn_of_loopback(url: &str, shown: &str) {
+    if is_own_machine(url) {
+        eprintln!("warning: in a container, {} leads to that container itself", printable(shown));
+    }
+}

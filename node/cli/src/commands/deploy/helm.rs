@@ -1,0 +1,88 @@
+//! The chart, and the values of each of a member's releases. `docker/chart/values.yaml` explains them.
+
+use std::path::Path;
+
+use anyhow::{Context as _, Result, ensure};
+use serde_json::json;
+
+use super::admin_secrets;
+use super::deployment::{DeployedNode, Deployment};
+use super::site::SiteFile;
+use crate::output::{DocumentFormat, print_document};
+
+#[derive(rust_embed::Embed)]
+#[folder = "../../docker/chart"]
+struct ChartFiles;
+
+const CHART: &str = "chart";
+
+pub(super) fn files(deployment: &Deployment, site: &Path) -> Result<Vec<SiteFile>> {
+    let mut files = Vec::new();
+    for name in ChartFiles::iter() {
+        let file = ChartFiles::get(&name).with_context(|| format!("the chart lacks {name}"))?;
+        files.push(SiteFile::public(Path::new(CHART).join(&*name), file.data));
+    }
+    ensure!(!files.is_empty(), "this dgt was built without the chart");
+    refuse_other_templates(site, &files)?;
+    for (index, node) in deployment.nodes.iter().enumerate() {
+        let name = &node.name;
+        let values = values(deployment, node, index == 0)?;
+        files.push(SiteFile::derived(format!("{name}.yaml"), values, deployment.has_password()));
+        files.push(SiteFile::secrets(format!("{name}-admin"), admin_secrets::generate(name)?));
+    }
+    Ok(files)
+}
+
+pub(super) fn commands(deployment: &Deployment, bundle: impl Fn(&str) -> String) -> Vec<String> {
+    let install = |DeployedNode { name, .. }: &DeployedNode| {
+        [
+            format!(
+                "kubectl create secret generic {name} --from-file {} --from-file {name}-admin/",
+                bundle(name)
+            ),
+            format!("helm install {name} ./{CHART} -f {name}.yaml"),
+        ]
+    };
+    deployment.nodes.iter().flat_map(install).collect()
+}
+
+/// Helm would install a template that an earlier version has left behind.
+fn refuse_other_templates(site: &Path, chart: &[SiteFile]) -> Result<()> {
+    let folder = site.join(CHART);
+    for found in std::fs::read_dir(folder.join("templates")).into_iter().flatten().flatten() {
+        // An interrupted run leaves NAME.tmp, which the next one replaces.
+        let is_own = |path: &Path| [path, &path.with_added_extension("tmp")].contains(&&*found.path());
+        ensure!(
+            chart.iter().any(|file| is_own(&site.join(&file.path))),
+            "{} is not part of this version's chart: remove it, or all of {}",
+            found.path().display(),
+            folder.display()
+        );
+    }
+    Ok(())
+}
+
+/// The objects that several nodes share belong to the release of the first.
+fn values(deployment: &Deployment, node: &DeployedNode, is_first: bool) -> Result<Vec<u8>> {
+    let mut values = json!({
+        "node": node.name,
+        "member": deployment.member,
+        "advertise": node.address(),
+        "network": deployment.network.to_toml(),
+    });
+    for (name, value) in &deployment.settings {
+        match *name {
+            "network.join" => values["join"] = json!(value),
+            name => values["settings"][name] = json!(value),
+        }
+    }
+    if is_first && deployment.nodes.len() > 1 {
+        values["memberService"] = json!(true);
+        values["disruptionBudget"] = json!({"minAvailable": deployment.nodes.len() - 1});
+    }
+    let mut text =
+        b"# Written by `dgt deploy helm`. Put your own values into another file, and pass both with -f.\n"
+            .to_vec();
+    print_document(&mut text, DocumentFormat::Yaml, &values)?;
+    Ok(text)
+}

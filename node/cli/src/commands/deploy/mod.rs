@@ -1,0 +1,67 @@
+//! `dgt deploy`: turns a member's public keys and a network into a `Deployment`, and that into files for Compose or
+//! Helm. It reads no private key.
+
+mod admin_secrets;
+mod compose;
+mod deployment;
+mod flags;
+mod helm;
+mod site;
+
+use std::io::Write;
+use std::path::Path;
+
+use anyhow::Result;
+use clap::Subcommand;
+use ledger_types::setting::AUTHORIZED_KEYS;
+
+use self::deployment::Deployment;
+use self::flags::DeployFlags;
+use self::site::SiteFile;
+use crate::joining::CHANGE_FILE;
+use crate::membership::words::summary;
+use crate::output::shell_word;
+
+#[derive(Debug, Subcommand)]
+pub(super) enum Deploy {
+    /// Write a Compose project with the member's nodes.
+    Compose(DeployFlags),
+    /// Write the Helm chart and, for each of the member's nodes, its values and the secrets of its admin port.
+    Helm(DeployFlags),
+}
+
+impl Deploy {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let (Self::Compose(flags) | Self::Helm(flags)) = &self;
+        let deployment = Deployment::read(flags)?;
+        let bundles = flags.secrets_from_site()?;
+        let bundle = |node: &str| quoted(&bundles.join(format!("{node}.keys")));
+        let (mut files, commands) = match self {
+            Self::Compose(_) => (compose::files(&deployment)?, compose::commands(&deployment, bundle)),
+            Self::Helm(_) => (helm::files(&deployment, &flags.out)?, helm::commands(&deployment, bundle)),
+        };
+        let change = deployment.change.as_ref();
+        files.extend(change.map(|change| SiteFile::public(CHANGE_FILE, change.to_json() + "\n")));
+        site::write(&flags.out, &files, flags.force)?;
+
+        let network = &deployment.network;
+        writeln!(out, "network   {} {}", network.name(), network.lineage().current())?;
+        for node in &deployment.nodes {
+            writeln!(out, "node      {} at {}", node.name, node.address())?;
+        }
+        writeln!(out, "\nLet all validators reach these addresses. Then run:\n  cd {}", quoted(&flags.out))?;
+        commands.iter().try_for_each(|command| writeln!(out, "  {command}"))?;
+        if let Some(change) = change {
+            writeln!(out, "\nThe members must still agree to {}.", summary(change))?;
+            writeln!(out, "Send {} to one of them, who proposes it:", flags.out.join(CHANGE_FILE).display())?;
+            writeln!(out, "  dgt topology change {CHANGE_FILE} --key ADMIN_KEY")?;
+            writeln!(out, "To vote on settings, your admin key must be in {AUTHORIZED_KEYS}:")?;
+            writeln!(out, "  {}", deployment.admin_key)?;
+        }
+        Ok(())
+    }
+}
+
+fn quoted(path: &Path) -> String {
+    shell_word(&path.to_string_lossy())
+}

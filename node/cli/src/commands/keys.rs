@@ -1,0 +1,87 @@
+//! `dgt keys`.
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, ensure};
+use clap::Subcommand;
+
+use dgt::home::Home;
+use dgt::home::key_bundle::KeyBundle;
+use dgt::home::key_import::Imported;
+use dgt::home::keys::KeyFiles;
+use dgt::home::network_file::write_with_mode;
+
+#[derive(Debug, Subcommand)]
+pub(super) enum Keys {
+    /// Write a node's secret keys to one file, a bundle. The node may be running. The admin key is left out.
+    Export {
+        /// The bundle, or - for standard output.
+        file: PathBuf,
+        /// The node's folder.
+        #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
+        home: PathBuf,
+        /// Replace the file if it exists.
+        #[arg(long)]
+        force: bool,
+    },
+    /// Put the keys of a bundle into a node's folder. If the folder has keys, only check that they are the bundle's.
+    Import {
+        /// The bundle from `dgt member init` or `dgt keys export`, or - for standard input.
+        file: PathBuf,
+        /// The node's folder.
+        #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
+        home: PathBuf,
+    },
+}
+
+impl Keys {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Export { file, home, force } => export(out, &Home::new(&home)?, &file, force),
+            Self::Import { file, home } => import(out, &Home::new(&home)?, &file),
+        }
+    }
+}
+
+fn export(out: &mut dyn Write, home: &Home, file: &Path, force: bool) -> Result<()> {
+    let text = KeyBundle::of(home)?.to_toml()?;
+    if file == Path::new("-") {
+        out.write_all(text.as_bytes())?;
+    } else {
+        let name = file.display();
+        ensure!(force || file.symlink_metadata().is_err(), "{name} exists; use --force to replace it");
+        write_with_mode(file, &text, 0o600)?;
+        writeln!(out, "wrote {name}; keep it secret")?;
+    }
+    let admin = KeyFiles::new(&home.keys(), "admin").private;
+    if admin.exists() {
+        eprintln!("note: a bundle has no admin key; save {} separately", admin.display());
+    }
+    Ok(())
+}
+
+fn import(out: &mut dyn Write, home: &Home, file: &Path) -> Result<()> {
+    let bundle = match file == Path::new("-") {
+        true => KeyBundle::read(std::io::stdin().lock()).context("reading standard input")?,
+        false => KeyBundle::read_file(file)?,
+    };
+    let imported = bundle.import(home)?;
+    let folder = home.keys();
+    let folder = folder.display();
+    match imported {
+        Imported::New => {
+            writeln!(out, "imported the keys into {folder}")?;
+            writeln!(out, "If this node has run before, see docs/operate/recovery.md before you start it.")?;
+        }
+        Imported::Same => writeln!(out, "{folder} has these keys already")?,
+        Imported::Outdated => {
+            writeln!(out, "kept the keys in {folder}")?;
+            eprintln!(
+                "warning: the bundle is outdated: the node has another vote key now, and could not vote if it were \
+                 restored from this bundle. Replace the bundle with one from `dgt keys export`"
+            );
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,122 @@
+//! Imports a key bundle into a node's folder.
+//!
+//! A container may do this before each start. So a folder that has its keys is only compared with the bundle: adding
+//! what it lacks would bring back keys that `dgt rotate --forget` has deleted.
+
+use std::fs::{DirBuilder, File};
+use std::os::unix::fs::DirBuilderExt as _;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use ledger::durable::{TempFolder, sync_folder};
+
+use crate::home::Home;
+use crate::home::key_bundle::{KeyBundle, VOTE};
+use crate::home::keys::{KeyFiles, write_line};
+use crate::reason::reason;
+use crate::text_file::read_text_file;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Imported {
+    /// The folder had no keys, or only those of an interrupted import.
+    New,
+    /// The folder has the bundle's keys already.
+    Same,
+    /// The folder has rotated its vote key since the bundle was made.
+    Outdated,
+}
+
+impl KeyBundle {
+    /// Writes the keys to a folder that has none. No file is ever replaced.
+    ///
+    /// # Errors
+    /// Fails if a key is invalid, if the folder belongs to another node, or if it lacks the bundle's newer vote key.
+    pub fn import(&self, home: &Home) -> Result<Imported> {
+        let folder = home.keys();
+        let lock = || {
+            std::fs::create_dir_all(home.path())?;
+            DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
+            let lock = File::open(&folder)?;
+            lock.lock()?;
+            Ok::<_, std::io::Error>((lock, TempFolder::create(&folder.join("import.tmp"))?))
+        };
+        let (_lock, staging) = lock().with_context(|| format!("writing to {}", folder.display()))?;
+        let staged = Home::new(staging.path())?;
+        self.stage(&staged)?;
+        let is_there = |name| KeyFiles::new(&folder, name).private.symlink_metadata().is_ok();
+        match is_there(VOTE) && is_there("net") {
+            true => self.compare(home),
+            false => self.complete(home, &staged).map(|()| Imported::New),
+        }
+    }
+
+    /// Writes all files to an empty folder, and reads the keys back as a node would.
+    fn stage(&self, staged: &Home) -> Result<()> {
+        let folder = staged.keys();
+        std::fs::create_dir(&folder).with_context(|| format!("creating {}", folder.display()))?;
+        for (name, key) in &self.keys {
+            let files = KeyFiles::new(&folder, name);
+            write_line(&files.private, key.private.trim(), 0o600)?;
+            write_line(&files.public, &key.public, 0o644)?;
+        }
+        if let Some(line) = &self.committee_changed {
+            write_line(&staged.changed_committee_marker(), line, 0o644)?;
+        }
+        // The temporary folder is gone by the time that someone reads the message.
+        let without_folder = |error| reason(&error).replace(&format!("{}/", folder.display()), "");
+        Self::of(staged)
+            .map(drop)
+            .map_err(|error| anyhow!("the bundle is damaged: {}", without_folder(error)))
+    }
+
+    fn compare(&self, home: &Home) -> Result<Imported> {
+        let held = Self::of(home)?;
+        let ((vote, net), (held_vote, held_net)) = (self.public()?, held.public()?);
+        let folder = home.keys();
+        let folder = folder.display();
+        ensure!(
+            net == held_net,
+            "this is another node's bundle: its net key is {net}, but the one in {folder} is {held_net}"
+        );
+        if vote == held_vote {
+            return Ok(Imported::Same);
+        }
+        let has = |bundle: &Self, key: String, is_named: fn(&str) -> bool| {
+            bundle.keys.iter().any(|(name, it)| is_named(name) && it.public == key)
+        };
+        if has(&held, vote.to_string(), |name| name == "vote.next") {
+            return Ok(Imported::Same);
+        }
+        ensure!(
+            !has(self, held_vote.to_string(), |name| name.starts_with("vote-")),
+            "the bundle has a newer vote key than {folder}, and an import replaces no key: stop the node, empty that \
+             folder, and import again"
+        );
+        Ok(Imported::Outdated)
+    }
+
+    /// Moves the staged files that the folder lacks.
+    fn complete(&self, home: &Home, staged: &Home) -> Result<()> {
+        let folder = home.keys();
+        let mut moves = vec![(staged.changed_committee_marker(), home.changed_committee_marker())];
+        // The private vote key goes last, so a folder that has it is complete.
+        let others = self.keys.keys().map(String::as_str).filter(|name| *name != VOTE);
+        for name in others.chain([VOTE]) {
+            let (from, to) = (KeyFiles::new(&staged.keys(), name), KeyFiles::new(&folder, name));
+            for (from, to) in [(from.public, to.public), (from.private, to.private)] {
+                ensure!(
+                    to.symlink_metadata().is_err()
+                        || read_text_file(&to)?.trim().eq_ignore_ascii_case(read_text_file(&from)?.trim()),
+                    "{} is not the key in this bundle, and an import replaces no key: is the bundle outdated, or \
+                     another node's?",
+                    to.display()
+                );
+                moves.push((from, to));
+            }
+        }
+        for (from, to) in moves.iter().filter(|(from, to)| from.exists() && to.symlink_metadata().is_err()) {
+            let moved = std::fs::rename(from, to).and_then(|()| sync_folder(&folder));
+            moved.with_context(|| format!("writing {}", to.display()))?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,86 @@
+//! The table `[addresses]` of the network file.
+
+use std::process::Command;
+
+use tests::binary::run;
+use tests::node::{Home, Node, Start};
+use tests::released;
+use tests::testnet::{free_ports, wait};
+
+use super::{dgt, found, network_id, text};
+use crate::membership::common::{assert_says, batch, wait_votes_in};
+
+/// Creates a network of `a1` and `a2` with these ports in its file, and returns its id.
+fn pair(home: &Home, ports: [u16; 2]) -> String {
+    dgt(home, &format!("member init alpha --node a1=127.0.0.1:{} a2=127.0.0.1:{}", ports[0], ports[1])).ok();
+    for node in ["a1", "a2"] {
+        dgt(home, &format!("keys import alpha/{node}.keys --home {node}")).ok();
+    }
+    found(home, "alpha.pub")
+}
+
+fn start(home: &Home, node: &str, port: u16, peers: &str) -> Node {
+    let start = Start::new(&home.beside(node)).arg("--network").arg("network.toml");
+    let start = start.arg(format!("--set=network.address=127.0.0.1:{port}"));
+    start.arg(format!("--set=network.peers={peers}")).serve()
+}
+
+#[test]
+fn nodes_dial_the_files_addresses_unless_their_settings_have_others() {
+    let home = Home::new();
+    let base = free_ports(4);
+    // Nothing listens at either address in the file.
+    let id = pair(&home, [base + 2, base + 3]);
+    let second = start(&home, "a2", base + 1, "");
+    let first = start(&home, "a1", base, &format!("c1-2=127.0.0.1:{}", base + 1));
+    wait_votes_in(first.client(), 0);
+    first.client().commit(&batch("by the setting"));
+    first.stop();
+
+    let file = text(&home, "network.toml").replace(&format!(":{}", base + 3), &format!(":{}", base + 1));
+    std::fs::write(home.scratch("network.toml"), file).unwrap();
+    assert_eq!(network_id(&dgt(&home, "genesis show network.toml").ok()), id);
+    let first = start(&home, "a1", base, "");
+    wait_votes_in(first.client(), 0);
+    first.client().commit(&batch("by the new file"));
+    let served = first.client().get("/network").to_string();
+    assert!(served.contains("time_ms") && !served.contains("[addresses]"), "{served}");
+    first.stop();
+
+    let doctor = format!("doctor --home a1 --api 127.0.0.1:0 --set network.address=127.0.0.1:{base}");
+    let report = dgt(&home, &doctor).stdout;
+    assert!(report.contains("network.peers") && !report.contains("cannot reach"), "{report}");
+    second.stop();
+    wait("doctor dials the stored address", || match dgt(&home, &doctor).stdout {
+        report if report.contains(&format!("at 127.0.0.1:{}", base + 1)) => Ok(()),
+        report => Err(report),
+    });
+}
+
+#[test]
+fn invalid_addresses_are_named() {
+    let home = Home::new();
+    pair(&home, [1, 2]);
+    let good = text(&home, "network.toml");
+    for (from, to, words) in [("a2 = ", "a3 = ", "\"a3\" is not the name"), (":2\"", "\"", "not HOST:PORT")] {
+        std::fs::write(home.scratch("bad.toml"), good.replace(from, to)).unwrap();
+        assert_says(&dgt(&home, "genesis show bad.toml").failed(1), words);
+    }
+}
+
+#[test]
+#[ignore = "needs the previous release"]
+fn the_previous_release_reads_the_same_network_once_the_table_is_removed() {
+    let home = Home::new();
+    pair(&home, [1, 2]);
+    let file = home.scratch("network.toml");
+    let with_table = text(&home, "network.toml").replace("protocol = 3", "protocol = 2");
+    std::fs::write(&file, &with_table).unwrap();
+    let id = network_id(&dgt(&home, "genesis show network.toml").ok());
+    let show = || run(Command::new(released::PREVIOUS.dgt()).args(["genesis", "show"]).arg(&file));
+    assert_says(&show().failed(1), "unknown field `addresses`");
+    let mut table: toml::Table = with_table.parse().unwrap();
+    table.remove("addresses").unwrap();
+    std::fs::write(&file, table.to_string()).unwrap();
+    assert_eq!(network_id(&show().ok()), id);
+}

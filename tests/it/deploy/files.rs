@@ -1,0 +1,157 @@
+//! What `dgt deploy` writes and refuses.
+
+use tests::binary::run;
+use tests::node::{Home, Start};
+use tests::testnet::{Testnet, free_ports};
+use tests::workspace;
+
+use super::{dgt, found, mode, secrets_of, text, texts_in};
+use crate::membership::common::{assert_says, batch, status};
+
+/// Creates a network in which alpha has these nodes. Returns the arguments of `dgt deploy` for alpha.
+fn network(home: &Home, nodes: &str) -> String {
+    dgt(home, &format!("member init alpha --node {nodes}")).ok();
+    dgt(home, "member init beta --node b1=b.example:8101").ok();
+    format!("alpha --network network.toml --network-id {}", found(home, "alpha.pub beta.pub"))
+}
+
+#[test]
+fn a_wrong_network_or_member_writes_nothing() {
+    let home = Home::new();
+    let alpha = network(&home, "a1=a.example:8101");
+    dgt(&home, "member init gamma --node g1=g.example:8101").ok();
+    let good = text(&home, "network.toml");
+    let line = |start: &str| good.lines().find(|line| line.starts_with(start)).unwrap();
+    std::fs::write(home.scratch("forged.toml"), good.replace(line("approval"), "approval_threshold = 1"))
+        .unwrap();
+    std::fs::write(home.scratch("lacking.toml"), good.replace(line("b1 = "), "")).unwrap();
+    for (arguments, words) in [
+        (alpha.replace("network.toml", "forged.toml"), "ask for the right file"),
+        (alpha.replace("network.toml", "lacking.toml"), "no address for b1"),
+        (alpha.replace("alpha", "gamma"), "does not list the keys of g1"),
+        (alpha.replace("alpha", "delta"), "delta.pub does not exist"),
+        (format!("{alpha} --node b1"), "alpha has only a1"),
+    ] {
+        for tool in ["compose", "helm"] {
+            assert_says(&dgt(&home, &format!("deploy {tool} {arguments} --out site")).failed(1), words);
+        }
+    }
+    assert!(!home.scratch("site").exists());
+}
+
+#[test]
+fn a_repeated_command_keeps_edits_and_secrets() {
+    let home = Home::new();
+    let alpha = network(&home, "a1=a.example:8101");
+    for (tool, file) in [("compose", "site/docker-compose.yml"), ("helm", "site/a1.yaml")] {
+        let deploy = format!("deploy {tool} {alpha} --out site");
+        assert_says(&dgt(&home, &deploy).ok(), " ../alpha/a1.keys");
+        std::fs::write(home.scratch("site/.env"), "DGT_CPUS=2\n").unwrap();
+        let files = texts_in(&home.scratch("site"));
+        for member in ["alpha/", "alpha.pub"] {
+            dgt(&home, &deploy.replace("alpha", member)).ok();
+        }
+        std::fs::write(home.scratch(file), "edited").unwrap();
+        assert_says(&dgt(&home, &deploy).failed(1), "--force");
+        assert_eq!(text(&home, file), "edited");
+        dgt(&home, &format!("{deploy} --force")).ok();
+        assert_eq!(texts_in(&home.scratch("site")), files);
+    }
+    std::fs::write(home.scratch("site/chart/templates/old.yaml"), "").unwrap();
+    assert_says(
+        &dgt(&home, &format!("deploy helm {alpha} --out site --force")).failed(1),
+        "old.yaml is not part",
+    );
+}
+
+#[test]
+fn nodes_of_one_project_get_different_ports() {
+    let home = Home::new();
+    let alpha = network(&home, "a1=a.example:8101 a2=a.example:8108 a3=other.example:8101");
+    assert_says(&dgt(&home, &format!("deploy compose {alpha} --out site")).failed(1), "--node NAME");
+    dgt(&home, &format!("deploy compose {alpha} --out site --node a1 --node a2")).ok();
+    let file = text(&home, "site/docker-compose.yml");
+    for words in ["\"8101:8101\"", "\"8108:8101\"", "}:8109:8108\"", "}:8115:8108\"", "\"a.example:8108\""] {
+        assert_says(&file, words);
+    }
+}
+
+#[test]
+fn helm_gets_the_whole_chart_and_no_secret_outside_the_admin_folders() {
+    let home = Home::new();
+    let alpha = network(&home, "a1=a.example:8101 a2=a.example:8102 a3=a.example:8103");
+    let printed = dgt(&home, &format!("deploy helm {alpha} --out site")).ok();
+    let contents = |folder| Vec::from_iter(texts_in(folder).into_iter().map(|(_, text)| text));
+    let (written, source) = (home.scratch("site/chart"), workspace::root().join("docker/chart"));
+    assert_eq!(contents(&written), contents(&source));
+    assert_says(&text(&home, "site/a1.yaml"), "minAvailable: 2");
+    assert!(!text(&home, "site/a2.yaml").contains("minAvailable"));
+
+    let mut keys = secrets_of(&text(&home, "alpha/a1.keys"));
+    keys.push(text(&home, "alpha/admin.priv").trim().to_owned());
+    let token = text(&home, "site/a1-admin/backup.token");
+    for (path, text) in texts_in(&home.scratch("site")).into_iter().chain([("output".into(), printed)]) {
+        assert!(!keys.iter().any(|key| text.contains(key)), "{}", path.display());
+        let is_secret = text.contains("PRIVATE KEY") || text.contains(token.trim());
+        assert!(
+            !is_secret || path.parent().unwrap().to_str().unwrap().ends_with("-admin"),
+            "{}",
+            path.display()
+        );
+    }
+    assert_eq!(
+        ["admin.key", "backup.token"].map(|file| mode(&home, &format!("site/a1-admin/{file}"))),
+        [0o600; 2]
+    );
+}
+
+#[test]
+fn the_token_and_the_certificate_allow_backups_and_nothing_more() {
+    let home = Home::new().beside("node");
+    dgt(&home, &format!("deploy helm {} --out site", network(&home, "a1=a.example:8101"))).ok();
+    std::fs::create_dir_all(home.scratch("node/etc")).unwrap();
+    let secret = |file: &str| home.scratch("site/a1-admin").join(file);
+    std::fs::copy(secret("operators.toml"), home.scratch("node/etc/operators.toml")).unwrap();
+    let port = free_ports(1);
+    let node = Start::new(&home)
+        .arg(format!("--admin=127.0.0.1:{port}"))
+        .arg(format!("--set=admin.tls_certificate={}", secret("admin.crt").display()))
+        .arg(format!("--set=admin.tls_key={}", secret("admin.key").display()))
+        .serve();
+    let ask = |words: &str| {
+        let mut command = home.command();
+        command.args(words.split(' ')).arg(format!("--url=https://localhost:{port}"));
+        run(command.arg("--token-file").arg(secret("backup.token")).env("SSL_CERT_FILE", secret("admin.crt")))
+    };
+    ask("backup create monday").ok();
+    assert_says(&ask("log debug").failed(1), "admin");
+    node.stop();
+}
+
+#[test]
+fn a_later_member_gets_the_peers_and_a_change_that_admits_it() {
+    let network = Testnet::start(1, 1);
+    let home = network.home(0);
+    let id = status(network.client(0))["network_id"].as_str().unwrap().to_owned();
+    network.commit(0, &batch("a certified block"));
+    let block = network.client(0).get("/blocks?limit=1")["head"].as_str().unwrap().to_owned();
+    let url = network.client(0).url();
+    dgt(home, "member init epsilon --node e1=e.example:8101").ok();
+    let join = format!("epsilon --join {url},https://ann:pa$s@other.example --network-id {id} --out site");
+    dgt(home, &format!("deploy helm {}", join.replace(&id, &"0".repeat(64)))).failed(1);
+    assert!(!home.scratch("site").exists());
+
+    let helm = dgt(home, &format!("deploy helm {join}"));
+    assert_says(&helm.stderr, "leads to that container itself");
+    assert_says(&helm.ok(), "add e1 at e.example:8101 to cluster c1");
+    let values = text(home, "site/e1.yaml");
+    assert_says(&values, &format!("join: \"{url},"));
+    assert_says(&values, "settings:\n  network.peers: \"c1-1=127.0.0.1:");
+    dgt(home, &format!("deploy compose {join} --block {block}")).ok();
+    let compose = text(home, "site/docker-compose.yml");
+    assert_says(&compose, "ann:pa$$s@");
+    assert_says(&compose, &block);
+    assert_eq!(["site/e1.yaml", "site/docker-compose.yml"].map(|file| mode(home, file)), [0o600; 2]);
+    let proposal = format!("topology change site/change.json --force --key net/keys/admin.priv --url {url}");
+    assert_says(&dgt(home, &proposal).ok(), "waits for e1");
+}

@@ -1,0 +1,112 @@
+//! `dgt keys export` and `dgt keys import`.
+
+use std::fs::File;
+
+use tests::binary::run;
+use tests::node::{Home, Start};
+
+use super::{dgt, mode, secrets_of, text, texts_in};
+use crate::membership::common::assert_says;
+
+fn with_two_bundles() -> Home {
+    let home = Home::new();
+    dgt(&home, "member init alpha --node a1=a.example:1 a2=a.example:2").ok();
+    home
+}
+
+#[test]
+fn an_import_fills_a_new_folder_once_and_refuses_another_nodes_bundle() {
+    let home = with_two_bundles();
+    let bundle = File::open(home.scratch("alpha/a1.keys")).unwrap();
+    let piped = run(home.command().args(["keys", "import", "-", "--home", "new/a1"]).stdin(bundle));
+    assert_says(&piped.ok(), "imported");
+    assert_eq!([mode(&home, "new/a1/keys/vote.priv"), mode(&home, "new/a1/keys/net.priv")], [0o600; 2]);
+    let files = texts_in(&home.scratch("new/a1"));
+    assert_eq!(files.len(), 4, "{files:?}");
+
+    let again = dgt(&home, "keys import alpha/a1.keys --home new/a1");
+    assert_eq!(again.stderr, "");
+    assert_says(&again.ok(), "has these keys already");
+    assert_says(&dgt(&home, "keys import alpha/a2.keys --home new/a1").failed(1), "another node's bundle");
+    assert_eq!(texts_in(&home.scratch("new/a1")), files);
+    assert_eq!(dgt(&home, "keys export - --home new/a1").ok(), text(&home, "alpha/a1.keys"));
+}
+
+#[test]
+fn an_interrupted_import_is_completed_only_by_the_same_bundle() {
+    let home = with_two_bundles();
+    dgt(&home, "keys import alpha/a1.keys --home a1").ok();
+    let whole = texts_in(&home.scratch("a1"));
+    for missing in [&["vote.priv"][..], &["vote.priv", "vote.pub", "net.priv"]] {
+        missing.iter().for_each(|file| std::fs::remove_file(home.scratch("a1/keys").join(file)).unwrap());
+        let rest = texts_in(&home.scratch("a1"));
+        assert_says(&dgt(&home, "keys import alpha/a2.keys --home a1").failed(1), "replaces no key");
+        assert_eq!(texts_in(&home.scratch("a1")), rest);
+        std::fs::create_dir_all(home.scratch("a1/keys/import.tmp/keys")).unwrap();
+        dgt(&home, "keys import alpha/a1.keys --home a1").ok();
+        assert_eq!(texts_in(&home.scratch("a1")), whole);
+    }
+}
+
+#[test]
+fn after_a_rotation_the_old_bundle_is_outdated_and_brings_no_key_back() {
+    let home = Home::new().beside("node");
+    let node = Start::new(&home).serve();
+    let rotate = format!("rotate --home node --url {}", node.client().url());
+    let exported = dgt(&home, "keys export old.keys --home node");
+    assert_says(&exported.stderr, "no admin key");
+    assert_eq!(mode(&home, "old.keys"), 0o600);
+    dgt(&home, &rotate).ok();
+    assert_says(&dgt(&home, "keys export old.keys --home node").failed(1), "--force");
+    dgt(&home, "keys export new.keys --home node").ok();
+    dgt(&home, &format!("{rotate} --forget")).ok();
+    node.stop();
+
+    let files = texts_in(&home.scratch("node/keys"));
+    let old = dgt(&home, "keys import old.keys --home node");
+    assert_says(&old.stderr, "the bundle is outdated");
+    old.ok();
+    assert_eq!(dgt(&home, "keys import new.keys --home node").stderr, "");
+    assert_eq!(texts_in(&home.scratch("node/keys")), files);
+
+    dgt(&home, "keys import old.keys --home stale").ok();
+    assert_says(&dgt(&home, "keys import new.keys --home stale").failed(1), "a newer vote key");
+
+    dgt(&home, "keys import new.keys --home restored").ok();
+    let restored = texts_in(&home.scratch("restored/keys"));
+    let names: Vec<_> =
+        restored.iter().map(|(path, _)| path.file_name().unwrap().to_str().unwrap()).collect();
+    assert_eq!(
+        names.join(" "),
+        "committee-changed net.priv net.pub vote-0.priv vote-0.pub vote.priv vote.pub"
+    );
+}
+
+#[test]
+fn a_damaged_bundle_writes_nothing_and_its_keys_are_not_quoted() {
+    let home = with_two_bundles();
+    let good = text(&home, "alpha/a1.keys");
+    let secrets = secrets_of(&good);
+    let other = &secrets_of(&text(&home, "alpha/a2.keys"))[0];
+    for (bundle, words) in [
+        (String::new(), "it is empty"),
+        (good[..good.len() - 2].to_owned(), "expected a key bundle"),
+        (good[..good.find("[keys.vote]").unwrap()].to_owned(), "no vote key"),
+        (good.replace(&secrets[0], other), "damaged: net.pub is not the public key of net.priv"),
+        (good.replace(&secrets[1], &secrets[1][1..]), "damaged: vote.priv"),
+        (good.replace("[keys.net]", "[keys.admin]"), "admin key"),
+        (good.replace("[keys.net]", "[keys.\"../net\"]"), "not a node's"),
+        (format!("committee_changed = \"x\"\n{good}"), "damaged"),
+        (secrets[0].clone(), "line 1"),
+        (text(&home, "alpha.pub"), "expected a key bundle"),
+        (" ".repeat(2 << 20), "larger than 1 MiB"),
+    ] {
+        std::fs::write(home.scratch("bad.keys"), bundle).unwrap();
+        let refusal = dgt(&home, "keys import bad.keys --home a1").failed(1);
+        assert_says(&refusal, words);
+        assert!(!secrets.iter().chain([other]).any(|key| refusal.contains(&key[1..20])), "{refusal}");
+        assert!(!home.scratch("a1").exists() || texts_in(&home.scratch("a1")).is_empty());
+    }
+    std::fs::write(home.scratch("windows.keys"), format!("\u{feff}{}", good.replace('\n', "\r\n"))).unwrap();
+    dgt(&home, "keys import windows.keys --home a1").ok();
+}
