@@ -166,6 +166,7 @@ fn category_of(port: AuditedPort, request: &Request) -> Option<AuditCategory> {
     let path = request.uri().path();
     match (port, path.strip_prefix("/legacy").unwrap_or(path)) {
         (_, "/healthz" | "/readyz" | "/metrics") => None,
+        (AuditedPort::Admin, "/spare") => None,
         (AuditedPort::Admin, _) => Some(AuditCategory::Admin),
         (_, "/batches") if request.method() == Method::POST => Some(AuditCategory::Write),
         (_, "/subscriptions" | "/events" | "/live") => Some(AuditCategory::Connect),

@@ -13,6 +13,7 @@ use ledger_types::family::TransactionFamily;
 use crate::config::{Flag, Settings, resolve};
 use crate::families::Families;
 use crate::home::Home;
+use crate::home::declared_start::DeclaredStart;
 use crate::log::ProcessLog;
 use crate::reason::reason;
 use crate::serving::Stopper;
@@ -138,8 +139,21 @@ impl NodeBuilder {
             own.follow.is_empty() || operator == Operator::Silent,
             "a replica has no votes to restore or trust; to make it a validator, remove --follow or network.follow"
         );
+        let declared =
+            if own.follow.is_empty() { DeclaredStart::read(&home)? } else { DeclaredStart::Nothing };
+        if declared == DeclaredStart::Void {
+            tracing::warn!("`dgt next-start --trust-vote-store` was given for other files, and is ignored");
+        }
+        let operator = if operator == Operator::Silent { declared.operator() } else { operator };
         let families = Arc::new(Families::with(families)?);
         let settings = NodeSettings { home, network, rebuild, operator, own, families, sql_worker, log };
+        // By then the vote store has recorded the consequences. A start that fails earlier does not count.
+        let started = |report: &Started<'_>| {
+            if declared != DeclaredStart::Nothing {
+                DeclaredStart::remove(report.home)?;
+            }
+            started(report)
+        };
         OpenNode::open(settings)?.run(started, on_failure)
     }
 }

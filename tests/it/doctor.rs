@@ -228,6 +228,30 @@ fn files_of_another_user_are_found() {
 }
 
 #[test]
+#[ignore = "needs root"]
+fn mount_points_that_root_lends_to_the_nodes_group_are_accepted() {
+    tools::require_root();
+    let (home, _) = stopped::node();
+    let (root, keys) = (home.path(), home.path().join("keys"));
+    run(Command::new("chown").args(["-R", "12345:12345"]).arg(&root)).ok();
+    for folder in [&root, &keys] {
+        chown(folder, Some(0), None).unwrap();
+        set_mode(folder, 0o2775);
+    }
+    examine(&home).one("keys", "error", &["other users can write"]);
+    let _mounts = [&root, &keys].map(|folder| Mount::over(folder, &["--bind", folder.to_str().unwrap()]));
+    examine(&home).assert_no_findings();
+
+    set_mode(&keys, 0o2777);
+    examine(&home).one("keys", "error", &["other users can write"]);
+    set_mode(&keys, 0o2775);
+    chown(&keys, None, Some(54_321)).unwrap();
+    let found = examine(&home);
+    found.one("keys", "error", &["other users can write"]);
+    assert!(found.one("folder", "error", &["another user"]).fix.starts_with("chown -R 12345:12345"));
+}
+
+#[test]
 fn problems_with_settings_and_ports_are_found() {
     let (home, _) = stopped::node();
     let settings = home.path().join("etc/dgt.toml");

@@ -4,6 +4,7 @@
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use serde_json::Value;
+use tests::binary::{Ran, run};
 use tests::client::HeadBlock;
 use tests::lmdb::{self, CONSENSUS};
 use tests::load::{key, set};
@@ -57,6 +58,68 @@ fn an_older_vote_store_is_detected_and_signs_nothing() {
     }
     check_votes(Start::new(&home).arg("--trust-vote-store").serve(), "operator decided");
     check_votes(home.start(), "by itself again");
+}
+
+fn next_start(home: &Home, flags: &[&str]) -> Ran {
+    run(home.command().arg("next-start").args(flags).arg("--home").arg(home.path()))
+}
+
+#[test]
+fn a_declaration_applies_to_one_start_and_to_the_files_that_it_was_made_for() {
+    let home = Home::new();
+    let trust = || next_start(&home, &["--trust-vote-store"]);
+    assert!(trust().failed(1).contains("not a node's folder"));
+    let node = home.start();
+    node.client().commit(&batch("old"));
+    let head = node.client().head();
+    assert!(trust().failed(1).contains(&node.pid().to_string()));
+    node.stop();
+    let backup = home.scratch("backup");
+    copy_files(&home.data(), &backup);
+    check_votes(home.start(), "new");
+    let check_doubts = || {
+        let node = home.start();
+        check_not_voting(&node, &head, "forgot", &["--trust-vote-store"]);
+        node.stop()
+    };
+
+    // The wrong order: the restore comes after the declaration.
+    trust().ok();
+    copy_files(&backup, &home.data());
+    assert!(check_doubts().contains("was given for other files"));
+
+    // A declaration that comes back with a saved `keys` folder.
+    trust().ok();
+    let file = home.path().join("keys/next-start");
+    std::fs::copy(&file, home.scratch("saved")).unwrap();
+    std::fs::rename(home.scratch("saved"), &file).unwrap();
+    check_doubts();
+
+    trust().ok();
+    assert!(next_start(&home, &["--cancel"]).ok().contains("nothing is declared"));
+    check_doubts();
+
+    trust().ok();
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    Start::new(&home).arg(format!("--component=tcp://{}", taken.local_addr().unwrap())).refusal();
+    check_votes(home.start(), "after a failed start");
+    copy_files(&backup, &home.data());
+    check_doubts();
+}
+
+#[test]
+fn a_declared_restore_makes_a_node_doubt_its_votes() {
+    let home = Home::new();
+    let node = home.start();
+    node.client().commit(&batch("old"));
+    let head = node.client().head();
+    node.stop();
+    std::fs::write(home.path().join("keys/next-start"), "resto").unwrap();
+    assert!(home.refusal().contains("next-start is damaged"));
+    next_start(&home, &["--restored", "--trust-vote-store"]).failed(2);
+    next_start(&home, &["--restored"]).ok();
+    check_not_voting(&home.start(), &head, "forgot", &[]);
+    assert!(next_start(&home, &[]).ok().contains("nothing is declared"));
 }
 
 #[test]

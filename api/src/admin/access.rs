@@ -80,6 +80,10 @@ fn check_anonymous(request: &Request, has_login: bool) -> Result<(), String> {
         "/operators" if !request.method().is_safe() => {
             "add the first operator with `dgt operator add --home`"
         }
+        // Any user of the machine could read the ledger this way, past the login.
+        path if has_login && path.strip_prefix("/backups/").is_some_and(|rest| rest.contains('/')) => {
+            "with api.login, fetching a backup needs an operator's token; see `dgt operator add`"
+        }
         _ if is_from_loopback(request) && has_literal_host(request) => return Ok(()),
         _ => "a node without operators accepts this request only via localhost; see `dgt operator add`",
     };

@@ -1,14 +1,25 @@
-//! `/backups`: lists, creates and deletes backup sets.
+//! `/backups`: lists, creates, serves and deletes backup sets.
 
-use axum::extract::{Path, Request, State};
-use axum::response::Response;
+use axum::extract::{Path, Query, Request, State};
+use axum::http::Uri;
+use axum::response::{IntoResponse as _, Response};
 use dgt_api_types::BackupRequest;
+use serde::Deserialize;
 use tokio::sync::oneshot;
 
 use super::context::{AdminContext, invalid};
 use crate::audit::AuditNote;
 use crate::envelope;
 use crate::error::ApiResult;
+
+/// A file is sent in parts, so that each request has a limit on its time and memory.
+const PART_BYTES: u64 = 4 << 20;
+
+#[derive(Deserialize)]
+struct PartRequest {
+    #[serde(default)]
+    offset: u64,
+}
 
 /// `GET /backups`.
 pub(super) async fn list(State(admin): State<AdminContext>) -> ApiResult {
@@ -35,6 +46,17 @@ pub(super) async fn create(State(admin): State<AdminContext>, request: Request) 
     let deleted = created.deleted.iter().filter_map(|folder| folder.rsplit('/').next());
     note.detail(&deleted.fold(detail, |detail, name| format!("{detail}, deleted {name}")));
     Ok(envelope::data(created, None))
+}
+
+/// `GET /backups/{name}/{file}`.
+pub(super) async fn part(
+    State(admin): State<AdminContext>,
+    Path((name, file)): Path<(String, String)>,
+    uri: Uri,
+) -> ApiResult {
+    let (name, file) = (name.parse().map_err(invalid)?, file.parse().map_err(invalid)?);
+    let Query(PartRequest { offset }) = Query::try_from_uri(&uri).map_err(invalid)?;
+    Ok(admin.call(move |node| node.backups.read(&name, &file, offset, PART_BYTES)).await?.into_response())
 }
 
 /// `DELETE /backups/{name}`.

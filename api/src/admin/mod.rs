@@ -38,6 +38,7 @@ pub fn admin_router(state: ApiState, services: AdminServices) -> Router {
         (View, "/backup_progress", get(backups::progress)),
         (Backup, "/backups", post(backups::create)),
         (Backup, "/backups/{name}", delete(backups::delete)),
+        (Backup, "/backups/{name}/{file}", get(backups::part)),
         (Admin, "/log", put(log::replace)),
         (Admin, "/operators", post(operators::add)),
         (Admin, "/operators/{name}", delete(operators::remove)),
@@ -49,6 +50,7 @@ pub fn admin_router(state: ApiState, services: AdminServices) -> Router {
         .route("/metrics", get(metrics::scrape))
         .route("/healthz", get(health::alive))
         .route("/readyz", get(health::ready))
+        .route("/spare", get(health::spare))
         .with_state(Arc::clone(&admin.shared));
     for (role, path, handler) in routes {
         let guard = from_fn_with_state((admin.clone(), role), access::require);

@@ -70,6 +70,9 @@ pub trait BackupStore: Send + Sync + 'static {
         is_cancelled: &(dyn Fn() -> bool + Sync),
     ) -> Result<CreatedBackup, AdminError>;
 
+    /// Reads up to `limit` bytes of a file that belongs to a set. The result is empty at the end of the file.
+    fn read(&self, name: &SafeName, file: &SafeName, offset: u64, limit: u64) -> Result<Vec<u8>, AdminError>;
+
     /// `None` unless a set is being created.
     fn progress(&self) -> Option<BackupProgress>;
 

@@ -85,6 +85,15 @@ impl AdminClient {
         self.send(&Request::get(path))
     }
 
+    /// Fetches a response that is not JSON.
+    pub(super) fn bytes(&self, path: &str) -> Result<Vec<u8>> {
+        let response = self.client.send(&Request::get(path))?;
+        if response.status.is_success() {
+            return Ok(response.body);
+        }
+        self.data_of(response).map(|_| Vec::new())
+    }
+
     pub(super) fn put<T: DeserializeOwned>(&self, path: &str, text: &str) -> Result<T> {
         self.send(&Request::new(Method::PUT, path).body(text))
     }

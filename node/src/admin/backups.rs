@@ -1,9 +1,11 @@
 //! Manages the backup sets in a running node's `backup` folder.
 
+use std::fs::File;
+use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use api::{AdminError, BackupProgress, BackupRequest, BackupStore, BackupSummary, CreatedBackup, SafeName};
 use ledger::Ledger;
 use ledger::backup::{NewSet, OnProgress, SetError, SetProgress, StoredSet};
@@ -96,6 +98,24 @@ impl BackupStore for LiveBackups {
             Err(error) => tracing::warn!(set = %request.name, %error, "backup failed"),
         }
         created
+    }
+
+    fn read(&self, name: &SafeName, file: &SafeName, offset: u64, limit: u64) -> Result<Vec<u8>, AdminError> {
+        let StoredSet { folder, manifest } = StoredSet::open(&self.folder(name)).map_err(admin_error)?;
+        // An operator may have put other files into the folder, such as the node's keys.
+        let dumps = manifest.files.iter().map(|it| it.dump.as_str());
+        let mut own = dumps.chain(manifest.runs().iter().map(|it| it.file.as_str())).chain(["manifest.json"]);
+        if !own.any(|own| own == file.as_str()) {
+            return Err(AdminError::Conflict(format!("the set {name} has no file {file}")));
+        }
+        let path = folder.join(file.as_str());
+        let read = || {
+            let mut file = File::open(&path)?;
+            file.seek(SeekFrom::Start(offset.min(file.metadata()?.len())))?;
+            let mut part = Vec::new();
+            file.take(limit).read_to_end(&mut part).map(|_| part)
+        };
+        read().with_context(|| format!("reading {}", path.display())).map_err(admin_error)
     }
 
     fn progress(&self) -> Option<BackupProgress> {

@@ -49,6 +49,7 @@ use crate::batches::{Admission, Broadcast, Collector};
 use crate::clock::Clock;
 use crate::fault::Fault;
 use crate::home::Home;
+use crate::home::declared_start::DeclaredStart;
 use crate::home::signing_key::SigningKey;
 use crate::network::Links;
 use crate::thread;
@@ -100,7 +101,8 @@ pub fn foresee(
     committee: &Topology,
 ) -> Result<Option<String>> {
     halt::HaltFile::new(&home.keys(), network_id).check()?;
-    vote_store::foresee(votes, &home.vote_generation_file(), network_id, committee)
+    let operator = DeclaredStart::read(home)?.operator();
+    vote_store::foresee(votes, &home.vote_generation_file(), network_id, committee, operator)
 }
 
 impl Engine {

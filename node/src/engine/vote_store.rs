@@ -104,10 +104,10 @@ pub(super) fn foresee(
     file: &Path,
     network_id: NetworkId,
     topology: &Topology,
+    operator: Operator,
 ) -> Result<Option<String>> {
     let host = host(votes, file, network_id, has_peers(topology))?;
-    let (start, loaded) =
-        begin(&mut Untouched(votes), &host, Operator::Silent).context("loading the vote store")?;
+    let (start, loaded) = begin(&mut Untouched(votes), &host, operator).context("loading the vote store")?;
     // A replica's folder looks like that of a validator that has lost its vote history. But a replica has never voted,
     // so do not report a loss.
     let is_replica = start.previous.is_none() && loaded.damaged.is_empty() && host.file.is_none();

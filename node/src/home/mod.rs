@@ -2,6 +2,7 @@
 
 pub mod agent_key;
 pub mod company;
+pub mod declared_start;
 pub mod file_system;
 pub mod identity;
 pub mod key_bundle;
@@ -15,6 +16,7 @@ pub mod peers;
 pub mod refusal;
 pub mod signing_key;
 pub mod unused;
+pub mod volume;
 pub mod vote_keys;
 
 use std::io::ErrorKind;
@@ -26,6 +28,7 @@ use ledger::store::{FileKind, FileName};
 use rustix::fs::{Access, access};
 
 use crate::home::refusal::{Refusal, Subject};
+use crate::home::volume::group_of_volume;
 use crate::reason::SANDBOX_HINT;
 
 #[derive(Clone, Debug)]
@@ -99,10 +102,14 @@ impl Home {
     }
 
     /// The user and group that own the node's folder. Exception: if root owns the folder, and `keys` and `data` have
-    /// the same owner, returns their owner. This case is typical when `keys` and `data` are mount points.
+    /// the same owner, returns their owner. This case is typical when `keys` and `data` are mount points. A volume
+    /// that root lends to a group counts as belonging to the owner of the net key.
     pub fn owner(&self) -> Option<(u32, u32)> {
         let of = |path: &Path| std::fs::metadata(path).ok().map(|found| (found.uid(), found.gid()));
-        let [home, keys, data] = [of(&self.root), of(&self.keys()), of(&self.data())];
+        let of_part = |folder: PathBuf| {
+            group_of_volume(&folder).and_then(|_| of(&self.keys().join("net.priv"))).or_else(|| of(&folder))
+        };
+        let [home, keys, data] = [of(&self.root), of_part(self.keys()), of_part(self.data())];
         match home {
             Some((0, _)) if keys.is_some() && keys == data => keys,
             home => home,

@@ -3,7 +3,9 @@
 
 mod audit;
 pub(crate) mod common;
+mod fetch;
 mod live;
 mod numbered;
 mod pages;
 mod roles;
+mod spare;

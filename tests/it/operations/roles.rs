@@ -14,6 +14,7 @@ const ROUTES: &[(&str, &str, &str)] = &[
     ("GET /backup_progress", "view", ""),
     ("GET /operators", "view", ""),
     ("POST /backups", "backup", r#"{"name": "new"}"#),
+    ("GET /backups/new/manifest.json", "backup", ""),
     ("DELETE /backups/new", "backup", ""),
     ("POST /query/reindex", "admin", ""),
     ("PUT /log", "admin", "warn"),

@@ -26,6 +26,7 @@ mod keys;
 mod log_filter;
 mod mdb;
 mod member;
+mod next_start;
 mod operator;
 mod peer;
 mod processor;
@@ -175,6 +176,9 @@ enum Command {
     Verify(verify::Verify),
     /// Roll a stopped node back to a block that all members agreed on. The chain continues under a new network id.
     Rollback(rollback::Rollback),
+    /// Declare --restored or --trust-vote-store for a stopped node's next start only. Without a flag, show what is
+    /// declared.
+    NextStart(next_start::NextStart),
     /// Verify offline that a block is final, using the response from /blocks/{id}/certificate.
     VerifyCertificate(VerifyCertificate),
     /// Verify a proof offline: a proof of a state value, of a value's absence, of a transaction or of a receipt.
@@ -284,6 +288,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Mdb(mdb) => mdb.run(out),
         Command::Verify(verify) => verify.run(out),
         Command::Rollback(rollback) => rollback.run(out),
+        Command::NextStart(next) => next.run(out),
         Command::VerifyCertificate(verify) => verify.run(out),
         Command::VerifyProof(verify) => verify.run(out),
         Command::Healthcheck(healthcheck) => healthcheck.run(out),

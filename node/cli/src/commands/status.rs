@@ -4,10 +4,10 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::Args;
-use dgt_client::Client;
-use dgt_client::api::{Following, NodeState, Offender, Transition};
+use dgt_client::api::{Following, Health, NodeState, Offender, Transition};
+use dgt_client::{Client, Request, StatusCode};
 
 use crate::client::Connection;
 use crate::local_node::Port;
@@ -145,6 +145,10 @@ pub(super) struct Healthcheck {
     /// Seconds to wait for a response.
     #[arg(long, default_value_t = 5, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=600))]
     timeout: u64,
+    /// Succeed only if the network would also keep its quorum without this node. Only the admin port answers this, so
+    /// $DGT_API_URL is ignored.
+    #[arg(long)]
+    spare: bool,
 }
 
 impl Healthcheck {
@@ -153,15 +157,33 @@ impl Healthcheck {
         let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
         // --home overrides DGT_API_URL, which may be set for other commands.
         let url = match (self.url, &self.home) {
-            (None, None) => variable("DGT_API_URL").map(|url| url.to_string_lossy().into_owned()),
+            (None, None) if !self.spare => {
+                variable("DGT_API_URL").map(|url| url.to_string_lossy().into_owned())
+            }
             (url, _) => url,
         };
         let home = || self.home.or(variable("DGT_HOME").map(PathBuf::from));
         let connection = url.map(Connection::new).map_or_else(|| local_admin(home()), Ok)?;
-        connection.probe(Duration::from_secs(self.timeout), Client::ready)?;
+        let patience = Duration::from_secs(self.timeout);
+        if self.spare {
+            return check_spare(out, &connection, patience);
+        }
+        connection.probe(patience, Client::ready)?;
         writeln!(out, "ready")?;
         Ok(())
     }
+}
+
+fn check_spare(out: &mut dyn Write, connection: &Connection, patience: Duration) -> Result<()> {
+    let response = connection.probe(patience, |node| node.send(&Request::get("/spare")))?;
+    ensure!(
+        ![StatusCode::NOT_FOUND, StatusCode::UNAUTHORIZED].contains(&response.status),
+        "{}: {}; --spare needs the admin port of a node with dgt 0.2.0 or later",
+        response.url,
+        response.status
+    );
+    response.json::<Health>()?;
+    Ok(writeln!(out, "ready, and the network can spare this node")?)
 }
 
 /// A connection to the admin port of the node whose folder is `home`.

@@ -12,8 +12,8 @@ use ledger::Ledger;
 use ledger::backup::{CreatedSet, NewSet, OnProgress};
 use ledger::store::FileKind;
 
-use super::remote;
 use super::report::{print_manifest, with_progress};
+use super::{fetch, remote};
 use crate::admin_client::OptionalAdmin;
 use crate::output::printable;
 use crate::place::{Place, read_network};
@@ -39,13 +39,17 @@ pub(crate) struct Create {
     /// new set.
     #[arg(long, value_name = "N")]
     keep: Option<NonZeroUsize>,
+    /// Move the new set from the node into this folder, and verify it there. --keep then applies to this folder.
+    #[arg(long, value_name = "DIR", requires = "url", conflicts_with_all = ["home", "directory"])]
+    fetch: Option<PathBuf>,
 }
 
 impl Create {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let created = match self.admin.client()? {
-            Some(client) => remote::create(&client, &self.request()?)?,
-            None => backup::finish(with_progress(|progress| self.of_stopped(progress))?, self.keep)?,
+        let created = match (self.admin.client()?, &self.fetch) {
+            (Some(client), Some(folder)) => fetch::create(&client, self.request()?, folder)?,
+            (Some(client), None) => remote::create(&client, &self.request()?)?,
+            (None, _) => backup::finish(with_progress(|progress| self.of_stopped(progress))?, self.keep)?,
         };
         writeln!(out, "{}: created", printable(&created.folder))?;
         print_manifest(out, &created.manifest)?;

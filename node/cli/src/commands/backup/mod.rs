@@ -1,6 +1,7 @@
 //! `dgt backup`: manages backup sets. Each set contains all files of a node's ledger.
 
 mod create;
+mod fetch;
 mod list;
 mod remote;
 mod report;

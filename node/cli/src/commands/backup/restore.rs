@@ -22,6 +22,9 @@ pub(crate) struct Restore {
     set: PathBuf,
     #[command(flatten)]
     place: Place,
+    /// The network file to check the set against, if the node's folder has none yet.
+    #[arg(long, value_name = "FILE")]
+    network: Option<PathBuf>,
     /// Replace existing files.
     #[arg(long)]
     replace: bool,
@@ -33,7 +36,7 @@ pub(crate) struct Restore {
 impl Restore {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let data = self.place.data()?;
-        let network_file = self.place.network_file()?;
+        let network_file = self.place.network_file()?.or_else(|| self.network.clone());
         let network = network_file.as_deref().map(read_network).transpose()?;
         let set = StoredSet::open(&self.set)?;
         // The network as it was when the set was made. For a set of another network, staging fails.
@@ -83,7 +86,7 @@ impl Restore {
             return Ok(restoring.stage(progress)?);
         }
         let genesis = network
-            .context("an incremental set needs the node's etc/network.toml: restore that file first")?;
+            .context("an incremental set needs the node's etc/network.toml: restore that file first, or pass --network")?;
         let staged = restoring.stage(progress)?;
         let ledger = open_existing(staged.folder(), genesis)?;
         backup::apply_runs(set, ledger, genesis, progress).with_context(|| self.failure())?;

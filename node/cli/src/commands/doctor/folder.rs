@@ -10,6 +10,7 @@ use dgt::config::{file_values, has_password};
 use dgt::home::Home;
 use dgt::home::keys::{ADMIN, KeyFiles};
 use dgt::home::node_keys::{read, unreadable};
+use dgt::home::volume::group_of_volume;
 use dgt::home::vote_keys::VoteKeys;
 
 /// The permission bits for owner, group and others.
@@ -47,7 +48,8 @@ pub(super) fn folder(home: &Home) -> Vec<Finding> {
     let mut open = Vec::new();
     for (path, metadata) in parts(home) {
         let is_written = [home.keys(), home.data()].iter().any(|folder| path.starts_with(folder));
-        if metadata.uid() != uid && (is_written || metadata.mode() & EVERYBODY_READS == 0) {
+        let is_own = metadata.uid() == uid || is_own_volume(home, &path);
+        if !is_own && (is_written || metadata.mode() & EVERYBODY_READS == 0) {
             foreign.push(path.clone());
         }
         if metadata.is_dir() && metadata.mode() & EVERYBODY_WRITES != 0 {
@@ -86,6 +88,11 @@ pub(super) fn folder(home: &Home) -> Vec<Finding> {
     findings
 }
 
+/// Whether root lends this mount point to the node's group. In a pod, nobody could change that.
+fn is_own_volume(home: &Home, folder: &Path) -> bool {
+    group_of_volume(folder).is_some_and(|group| home.owner().is_some_and(|(_, gid)| gid == group))
+}
+
 /// The folder and its readable entries, two levels deep.
 fn parts(home: &Home) -> Vec<(PathBuf, Metadata)> {
     let entries = |path: &Path| {
@@ -102,8 +109,9 @@ fn parts(home: &Home) -> Vec<(PathBuf, Metadata)> {
 /// public key. Missing keys are left for `Identity` to report, because the set of required keys depends on the network.
 pub(super) fn keys(home: &Home) -> Vec<Finding> {
     let mut findings = Vec::new();
+    let forbidden = if is_own_volume(home, &home.keys()) { EVERYBODY_WRITES } else { STRANGERS_WRITE };
     if let Ok(metadata) = std::fs::metadata(home.keys())
-        && metadata.mode() & STRANGERS_WRITE != 0
+        && metadata.mode() & forbidden != 0
     {
         let path = home.keys();
         let mode = metadata.mode() & ALL;

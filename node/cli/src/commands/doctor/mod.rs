@@ -36,6 +36,7 @@ use crate::ports::is_of_another_process;
 use crate::process::{Pid, holder};
 use dgt::config::{Settings, unknown_variables};
 use dgt::home::Home;
+use dgt::home::declared_start::DeclaredStart;
 use dgt::home::identity::{Beginning, Identity, Seat};
 use dgt::home::names;
 use dgt::home::network_file::read_network;
@@ -96,7 +97,9 @@ impl Doctor {
             }
         };
         // Run the same identity check that the next start will run.
-        let identity = Identity::read(&home, &settings, self.network.as_deref(), Operator::Silent);
+        // A damaged declaration is reported with the files.
+        let operator = DeclaredStart::read(&home).map_or(Operator::Silent, DeclaredStart::operator);
+        let identity = Identity::read(&home, &settings, self.network.as_deref(), operator);
         let (seat, mut network) = match identity {
             Ok(identity) if identity.beginning() == Beginning::Nothing => (identity.seat, Vec::new()),
             Ok(_) => (None, Vec::new()),
