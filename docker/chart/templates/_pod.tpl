@@ -56,6 +56,8 @@ volumeMounts:
   args: [keys, import, /etc/dgt/bundle/node.keys]
   {{- include "dgt.homeContainer" . | nindent 2 }}
     - {name: bundle, mountPath: /etc/dgt/bundle}
+    # This creates the folder for the pod's group. The mount of operators.toml would create it for root alone.
+    - {name: data, mountPath: /dgt/etc, subPath: etc}
 {{- end -}}
 
 {{- define "dgt.homeVolumes" -}}
