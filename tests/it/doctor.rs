@@ -239,7 +239,9 @@ fn mount_points_that_root_lends_to_the_nodes_group_are_accepted() {
         set_mode(folder, 0o2775);
     }
     examine(&home).one("keys", "error", &["other users can write"]);
-    let _mounts = [&root, &keys].map(|folder| Mount::over(folder, &["--bind", folder.to_str().unwrap()]));
+    let bind = |folder: &Path| Mount::over(folder, &["--bind", folder.to_str().unwrap()]);
+    let _outer = bind(&root);
+    let _inner = bind(&keys);
     examine(&home).assert_no_findings();
 
     set_mode(&keys, 0o2777);

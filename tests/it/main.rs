@@ -45,6 +45,7 @@ mod hostile;
 mod house;
 mod hsm;
 mod idle;
+mod kubernetes;
 mod load;
 mod login;
 mod mdb_tools;

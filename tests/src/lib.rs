@@ -2,8 +2,8 @@
 //! would. On failure, the harness panics with a description of the problem.
 //!
 //! - Running nodes: [`binary`] finds `dgt`, [`node`] runs it in its own folder, [`stopped`] provides a stopped node
-//!   with data, [`testnet`] runs a whole network, [`containers`] runs one in Docker, and [`released`] provides the
-//!   binaries of earlier releases.
+//!   with data, [`testnet`] runs a whole network, [`containers`] runs one in Docker, [`kubernetes`] starts a
+//!   cluster for the chart, and [`released`] provides the binaries of earlier releases.
 //! - Fault injection: [`control_group`] limits nodes' resources, [`namespaces`] cuts their network, [`faults`] breaks
 //!   their disks, and [`hostile`] attacks them from another process.
 //! - Clients: [`client`] calls a node's REST interface, [`load`] creates signed batches, [`crowd`] submits them while
@@ -28,6 +28,7 @@ pub mod faults;
 pub mod feed;
 pub mod fuzz_bodies;
 pub mod hostile;
+pub mod kubernetes;
 pub mod lmdb;
 pub mod load;
 pub mod load_generator;

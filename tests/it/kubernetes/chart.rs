@@ -1,0 +1,90 @@
+//! What Helm makes of the chart, without a cluster.
+
+use serde_json::{Value, json};
+use tests::binary::{Ran, run};
+use tests::kubernetes::helm;
+use tests::node::Home;
+use tests::workspace;
+
+use crate::membership::common::assert_says;
+
+/// Runs `helm WORDS CHART` with the required values, and with `values`.
+fn helm_with(words: &str, values: &Value) -> Ran {
+    let home = Home::new();
+    let required = json!({"member": "alpha", "advertise": "dgt.alpha.example:30101", "network": "text"});
+    let mut helm = helm();
+    helm.args(words.split(' ')).arg(workspace::root().join("docker/chart")).env("HOME", home.scratch(""));
+    for (name, values) in [("required.json", &required), ("own.json", values)] {
+        std::fs::write(home.scratch(name), values.to_string()).unwrap();
+        helm.arg("--values").arg(home.scratch(name));
+    }
+    run(&mut helm)
+}
+
+/// The JSON that follows `before` in a line of the output.
+fn text_after(output: &str, before: &str) -> String {
+    serde_json::from_str(output.lines().find_map(|line| line.trim().strip_prefix(before)).unwrap()).unwrap()
+}
+
+#[test]
+#[ignore = "needs Helm"]
+fn the_chart_passes_the_lints_and_has_this_version() {
+    let everything = json!({
+        "join": "https://dgt.beta.example:8108", "memberService": true, "disruptionBudget": {"minAvailable": 3},
+        "image": {"pullSecrets": ["pull"]}, "trustedCertificates": "text", "podAnnotations": {"a": "b"},
+        "peerService": {"type": "NodePort"}, "api": {"tlsSecret": "tls", "login": true, "jwt": {"issuer": "i"}},
+        "storage": {"data": {"existingClaim": "old"}, "keys": {"storageClass": "encrypted"}},
+        "stopped": true, "job": {"args": ["verify"]}, "podSecurityContext": null,
+        "extraEnv": [{"name": "A", "value": "b"}], "extraContainers": [{"name": "extra", "image": "extra"}],
+        "extraVolumes": [{"name": "extra", "emptyDir": {}}], "extraVolumeMounts": [{"name": "extra", "mountPath": "/e"}],
+    });
+    for values in [json!({}), everything] {
+        helm_with("lint --strict", &values).ok();
+        let output = helm_with("template a1", &values).ok();
+        assert_eq!(text_after(&output, "image: "), format!("dgt:{}", env!("CARGO_PKG_VERSION")));
+        assert!(!output.contains("kind: Secret") && !output.contains("helm.sh/hook"));
+    }
+}
+
+#[test]
+#[ignore = "needs Helm"]
+fn mistakes_in_the_values_are_named() {
+    for (values, words) in [
+        (json!({"advertise": ""}), "`advertise` is missing"),
+        (json!({"advertise": "dgt.alpha.example"}), "advertise"),
+        (json!({"member": ""}), "`member` is missing"),
+        (json!({"network": ""}), "`network` is missing"),
+        (json!({"node": "A_1"}), "node"),
+        (json!({"stoped": true}), "stoped"),
+        (json!({"stopped": "false"}), "stopped"),
+        (json!({"backup": {"keep": 0}}), "keep"),
+        (json!({"job": {"args": ["verify"]}}), "needs `stopped=true`"),
+        (json!({"api": {"login": true}}), "needs `api.tlsSecret`"),
+        (json!({"api": {"jwt": {"issuer": "i"}}}), "needs `api.login`"),
+        (json!({"settings": {"api": {"address": "0.0.0.0:1"}}}), "api.address, which is set already"),
+    ] {
+        assert_says(&helm_with("template a1", &values).failed(1), words);
+    }
+}
+
+#[test]
+#[ignore = "needs Helm"]
+fn text_reaches_the_node_unchanged() {
+    let text = "a: \"b\" {{ .Release.Name }} <$(HOME)> #\\ Müller 𝄞";
+    let settings =
+        json!({"log.audit": text, "api": {"limits": {"body_bytes": 20_000_000}, "dashboard": false}});
+    let network = format!("{text}\r\n---\n");
+    let values = json!({"network": network, "settings": settings, "stopped": true, "job": {"args": [text, 12_345_678]}});
+    let output = helm_with("template a1", &values).ok();
+    assert_eq!(text_after(&output, "network.toml: "), network);
+    let arguments = Vec::from_iter(output.lines().filter_map(|line| line.trim().strip_prefix("- \"")));
+    let arguments =
+        arguments.iter().map(|rest| serde_json::from_str::<String>(&format!("\"{rest}")).unwrap());
+    assert_eq!(Vec::from_iter(arguments), [&text.replace('$', "$$"), "12345678"]);
+
+    let home = Home::new();
+    std::fs::write(home.scratch("dgt.toml"), text_after(&output, "dgt.toml: ")).unwrap();
+    let shown = dgt::config::file_values(&home.scratch("dgt.toml")).unwrap();
+    let names = ["log.audit", "api.limits.body_bytes", "api.dashboard", "network.advertise"];
+    assert_eq!(names.map(|name| &shown[name]), [text, "20000000", "false", "dgt.alpha.example:30101"]);
+}

@@ -1,0 +1,150 @@
+//! One company: its administrator's shell, and its namespace. Commands are written for `alpha` and its node `a1`.
+
+use std::io::Write as _;
+use std::path::PathBuf;
+use std::sync::Mutex;
+
+use serde_json::Value;
+use tests::binary::{self, Ran, run};
+use tests::kubernetes::Kubernetes;
+use tests::node::Home;
+use tests::testnet::wait;
+
+use super::pages;
+use crate::membership::common::assert_says;
+
+pub(super) struct Company<'a> {
+    pub(super) name: &'static str,
+    pub(super) nodes: Vec<String>,
+    cluster: &'a Kubernetes,
+    home: Home,
+    /// The first node's REST interface, once it is installed. It stands for `kubectl port-forward`.
+    url: Mutex<String>,
+}
+
+impl<'a> Company<'a> {
+    pub(super) fn new(cluster: &'a Kubernetes, name: &'static str, nodes: usize) -> Self {
+        let nodes = (1..=nodes).map(|number| format!("{}{number}", &name[..1])).collect();
+        let company = Self { name, nodes, cluster, home: Home::new(), url: Mutex::default() };
+        let context = format!(
+            "current-context: own\ncontexts: [{{name: own, context: {{cluster: test, user: admin, namespace: {name}}}}}]"
+        );
+        std::fs::write(company.file("kubeconfig"), context).unwrap();
+        company.run(
+            "kubectl create namespace alpha
+             kubectl label namespace alpha pod-security.kubernetes.io/enforce=restricted",
+        );
+        company
+    }
+
+    pub(super) fn file(&self, name: &str) -> PathBuf {
+        self.home.scratch(name)
+    }
+
+    pub(super) fn url(&self) -> String {
+        self.url.lock().unwrap().clone()
+    }
+
+    pub(super) fn run(&self, script: &str) -> String {
+        self.try_on(&self.nodes[0], script).ok()
+    }
+
+    /// Runs a script for one of the company's nodes.
+    pub(super) fn try_on(&self, node: &str, script: &str) -> Ran {
+        let script = format!("{}{script}", pages::kubernetes("Commands on a stopped node", 0));
+        // Ids are hexadecimal, and may contain the node's name.
+        let is_word = |c: char| c.is_ascii_alphanumeric();
+        let words = script.split_inclusive(|c| !is_word(c)).map(|part| {
+            let (word, rest) = part.split_at(part.trim_end_matches(|c| !is_word(c)).len());
+            match word {
+                "alpha" => [self.name, rest].concat(),
+                "a1" => [node, rest].concat(),
+                _ => part.to_owned(),
+            }
+        });
+        self.verbatim(&words.collect::<String>())
+    }
+
+    /// Runs a script unchanged, in the folder `site` once that exists.
+    pub(super) fn verbatim(&self, script: &str) -> Ran {
+        let mut shell = self.home.at_home("env");
+        self.cluster.enter(&mut shell);
+        let preamble = r#"export KUBECONFIG="$HOME/kubeconfig:$KUBECONFIG" PATH="${0%/*}:$PATH"; [ ! -d site ] || cd site"#;
+        shell.args(["timeout", "300", "sh", "-ec", &format!("{preamble}\n{script}")]).arg(binary::dgt());
+        run(shell.env("DGT_API_URL", self.url()))
+    }
+
+    /// Repeats a script until it prints `words`, whether or not it succeeds.
+    pub(super) fn wait_for(&self, script: &str, words: &str) {
+        wait(script, || match self.try_on(&self.nodes[0], script) {
+            ran if ran.stdout.contains(words) || ran.stderr.contains(words) => Ok(()),
+            ran => Err(format!("{ran:?}")),
+        });
+    }
+
+    /// Follows the section "With Helm". `network` replaces the page's way to name the network.
+    pub(super) fn install(&self, network: &str) {
+        let page = pages::companies("With Helm", 0);
+        let (deploy, install) = page.split_once("cd site\n").unwrap();
+        self.run(&deploy.replace("--network network.toml --network-id ID", network));
+        for node in &self.nodes {
+            // All nodes share one small machine.
+            self.add_values(node, "resources: {requests: {cpu: 50m, memory: 128Mi}}");
+            self.try_on(node, install).ok();
+        }
+        self.connect();
+    }
+
+    /// Lets the other companies and this one's administrator reach its new Services.
+    pub(super) fn connect(&self) {
+        for node in &self.nodes {
+            self.cluster.expose(self.name, &format!("{node}-peers"), &format!("dgt.{}.example", self.name));
+        }
+        let url = self.url_of("a1-api");
+        *self.url.lock().unwrap() = url;
+    }
+
+    pub(super) fn url_of(&self, service: &str) -> String {
+        format!(
+            "http://{}:8108",
+            self.run(&format!("kubectl get service {service} -o jsonpath={{.spec.clusterIP}}"))
+        )
+    }
+
+    pub(super) fn add_values(&self, node: &str, line: &str) {
+        let file = std::fs::File::options().append(true).open(self.file(&format!("site/{node}.yaml")));
+        writeln!(file.unwrap(), "{line}").unwrap();
+    }
+
+    pub(super) fn wait_ready(&self) {
+        for node in &self.nodes {
+            if self.try_on(node, "kubectl rollout status statefulset/a1 --timeout 2m").code != Some(0) {
+                let story = "kubectl describe pod a1-0; kubectl logs a1-0 --all-containers --tail 30";
+                let Ran { stdout, stderr, .. } = self.try_on(node, story);
+                panic!("{node} is not ready:\n{stdout}{stderr}");
+            }
+        }
+    }
+
+    /// Waits until Kubernetes knows that the first node runs, but is not ready.
+    pub(super) fn wait_not_ready(&self) {
+        let state = "{.status.containerStatuses[0].started}-{.status.containerStatuses[0].ready}";
+        self.wait_for(&format!("kubectl get pod a1-0 -o jsonpath={state}"), "true-false");
+    }
+
+    pub(super) fn status(&self) -> Value {
+        serde_json::from_str::<Value>(&self.run("dgt status -F json")).unwrap()["node"].take()
+    }
+
+    /// The folder with the files of a claim, such as `a1-data`.
+    pub(super) fn claim(&self, name: &str) -> PathBuf {
+        self.cluster.volume(&self.run(&format!("kubectl get pvc {name} -o jsonpath={{.spec.volumeName}}")))
+    }
+
+    /// Without a login, the one finding is that there is none.
+    pub(super) fn check_health(&self) {
+        let report = self.run(&pages::kubernetes("What a release contains", 0));
+        assert_says(&report, "api.login is off");
+        assert_says(&report, "errors: 0, warnings: 1");
+    }
+}

@@ -1,0 +1,6 @@
+//! The scenarios that `.ci/long` runs. Each has a cluster of its own.
+
+mod companies;
+mod outage;
+mod restoring;
+mod upgrade;
