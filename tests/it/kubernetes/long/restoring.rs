@@ -36,3 +36,42 @@ fn a_node_votes_after_rotation_reinstallation_and_the_loss_of_its_claims() {
     assert_says(&alpha.run("kubectl exec a1-0 -- dgt next-start"), "nothing is declared");
     cluster.stop();
 }
+
+#[test]
+#[ignore = "needs Kubernetes"]
+fn a_job_restores_a_set_of_the_cronjob_and_backs_up_only_a_stopped_node() {
+    let cluster = Kubernetes::start();
+    // Alone, the node cannot get its blocks from anywhere else.
+    let network = Consortium::found(&cluster, &["alpha"], 1);
+    network.pay();
+    let alpha = &network.companies[0];
+    let log = alpha.run(&pages::kubernetes("Backups", 0));
+    let set = log.lines().find_map(|line| line.strip_prefix("/backups/")?.strip_suffix(": created")).unwrap();
+    assert_eq!(std::fs::read_dir(alpha.claim("a1-data").join("backup")).unwrap().count(), 0);
+
+    // Get around the chart's own refusal.
+    alpha.run(
+        "helm template a1 ./chart -f a1.yaml -s templates/job.yaml --set 'stopped=true,job.args={backup,create,/backups/x}' |
+           kubectl create -f -
+         kubectl wait job/a1-job-1 --for condition=Failed --timeout 2m",
+    );
+    assert_says(&alpha.run("kubectl logs job/a1-job-1; kubectl delete job a1-job-1"), "is the node running?");
+
+    alpha.run("stop");
+    assert_says(&alpha.run(&pages::job("back up")), "/backups/cold: created");
+    assert_says(&alpha.run(&pages::job("verify a set")), "complete and unchanged");
+    assert_says(&alpha.run(&pages::job("list the sets")), set);
+    let failed = alpha.try_on("a1", "job backup,verify,/backups/x");
+    assert!(failed.code == Some(1) && failed.stdout.contains("not a backup set"), "{failed:?}");
+
+    let old = alpha.claim("a1-data");
+    assert_says(&alpha.run(&pages::kubernetes("Restoring", 0).replace("SET", set)), "/dgt/data: restored");
+    assert_ne!(alpha.claim("a1-data"), old);
+    alpha.wait_for("dgt healthcheck", "--trust-vote-store");
+    alpha.run(&format!("stop\n{}\nstart", pages::job("trust the vote store")));
+    alpha.wait_ready();
+    alpha.run("dgt bgt trans alice bob 70");
+    assert_says(&alpha.run("dgt bgt show bob"), "bob 100");
+    alpha.check_health();
+    cluster.stop();
+}
