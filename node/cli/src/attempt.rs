@@ -84,6 +84,22 @@ pub(super) struct Attempt {
     /// The batches of unfinished runs.
     earlier: Vec<String>,
     note: Option<Note>,
+    reminder: Reminder,
+}
+
+/// Tells of an unfinished run if this one fails before it has looked at that, for example because its key cannot sign.
+struct Reminder(Vec<String>);
+
+impl Drop for Reminder {
+    fn drop(&mut self) {
+        if !self.0.is_empty() {
+            tell(format_args!(
+                "warning: the last run of this command may have taken effect; repeat it unchanged, or see `dgt batch \
+                 status {}`",
+                self.0.join(",")
+            ));
+        }
+    }
 }
 
 impl Attempt {
@@ -101,7 +117,15 @@ impl Attempt {
             Err(TryLockError::Error(_)) => None,
         };
         let (token, earlier) = note.as_ref().and_then(Note::read).unwrap_or((Token::Made(fresh), Vec::new()));
-        Ok(Self { token, must_be_equal: false, verb: "pay", is_given: false, earlier, note })
+        Ok(Self {
+            token,
+            must_be_equal: false,
+            verb: "pay",
+            is_given: false,
+            reminder: Reminder(earlier.clone()),
+            earlier,
+            note,
+        })
     }
 
     /// Uses the token that the user has given. If it is that of an unfinished run, this run finishes it.
@@ -127,6 +151,7 @@ impl Attempt {
             must_be_equal: false,
             verb: "pay",
             is_given: true,
+            reminder: Reminder(earlier.clone()),
             earlier,
             note,
         })
@@ -152,13 +177,14 @@ impl Attempt {
     /// Like [`Self::post`], for a batch that perhaps cannot be made once an earlier run has taken effect. Also returns the
     /// id of the batch that it has reported.
     pub(super) fn post_new(
-        self,
+        mut self,
         out: &mut dyn Write,
         connection: &Connection,
         make: impl FnOnce() -> Result<proto::Batch>,
         what: &str,
         wait: Duration,
     ) -> Result<(Run, String)> {
+        self.reminder.0.clear();
         // If only the earlier batch may be posted again: how to get around that.
         let mut way_out = None;
         if let Some(note) = self.note.as_ref().filter(|_| !self.is_given && !self.earlier.is_empty()) {

@@ -3,23 +3,25 @@
 //! It is a program of its own, because it loads the vendor's library, which the static `dgt` cannot. It repairs
 //! nothing: after any error of the device it exits, and its service manager starts it again.
 #![forbid(unsafe_code)]
-#![allow(clippy::print_stderr, reason = "standard error is this program's log")]
 #![allow(clippy::disallowed_methods, reason = "the list in node/clippy.toml is for the node's own code")]
 
 mod pin;
 mod server;
 mod token;
+mod watchdog;
 
 use std::convert::Infallible;
+use std::io::{Write as _, stderr};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use clap::Parser;
 use data_encoding::HEXLOWER;
 
 use pin::PinProblem;
 use token::Token;
+use watchdog::Watchdog;
 
 /// The exit code after which the program must not be restarted. It is `EX_CONFIG` of sysexits.h.
 const PIN_PROBLEM: u8 = 78;
@@ -51,20 +53,22 @@ struct Arguments {
 
 fn main() -> ExitCode {
     let Err(error) = run(&Arguments::parse());
-    eprintln!("error: {error:#}");
+    // `eprintln!` would panic if the log is full, and that exit code would have a wrong PIN repeated.
+    let _ = writeln!(stderr(), "error: {error:#}");
     if error.is::<PinProblem>() { ExitCode::from(PIN_PROBLEM) } else { ExitCode::FAILURE }
 }
 
 fn run(arguments: &Arguments) -> Result<Infallible> {
     let Arguments { module, token, pin_file, key, socket } = arguments;
-    let pin = pin::read(pin_file)?;
+    let (pin, turn) = pin::read(pin_file)?;
     // Before the library is loaded, because its threads would share the changed umask.
     let listener = server::listen(socket)?;
-    let token = Token::open(module, token, &pin, key)?;
-    drop(pin);
+    let watchdog = Watchdog::start().context("starting a thread")?;
+    let token = watchdog.watch(|| Token::open(module, token, &pin, key))?;
+    drop((pin, turn));
     for key in token.keys() {
-        eprintln!("key {}: {}", key.label, HEXLOWER.encode(&key.public));
+        let _ = writeln!(stderr(), "key {}: {}", key.label, HEXLOWER.encode(&key.public));
     }
-    eprintln!("listening on {}", socket.display());
-    server::serve(listener, &token)
+    let _ = writeln!(stderr(), "listening on {}", socket.display());
+    server::serve(listener, &token, &watchdog)
 }

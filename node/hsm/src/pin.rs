@@ -1,6 +1,7 @@
 //! The PIN. A token locks itself after a few wrong ones, so nothing here may be tried twice.
 
 use std::fmt;
+use std::fs::File;
 use std::io::Read as _;
 use std::path::Path;
 
@@ -23,14 +24,21 @@ impl fmt::Display for PinProblem {
     }
 }
 
-pub(crate) fn read(path: &Path) -> Result<AuthPin> {
-    read_line(path).with_context(|| format!("reading {}", path.display())).context(PinProblem)
+/// Also returns the locked file. Keep it until the login, or two instances could both use the last but one try.
+pub(crate) fn read(path: &Path) -> Result<(AuthPin, File)> {
+    let read = || {
+        let file = File::open(path)?;
+        // Not every kind of file can be locked.
+        let _ = file.lock();
+        anyhow::Ok((read_line(&file)?, file))
+    };
+    read().with_context(|| format!("reading {}", path.display())).context(PinProblem)
 }
 
 /// Refuses what is probably not meant as the PIN, because sending it would use up a try.
-fn read_line(path: &Path) -> Result<AuthPin> {
+fn read_line(file: &File) -> Result<AuthPin> {
     let mut bytes = Zeroizing::new(Vec::with_capacity(FILE_BYTES + 1));
-    std::fs::File::open(path)?.take(FILE_BYTES as u64 + 1).read_to_end(&mut bytes)?;
+    file.take(FILE_BYTES as u64 + 1).read_to_end(&mut bytes)?;
     ensure!(bytes.len() <= FILE_BYTES, "it is too large for a PIN");
     let text = str::from_utf8(&bytes).ok().filter(|text| !text.contains('\0'));
     let pin = text.context("it is not UTF-8; save the file as UTF-8")?.trim_start_matches('\u{feff}').trim();

@@ -6,21 +6,20 @@ use std::os::unix::fs::FileTypeExt as _;
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
+use std::sync::mpsc::{Sender, channel};
 use std::thread;
 use std::time::Duration;
 
 use agent::{AgentAnswer, AgentRequest, OfferedKey, read_frame};
 use anyhow::{Context as _, Result, bail, ensure};
 use rustix::fs::Mode;
-use rustix::process::{Signal, getpid, kill_process, umask};
+use rustix::process::umask;
 
 use crate::token::Token;
+use crate::watchdog::Watchdog;
 
 /// Further clients are turned away.
 const CLIENTS: usize = 64;
-/// After this time, the device counts as hanging.
-const PATIENCE: Duration = Duration::from_secs(20);
 
 /// A client's message, and where its answer goes.
 type Job = (Vec<u8>, Sender<AgentAnswer>);
@@ -45,19 +44,21 @@ pub(crate) fn listen(path: &Path) -> Result<UnixListener> {
 }
 
 /// Answers requests until the device fails.
-pub(crate) fn serve(listener: UnixListener, token: &Token) -> Result<Infallible> {
+pub(crate) fn serve(listener: UnixListener, token: &Token, watchdog: &Watchdog) -> Result<Infallible> {
     let (jobs, queue) = channel();
     thread::Builder::new().spawn(move || accept(&listener, jobs)).context("starting a thread")?;
     loop {
         let (message, reply) = queue.recv()??;
         // The client may have left.
-        let _ = reply.send(answer(token, &message)?);
+        let _ = reply.send(watchdog.watch(|| answer(token, &message))?);
     }
 }
 
 fn answer(token: &Token, message: &[u8]) -> Result<AgentAnswer> {
     Ok(match AgentRequest::decode(message) {
         Some(AgentRequest::List) => {
+            // An idle node asks only this, and must learn that the device is gone.
+            token.check()?;
             let keys = token.keys().iter();
             AgentAnswer::Keys(
                 keys.map(|key| OfferedKey { ed25519: Some(key.public), comment: key.label.clone() })
@@ -95,14 +96,8 @@ fn converse(mut client: UnixStream, jobs: &Sender<Result<Job>>) {
         let (reply, answer) = channel();
         // If the main thread has ended, this drops `reply`.
         let _ = jobs.send(Ok((message, reply)));
-        match answer.recv_timeout(PATIENCE) {
-            Ok(answer) if client.write_all(&answer.frame()).is_ok() => {}
-            Ok(_) | Err(RecvTimeoutError::Disconnected) => return,
-            Err(RecvTimeoutError::Timeout) => {
-                eprintln!("error: the device has not answered for {} s", PATIENCE.as_secs());
-                // An ordinary exit would run the library's clean-up, which may hang as well.
-                let _ = kill_process(getpid(), Signal::KILL);
-            }
+        if !answer.recv().is_ok_and(|answer| client.write_all(&answer.frame()).is_ok()) {
+            return;
         }
     }
 }

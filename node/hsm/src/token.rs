@@ -47,6 +47,10 @@ impl Token {
         &self.keys
     }
 
+    pub(crate) fn check(&self) -> Result<()> {
+        self.session.get_session_info().map(drop).context("checking the session")
+    }
+
     /// Returns `None` if the request is at fault, and an error if the device is.
     pub(crate) fn sign(&self, public: &[u8; 32], message: &[u8]) -> Result<Option<[u8; 64]>> {
         let Some(key) = self.keys.iter().find(|key| key.public == *public) else { return Ok(None) };

@@ -36,6 +36,7 @@ use std::thread::JoinHandle;
 use anyhow::{Context as _, Result};
 use api::Pipeline;
 use consensus::guard::Standing;
+use consensus::store::Operator;
 use consensus::{CommittedHead, Committee, Core, Input, Params, Timing};
 use ledger::pool::Assembler;
 use ledger::store::ConsensusFile;
@@ -122,7 +123,12 @@ impl Engine {
         let signer = VoteSigner::connect(vote_key, pipeline.clone());
         let health = signer.health();
         let votes = LedgerVotes(ledger.clone());
-        let (start, loaded) = begin_incarnation(&ledger, &vote_generation, &committee, Some(own), occasion)?;
+        // That the store was restored must be recorded at once, since the next start may lack the flag.
+        let (start, loaded) = match health.has_connected() || occasion == Occasion::Launch(Operator::Restored)
+        {
+            true => begin_incarnation(&ledger, &vote_generation, &committee, Some(own), occasion)?,
+            false => vote_store::rehearse_incarnation(&ledger, &vote_generation, &committee, occasion)?,
+        };
         let doubt = vote_store::doubt(&start, &loaded, committee.topology());
         match &doubt {
             Some(doubt) if start.standing == Standing::Copied => {

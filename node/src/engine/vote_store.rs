@@ -68,6 +68,20 @@ pub(crate) fn begin_incarnation(
     Ok((start, loaded))
 }
 
+/// Like [`begin_incarnation`], for an engine that cannot sign. It writes nothing: an incarnation that never asks its
+/// peers would make a lost one look like an earlier one (G1).
+pub(super) fn rehearse_incarnation(
+    ledger: &Arc<Ledger>,
+    file: &Path,
+    committee: &Committee,
+    occasion: Occasion,
+) -> Result<(Start, LoadedRecords)> {
+    let found = host(ledger.consensus(), file, committee.network_id(), has_peers(committee.topology()))?;
+    let operator = if let Occasion::Launch(operator) = occasion { operator } else { Operator::Silent };
+    begin(&mut Untouched(ledger.consensus()), &Host { epoch: committee.epoch(), ..found }, operator)
+        .context("loading the vote store")
+}
+
 /// What a node's own files show about its votes, before it starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum VoteHistory {

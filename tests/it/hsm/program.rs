@@ -80,6 +80,8 @@ fn the_unit_does_not_restart_after_a_wrong_pin() {
     let ended = run(home.at_home("sh").envs(variables).args(["-c", &line]));
     assert_says(&ended.stderr, "the PIN is wrong");
     assert!(!ended.stderr.contains(TEST_PIN), "{ended:?}");
+    let without_log = run(home.at_home("sh").envs(variables).args(["-c", &format!("{line} 2>/dev/full")]));
+    assert_eq!(without_log.code, ended.code);
     let is_final = |code: i32| value("RestartPreventExitStatus=").split(' ').any(|it| it == code.to_string());
     assert!(is_final(ended.code.unwrap()) && !is_final(1) && value("Restart=") == "always", "{ended:?}");
 }

@@ -96,7 +96,10 @@ fn k2_k4_a_node_waits_for_an_agent_that_works_and_has_no_other_key() {
     wait_refusal(network.client(0), "has not answered within 1 s");
     drop(agent);
     network.stop(0);
+    let generation = || std::fs::read(home.scratch("net/dgt_clust/c1/dgt1/keys/vote-generation")).unwrap();
+    let before = generation();
     network.start_node(0);
+    assert_eq!(generation(), before, "a start that cannot ask the peers must not count");
     let node = network.client(0);
     wait_refusal(node, &format!("the agent at {} cannot be reached", socket.display()));
     assert_eq!(network.status(0)["obstacle"]["kind"], "no_vote_key");
@@ -155,4 +158,19 @@ fn a_peer_gets_only_a_small_share_of_a_slow_key_and_the_doctor_warns_of_it() {
         &dgt(&network, &format!("doctor {HOME}")).stdout,
         "ms for a signature, and a block waits for four",
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_repeat_that_cannot_sign_names_the_unfinished_run() {
+    let mut network = Testnet::create(1, 1);
+    let agent = MockAgent::for_vote_key(network.home(0));
+    network.start_node(0);
+    network.wait_ready();
+    // The command can sign, but the node cannot propose its batch.
+    agent.set(Defect::Refuses, PROPOSE);
+    let line = "bgt set a 1 --wait 1 --key net/dgt_clust/c1/dgt1/keys/vote.priv";
+    assert_ne!(dgt(&network, line).code, Some(0));
+    agent.set(Defect::Refuses, ALL);
+    assert_says(&dgt(&network, line).failed(1), "the last run of this command may have taken effect");
 }
