@@ -93,6 +93,7 @@ pub struct Started<'a> {
     pub processors: &'a Arc<Registry>,
     pub scheme: &'static str,
     pub has_dashboard: bool,
+    pub has_login: bool,
     pub height: u64,
     pub beginning: Beginning,
     /// The number of reachable validators, including this one.
@@ -353,6 +354,7 @@ impl RunningNode {
             component,
             processors: &service.processors,
             scheme: if service.tls.api.is_some() { "https" } else { "http" },
+            has_login: service.clients.is_some(),
             has_dashboard: service.settings.limits.dashboard,
             height: self.ledger.head().height,
             beginning: service.beginning,

@@ -279,7 +279,9 @@ fn problems_with_settings_and_ports_are_found() {
     doctor(&home, &["--api", &address, "--admin", "127.0.0.1:0"]).assert_no_findings();
     doctor(&home, &["--api", &address, "--admin", &address]).only("ports", "error", &["are both"]);
     let foreign = ["--api", "203.0.113.1:8108", "--admin", "127.0.0.1:0"];
-    doctor(&home, &foreign).one("ports", "error", &["not an address of this machine"]);
+    let found = doctor(&home, &foreign);
+    found.one("ports", "error", &["not an address of this machine"]);
+    found.one("settings", "warning", &["whoever reaches the port can read the whole ledger"]);
     let open = ["--api", "127.0.0.1:0", "--admin", "0.0.0.0:0"];
     doctor(&home, &open).only("ports", "warning", &["other machines can change"]);
     let with_component = |address| doctor(&home, &[&ANY_PORTS[..], &["--component", address]].concat());

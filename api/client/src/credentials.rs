@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 use crate::error::{Error, Result};
 use crate::url::{base, check, parsed};
 
+/// The name of the files that people edit.
+const FILE_NAME: &str = "credentials";
 const FILE_BYTES: u64 = 1 << 20;
 
 /// The files in which a client looks for a node's token. The first file with a line for the node decides.
@@ -22,11 +24,19 @@ struct CredentialsFile {
     is_required: bool,
 }
 
+/// What the files have for one node.
+#[derive(Default)]
+pub(crate) struct Search {
+    pub(crate) found: Option<FoundToken>,
+    /// The first line that was skipped, and why. It matters only if the node refuses the request.
+    skipped: Option<String>,
+}
+
 /// It has no `Debug`, so that it cannot end up in a log.
 pub(crate) struct FoundToken {
     pub(crate) token: String,
     /// Its file and line.
-    pub(crate) place: String,
+    place: String,
 }
 
 impl Credentials {
@@ -42,7 +52,7 @@ impl Credentials {
     pub fn of_user() -> Self {
         match (std::env::var_os(Self::VARIABLE).filter(|path| !path.is_empty()), std::env::home_dir()) {
             (Some(path), _) => Self::file(path),
-            (None, Some(home)) => Self::default().or_file(home.join(".dgt/credentials")),
+            (None, Some(home)) => Self::default().or_file(home.join(".dgt").join(FILE_NAME)),
             (None, None) => Self::default(),
         }
     }
@@ -60,14 +70,28 @@ impl Credentials {
         self
     }
 
-    pub(crate) fn token_for(&self, url: &str) -> Result<Option<FoundToken>> {
-        let Some(node) = Scope::of(url) else { return Ok(None) };
-        self.0.iter().find_map(|file| file.token_for(&node).transpose()).transpose()
+    pub(crate) fn search(&self, url: &str) -> Result<Search> {
+        let mut search = Search::default();
+        let Some(node) = Scope::of(url) else { return Ok(search) };
+        for file in &self.0 {
+            search.found = file.token_for(&node, &mut search.skipped)?;
+            if search.found.is_some() {
+                break;
+            }
+        }
+        Ok(search)
     }
 
-    /// What to do about a node for which there is no token.
-    pub(crate) fn advice(&self, url: &str) -> Option<String> {
-        let first = self.0.first()?.path.display();
+    /// What helps if the node at `url` has refused a request.
+    pub(crate) fn advice(&self, url: &str, Search { found, skipped }: Search) -> Option<String> {
+        let advice =
+            found.map(|found| format!("it is from {}", found.place)).or_else(|| self.how_to_add(url))?;
+        Some(advice + &skipped.map(|skipped| format!("; skipped {skipped}")).unwrap_or_default())
+    }
+
+    fn how_to_add(&self, url: &str) -> Option<String> {
+        let first =
+            self.0.iter().find(|file| file.is_required || file.path.ends_with(FILE_NAME))?.path.display();
         Some(match self.0.iter().find(|file| is_forbidden(&file.path)) {
             Some(file) => {
                 format!("add the line `{url} TOKEN` to {first}; {} is not readable", file.path.display())
@@ -82,7 +106,7 @@ fn is_forbidden(path: &Path) -> bool {
 }
 
 impl CredentialsFile {
-    fn token_for(&self, node: &Scope) -> Result<Option<FoundToken>> {
+    fn token_for(&self, node: &Scope, skipped: &mut Option<String>) -> Result<Option<FoundToken>> {
         let file = self.path.display();
         let text = match read(&self.path) {
             Ok(text) => text,
@@ -98,8 +122,10 @@ impl CredentialsFile {
         let mut fitting = Vec::new();
         for (number, line) in (1..).zip(text.lines().flat_map(|line| line.split('\r'))) {
             let place = || format!("{file}, line {number}");
-            let entry =
-                entry_in(line).map_err(|problem| Error::Credentials(format!("{}: {problem}", place())))?;
+            let entry = entry_in(line).unwrap_or_else(|problem| {
+                skipped.get_or_insert_with(|| format!("{}: {problem}", place()));
+                None
+            });
             if let Some((scope, token)) = entry.filter(|(scope, _)| scope.contains(node)) {
                 fitting.push((scope.path.len(), FoundToken { token: token.to_owned(), place: place() }));
             }

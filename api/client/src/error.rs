@@ -30,7 +30,7 @@ pub enum Error {
     /// The token would cross the network unencrypted.
     #[error("{url}: https is required to send a token to another machine")]
     ExposedToken { url: String },
-    /// A file of [`Credentials`](crate::Credentials) is unreadable or invalid. Nothing was sent.
+    /// A file of [`Credentials`](crate::Credentials) is unreadable. Nothing was sent.
     #[error("{0}")]
     Credentials(String),
     /// The environment names a proxy that cannot be used.

@@ -90,11 +90,11 @@ impl Node {
     pub(crate) fn open(&self, request: &Request, silence: Option<Duration>) -> Result<Opened> {
         let url = format!("{}{}", self.url, request.path);
         let silence = self.rules.silence.or(silence);
-        let found = self.rules.credentials.token_for(&self.url)?;
-        if found.is_some() {
+        let search = self.rules.credentials.search(&self.url)?;
+        if search.found.is_some() {
             check_confidential(&self.url)?;
         }
-        let token = found.as_ref().map(|found| &*found.token).or(self.rules.token.as_deref());
+        let token = search.found.as_ref().map(|found| &*found.token).or(self.rules.token.as_deref());
         let response = match request.method {
             Method::GET => self.run(request, (), token, silence),
             _ => self.run(request, &request.body, token, silence),
@@ -114,11 +114,7 @@ impl Node {
         }
         let opened =
             Opened { url, response, limit: self.rules.response_bytes, token: token.map(str::to_owned) };
-        let advice = || match found {
-            Some(found) => Some(format!("it is from {}", found.place)),
-            None => self.rules.credentials.advice(&self.url),
-        };
-        match opened.asks_for_login().then(advice).flatten() {
+        match opened.asks_for_login().then(|| self.rules.credentials.advice(&self.url, search)).flatten() {
             Some(advice) => Err(opened.refuse_login(&advice)),
             None => Ok(opened),
         }

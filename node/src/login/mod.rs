@@ -59,7 +59,7 @@ impl ClientDirectory for Clients {
     }
 }
 
-/// Returns a warning if other machines can use the REST interface without a login, or cannot use it at all.
+/// Returns a warning if the REST interface is more open than it seems meant to be, or closed to all other machines.
 ///
 /// # Errors
 /// Fails if the login is on, and the file of the clients or of the identity provider's keys is invalid.
@@ -69,6 +69,11 @@ pub fn exposure(home: &Home, settings: &Settings) -> Result<Option<String>> {
         IdentityProvider::of(&settings.jwt)?;
     }
     let problem = match (settings.login, &settings.tls_certificate) {
+        (false, _)
+            if ClientFile::of(home).read().is_ok_and(|clients| clients.is_some_and(|it| !it.is_empty())) =>
+        {
+            "etc/clients.toml lists clients, but api.login is off, so nobody needs a token"
+        }
         _ if settings.api.ip().to_canonical().is_loopback() => return Ok(None),
         (true, Some(_)) => return Ok(None),
         (true, None) => "without TLS, the login refuses clients on other machines",

@@ -22,7 +22,15 @@ fn no_key_is_announced_with_which_the_node_could_not_vote() {
     let _agent = Agent::of_openssh(&socket);
     ["new", "other"].into_iter().for_each(|name| ssh_add(home, &socket, "ed25519", name));
     dgt(&network, "keygen next --key-dir . --agent agent.sock --agent-key new").ok();
+    assert_says(
+        &dgt(&network, "keygen vote --key-dir net/dgt_clust/c1/dgt1/keys").failed(1),
+        "use `dgt rotate`",
+    );
+    dgt(&network, "keygen chair --key-dir .").ok();
+    let admins = format!("sawtooth.settings.vote.authorized_keys={}", read(home.scratch("chair.pub")));
+    dgt(&network, &format!("proposal create {admins} --key net/keys/admin.priv")).ok();
     for (file, words) in [
+        ("chair.priv", "is an admin key"),
         ("next.priv", "offers other keys besides the vote key"),
         ("next.pub", "holds a public key"),
         ("net/keys/admin.priv", "a vote key must be ed25519"),

@@ -20,7 +20,7 @@ fn a_command_says_which_line_is_missing_or_refused() {
     node.save(format!("{url} {reader}\n"));
     node.dgt("block list").ok();
     assert_says(&node.dgt("bgt set wallet 1").failed(1), "requires the role write");
-    node.save(format!("{url} {reader}\n{url} {writer}\n"));
+    node.save(format!("{url} {reader}\n{url} \n{url} {writer}\n"));
     node.dgt("bgt set wallet 1").ok();
     node.save(format!("# old\n{url} dgt_old\n"));
     assert_says(&node.dgt("status").failed(1), &format!("it is from {}, line 2", file.display()));
@@ -126,6 +126,7 @@ fn commands_that_can_read_the_nodes_keys_need_no_token_until_it_stops() {
     run(node.site.home.command().args(["bgt", "set", "a", "1", "--url", api]).env("DGT_HOME", "c1/dgt1"))
         .ok();
     node.site.audited(&serde_json::json!({"path": "/batches", "client": "(own)"}));
+    node.save(format!("{} dgt_old", node.url));
     let report = on_folder(&node.site.home, &format!("doctor --api {api} --set api.login=true")).ok();
     assert!(!report.contains("token"), "{report}");
 
@@ -149,7 +150,8 @@ fn a_client_is_not_added_if_its_token_is_lost() {
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
     assert_says(&run(add().stdout(full)).failed(1), "teller was not added");
     assert_says(&run(&mut add()).stderr, "needs no token, unless");
-    assert_says(&run(&mut add()).failed(1), "the client teller already exists");
+    assert_says(&run(&mut add()).failed(1), "already exists; for a new token");
+    assert_says(&on_folder(&site.home, "doctor").stdout, "lists clients, but api.login is off");
     assert_eq!(
         Vec::from_iter(on_folder(&site.home, "client list -F csv").ok().lines()),
         ["NAME,ROLE", "teller,write"]

@@ -4,7 +4,7 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use anyhow::{Result, anyhow};
-use api::{ClientRole, SafeName};
+use api::{AdminError, ClientRole, SafeName};
 use clap::{Args, Subcommand};
 
 use crate::local_node::existing_home;
@@ -58,7 +58,13 @@ impl Clients {
         let file = ClientFile::of(&home);
         match self {
             Self::Add { name, role, .. } => {
-                let token = file.issue(name.clone(), role)?;
+                let token =
+                    file.issue(name.clone(), role).map_err(|error| match error.is::<AdminError>() {
+                        true => anyhow!(
+                            "{error}; for a new token, run `dgt client remove {name}` and add it again"
+                        ),
+                        false => error,
+                    })?;
                 if let Err(error) = writeln!(out, "{token}").and_then(|()| out.flush()) {
                     // Nobody has the token, and the name would be taken at the next attempt.
                     file.revoke(&name)?;

@@ -8,6 +8,7 @@ use clap::{Args, ValueEnum};
 use ledger_types::PublicKey;
 use ledger_types::signature::Curve;
 
+use crate::ask::{confirm, tell};
 use crate::output::printable;
 use dgt::home::agent_key::AgentKey;
 use dgt::home::keys::{KeyFiles, client_folder, generate};
@@ -60,11 +61,26 @@ impl Keygen {
             Some(_) if curve != Curve::Ed25519 => bail!("a key in an agent must be ed25519, not {curve}"),
             Some(socket) => SigningKey::Agent(self.key_at(&std::path::absolute(socket)?)?),
         };
+        self.check_vote_key(&folder, &files)?;
         files.write(&key, self.force)?;
         writeln!(out, "private key: {}", files.private.display())?;
         writeln!(out, "public key:  {}", files.public.display())?;
         writeln!(out, "{}", key.public_key())?;
         Ok(())
+    }
+
+    /// The committee knows a node's vote key, so a node whose key is simply replaced cannot vote again.
+    fn check_vote_key(&self, folder: &Path, files: &KeyFiles) -> Result<()> {
+        if self.name != "vote" || !files.private.exists() || !folder.join("vote-generation").exists() {
+            return Ok(());
+        }
+        let problem = format!(
+            "{} exists, and is the vote key of a node, which cannot vote with another; use `dgt rotate` to change it",
+            files.private.display()
+        );
+        ensure!(self.force, problem);
+        tell(format_args!("warning: {problem}"));
+        confirm("Destroy this key?")
     }
 
     /// Chooses one of an agent's keys, and tests it.

@@ -135,6 +135,9 @@ fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     }
     writeln!(out, "  data     {}", home.data().display())?;
     writeln!(out, "  API      {scheme}://{api}")?;
+    if started.has_login {
+        writeln!(out, "  login    requests need a token from `dgt client add`")?;
+    }
     if let Some(component) = started.component {
         writeln!(out, "  ZeroMQ   tcp://{component}")?;
     }

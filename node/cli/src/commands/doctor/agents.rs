@@ -14,13 +14,15 @@ const SLOW: Duration = Duration::from_millis(10);
 pub(super) fn examine(report: &mut Report, home: &Home) {
     // The check of the keys reports files that cannot be read.
     let Ok(keys) = VoteKeys::read(home) else { return };
-    for key in keys.current().into_iter().chain(keys.next()).filter_map(|key| key.private.agent()) {
-        let (subject, finding) = of(key);
+    let consequences = ["the node cannot vote", "the unfinished rotation in vote.next.priv cannot succeed"];
+    for (key, consequence) in [keys.current(), keys.next()].into_iter().zip(consequences) {
+        let Some(key) = key.and_then(|key| key.private.agent()) else { continue };
+        let (subject, finding) = of(key, consequence);
         report.add("agent", subject, Vec::from_iter(finding));
     }
 }
 
-fn of(key: &AgentKey) -> (String, Option<Finding>) {
+fn of(key: &AgentKey, consequence: &str) -> (String, Option<Finding>) {
     let socket = key.socket().display();
     match key.signing_time() {
         Ok(took) => {
@@ -34,7 +36,7 @@ fn of(key: &AgentKey) -> (String, Option<Finding>) {
             (format!("{socket}, {took_ms:.1} ms per signature"), slow)
         }
         Err(error) => {
-            let what = format!("the node cannot vote: {error}");
+            let what = format!("{consequence}: {error}");
             (socket.to_string(), Some(Finding::error(what, "see docs/operate/hsm.md, Failures")))
         }
     }

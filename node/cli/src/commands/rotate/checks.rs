@@ -4,11 +4,13 @@ use std::io::ErrorKind;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use ledger_types::VoteKey;
 use ledger_types::signature::Curve;
+use ledger_types::{VoteKey, setting};
 use rustix::fs::{Access, access};
 use txfamilies::topology::Membership;
 
+use crate::client::Connection;
+use crate::governance::read_setting;
 use crate::membership::signer::NodeSigner;
 use crate::process::holder;
 use dgt::home::Home;
@@ -65,6 +67,17 @@ pub(super) fn check_unused(signer: &NodeSigner<'_>, key: VoteKey) -> Result<()> 
     ensure!(
         listed.chain(awaited).all(|used| used != key.0) && !signer.keys.has_used(key),
         "a validator uses or has used the key {key}; make a new one"
+    );
+    Ok(())
+}
+
+/// Whoever broke into the node's machine could otherwise vote on settings and members, too.
+pub(super) fn check_not_admin(connection: &Connection, key: &SigningKey) -> Result<()> {
+    let admins = read_setting(connection, setting::AUTHORIZED_KEYS)?.unwrap_or_default();
+    let key = key.public_key().to_string();
+    ensure!(
+        admins.split(',').all(|admin| admin.trim() != key),
+        "{key} is an admin key; make a new one for the node"
     );
     Ok(())
 }

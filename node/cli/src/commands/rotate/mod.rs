@@ -123,7 +123,10 @@ fn rotate(
             // An earlier, interrupted attempt has succeeded.
             listed
         }
-        _ => announce(connection, signer, &prepare_next_key(home, signer, to)?, wait)?,
+        _ => {
+            to.map_or(Ok(()), |to| checks::check_not_admin(connection, to))?;
+            announce(connection, signer, &prepare_next_key(home, signer, to)?, wait)?
+        }
     };
     ensure!(
         wait_until(Instant::now() + wait, || Ok(!signer.keys.is_next_on_disk()))?,
