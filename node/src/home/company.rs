@@ -62,7 +62,9 @@ impl Company {
     fn parse(text: &str) -> Result<Self> {
         let CompanyLayout { name, admin_key, node: mut nodes } = toml::from_str(text)?;
         ensure!(!nodes.is_empty(), "it lists no node");
+        parse_label(&name).map_err(anyhow::Error::msg)?;
         for node in &mut nodes {
+            parse_label(&node.name).map_err(anyhow::Error::msg)?;
             let address = node.address.as_deref().map(parse_endpoint).transpose();
             node.address = address.map_err(anyhow::Error::msg).context("address")?;
         }

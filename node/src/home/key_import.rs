@@ -23,7 +23,13 @@ pub enum Imported {
     Same,
     /// The folder has rotated its vote key since the bundle was made.
     Outdated,
+    /// The vote keys differ, and nothing shows which is newer: `dgt rotate --forget` has deleted the other one.
+    Different,
 }
+
+/// How to make a folder take a bundle's vote key. Its other files have no copy in the bundle.
+pub const TAKE_BUNDLE: &str =
+    "stop the node, move vote.priv and vote.pub out of that folder, and import again";
 
 impl KeyBundle {
     /// Writes the keys to a folder that has none. No file is ever replaced.
@@ -88,10 +94,10 @@ impl KeyBundle {
         }
         ensure!(
             !has(self, held_vote.to_string(), |name| name.starts_with("vote-")),
-            "the bundle has a newer vote key than {folder}, and an import replaces no key: stop the node, empty that \
-             folder, and import again"
+            "the bundle has a newer vote key than {folder}, and an import replaces no key: {TAKE_BUNDLE}"
         );
-        Ok(Imported::Outdated)
+        let is_retired = has(&held, vote.to_string(), |name| name.starts_with("vote-"));
+        Ok(if is_retired { Imported::Outdated } else { Imported::Different })
     }
 
     /// Moves the staged files that the folder lacks.

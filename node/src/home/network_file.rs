@@ -6,6 +6,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result, bail};
 use genesis::NetworkFile;
 use ledger::durable::TempFile;
+use ledger_types::Hash;
 
 use crate::clock;
 use crate::text_file::read_text_file;
@@ -15,6 +16,10 @@ const SECONDS: std::ops::Range<u64> = 1_000_000_000..4_102_444_800;
 
 pub fn read_network(path: &Path) -> Result<NetworkFile> {
     let text = read_text_file(path)?;
+    // The parser's message would quote it.
+    if text.trim().parse::<Hash>().is_ok() {
+        bail!("{} has a key, not a network", path.display());
+    }
     NetworkFile::parse(&text).with_context(|| format!("{}", path.display()))
 }
 

@@ -29,6 +29,11 @@ fn an_import_fills_a_new_folder_once_and_refuses_another_nodes_bundle() {
     assert_says(&again.ok(), "has these keys already");
     assert_says(&dgt(&home, "keys import alpha/a2.keys --home new/a1").failed(1), "another node's bundle");
     assert_eq!(texts_in(&home.scratch("new/a1")), files);
+    for other in ["alpha/a2.keys", "alpha/admin.priv"] {
+        let export = format!("keys export {other} --force --home new/a1");
+        assert_says(&dgt(&home, &export).failed(1), "is not a bundle of this node");
+    }
+    dgt(&home, "keys export alpha/a1.keys --force --home new/a1").ok();
     assert_eq!(dgt(&home, "keys export - --home new/a1").ok(), text(&home, "alpha/a1.keys"));
 }
 
@@ -59,18 +64,26 @@ fn after_a_rotation_the_old_bundle_is_outdated_and_brings_no_key_back() {
     dgt(&home, &rotate).ok();
     assert_says(&dgt(&home, "keys export old.keys --home node").failed(1), "--force");
     dgt(&home, "keys export new.keys --home node").ok();
+    assert_says(&dgt(&home, "keys import old.keys --home node").stderr, "warning: the bundle is outdated");
     dgt(&home, &format!("{rotate} --forget")).ok();
     node.stop();
 
     let files = texts_in(&home.scratch("node/keys"));
     let old = dgt(&home, "keys import old.keys --home node");
-    assert_says(&old.stderr, "the bundle is outdated");
+    assert_says(&old.stderr, "have different vote keys");
     old.ok();
     assert_eq!(dgt(&home, "keys import new.keys --home node").stderr, "");
     assert_eq!(texts_in(&home.scratch("node/keys")), files);
 
     dgt(&home, "keys import old.keys --home stale").ok();
     assert_says(&dgt(&home, "keys import new.keys --home stale").failed(1), "a newer vote key");
+    // Without the retired key, the newest bundle must not be called outdated.
+    dgt(&home, "keys export newest.keys --home node").ok();
+    assert_says(&dgt(&home, "keys import newest.keys --home stale").stderr, "Otherwise keep the bundle");
+    for file in ["vote.priv", "vote.pub"] {
+        std::fs::rename(home.scratch("stale/keys").join(file), home.scratch(file)).unwrap();
+    }
+    assert_says(&dgt(&home, "keys import newest.keys --home stale").ok(), "imported");
 
     dgt(&home, "keys import new.keys --home restored").ok();
     let restored = texts_in(&home.scratch("restored/keys"));
@@ -79,6 +92,20 @@ fn after_a_rotation_the_old_bundle_is_outdated_and_brings_no_key_back() {
     assert_eq!(
         names.join(" "),
         "committee-changed net.priv net.pub vote-0.priv vote-0.pub vote.priv vote.pub"
+    );
+}
+
+#[test]
+fn a_company_with_more_nodes_is_named_and_a_key_is_not_quoted_as_a_network() {
+    let home = with_two_bundles();
+    dgt(&home, "member init beta --node b1=b.example:1").ok();
+    let created = dgt(&home, "genesis new --member alpha.pub beta.pub");
+    assert_says(&created.stderr, "alpha has 2 nodes");
+    assert_says(&created.ok(), "alpha: a1 a2");
+    let refusal = dgt(&home, "genesis show alpha/admin.priv").failed(1);
+    assert!(
+        refusal.contains("has a key") && !refusal.contains(&text(&home, "alpha/admin.priv")[..20]),
+        "{refusal}"
     );
 }
 

@@ -8,7 +8,7 @@ use clap::Subcommand;
 
 use dgt::home::Home;
 use dgt::home::key_bundle::KeyBundle;
-use dgt::home::key_import::Imported;
+use dgt::home::key_import::{Imported, TAKE_BUNDLE};
 use dgt::home::keys::KeyFiles;
 use dgt::home::network_file::write_with_mode;
 
@@ -21,7 +21,7 @@ pub(super) enum Keys {
         /// The node's folder.
         #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
         home: PathBuf,
-        /// Replace the file if it exists.
+        /// Replace an earlier bundle of this node.
         #[arg(long)]
         force: bool,
     },
@@ -45,12 +45,22 @@ impl Keys {
 }
 
 fn export(out: &mut dyn Write, home: &Home, file: &Path, force: bool) -> Result<()> {
-    let text = KeyBundle::of(home)?.to_toml()?;
+    let bundle = KeyBundle::of(home)?;
+    let text = bundle.to_toml()?;
     if file == Path::new("-") {
         out.write_all(text.as_bytes())?;
     } else {
         let name = file.display();
         ensure!(force || file.symlink_metadata().is_err(), "{name} exists; use --force to replace it");
+        // A bundle or a key that is replaced by mistake may be the only copy.
+        if file.metadata().is_ok_and(|found| found.len() > 0) {
+            let earlier = KeyBundle::read_file(file).and_then(|earlier| earlier.public());
+            let own = bundle.public()?.1;
+            ensure!(
+                earlier.is_ok_and(|(_, net)| net == own),
+                "{name} is not a bundle of this node, so it is not replaced"
+            );
+        }
         write_with_mode(file, &text, 0o600)?;
         writeln!(out, "wrote {name}; keep it secret")?;
     }
@@ -80,6 +90,14 @@ fn import(out: &mut dyn Write, home: &Home, file: &Path) -> Result<()> {
             eprintln!(
                 "warning: the bundle is outdated: the node has another vote key now, and could not vote if it were \
                  restored from this bundle. Replace the bundle with one from `dgt keys export`"
+            );
+        }
+        Imported::Different => {
+            writeln!(out, "kept the keys in {folder}")?;
+            eprintln!(
+                "warning: the bundle and {folder} have different vote keys. Only if `dgt doctor` finds that the node \
+                 votes, the bundle is outdated: replace it with one from `dgt keys export`. Otherwise keep the bundle, \
+                 {TAKE_BUNDLE}"
             );
         }
     }

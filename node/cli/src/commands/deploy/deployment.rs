@@ -128,6 +128,12 @@ impl Deployment {
         for (node, deployed) in own.iter().zip(&self.nodes) {
             if !is_listed(&served.committee, node)? {
                 let CompanyNode { name, vote_key, net_key, .. } = (*node).clone();
+                if served.committee.validators().any(|(_, validator)| validator.name == name) {
+                    eprintln!(
+                        "warning: the network has a validator {name}, which this change would replace. If it is not \
+                         yours, repeat `dgt member init` with another name"
+                    );
+                }
                 let new = NewValidator { name, address: deployed.address(), vote_key, net_key };
                 change.steps.push(new.step(&served.committee, flags.cluster.as_deref())?);
             }

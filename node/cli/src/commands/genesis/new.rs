@@ -51,12 +51,10 @@ impl New {
         if self.out.exists() {
             bail!("{} already exists", self.out.display());
         }
-        let network = match self.members.is_empty() {
+        let members = self.members.iter().map(|file| Company::read(file)).collect::<Result<Vec<_>>>()?;
+        let network = match members.is_empty() {
             true => self.network("lone", &[self.own_node()?])?,
-            false => {
-                let members = self.members.iter().map(|file| Company::read(file));
-                self.network("network", &members.collect::<Result<Vec<_>>>()?)?
-            }
+            false => self.network("network", &members)?,
         };
         // Before writing the file, check that it defines a valid block 0.
         network.genesis()?;
@@ -76,6 +74,7 @@ impl New {
         let keys = settings.authorized_keys.len();
         writeln!(out, "settings    can be changed by {threshold} of {keys} admin keys")?;
         if network.addresses().len() == network.topology().validators().count() {
+            print_companies(out, &members)?;
             let id = network.network_id();
             writeln!(
                 out,
@@ -148,6 +147,25 @@ impl New {
         let approval_threshold = self.approval_threshold.unwrap_or(default);
         Ok(NetworkSettings { approval_threshold, ..NetworkSettings::new(keys) })
     }
+}
+
+/// The network file does not say whose a node is, and a company may have listed more nodes than was agreed.
+fn print_companies(out: &mut dyn Write, companies: &[Company]) -> Result<()> {
+    let fewest = companies.iter().map(|company| company.nodes.len()).min().unwrap_or(0);
+    for (index, Company { name, admin_key, nodes }) in companies.iter().enumerate() {
+        let names = Vec::from_iter(nodes.iter().map(|node| node.name.as_str()));
+        writeln!(out, "member      {name}: {}", names.join(" "))?;
+        if nodes.len() > fewest {
+            eprintln!(
+                "warning: {name} has {} nodes, and so more votes than a member with {fewest}",
+                nodes.len()
+            );
+        }
+        if let Some(other) = companies[..index].iter().find(|other| other.admin_key == *admin_key) {
+            eprintln!("warning: {} and {name} have the same admin key", other.name);
+        }
+    }
+    Ok(())
 }
 
 fn addresses(nodes: &[CompanyNode]) -> Result<BTreeMap<String, String>> {
