@@ -94,7 +94,8 @@ pub fn read(home: &Home, name: &str) -> Result<Option<SigningKey>, Refusal> {
 pub fn read_needed(home: &Home, name: &str) -> Result<SigningKey, Refusal> {
     let fix = || {
         format!(
-            "{PUT_BACK}. For a new node, create keys with `dgt init`, and a network file that names them. \
+            "{PUT_BACK}. If you have a key bundle, run `dgt keys import`. \
+             For a new node, create keys with `dgt init`, and a network file that names them. \
              To run a replica, which needs no keys, pass --follow SOURCE"
         )
     };
