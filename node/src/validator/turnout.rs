@@ -35,16 +35,18 @@ pub(super) struct Turnout<'a> {
 impl<'a> Turnout<'a> {
     pub(super) fn of(committee: &'a Committee, engine: &EngineHandle, links: &Links) -> Self {
         let (heard, doubtful) = engine.heard_and_doubtful();
+        // Without its key the core has stopped, so it hears nobody. That says nothing about the peers.
+        let lacks_signer = engine.signer().has_failed();
         let presence = |id, validator: &Validator| {
             if id == engine.own() {
-                let is_out = doubtful.contains(&id) || engine.fault().is_some();
+                let is_out = doubtful.contains(&id) || engine.fault().is_some() || lacks_signer;
                 return if is_out { Presence::Abstains } else { Presence::Votes };
             }
             // The core needs seconds of silence to miss a peer. A closed link tells at once.
             match (links.up_for(&validator.net_key), heard.contains(&id)) {
                 (Some(_), true) if doubtful.contains(&id) => Presence::Abstains,
                 (Some(_), true) => Presence::Votes,
-                (Some(linked), false) if linked >= FIRST_WORD => Presence::Mute,
+                (Some(linked), false) if linked >= FIRST_WORD && !lacks_signer => Presence::Mute,
                 (Some(_) | None, _) => Presence::Absent,
             }
         };

@@ -103,7 +103,7 @@ fn k2_k4_a_node_waits_for_an_agent_that_works_and_has_no_other_key() {
     let node = network.client(0);
     wait_refusal(node, &format!("the agent at {} cannot be reached", socket.display()));
     assert_eq!(network.status(0)["obstacle"]["kind"], "no_vote_key");
-    assert_eq!(metric(node, "dgt_votes"), 0.0);
+    assert_eq!(["dgt_votes", "dgt_validators_voting"].map(|name| metric(node, name)), [0.0; 2]);
     assert_eq!(node.get("/blocks")["data"].as_array().unwrap().len(), 3);
     assert_eq!(node.try_submit(&[batch("refused")]).unwrap().status, 503);
 
