@@ -12,6 +12,8 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 2
+      # 20 hours. A Job that hangs would otherwise forbid all later ones.
+      activeDeadlineSeconds: 72000
       template:
         metadata:
           labels:
