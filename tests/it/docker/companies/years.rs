@@ -37,9 +37,10 @@ fn the_companies_vote_upgrade_rotate_and_restore() {
     let [rotate, export, _] = commands("Key bundles");
     alpha.run(&rotate);
     alpha.run(&export);
-    let [import, up, back_up, copy] = commands("Restoring");
+    let [import, declare, up, back_up, copy] = commands("Restoring");
     alpha.run("docker compose down -v");
     alpha.run(&import);
+    alpha.run(&declare);
     alpha.run(&up);
     alpha.wait_votes_in(1);
     // Without delta, the quorum needs the restored node.
