@@ -43,7 +43,7 @@ fn others(key: &SettingKey) -> [String; 3] {
         "network.checkpoint" => return [1, 2, 3].map(|height| format!("{height}:{}", "ab".repeat(64))),
         "api.cors" => ["any", "https://a.example", "https://a.example,http://b.example:1"],
         "api.dashboard" | "query.enabled" => ["false", "false", "false"],
-        "containers.sweep" => ["true", "true", "true"],
+        "containers.sweep" | "api.login" => ["true", "true", "true"],
         "query.concurrent" | "query.answer_mib" => ["3", "4", "5"],
         "log.format" => ["json", "json", "json"],
         "network.transport" => ["quic", "quic", "quic"],
@@ -64,6 +64,13 @@ fn line(key: &SettingKey, text: &str) -> String {
     format!("{} = {value}\n", key.name)
 }
 
+/// The other settings without which `key` is refused.
+fn companions(key: &SettingKey) -> Vec<Flag> {
+    let group = ["api.jwt.issuer", "api.jwt.audience", "api.jwt.keys", "api.login"];
+    let others = group.into_iter().filter(|name| key.name.starts_with("api.jwt.") && *name != key.name);
+    others.map(|name| flag(name, "true")).collect()
+}
+
 #[test]
 fn the_layer_with_the_highest_precedence_wins() {
     for key in KEYS {
@@ -75,13 +82,13 @@ fn the_layer_with_the_highest_precedence_wins() {
         assert_ne!(default.value(key), in_file, "{}", key.name);
         assert_eq!(default.source(key).to_string(), "default");
         let place = format!("file {}:2", file.path.display());
-        assert_eq!(seen(resolve(Some(&file.path), [], []).unwrap()), (in_file.clone(), place));
+        assert_eq!(seen(resolve(Some(&file.path), [], companions(key)).unwrap()), (in_file.clone(), place));
         let place = format!("environment {}", key.variable());
         assert_eq!(
-            seen(resolve(Some(&file.path), environment(), []).unwrap()),
+            seen(resolve(Some(&file.path), environment(), companions(key)).unwrap()),
             (in_environment.clone(), place)
         );
-        let flags = [flag(key.name, &on_line)];
+        let flags = companions(key).into_iter().chain([flag(key.name, &on_line)]);
         let resolved = resolve(Some(&file.path), environment(), flags).unwrap();
         assert_eq!(seen(resolved), (on_line, "flag --set".to_owned()));
     }
