@@ -102,6 +102,10 @@ fn a_company_with_more_nodes_is_named_and_a_key_is_not_quoted_as_a_network() {
     let created = dgt(&home, "genesis new --member alpha.pub beta.pub");
     assert_says(&created.stderr, "alpha has 2 nodes");
     assert_says(&created.ok(), "alpha: a1 a2");
+    // A company must not escape the warning by leaving out its addresses.
+    std::fs::write(home.scratch("sly.pub"), text(&home, "alpha.pub").replace("address =", "# ")).unwrap();
+    let created = dgt(&home, "genesis new --member sly.pub beta.pub --out sly.toml");
+    assert_says(&created.stderr, "alpha has 2 nodes");
     let refusal = dgt(&home, "genesis show alpha/admin.priv").failed(1);
     assert!(
         refusal.contains("has a key") && !refusal.contains(&text(&home, "alpha/admin.priv")[..20]),

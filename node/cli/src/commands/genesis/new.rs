@@ -11,6 +11,7 @@ use genesis::{NetworkFile, NetworkSettings};
 use ledger_types::PublicKey;
 use ledger_types::topology::{Cluster, Validator};
 
+use crate::output::printable;
 use crate::quorum::{QuorumChoice, print_quorum};
 use dgt::clock;
 use dgt::home::Home;
@@ -73,8 +74,11 @@ impl New {
         let threshold = settings.approval_threshold;
         let keys = settings.authorized_keys.len();
         writeln!(out, "settings    can be changed by {threshold} of {keys} admin keys")?;
-        if network.addresses().len() == network.topology().validators().count() {
+        // Only the files of `dgt init` always have one node and no address.
+        if !network.addresses().is_empty() || members.iter().any(|member| member.nodes.len() > 1) {
             print_companies(out, &members)?;
+        }
+        if network.addresses().len() == network.topology().validators().count() {
             let id = network.network_id();
             writeln!(
                 out,
@@ -153,7 +157,7 @@ impl New {
 fn print_companies(out: &mut dyn Write, companies: &[Company]) -> Result<()> {
     let fewest = companies.iter().map(|company| company.nodes.len()).min().unwrap_or(0);
     for (index, Company { name, admin_key, nodes }) in companies.iter().enumerate() {
-        let names = Vec::from_iter(nodes.iter().map(|node| node.name.as_str()));
+        let (name, names) = (printable(name), Vec::from_iter(nodes.iter().map(|node| printable(&node.name))));
         writeln!(out, "member      {name}: {}", names.join(" "))?;
         if nodes.len() > fewest {
             eprintln!(
@@ -162,7 +166,7 @@ fn print_companies(out: &mut dyn Write, companies: &[Company]) -> Result<()> {
             );
         }
         if let Some(other) = companies[..index].iter().find(|other| other.admin_key == *admin_key) {
-            eprintln!("warning: {} and {name} have the same admin key", other.name);
+            eprintln!("warning: {} and {name} have the same admin key", printable(&other.name));
         }
     }
     Ok(())
