@@ -12,7 +12,7 @@ use crate::home::Home;
 
 /// For a node's requests to its sources.
 pub(crate) fn of_node(home: &Home) -> Credentials {
-    named().unwrap_or_else(|| Credentials::default().or_file(shared_file(home))).or(Credentials::of_user())
+    named().unwrap_or_else(|| Credentials::default().or_file(shared_file(home)).or(Credentials::of_user()))
 }
 
 /// For a command. The user's own token comes first, so that the audit log has the user's name.
