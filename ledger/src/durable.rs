@@ -30,6 +30,11 @@ impl TempFile {
         &self.path
     }
 
+    /// Syncs what has been written so far.
+    pub fn sync(&self) -> io::Result<()> {
+        self.file.sync_data()
+    }
+
     /// Syncs the file and renames it to the target, replacing any existing file.
     pub fn publish(self) -> io::Result<()> {
         self.file.sync_all()?;

@@ -1,4 +1,4 @@
-//! The ledger: pool, execution, authenticated state, and the four LMDB stores.
+//! The ledger: pool, execution, authenticated state, and the five LMDB stores.
 //!
 //! Every batch takes the same path: [`Pool`] -> [`execute`] -> [`Ledger::commit`] -> [`Reader`]. The ledger knows
 //! nothing of consensus or of its callers. It has no clock and no sockets. It starts threads only to execute
@@ -9,6 +9,7 @@ pub mod backup;
 mod chain;
 pub mod durable;
 pub mod execute;
+pub mod ids;
 mod index;
 pub mod memory;
 pub mod permissions;
@@ -16,13 +17,14 @@ mod place;
 pub mod pool;
 pub mod reader;
 pub mod roots;
+pub mod snapshot;
 pub mod state;
 pub mod state_file;
 pub mod store;
 #[cfg(test)]
 mod testing;
 
-pub use chain::{GenesisBlock, Ledger, LedgerError, Moment, MomentFile, OpenOptions, Proposed};
+pub use chain::{GenesisBlock, Ledger, LedgerError, Moment, MomentFile, OpenOptions, Proposed, Pruning};
 pub use place::Head;
 pub use pool::{AdmitError, BatchSource, Pool};
 pub use reader::{Epochs, Reader};

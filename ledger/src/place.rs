@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use ledger_types::codec::{CodecError, Decoder, Encoder};
-use ledger_types::{Batch, Block, BlockId, Hash, Transaction};
+use ledger_types::{Batch, Block, BlockHeader, BlockId, Hash, Transaction};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Head {
@@ -13,6 +13,10 @@ pub struct Head {
 }
 
 impl Head {
+    pub(crate) fn of_header(header: &BlockHeader) -> Self {
+        Self { height: header.height, id: header.id(), state_root: header.state_root }
+    }
+
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut writer = Encoder::new();
         writer.u64(self.height).raw(&self.id.0).raw(&self.state_root.0);

@@ -19,9 +19,10 @@ use ledger_types::{
 };
 use parking_lot::RwLock;
 
-use crate::index::{ChainPosition as _, Id, Places, Recent};
+use crate::ids::{IdChunk, IdKey, IdStore};
+use crate::index::{ChainPosition, Id, Recent};
 use crate::state::Top;
-use crate::store::{File, FileLock, NumberedStore, StoreError, header_of, schema};
+use crate::store::{Base, File, FileLock, NumberedStore, StoreError, header_of, schema};
 
 pub use crate::index::IdPrefix;
 pub use crate::place::{BatchPlace, Head, TransactionPlace};
@@ -32,14 +33,16 @@ pub use history::Revision;
 pub use proofs::Inclusion;
 pub use search::ItemId;
 
-/// A failed read. The cause is always this node's storage, never a client's input.
+/// A failed read. The cause is this node's storage, or that it no longer keeps what was asked for.
 pub type ReadError = StoreError;
 
-/// The three stores that are identical on all nodes, and the height up to which they are readable.
+/// The stores that are identical on all nodes, and the height up to which they are readable.
 pub(crate) struct CommittedStores {
     pub(crate) block: NumberedStore,
     pub(crate) receipts: NumberedStore,
     pub(crate) merkle: File,
+    /// `None` if a stopped node's files were opened without it.
+    pub(crate) ids: Option<IdStore>,
     pub(crate) head: RwLock<Option<Head>>,
     /// The epoch that follows the newest committed boundary. `None` during the first epoch.
     pub(crate) epoch: RwLock<Option<Arc<Epoch>>>,
@@ -49,6 +52,21 @@ pub(crate) struct CommittedStores {
     pub(crate) top: Top,
     // Declared last, so that the data directory is unlocked only after the files are closed.
     pub(crate) _lock: FileLock,
+}
+
+impl CommittedStores {
+    /// The id store, if it covers all stored blocks.
+    pub(crate) fn complete_ids(&self) -> Option<&IdStore> {
+        self.ids.as_ref().filter(|ids| ids.is_complete())
+    }
+
+    /// The place of an id whose key is `key`. It may be above the head.
+    pub(crate) fn place_of<I: Id>(&self, id: &I, key: &IdKey) -> Result<Option<I::Place>, StoreError> {
+        match self.complete_ids() {
+            Some(ids) => Ok(ids.find(key)?.and_then(ChainPosition::of_logged)),
+            None => self.recent.place_of(&self.block, id),
+        }
+    }
 }
 
 /// Reads committed data. Cheap to clone.
@@ -73,22 +91,61 @@ impl Reader {
         self.try_head().is_some_and(|head| height <= head.height)
     }
 
+    /// The newest block whose body this node lacks. Reading a block up to it fails with [`StoreError::Pruned`]. Only
+    /// the headers of block 0, of the boundaries and of the base itself are kept.
+    pub fn base(&self) -> Option<u64> {
+        self.0.block.base().map(Base::height)
+    }
+
+    /// The newest block in the id log. It is below the head while the log is being computed from the blocks.
+    pub fn ids_height(&self) -> Option<u64> {
+        Some(self.0.ids.as_ref()?.len().checked_sub(1)?.min(self.try_head()?.height))
+    }
+
+    /// The encoded [`IdChunk`] that ends at a height, or `None` if the id log ends earlier.
+    pub fn id_chunk(&self, up_to: u64) -> Result<Option<Bytes>, ReadError> {
+        let ids = self.0.ids.as_ref().filter(|_| Some(up_to) <= self.ids_height());
+        ids.map(|ids| IdChunk::read(ids.log(), up_to)).transpose()
+    }
+
+    fn require_above_base(&self, height: u64) -> Result<(), ReadError> {
+        self.0.block.base_over(height).map_or(Ok(()), |base| Err(base.pruned(height)))
+    }
+
     /// The id of the block at `height`, or `None` if `height` is above the head.
     pub fn block_id(&self, height: u64) -> Result<Option<BlockId>, ReadError> {
+        if let Some(base) = self.0.block.base_over(height) {
+            return Ok(Some(base.kept(height)?.id()));
+        }
         self.look_at_block(height, |id, _| Ok(id))
     }
 
     /// The height of a committed block.
     pub fn height_of(&self, id: &BlockId) -> Result<Option<u64>, ReadError> {
-        let Some((file, value)) = self.0.block.find(&schema::height_by_block(id))? else { return Ok(None) };
+        let Some((file, value)) = self.0.block.find(&schema::height_by_block(id))? else {
+            return self.height_up_to_base(id);
+        };
         let height = value[..].try_into().map(u64::from_be_bytes);
         let height =
             height.map_err(|_| StoreError::damaged(file.name(), id.to_string(), "not a valid height"))?;
         Ok(Some(height).filter(|height| self.is_committed(*height)))
     }
 
+    fn height_up_to_base(&self, id: &BlockId) -> Result<Option<u64>, ReadError> {
+        let Some(base) = self.0.block.base() else { return Ok(None) };
+        // A block's key is in the list of its child, which the base need not have yet.
+        if base.header().id() == *id {
+            return Ok(Some(base.height()));
+        }
+        let place = self.0.complete_ids().map(|ids| ids.find(&IdKey::block(id))).transpose()?.flatten();
+        Ok(place.map(|place| place.height()).filter(|height| *height < base.height()))
+    }
+
     /// The header of the block at `height`, or `None` if `height` is above the head.
     pub fn header(&self, height: u64) -> Result<Option<BlockHeader>, ReadError> {
+        if let Some(base) = self.0.block.base_over(height) {
+            return Ok(Some(base.kept(height)?.clone()));
+        }
         self.look_at_block(height, |_, body| header_of(body).map_err(|reason| self.damaged(height, reason)))
     }
 
@@ -125,6 +182,7 @@ impl Reader {
 
     /// Like [`Reader::block_record`], but also returns blocks above the head. Recovery needs those blocks.
     pub(crate) fn stored_block(&self, height: u64) -> Result<Option<(BlockId, Bytes)>, ReadError> {
+        self.require_above_base(height)?;
         let Some(record) = self.0.block.at(height).read()?.get_copy(&schema::block_by_height(height))? else {
             return Ok(None);
         };
@@ -135,19 +193,15 @@ impl Reader {
     }
 
     pub fn batch_place(&self, id: &BatchId) -> Result<Option<BatchPlace>, ReadError> {
-        self.committed_place(id, Places::batch)
+        self.committed_place(id)
     }
 
     pub fn transaction_place(&self, id: &TransactionId) -> Result<Option<TransactionPlace>, ReadError> {
-        self.committed_place(id, Places::transaction)
+        self.committed_place(id)
     }
 
-    fn committed_place<I: Id>(
-        &self,
-        id: &I,
-        in_memory: impl Fn(&Places, &I) -> Option<I::Place>,
-    ) -> Result<Option<I::Place>, ReadError> {
-        let place = self.0.recent.place_of(&self.0.block, id, in_memory)?;
+    fn committed_place<I: Id>(&self, id: &I) -> Result<Option<I::Place>, ReadError> {
+        let place = self.0.place_of(id, &id.log_key())?;
         Ok(place.filter(|place| self.is_committed(place.height())))
     }
 
@@ -198,10 +252,12 @@ impl Reader {
         if !self.is_committed(height) {
             return Ok(());
         }
+        self.require_above_base(height)?;
         self.0.receipts.at(height).read()?.for_each(&schema::receipts_of(height), |_, receipt| visit(receipt))
     }
 
     fn encoded_receipt(&self, place: TransactionPlace) -> Result<Option<Bytes>, ReadError> {
+        self.require_above_base(place.height())?;
         self.0.receipts.at(place.height()).read()?.get_copy(&schema::receipt(place))
     }
 
@@ -233,7 +289,8 @@ impl Reader {
 
     pub fn files(&self) -> Vec<FileUse> {
         let numbered = self.0.block.iter().chain(self.0.receipts.iter());
-        numbered.map(|numbered| &numbered.file).chain([&self.0.merkle]).map(FileUse::of).collect()
+        let ids = self.0.ids.as_ref().map(|ids| ids.log().file());
+        numbered.map(|numbered| &numbered.file).chain([&self.0.merkle]).chain(ids).map(FileUse::of).collect()
     }
 
     /// The error for a damaged block.

@@ -112,6 +112,13 @@ pub(crate) fn keep_versions(versions: u64) -> Verified<Batch> {
     batch(&[(setting::address(setting::KEEP_VERSIONS), &entry, &[])])
 }
 
+/// A batch after whose block the chain has protocol 3.
+pub(crate) fn protocol_3() -> Verified<Batch> {
+    let entry = |key: &str, value: &str| Entry { key: key.to_owned(), value: value.to_owned() };
+    let entries = vec![entry(setting::PROTOCOL, "3"), entry(setting::PROTOCOL_BEFORE, "2")];
+    batch(&[(setting::address(setting::PROTOCOL), &Setting { entries }.encode_to_vec(), &[])])
+}
+
 fn setting_entry(key: &str, value: &str) -> Vec<u8> {
     let entry = Entry { key: key.to_owned(), value: value.to_owned() };
     Setting { entries: vec![entry] }.encode_to_vec()

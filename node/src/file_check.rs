@@ -17,42 +17,84 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// The pause after a failure to store a filter. It is long because each attempt reads the whole file.
 const RETRY: Duration = Duration::from_secs(600);
 
-/// The low-priority thread that scans the files. If it finds corruption, the node stops rather than risk serving wrong
-/// data.
+/// How often the thread `ids` looks for work.
+const IDS_INTERVAL: Duration = Duration::from_millis(250);
+/// The pause after a failure to write a segment.
+const IDS_RETRY: Duration = Duration::from_secs(60);
+
+/// The threads that look after the files: `check` scans them, and `ids` keeps the segments of the id log. If one finds
+/// corruption, the node stops rather than risk serving wrong data.
 pub(crate) struct FileCheck {
     stopped: Arc<AtomicBool>,
-    /// Dropping this sender wakes the thread if it is sleeping.
-    running: Sender<()>,
-    thread: Joined,
+    /// Dropping a sender wakes its thread if it is sleeping.
+    threads: Vec<(Sender<()>, Joined)>,
 }
 
 impl FileCheck {
     /// Checks the stores that are larger than `check_bytes`.
     pub(crate) fn start(ledger: Arc<Ledger>, check_bytes: u64, fault: Arc<Fault>) -> Result<Self> {
-        let stopped = Arc::new(AtomicBool::new(false));
-        let seen = stopped.clone();
+        let mut check = Self { stopped: Arc::default(), threads: Vec::new() };
+        let tended = ledger.clone();
+        check.spawn("check", 19, fault.clone(), move |go_on, ended| {
+            scan(&ledger, check_bytes, go_on, ended)
+        })?;
+        // Commits wait for this thread if it falls far behind, so it must get its turn on a busy machine.
+        check.spawn("ids", 5, fault, move |go_on, ended| tend_ids(&tended, go_on, ended))?;
+        Ok(check)
+    }
+
+    fn spawn(
+        &mut self,
+        name: &'static str,
+        nice: i32,
+        fault: Arc<Fault>,
+        work: impl FnOnce(&dyn Fn() -> bool, &Receiver<()>) -> Result<(), StoreError> + Send + 'static,
+    ) -> Result<()> {
+        let stopped = self.stopped.clone();
         let damage = fault.clone();
         let (running, ended) = mpsc::channel();
-        let check = move || {
-            // On Linux, this lowers the priority of the current thread only. If the call fails, the scan just takes
+        let run = move || {
+            // On Linux, this lowers the priority of the current thread only. If the call fails, the work just takes
             // more CPU time from other threads.
-            let _ = rustix::process::nice(19);
-            let go_on = || !seen.load(Ordering::Relaxed);
-            match scan(&ledger, check_bytes, &go_on, &ended) {
+            let _ = rustix::process::nice(nice);
+            let go_on = || !stopped.load(Ordering::Relaxed);
+            match work(&go_on, &ended) {
                 Err(error) if go_on() => damage.set_fatal(error.to_string()),
                 _ => {}
             }
         };
-        let thread = Joined::spawn("check", move |reason| fault.set_fatal(reason), check)
-            .context("starting the thread that checks files")?;
-        Ok(Self { stopped, running, thread })
+        let thread = Joined::spawn(name, move |reason| fault.set_fatal(reason), run)
+            .context("starting a thread that checks files")?;
+        self.threads.push((running, thread));
+        Ok(())
     }
 
-    /// Stops the thread and waits for it to exit, so that the ledger can be closed afterwards.
+    /// Stops the threads and waits for them to exit, so that the ledger can be closed afterwards.
     pub(crate) fn stop(self) {
         self.stopped.store(true, Ordering::Relaxed);
-        drop(self.running);
-        drop(self.thread);
+    }
+}
+
+fn tend_ids(ledger: &Ledger, go_on: &dyn Fn() -> bool, ended: &Receiver<()>) -> Result<(), StoreError> {
+    loop {
+        let pause = match ledger.tend_ids(go_on) {
+            Err(error)
+                if go_on() && (error.is_out_of_space() || matches!(error, StoreError::NoSegment { .. })) =>
+            {
+                tracing::warn!(%error, "the id log is not kept up until the next attempt");
+                IDS_RETRY
+            }
+            worked => {
+                if worked? {
+                    Duration::ZERO
+                } else {
+                    IDS_INTERVAL
+                }
+            }
+        };
+        if ended.recv_timeout(pause) != Err(RecvTimeoutError::Timeout) {
+            return Ok(());
+        }
     }
 }
 

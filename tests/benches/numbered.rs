@@ -20,7 +20,7 @@ use tests::random::Random;
 /// the chain is complete.
 const SAMPLE: &str = "sample.txt";
 /// The disk space used by one generated transaction.
-const TRANSACTION_BYTES: u64 = 850;
+const TRANSACTION_BYTES: u64 = 720;
 /// The part of `TRANSACTION_BYTES` that is stored in a receipts file.
 const RECEIPT_BYTES: u64 = 160;
 /// The disk space that must stay free when the chains are generated. The measurements add about a GiB to each chain.

@@ -67,6 +67,7 @@ fn headers() -> impl Strategy<Value = BlockHeader> {
             receipts_root: Hash([bytes[3]; 32]),
             cfg_hash: ConfigHash([7; 32]),
             next_cfg_hash: is_boundary.then_some(ConfigHash([8; 32])),
+            ids_hash: (time_ms % 2 == 0).then_some(Hash([9; 32])),
         },
     )
 }

@@ -8,7 +8,8 @@ import { sha512 } from './sha2.js';
 export function decodeHeader(base64) {
   const bytes = fromBase64(base64);
   const reader = new Reader(bytes);
-  ensure(reader.number(1) === 1, 'encoding');
+  const version = reader.number(1);
+  ensure(version === 1 || version === 2, 'encoding');
   const header = {
     id: toHex(sha512('dgt-block', bytes)),
     network: reader.hex(32),
@@ -25,6 +26,7 @@ export function decodeHeader(base64) {
     receiptsRoot: reader.hex(32),
     committee: reader.hex(32),
     nextCommittee: reader.flag() && reader.hex(32),
+    idsHash: version === 2 && reader.hex(32),
   };
   reader.finish();
   return header;

@@ -3,11 +3,14 @@
 
 use std::path::Path;
 
-use ledger_types::Hash;
+use ledger_types::{AddressPrefix, Hash};
 use sha2::{Digest as _, Sha256};
 
 use super::dump::{DATA_END, push_hex_line};
-use crate::store::{File, FileKind, FileName, KeyValue, NumberedStore, StoreError, pages};
+use crate::place::Head;
+use crate::state::{StateQuery, presence};
+use crate::state_file::StateView;
+use crate::store::{File, FileKind, FileName, KeyValue, NumberedStore, StoreError, pages, schema};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileDigest {
@@ -33,15 +36,73 @@ pub fn digest_store(directory: &Path, kind: FileKind) -> Result<FileDigest, Stor
     if !(kind.is_numbered() && FileName::has_later_pairs(directory)) {
         return digest(&FileName::first(kind).path_in(directory));
     }
+    let mut hasher = RecordHasher::default();
+    open_numbered(directory, kind)?.for_each_merged(&[], |record| hasher.add(record), |_, _| Ok(()))?;
+    Ok(hasher.finish())
+}
+
+/// The digest of the blocks, or of their receipts, from a height on. It is equal on all nodes that have these blocks,
+/// whatever their bases. The caller must hold the directory's lock.
+pub fn digest_from(directory: &Path, kind: FileKind, from: u64) -> Result<FileDigest, StoreError> {
+    let store = open_numbered(directory, kind)?;
+    if let Some(base) = store.base_over(from) {
+        return Err(base.pruned(from));
+    }
+    let mut hasher = RecordHasher::default();
+    for height in from..store.next_height()? {
+        let prefix = if kind == FileKind::Block {
+            schema::block_by_height(height)
+        } else {
+            schema::receipts_of(height)
+        };
+        store.at(height).read()?.for_each_stored(&prefix, |key, stored| {
+            hasher.add((key, stored));
+            Ok::<_, StoreError>(())
+        })?;
+    }
+    Ok(hasher.finish())
+}
+
+/// The digest of the newest state's addresses and values. It is equal on all nodes at that height, even if their state
+/// stores differ. The caller must hold the directory's lock.
+pub fn digest_state(directory: &Path) -> Result<FileDigest, StoreError> {
+    const PAGE: usize = 1_000;
+    let path = FileName::first(FileKind::Merkle).path_in(directory);
+    pages::check_structure(&path)?;
+    let file = File::open_existing(&path)?;
+    let head = Head::of(&file)?.ok_or_else(|| StoreError::damaged(file.name(), "head", "missing"))?;
+    let view = file.read()?;
+    let state = StateView::new(&view);
+    let mut hasher = RecordHasher::default();
+    let mut query = StateQuery {
+        prefix: AddressPrefix::ALL,
+        height: head.height,
+        start: None,
+        reverse: false,
+        limit: PAGE + 1,
+    };
+    loop {
+        let addresses = presence::range(&state, &query).map_err(|error| state.fault(error))?;
+        for address in addresses.iter().take(PAGE) {
+            let value = state.value(address, head.height).map_err(|error| state.fault(error))?;
+            let missing = || StoreError::damaged(file.name(), format!("value at {address}"), "missing");
+            hasher.add((&address.0, &value.ok_or_else(missing)?));
+        }
+        query.start = addresses.get(PAGE).copied();
+        if query.start.is_none() {
+            return Ok(hasher.finish());
+        }
+    }
+}
+
+fn open_numbered(directory: &Path, kind: FileKind) -> Result<NumberedStore, StoreError> {
     pages::check_stores(directory, &[FileKind::Block])?;
     let mut store = NumberedStore::open_blocks(directory, &File::open_existing)?;
     if kind == FileKind::Receipts {
         pages::check_stores(directory, &[kind])?;
         store = NumberedStore::open_receipts(&store, &File::open_existing)?;
     }
-    let mut hasher = RecordHasher::default();
-    store.for_each_merged(&[], |record| hasher.add(record), |_, _| Ok(()))?;
-    Ok(hasher.finish())
+    Ok(store)
 }
 
 #[derive(Default)]

@@ -54,6 +54,21 @@ pub enum LedgerError {
     /// A rollback cannot be applied to the chain on disk.
     #[error("{0}")]
     Rollback(String),
+    #[error(
+        "{} has only a part of a snapshot, because its installation was interrupted: repeat `dgt snapshot install` \
+         or `dgt join --snapshot`",
+        .0.display()
+    )]
+    Installing(PathBuf),
+    /// The pairs cannot be pruned yet.
+    #[error("{0}")]
+    Pruning(String),
+    /// State and receipts would have to be computed from blocks that the node lacks.
+    #[error(
+        "{cause}, but this node has no blocks up to height {base} from which to rebuild it: restore a backup, or run \
+         `dgt snapshot install --replace`"
+    )]
+    BelowBase { cause: String, base: u64 },
     /// A file lacks the newest blocks because the node was killed.
     #[error(
         "{file} has not reached the block file's height {blocks}: start the node once to let it catch up"

@@ -12,10 +12,10 @@ use crate::store::{FileKind, FileName};
 /// The staging folder. Anything left in it is discarded at startup.
 const MAKING: &str = "making";
 /// The name that the staging folder is given once all files are durable and ready to be moved into place.
-const MADE: &str = "made";
+pub(crate) const MADE: &str = "made";
 
 /// Creates the ledger's files if the data directory has none, or finishes an interrupted creation. `make` must create
-/// all four files in the given folder, sync them and close them.
+/// all files in the given folder, sync them and close them.
 pub(super) fn complete(
     directory: &Path,
     make: impl FnOnce(&Path) -> Result<(), LedgerError>,
@@ -23,7 +23,8 @@ pub(super) fn complete(
     let made = directory.join(MADE);
     let failed = |source| LedgerError::Directory { path: directory.to_owned(), source };
     if !made.exists() {
-        if !FileName::all_in(directory).map_err(failed)?.is_empty() {
+        // An id store alone is what an older script leaves when it empties the folder.
+        if FileName::all_in(directory).map_err(failed)?.iter().any(|name| name.kind != FileKind::Ids) {
             return Ok(());
         }
         let making = TempFolder::create(&directory.join(MAKING)).map_err(failed)?;

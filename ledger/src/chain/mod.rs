@@ -1,7 +1,9 @@
 //! The chain: the only writer of blocks, receipts and state. It also keeps blocks that are executed but not
 //! committed yet.
 
+mod base;
 mod error;
+mod ids;
 mod init;
 mod moment;
 mod open;
@@ -13,14 +15,18 @@ mod stopped;
 mod stores;
 mod write;
 
+pub use base::Pruning;
+pub(crate) use base::{check_log, create_at_base};
 pub use error::LedgerError;
+pub(crate) use init::MADE;
 pub use moment::{Moment, MomentFile};
 pub use options::{GenesisBlock, OpenOptions};
 pub(crate) use records::for_each_receipt_record;
-pub(crate) use stores::check_lineage;
+pub(crate) use stores::{check_lineage, open_id_log};
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use ledger_types::processor::{NoProcessors, Processors};
 use ledger_types::{BatchId, BlockHeader, BlockId, Protocol};
@@ -46,6 +52,8 @@ pub struct Ledger {
     writing: Mutex<()>,
     /// See [`OpenOptions::file_bytes`].
     file_bytes: u64,
+    /// See [`Ledger::stop_waiting`].
+    is_stopping: AtomicBool,
 }
 
 /// A block that this node has built, and the candidates that it left out for a reason of their own.
@@ -70,6 +78,7 @@ impl Ledger {
     /// the newest pair, so the caller must check the pages of that pair first. Blocks may be committed meanwhile.
     /// `go_on` is called for every id; if it returns `false`, loading stops with an `Interrupted` error.
     pub fn load_ids(&self, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
+        self.ids().preload(go_on);
         self.committed.block.load_ids(go_on)?;
         self.committed.receipts.load_ids(go_on)
     }
@@ -170,7 +179,7 @@ impl Ledger {
 
     /// Runs `execute` on the parent's state. If a concurrent commit prunes the state being read, execution restarts
     /// from a newer committed ancestor. If there is no newer one, the parent is reported as unknown. Such a parent is
-    /// obsolete: the chain moved past it long ago.
+    /// obsolete: the chain moved past it long ago. A block of protocol 3 first waits until the id log is complete.
     pub(crate) fn on_parent<T>(
         &self,
         parent: &BlockId,
@@ -186,6 +195,7 @@ impl Ledger {
                 Err(LedgerError::Store(StoreError::NoState { .. })) => {
                     return Err(LedgerError::UnknownParent { parent: Box::new(*parent) });
                 }
+                Err(LedgerError::Store(StoreError::IdsBehind)) => self.complete_ids()?,
                 done => return done,
             }
         }

@@ -4,6 +4,7 @@ use ledger_types::{Hash, NetworkId};
 use parking_lot::MutexGuard;
 
 use super::Ledger;
+use crate::ids::IdLog;
 use crate::place::Head;
 use crate::reader::CommittedStores;
 use crate::store::{ConsensusFile, FileKind, FileName, HeldFile, StoreError, schema};
@@ -28,14 +29,18 @@ impl Ledger {
     /// Takes a consistent snapshot of all files while no commit is in progress. Commits can continue once this returns.
     pub fn hold(&self) -> Result<Moment<'_>, StoreError> {
         let writing = self.writing.lock();
-        Moment::releasing(&self.committed, &self.consensus, Some(writing))
+        Moment::releasing(&self.committed, &self.consensus, Some(self.ids().log()), Some(writing))
     }
 }
 
 impl<'a> Moment<'a> {
     /// Takes a snapshot of all files. The caller must ensure that no block is committed during the call.
-    pub(crate) fn of(stores: &'a CommittedStores, votes: &'a ConsensusFile) -> Result<Self, StoreError> {
-        Self::releasing(stores, votes, None)
+    pub(crate) fn of(
+        stores: &'a CommittedStores,
+        votes: &'a ConsensusFile,
+        ids: Option<&'a IdLog>,
+    ) -> Result<Self, StoreError> {
+        Self::releasing(stores, votes, ids, None)
     }
 
     /// Takes the snapshot. Releases `writing` before reading the closed files, so that a slow disk does not block
@@ -43,13 +48,15 @@ impl<'a> Moment<'a> {
     fn releasing(
         stores: &'a CommittedStores,
         votes: &'a ConsensusFile,
+        ids: Option<&'a IdLog>,
         writing: Option<MutexGuard<'_, ()>>,
     ) -> Result<Self, StoreError> {
         let mut files = Vec::new();
         for newest in [stores.block.last(), stores.receipts.last()] {
             files.push(MomentFile { name: newest.name, closed: None, records: newest.file.hold()? });
         }
-        for (kind, file) in [(FileKind::Merkle, &stores.merkle), (FileKind::Consensus, votes.file())] {
+        let single = [(FileKind::Merkle, &stores.merkle), (FileKind::Consensus, votes.file())];
+        for (kind, file) in single.into_iter().chain(ids.map(|log| (FileKind::Ids, log.file()))) {
             files.push(MomentFile { name: FileName::first(kind), closed: None, records: file.hold()? });
         }
         let head = stores.block.last().head()?;
@@ -58,7 +65,7 @@ impl<'a> Moment<'a> {
         let closed_files: Vec<_> = stores.block.closed().chain(stores.receipts.closed()).collect();
         drop(writing);
         for closed in closed_files {
-            format = schema::CLOSED_FORMAT_VERSION;
+            format = format.max(schema::CLOSED_FORMAT_VERSION);
             files.push(MomentFile {
                 name: closed.name,
                 closed: Some(closed.identity()?),

@@ -13,6 +13,7 @@ use crate::execute::{BlockTemplate, Executor, ParentView, PendingBatch};
 use crate::index::SLICES;
 use crate::place::Head;
 use crate::reader::CommittedStores;
+use crate::snapshot::Marker;
 use crate::store::{FileLock, StoreError};
 
 impl Ledger {
@@ -22,6 +23,7 @@ impl Ledger {
         std::fs::create_dir_all(directory)
             .map_err(|source| LedgerError::Directory { path: directory.clone(), source })?;
         let lock = FileLock::take(&directory.join("node.lock"))?;
+        Marker::refuse(directory)?;
         init::complete(directory, |making| {
             let lock = FileLock::take(&making.join("node.lock"))?;
             Self::open_files(making, lock, options)?.sync()?;
@@ -40,9 +42,11 @@ impl Ledger {
             executed: Mutex::new(BTreeMap::new()),
             writing: Mutex::new(()),
             file_bytes: options.file_bytes,
+            is_stopping: false.into(),
         };
         ledger.write_genesis(&options.genesis)?;
         ledger.committed.recent.load(&ledger.committed.block)?;
+        ledger.start_ids()?;
         ledger.recover()?;
         if ledger.head().height < SLICES {
             // The chain is so short that all its blocks have just been read, so it is cheap to load the id filters
@@ -79,10 +83,14 @@ impl Ledger {
         if executed.block().entries.len() != genesis.batches.len() {
             return Err(LedgerError::Genesis("a batch occurs twice, or the block is full".into()));
         }
-        match self.reader().stored_block(0)? {
+        let stored = match self.committed.block.base() {
+            Some(base) => Some(base.kept(0)?.id()),
+            None => self.reader().stored_block(0)?.map(|(id, _)| id),
+        };
+        match stored {
             None => self.write(&[Arc::new(executed)]),
-            Some((found, _)) if found == executed.id() => Ok(()),
-            Some((found, _)) => {
+            Some(found) if found == executed.id() => Ok(()),
+            Some(found) => {
                 let found = Box::new(found);
                 let expected = Box::new(executed.id());
                 Err(LedgerError::OtherGenesis { found, expected })
@@ -98,6 +106,7 @@ impl Ledger {
         let blocks = Head::of(block)?.ok_or_else(|| {
             StoreError::damaged(block.name(), "head", "missing although the file has blocks")
         })?;
+        let base = self.reader().base();
         let mut behind = blocks.height + 1;
         for file in [receipts, merkle] {
             match Head::of(file)? {
@@ -105,6 +114,15 @@ impl Ledger {
                     let height = ahead.height;
                     let blocks = blocks.height;
                     return Err(LedgerError::Ahead { file: file.name().to_owned(), height, blocks });
+                }
+                found
+                    if let Some(base) = base
+                        && found.is_none_or(|head| head.height < base) =>
+                {
+                    return Err(LedgerError::BelowBase {
+                        cause: format!("{} is too old", file.name()),
+                        base,
+                    });
                 }
                 Some(head) if head != self.head_at(head.height)? => {
                     let reason = "does not match the block at that height in the block file";
@@ -136,8 +154,7 @@ impl Ledger {
     }
 
     fn head_at(&self, height: u64) -> Result<Head, LedgerError> {
-        let block = self.committed.block.read_block(height)?;
-        Ok(Head { height, id: block.id(), state_root: block.header.state_root })
+        Ok(Head::of_header(&self.committed.block.header(height)?))
     }
 
     fn replay_stored(&self, height: u64) -> Result<(), LedgerError> {

@@ -54,7 +54,7 @@ impl Ledger {
         let CommittedStores { block, receipts, merkle, .. } = &*self.committed;
         let [block, receipts] =
             [block, receipts].map(|store| store.iter().map(|numbered| &numbered.file).collect());
-        let stores = [block, receipts, vec![merkle]].into_iter();
+        let stores = [block, receipts, vec![merkle], vec![self.ids().log().file()]].into_iter();
         stores.filter(move |files| files.iter().map(|file| file.bytes()).sum::<u64>() > check_bytes)
     }
 }

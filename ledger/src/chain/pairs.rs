@@ -6,7 +6,7 @@
 use super::Ledger;
 use crate::place::Head;
 use crate::reader::CommittedStores;
-use crate::store::{FileName, StoreError};
+use crate::store::StoreError;
 
 impl Ledger {
     /// Starts the next pair if either file of the current pair has reached the size limit. Call it between two writes.
@@ -15,7 +15,7 @@ impl Ledger {
         self.align_receipts()?;
         let bytes = block.newest().bytes().max(receipts.newest().bytes());
         let last = block.last();
-        if self.file_bytes == 0 || bytes < self.file_bytes || last.name.number == FileName::LAST_NUMBER {
+        if self.file_bytes == 0 || bytes < self.file_bytes || !block.can_grow() {
             return Ok(());
         }
         // Close the file only if it has at least one block and ends at the ledger's head. After a failed commit the

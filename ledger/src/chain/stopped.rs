@@ -6,7 +6,8 @@ use std::sync::Arc;
 use ledger_types::NetworkId;
 use parking_lot::RwLock;
 
-use super::LedgerError;
+use super::{LedgerError, open_id_log};
+use crate::ids::IdStore;
 use crate::index::Recent;
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
@@ -17,9 +18,21 @@ impl Reader {
     /// Opens the data directory of a stopped node. Writes nothing and performs no crash recovery, so it fails if the
     /// receipt store or the state store is behind the block store.
     pub fn of_stopped(directory: &Path, network_id: NetworkId) -> Result<Self, LedgerError> {
+        Self::open_stopped(directory, network_id, true)
+    }
+
+    /// Like [`Self::of_stopped`], but cannot look up batches and transactions. That saves computing a missing id store.
+    pub fn of_stopped_without_ids(directory: &Path, network_id: NetworkId) -> Result<Self, LedgerError> {
+        Self::open_stopped(directory, network_id, false)
+    }
+
+    fn open_stopped(directory: &Path, network_id: NetworkId, with_ids: bool) -> Result<Self, LedgerError> {
         let lock = FileLock::take_to_read(&directory.join("node.lock"))?;
         // Check the pages first, because reading a damaged one could crash LMDB.
-        pages::check_stores(directory, &[FileKind::Block, FileKind::Receipts, FileKind::Merkle])?;
+        pages::check_stores(
+            directory,
+            &[FileKind::Block, FileKind::Receipts, FileKind::Merkle, FileKind::Ids],
+        )?;
         let block = NumberedStore::open_blocks(directory, &File::open_existing)?;
         let receipts = NumberedStore::open_receipts(&block, &File::open_existing)?;
         let merkle = File::open_existing(&directory.join(FileKind::Merkle.file_name()))?;
@@ -53,7 +66,10 @@ impl Reader {
         }
         let recent = Recent::default();
         recent.load(&block)?;
+        let log = open_id_log(directory, &block)?;
+        let ids = (with_ids && block.has_ids_hash()?).then(|| IdStore::open_to_read(log, directory, &block));
         let committed = CommittedStores {
+            ids: ids.transpose()?,
             block,
             receipts,
             merkle,

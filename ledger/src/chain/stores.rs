@@ -5,14 +5,16 @@ use std::path::Path;
 use ledger_types::Lineage;
 
 use super::{LedgerError, OpenOptions, pages};
+use crate::ids::{IdLog, IdStore};
 use crate::memory;
 use crate::reader::CommittedStores;
 use crate::state::Top;
 use crate::store::{
-    ConsensusFile, Durability, File, FileKind, FileLock, FileName, NumberedStore, StoreError, lineage, schema,
+    Base, ConsensusFile, Durability, File, FileKind, FileLock, FileName, NumberedStore, StoreError,
+    existing_files, lineage, schema,
 };
 
-/// Opens the four stores and checks that they belong to the network. A rebuild needs the block store, so the old state
+/// Opens the stores and checks that they belong to the network. A rebuild needs the block store, so the old state
 /// and receipts are removed only after the block store is known to be complete.
 pub(super) fn open_stores(
     directory: &Path,
@@ -28,23 +30,54 @@ pub(super) fn open_stores(
     lineage::begin(block.newest(), &options.genesis.lineage)?;
     check_lineage(block.newest(), &options.genesis.lineage)?;
     if options.rebuild {
+        if let Some(base) = block.base().map(Base::height) {
+            return Err(LedgerError::BelowBase {
+                cause: "--rebuild would delete the state".to_owned(),
+                base,
+            });
+        }
         schema::check_meta(block.newest(), FileKind::Block, network_id)?;
         remove_derived(directory)
             .map_err(|source| LedgerError::Directory { path: directory.to_owned(), source })?;
         open_first(FileKind::Receipts)?;
     }
-    [FileKind::Merkle, FileKind::Receipts, FileKind::Consensus].into_iter().try_for_each(check)?;
+    [FileKind::Merkle, FileKind::Receipts, FileKind::Consensus, FileKind::Ids]
+        .into_iter()
+        .try_for_each(check)?;
     let (consensus, _) = ConsensusFile::new(open_first(FileKind::Consensus)?, network_id)?;
     let mut receipts = NumberedStore::open_receipts(&block, &opener(FileKind::Receipts))?;
     let merkle = open_first(FileKind::Merkle)?;
     schema::check_meta(block.newest(), FileKind::Block, network_id)?;
     schema::check_meta(receipts.newest(), FileKind::Receipts, network_id)?;
     schema::check_meta(&merkle, FileKind::Merkle, network_id)?;
+    require_id_log(directory, &block)?;
+    let ids = Some(IdStore::open(IdLog::new(open_first(FileKind::Ids)?), directory, &block, network_id)?);
     block.recover()?;
     receipts.recover()?;
     let (head, epoch, recent) = Default::default();
     let top = Top::within(memory::limit_bytes());
-    Ok((CommittedStores { block, receipts, merkle, head, epoch, recent, top, _lock: lock }, consensus))
+    Ok((CommittedStores { block, receipts, merkle, ids, head, epoch, recent, top, _lock: lock }, consensus))
+}
+
+/// Opens the id log of a stopped node, if it has one. The caller must have checked its pages.
+pub(crate) fn open_id_log(directory: &Path, blocks: &NumberedStore) -> Result<Option<IdLog>, StoreError> {
+    if !require_id_log(directory, blocks)? {
+        return Ok(None);
+    }
+    let log = IdLog::new(File::open_existing(&FileName::first(FileKind::Ids).path_in(directory))?);
+    if log.file().read()?.is_empty()? {
+        // A first start after an upgrade was interrupted.
+        return log.common_end(blocks).map(|_| None);
+    }
+    schema::network_of(log.file(), FileKind::Ids).map(|_| Some(log))
+}
+
+/// Whether the folder has an id store. It must have one if the blocks have a base.
+fn require_id_log(directory: &Path, blocks: &NumberedStore) -> Result<bool, StoreError> {
+    match (!existing_files(directory, FileKind::Ids)?.is_empty(), blocks.base()) {
+        (false, Some(base)) => Err(StoreError::NoIds { base: base.height() }),
+        (exists, _) => Ok(exists),
+    }
 }
 
 fn open_file(path: &Path, kind: FileKind, map_bytes: usize) -> Result<File, StoreError> {
@@ -52,7 +85,7 @@ fn open_file(path: &Path, kind: FileKind, map_bytes: usize) -> Result<File, Stor
         // Like the vote store, the block store is synced on every commit; otherwise a power loss could leave receipts
         // or state ahead of the blocks.
         FileKind::Consensus | FileKind::Block => Durability::EveryCommit,
-        FileKind::Merkle | FileKind::Receipts => Durability::UntilSync,
+        FileKind::Merkle | FileKind::Receipts | FileKind::Ids => Durability::UntilSync,
     };
     File::open_growing(path, durability, map_bytes)
 }
@@ -86,6 +119,7 @@ pub(crate) fn check_lineage(blocks: &File, expected: &Lineage) -> Result<(), Led
 /// to run the rebuild again.
 fn remove_derived(directory: &Path) -> std::io::Result<()> {
     FileName::first(FileKind::Merkle).remove_from(directory)?;
+    FileName::first(FileKind::Ids).remove_from(directory)?;
     let mut receipts =
         FileName::all_in(directory)?.into_iter().filter(|name| name.kind == FileKind::Receipts);
     receipts.try_for_each(|name| name.remove_from(directory))
@@ -100,7 +134,12 @@ pub(super) fn check_presence(directory: &Path, options: &OpenOptions) -> Result<
     };
     for kind in FileName::missing_stores(directory) {
         match kind {
+            FileKind::Ids => {}
             FileKind::Merkle | FileKind::Receipts if options.rebuild => {}
+            FileKind::Merkle | FileKind::Receipts if let Some(base) = Base::find(directory)? => {
+                let cause = format!("{} is missing", kind.file_name());
+                return Err(LedgerError::BelowBase { cause, base: base.height() });
+            }
             FileKind::Merkle | FileKind::Receipts => {
                 return refuse(kind, "`dgt start --rebuild` rebuilds it from the blocks");
             }

@@ -1,5 +1,5 @@
-//! Commits final blocks by writing the block store, then the receipt store, then the state store. The new head becomes
-//! visible to readers only after all three are written.
+//! Commits final blocks by writing the block store, then the id store, the receipt store and the state store. The new
+//! head becomes visible to readers only after all four are written.
 
 use std::sync::Arc;
 
@@ -82,30 +82,38 @@ impl Ledger {
         Ok(())
     }
 
-    /// Makes all committed data durable in the block, receipt and state stores, and returns the durable height. After
+    /// Makes all committed data durable in all stores but the vote store, and returns the durable height. After
     /// an error the contents of the disk are unknown, and the file that failed refuses all writes.
     pub fn sync(&self) -> Result<u64, StoreError> {
         let height = self.head().height;
         self.committed.block.newest().sync()?;
         self.committed.receipts.newest().sync()?;
         self.committed.merkle.sync()?;
+        self.ids().log().file().sync()?;
         Ok(height)
     }
 
     pub(super) fn write(&self, blocks: &[Arc<Executed>]) -> Result<(), LedgerError> {
         let Some((first, last)) = blocks.first().zip(blocks.last()) else { return Ok(()) };
-        let heights = first.header().height..=last.header().height;
+        // From protocol 3 on, the id log replaces the index.
+        let indexed = &blocks[..blocks.partition_point(|executed| executed.header().ids_hash.is_none())];
+        let heights = indexed.last().map(|last| first.header().height..=last.header().height);
         let recent = &self.committed.recent;
-        blocks.iter().for_each(|executed| recent.add(executed.block()));
+        indexed.iter().for_each(|executed| recent.add(executed.block()));
         self.committed.block.change(|writer| {
             records::for_each_block_record(blocks, |key, value| writer.put(key, value))?;
-            recent.for_each_record(heights.clone(), |key, value| writer.put(key, value))?;
+            if let Some(heights) = heights.clone() {
+                recent.for_each_record(heights, |key, value| writer.put(key, value))?;
+            }
             for epoch in blocks.iter().filter_map(|executed| executed.next_epoch()) {
                 epochs::put(writer.file, epoch)?;
             }
+            schema::set_format(writer.file, schema::block_format(last.header()))?;
             put_head(writer.file, blocks)
         })?;
-        recent.forget(heights);
+        heights.into_iter().for_each(|heights| recent.forget(heights));
+        let lists: Vec<_> = blocks.iter().map(|executed| executed.ids()).collect();
+        self.ids().append(first.header().height, &lists)?;
         self.write_derived(blocks)
     }
 

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{HashSet, VecDeque};
 use std::iter::Peekable;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use ledger_types::receipt::Record;
 use ledger_types::{
@@ -23,6 +23,7 @@ use super::rules::Rules;
 use super::scope::{Before, BlockScope};
 use super::view::Past;
 use super::work::Work;
+use crate::ids::IdList;
 use crate::roots::{self, EntryList};
 use crate::store::StoreError;
 use crate::store::epochs::{COMMITTEE_ADDRESS, committee_in};
@@ -40,7 +41,6 @@ pub(super) struct BlockBuilder<'a> {
     list: Cow<'a, EntryList>,
     effects: Effects,
     receipts: ReceiptList,
-    batches: HashSet<BatchId>,
     decided: HashSet<BatchId>,
 }
 
@@ -100,6 +100,9 @@ impl<'a> BlockBuilder<'a> {
         template: BlockTemplate,
     ) -> Result<Self, StoreError> {
         let rules = Rules::at(past)?;
+        if rules.protocol >= Protocol::V3 {
+            past.require_ids()?;
+        }
         let limits = Limits::of(&rules);
         Ok(Self {
             executor,
@@ -113,7 +116,6 @@ impl<'a> BlockBuilder<'a> {
             list: Cow::default(),
             effects: Effects::default(),
             receipts: ReceiptList::default(),
-            batches: HashSet::new(),
             decided: HashSet::new(),
         })
     }
@@ -261,7 +263,6 @@ impl<'a> BlockBuilder<'a> {
             Ok(effects) => {
                 self.receipts.append(effects.receipts);
                 self.effects.add(&batch, effects.changes);
-                self.batches.insert(batch.id);
                 let transactions = batch.transactions.len();
                 self.size.record_bytes += result.answered.record_bytes;
                 self.push_entry(Entry::accepted(batch, Record::of(result.answered.receipts)), transactions);
@@ -296,12 +297,19 @@ impl<'a> BlockBuilder<'a> {
         let parent = self.past.header()?;
         let height = parent.as_ref().map_or(0, |parent| parent.height + 1);
         let tree = self.past.update_tree(height, &self.effects.changes)?;
+        let parent_id = parent.as_ref().map_or(BlockId::ZERO, BlockHeader::id);
+        let ids = IdList::of(&parent_id, &self.entries);
+        let ids_before = match parent {
+            Some(BlockHeader { ids_hash: Some(hash), .. }) => Some(hash),
+            Some(_) if self.rules.protocol >= Protocol::V3 => Some(self.past.ids_hash()?),
+            _ => None,
+        };
         let header = BlockHeader {
             network_id: self.template.network_id,
             epoch: self.template.epoch,
             view: self.template.view,
             height,
-            parent: parent.map_or(BlockId::ZERO, |parent| parent.id()),
+            parent: parent_id,
             proposer: self.template.proposer,
             time_ms: self.template.time_ms,
             entry_count: count(self.entries.len()),
@@ -311,6 +319,7 @@ impl<'a> BlockBuilder<'a> {
             receipts_root: roots::root(&self.receipts.leaves),
             cfg_hash: self.template.cfg_hash,
             next_cfg_hash: next_committee.as_ref().map(Topology::cfg_hash),
+            ids_hash: ids_before.map(|before| ids.hash_after(&before)),
         };
         let block = Block { header, entries: self.entries };
         Ok(Executed {
@@ -323,7 +332,8 @@ impl<'a> BlockBuilder<'a> {
             effects: self.effects,
             tree,
             receipts: self.receipts.encoded,
-            batches: self.batches,
+            ids,
+            keys: OnceLock::new(),
             decided: self.decided,
             keep_versions: self.rules.keep_versions,
         })
@@ -342,6 +352,7 @@ impl<'a> BlockBuilder<'a> {
             ("the entries root", ours.entries_root == header.entries_root),
             ("the receipts root", ours.receipts_root == header.receipts_root),
             ("the state root", ours.state_root == header.state_root),
+            ("the ids hash", ours.ids_hash == header.ids_hash),
         ];
         let first = what.iter().find(|(_, equal)| !equal).map_or("the header", |(what, _)| *what);
         Err(CheckError::Differs { height: header.height, what: format!("execution disagrees on {first}") })

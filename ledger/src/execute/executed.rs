@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, HashSet};
 use std::num::NonZeroU64;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use ledger_types::{Address, BatchId, Block, BlockHeader, BlockId, Epoch, Hash, TransactionId};
+use ledger_types::{Address, BatchId, Block, BlockHeader, BlockId, Epoch, TransactionId};
 
 use super::effects::Effects;
+use crate::ids::{IdKey, IdList};
 use crate::state::TreeUpdate;
 
 pub struct Executed {
@@ -18,7 +19,9 @@ pub struct Executed {
     pub(super) effects: Effects,
     pub(super) tree: TreeUpdate,
     pub(super) receipts: Vec<(TransactionId, Bytes)>,
-    pub(super) batches: HashSet<BatchId>,
+    pub(super) ids: IdList,
+    /// The keys in `ids`. Only a child that is executed before this block is committed needs them.
+    pub(super) keys: OnceLock<HashSet<IdKey>>,
     pub(super) decided: HashSet<BatchId>,
     pub(super) keep_versions: Option<NonZeroU64>,
 }
@@ -79,20 +82,18 @@ impl Executed {
         self.effects.changes.get(address)
     }
 
-    pub(crate) fn has_batch(&self, id: &BatchId) -> bool {
-        self.batches.contains(id)
+    pub(crate) fn ids(&self) -> &IdList {
+        &self.ids
+    }
+
+    /// Whether the block commits the batch, transaction or content with this key.
+    pub(crate) fn commits(&self, key: &IdKey) -> bool {
+        let keys = || self.ids.keys(self.header().height).map(|(key, _)| key).collect();
+        self.keys.get_or_init(keys).contains(key)
     }
 
     /// Whether the block commits or rejects the batch.
     pub(crate) fn decides(&self, id: &BatchId) -> bool {
         self.decided.contains(id)
-    }
-
-    pub(crate) fn has_transaction(&self, id: &TransactionId) -> bool {
-        self.effects.transactions.contains(id)
-    }
-
-    pub(crate) fn has_content(&self, hash: &Hash) -> bool {
-        self.effects.contents.contains(hash)
     }
 }

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use ledger_types::{Address, BatchId, BlockHeader, Hash, NetworkId, TransactionId, setting};
 
 use super::Executed;
-use crate::index::{ChainPosition as _, Id, Places};
+use crate::index::{ChainPosition as _, Id};
 use crate::reader::Reader;
 use crate::state::{Branch, LayeredSource, LoadedBranch, NodeKey, NodeSource, StateError, TreeUpdate, tree};
 use crate::state_file::{StateView, require_kept};
@@ -165,10 +165,7 @@ impl<'a> Past<'a> {
     }
 
     pub(crate) fn has_batch(&self, id: &BatchId) -> Result<bool, StoreError> {
-        if self.parent.layers.iter().any(|layer| layer.has_batch(id)) {
-            return Ok(true);
-        }
-        self.is_committed(id, Places::batch)
+        self.is_committed(id)
     }
 
     /// Whether the batch was rejected in a block above `height`. Only a leader may call this, to skip batches when it
@@ -181,28 +178,39 @@ impl<'a> Past<'a> {
     }
 
     pub(crate) fn has_transaction(&self, id: &TransactionId) -> Result<bool, StoreError> {
-        if self.parent.layers.iter().any(|layer| layer.has_transaction(id)) {
-            return Ok(true);
-        }
-        self.is_committed(id, Places::transaction)
+        self.is_committed(id)
     }
 
     pub(crate) fn has_content(&self, hash: &Hash) -> Result<bool, StoreError> {
-        if self.parent.layers.iter().any(|layer| layer.has_content(hash)) {
-            return Ok(true);
-        }
-        self.is_committed(hash, Places::content)
+        self.is_committed(hash)
     }
 
-    /// Whether a block at or below the base height contains the item with this id.
-    fn is_committed<I: Id>(
-        &self,
-        id: &I,
-        look_up: impl Fn(&Places, &I) -> Option<I::Place>,
-    ) -> Result<bool, StoreError> {
+    /// Whether an ancestor commits the item with this id. The layers are asked by key, like the id log, so that the
+    /// answer cannot depend on which ancestors this node has committed.
+    fn is_committed<I: Id>(&self, id: &I) -> Result<bool, StoreError> {
+        let key = id.log_key();
+        if self.parent.layers.iter().any(|layer| layer.commits(&key)) {
+            return Ok(true);
+        }
         let Some(base) = self.parent.base_height else { return Ok(false) };
-        let stores = self.parent.reader.committed();
-        let place = stores.recent.place_of(&stores.block, id, look_up)?;
-        Ok(place.is_some_and(|place| place.height() <= base))
+        Ok(self.parent.reader.committed().place_of(id, &key)?.is_some_and(|place| place.height() <= base))
+    }
+
+    /// Fails unless the id log covers all committed ancestors.
+    pub(super) fn require_ids(&self) -> Result<(), StoreError> {
+        match self.parent.reader.committed().complete_ids() {
+            None if self.parent.base_height.is_some() => Err(StoreError::IdsBehind),
+            _ => Ok(()),
+        }
+    }
+
+    /// The parent's ids hash, for a parent whose header has none.
+    pub(super) fn ids_hash(&self) -> Result<Hash, StoreError> {
+        let ids = self.parent.reader.committed().complete_ids();
+        let committed = match self.parent.base_height {
+            Some(base) => ids.ok_or(StoreError::IdsBehind)?.log().hash_at(base)?,
+            None => Hash::ZERO,
+        };
+        Ok(self.parent.layers.iter().rev().fold(committed, |before, layer| layer.ids().hash_after(&before)))
     }
 }

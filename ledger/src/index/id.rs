@@ -5,6 +5,8 @@ use std::hash::Hash as Hashed;
 
 use ledger_types::{BatchId, Hash, TransactionId};
 
+use super::recent::Places;
+use crate::ids::{IdKey, IdPlace};
 use crate::place::{BatchPlace, TransactionPlace};
 use crate::store::schema::{self, StoreKey};
 
@@ -25,6 +27,9 @@ pub(crate) trait Id: Copy + Ord + Hashed + Display {
     type Place: ChainPosition;
 
     fn key(&self) -> StoreKey;
+    /// The id's key in the id log.
+    fn log_key(&self) -> IdKey;
+    fn among(&self, recent: &Places) -> Option<Self::Place>;
     /// The first byte of the id. In the key, this byte follows the tag byte.
     fn first_byte(&self) -> u8;
 
@@ -40,6 +45,7 @@ pub(crate) trait ChainPosition: Copy {
     fn stored(&self) -> impl AsRef<[u8]>;
     /// Parses the value of an index record.
     fn of_stored(stored: &[u8]) -> Option<Self>;
+    fn of_logged(place: IdPlace) -> Option<Self>;
 }
 
 impl ChainPosition for BatchPlace {
@@ -53,6 +59,10 @@ impl ChainPosition for BatchPlace {
 
     fn of_stored(stored: &[u8]) -> Option<Self> {
         Self::decode(stored)
+    }
+
+    fn of_logged(place: IdPlace) -> Option<Self> {
+        if let IdPlace::Batch(place) = place { Some(place) } else { None }
     }
 }
 
@@ -68,6 +78,10 @@ impl ChainPosition for TransactionPlace {
     fn of_stored(stored: &[u8]) -> Option<Self> {
         Self::decode(stored)
     }
+
+    fn of_logged(place: IdPlace) -> Option<Self> {
+        if let IdPlace::Transaction(place) | IdPlace::Content(place) = place { Some(place) } else { None }
+    }
 }
 
 impl Id for BatchId {
@@ -75,6 +89,14 @@ impl Id for BatchId {
 
     fn key(&self) -> StoreKey {
         schema::batch_place(self)
+    }
+
+    fn log_key(&self) -> IdKey {
+        IdKey::batch(self)
+    }
+
+    fn among(&self, recent: &Places) -> Option<Self::Place> {
+        recent.batch(self)
     }
 
     fn first_byte(&self) -> u8 {
@@ -89,6 +111,14 @@ impl Id for TransactionId {
         schema::transaction_place(self)
     }
 
+    fn log_key(&self) -> IdKey {
+        IdKey::transaction(self)
+    }
+
+    fn among(&self, recent: &Places) -> Option<Self::Place> {
+        recent.transaction(self)
+    }
+
     fn first_byte(&self) -> u8 {
         self.0[0]
     }
@@ -99,6 +129,14 @@ impl Id for Hash {
 
     fn key(&self) -> StoreKey {
         schema::content_place(self)
+    }
+
+    fn log_key(&self) -> IdKey {
+        IdKey::content(self)
+    }
+
+    fn among(&self, recent: &Places) -> Option<Self::Place> {
+        recent.content(self)
     }
 
     fn first_byte(&self) -> u8 {

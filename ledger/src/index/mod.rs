@@ -1,4 +1,5 @@
-//! The index that maps batch ids, transaction ids and transaction content hashes to positions in blocks.
+//! The index that maps batch ids, transaction ids and transaction content hashes to positions in blocks. It ends
+//! with the last block before protocol 3, and is read only until the [id log](crate::ids) is complete.
 //!
 //! Ids are random, so writing each block's index records immediately would dirty a separate page for nearly every
 //! record. Instead, the ids are divided into slices, which take turns: each block writes the records that one slice has
@@ -11,4 +12,4 @@ mod recent;
 
 pub(crate) use id::{ChainPosition, Id, SLICES, written_at};
 pub use prefix::IdPrefix;
-pub(crate) use recent::{Places, Recent};
+pub(crate) use recent::Recent;

@@ -24,6 +24,16 @@ impl IdPrefix {
         id.starts_with(whole) && half.first().is_none_or(|half| id[whole.len()] & 0xf0 == *half)
     }
 
+    /// The first four bytes, which every prefix has.
+    pub(crate) fn first_bytes(&self) -> [u8; 4] {
+        std::array::from_fn(|at| self.bytes[at])
+    }
+
+    /// The id, if the prefix is all of it.
+    pub(crate) fn whole(&self) -> Option<[u8; 64]> {
+        (self.digits == 128).then(|| self.lowest())
+    }
+
     /// The lowest id with this prefix.
     pub(crate) fn lowest(&self) -> [u8; 64] {
         std::array::from_fn(|at| self.bytes.get(at).copied().unwrap_or(0))

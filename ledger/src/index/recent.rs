@@ -34,9 +34,13 @@ impl<I: Id> Default for Table<I> {
 }
 
 impl Recent {
-    /// Adds the ids of the newest blocks in the block store. Does nothing if the store is empty.
+    /// Adds the ids of the newest blocks in the block store. Does nothing if the store is empty, or if the index
+    /// has ended.
     pub(crate) fn load(&self, blocks: &NumberedStore) -> Result<(), StoreError> {
         let Some(head) = Head::of(blocks.newest())? else { return Ok(()) };
+        if blocks.has_ids_hash()? {
+            return Ok(());
+        }
         let lowest = head.height.saturating_sub(SLICES - 1);
         for height in lowest..=head.height {
             self.add(&blocks.read_block(height)?);
@@ -44,16 +48,14 @@ impl Recent {
         Ok(())
     }
 
-    /// Looks up the position of an id. The position may be above the head. `in_memory` looks the id up in the
-    /// appropriate in-memory table.
+    /// Looks up the position of an id. The position may be above the head.
     pub(crate) fn place_of<I: Id>(
         &self,
         blocks: &NumberedStore,
         id: &I,
-        in_memory: impl Fn(&Places, &I) -> Option<I::Place>,
     ) -> Result<Option<I::Place>, StoreError> {
         // Search memory first: a record is evicted only after it is in the file, so this order cannot miss it.
-        if let Some(place) = in_memory(&self.read(), id) {
+        if let Some(place) = id.among(&self.read()) {
             return Ok(Some(place));
         }
         let Some((file, stored)) = blocks.find(&id.key())? else { return Ok(None) };

@@ -20,6 +20,7 @@ pub struct Revision {
 
 impl Reader {
     /// The newest revision of `address` at or below a committed height. `None` if there is none, or if it was pruned.
+    /// Revisions up to the base count as pruned: an installed value claims that height, whichever block wrote it.
     pub fn revision(&self, address: &Address, height: u64) -> Result<Option<Revision>, ReadError> {
         let view = self.0.merkle.read()?;
         // If `height` is pruned, read the oldest kept state instead. The value in that state is still the right one if
@@ -34,7 +35,8 @@ impl Reader {
                 None => Ok(presence::changed_at(&state, address, kept)?
                     .map(|height| Revision { height, value: None })),
             };
-        Ok(read().map_err(|error| state.fault(error))?.filter(|revision| revision.height <= height))
+        let heights = self.0.block.first_height()..=height;
+        Ok(read().map_err(|error| state.fault(error))?.filter(|revision| heights.contains(&revision.height)))
     }
 
     /// The transactions that wrote to `address` in the block at `height`, in order.

@@ -5,8 +5,12 @@ use std::collections::BTreeSet;
 use ledger_types::{BatchId, BlockId, TransactionId};
 
 use super::{ReadError, Reader};
+use crate::ids::{IdPlace, IdStore};
 use crate::index::IdPrefix;
 use crate::store::{File, NumberedStore, schema};
+
+/// A search reads at most so many blocks. Only a signer who wants to can give more ids the same first four bytes.
+const CANDIDATES: usize = 32;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ItemId {
@@ -26,26 +30,62 @@ impl Reader {
 
     /// The ids that match `prefix`, including ids in blocks above the head.
     fn candidates(&self, prefix: &IdPrefix, limit: usize) -> Result<BTreeSet<ItemId>, ReadError> {
+        let mut ids = match self.0.complete_ids() {
+            Some(ids) => self.logged(ids, prefix)?,
+            None => self.indexed(prefix, limit)?,
+        };
+        let lowest = prefix.lowest();
+        let blocks = scan(&self.0.block, &schema::height_by_block(&BlockId(lowest)), prefix, limit)?;
+        let base = self.0.block.base().map(|base| base.header().id().0).filter(|id| prefix.matches(id));
+        ids.extend(blocks.into_iter().chain(base).map(|id| ItemId::Block(BlockId(id))));
+        let rejected = scan(&self.0.receipts, &schema::rejection(&BatchId(lowest)), prefix, limit)?;
+        ids.extend(rejected.into_iter().map(|id| ItemId::Rejected(BatchId(id))));
+        Ok(ids)
+    }
+
+    /// The log has only the first four bytes of an id. The rest is read from the block, so below the base only whole
+    /// ids are found.
+    fn logged(&self, log: &IdStore, prefix: &IdPrefix) -> Result<BTreeSet<ItemId>, ReadError> {
+        if let Some(id) = prefix.whole() {
+            return Ok([
+                ItemId::Block(BlockId(id)),
+                ItemId::Batch(BatchId(id)),
+                ItemId::Transaction(TransactionId(id)),
+            ]
+            .into());
+        }
+        let mut ids = BTreeSet::new();
+        let places = log.with_prefix(prefix.first_bytes(), CANDIDATES)?.into_iter();
+        for place in places.filter(|place| self.0.block.base_over(place.height()).is_none()) {
+            ids.extend(match place {
+                IdPlace::Batch(place) => {
+                    let id = self.batch_at(place)?.id;
+                    prefix.matches(&id.0).then_some(ItemId::Batch(id))
+                }
+                IdPlace::Transaction(place) => {
+                    let id =
+                        self.batch_at(place.batch)?.transactions.get(place.index as usize).map(|it| it.id);
+                    id.filter(|id| prefix.matches(&id.0)).map(ItemId::Transaction)
+                }
+                IdPlace::Block(_) | IdPlace::Content(_) => None,
+            });
+        }
+        Ok(ids)
+    }
+
+    fn indexed(&self, prefix: &IdPrefix, limit: usize) -> Result<BTreeSet<ItemId>, ReadError> {
         // Search the in-memory index before the files, so that an id that moves to disk between the two searches is
         // still found.
-        let (batches, transactions) = self.0.recent.read().with_prefix(prefix);
-        let mut ids: BTreeSet<_> = batches.into_iter().map(ItemId::Batch).collect();
-        ids.extend(transactions.into_iter().map(ItemId::Transaction));
-        let mut scan = |store: &NumberedStore, first_key: &[u8], item: fn([u8; 64]) -> ItemId| {
-            for numbered in store.iter() {
-                ids.extend(stored_ids(&numbered.file, first_key, prefix, limit)?.into_iter().map(item));
-            }
-            Ok::<_, ReadError>(())
-        };
-        let blocks = &self.0.block;
-        let lowest = prefix.lowest();
-        scan(blocks, &schema::height_by_block(&BlockId(lowest)), |id| ItemId::Block(BlockId(id)))?;
-        scan(blocks, &schema::batch_place(&BatchId(lowest)), |id| ItemId::Batch(BatchId(id)))?;
-        scan(blocks, &schema::transaction_place(&TransactionId(lowest)), |id| {
-            ItemId::Transaction(TransactionId(id))
-        })?;
-        scan(&self.0.receipts, &schema::rejection(&BatchId(lowest)), |id| ItemId::Rejected(BatchId(id)))?;
-        Ok(ids)
+        let (mut batches, mut transactions) = self.0.recent.read().with_prefix(prefix);
+        let scan = |first_key: &[u8]| scan(&self.0.block, first_key, prefix, limit).map(Vec::into_iter);
+        batches.extend(scan(&schema::batch_place(&BatchId(prefix.lowest())))?.map(BatchId));
+        transactions
+            .extend(scan(&schema::transaction_place(&TransactionId(prefix.lowest())))?.map(TransactionId));
+        Ok(batches
+            .into_iter()
+            .map(ItemId::Batch)
+            .chain(transactions.into_iter().map(ItemId::Transaction))
+            .collect())
     }
 
     fn height_of_item(&self, id: ItemId) -> Result<Option<u64>, ReadError> {
@@ -59,6 +99,17 @@ impl Reader {
             ItemId::Rejected(id) => self.rejection_height(&id)?,
         })
     }
+}
+
+/// Like [`stored_ids`], for all files of a store.
+fn scan(
+    store: &NumberedStore,
+    first_key: &[u8],
+    prefix: &IdPrefix,
+    limit: usize,
+) -> Result<Vec<[u8; 64]>, ReadError> {
+    let found = store.iter().map(|numbered| stored_ids(&numbered.file, first_key, prefix, limit));
+    Ok(found.collect::<Result<Vec<_>, _>>()?.concat())
 }
 
 /// Scans one table from `first_key` and returns up to `limit` ids that match `prefix`. The table's keys must consist of

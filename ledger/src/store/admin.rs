@@ -109,6 +109,10 @@ impl File {
 pub(crate) fn existing_files(directory: &Path, kind: FileKind) -> Result<Vec<FileName>, StoreError> {
     let mut names = FileName::all_in(directory).map_err(StoreError::io(directory.display(), "listing"))?;
     names.retain(|name| name.kind == kind && name.path_in(directory).exists());
+    // An id store without a byte is one whose creation was interrupted.
+    names.retain(|name| {
+        kind != FileKind::Ids || name.path_in(directory).metadata().is_ok_and(|it| it.len() > 0)
+    });
     Ok(names)
 }
 

@@ -20,6 +20,13 @@ pub(super) fn read_block(file: &File, height: u64) -> Result<Block, StoreError> 
     }
 }
 
+pub(super) fn read_header(file: &File, height: u64) -> Result<BlockHeader, StoreError> {
+    let view = file.read()?;
+    let record = view.get(&schema::block_by_height(height))?.ok_or_else(|| "missing".to_owned());
+    let header = record.and_then(|record| header_of(record.get(64..).unwrap_or_default()));
+    header.map_err(|reason| StoreError::damaged(file.name(), format!("block {height}"), reason))
+}
+
 /// The header of a file's first block. The record's checksum is not verified, because that would mean reading the whole
 /// block.
 pub(super) fn first_header(file: &File) -> Result<Option<BlockHeader>, StoreError> {

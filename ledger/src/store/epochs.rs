@@ -20,8 +20,7 @@ pub fn committee_in(state_value: &[u8]) -> Option<Topology> {
 }
 
 pub(crate) fn put(writer: &mut Writer<'_>, epoch: &Epoch) -> Result<(), StoreError> {
-    writer.put(&schema::epoch(epoch.number), &encode(epoch))?;
-    schema::set_format(writer, schema::EPOCHS_FORMAT_VERSION)
+    writer.put(&schema::epoch(epoch.number), &encode(epoch))
 }
 
 /// Reads the epoch to which a stopped node's next block belongs, using only the block store. `None` means epoch 0. The
@@ -31,7 +30,7 @@ pub fn newest_in(directory: &Path) -> Result<Option<Epoch>, StoreError> {
     pages::check_stores(directory, &[FileKind::Block])?;
     let blocks = NumberedStore::open_blocks(directory, &File::open_existing)?;
     let Some(head) = Head::of(blocks.newest())? else { return Ok(None) };
-    after(blocks.newest(), &blocks.read_block(head.height)?.header)
+    after(blocks.newest(), &blocks.header(head.height)?)
 }
 
 /// Returns the epoch to which a child of the given stored block belongs. `None` means epoch 0.

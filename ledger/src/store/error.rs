@@ -1,6 +1,7 @@
 //! Storage errors. Each names the file, so that an operator knows where to look.
 
 use std::io::ErrorKind;
+use std::path::PathBuf;
 
 use ledger_types::{NetworkId, UnknownProtocol};
 use thiserror::Error;
@@ -51,6 +52,20 @@ pub enum StoreError {
     /// A file's id filter could not be stored. No data is lost, but id lookups may have to search the file itself.
     #[error("{name}: storing its filter failed: {source}")]
     NoFilter { name: FileName, source: std::io::Error },
+    /// A segment could not be written. No data is lost: its keys stay in memory, or in the segments that it replaces.
+    #[error("{}: writing a segment failed: {source}", folder.display())]
+    NoSegment { folder: PathBuf, source: std::io::Error },
+    #[error(
+        "ids-01.lmdb is missing or ends before block {base}, and this node lacks the blocks from which to compute \
+         it: restore it from the same backup as the other files, or run `dgt snapshot install --replace`"
+    )]
+    NoIds { base: u64 },
+    /// Not a fault: [`crate::Ledger`] completes the log, and tries again.
+    #[error("the id log is not complete yet")]
+    IdsBehind,
+    /// Not a fault: the block is at or below the base.
+    #[error("this node no longer has block {height}: its blocks begin above height {base}")]
+    Pruned { height: u64, base: u64 },
     /// A page of the file violates the LMDB format.
     #[error("{file}: page {page} is damaged: {reason}")]
     DamagedPage { file: String, page: u64, reason: String },
@@ -79,7 +94,7 @@ impl StoreError {
     pub fn is_out_of_space(&self) -> bool {
         match self {
             Self::MapFull { .. } | Self::NoAddresses { .. } | Self::NoRoom { .. } => true,
-            Self::Failed { source: heed::Error::Io(error), .. } => {
+            Self::Failed { source: heed::Error::Io(error), .. } | Self::NoSegment { source: error, .. } => {
                 matches!(error.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded)
             }
             _ => false,

@@ -2,12 +2,13 @@
 //! dump and load a file completely. `ledger/FORMAT.md` describes the layouts.
 
 mod admin;
+mod base;
 mod blocks;
 mod consensus_file;
 mod env;
 pub mod epochs;
 mod error;
-mod filter;
+pub(crate) mod filter;
 mod free_space;
 mod gate;
 mod growth;
@@ -23,6 +24,7 @@ mod writer;
 
 pub(crate) use admin::existing_files;
 pub use admin::{Copying, FileStats, FileUse, is_open_somewhere, lmdb_version};
+pub(crate) use base::Base;
 pub(crate) use blocks::header_of;
 pub use consensus_file::{ConsensusFile, RecordChange, Records};
 pub use env::{Durability, File, FileOptions};

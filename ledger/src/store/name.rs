@@ -16,11 +16,15 @@ pub enum FileKind {
     Receipts = 3,
     /// The vote store. It holds this node's votes, the certificates, and the bodies of uncommitted blocks.
     Consensus = 4,
+    /// The id store: the [id log](crate::ids).
+    Ids = 5,
 }
 
 impl FileKind {
-    /// All four kinds, in the order in which their stores are opened.
-    pub const ALL: [Self; 4] = [Self::Block, Self::Merkle, Self::Receipts, Self::Consensus];
+    /// All kinds, in the order in which their stores are opened.
+    pub const ALL: [Self; 5] = [Self::Block, Self::Merkle, Self::Receipts, Self::Consensus, Self::Ids];
+    /// The kinds that every ledger has. One without a base computes its id store if that is missing.
+    pub const REQUIRED: [Self; 4] = [Self::Block, Self::Merkle, Self::Receipts, Self::Consensus];
 
     /// Whether the store can span several numbered files.
     pub fn is_numbered(self) -> bool {
@@ -34,6 +38,7 @@ impl FileKind {
             Self::Merkle => "merkle-01.lmdb",
             Self::Receipts => "txn-receipts-01.lmdb",
             Self::Consensus => "pbft_consensus-01.lmdb",
+            Self::Ids => "ids-01.lmdb",
         }
     }
 }
@@ -47,9 +52,11 @@ pub struct FileName {
 }
 
 impl FileName {
+    /// The most pairs that a folder can have at once. The last of them is closed only after pruning.
+    pub const MOST_PAIRS: usize = 256;
     /// The highest possible file number. The block file and the receipts file with this number are never closed, since
     /// no files can follow them.
-    pub const LAST_NUMBER: u16 = 256;
+    pub const LAST_NUMBER: u16 = 9999;
 
     pub fn first(kind: FileKind) -> Self {
         Self { kind, number: 1 }
@@ -78,9 +85,13 @@ impl FileName {
         Ok(names)
     }
 
-    /// Returns the first of the node's LMDB files found in a directory. Broken symbolic links are skipped.
+    /// Returns the first of the node's LMDB files found in a directory. Broken symbolic links are skipped, and so is
+    /// the id store: a script that knows only the other kinds leaves it behind when it empties the folder.
     pub fn any_in(directory: &Path) -> Option<Self> {
-        Self::all_in(directory).ok()?.into_iter().find(|name| name.path_in(directory).exists())
+        Self::all_in(directory)
+            .ok()?
+            .into_iter()
+            .find(|name| name.kind != FileKind::Ids && name.path_in(directory).exists())
     }
 
     /// The name of the highest-numbered file of this kind. If none is found, returns the name that the first file would
@@ -88,6 +99,11 @@ impl FileName {
     pub fn newest_in(directory: &Path, kind: FileKind) -> Self {
         let names = Self::all_in(directory).unwrap_or_default();
         names.into_iter().rfind(|name| name.kind == kind).unwrap_or(Self::first(kind))
+    }
+
+    /// The number of block files in a directory.
+    pub fn pairs_in(directory: &Path) -> usize {
+        Self::all_in(directory).unwrap_or_default().iter().filter(|name| name.kind == FileKind::Block).count()
     }
 
     /// Whether `directory` contains a block file or receipts file with a number greater than 1.
@@ -100,7 +116,7 @@ impl FileName {
     /// missing file held.
     pub fn missing_stores(directory: &Path) -> Vec<FileKind> {
         let has_later_pairs = Self::has_later_pairs(directory);
-        let kinds = FileKind::ALL.into_iter().filter(|kind| !(has_later_pairs && kind.is_numbered()));
+        let kinds = FileKind::REQUIRED.into_iter().filter(|kind| !(has_later_pairs && kind.is_numbered()));
         kinds.filter(|kind| !Self::first(*kind).path_in(directory).exists()).collect()
     }
 
@@ -137,7 +153,8 @@ mod tests {
         for name in ["block-01.lmdb", "txn-receipts-12.lmdb", "block-256.lmdb", "merkle-01.lmdb"] {
             assert_eq!(FileName::parse(name).unwrap().to_string(), name);
         }
-        for stem in ["block-2", "block-002", "block-+2", "block-00", "block-257", "merkle-02", "../block-01"]
+        for stem in
+            ["block-2", "block-002", "block-+2", "block-00", "block-10000", "merkle-02", "../block-01"]
         {
             assert_eq!(FileName::parse(&format!("{stem}.lmdb")), None, "{stem}");
         }

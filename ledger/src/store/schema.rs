@@ -1,10 +1,10 @@
-//! The encodings of the keys and small values in the four stores (`ledger/FORMAT.md`). Each key is a tag byte that
+//! The encodings of the keys and small values in the five stores (`ledger/FORMAT.md`). Each key is a tag byte that
 //! selects a table, followed by the key within that table. Integers are big-endian.
 
 use std::ops::{Deref, Range};
 
 use ledger_types::codec::{Decoder, Encoder};
-use ledger_types::{Address, BatchId, BlockId, Hash, NetworkId, TransactionId};
+use ledger_types::{Address, BatchId, BlockHeader, BlockId, Hash, NetworkId, TransactionId};
 
 use super::{File, FileKind, Snapshot, StoreError, Writer};
 use crate::place::{Head, TransactionPlace};
@@ -14,10 +14,13 @@ use crate::state::{NodeKey, presence};
 pub(crate) const FORMAT_VERSION: u32 = 4;
 /// The format version of a block store that contains a boundary block. Releases of dgt that predate epochs refuse this
 /// format, so they cannot go on voting in epoch 0.
-pub(crate) const EPOCHS_FORMAT_VERSION: u32 = 5;
+const EPOCHS_FORMAT_VERSION: u32 = 5;
 /// The format version that marks a file as closed. Releases of dgt that predate numbered files refuse this format, so
 /// they cannot mistake the first pair of files for the whole chain.
 pub(crate) const CLOSED_FORMAT_VERSION: u32 = 6;
+/// The format version of a block store with blocks of protocol 3. Earlier releases refuse it: they would look for ids
+/// in the index, and for blocks below a base.
+const IDS_FORMAT_VERSION: u32 = 7;
 /// The position of the format version in the meta record.
 const META_VERSION: Range<usize> = 5..9;
 const MAGIC: &[u8; 4] = b"dgt\0";
@@ -25,16 +28,19 @@ const MAGIC: &[u8; 4] = b"dgt\0";
 pub(crate) const META: &[u8] = &[0x00];
 pub(crate) const HEAD: &[u8] = &[0x01];
 
-pub(super) const BLOCK_BY_HEIGHT: u8 = 0x02;
+pub(crate) const BLOCK_BY_HEIGHT: u8 = 0x02;
 const HEIGHT_BY_BLOCK: u8 = 0x03;
 pub(crate) const BATCH_PLACE: u8 = 0x04;
 pub(crate) const TRANSACTION_PLACE: u8 = 0x05;
 pub(crate) const CONTENT_PLACE: u8 = 0x06;
 pub(crate) const ROLLBACK: u8 = 0x07;
 pub(crate) const EPOCH: u8 = 0x08;
+pub(crate) const BASE: &[u8] = &[0x09];
 
 /// The tags of the records that a new file copies from its predecessor.
-pub(super) const INHERITED: [u8; 4] = [META[0], HEAD[0], ROLLBACK, EPOCH];
+pub(super) const INHERITED: [u8; 5] = [META[0], HEAD[0], ROLLBACK, EPOCH, BASE[0]];
+
+pub(crate) const ID_PART: u8 = 0x02;
 
 pub(crate) const REJECTION: u8 = 0x02;
 /// This is the highest tag in the receipt store, so that new receipts are appended at the end of the B-tree.
@@ -55,7 +61,7 @@ impl FileKind {
         match self {
             Self::Block => &[HEIGHT_BY_BLOCK, BATCH_PLACE, TRANSACTION_PLACE, CONTENT_PLACE],
             Self::Receipts => &[REJECTION],
-            Self::Merkle | Self::Consensus => &[],
+            Self::Merkle | Self::Consensus | Self::Ids => &[],
         }
     }
 
@@ -69,6 +75,7 @@ impl FileKind {
             Self::Merkle => "state",
             Self::Receipts => "receipts",
             Self::Consensus => "consensus votes",
+            Self::Ids => "ids",
         }
     }
 }
@@ -100,7 +107,16 @@ pub(crate) fn check_meta(file: &File, kind: FileKind, network_id: NetworkId) -> 
 }
 
 pub(crate) fn is_known_format(version: u32) -> bool {
-    (FORMAT_VERSION..=CLOSED_FORMAT_VERSION).contains(&version)
+    (FORMAT_VERSION..=IDS_FORMAT_VERSION).contains(&version)
+}
+
+/// The format version of the newest block file, given the store's head.
+pub(crate) fn block_format(head: &BlockHeader) -> u32 {
+    match head {
+        BlockHeader { ids_hash: Some(_), .. } => IDS_FORMAT_VERSION,
+        head if head.next_epoch() > 0 => EPOCHS_FORMAT_VERSION,
+        _ => FORMAT_VERSION,
+    }
 }
 
 /// Whether this program can read the format version given in a meta record.
@@ -185,7 +201,9 @@ fn read_meta(file: &str, kind: FileKind, meta: Vec<u8>) -> Result<MetaRecord, St
     let version = reader.u32("format version").map_err(damaged)?;
     let named = FileKind::ALL.into_iter().find(|kind| *kind as u8 == found);
     let known: &[u32] = match named {
-        Some(FileKind::Block) => &[CLOSED_FORMAT_VERSION, EPOCHS_FORMAT_VERSION, FORMAT_VERSION],
+        Some(FileKind::Block) => {
+            &[IDS_FORMAT_VERSION, CLOSED_FORMAT_VERSION, EPOCHS_FORMAT_VERSION, FORMAT_VERSION]
+        }
         Some(FileKind::Receipts) => &[CLOSED_FORMAT_VERSION, FORMAT_VERSION],
         _ => &[FORMAT_VERSION],
     };
@@ -257,6 +275,10 @@ pub(crate) fn rollback(number: u32) -> StoreKey {
 
 pub(crate) fn epoch(number: u64) -> StoreKey {
     StoreKey::new(&[&[EPOCH], &number.to_be_bytes()])
+}
+
+pub(crate) fn id_part(height: u64, part: u32) -> StoreKey {
+    StoreKey::new(&[&[ID_PART], &height.to_be_bytes(), &part.to_be_bytes()])
 }
 
 pub(crate) fn rejection(id: &BatchId) -> StoreKey {

@@ -14,8 +14,6 @@ use crate::limits;
 use crate::receipt::Record;
 use crate::topology::ValidatorId;
 
-/// The first byte of every encoded header.
-pub const HEADER_VERSION: u8 = 1;
 const BLOCK_DOMAIN: &[u8] = b"dgt-block";
 
 /// All the data that a block's id is computed from. Certificates are never part of the header.
@@ -47,12 +45,15 @@ pub struct BlockHeader {
     pub cfg_hash: ConfigHash,
     /// Identifies the next committee. Set only in a boundary block.
     pub next_cfg_hash: Option<ConfigHash>,
+    /// The hash of the id log up to this block. Set in the blocks of protocol 3 and later, but never in block 0.
+    pub ids_hash: Option<Hash>,
 }
 
 impl BlockHeader {
     pub fn encode(&self) -> Vec<u8> {
         let mut writer = Encoder::new();
-        writer.u8(HEADER_VERSION).raw(&self.network_id.0).u64(self.epoch).u64(self.view).u64(self.height);
+        let version = if self.ids_hash.is_some() { 2 } else { 1 };
+        writer.u8(version).raw(&self.network_id.0).u64(self.epoch).u64(self.view).u64(self.height);
         writer.raw(&self.parent.0).u16(self.proposer.cluster).u16(self.proposer.node).u64(self.time_ms);
         writer.u32(self.entry_count).u32(self.receipt_count);
         writer.raw(&self.entries_root.0).raw(&self.state_root.0).raw(&self.receipts_root.0);
@@ -61,14 +62,19 @@ impl BlockHeader {
             None => writer.u8(0),
             Some(hash) => writer.u8(1).raw(&hash.0),
         };
+        if let Some(hash) = &self.ids_hash {
+            writer.raw(&hash.0);
+        }
         writer.finish()
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, CodecError> {
         let mut reader = Decoder::new(bytes);
-        if reader.u8("header version")? != HEADER_VERSION {
-            return reader.bad("header version");
-        }
+        let has_ids_hash = match reader.u8("header version")? {
+            1 => false,
+            2 => true,
+            _ => return reader.bad("header version"),
+        };
         let header = Self {
             network_id: NetworkId(reader.array("network id")?),
             epoch: reader.u64("epoch")?,
@@ -91,6 +97,7 @@ impl BlockHeader {
                 1 => Some(ConfigHash(reader.array("next cfg hash")?)),
                 _ => return reader.bad("next cfg hash flag"),
             },
+            ids_hash: has_ids_hash.then(|| reader.array("ids hash").map(Hash)).transpose()?,
         };
         reader.finish()?;
         Ok(header)

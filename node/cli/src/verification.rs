@@ -36,6 +36,7 @@ pub(super) fn verify_files(
     let checked = verify(&options, &mut |step, done, all| match step {
         VerifyStep::Pages => progress.show("pages", "MiB", done >> 20, Some(all >> 20)),
         VerifyStep::Records => progress.show("records", "blocks", done, Some(all)),
+        VerifyStep::Ids => progress.show("ids", "blocks", done, Some(all)),
         VerifyStep::Execution => progress.show("execution", "blocks", done, Some(all)),
     });
     progress.clear();
@@ -97,6 +98,9 @@ fn print(
     writeln!(out, "{}: clean", directory.display())?;
     writeln!(out, "  pages          {}, each free or used exactly once", summary.pages)?;
     writeln!(out, "  head           {} {}", head.height, head.id)?;
+    if let Some(base) = summary.base {
+        writeln!(out, "  base           {base}; up to it, the id log and the kept headers were checked")?;
+    }
     writeln!(out, "  epoch          {}", summary.epoch)?;
     writeln!(out, "  batches        {}", summary.batches)?;
     writeln!(out, "  transactions   {}", summary.transactions)?;
@@ -131,6 +135,13 @@ fn print(
 fn executed(summary: &Summary, quick: bool) -> String {
     match summary.executed_height {
         _ if quick => "no (--quick)".to_owned(),
+        Some(height)
+            if height == summary.head.height
+                && let Some(base) = summary.base
+                && base >= summary.state_oldest =>
+        {
+            "the blocks above the base".to_owned()
+        }
         Some(height) if height == summary.head.height && summary.state_oldest > 0 => format!(
             "starting at height {}; the state needed to execute older blocks is no longer kept",
             summary.state_oldest + 1
@@ -149,7 +160,7 @@ fn finalizations(summary: &Summary) -> String {
     let Some(found) = summary.finalizations else {
         return "not checked: no network file".to_owned();
     };
-    match summary.head.height.saturating_sub(found) {
+    match summary.head.height.saturating_sub(found + summary.base.unwrap_or(0)) {
         0 => found.to_string(),
         missing => format!("{found}; {missing} blocks have no finalization, which is not an error"),
     }

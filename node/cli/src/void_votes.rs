@@ -79,6 +79,7 @@ mod tests {
                 receipts_root: Hash::ZERO,
                 cfg_hash: ConfigHash::ZERO,
                 next_cfg_hash,
+                ids_hash: None,
             };
             let kept = [0, epoch, epoch + 1].map(|epoch| {
                 let record = Record::Evidence { epoch, evidence };

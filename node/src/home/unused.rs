@@ -69,7 +69,7 @@ pub fn votes(data: &Path) -> Result<(ConsensusFile, NetworkId)> {
 /// if it finds the other files without the vote store.
 pub(crate) fn discard(data: &Path) -> Result<()> {
     let _lock = FileLock::take(&data.join("node.lock"))?;
-    for kind in FileKind::ALL {
+    for kind in [FileKind::Ids].into_iter().chain(FileKind::REQUIRED) {
         let path = data.join(kind.file_name());
         match std::fs::remove_file(&path) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}

@@ -31,9 +31,9 @@ enum kind { WRITE = 1, WRITE_THROUGH, SYNC, RENAME, ANSWER };
 /* The order must match `Place::of` in recording.rs. A file is identified by its index here, plus NAME_COUNT times its
  * number if it is an LMDB file. The temporary name of an LMDB file stands for the file. */
 static const char *const NAMES[] = {
-    "block-", "merkle-", "txn-receipts-", "pbft_consensus-", "vote-generation.tmp", "keys", "data",
+    "block-", "merkle-", "txn-receipts-", "pbft_consensus-", "ids-", "vote-generation.tmp", "keys", "data",
 };
-enum { NAME_COUNT = 7, GENERATION = 4, FOLDERS = 5, NO_NAME = -1, ANY = 255 };
+enum { NAME_COUNT = 8, GENERATION = 5, FOLDERS = 6, NO_NAME = -1, ANY = 255 };
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 

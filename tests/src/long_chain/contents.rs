@@ -9,7 +9,7 @@ use ledger_types::codec::Encoder;
 use ledger_types::hash::{sha512, sha512_256};
 use ledger_types::proto::client as proto;
 use ledger_types::receipt::{Receipt, StateChange};
-use ledger_types::{Address, Batch, BatchId, Hash, TransactionId};
+use ledger_types::{Address, BatchId, Hash, TransactionId};
 use prost::Message as _;
 
 use super::signer::CheapSigner;
@@ -32,20 +32,11 @@ pub(super) struct Contents {
     pub(super) batches: Vec<BatchIds>,
 }
 
-/// The ids under which a batch and its transactions are indexed.
+/// The ids of a batch and its transactions.
 pub(super) struct BatchIds {
     pub(super) id: BatchId,
     /// The id and the content hash of each transaction.
     pub(super) transactions: Vec<(TransactionId, Hash)>,
-}
-
-impl BatchIds {
-    pub(super) fn of(batch: &Batch) -> Self {
-        Self {
-            id: batch.id,
-            transactions: batch.transactions.iter().map(|it| (it.id, it.content_hash())).collect(),
-        }
-    }
 }
 
 pub(super) struct BlockMaker {
@@ -60,7 +51,7 @@ pub(super) struct BlockMaker {
 impl BlockMaker {
     pub(super) fn new(changes: &Changes, blocks: u64) -> Self {
         // An id is a signature, and the signing nonce determines the signature's first half. Use enough nonces to
-        // spread the new ids over all index pages.
+        // spread the new ids over all pages of a segment.
         let signer = CheapSigner::new((blocks * TRANSACTIONS_PER_BLOCK / 8).min(1 << 21) as usize);
         let transaction = inc(NAME, 0);
         let header = proto::TransactionHeader {

@@ -1,5 +1,4 @@
-//! Writes generated blocks. Each file pair's index records are collected in memory first, so that all records can be
-//! appended in key order.
+//! Writes generated blocks, their receipts and their state.
 
 use std::path::{Path, PathBuf};
 
@@ -7,15 +6,19 @@ use anyhow::Result;
 use ledger::state::tree;
 use ledger::state_file::{self, StateView};
 use ledger::store::{Durability, File, FileKind, FileName, StoreError, Writer, free_bytes};
-use ledger_types::{Block, BlockHeader};
+use ledger_types::codec::Encoder;
+use ledger_types::hash::sha256;
+use ledger_types::{Block, BlockHeader, Hash};
 
 use super::contents::{BatchIds, Changes, Contents};
 
 const META: &[u8] = &[0];
 const HEAD: &[u8] = &[1];
 const BLOCK_TAG: u8 = 2;
+const HEIGHT_TAG: u8 = 3;
 const RECEIPT_TAG: u8 = 3;
 const OPEN_FORMAT: u32 = 4;
+const OPEN_BLOCKS_FORMAT: u32 = 7;
 const CLOSED_FORMAT: u32 = 6;
 
 pub(super) struct ChainFiles {
@@ -27,39 +30,20 @@ pub(super) struct ChainFiles {
     head: BlockHeader,
     /// The state changes, which are the same for every block.
     changes: Changes,
-    block_ids: Table<3, 64, 8>,
-    batch_ids: Table<4, 64, 12>,
-    transaction_ids: Table<5, 64, 16>,
-    content_hashes: Table<6, 32, 16>,
 }
 
 impl ChainFiles {
-    /// Opens a node's files so that generated blocks can be appended. The node's chain must consist of exactly
-    /// `blocks`.
-    pub(super) fn open(directory: &Path, blocks: &[Block; 2], changes: Changes) -> Result<Self> {
-        let mut files = Self {
+    /// Opens a node's files so that generated blocks can be appended to its `head`.
+    pub(super) fn open(directory: &Path, head: BlockHeader, changes: Changes) -> Result<Self> {
+        Ok(Self {
             directory: directory.to_owned(),
             number: 1,
             block: open(directory, FileKind::Block, 1)?,
             receipts: open(directory, FileKind::Receipts, 1)?,
             merkle: open(directory, FileKind::Merkle, 1)?,
-            head: blocks[0].header.clone(),
+            head,
             changes,
-            block_ids: Table::default(),
-            batch_ids: Table::default(),
-            transaction_ids: Table::default(),
-            content_hashes: Table::default(),
-        };
-        // Clear the block file and rewrite both blocks. The existing index records would prevent appending in key
-        // order.
-        let mut writer = files.block.write()?;
-        writer.clear()?;
-        writer.commit()?;
-        for block in blocks {
-            files.head = block.header.clone();
-            files.append_block(&block.encode(), &block.batches().map(BatchIds::of).collect::<Vec<_>>())?;
-        }
-        Ok(files)
+        })
     }
 
     pub(super) fn append(&mut self, contents: &Contents) -> Result<()> {
@@ -73,9 +57,15 @@ impl ChainFiles {
             receipt_count: contents.receipts.len() as u32,
             entries_root: contents.entries_root,
             receipts_root: contents.receipts_root,
+            ids_hash: self.next_ids_hash(&contents.batches),
             ..self.head
         };
-        self.append_block(&Block::encode_parts(&self.head, &contents.entries), &contents.batches)?;
+        let id = self.head.id().0;
+        let record = [&id[..], &Block::encode_parts(&self.head, &contents.entries)].concat();
+        self.block.change(|writer| {
+            append(writer, BLOCK_TAG, &height.to_be_bytes(), &record)?;
+            append(writer, HEIGHT_TAG, &id, &height.to_be_bytes())
+        })?;
         self.receipts.change(|writer| {
             let batches = contents.batches.iter().enumerate();
             let places = batches.flat_map(|(entry, batch)| {
@@ -89,24 +79,25 @@ impl ChainFiles {
         Ok(self.merkle.change(|writer| state_file::put(writer, &self.changes, &tree))?)
     }
 
-    fn append_block(&mut self, body: &[u8], batches: &[BatchIds]) -> Result<(), StoreError> {
-        let height = self.head.height;
-        let id = self.head.id();
-        self.block_ids.0.push((id.0, place(height, 0, 0)));
-        for (entry, batch) in batches.iter().enumerate() {
-            self.batch_ids.0.push((batch.id.0, place(height, entry, 0)));
-            for (index, (id, content)) in batch.transactions.iter().enumerate() {
-                self.transaction_ids.0.push((id.0, place(height, entry, index)));
-                self.content_hashes.0.push((content.0, place(height, entry, index)));
+    /// The ids hash of the head's child.
+    fn next_ids_hash(&self, batches: &[BatchIds]) -> Option<Hash> {
+        let key = |kind: u8, id: &[u8]| [&id[..4], &sha256(&[&[kind], id]).0[..20]].concat();
+        let mut list = Encoder::new();
+        list.raw(&key(0, &self.head.id().0));
+        for (entry, batch) in (0..).zip(batches) {
+            list.u32(entry).u32(batch.transactions.len() as u32).raw(&key(1, &batch.id.0));
+            for (id, content) in &batch.transactions {
+                list.raw(&key(2, &id.0)).raw(&key(3, &content.0));
             }
         }
-        self.block.change(|writer| append(writer, BLOCK_TAG, &height.to_be_bytes(), &[&id.0, body].concat()))
+        Some(sha256(&[b"dgt-ids", &self.head.ids_hash?.0, list.as_bytes()]))
     }
 
     /// Closes the current pair and opens the next. Moves the closed receipts file to the folder `spill` if that folder
     /// has enough free space.
     pub(super) fn begin_next_pair(&mut self, spill: Option<&Path>) -> Result<()> {
-        self.complete_pair(CLOSED_FORMAT)?;
+        self.complete(&self.block, FileKind::Block, CLOSED_FORMAT)?;
+        self.complete(&self.receipts, FileKind::Receipts, CLOSED_FORMAT)?;
         let closed = self.receipts.path();
         if let Some(spill) = spill
             && free_bytes(spill)? > closed.metadata()?.len()
@@ -123,20 +114,11 @@ impl ChainFiles {
     }
 
     /// Completes the open files and returns the header of the last block.
-    pub(super) fn finish(mut self) -> Result<BlockHeader, StoreError> {
-        self.complete_pair(OPEN_FORMAT)?;
+    pub(super) fn finish(self) -> Result<BlockHeader, StoreError> {
+        self.complete(&self.block, FileKind::Block, OPEN_BLOCKS_FORMAT)?;
+        self.complete(&self.receipts, FileKind::Receipts, OPEN_FORMAT)?;
         self.complete(&self.merkle, FileKind::Merkle, OPEN_FORMAT)?;
         Ok(self.head)
-    }
-
-    fn complete_pair(&mut self, format: u32) -> Result<(), StoreError> {
-        // A node writes the block id index immediately and defers only the other indexes, so write all block ids now.
-        self.block_ids.write_due(&self.block, u64::MAX)?;
-        self.batch_ids.write_due(&self.block, self.head.height)?;
-        self.transaction_ids.write_due(&self.block, self.head.height)?;
-        self.content_hashes.write_due(&self.block, self.head.height)?;
-        self.complete(&self.block, FileKind::Block, format)?;
-        self.complete(&self.receipts, FileKind::Receipts, format)
     }
 
     fn complete(&self, file: &File, kind: FileKind, format: u32) -> Result<(), StoreError> {
@@ -151,31 +133,6 @@ impl ChainFiles {
             file.change(|writer| writer.put(META, &[&meta[..], &records].concat()))?;
         }
         file.sync()
-    }
-}
-
-/// The index records of one table that have yet to be written. Each record maps an id of `ID` bytes to a position in
-/// the chain. The position is truncated to `VALUE` bytes when it is written.
-#[derive(Default)]
-struct Table<const TAG: u8, const ID: usize, const VALUE: usize>(Vec<([u8; ID], [u8; 16])>);
-
-impl<const TAG: u8, const ID: usize, const VALUE: usize> Table<TAG, ID, VALUE> {
-    /// Writes the records that a node would have written by height `head`. A node divides the ids into 64 ranges and
-    /// flushes one range with each block.
-    fn write_due(&mut self, file: &File, head: u64) -> Result<(), StoreError> {
-        let is_due = |(id, place): &([u8; ID], [u8; 16])| {
-            let height = (u128::from_be_bytes(*place) >> 64) as u64;
-            height + u64::from(id[0] / 4).wrapping_sub(height) % 64 <= head
-        };
-        self.0.sort_unstable();
-        for chunk in self.0.chunks(50_000) {
-            file.change(|writer| {
-                let mut due = chunk.iter().filter(|record| is_due(record));
-                due.try_for_each(|(id, place)| append(writer, TAG, id, &place[..VALUE]))
-            })?;
-        }
-        self.0.retain(|record| !is_due(record));
-        Ok(())
     }
 }
 

@@ -39,17 +39,19 @@ pub fn generate(home: &Home, blocks: u64, pairs: u64, spill: Option<&Path>) -> R
     node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set(NAME, 0)]));
     node.stop();
     let reader = open(home)?.reader();
-    let first_blocks = [reader.block(0)?.context("block 0")?, reader.block(1)?.context("block 1")?];
+    let first = reader.header(1)?.context("block 1")?;
     ensure!(reader.head().height == 1, "the node's folder already contains a chain");
     let address = intkey::address(NAME);
     let changes = BTreeMap::from([(address, reader.state(&address, 1)?)]);
     drop(reader);
 
     let maker = BlockMaker::new(&changes, blocks);
-    let files = ChainFiles::open(&home.data(), &first_blocks, changes)?;
+    let files = ChainFiles::open(&home.data(), first, changes)?;
     let (head, sample) = write_blocks(files, &maker, blocks, pairs, spill)?;
 
+    // Opening computes the id log from the blocks.
     let ledger = open(home)?;
+    while ledger.tend_ids(&|| true)? {}
     // Raise the floor to the head's view. Otherwise the node would mistake its vote store for an outdated copy.
     let floor = Record::Floor { epoch: 0, view: head.view };
     ledger.consensus().write(&[(floor.key().encode(), Some(floor.value()))])?;

@@ -65,6 +65,7 @@ pub fn genesis(topology: &Topology) -> Committed {
         receipts_root: Hash::ZERO,
         cfg_hash: ConfigHash(topology.cfg_hash().0),
         next_cfg_hash: None,
+        ids_hash: None,
     };
     Committed { id: header.id(), header, body: Bytes::new(), certificate: None }
 }

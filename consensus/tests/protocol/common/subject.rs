@@ -238,6 +238,7 @@ impl Subject {
             epoch: self.committee.epoch(),
             cfg_hash: self.committee.cfg_hash(),
             next_cfg_hash: None,
+            ids_hash: None,
             entries_root: sha256(&[BODY]),
             ..parent.clone()
         }

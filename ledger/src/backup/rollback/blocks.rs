@@ -1,6 +1,6 @@
 //! Rolls back the block store: removes the blocks above a height and their index records.
 
-use ledger_types::{Block, Lineage};
+use ledger_types::{Block, BlockHeader, Lineage};
 
 use super::finish;
 use crate::index::{Id as _, SLICES, written_at};
@@ -9,7 +9,7 @@ use crate::store::schema::{self, StoreKey};
 use crate::store::{FileKind, NumberedStore, StoreError, Writer, lineage};
 
 /// Removes the blocks above `to` from the newest file, and records the rollback.
-pub(super) fn truncate(blocks: &NumberedStore, to: &Head, after: &Lineage) -> Result<(), StoreError> {
+pub(super) fn truncate(blocks: &NumberedStore, to: &BlockHeader, after: &Lineage) -> Result<(), StoreError> {
     let file = blocks.newest();
     let head = blocks.last().head()?.height;
     let mut writer = file.write()?;
@@ -23,13 +23,17 @@ pub(super) fn truncate(blocks: &NumberedStore, to: &Head, after: &Lineage) -> Re
     }
     // Start below `to`. Index records are written with a delay, so some records for the blocks that are kept were
     // written together with blocks that are now being removed.
-    for height in (to.height + 1).saturating_sub(SLICES)..=head {
+    for height in (to.height + 1).saturating_sub(SLICES).max(blocks.first_height())..=head {
         delete_places(&mut writer, &blocks.read_block(height)?, to.height)?;
     }
     for (key, value) in lineage::records(after) {
         writer.put(&key, &value)?;
     }
-    finish(writer, (file, FileKind::Block), to, after.current())
+    // A file that was closed before the last pruning has an older base.
+    blocks.base().map(|base| base.put(&mut writer)).transpose()?;
+    finish(&mut writer, (file, FileKind::Block), &Head::of_header(to), after.current())?;
+    schema::set_format(&mut writer, schema::block_format(to))?;
+    writer.commit()
 }
 
 /// Deletes each index record of `block` that was written by a block above `height`.

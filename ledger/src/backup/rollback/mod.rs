@@ -22,8 +22,10 @@ use std::path::Path;
 use bytes::Bytes;
 use ledger_types::{BlockHeader, Epoch, Lineage, NetworkId, Rollback};
 
-use crate::chain::LedgerError;
+use crate::chain::{LedgerError, open_id_log};
+use crate::ids::IdLog;
 use crate::place::Head;
+use crate::state_file;
 use crate::store::{
     ConsensusFile, Durability, File, FileKind, FileLock, FileOptions, NumberedStore, StoreError, Writer,
     epochs, lineage, pages, schema,
@@ -44,6 +46,7 @@ pub struct Rollbacks {
     block: NumberedStore,
     merkle: File,
     receipts: NumberedStore,
+    ids: Option<IdLog>,
     options: FileOptions,
     consensus: ConsensusFile,
     /// The rollbacks recorded in the block store.
@@ -92,7 +95,8 @@ impl Rollbacks {
         let consensus = open(&directory.join(FileKind::Consensus.file_name()))?;
         let of_votes = schema::network_of(&consensus, FileKind::Consensus)?;
         let (consensus, _) = ConsensusFile::new(consensus, of_votes)?;
-        Ok(Self { block, merkle, receipts, options, consensus, stored, head, _lock: lock })
+        let ids = open_id_log(directory, &block)?;
+        Ok(Self { block, merkle, receipts, ids, options, consensus, stored, head, _lock: lock })
     }
 
     /// The completed rollbacks, with the network ids before and after them.
@@ -117,6 +121,7 @@ impl Rollbacks {
                 self.head.height
             )));
         }
+        self.check_base(height)?;
         let to = self.block.read_block(height)?;
         if to.id() != block {
             return Err(LedgerError::Rollback(format!(
@@ -144,6 +149,21 @@ impl Rollbacks {
             undone.transactions += u64::from(block.header.receipt_count);
         }
         Ok(undone)
+    }
+
+    /// A node with a base can neither return to it, nor compute a state that it no longer keeps.
+    fn check_base(&self, height: u64) -> Result<(), LedgerError> {
+        let Some(base) = self.block.base() else { return Ok(()) };
+        let lowest = state_file::oldest(&self.merkle.read()?)?.max(base.height() + 1);
+        if height >= lowest {
+            return Ok(());
+        }
+        Err(LedgerError::Rollback(format!(
+            "this node cannot return to height {height}: it has no blocks up to height {}, and can go back only to \
+             height {lowest}. Roll the other nodes back, copy the network file from one of them, and run \
+             `dgt snapshot install --replace` here",
+            base.height()
+        )))
     }
 
     /// Runs the rollback. If this fails or the process dies, calling it again resumes the rollback.
@@ -184,7 +204,10 @@ impl Rollbacks {
             receipts::truncate(self.receipts.newest(), &self.block, &head, network_id)?;
         }
         self.receipts.remove_leftovers()?;
-        blocks::truncate(&self.block, &head, &after)?;
+        if let Some(ids) = &self.ids {
+            ids.truncate(to.height + 1, network_id)?;
+        }
+        blocks::truncate(&self.block, &to, &after)?;
         self.block.remove_leftovers()?;
         // Check again that the state matches the block's header, now that the rollback is complete.
         state::check_root(&self.merkle, &to)
@@ -217,10 +240,10 @@ fn check_reopening(store: &NumberedStore, height: u64) -> Result<(), LedgerError
     Ok(())
 }
 
-/// Completes and commits a store's rollback transaction: writes the new network id, and makes `to` the head unless the
+/// Completes a store's rollback transaction: writes the new network id, and makes `to` the head unless the
 /// store's head is already lower.
 fn finish(
-    mut writer: Writer<'_>,
+    writer: &mut Writer<'_>,
     (file, kind): (&File, FileKind),
     to: &Head,
     network_id: NetworkId,
@@ -228,9 +251,5 @@ fn finish(
     if Head::of(file)?.is_some_and(|head| head.height > to.height) {
         writer.put(schema::HEAD, &to.encode())?;
     }
-    writer.put(schema::META, &schema::meta(kind, network_id))?;
-    if kind == FileKind::Block && writer.get(&schema::epoch(1))?.is_some() {
-        schema::set_format(&mut writer, schema::EPOCHS_FORMAT_VERSION)?;
-    }
-    writer.commit()
+    writer.put(schema::META, &schema::meta(kind, network_id))
 }

@@ -44,7 +44,8 @@ pub(super) fn truncate(
             }
         }
     }
-    finish(writer, (file, FileKind::Receipts), to, network_id)
+    finish(&mut writer, (file, FileKind::Receipts), to, network_id)?;
+    writer.commit()
 }
 
 /// Whether the stored rejection of `batch` comes from a block above `height`. The receipt store can lag behind the

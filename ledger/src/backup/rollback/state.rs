@@ -51,7 +51,8 @@ pub(super) fn truncate(file: &File, to: &Head, network_id: NetworkId) -> Result<
         if version > to.height { writer.delete(key).map(drop) } else { Ok(()) }
     })?;
     drop(view);
-    finish(writer, (file, FileKind::Merkle), to, network_id)
+    finish(&mut writer, (file, FileKind::Merkle), to, network_id)?;
+    writer.commit()
 }
 
 /// Deletes all records whose key is `from` or higher, within the table that `from` belongs to.

@@ -156,7 +156,7 @@ fn first_steps(folder: &Path, count: usize, to: &Rollback) {
         },
         &|| state::truncate(&files.merkle, &head, after.current()).unwrap(),
         &|| receipts::truncate(files.receipts.newest(), &files.block, &head, after.current()).unwrap(),
-        &|| blocks::truncate(&files.block, &head, &after).unwrap(),
+        &|| blocks::truncate(&files.block, &header, &after).unwrap(),
     ];
     steps.iter().take(count).for_each(|step| step());
 }

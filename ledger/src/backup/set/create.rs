@@ -17,7 +17,7 @@ use super::progress::{OnProgress, SetProgress};
 use crate::backup::FileDigest;
 use crate::backup::dump::{Encoding, write_held_dump};
 use crate::backup::verify::{Files, check_presence};
-use crate::store::{FileKind, FileLock, FileName, pages};
+use crate::store::{FileKind, FileLock, FileName, existing_files, pages};
 use crate::{Ledger, Moment, MomentFile};
 
 /// A backup set to create.
@@ -39,7 +39,8 @@ impl NewSet<'_> {
         // Check the pages first, because reading a damaged one could crash LMDB. Closed files are checked later, while
         // they are dumped.
         for kind in FileKind::ALL {
-            pages::check(&FileName::newest_in(data, kind).path_in(data), &mut |_| {})?;
+            let newest = existing_files(data, kind)?.pop();
+            newest.map(|name| pages::check(&name.path_in(data), &mut |_| {})).transpose()?;
         }
         let files = Files::open(lock, data, None)?;
         moment::head_of(&files)?;
@@ -96,7 +97,8 @@ impl SetWriter<'_, '_> {
     fn save_all(&mut self, mut held: Vec<MomentFile<'_>>) -> Result<Vec<SetFile>, SetError> {
         // A file grows while its snapshot is held, because LMDB cannot reuse freed pages. So start with the files in
         // which pages are freed fastest, and read the dumps back only after all snapshots are released.
-        let order = [FileKind::Consensus, FileKind::Merkle, FileKind::Block, FileKind::Receipts];
+        let order =
+            [FileKind::Consensus, FileKind::Merkle, FileKind::Block, FileKind::Receipts, FileKind::Ids];
         held.sort_by_key(|file| {
             (file.closed.is_some(), order.iter().position(|kind| *kind == file.name.kind))
         });

@@ -140,9 +140,14 @@ impl Manifest {
         if listed.len() != self.files.len() {
             return Err("a file is listed twice".to_owned());
         }
-        let later = listed.iter().filter(|name| name.number > 1);
+        // Only a chain of protocol 3 can have been pruned. Whether it was shows when the files are opened.
+        let oldest = listed.first().filter(|_| self.record_format > schema::CLOSED_FORMAT_VERSION);
+        let first_pair = oldest.map_or(1, |name| name.number);
+        let first =
+            |kind: FileKind| FileName { kind, number: if kind.is_numbered() { first_pair } else { 1 } };
+        let later = listed.iter().filter(|name| name.number > first_pair);
         let previous = later.map(|name| FileName { number: name.number - 1, ..*name });
-        let mut required = FileKind::ALL.into_iter().map(FileName::first).chain(previous);
+        let mut required = FileKind::REQUIRED.into_iter().map(first).chain(previous);
         required
             .find(|name| !listed.contains(name))
             .map_or(Ok(()), |name| Err(format!("{name} is not in the set")))

@@ -14,6 +14,7 @@ use crate::backup::dump::{Replace, load, open_dump};
 use crate::backup::verify::Files;
 use crate::chain::LedgerError;
 use crate::durable::{TempFolder, rename};
+use crate::snapshot::Marker;
 use crate::store::{FileKind, FileLock, FileName, StoreError, is_open_somewhere};
 
 /// A subfolder of the data directory. It holds the new files until all of them have been checked.
@@ -70,11 +71,12 @@ impl Restoring<'_> {
     }
 
     fn check_target(&self) -> Result<(), SetError> {
-        for path in names_in(self.data)?.iter().map(|name| name.path_in(self.data)) {
+        for name in names_in(self.data)? {
+            let path = name.path_in(self.data);
             if !path.exists() {
                 continue;
             }
-            if !self.replace {
+            if !self.replace && name.kind != FileKind::Ids {
                 return Err(SetError::Exists { path, advice: "; --replace overwrites it with the set" });
             }
             if is_open_somewhere(&path).map_err(SetError::io(&path, "checking whether the file is open"))? {
@@ -91,17 +93,17 @@ impl Staged {
         self.folder.path()
     }
 
-    /// Moves the new files into place. The old `block-01.lmdb` is removed first and the new one is moved in last. An
+    /// Moves the new files into place. The oldest block file is removed first and the new one is moved in last. An
     /// interrupted restore therefore leaves that file missing, and the node refuses to start.
     pub fn publish(self) -> Result<Manifest, SetError> {
-        let first = FileName::first(FileKind::Block);
         let mut new = names_in(self.folder())?;
+        let first = new.first().copied().unwrap_or(FileName::first(FileKind::Block));
         new.sort_by_key(|name| (*name == first, name.kind != FileKind::Consensus));
-        // Remove the old block and receipts files. Include the names of the new files too, because a stale id filter
+        // Remove the old block, receipts and id files. Include the names of the new files too, because a stale id filter
         // may exist under such a name even if the file does not. Keep the state and vote stores until they are
         // replaced, because an empty data directory would look like a new node.
-        let stale = [vec![first], names_in(&self.data)?, new.clone()].concat();
-        for name in stale.iter().filter(|name| matches!(name.kind, FileKind::Block | FileKind::Receipts)) {
+        let stale = [names_in(&self.data)?, new.clone()].concat();
+        for name in stale.iter().filter(|name| !matches!(name.kind, FileKind::Merkle | FileKind::Consensus)) {
             name.remove_from(&self.data).map_err(SetError::io(&name.path_in(&self.data), "removing"))?;
         }
         for name in new {
@@ -110,6 +112,8 @@ impl Staged {
             // Sync each rename before the next, so that they reach the disk in order.
             rename(&from, &to).map_err(SetError::io(&to, "moving the new file into place"))?;
         }
+        // The files now belong together, even if the installation of a snapshot had been interrupted.
+        Marker::remove(&self.data).map_err(SetError::io(&self.data, "completing"))?;
         Ok(self.manifest)
     }
 

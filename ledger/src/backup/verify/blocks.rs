@@ -1,7 +1,7 @@
 //! Checks the block store: the blocks and their index.
 
 use data_encoding::HEXLOWER;
-use ledger_types::{Block, BlockId, Entry, Epoch, Lineage};
+use ledger_types::{Block, BlockHeader, BlockId, Entry, Epoch, Lineage};
 
 use super::audit::Audit;
 use super::epochs::EpochCheck;
@@ -9,9 +9,9 @@ use crate::chain::GenesisBlock;
 use crate::index::{ChainPosition as _, Id, written_at};
 use crate::place::{BatchPlace, Head, TransactionPlace};
 use crate::roots;
-use crate::store::{File, FileKind, NumberedStore, StoreError, lineage, schema};
+use crate::store::{Base, File, FileKind, NumberedStore, StoreError, lineage, schema};
 
-/// Checks the blocks in order, starting at block 0.
+/// Checks the blocks in order, starting at block 0 or above the base.
 pub(super) struct BlockCheck<'a> {
     store: &'a NumberedStore,
     /// One audit per file.
@@ -19,6 +19,8 @@ pub(super) struct BlockCheck<'a> {
     lineage: &'a Lineage,
     epochs: EpochCheck,
     head: Head,
+    /// The height of the first block with an ids hash. The index ends before it.
+    indexed: u64,
     /// The id of the previous block.
     parent: BlockId,
 }
@@ -28,7 +30,35 @@ impl<'a> BlockCheck<'a> {
         let audits = store.iter().map(|numbered| audit_with_rollbacks(&numbered.file, lineage));
         let audits = audits.collect::<Result<_, _>>()?;
         let head = store.last().head()?;
-        Ok(Self { store, audits, lineage, epochs: EpochCheck::default(), head, parent: BlockId::ZERO })
+        let indexed = first_with_ids_hash(store, head.height)?;
+        let mut check = Self {
+            store,
+            audits,
+            lineage,
+            epochs: EpochCheck::default(),
+            head,
+            indexed,
+            parent: BlockId::ZERO,
+        };
+        for header in store.base().iter().flat_map(|base| &base.headers) {
+            check.check_kept(header)?;
+        }
+        Ok(check)
+    }
+
+    /// Checks a header up to the base. The id log shows that it belongs to the chain.
+    fn check_kept(&mut self, header: &BlockHeader) -> Result<(), StoreError> {
+        let head = Head::of_header(header);
+        if header.network_id != self.lineage.of_height(head.height)
+            || self.lineage.agreed(head.height).is_some_and(|agreed| agreed != head.id)
+        {
+            return Err(
+                self.audits[0].damaged(format!("header {}", head.height), "it belongs to another network")
+            );
+        }
+        self.audits.iter().try_for_each(|audit| audit.expect_head(&head))?;
+        self.parent = head.id;
+        self.epochs.check(&mut self.audits, header)
     }
 
     pub(super) fn head(&self) -> Head {
@@ -101,7 +131,7 @@ impl<'a> BlockCheck<'a> {
     }
 
     /// Checks the index record of `id`. The record must exist if and only if the chain has reached the height at which
-    /// the record is due to be written.
+    /// the record is due to be written, before protocol 3.
     fn expect_place<I: Id>(
         &mut self,
         id: &I,
@@ -109,7 +139,7 @@ impl<'a> BlockCheck<'a> {
         name: impl Fn() -> String,
     ) -> Result<(), StoreError> {
         let written = written_at(place.height(), id);
-        if written > self.head.height {
+        if written >= self.indexed {
             return Ok(());
         }
         self.audits[self.store.index_at(written)].expect(&id.key(), place.stored().as_ref(), name)
@@ -117,8 +147,11 @@ impl<'a> BlockCheck<'a> {
 
     /// Checks that block 0 was created from `genesis`. The block's state root and receipts root are checked only when
     /// it is replayed.
-    pub(super) fn check_genesis(&self, block: &Block, genesis: &GenesisBlock) -> Result<(), StoreError> {
-        let header = &block.header;
+    pub(super) fn check_genesis(
+        &self,
+        header: &BlockHeader,
+        genesis: &GenesisBlock,
+    ) -> Result<(), StoreError> {
         let entries: Vec<Entry> = genesis.batches.iter().map(|batch| Entry::Batch(batch.share())).collect();
         let same = header.cfg_hash == genesis.cfg_hash
             && header.time_ms == genesis.time_ms
@@ -132,7 +165,9 @@ impl<'a> BlockCheck<'a> {
 
     /// Completes the check and returns all epochs except epoch 0. Call it after checking the head block.
     pub(super) fn finish(self) -> Result<Vec<Epoch>, StoreError> {
-        let epochs = self.epochs.finish(&self.audits[self.store.count() - 1])?;
+        let epochs = self
+            .epochs
+            .finish(&self.audits[self.store.count() - 1], &self.store.header(self.head.height)?)?;
         self.audits.into_iter().try_for_each(Audit::finish)?;
         check_ids_are_unique(self.store)?;
         self.store.check_filters().map(|()| epochs)
@@ -147,7 +182,20 @@ fn audit_with_rollbacks<'a>(file: &'a File, lineage: &Lineage) -> Result<Audit<'
     for (number, (key, value)) in lineage::records(lineage).take(count).enumerate() {
         audit.expect(&key, &value, || format!("rollback {number}"))?;
     }
+    // A closed file keeps the base that it had. That of the newest file was compared when the store was opened.
+    audit.count(schema::BASE[0], Base::read(file)?.is_some().into());
     Ok(audit)
+}
+
+/// The height of the first block with an ids hash, or else the one above the head. With a base, it may be lower.
+fn first_with_ids_hash(store: &NumberedStore, head: u64) -> Result<u64, StoreError> {
+    let (mut low, mut high) = (store.first_height(), head.saturating_add(1));
+    while low < high {
+        let middle = low.midpoint(high);
+        (low, high) =
+            if store.header(middle)?.ids_hash.is_some() { (low, middle) } else { (middle + 1, high) };
+    }
+    Ok(low)
 }
 
 /// Checks that no id is indexed in two files. Other checks catch an id that was committed twice within one file,

@@ -35,10 +35,9 @@ impl EpochCheck {
     }
 
     /// Checks the newest file's format version, and returns all epochs except epoch 0.
-    pub(super) fn finish(self, audit: &Audit<'_>) -> Result<Vec<Epoch>, StoreError> {
+    pub(super) fn finish(self, audit: &Audit<'_>, head: &BlockHeader) -> Result<Vec<Epoch>, StoreError> {
         let found = schema::format_of(audit.view())?;
-        let expected =
-            if self.epochs.is_empty() { schema::FORMAT_VERSION } else { schema::EPOCHS_FORMAT_VERSION };
+        let expected = schema::block_format(head);
         if found != expected {
             let reason = format!("the format version is {found}, but the blocks require {expected}");
             return Err(audit.damaged("meta".to_owned(), reason));

@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use ledger_types::codec::Decoder;
-use ledger_types::{BlockHeader, Lineage, NetworkId};
+use ledger_types::Lineage;
 use parking_lot::RwLock;
 
-use crate::chain::{LedgerError, Moment, check_lineage};
+use crate::chain::{LedgerError, Moment, check_lineage, open_id_log};
+use crate::ids::{IdLog, IdStore};
 use crate::place::Head;
 use crate::reader::CommittedStores;
 use crate::store::{
@@ -17,7 +17,9 @@ use crate::store::{
 pub(in crate::backup) struct Files {
     pub(in crate::backup) lineage: Lineage,
     pub(in crate::backup) consensus: ConsensusFile,
-    /// The other three stores, readable up to the head of the block store.
+    /// The id log as it is in the folder.
+    pub(in crate::backup) ids: Option<IdLog>,
+    /// The other stores, readable up to the head of the block store.
     pub(in crate::backup) committed: Arc<CommittedStores>,
 }
 
@@ -33,12 +35,13 @@ impl Files {
         let receipts = NumberedStore::open_receipts(&block, &File::open_existing)?;
         let merkle = open(FileKind::Merkle)?;
         let consensus = open(FileKind::Consensus)?;
-        let lineage =
-            network_of([block.newest(), &merkle, receipts.newest(), &consensus], block.at(0), expected)?;
+        let lineage = network_of([block.newest(), &merkle, receipts.newest(), &consensus], &block, expected)?;
         let (consensus, _) = ConsensusFile::new(consensus, lineage.current())?;
         let head = RwLock::new(Head::of(block.newest())?);
+        let ids = open_id_log(directory, &block)?;
         let (recent, top) = Default::default();
         let committed = Arc::new(CommittedStores {
+            ids: None,
             epoch: RwLock::default(),
             block,
             receipts,
@@ -48,20 +51,31 @@ impl Files {
             top,
             _lock: lock,
         });
-        Ok(Self { lineage, consensus, committed })
+        Ok(Self { lineage, consensus, ids, committed })
+    }
+
+    /// Makes it possible to look up ids.
+    pub(super) fn load_ids(&mut self, directory: &Path) -> Result<(), StoreError> {
+        let committed =
+            Arc::get_mut(&mut self.committed).expect("invariant: no reader shares the stores yet");
+        if committed.block.has_ids_hash()? {
+            committed.ids = Some(IdStore::open_to_read(self.ids.clone(), directory, &committed.block)?);
+        }
+        Ok(())
     }
 
     pub(in crate::backup) fn hold(&self) -> Result<Moment<'_>, StoreError> {
-        Moment::of(&self.committed, &self.consensus)
+        Moment::of(&self.committed, &self.consensus, self.ids.as_ref())
     }
 
-    /// The newest file of a store.
+    /// The newest file of one of the [required](FileKind::REQUIRED) stores.
     pub(in crate::backup) fn of(&self, kind: FileKind) -> &File {
         match kind {
             FileKind::Block => self.committed.block.newest(),
             FileKind::Merkle => &self.committed.merkle,
             FileKind::Receipts => self.committed.receipts.newest(),
             FileKind::Consensus => self.consensus.file(),
+            FileKind::Ids => unreachable!("invariant: the id store is not required"),
         }
     }
 }
@@ -80,10 +94,10 @@ pub(in crate::backup) fn check_presence(directory: &Path) -> Result<(), LedgerEr
 }
 
 /// Returns the network's lineage, after checking it against the meta record of each store's newest file. `files` must
-/// be in the order of [`FileKind::ALL`].
+/// be in the order of [`FileKind::REQUIRED`].
 fn network_of(
     files: [&File; 4],
-    first_blocks: &File,
+    store: &NumberedStore,
     expected: Option<&Lineage>,
 ) -> Result<Lineage, LedgerError> {
     for file in files {
@@ -96,21 +110,11 @@ fn network_of(
     let lineage = match (expected, lineage::read(blocks)?) {
         (Some(expected), _) => expected.clone(),
         (None, Some(stored)) => stored,
-        (None, None) => network_of_first_block(first_blocks)?.into(),
+        (None, None) => store.header(0)?.network_id.into(),
     };
     check_lineage(blocks, &lineage)?;
-    for (file, kind) in files.iter().zip(FileKind::ALL) {
+    for (file, kind) in files.iter().zip(FileKind::REQUIRED) {
         schema::check_meta(file, kind, lineage.current())?;
     }
     Ok(lineage)
-}
-
-fn network_of_first_block(file: &File) -> Result<NetworkId, StoreError> {
-    let damaged = |reason: String| StoreError::damaged(file.name(), "block 0", reason);
-    let record =
-        file.read()?.get_copy(&schema::block_by_height(0))?.ok_or_else(|| damaged("missing".into()))?;
-    let mut reader = Decoder::new(record);
-    let header =
-        reader.array::<64>("block id").and_then(|_| reader.bytes("header")).and_then(BlockHeader::decode);
-    header.map(|header| header.network_id).map_err(|error| damaged(error.to_string()))
 }

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use ledger_types::{BlockId, Epoch};
 
 use super::files::Files;
+use crate::reader::Reader;
 use crate::store::{StoreError, schema};
 
 /// The content of a valid finalization record.
@@ -47,7 +48,7 @@ pub trait CertificateCheck {
 /// Counts of the finalizations found in the vote store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct FinalityCheck {
-    /// The number of finalizations stored for heights at or below the head.
+    /// The number of finalizations stored for heights above the base, up to the head.
     pub(super) committed: u64,
     /// The number of finalizations stored for heights above the head. The node commits those blocks at its next start.
     pub(super) ahead: u64,
@@ -59,8 +60,9 @@ pub(super) fn check(
     chain: &CheckedChain,
     certificates: Option<&dyn CertificateCheck>,
 ) -> Result<FinalityCheck, StoreError> {
-    let Files { consensus, committed, lineage } = files;
+    let Files { consensus, committed, lineage, .. } = files;
     let head = chain.height;
+    let reader = Reader(committed.clone());
     let file = consensus.file();
     // Anyone with access to the files can append a boundary block whose new committee consists of their own keys. A
     // committee is therefore trusted only if the previous committee finalized the boundary, or if the members agreed on
@@ -83,9 +85,7 @@ pub(super) fn check(
         }
         // Blocks above the head are not in the block store yet: the node writes them at its next start.
         if found.block_height <= head {
-            let blocks = committed.block.at(found.block_height).read()?;
-            let stored = blocks.get(&schema::block_by_height(found.block_height))?;
-            if stored.and_then(|stored| stored.first_chunk()) != Some(&found.block.0) {
+            if reader.height_of(&found.block)? != Some(found.block_height) {
                 return Err(damaged(format!(
                     "it finalizes a block other than the one stored at height {}",
                     found.block_height
@@ -101,6 +101,7 @@ pub(super) fn check(
         }
         match found.height {
             0 => return Err(damaged("block 0 cannot be finalized".to_owned())),
+            height if Some(height) <= reader.base() => {}
             height if height <= head => finality.committed += 1,
             _ => finality.ahead += 1,
         }

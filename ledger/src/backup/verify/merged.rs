@@ -10,7 +10,7 @@ use crate::store::{File, FileKind, StoreError, schema};
 /// Appends a hint to a damaged-file error if `mdb_load` appears to have merged an older dump into the file.
 pub(super) fn explain(files: &Files, error: LedgerError) -> LedgerError {
     let LedgerError::Store(StoreError::Damaged { file, record, reason }) = error else { return error };
-    let kind = FileKind::ALL.into_iter().find(|kind| files.of(*kind).name() == file);
+    let kind = FileKind::REQUIRED.into_iter().find(|kind| files.of(*kind).name() == file);
     let is_merged = kind.is_some_and(|kind| has_more_than_its_head(files.of(kind), kind).unwrap_or(false));
     let reason = if is_merged {
         format!("{reason}; mdb_load may have merged an older dump into this file")
@@ -29,7 +29,7 @@ fn has_more_than_its_head(file: &File, kind: FileKind) -> Result<bool, StoreErro
         FileKind::Receipts => {
             schema::receipt(TransactionPlace { batch: BatchPlace { height: above, entry: 0 }, index: 0 })
         }
-        FileKind::Consensus => return Ok(false),
+        FileKind::Consensus | FileKind::Ids => return Ok(false),
     };
     Ok(file.read()?.at_or_after(&first)?.is_some_and(|(key, _)| key.first() == first.first()))
 }

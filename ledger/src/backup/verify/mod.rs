@@ -1,4 +1,4 @@
-//! Verifies the files of a stopped node. Every record of all four stores is compared with the value derived from the
+//! Verifies the files of a stopped node. Every record of all stores is compared with the value derived from the
 //! blocks. The first invalid record is reported, along with the name of its file.
 //!
 //! The blocks are self-authenticating: a header hashes to its id, names its parent, and commits to the entries, the
@@ -10,6 +10,8 @@
 //! Before these checks, the pages of the files and the checksums (seals) of all records are verified. That step does
 //! not use LMDB, because a damaged page could crash it ([`crate::store::pages`]).
 //!
+//! Up to a base, there are no blocks. The base's header proves the id log, and the log proves the other kept headers.
+//!
 //! After a crash, some records may be missing until the node writes them at its next start. This is not corruption: the
 //! receipt store and the state store may lag behind the blocks, and finalizations may be ahead of the blocks.
 
@@ -18,6 +20,7 @@ mod blocks;
 mod epochs;
 mod files;
 mod finality;
+mod ids;
 mod merged;
 mod pages;
 mod receipts;

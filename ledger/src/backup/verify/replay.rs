@@ -36,7 +36,8 @@ pub(super) fn check(
     let state_head = Head::of(&files.committed.merkle)?;
     let stored = state_head.map_or(0, |head| head.height.saturating_add(1));
     let oldest = state_file::oldest(&files.committed.merkle.read()?)?;
-    let mut next = if oldest > 0 { oldest.saturating_add(1) } else { 0 };
+    let first = if oldest > 0 { oldest.saturating_add(1) } else { 0 };
+    let mut next = first.max(files.committed.block.first_height());
     // Blocks up to the state store's head are replayed in parallel. Later blocks are replayed one by one, each on top
     // of the previous result in memory.
     while next < heights.min(stored) {

@@ -8,13 +8,14 @@ use ledger_types::family::FamilyRegistry;
 use super::blocks::BlockCheck;
 use super::files::{self, Files};
 use super::finality::{self, CertificateCheck, CheckedChain};
+use super::ids::{self, LogCheck};
 use super::receipts::ReceiptCheck;
 use super::state::StateCheck;
 use super::{merged, pages, replay};
 use crate::chain::{GenesisBlock, LedgerError};
 use crate::place::Head;
 use crate::reader::CommittedStores;
-use crate::store::{File, FileKind, FileLock};
+use crate::store::{Base, File, FileKind, FileLock};
 
 #[derive(Clone)]
 pub struct VerifyOptions<'a> {
@@ -35,6 +36,8 @@ pub enum VerifyStep {
     Pages,
     /// Compares every record with the value derived from the blocks. Progress is counted in blocks.
     Records,
+    /// Looks up every id. Progress is counted in blocks.
+    Ids,
     /// Replays every block. Progress is counted in blocks.
     Execution,
 }
@@ -45,6 +48,8 @@ pub struct Summary {
     /// The total number of pages in all files.
     pub pages: u64,
     pub head: Head,
+    /// The newest block that the node lacks. The counts below are of the blocks above it.
+    pub base: Option<u64>,
     /// The epoch of the next block.
     pub epoch: u64,
     /// The number of committed batches.
@@ -79,9 +84,11 @@ pub fn verify(
     let lock = FileLock::take_to_read(&options.directory.join("node.lock"))?;
     files::check_presence(&options.directory)?;
     let pages = pages::check(&options.directory, &mut |done, all| progress(VerifyStep::Pages, done, all))?;
-    let files = Files::open(lock, &options.directory, options.genesis.map(|genesis| &genesis.lineage))?;
+    let mut files = Files::open(lock, &options.directory, options.genesis.map(|genesis| &genesis.lineage))?;
     let checked = check_chain(&files, options.genesis, progress);
     let (mut summary, chain) = checked.map_err(|error| merged::explain(&files, error))?;
+    files.load_ids(&options.directory)?;
+    ids::check_lookups(&files.committed, &mut |done, all| progress(VerifyStep::Ids, done, all))?;
     let finality = finality::check(&files, &chain, options.certificates)?;
     summary.epoch = chain.epochs.len() as u64;
     summary.pages = pages;
@@ -110,6 +117,7 @@ fn check_chain(
     let mut summary = Summary {
         pages: 0,
         head,
+        base: block.base().map(Base::height),
         epoch: 0,
         batches: 0,
         transactions: 0,
@@ -122,11 +130,25 @@ fn check_chain(
         state_oldest: state.oldest(),
         executed_height: None,
     };
-    for height in 0..=head.height {
+    let mut ids = LogCheck::new(files)?;
+    if let Some(base) = block.base() {
+        for (file, head) in [(files.of(FileKind::Receipts), receipts.head()), (merkle, state.head())] {
+            if head.is_none_or(|head| head.height < base.height()) {
+                return Err(LedgerError::BelowBase {
+                    cause: format!("{} is too old", file.name()),
+                    base: base.height(),
+                });
+            }
+        }
+        genesis.map(|genesis| blocks.check_genesis(base.kept(0)?, genesis)).transpose()?;
+        state.check_up_to(&Head::of_header(base.header()))?;
+    }
+    for height in block.first_height()..=head.height {
         let block = blocks.check(height)?;
         if let Some(genesis) = genesis.filter(|_| height == 0) {
-            blocks.check_genesis(&block, genesis)?;
+            blocks.check_genesis(&block.header, genesis)?;
         }
+        ids.check(&block)?;
         let at = Head { height, id: block.id(), state_root: block.header.state_root };
         let changes = receipts.check(&at, &block)?;
         state.check(&at, changes.as_ref())?;
@@ -137,6 +159,7 @@ fn check_chain(
     }
     let epochs = blocks.finish()?;
     receipts.finish()?;
+    ids.finish()?;
     summary.state_values = state.finish()?;
     Ok((summary, CheckedChain { height: head.height, epochs }))
 }

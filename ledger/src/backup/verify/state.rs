@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use ledger_types::{Address, Hash};
+use ledger_types::{Address, BlockId, Hash};
 
 use super::audit::Audit;
 use super::receipts::BlockChanges;
@@ -45,6 +45,16 @@ impl<'a> StateCheck<'a> {
 
     pub(super) fn oldest(&self) -> u64 {
         self.oldest
+    }
+
+    /// Checks the versions up to a base. Only the base's root is in a header; an earlier one is taken from the store.
+    pub(super) fn check_up_to(&mut self, base: &Head) -> Result<(), StoreError> {
+        for height in 0..base.height {
+            let root = self.audit.view().get(&schema::state_root(height))?;
+            let state_root = root.and_then(|root| root.try_into().ok()).map_or(Hash::ZERO, Hash);
+            self.check(&Head { height, id: BlockId::ZERO, state_root }, None)?;
+        }
+        self.check(base, None)
     }
 
     /// Checks the records that a block wrote. `changes` contains the state changes from the block's receipts, if they

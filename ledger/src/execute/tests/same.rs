@@ -110,7 +110,7 @@ fn is_same(a: &Executed, b: &Executed) -> bool {
         && a.effects.contents == b.effects.contents
         && a.block.encode() == a.body
         && a.block.entries.iter().all(|entry| entry.encode().len() == entry.encoded_len())
-        && (&a.receipts, &a.batches, &a.decided) == (&b.receipts, &b.batches, &b.decided)
+        && (&a.receipts, &a.ids, &a.decided) == (&b.receipts, &b.ids, &b.decided)
         && (&a.tree, a.keep_versions) == (&b.tree, b.keep_versions)
 }
 

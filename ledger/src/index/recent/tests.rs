@@ -89,7 +89,9 @@ impl Chain {
 }
 
 fn open(folder: &Path) -> Ledger {
-    Ledger::open(&options(folder)).unwrap()
+    let ledger = Ledger::open(&options(folder)).unwrap();
+    ledger.ids().count_as_incomplete();
+    ledger
 }
 
 fn batches(height: u64) -> Vec<Verified<Batch>> {

@@ -14,10 +14,10 @@ const MULTIPLIERS: BloomBlock =
 
 /// The hash of a record's key. It is computed once and reused for all filters.
 #[derive(Clone, Copy)]
-pub(in crate::store) struct Fingerprint(u64);
+pub(crate) struct Fingerprint(u64);
 
 impl Fingerprint {
-    pub(in crate::store) fn of(key: &[u8]) -> Self {
+    pub(crate) fn of(key: &[u8]) -> Self {
         Self(SipHasher13::new().hash(key))
     }
 }

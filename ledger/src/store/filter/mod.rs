@@ -6,7 +6,7 @@ mod file_ids;
 mod growing;
 mod stored;
 
-pub(super) use bloom::Fingerprint;
+pub(crate) use bloom::Fingerprint;
 pub(super) use file_ids::FileIds;
 pub(super) use growing::GrowingFilter;
-pub(super) use stored::{FilterWriter, StoredFilter};
+pub(crate) use stored::{FilterWriter, StoredFilter};

@@ -61,7 +61,7 @@ fn offset_of(page: usize) -> u64 {
     (HEADER_BYTES + page * SEALED_PAGE_BYTES) as u64
 }
 
-pub(in crate::store) struct StoredFilter {
+pub(crate) struct StoredFilter {
     file: fs::File,
     header: FilterHeader,
     /// Caches the filter's first pages once they have been read. Later pages are read from the file each time.
@@ -72,7 +72,7 @@ pub(in crate::store) struct StoredFilter {
 impl StoredFilter {
     /// Opens a filter, reading only its header. Returns `None` unless the filter was built from the file with this
     /// `identity`.
-    pub(in crate::store) fn open(path: &Path, identity: Hash, cache_bytes: usize) -> Option<Self> {
+    pub(crate) fn open(path: &Path, identity: Hash, cache_bytes: usize) -> Option<Self> {
         let file = fs::File::open(path).ok()?;
         let mut found = [0; HEADER_BYTES];
         file.read_exact_at(&mut found, 0).ok()?;
@@ -85,23 +85,23 @@ impl StoredFilter {
         })
     }
 
-    pub(in crate::store) fn cache_bytes(&self) -> usize {
+    pub(crate) fn cache_bytes(&self) -> usize {
         self.cache.len() * PAGE_BYTES
     }
 
     /// Whether a damaged page has been found so far.
-    pub(in crate::store) fn is_damaged(&self) -> bool {
+    pub(crate) fn is_damaged(&self) -> bool {
         self.is_damaged.load(Ordering::Relaxed)
     }
 
     /// Whether the closed file may contain the id. There are no false negatives.
-    pub(in crate::store) fn may_have(&self, id: Fingerprint) -> bool {
+    pub(crate) fn may_have(&self, id: Fingerprint) -> bool {
         let (hash, page, block) = self.header.locate(id);
         self.with_page(page, |page| hash.is_in(&page[block])).unwrap_or(true)
     }
 
     /// Fills the cache by reading pages sequentially, which is faster than the random reads that lookups cause.
-    pub(in crate::store) fn preload(&self, go_on: &dyn Fn() -> bool) {
+    pub(crate) fn preload(&self, go_on: &dyn Fn() -> bool) {
         for number in (0..self.cache.len()).take_while(|_| go_on()) {
             self.with_page(number, |_| ());
         }
@@ -138,7 +138,7 @@ impl StoredFilter {
 
 /// Writes a filter using a bounded amount of memory. Only one window (a range of pages) is in memory at a time, so the
 /// caller must supply all ids again for each window.
-pub(in crate::store) struct FilterWriter {
+pub(crate) struct FilterWriter {
     file: TempFile,
     header: FilterHeader,
     written_pages: usize,
@@ -146,12 +146,7 @@ pub(in crate::store) struct FilterWriter {
 }
 
 impl FilterWriter {
-    pub(in crate::store) fn create(
-        path: &Path,
-        identity: Hash,
-        ids: usize,
-        window_bytes: usize,
-    ) -> io::Result<Self> {
+    pub(crate) fn create(path: &Path, identity: Hash, ids: usize, window_bytes: usize) -> io::Result<Self> {
         let pages = ids * BITS / (PAGE_BLOCKS * BLOCK_BITS) + 1;
         let header = FilterHeader { identity, pages, seed: FilterSeed::default() };
         let mut file = TempFile::create(path, 0o600)?;
@@ -161,11 +156,11 @@ impl FilterWriter {
     }
 
     /// The size of the complete file.
-    pub(in crate::store) fn bytes(&self) -> u64 {
+    pub(crate) fn bytes(&self) -> u64 {
         offset_of(self.header.pages)
     }
 
-    pub(in crate::store) fn add(&mut self, id: Fingerprint) {
+    pub(crate) fn add(&mut self, id: Fingerprint) {
         let (hash, page, block) = self.header.locate(id);
         if let Some(page) = page.checked_sub(self.written_pages).and_then(|at| self.window.get_mut(at)) {
             hash.add_to(&mut page[block]);
@@ -174,7 +169,7 @@ impl FilterWriter {
 
     /// Ends a pass; call it once all ids have been added. Publishes the filter if it is complete, and otherwise returns
     /// the writer for another pass.
-    pub(in crate::store) fn end_pass(mut self) -> io::Result<Option<Self>> {
+    pub(crate) fn end_pass(mut self) -> io::Result<Option<Self>> {
         for page in &mut self.window {
             let mut bytes: Vec<u8> = page.as_flattened().iter().flat_map(|word| word.to_be_bytes()).collect();
             bytes.extend(self.header.seal(self.written_pages, &bytes));

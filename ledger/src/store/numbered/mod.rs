@@ -7,7 +7,7 @@
 //! Crash recovery follows one rule: **a store ends with its first file that is not marked as closed.** As a result,
 //! starting the next file and rolling back into an earlier one are both atomic: each takes effect with the LMDB
 //! transaction that sets or clears the closed mark. Any later files are leftovers. Readers ignore them, and they are
-//! removed at the next startup.
+//! removed at the next startup. The same holds for the files before the one that the [`Base`] names as the first.
 
 mod ids;
 mod merge;
@@ -21,17 +21,18 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use ledger_types::hash::sha256;
-use ledger_types::{Block, Hash};
+use ledger_types::{Block, BlockHeader, Hash};
 use parking_lot::RwLock;
 
-use super::blocks::read_block;
+use super::blocks::{read_block, read_header};
 use super::filter::FileIds;
-use super::{File, FileKind, FileName, StoreError, schema};
+use super::{Base, File, FileKind, FileName, StoreError, schema};
 use crate::place::Head;
 
 pub(crate) struct NumberedStore {
     directory: PathBuf,
     kind: FileKind,
+    base: Option<Base>,
     /// The first `count` slots are filled. A file stays in its slot and stays mapped, so its snapshots remain valid
     /// while it is being closed, and closing it does not have to wait for them.
     slots: Vec<OnceLock<Box<NumberedFile>>>,
@@ -52,7 +53,7 @@ impl NumberedStore {
         self.count.load(Ordering::Acquire)
     }
 
-    /// The file with the number `index + 1`.
+    /// The file at this index, counted from the oldest that is present.
     pub(crate) fn get(&self, index: usize) -> &NumberedFile {
         self.slots[index].get().expect("invariant: every slot below the file count holds a file")
     }
@@ -87,7 +88,43 @@ impl NumberedStore {
 
     /// Reads a block from the block store.
     pub(crate) fn read_block(&self, height: u64) -> Result<Block, StoreError> {
-        read_block(self.at(height), height)
+        match self.base_over(height) {
+            Some(base) => Err(base.pruned(height)),
+            None => read_block(self.at(height), height),
+        }
+    }
+
+    /// Reads a header from the block store. A few are kept below the base.
+    pub(crate) fn header(&self, height: u64) -> Result<BlockHeader, StoreError> {
+        match self.base_over(height) {
+            Some(base) => base.kept(height).cloned(),
+            None => read_header(self.at(height), height),
+        }
+    }
+
+    pub(crate) fn base(&self) -> Option<&Base> {
+        self.base.as_ref()
+    }
+
+    /// The base, if the block at `height` is not above it.
+    pub(crate) fn base_over(&self, height: u64) -> Option<&Base> {
+        self.base().filter(|base| height <= base.height())
+    }
+
+    /// The height of the first block above the base.
+    pub(crate) fn first_height(&self) -> u64 {
+        self.base().map_or(0, |base| base.height() + 1)
+    }
+
+    /// The height above the store's head.
+    pub(crate) fn next_height(&self) -> Result<u64, StoreError> {
+        Ok(Head::of(self.newest())?.map_or(0, |head| head.height.saturating_add(1)))
+    }
+
+    /// Whether the head of the block store has an ids hash. From then on, only the id log knows all ids.
+    pub(crate) fn has_ids_hash(&self) -> Result<bool, StoreError> {
+        let head = self.next_height()?.checked_sub(1);
+        Ok(head.map(|head| self.header(head)).transpose()?.is_some_and(|head| head.ids_hash.is_some()))
     }
 
     /// Adds a file to the end of the store. Called only while the store is being opened, or by its single writer.

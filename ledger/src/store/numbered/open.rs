@@ -4,13 +4,13 @@
 use std::path::Path;
 use std::sync::OnceLock;
 
-use ledger_types::NetworkId;
+use ledger_types::{BlockId, NetworkId};
 
 use super::{NumberedFile, NumberedStore};
 use crate::place::Head;
 use crate::store::blocks::first_header;
 use crate::store::filter::FileIds;
-use crate::store::{File, FileKind, FileName, StoreError, existing_files, lineage, pages, schema};
+use crate::store::{Base, File, FileKind, FileName, StoreError, existing_files, lineage, pages, schema};
 
 /// A function that opens a store's newest file, which is the only one that is still written to.
 type OpenNewest<'a> = &'a dyn Fn(&Path) -> Result<File, StoreError>;
@@ -24,7 +24,18 @@ impl NumberedStore {
                 None => Some(Head::of(&next).ok()??.height),
             }
         };
-        let blocks = Self::open(directory, FileKind::Block, open, &last_height)?;
+        let blocks = Self::open(directory, FileKind::Block, Base::find(directory)?, open, &last_height)?;
+        if Base::read(blocks.newest())? != blocks.base {
+            let reason = "they have different bases; was an older copy of one of them restored?".to_owned();
+            let other = FileName::newest_in(directory, FileKind::Block);
+            return Err(StoreError::Mismatch { name: blocks.last().name, other, reason });
+        }
+        if let Some(base) = blocks.base()
+            && parent_of(blocks.get(0))? != base.header().id()
+        {
+            let reason = format!("it does not begin right after block {}, the base", base.height());
+            return Err(StoreError::Mismatch { name: blocks.get(0).name, other: blocks.last().name, reason });
+        }
         for (closed, next) in blocks.iter().zip(blocks.iter().skip(1)) {
             check_continues(closed, next)?;
         }
@@ -38,7 +49,8 @@ impl NumberedStore {
             let partner = blocks.iter().find(|partner| partner.name.number == missing.number)?;
             Some(partner.head().ok()?.height)
         };
-        let receipts = Self::open(&blocks.directory, FileKind::Receipts, open, &last_height)?;
+        let receipts =
+            Self::open(&blocks.directory, FileKind::Receipts, blocks.base.clone(), open, &last_height)?;
         receipts.check_networks(blocks)?;
         (0..receipts.count()).try_for_each(|index| receipts.check_pair(blocks, index))?;
         Ok(receipts)
@@ -49,19 +61,21 @@ impl NumberedStore {
     fn open(
         directory: &Path,
         kind: FileKind,
+        base: Option<Base>,
         open: OpenNewest<'_>,
         last_height: &dyn Fn(FileName) -> Option<u64>,
     ) -> Result<Self, StoreError> {
         let mut store = Self {
             directory: directory.to_owned(),
             kind,
-            slots: (0..FileName::LAST_NUMBER).map(|_| OnceLock::new()).collect(),
+            base,
+            slots: (0..FileName::MOST_PAIRS).map(|_| OnceLock::new()).collect(),
             count: 0.into(),
             ids: Vec::new().into(),
             leftovers: existing_files(directory, kind)?,
         };
-        let mut name = FileName::first(kind);
-        let mut first_height = 0;
+        let mut name = FileName { kind, number: store.base().map_or(1, |base| base.first_pair) };
+        let mut first_height = store.first_height();
         loop {
             let path = name.path_in(directory);
             if !path.exists() && (name.number > 1 || FileName::has_later_pairs(directory)) {
@@ -76,7 +90,7 @@ impl NumberedStore {
                 return Ok(store);
             }
             schema::check_complete(store.newest(), kind)?;
-            if name.number == FileName::LAST_NUMBER {
+            if !store.can_grow() {
                 return Err(StoreError::damaged(
                     store.newest().name(),
                     "meta",
@@ -94,7 +108,10 @@ impl NumberedStore {
             return Ok(());
         }
         let missing = || StoreError::damaged(blocks.at(0).name(), "block 0", "missing");
-        let expected = first_header(blocks.at(0))?.ok_or_else(missing)?.network_id;
+        let expected = match blocks.base() {
+            Some(base) => base.kept(0)?.network_id,
+            None => first_header(blocks.at(0))?.ok_or_else(missing)?.network_id,
+        };
         let lineage = lineage::read(blocks.newest())?.unwrap_or_else(|| expected.into());
         let mut ids = vec![lineage.first()];
         ids.extend(lineage.rollbacks().iter().map(|(_, id)| id));
@@ -171,13 +188,14 @@ fn open_closed(path: &Path) -> Result<File, StoreError> {
     File::open_closed(path)
 }
 
+/// The block after which a file begins.
+fn parent_of(numbered: &NumberedFile) -> Result<BlockId, StoreError> {
+    first_header(&numbered.file)?.map_or_else(|| Ok(numbered.head()?.id), |first| Ok(first.parent))
+}
+
 fn check_continues(closed: &NumberedFile, next: &NumberedFile) -> Result<(), StoreError> {
     let end = closed.head()?;
-    let parent = match first_header(&next.file)? {
-        Some(first) => first.parent,
-        None => next.head()?.id,
-    };
-    if parent == end.id {
+    if parent_of(next)? == end.id {
         return Ok(());
     }
     let reason = format!(

@@ -107,6 +107,7 @@ fn verification_detects_a_forged_filter_and_the_duplicate_that_it_lets_in() {
     assert!(error.contains("block-01.filter") && error.contains("lacks this id"), "{error}");
 
     let ledger = open(folder.path(), 0).unwrap();
+    ledger.ids().count_as_incomplete();
     commit(&ledger, &[put(1, b"a")]);
     (0..64).for_each(|_| drop(commit(&ledger, &[])));
     drop(ledger);
@@ -158,7 +159,7 @@ fn the_last_pair_is_never_closed() {
         let ledger = Ledger::open(&options).unwrap();
         (0..20).for_each(|_| drop(commit(&ledger, &[])));
     }
-    assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 2 * 256 + 2);
+    assert_eq!(FileName::all_in(folder.path()).unwrap().len(), 2 * 256 + 3);
     assert_eq!(verified(folder.path()).unwrap().head.height, 260);
 }
 

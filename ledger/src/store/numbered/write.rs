@@ -6,7 +6,7 @@ use std::path::Path;
 use super::{NumberedFile, NumberedStore};
 use crate::durable::{TempFile, unless_missing};
 use crate::store::filter::{FileIds, Fingerprint};
-use crate::store::{File, FileKind, FileOptions, StoreError, Writer, free_space, schema};
+use crate::store::{File, FileKind, FileName, FileOptions, StoreError, Writer, free_space, schema};
 
 /// A write transaction that also keeps the file's filter up to date.
 pub(crate) struct StoreWriter<'w, 'a> {
@@ -40,6 +40,11 @@ impl NumberedStore {
         })
     }
 
+    /// Whether another file can follow the newest.
+    pub(crate) fn can_grow(&self) -> bool {
+        self.count() < FileName::MOST_PAIRS && self.last().name.number < FileName::LAST_NUMBER
+    }
+
     /// Closes the newest file and starts the next. The time this takes does not depend on the file's size.
     pub(crate) fn begin_next(&self) -> Result<(), StoreError> {
         let last = self.last();
@@ -70,7 +75,7 @@ impl NumberedStore {
         Ok(self)
     }
 
-    /// Completes any file switch or rollback that a crash interrupted. Call it before the first write.
+    /// Completes any file switch, rollback or pruning that a crash interrupted. Call it before the first write.
     pub(crate) fn recover(&mut self) -> Result<(), StoreError> {
         // If the process died just after closing a file, the closed mark may not have reached the disk yet.
         if let Some(NumberedFile { name, file, .. }) = self.closed().last()
@@ -78,7 +83,17 @@ impl NumberedStore {
         {
             file.source()?.sync_data().map_err(StoreError::io(name, "syncing"))?;
         }
+        self.remove_below(self.get(0).name.number)?;
         self.remove_leftovers()
+    }
+
+    /// Removes the files that have a lower number.
+    pub(crate) fn remove_below(&self, number: u16) -> Result<(), StoreError> {
+        let names =
+            FileName::all_in(&self.directory).map_err(StoreError::io(self.directory.display(), "listing"))?;
+        let mut pruned = names.into_iter().filter(|name| name.kind == self.kind && name.number < number);
+        pruned
+            .try_for_each(|name| name.remove_from(&self.directory).map_err(StoreError::io(name, "removing")))
     }
 
     /// Removes the leftover files past the end of the store. Also removes the newest file's stored filter, which exists

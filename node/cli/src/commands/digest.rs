@@ -3,9 +3,9 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
-use ledger::backup::{FileDigest, digest, digest_store};
+use ledger::backup::{FileDigest, digest, digest_from, digest_state, digest_store};
 use ledger::store::{FileKind, FileLock, FileName};
 
 use crate::files::lock_to_read;
@@ -16,6 +16,12 @@ pub(super) struct Digest {
     /// Data folders of stopped nodes, or single LMDB files [default: data in $DGT_HOME, else in dgt_clust/c1/dgt1].
     /// In a folder, all numbered files of a store are hashed together.
     paths: Vec<PathBuf>,
+    /// Hash only the blocks and receipts from this height on, to compare nodes that keep different histories.
+    #[arg(long, value_name = "HEIGHT")]
+    from: Option<u64>,
+    /// Hash only the addresses and values of the newest state, to compare with a node that installed a snapshot.
+    #[arg(long)]
+    state: bool,
 }
 
 impl Digest {
@@ -24,8 +30,10 @@ impl Digest {
             true => vec![Home::or_default(None)?.data()],
             false => self.paths,
         };
+        let is_partial = self.from.is_some() || self.state;
         for path in paths {
             if path.is_file() {
+                ensure!(!is_partial, "{}: --from and --state need a data folder, not a file", path.display());
                 let _lock = lock_to_read(&path)?;
                 print(out, &path, digest(&path)?)?;
                 continue;
@@ -35,10 +43,27 @@ impl Digest {
             }
             let _lock = FileLock::take_to_read(&path.join("node.lock"))?;
             let missing = FileName::missing_stores(&path);
-            if missing == FileKind::ALL {
+            if missing == FileKind::REQUIRED {
                 bail!("{}: no ledger in this folder", path.display());
             }
-            for kind in FileKind::ALL.into_iter().filter(|kind| !missing.contains(kind)) {
+            for kind in [FileKind::Block, FileKind::Receipts] {
+                if let Some(from) = self.from {
+                    let found = digest_from(&path, kind, from).with_context(|| path.display().to_string())?;
+                    ensure!(
+                        found.records > 0 || kind != FileKind::Block,
+                        "{}: no block has height {from}",
+                        path.display()
+                    );
+                    print(out, &path.join(kind.file_name()), found)?;
+                }
+            }
+            if self.state {
+                print(out, &path.join(FileKind::Merkle.file_name()), digest_state(&path)?)?;
+            }
+            let is_there = |kind: &FileKind| {
+                !missing.contains(kind) && (kind.is_numbered() || path.join(kind.file_name()).exists())
+            };
+            for kind in FileKind::ALL.into_iter().filter(|kind| !is_partial && is_there(kind)) {
                 // Label each store's digest with the name of the store's first file, so that all nodes print the same
                 // lines.
                 print(out, &path.join(kind.file_name()), digest_store(&path, kind)?)?;

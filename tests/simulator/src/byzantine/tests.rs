@@ -62,6 +62,7 @@ fn committee(shape: &[usize]) -> (Arc<Committee>, BlockHeader) {
         receipts_root: Hash::ZERO,
         cfg_hash: ConfigHash(topology.cfg_hash().0),
         next_cfg_hash: None,
+        ids_hash: None,
     };
     (Arc::new(Committee::new(genesis.network_id, 0, topology, &genesis.id())), genesis)
 }

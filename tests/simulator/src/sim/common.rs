@@ -265,5 +265,6 @@ pub(super) fn genesis(topology: &Topology) -> BlockHeader {
         receipts_root: Hash::ZERO,
         cfg_hash: ConfigHash(topology.cfg_hash().0),
         next_cfg_hash: None,
+        ids_hash: None,
     }
 }

@@ -131,6 +131,7 @@ pub fn build(
         epoch: committee.epoch(),
         cfg_hash: committee.cfg_hash(),
         next_cfg_hash: next_cfg_hash(handover, batches),
+        ids_hash: None,
         view: order.view,
         height: parent.height + 1,
         parent: order.parent,

@@ -41,6 +41,7 @@ pub(crate) fn network() -> Network {
         receipts_root: Hash::ZERO,
         cfg_hash: ConfigHash(topology.cfg_hash().0),
         next_cfg_hash: None,
+        ids_hash: None,
     };
     let genesis = (header.id(), header);
     let committee = Arc::new(Committee::new(network_id, 0, topology, &genesis.0));

@@ -31,7 +31,8 @@ fn rollbacks_across_pairs_give_the_records_of_a_single_file() {
         assert_eq!(digests(numbered), digests(single), "back to {}", to.height);
         assert_eq!(start(numbered, &lineage).unwrap().id, to.block);
     }
-    assert_eq!(fs::read_dir(numbered).unwrap().count(), 4, "later files and filters should be gone");
+    let files = fs::read_dir(numbered).unwrap().filter(|entry| entry.as_ref().unwrap().path().is_file());
+    assert_eq!(files.count(), 5, "later files and filters should be gone");
 }
 
 /// Combines files from before and after the rollback to simulate each state that a crash can leave.

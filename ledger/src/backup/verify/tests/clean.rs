@@ -24,7 +24,7 @@ fn an_intact_ledger_is_summarized_and_not_changed() {
         assert_eq!(summary.executed_height, executed_height);
     }
     assert_eq!(FileKind::ALL.map(bytes), before, "verification should not modify the files");
-    assert_eq!(std::fs::read_dir(sample.directory()).unwrap().count(), 4, "no lock files should remain");
+    assert_eq!(std::fs::read_dir(sample.directory()).unwrap().count(), 5, "no lock files should remain");
 }
 
 #[test]

@@ -34,9 +34,12 @@ fn every_missing_or_changed_record_is_detected() {
     let sample = Sample::indexed();
     let mut step = 0usize;
     for kind in FileKind::ALL {
-        for (key, value) in sample.records(kind) {
-            // Missing votes or finalizations in the vote store do not count as damage.
-            if kind != FileKind::Consensus || key == schema::META {
+        let records = sample.records(kind);
+        let newest = records.last().unwrap().0.clone();
+        for (key, value) in records {
+            // Missing votes or finalizations in the vote store do not count as damage, nor does an id log that lags.
+            let may_lack = kind == FileKind::Consensus || (kind == FileKind::Ids && key == newest);
+            if !may_lack || key == schema::META {
                 sample.write(kind, &key, None);
                 assert_named(&sample, kind, &key, "a deleted record");
             }

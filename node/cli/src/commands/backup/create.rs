@@ -10,7 +10,7 @@ use clap::{ArgGroup, Args};
 use genesis::Genesis;
 use ledger::Ledger;
 use ledger::backup::{CreatedSet, NewSet, OnProgress};
-use ledger::store::FileKind;
+use ledger::store::FileName;
 
 use super::report::{print_manifest, with_progress};
 use super::{fetch, remote};
@@ -79,6 +79,6 @@ impl Create {
 
 /// Opens a ledger as a starting node would, but never creates one.
 pub(super) fn open_existing(data: &Path, genesis: &Genesis) -> Result<Ledger> {
-    ensure!(data.join(FileKind::Block.file_name()).exists(), "there is no ledger in {}", data.display());
+    ensure!(FileName::pairs_in(&data) > 0, "there is no ledger in {}", data.display());
     Ok(Ledger::open(&dgt::ledger_options(data, genesis))?)
 }

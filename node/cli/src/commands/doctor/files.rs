@@ -44,7 +44,7 @@ pub(super) fn files(
     if !lost.is_empty() {
         return (lost, None);
     }
-    match Reader::of_stopped(&data, genesis.lineage.current()) {
+    match Reader::of_stopped_without_ids(&data, genesis.lineage.current()) {
         Ok(reader) => {
             let head = reader.head().height;
             let time_ms = reader.header(head).ok().flatten().map_or(0, |header| header.time_ms);
@@ -90,9 +90,9 @@ fn votes(data: &Path, genesis: &Genesis) -> Option<Finding> {
 fn fix_of(error: &LedgerError) -> &'static str {
     match error {
         LedgerError::Lock(_) => "stop that process, or wait until it ends",
-        LedgerError::NotRolledBack { .. } | LedgerError::Ahead { .. } => {
-            "run the command that the error suggests"
-        }
+        LedgerError::NotRolledBack { .. }
+        | LedgerError::Ahead { .. }
+        | LedgerError::Store(StoreError::NoIds { .. }) => "run the command that the error suggests",
         LedgerError::Store(StoreError::OtherNetwork { .. }) => {
             "if `dgt rollback` was interrupted, run it again. Otherwise the data or etc/network.toml is from another \
              network: restore whichever is wrong"

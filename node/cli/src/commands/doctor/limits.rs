@@ -1,5 +1,6 @@
 //! Checks the per-process resource limits: open files, file sizes, address space, memory and threads.
 
+use ledger::ids;
 use ledger::memory::{limit_bytes, wanted_bytes};
 use ledger::store::{FileKind, FileName};
 use parking_lot::Mutex;
@@ -30,7 +31,7 @@ pub(super) fn limits(home: &Home, settings: &Settings, running: Option<Pid>) -> 
         Some(pid) => limit_of(pid, name),
     };
     let mut findings = Vec::new();
-    let closed_pairs = u64::from(FileName::newest_in(&home.data(), FileKind::Block).number - 1);
+    let closed_pairs = FileName::pairs_in(&home.data()).saturating_sub(1) as u64;
     let clients = settings.limits.connections as u64 * (1 + u64::from(settings.component.is_some()));
     let needed = clients + OTHER_FILES + closed_pairs * FILES_PER_PAIR;
     if let Some(limit) = limit(Resource::Nofile, "Max open files").filter(|limit| *limit < needed) {
@@ -72,7 +73,10 @@ pub(super) fn memory(home: &Home) -> Vec<Finding> {
     let blocks = bytes(FileName::newest_in(&data, FileKind::Block).path_in(&data));
     let filters =
         FileName::all_in(&data).unwrap_or_default().into_iter().map(|name| bytes(name.filter_in(&data)));
-    let wanted = wanted_bytes(blocks) + filters.sum::<u64>();
+    let segments =
+        std::fs::read_dir(data.join(ids::FOLDER)).into_iter().flatten().flatten().map(|it| it.path());
+    let of_segments = segments.filter(|path| path.extension().is_some_and(|it| it == "filter")).map(bytes);
+    let wanted = wanted_bytes(blocks) + filters.chain(of_segments).sum::<u64>();
     limit_bytes().and_then(|limit| too_little_memory(limit, wanted)).into_iter().collect()
 }
 

@@ -132,13 +132,13 @@ fn numbered_files(data: &Path) -> Vec<Finding> {
         };
         Some(Finding::warning(what, fix))
     });
-    let pairs = FileName::newest_in(data, FileKind::Block).number;
-    let most = FileName::LAST_NUMBER;
+    let pairs = FileName::pairs_in(data);
+    let most = FileName::MOST_PAIRS;
     let few_left = (pairs > most / 10 * 9).then(|| {
         let what = format!(
             "the ledger uses {pairs} of {most} possible file pairs; the last possible pair is never closed"
         );
-        Finding::warning(what, "raise store.file_mib (docs/operate/large-ledgers.md)")
+        Finding::warning(what, "run `dgt prune`, or raise store.file_mib (docs/operate/large-ledgers.md)")
     });
     moved.chain(few_left).collect()
 }

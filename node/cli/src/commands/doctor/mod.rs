@@ -24,7 +24,7 @@ use consensus::store::Operator;
 use dgt_client::Client;
 use dgt_client::url::without_password;
 use genesis::Genesis;
-use ledger::store::FileKind;
+use ledger::store::FileName;
 use ledger_types::Topology;
 use ledger_types::topology::NetKey;
 
@@ -215,7 +215,7 @@ fn examine_stopped(
     genesis: &Genesis,
     seat: Option<&Seat>,
 ) {
-    let has_begun = home.data().join(FileKind::Block.file_name()).exists();
+    let has_begun = FileName::pairs_in(&home.data()) > 0;
     let (findings, membership) = files::files(home, settings, genesis);
     report.add("files", home.data().display().to_string(), findings);
     let Some(seat) = seat else { return };

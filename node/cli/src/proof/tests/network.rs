@@ -38,6 +38,7 @@ pub(super) fn header(height: u64, parent: BlockId) -> BlockHeader {
         receipts_root: Hash([0; 32]),
         cfg_hash: GENESIS.cfg_hash,
         next_cfg_hash: None,
+        ids_hash: None,
     }
 }
 

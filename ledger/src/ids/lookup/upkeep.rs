@@ -1,0 +1,221 @@
+//! Creates segments: from the log, from full tables, and from other segments.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, BinaryHeap};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, LazyLock};
+use std::{fs, io};
+
+use parking_lot::Mutex;
+
+use super::{Lookup, TABLE_KEYS, Table, records_of};
+use crate::ids::IdLog;
+use crate::ids::segment::{Extent, Record, Segment};
+use crate::memory;
+use crate::store::{RESERVE_BYTES, StoreError, free_bytes};
+
+/// So many keys are sorted in memory when segments are built from the log.
+const SORTED_KEYS: usize = 16 * TABLE_KEYS;
+const MERGED: usize = 8;
+/// Segments are merged if the result is this many times as large as the largest of them. So a key is written again
+/// only a few times, however long the log grows.
+const GROWTH: usize = 6;
+/// The memory for the filters of all segments: a quarter of what there is.
+static CACHE_BYTES: LazyLock<usize> = LazyLock::new(|| memory::limit_bytes().unwrap_or(1 << 30) as usize / 4);
+
+impl Lookup {
+    /// Uses the segments in `existing` that belong to this log, and builds the missing ones in `folder`.
+    pub(in crate::ids) fn open(log: IdLog, existing: &Path, folder: &Path) -> Result<Self, StoreError> {
+        let end = log.len()?;
+        let lookup =
+            Self { log, folder: folder.to_owned(), layers: Default::default(), flushing: Mutex::new(()) };
+        let mut found: Vec<_> = files_in(existing).filter_map(|path| Extent::heights_of(&path)).collect();
+        // A crash can leave the parts of a merged segment beside it.
+        found.sort_by_key(|heights| (heights.start, Reverse(heights.end)));
+        let mut next = 0;
+        for heights in found {
+            if heights.start >= next
+                && heights.end <= end
+                && let Some(segment) =
+                    Segment::open(existing, &lookup.extent(&heights)?, lookup.cache_for(&heights))
+            {
+                lookup.build(next..heights.start)?;
+                lookup.replace(vec![segment]);
+                next = heights.end;
+            }
+        }
+        let mut newest = Table { heights: end..end, records: BTreeSet::new() };
+        lookup.for_each_sorted(next..end, |heights, records| {
+            if records.len() < TABLE_KEYS {
+                newest = Table { heights, records: records.into_iter().collect() };
+            } else {
+                lookup.replace(vec![lookup.create(
+                    &heights,
+                    records.len(),
+                    records.into_iter().map(Ok),
+                    &|| true,
+                )?]);
+            }
+            Ok(())
+        })?;
+        lookup.layers.write().newest = newest;
+        lookup.remove_unused();
+        Ok(lookup)
+    }
+
+    /// The number of tables that wait to be written.
+    pub(in crate::ids) fn backlog(&self) -> usize {
+        self.layers.read().full.len()
+    }
+
+    /// Writes the oldest full table. Returns whether there was one.
+    pub(in crate::ids) fn flush(&self) -> Result<bool, StoreError> {
+        let _flushing = self.flushing.lock();
+        let Some(table) = self.layers.read().full.first().cloned() else { return Ok(false) };
+        let records = table.records.iter().copied().map(Ok);
+        self.replace(vec![self.create(&table.heights, table.records.len(), records, &|| true)?]);
+        self.layers.write().full.remove(0);
+        Ok(true)
+    }
+
+    /// Does the most urgent piece of work, and returns whether there was any. Only one thread may call it.
+    pub(in crate::ids) fn tend(&self, go_on: &dyn Fn() -> bool) -> Result<bool, StoreError> {
+        let segments = self.layers.read().segments.clone();
+        if let Some(damaged) = segments.iter().find(|segment| segment.is_damaged()) {
+            tracing::warn!(file = %damaged.files()[0].display(), "a segment is damaged; building it again");
+            self.build(damaged.heights().clone())?;
+        } else if !self.flush()? {
+            let size = |window: &[Arc<Segment>]| window.iter().map(|segment| segment.len()).sum::<usize>();
+            let is_even =
+                |window: &&[Arc<Segment>]| window.iter().all(|it| it.len() * GROWTH <= size(window));
+            let Some(window) = segments.windows(MERGED).filter(is_even).min_by_key(|it| size(it)) else {
+                return Ok(false);
+            };
+            let heights = window[0].heights().start..window[MERGED - 1].heights().end;
+            // Tables fill up meanwhile. If one cannot be written, the next call reports that.
+            let go_on = || go_on() && self.flush().is_ok();
+            match self.create(&heights, size(window), merge(window), &go_on) {
+                Err(_) if window.iter().any(|segment| segment.is_damaged()) => {}
+                merged => self.replace(vec![merged?]),
+            }
+        }
+        Ok(true)
+    }
+
+    /// Reads the filters from end to end, which is faster than the random reads that lookups cause.
+    pub(in crate::ids) fn preload(&self, go_on: &dyn Fn() -> bool) {
+        let segments = self.layers.read().segments.clone();
+        segments.iter().for_each(|segment| segment.filter().preload(go_on));
+    }
+
+    /// Builds the segments of these heights from the log.
+    fn build(&self, heights: Range<u64>) -> Result<(), StoreError> {
+        let mut built = Vec::new();
+        self.for_each_sorted(heights, |heights, records| {
+            built.push(self.create(&heights, records.len(), records.into_iter().map(Ok), &|| true)?);
+            Ok(())
+        })?;
+        self.replace(built);
+        Ok(())
+    }
+
+    /// Divides the blocks into runs whose records fit into memory, and visits each with its sorted records.
+    fn for_each_sorted(
+        &self,
+        heights: Range<u64>,
+        mut visit: impl FnMut(Range<u64>, Vec<Record>) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        let (mut first, mut records) = (heights.start, Vec::new());
+        self.log.for_each_list(heights.clone(), |height, list| {
+            records.extend(records_of(height, list));
+            if records.len() < SORTED_KEYS && height + 1 < heights.end {
+                return Ok(());
+            }
+            records.sort_unstable();
+            visit(std::mem::replace(&mut first, height + 1)..height + 1, std::mem::take(&mut records))
+        })
+    }
+
+    fn create(
+        &self,
+        heights: &Range<u64>,
+        count: usize,
+        records: impl Iterator<Item = io::Result<Record>>,
+        go_on: &dyn Fn() -> bool,
+    ) -> Result<Segment, StoreError> {
+        let extent = self.extent(heights)?;
+        let create = || {
+            fs::create_dir_all(&self.folder)?;
+            // Votes and blocks need the room more.
+            if free_bytes(&self.folder)? < Segment::bytes_for(count) + RESERVE_BYTES {
+                return Err(io::ErrorKind::StorageFull.into());
+            }
+            Segment::create(&self.folder, &extent, records, self.cache_for(heights), go_on)
+        };
+        create().map_err(|source| StoreError::NoSegment { folder: self.folder.clone(), source })
+    }
+
+    /// Puts consecutive segments in the place of those that cover the same blocks, and deletes these.
+    fn replace(&self, new: Vec<Segment>) {
+        let Some(heights) = new.first().zip(new.last()).map(|(a, b)| a.heights().start..b.heights().end)
+        else {
+            return;
+        };
+        let kept: Vec<PathBuf> = new.iter().flat_map(Segment::files).collect();
+        let mut layers = self.layers.write();
+        let all = layers.segments.iter().cloned();
+        let (old, mut segments): (Vec<_>, Vec<_>) = all.partition(|it| heights.contains(&it.heights().start));
+        segments.extend(new.into_iter().map(Arc::new));
+        segments.sort_by_key(|segment| segment.heights().start);
+        layers.segments = segments.into();
+        drop(layers);
+        remove(old.iter().flat_map(|segment| segment.files()).filter(|file| !kept.contains(file)));
+    }
+
+    fn remove_unused(&self) {
+        let used: BTreeSet<PathBuf> = self.layers.read().segments.iter().flat_map(|it| it.files()).collect();
+        let is_ours =
+            |file: &Path| file.extension().is_some_and(|it| it == "segment" || it == "filter" || it == "tmp");
+        remove(files_in(&self.folder).filter(|file| is_ours(file) && !used.contains(file)));
+    }
+
+    fn extent(&self, heights: &Range<u64>) -> Result<Extent, StoreError> {
+        Ok(Extent::new(heights.clone(), &self.log.hash_at(heights.end - 1)?))
+    }
+
+    /// The memory that the segments of other heights leave for a filter.
+    fn cache_for(&self, heights: &Range<u64>) -> usize {
+        let layers = self.layers.read();
+        let others = layers.segments.iter().filter(|it| !heights.contains(&it.heights().start));
+        CACHE_BYTES.saturating_sub(others.map(|segment| segment.filter().cache_bytes()).sum())
+    }
+}
+
+fn merge(segments: &[Arc<Segment>]) -> impl Iterator<Item = io::Result<Record>> {
+    let mut sources: Vec<_> = segments.iter().map(|segment| segment.records()).collect();
+    let mut due: Vec<usize> = (0..sources.len()).collect();
+    let mut heap = BinaryHeap::new();
+    std::iter::from_fn(move || {
+        while let Some(index) = due.pop() {
+            match sources[index].next() {
+                Some(Ok(record)) => heap.push(Reverse((record, index))),
+                Some(Err(error)) => return Some(Err(error)),
+                None => {}
+            }
+        }
+        let Reverse((record, index)) = heap.pop()?;
+        due.push(index);
+        Some(Ok(record))
+    })
+}
+
+/// A folder that cannot be read counts as empty: its segments are built again.
+fn files_in(folder: &Path) -> impl Iterator<Item = PathBuf> {
+    fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path())
+}
+
+/// A file that stays only takes room, and the next start tries again.
+fn remove(files: impl Iterator<Item = PathBuf>) {
+    files.for_each(|file| _ = fs::remove_file(file));
+}
