@@ -66,7 +66,8 @@ impl AliasFinder {
     }
 }
 
-/// An alias in use was written once, by the transaction that made it.
+/// An alias in use was written once, by the transaction that made it. Its name is unknown if that is at or below the
+/// base.
 fn read_name(state: StateAtHeight<'_>, id: AccountId) -> Result<Option<Label>, ReadError> {
     let reader = state.reader;
     let address = &RecordName::Alias(id).address();

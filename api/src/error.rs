@@ -92,11 +92,17 @@ impl From<ErrorKind> for ApiError {
 /// Clients receive only a generic error for a storage failure. The details are logged.
 impl From<ReadError> for ApiError {
     fn from(error: ReadError) -> Self {
-        if let ReadError::NoState { oldest, .. } = error {
-            return Self { kind: ErrorKind::StateNotKept, detail: oldest.to_string() };
+        match error {
+            ReadError::NoState { oldest, .. } => Self::with_reason(ErrorKind::StateNotKept, oldest),
+            ReadError::Pruned { height, base } => Self::with_reason(
+                ErrorKind::HistoryNotKept,
+                format_args!("the item is at height {height}, and the base at height {base}"),
+            ),
+            error => {
+                tracing::error!(%error, "cannot read committed data");
+                ErrorKind::UnknownValidatorError.into()
+            }
         }
-        tracing::error!(%error, "cannot read committed data");
-        ErrorKind::UnknownValidatorError.into()
     }
 }
 
@@ -231,6 +237,11 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (135, 503),
             (136, 401),
             (137, 503),
+            (138, 410),
+            (139, 503),
+            (140, 410),
+            (141, 404),
+            (142, 400),
         ];
         let rows: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.row()).collect();
         assert!(rows.iter().map(|row| (row.0, row.1)).eq(expected));

@@ -21,9 +21,11 @@ pub(crate) struct FinalityProof {
 impl FinalityProof {
     /// # Errors
     /// `CertificateNotFound` if the node has no certificate for the block or for a descendant within [`HEADERS`]
-    /// blocks.
+    /// blocks. `HistoryNotKept` if it no longer has the block's header.
     pub(crate) fn of(shared: &ApiContext, height: u64) -> ApiResult<Self> {
         let api = &shared.api;
+        // The certificate of a pruned block is gone, too, but that is not the cause to report.
+        header_at(&api.reader, height)?;
         let certificate = api.finality.finalization(height)?;
         let last = match &certificate {
             Some(certificate) => certificate.certified().candidate().map(|candidate| candidate.height),

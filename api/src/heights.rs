@@ -1,27 +1,43 @@
 //! Paging for lists that have one item per block.
 
+use ledger::Reader;
 use ledger::reader::ReadError;
 
+use crate::committed::ensure_from;
 use crate::error::{ApiResult, ErrorKind};
 use crate::paging::{Listed, Page};
 use crate::query::{PageRequest, SortOrder};
 use crate::shared::Pin;
 
-/// Builds a page by calling `read` for each height. The list covers all blocks up to and including the pinned block.
+/// Builds a page by calling `read` for each height. The list covers the heights from `oldest` to the pinned block.
 ///
 /// # Errors
-/// `PagingInvalid` if the page starts above the pinned block.
+/// `PagingInvalid` if the page starts above the pinned block, `HistoryNotKept` if it starts below `oldest`.
 pub(crate) fn page_of_heights<T: Listed>(
+    reader: &Reader,
+    oldest: u64,
     pin: Pin,
     order: SortOrder,
     request: &PageRequest,
     read: impl Fn(u64) -> Result<T, ReadError>,
 ) -> ApiResult<Page<T>> {
-    let heights: Box<dyn Iterator<Item = u64>> = match (order, start_height(pin, request)?) {
-        (SortOrder::Usual, from) => Box::new((0..=from.unwrap_or(pin.height)).rev()),
-        (SortOrder::Reversed, from) => Box::new(from.unwrap_or(0)..=pin.height),
-    };
-    Ok(Page::collect(heights.map(read), request)?)
+    let heights = heights(reader, oldest, pin, order, start_height(pin, request)?)?;
+    Ok(Page::collect(heights.map(read), request)?.cut_by(reader.base()))
+}
+
+/// The heights from `oldest` to the pinned block in the order of a list, beginning at `start`.
+pub(crate) fn heights(
+    reader: &Reader,
+    oldest: u64,
+    pin: Pin,
+    order: SortOrder,
+    start: Option<u64>,
+) -> Result<Box<dyn Iterator<Item = u64>>, ReadError> {
+    start.map_or(Ok(()), |start| ensure_from(reader, oldest, start))?;
+    Ok(match order {
+        SortOrder::Usual => Box::new((oldest..=start.unwrap_or(pin.height)).rev()),
+        SortOrder::Reversed => Box::new(start.unwrap_or(oldest)..=pin.height),
+    })
 }
 
 /// The height at which a page starts, or `PagingInvalid` if it is above the pinned block.

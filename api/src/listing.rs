@@ -8,8 +8,9 @@ use ledger::Reader;
 use ledger::reader::ReadError;
 use ledger_types::{Batch, BatchId, Block, Transaction, TransactionId};
 
-use crate::committed::{block_at, missing};
+use crate::committed::{block_at, missing, oldest_block};
 use crate::error::{ApiResult, ErrorKind};
+use crate::heights::heights;
 use crate::paging::{ListFilter, Listed, Page};
 use crate::query::{PageRequest, SortOrder};
 use crate::shapes::batches_in;
@@ -29,7 +30,7 @@ pub(crate) trait InBlock: Listed + Sized {
     fn find(reader: &Reader, id: &Self::Id) -> Result<Option<Self>, ReadError>;
 }
 
-/// Returns one page of a list that covers the chain up to and including the pinned block.
+/// Returns one page of a list that covers the chain from above the base up to and including the pinned block.
 ///
 /// # Errors
 /// `PagingInvalid` if the page starts at an id that is not in these blocks.
@@ -44,15 +45,12 @@ pub(crate) fn page_of_chain<T: InBlock>(
         None => None,
         Some(text) => Some(place_of_start::<T>(reader, pin, text)?),
     };
-    let heights: Box<dyn Iterator<Item = u64>> = match (order, start.map(|(_, height)| height)) {
-        (SortOrder::Usual, from) => Box::new((0..=from.unwrap_or(pin.height)).rev()),
-        (SortOrder::Reversed, from) => Box::new(from.unwrap_or(0)..=pin.height),
-    };
+    let heights = heights(reader, oldest_block(reader), pin, order, start.map(|(_, height)| height))?;
     let items = heights.flat_map(|height| items_at::<T>(reader, height, order));
     let start = start.map(|(id, _)| id);
     let from_start =
         items.skip_while(|item| matches!((item, start), (Ok(item), Some(start)) if item.id() != start));
-    Ok(Page::select(from_start.map(|item| item.map(T::detached)), request, filter)?)
+    Ok(Page::select(from_start.map(|item| item.map(T::detached)), request, filter)?.cut_by(reader.base()))
 }
 
 fn place_of_start<T: InBlock>(reader: &Reader, pin: Pin, text: &str) -> ApiResult<(T::Id, u64)> {
@@ -78,7 +76,8 @@ fn items_at<T: InBlock>(reader: &Reader, height: u64, order: SortOrder) -> Vec<R
 /// are left out.
 ///
 /// # Errors
-/// `PagingInvalid` if the page starts at an id that is not in the resulting list.
+/// `PagingInvalid` if the page starts at an id that is not in the resulting list. `HistoryNotKept` if an item is at or
+/// below the base: to leave it out would deny that it is committed.
 pub(crate) fn page_of_ids<T: InBlock>(
     reader: &Reader,
     ids: &[T::Id],

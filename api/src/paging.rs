@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use dgt_api_types::{List, Paging};
+use dgt_api_types::{List, Paging, U64};
 use ledger::reader::ReadError;
 use ledger_types::BlockId;
 use serde::Serialize;
@@ -37,6 +37,8 @@ pub(crate) struct Page<T> {
     start: String,
     limit: usize,
     next: Option<String>,
+    /// The node's base, if the list may lack items because of it.
+    base: Option<u64>,
 }
 
 impl<T: Listed> Page<T> {
@@ -46,7 +48,7 @@ impl<T: Listed> Page<T> {
 
     /// A list that is not paged.
     pub(crate) fn whole(items: Vec<T>) -> Self {
-        Self { items, start: String::new(), limit: 0, next: None }
+        Self { items, start: String::new(), limit: 0, next: None, base: None }
     }
 
     /// Takes items until the page is full. It reads one extra item to find where the next page begins.
@@ -97,7 +99,18 @@ impl<T: Listed> Page<T> {
 impl<T> Page<T> {
     /// Builds a page from items that have already been limited to one page. `next` is where the next page begins.
     pub(crate) fn of(items: Vec<T>, next: Option<String>, request: &PageRequest) -> Self {
-        Self { items, start: request.start.clone().unwrap_or_default(), limit: request.items, next }
+        Self {
+            items,
+            start: request.start.clone().unwrap_or_default(),
+            limit: request.items,
+            next,
+            base: None,
+        }
+    }
+
+    /// Tells the client that the list ends at the node's base, if there is one.
+    pub(crate) fn cut_by(self, base: Option<u64>) -> Self {
+        Self { base, ..self }
     }
 
     pub(crate) fn items(&self) -> &[T] {
@@ -127,8 +140,13 @@ impl<T> Page<T> {
         let limit = self.limit.to_string();
         let link = call.link(&[("head", &head_text), ("start", &self.start), ("limit", &limit)]);
         let next = self.next.as_deref().map(|next| call.link(&[("head", &head_text), ("start", next)]));
-        let paging =
-            Paging { limit: request.limit, next, next_position: self.next, start: request.start.clone() };
+        let paging = Paging {
+            base: self.base.map(U64),
+            limit: request.limit,
+            next,
+            next_position: self.next,
+            start: request.start.clone(),
+        };
         List { data: self.items, head, link, paging }
     }
 }

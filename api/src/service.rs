@@ -14,6 +14,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::audit::{AuditCategory, AuditNote, AuditSink, observe_component};
 pub use crate::closing::Closing;
+pub use crate::committed::ensure_block_kept;
 pub use crate::connection::accept_connections;
 pub use crate::deltas::BlockDelta;
 pub use crate::error::ApiError;

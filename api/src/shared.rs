@@ -12,7 +12,7 @@ use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::timeout;
 
 use crate::aliases::AliasFinder;
-use crate::committed::StateAtHeight;
+use crate::committed::{StateAtHeight, ensure_header_kept};
 use crate::deltas::{BlockDelta, Deltas};
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::intake::BatchIntake;
@@ -21,6 +21,7 @@ use crate::metrics::Metrics;
 use crate::modules::Modules;
 use crate::node::{FinalitySource, NodeDescription, StatusSource};
 use crate::runs::RunSource;
+use crate::snapshots::SnapshotSource;
 use crate::sql::SqlSource;
 
 /// The number of bytes that each permit of a memory semaphore represents.
@@ -40,6 +41,7 @@ pub struct ApiState {
     pub head: watch::Receiver<u64>,
     pub finality: Arc<dyn FinalitySource>,
     pub runs: Arc<dyn RunSource>,
+    pub snapshots: Arc<dyn SnapshotSource>,
     pub status: Arc<dyn StatusSource>,
     /// `None` if SQL is turned off.
     pub sql: Option<Arc<dyn SqlSource>>,
@@ -157,13 +159,15 @@ impl ApiContext {
     /// Pins a response to the block with the requested id, or by default to the newest block.
     ///
     /// # Errors
-    /// Returns the `missing` error if no committed block has the requested id.
+    /// Returns the `missing` error if no committed block has the requested id, and `HistoryNotKept` if the block is
+    /// below the base.
     pub(crate) fn pin(&self, wanted: Option<BlockId>, missing: ErrorKind) -> ApiResult<Pin> {
         let Some(id) = wanted else {
             let Head { height, id, .. } = self.api.reader.head();
             return Ok(Pin { height, id });
         };
         let height = self.api.reader.height_of(&id)?.ok_or(missing)?;
+        ensure_header_kept(&self.api.reader, height)?;
         Ok(Pin { height, id })
     }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use api::{AdminError, BackupSummary, CreatedBackup};
 use consensus::guard::Incarnation;
 use consensus::{Change, Record, RecordKey};
@@ -79,6 +79,13 @@ fn base_height(base: &Path, ledger: &Ledger, lineage: &Lineage) -> Result<u64> {
         ledger.reader().height_of(&block_id)? == Some(height),
         AdminError::Conflict(format!("{}: block {height} is not on this node's chain", base.display()))
     );
+    if let Some(pruned) = ledger.reader().base().filter(|pruned| *pruned > height) {
+        bail!(AdminError::Conflict(format!(
+            "{}: this node no longer has the blocks {} to {pruned}, which follow that set; create a full set",
+            base.display(),
+            height + 1
+        )));
+    }
     Ok(height)
 }
 

@@ -70,9 +70,13 @@ pub mod login;
 #[doc(hidden)]
 pub mod progress;
 #[doc(hidden)]
+pub mod pruning;
+#[doc(hidden)]
 pub mod reason;
 #[doc(hidden)]
 pub mod runs;
+#[doc(hidden)]
+pub mod snapshot;
 #[doc(hidden)]
 pub mod text_file;
 #[doc(hidden)]

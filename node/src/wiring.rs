@@ -31,9 +31,11 @@ use crate::home::peers::{endpoint, with_file_addresses};
 use crate::log::{AuditFiles, AuditLog, ProcessLog};
 use crate::login::{self, Clients, credentials};
 use crate::processors::WithProcessors;
+use crate::pruning::delete_old_finalizations;
 use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::runs::{ChainSource, RunServer};
 use crate::serving::{Servers, Stopper, listen};
+use crate::snapshot;
 use crate::sql::SqlService;
 use crate::status::{Certificates, log_obstacles};
 use crate::thread;
@@ -148,6 +150,10 @@ impl OpenNode {
             registry: settings.families.clone(),
             ..ledger_options(&home.data(), &genesis)
         })?;
+        // They only take room. A damaged vote store or a full disk is reported by those who need the file.
+        if let Err(error) = delete_old_finalizations(&ledger) {
+            tracing::warn!(%error, "cannot delete the finalizations below the base");
+        }
         Ok(Self {
             home,
             settings: with_file_addresses(&settings.own, &genesis.file),
@@ -242,13 +248,21 @@ impl OpenNode {
             SqlService::start(self.settings.query, program, &self.home.data(), ledger.reader(), head.clone())
         };
         let sql = self.sql_worker.filter(|_| self.settings.query.enabled).map(start_sql).transpose()?;
+        let origin = self.genesis.lineage.origin();
         let state = ApiState {
             reader: ledger.reader(),
             families: self.families.clone(),
             intake,
             head,
             finality: Arc::new(Certificates(ledger.clone())),
-            runs: Arc::new(RunServer::start(ledger.clone(), self.genesis.lineage.origin(), on_panic)?),
+            runs: Arc::new(RunServer::start(ledger.clone(), origin, on_panic.clone())?),
+            snapshots: snapshot::serve::start(
+                self.settings.serve_snapshots,
+                &self.home.data(),
+                ledger.clone(),
+                origin,
+                on_panic,
+            )?,
             status,
             metrics,
             sql: sql.map(|sql| Arc::new(sql) as _),
@@ -410,6 +424,7 @@ impl RunningNode {
             check.stop();
         }
         let fault = fault.get();
+        ledger.stop_waiting();
         drop(role);
         drop(ledger);
         // Release the lock last, because another process can vote with this key as soon as the lock is free.

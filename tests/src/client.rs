@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use dgt_client::api::{BatchState, BatchStatus};
+use dgt_client::api::{BatchState, BatchStatus, Vertex};
 use dgt_client::{Error, Request};
 use ledger_types::proto::client as proto;
 use serde_json::Value;
@@ -143,7 +143,15 @@ impl Client {
     }
 
     pub fn head(&self) -> HeadBlock {
-        let newest = self.0.blocks().at_most(1).next().expect("every ledger has a block");
+        let Some(newest) = self.0.blocks().at_most(1).next() else {
+            // A node that has just installed a snapshot has only the header.
+            let Vertex { id, block_num, state_root_hash, .. } = self.0.head().expect("reading /dag");
+            return HeadBlock {
+                id: id.to_string(),
+                height: block_num.0,
+                state_root: state_root_hash.to_string(),
+            };
+        };
         let block = newest.unwrap_or_else(|error| panic!("/blocks: {error}"));
         HeadBlock {
             id: block.header_signature.to_string(),

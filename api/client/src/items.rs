@@ -43,6 +43,8 @@ pub struct Page<T> {
     pub next: Option<String>,
     /// For the history of an address, the lowest height whose state is still kept.
     pub oldest_state: Option<u64>,
+    /// The node's base, if the list may lack older items because the node does not keep the blocks up to that height.
+    pub base: Option<u64>,
 }
 
 /// What `List` and `RevisionList` have between them.
@@ -142,7 +144,13 @@ impl<T: DeserializeOwned> Items<T> {
             followed.map_err(|problem| self.client.unexpected(&request.path, &problem))?;
             self.request = request.query("head", head).query("start", next);
         }
-        Ok(Page { items: data, head, next: paging.next_position, oldest_state: oldest_state.map(|it| it.0) })
+        Ok(Page {
+            items: data,
+            head,
+            next: paging.next_position,
+            oldest_state: oldest_state.map(|it| it.0),
+            base: paging.base.map(|it| it.0),
+        })
     }
 }
 

@@ -75,8 +75,10 @@ impl Subscription {
         loop {
             let is_last_try = failures >= self.client.node_count();
             let opened = self.stream.take().map_or_else(|| self.client.on_any(|node| self.open(node)), Ok);
-            // This node may be far behind the others.
-            if !is_last_try && opened.as_ref().is_err_and(|error| error.is(ErrorKind::HeightInvalid)) {
+            // This node may be far behind the others, or keep less history.
+            let lacks_block =
+                |error: &Error| error.is(ErrorKind::HeightInvalid) || error.is(ErrorKind::HistoryNotKept);
+            if !is_last_try && opened.as_ref().is_err_and(lacks_block) {
                 failures += 1;
                 self.client.fail_over();
                 continue;

@@ -171,10 +171,9 @@ pub(crate) async fn block(service: &ClientService, height: u64) -> proto::BlockR
     let (header, block) = match service.block(height).await {
         Ok(found) => found,
         Err(error) => {
-            let status = if error.kind == ErrorKind::BlockNotFound {
-                Status::NoResource
-            } else {
-                Status::InternalError
+            let status = match error.kind {
+                ErrorKind::BlockNotFound | ErrorKind::HistoryNotKept => Status::NoResource,
+                _ => Status::InternalError,
             };
             return proto::BlockResponse { status: status.into(), block: None };
         }

@@ -4,7 +4,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::service::{ClientService, Counted, NO_PARENT};
+use api::service::{ClientService, Counted, NO_PARENT, ensure_block_kept};
 use ledger::Reader;
 use ledger::reader::ReadError;
 use tokio::io::AsyncWriteExt as _;
@@ -99,7 +99,8 @@ fn refusal(response_message: String) -> SubscribeResponse {
     SubscribeResponse { status: Status::InvalidFilter.into(), response_message }
 }
 
-/// The height after the newest of the known blocks, or after the head if the subscriber names none.
+/// The height after the newest of the known blocks, or after the head if the subscriber names none. Fails if
+/// the node no longer has that block.
 fn first_height(reader: &Reader, known: &[String]) -> Result<Option<u64>, ReadError> {
     let mut first = known.is_empty().then(|| reader.head().height + 1);
     for id in known {
@@ -109,5 +110,5 @@ fn first_height(reader: &Reader, known: &[String]) -> Result<Option<u64>, ReadEr
         };
         first = first.max(next);
     }
-    Ok(first)
+    first.map(|height| ensure_block_kept(reader, height).map(|()| height)).transpose()
 }

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::StatusCode;
+use ledger::Reader;
 use prometheus_client::encoding::{EncodeLabelSet, text};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -82,16 +83,16 @@ impl Metrics {
             .observe(duration.as_secs_f64());
     }
 
-    /// Returns the metrics in the OpenMetrics text format. `head` is the height of the newest readable block.
+    /// Returns the metrics in the OpenMetrics text format.
     pub(crate) fn encode(
         &self,
-        head: u64,
+        reader: &Reader,
         query_height: Option<u64>,
         node: &NodeDescription,
         source: &dyn StatusSource,
     ) -> String {
         let mut output = String::new();
-        let parts = [&self.registry, &standing::read(head, query_height, node, source)];
+        let parts = [&self.registry, &standing::read(reader, query_height, node, source)];
         let written = parts.into_iter().try_for_each(|part| text::encode_registry(&mut output, part));
         written
             .and_then(|()| text::encode_eof(&mut output))

@@ -3,6 +3,7 @@
 use std::sync::atomic::AtomicU64;
 
 use dgt_api_types::{ObstacleKind, VotingState};
+use ledger::Reader;
 use ledger::reader::FileUse;
 use ledger_types::Topology;
 use prometheus_client::encoding::EncodeLabelSet;
@@ -21,6 +22,8 @@ struct NodeState {
     status: NodeStatus,
     traffic: LinkTraffic,
     height: u64,
+    base: Option<u64>,
+    ids_height: Option<u64>,
     query_height: Option<u64>,
     validators: usize,
     disk_free_bytes: Option<u64>,
@@ -31,6 +34,12 @@ type Read<T> = (&'static str, &'static str, fn(&NodeState) -> T);
 
 const GAUGES: &[Read<u64>] = &[
     ("head_height", "Height of the newest readable block", |it| it.height),
+    ("base_height", "Height of the newest block that the node no longer has; 0 if it has all", |it| {
+        it.base.unwrap_or(0)
+    }),
+    ("ids_height", "Height of the newest block in the id log", |it| {
+        it.ids_height.unwrap_or(0).min(it.height)
+    }),
     ("final_height", "Height of the highest block known to be final", |it| {
         it.status.final_height.max(it.height)
     }),
@@ -101,18 +110,21 @@ struct NodeLabels {
 }
 
 /// Returns the current metrics. They are rebuilt for each scrape, so a value that is no longer known is omitted instead
-/// of going stale. `head` is the height of the newest readable block.
+/// of going stale.
 pub(super) fn read(
-    head: u64,
+    reader: &Reader,
     query_height: Option<u64>,
     description: &NodeDescription,
     source: &dyn StatusSource,
 ) -> Registry {
     let topology = &description.epochs.current().topology;
+    let height = reader.head().height;
     let node = NodeState {
         status: source.status(),
         traffic: source.traffic(),
-        height: head,
+        height,
+        base: reader.base(),
+        ids_height: reader.ids_height(),
         query_height,
         validators: topology.validators().count(),
         disk_free_bytes: source.disk_free_bytes(),

@@ -36,7 +36,9 @@ pub(super) enum Parameter {
     PathId,
     PathAccount,
     PathAddress,
-    PathHeight,
+    PathChunk,
+    /// A height with this description.
+    PathHeight(&'static str),
     PathName,
     /// A text parameter with this name and description.
     Text(&'static str, &'static str),
@@ -65,8 +67,8 @@ pub(super) enum Parameter {
 
 use Parameter::{
     After, Family, FromEpoch, Head, Height, IdPrefix, Ids, IdsRequired, LastEventId, Limit, OwnLimit,
-    PathAccount, PathAddress, PathHeight, PathId, PathName, Prefix, Prefixes, Proof, Reverse, Signer, Start,
-    Text, Wait, WaitForBlock,
+    PathAccount, PathAddress, PathChunk, PathHeight, PathId, PathName, Prefix, Prefixes, Proof, Reverse,
+    Signer, Start, Text, Wait, WaitForBlock,
 };
 
 impl Parameter {
@@ -80,9 +82,11 @@ impl Parameter {
                 let schema = text("^[0-9a-f]{70}$");
                 ("path", "address", true, schema, "The address: 70 lower-case hex characters.")
             }
-            PathHeight => {
-                ("path", "height", true, text("^[0-9]+$"), "The height of the run's first block, at least 1.")
+            PathChunk => {
+                let schema = text("^(root|[0-9a-f]{1,64})$");
+                ("path", "path", true, schema, "The chunk's path in the state manifest.")
             }
+            PathHeight(description) => ("path", "height", true, text("^[0-9]+$"), *description),
             PathName => {
                 let schema = text("^[A-Za-z][A-Za-z0-9_.-]{0,62}$");
                 ("path", "name", true, schema, "The container's name (case-insensitive).")
@@ -236,8 +240,16 @@ const BATCH_LIST: Body = Body {
     description: "A protobuf BatchList. Either all of its batches are admitted or none.",
 };
 
-const LIST: &[ErrorKind] =
-    &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, TooManyIds, BatchNotFound];
+const LIST: &[ErrorKind] = &[
+    CountInvalid,
+    HeadNotFound,
+    PagingInvalid,
+    SortInvalid,
+    InvalidResourceId,
+    TooManyIds,
+    BatchNotFound,
+    HistoryNotKept,
+];
 const BODY: [ErrorKind; 3] = [BodyTooLarge, BodyIncomplete, Busy];
 
 /// All operations, sorted by path. Excluded from rustfmt to keep the table compact.
@@ -265,25 +277,26 @@ pub(super) const OPERATIONS: &[Operation] = &[
             SubmissionWrongContentType, ValidatorNotReady, NodeNotReady, TooManyBatches, BODY[0], BODY[1], BODY[2]],
     },
     get("/batches/{id}", "getBatch", "A committed batch", &[PathId, After], json("BatchAnswer", "The batch."),
-        &[InvalidResourceId, BatchNotFound]),
+        &[InvalidResourceId, BatchNotFound, HistoryNotKept]),
     get("/blocks", "getBlocks", "Blocks, newest first", &[Head, Ids, Start, Limit, Reverse("block_num"), After],
         json("BlockList", "A page of blocks."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, TooManyIds, AnswerTooLarge,
-            BatchNotFound]),
+            BatchNotFound, HistoryNotKept]),
     get("/blocks/{id}", "getBlock", "A block", &[PathId], json("BlockAnswer", "The block with its batches."),
-        &[InvalidResourceId, BlockNotFound]),
+        &[InvalidResourceId, BlockNotFound, HistoryNotKept]),
     get("/blocks/{id}/certificate", "getCertificate", "The certificate that makes a block final", &[PathId, FromEpoch],
         json("CertificateAnswer", "The certificate as JSON and in its canonical encoding."),
-        &[InvalidResourceId, BlockNotFound, CertificateNotFound, EpochInvalid]),
+        &[InvalidResourceId, BlockNotFound, CertificateNotFound, EpochInvalid, HistoryNotKept]),
     get("/blocks/{id}/rejections", "getRejections", "The batches that a block rejected", &[PathId],
         json("Rejections", "The block's rejected batches, in order. ledger/FORMAT.md lists the reason codes."),
-        &[InvalidResourceId, BlockNotFound]),
+        &[InvalidResourceId, BlockNotFound, HistoryNotKept]),
     get("/containers", "getContainers", "The containers, sorted by address", &[Head, Start, Limit, After],
         json("ContainerList", "A page of definitions. It may be short or empty and still have `paging.next`."),
-        &[CountInvalid, HeadNotFound, PagingInvalid, InvalidResourceId, BatchNotFound, StateNotKept]),
+        &[CountInvalid, HeadNotFound, PagingInvalid, InvalidResourceId, BatchNotFound, StateNotKept, HistoryNotKept]),
     get("/containers/{name}", "getContainer", "The definition of a container", &[PathName, Head, After],
         json("ContainerAnswer", "The definition. `id` identifies the transaction that created the container."),
-        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, ContainerNotFound, ContainerNameInvalid]),
+        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, ContainerNotFound, ContainerNameInvalid,
+            HistoryNotKept]),
     get("/containers/{name}/rows", "getRows", "The rows of a container, in key order",
         &[PathName,
             Text("key", "Return only the row with this key. Give a composite key as a JSON array, any other as text. \
@@ -295,45 +308,52 @@ pub(super) const OPERATIONS: &[Operation] = &[
                             may be short or empty and still have `paging.next`. If over 10,000 rows share the first \
                             8 bytes of the key's first column, they are returned in separately sorted chunks."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept,
-            CertificateNotFound, EpochInvalid, ContainerNotFound, ContainerNameInvalid, RowKeyInvalid]),
+            CertificateNotFound, EpochInvalid, ContainerNotFound, ContainerNameInvalid, RowKeyInvalid, HistoryNotKept]),
     get("/dag", "getDag", "Blocks as the vertices of a graph, newest first",
         &[Head, Start, Limit, Reverse("block_num")], json("VertexList", "A page of vertices."),
-        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId]),
+        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, HistoryNotKept]),
     get("/dag/{id}", "getVertex", "A block as a vertex", &[PathId, Head], json("VertexAnswer", "The vertex."),
-        &[InvalidResourceId, HeadNotFound, BlockNotFound]),
+        &[InvalidResourceId, HeadNotFound, BlockNotFound, HistoryNotKept]),
     get("/dec", "getCoin", "The coin with its supply and pools", &[Head, After], json("CoinAnswer", "The coin."),
-        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, CoinNotFound]),
+        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, CoinNotFound, HistoryNotKept]),
     get("/dec/accounts", "getAccounts", "The coin's accounts, sorted by address",
         &[Head, Start, Limit, Reverse("default"), After], json("AccountList", "A page of accounts."),
-        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept]),
+        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept,
+            HistoryNotKept]),
     get("/dec/accounts/{account}", "getAccount", "An account with its owners, holds and tokens",
         &[PathAccount, Head, After],
         json("AccountAnswer", "The account. `truncated` means that only 1,000 of its holds or tokens are shown."),
-        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, AccountInvalid, AccountNotFound]),
+        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, AccountInvalid, AccountNotFound,
+            HistoryNotKept]),
     get("/dec/accounts/{account}/history", "getAccountHistory", "An account's balance changes, newest first",
         &[PathAccount, Head, Start, Limit, After],
         json("BalanceChangeList", "A page of changes. `with` is the other account, or the name of a pool."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept,
-            AccountInvalid, AccountNotFound]),
+            AccountInvalid, AccountNotFound, HistoryNotKept]),
     get("/dec/aliases", "getAliases", "The aliases of accounts, oldest first",
         &[Text("account", "The accounts, separated by commas."), Head, After],
         json("Aliases", "At most 200 aliases in use, found among the ledger's first 10,000. `id` is the hash of the \
-                         name. `name` is null unless the nonce that made the alias ends with `:alias=NAME`."),
-        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, AccountInvalid]),
+                         name. `name` is null unless the nonce that made the alias ends with `:alias=NAME`, and \
+                         its block is above the node's base."),
+        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, AccountInvalid, HistoryNotKept]),
     get("/docs", "getDocs", "The API reference as a web page", &[],
         text("text/html", "A self-contained web page."), &[]),
     get("/events", "getEvents", "A live stream of block commits and state deltas", &[Prefixes, LastEventId],
         text("text/event-stream",
             "`block-commit` and `state-delta` events. The id of a `state-delta` is the height of the block."),
-        &[InvalidStateAddress, TooManyIds, HeightInvalid, TooManyStreams]),
+        &[InvalidStateAddress, TooManyIds, HeightInvalid, TooManyStreams, HistoryNotKept]),
     get("/find", "getMatches", "Finds blocks, batches and transactions by id prefix", &[IdPrefix],
         json("Matches", "At most 10 matches. The search includes pending and rejected batches."),
         &[IdPrefixInvalid]),
     get("/gates", "getGates", "The delegates of the clusters", &[], json("Gates", "The delegates."), &[]),
     get("/graph", "getGraph", "A page of the chain as Graphviz text", &[Head, Start, Limit, Reverse("block_num")],
         text("text/vnd.graphviz", "Graphviz text."),
-        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId]),
+        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, HistoryNotKept]),
     get("/healthz", "getHealth", "Whether the process responds", &[], json("Health", "The process responds."), &[]),
+    get("/ids/{height}", "getIdChunk", "A chunk of the id log, for a snapshot",
+        &[PathHeight("The height of the chunk's last block.")],
+        text("application/octet-stream", "The lists of consecutive blocks, encoded as in ledger/FORMAT.md."),
+        &[HeightInvalid, SnapshotNotServed, Busy]),
     get("/legacy/gates", "getLegacyGates", "The delegates and this node, for DGT's `dec` client", &[],
         json("LegacyGates", "The nodes, keyed by name. Sawtooth's routes are also served under /legacy."), &[]),
     get("/live", "getLive", "The status, the newest blocks and the newest view as they change", &[],
@@ -350,7 +370,8 @@ pub(super) const OPERATIONS: &[Operation] = &[
     get("/openapi.json", "getOpenApi", "This description", &[], json("Any", "An OpenAPI document."), &[]),
     get("/outcomes", "getOutcomes", "The blocks, times and events of transactions", &[IdsRequired, After],
         json("Outcomes", "The outcomes in the order of the request. The events are those of the receipts."),
-        &[ReceiptIdQueryInvalid, InvalidResourceId, TooManyIds, AnswerTooLarge, ReceiptNotFound, BatchNotFound]),
+        &[ReceiptIdQueryInvalid, InvalidResourceId, TooManyIds, AnswerTooLarge, ReceiptNotFound, BatchNotFound,
+            HistoryNotKept]),
     get("/peers", "getPeers", "The endpoints of the connected peers", &[], json("Peers", "The endpoints."), &[]),
     Operation {
         method: "post", path: "/query", id: "postQuery", summary: "Runs a SELECT on containers", parameters: &[After],
@@ -362,18 +383,21 @@ pub(super) const OPERATIONS: &[Operation] = &[
         &[NodeNotReady]),
     get("/receipts", "getReceipts", "The receipts of transactions", &[IdsRequired, After],
         json("Receipts", "The receipts in the order of the request."),
-        &[ReceiptIdQueryInvalid, InvalidResourceId, TooManyIds, AnswerTooLarge, ReceiptNotFound, BatchNotFound]),
+        &[ReceiptIdQueryInvalid, InvalidResourceId, TooManyIds, AnswerTooLarge, ReceiptNotFound, BatchNotFound,
+            HistoryNotKept]),
     Operation {
         method: "post", path: "/receipts", id: "postReceipts", summary: "The receipts of many transactions", parameters: &[],
         body: Some(ID_LIST), answer: json("Receipts", "The receipts in the order of the request."),
         errors: &[ReceiptWrongContentType, ReceiptBodyInvalid, InvalidResourceId, TooManyIds, AnswerTooLarge,
-            ReceiptNotFound, BODY[0], BODY[1], BODY[2]],
+            ReceiptNotFound, BODY[0], BODY[1], BODY[2], HistoryNotKept],
     },
     get("/receipts/{id}/proof", "getReceiptProof", "A proof that a transaction has this receipt", &[PathId, FromEpoch],
-        json("InclusionAnswer", "The proof."), &[InvalidResourceId, ReceiptNotFound, CertificateNotFound, EpochInvalid]),
-    get("/runs/{height}", "getRun", "Final blocks with their receipts and proof, for replicas", &[PathHeight, WaitForBlock],
+        json("InclusionAnswer", "The proof."), &[InvalidResourceId, ReceiptNotFound, CertificateNotFound, EpochInvalid,
+            HistoryNotKept]),
+    get("/runs/{height}", "getRun", "Final blocks with their receipts and proof, for replicas",
+        &[PathHeight("The height of the run's first block, at least 1."), WaitForBlock],
         text("application/octet-stream", "A run of 1 to 64 blocks, encoded as in ledger/FORMAT.md."),
-        &[HeightInvalid, Busy, RunTooLarge]),
+        &[HeightInvalid, Busy, RunTooLarge, HistoryNotKept]),
     Operation {
         method: "post", path: "/simulate", id: "postSimulation", summary: "Executes an unsigned transaction, without any effect",
         parameters: &[After],
@@ -381,6 +405,14 @@ pub(super) const OPERATIONS: &[Operation] = &[
         answer: json("SimulationAnswer", "What the transaction would do, or why it would be rejected."),
         errors: &[SimulationInvalid, NotSimulated, SimulationsBusy, InvalidResourceId, BatchNotFound, BODY[0], BODY[1], BODY[2]],
     },
+    get("/snapshot", "getSnapshot", "A recent snapshot of the state; starts to build one if there is none",
+        &[Text("min_height", "The lowest height that the snapshot's block may have.")],
+        json("SnapshotAnswer", "The block, its finalization, and the list of state chunks."),
+        &[HeightInvalid, SnapshotNotServed, SnapshotNotReady, Busy]),
+    get("/snapshot/{height}/{path}", "getStateChunk", "A chunk of a snapshot's state",
+        &[PathHeight("The height of the snapshot's block."), PathChunk],
+        text("application/octet-stream", "Addresses and values, encoded as in ledger/FORMAT.md."),
+        &[HeightInvalid, ChunkPathInvalid, SnapshotNotServed, SnapshotGone, Busy]),
     get("/speed", "getSpeed", "Throughput and latency in the last 10 minutes, as this node observed them", &[],
         json("Speed", "The complete intervals since the node started, oldest first: the transactions committed, and \
                        the time from a block's proposal to its finality (null if the node saw none)."), &[]),
@@ -389,16 +421,17 @@ pub(super) const OPERATIONS: &[Operation] = &[
             Start, Limit, Reverse("default"), After],
         json("StateList", "A page of values."),
         &[CountInvalid, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BlockNotFound, StateNotKept,
-            BatchNotFound]),
+            BatchNotFound, HistoryNotKept]),
     get("/state/{address}", "getValue", "The value at an address", &[PathAddress, Head, Proof, FromEpoch, After],
         json("ValueAnswer", "The value in base64, or the proof if requested."),
         &[InvalidResourceId, InvalidStateAddress, BlockNotFound, StateNotFound, StateNotKept, CertificateNotFound,
-            EpochInvalid, BatchNotFound]),
+            EpochInvalid, BatchNotFound, HistoryNotKept]),
     get("/state/{address}/history", "getHistory", "The values that an address has had, newest first",
         &[PathAddress, Head, Start, OwnLimit("The maximum number of revisions on a page. The default is 20, the maximum 100."), After],
         json("RevisionList", "One revision for each block that wrote to the address, going back as far as the height \
-                              `oldest_state`. For a deletion, `value` is null."),
-        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BatchNotFound]),
+                              `oldest_state`, or `paging.base` if that is higher. For a deletion, `value` is null."),
+        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BatchNotFound,
+            HistoryNotKept]),
     get("/status", "getStatus", "The status of the node", &[], json("Status", "The status."), &[]),
     Operation {
         method: "get", path: "/subscriptions", id: "getSubscriptions",
@@ -412,12 +445,14 @@ pub(super) const OPERATIONS: &[Operation] = &[
         &[Head, Ids, Start, Limit, Reverse("default"), Signer, Family, After],
         json("TransactionList", "A page of transactions."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, TooManyIds, BatchNotFound,
-            SignerInvalid]),
+            SignerInvalid, HistoryNotKept]),
     get("/transactions/{id}", "getTransaction", "A committed transaction", &[PathId, After],
-        json("TransactionAnswer", "The transaction."), &[InvalidResourceId, TransactionNotFound, BatchNotFound]),
+        json("TransactionAnswer", "The transaction."), &[InvalidResourceId, TransactionNotFound, BatchNotFound,
+            HistoryNotKept]),
     get("/transactions/{id}/proof", "getTransactionProof", "A proof that a transaction is in a block",
         &[PathId, FromEpoch],
-        json("InclusionAnswer", "The proof."), &[InvalidResourceId, TransactionNotFound, CertificateNotFound, EpochInvalid]),
+        json("InclusionAnswer", "The proof."), &[InvalidResourceId, TransactionNotFound, CertificateNotFound, EpochInvalid,
+            HistoryNotKept]),
     get("/tx_families", "getFamilies", "The transaction families that the node executes, and the contracts", &[After],
         json("Families", "The built-in families, then the contracts by name."), &[InvalidResourceId, BatchNotFound]),
     get("/views", "getViews", "The timeline of the newest views, as this node observed it",
@@ -426,5 +461,5 @@ pub(super) const OPERATIONS: &[Operation] = &[
                        vote). `votes` has each validator's NOTARIZE, FINALIZE and NULLIFY times (null if absent)."),
         &[CountInvalid]),
     get("/votes", "getVotes", "The votes that made a block final", &[Height], json("Votes", "The votes."),
-        &[HeightInvalid, CertificateNotFound]),
+        &[HeightInvalid, CertificateNotFound, HistoryNotKept]),
 ];

@@ -7,7 +7,7 @@ use ledger_types::receipt::Record;
 use ledger_types::{Block, BlockId, Entry};
 
 use crate::call::Call;
-use crate::committed::block_at;
+use crate::committed::{block_at, oldest_block};
 use crate::envelope;
 use crate::error::{ApiResult, ErrorKind};
 use crate::heights::page_of_heights;
@@ -28,7 +28,9 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
                 Some(ids) => blocks_of_ids(shared, &ids, pin, &request)?,
                 None => {
                     let order = call.query.order("block_num")?;
-                    page_of_heights(pin, order, &request, |height| block_at(&shared.api.reader, height))?
+                    let reader = &shared.api.reader;
+                    let read = |height| block_at(reader, height);
+                    page_of_heights(reader, oldest_block(reader), pin, order, &request, read)?
                 }
             };
             page.respond(&call, &request, pin.id, |block| shape(shared, block))

@@ -11,11 +11,12 @@ use ledger::reader::ReadError;
 use ledger_types::{BlockHeader, BlockId};
 
 use crate::call::Call;
-use crate::committed::header_at;
+use crate::committed::{ensure_header_kept, header_at, oldest_header};
 use crate::envelope;
 use crate::error::{ApiResult, ErrorKind};
 use crate::heights::page_of_heights;
 use crate::paging::{Listed, Page};
+use crate::query::PageRequest;
 use crate::shared::{ApiContext, Pin};
 
 /// How many characters of the block id a vertex label shows.
@@ -27,8 +28,7 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
         .heavy(move |shared| {
             let request = call.query.page(&shared.limits)?;
             let pin = shared.pin(call.query.head()?, ErrorKind::HeadNotFound)?;
-            let order = call.query.order("block_num")?;
-            let page = page_of_heights(pin, order, &request, |height| vertex_at(shared, height, pin))?;
+            let page = vertices(shared, &call, pin, &request)?;
             page.respond(&call, &request, pin.id, Ok)
         })
         .await
@@ -49,12 +49,19 @@ pub(crate) async fn graph(State(shared): State<Arc<ApiContext>>, call: Call) -> 
         .heavy(move |shared| {
             let request = call.query.page(&shared.limits)?;
             let pin = shared.pin(call.query.head()?, ErrorKind::HeadNotFound)?;
-            let order = call.query.order("block_num")?;
-            let page = page_of_heights(pin, order, &request, |height| vertex_at(shared, height, pin))?;
+            let page = vertices(shared, &call, pin, &request)?;
             let content_type = HeaderValue::from_static("text/vnd.graphviz; charset=utf-8");
             Ok(([(CONTENT_TYPE, content_type)], graphviz(&page)).into_response())
         })
         .await
+}
+
+/// A vertex needs only a header, so the list includes the base. It is therefore never empty, and always tells the head.
+fn vertices(shared: &ApiContext, call: &Call, pin: Pin, request: &PageRequest) -> ApiResult<Page<Vertex>> {
+    let (reader, order) = (&shared.api.reader, call.query.order("block_num")?);
+    page_of_heights(reader, oldest_header(reader), pin, order, request, |height| {
+        vertex_at(shared, height, pin)
+    })
 }
 
 fn graphviz(page: &Page<Vertex>) -> String {
@@ -75,6 +82,7 @@ fn graphviz(page: &Page<Vertex>) -> String {
 
 pub(crate) fn vertex_at(shared: &ApiContext, height: u64, pin: Pin) -> Result<Vertex, ReadError> {
     let reader = &shared.api.reader;
+    ensure_header_kept(reader, height)?;
     let header = header_at(reader, height)?;
     let child = if height < pin.height { reader.block_id(height + 1)? } else { None };
     let epoch = shared.api.description.epochs.get(header.epoch)?;

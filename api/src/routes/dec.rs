@@ -84,7 +84,7 @@ pub(crate) async fn history(State(shared): State<Arc<ApiContext>>, call: Call) -
 }
 
 /// A page of an account's history. Each balance change links to the transaction that made the previous change, so only
-/// the receipts for this page have to be read.
+/// the receipts for this page have to be read. The history ends with the first link that leads to the base or below.
 fn page_of_history(shared: &ApiContext, call: &Call) -> ApiResult {
     let request = call.query.page(&shared.limits)?;
     if call.query.get("reverse").is_some_and(|value| !value.eq_ignore_ascii_case("false")) {
@@ -105,11 +105,16 @@ fn page_of_history(shared: &ApiContext, call: &Call) -> ApiResult {
         }
     };
     let transactions = successors(first, |found| found.as_ref().ok()?.previous.map(linked));
+    let mut cut_by = None;
     let entries = transactions.flat_map(|found| match found {
         Ok(found) => found.entries.into_iter().map(Ok).collect(),
+        Err(ReadError::Pruned { base, .. }) => {
+            cut_by = Some(base);
+            Vec::new()
+        }
         Err(error) => vec![Err(error)],
     });
-    Page::collect(entries, &request)?.respond(call, &request, pin.id, |entry| Ok(entry.shape))
+    Page::collect(entries, &request)?.cut_by(cut_by).respond(call, &request, pin.id, |entry| Ok(entry.shape))
 }
 
 /// What one transaction adds to an account's history. Only a contract's can add more than one entry.

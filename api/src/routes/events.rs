@@ -16,11 +16,13 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderValue};
 use axum::http::{HeaderMap, HeaderName};
 use axum::response::{IntoResponse as _, Response};
 use futures_util::stream::unfold;
+use ledger::Reader;
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::call::Call;
 use crate::closing::Closing;
+use crate::committed::{ensure_block_kept, oldest_block};
 use crate::error::{ApiError, ApiResult};
 use crate::json::to_line;
 use crate::shared::ApiContext;
@@ -40,7 +42,7 @@ pub(crate) async fn stream(
     headers: HeaderMap,
     call: Call,
 ) -> ApiResult<Response> {
-    let next = first_height(&headers, shared.api.reader.head().height)?;
+    let next = first_height(&headers, &shared.api.reader)?;
     let prefixes = call.query.prefixes(&shared.limits)?;
     let slot = shared.stream_slot()?;
     let feed = Feed {
@@ -67,12 +69,15 @@ pub(crate) async fn stream(
 /// # Errors
 /// `HeightInvalid` if `Last-Event-ID` is too far ahead of this node's head. A height slightly above the head is
 /// accepted: the client may have switched over from a node that is ahead, and a browser never reconnects after an
-/// error.
-fn first_height(headers: &HeaderMap, head: u64) -> ApiResult<u64> {
-    let Some(value) = headers.get(LAST_EVENT_ID) else { return Ok(head) };
+/// error. `HistoryNotKept` if the node no longer has the next block.
+fn first_height(headers: &HeaderMap, reader: &Reader) -> ApiResult<u64> {
+    let head = reader.head().height;
+    let Some(value) = headers.get(LAST_EVENT_ID) else { return Ok(head.max(oldest_block(reader))) };
     let text = value.to_str().unwrap_or_default();
     let last = text.parse::<u64>().ok().filter(|last| *last <= head.saturating_add(BLOCKS_BEHIND));
-    last.map(|last| last + 1).ok_or_else(|| ApiError::invalid_height(text))
+    let first = last.ok_or_else(|| ApiError::invalid_height(text))? + 1;
+    ensure_block_kept(reader, first)?;
+    Ok(first)
 }
 
 /// One subscriber's stream. It buffers the events of a single block, and reads the next block only after they are sent.

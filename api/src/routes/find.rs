@@ -40,7 +40,12 @@ fn decided_match(reader: &Reader, item: ItemId, height: u64) -> Result<Match, Re
         ItemId::Transaction(id) => (MatchKind::Transaction, id.to_string()),
         ItemId::Rejected(id) => (MatchKind::Rejected, id.to_string()),
     };
-    Ok(Match { block_id: reader.block_id(height)?, block_num: Some(U64(height)), id, kind })
+    let block_id = match (item, reader.block_id(height)) {
+        (ItemId::Block(id), Err(ReadError::Pruned { .. })) => Some(id),
+        (_, Err(ReadError::Pruned { .. })) => None,
+        (_, found) => found?,
+    };
+    Ok(Match { block_id, block_num: Some(U64(height)), id, kind })
 }
 
 fn pending_match(id: &BatchId) -> Match {

@@ -40,7 +40,7 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
                 Some(revision.inspect(|revision| next = revision.block_num.0.checked_sub(1)))
             });
             let List { data, head, link, paging } =
-                Page::collect(revisions, &request)?.into_list(&call, &request, pin.id);
+                Page::collect(revisions, &request)?.cut_by(reader.base()).into_list(&call, &request, pin.id);
             Ok(envelope::ok(&RevisionList {
                 data,
                 head,

@@ -50,6 +50,7 @@ fn node_state(status: &NodeStatus, api: &ApiState) -> NodeState {
     let validators = epoch.topology.validators().count();
     let vitals = Vitals::own(&api.metrics.pipeline(), api.status.disk_free_bytes());
     NodeState {
+        base: api.reader.base().map(U64),
         catching_up: status.catching_up,
         change: status.seat.change.clone(),
         epoch: U64(epoch.number),
@@ -67,6 +68,8 @@ fn node_state(status: &NodeStatus, api: &ApiState) -> NodeState {
         head: head.id,
         heard: status.heard,
         height: U64(head.height),
+        // A commit may have moved the head since it was read.
+        ids_height: Some(U64(api.reader.ids_height().unwrap_or(0).min(head.height))),
         is_quorum_heard: status.is_quorum_heard,
         is_ready: Some(status.not_ready().is_none()),
         lag: U64(status.lag(head.height)),

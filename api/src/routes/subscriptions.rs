@@ -19,7 +19,8 @@ use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::{Instant, interval_at, timeout};
 
 use crate::closing::Closing;
-use crate::error::{ApiResult, ErrorKind};
+use crate::committed::{ensure_block_kept, oldest_block};
+use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::json::to_line;
 use crate::shared::ApiContext;
 
@@ -126,15 +127,16 @@ impl Subscriber {
         }
     }
 
-    /// Sends the newest block immediately, and each later block as it is committed.
+    /// Sends the newest block immediately, unless it is the base, and each later block as it is committed.
     async fn subscribe(&mut self, prefixes: Vec<String>) -> Result<(), Gone> {
-        let next = self.shared.api.reader.head().height;
+        let head = self.shared.api.reader.head().height;
+        let next = head.max(oldest_block(&self.shared.api.reader));
         self.subscription = Some(Subscription { prefixes, next });
         if self.shared.api.status.status().fault().is_some() {
             self.send_json(&SubscriptionMessage::Warning { warning: "Validator unavailable".to_owned() })
                 .await?;
         }
-        self.send_next().await
+        if next == head { self.send_next().await } else { Ok(()) }
     }
 
     /// Sends the subscription's next block, which must already be committed.
@@ -150,9 +152,10 @@ impl Subscriber {
             Ok(id) => self.shared.api.reader.height_of(&id).map_err(|_| Gone)?,
             Err(_) => None,
         };
-        match height {
-            Some(height) => self.send_delta(height, prefixes).await,
-            None => self.send_error(ErrorKind::BlockNotFound.row().3).await,
+        let Some(height) = height else { return self.send_error(ErrorKind::BlockNotFound.row().3).await };
+        match ensure_block_kept(&self.shared.api.reader, height) {
+            Ok(()) => self.send_delta(height, prefixes).await,
+            Err(pruned) => self.send_error(&ApiError::from(pruned).to_string()).await,
         }
     }
 

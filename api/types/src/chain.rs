@@ -243,7 +243,8 @@ pub struct Vertex {
     pub view: U64,
 }
 
-/// An item whose id has the prefix that was searched for. A pending batch has no block.
+/// An item whose id has the prefix that was searched for. A pending batch has no block, and an item below the node's
+/// base may have only a `block_num`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
 pub struct Match {

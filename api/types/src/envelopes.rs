@@ -4,7 +4,7 @@ use ledger_types::BlockId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::scalars::Hex;
+use crate::scalars::{Hex, U64};
 
 /// Data, and a link to it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -49,6 +49,9 @@ pub struct List<T> {
 /// The `start` and `limit` that the client requested, and where the next page begins if there is one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Paging {
+    /// The node's base, if the list may lack older items because the node does not keep the blocks up to that height.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub base: Option<U64>,
     pub limit: Option<u64>,
     /// A link to the next page.
     #[serde(skip_serializing_if = "Option::is_none")]

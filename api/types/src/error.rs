@@ -39,6 +39,11 @@
 //! | 133 | 400 | the body of a simulation is malformed |
 //! | 134 | 422 | the family is external, and cannot be simulated |
 //! | 135 | 503 | too many simulations are waiting |
+//! | 138 | 410 | the item is in a block at or below the node's base |
+//! | 139 | 503 | the snapshot is being built; `Retry-After` says when to ask again |
+//! | 140 | 410 | the snapshot was deleted, or has no such chunk |
+//! | 141 | 404 | the node serves no snapshot: by its setting, for lack of room, or before protocol 3 |
+//! | 142 | 400 | the path of a state chunk is malformed |
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -221,4 +226,14 @@ error_table! {
         "This node needs a valid token: "
     LoginUnavailable 137 503 "Login Unavailable"
         "The token cannot be checked now: "
+    HistoryNotKept 138 410 "History Not Kept"
+        "This node keeps only the blocks above its base. Ask a node with a longer history: "
+    SnapshotNotReady 139 503 "Snapshot Not Ready"
+        "The snapshot is not ready. Please try again later: "
+    SnapshotGone 140 410 "Snapshot Gone"
+        "This node has no snapshot of that height with that chunk. GET /snapshot names its newest one."
+    SnapshotNotServed 141 404 "Snapshot Not Served"
+        "This node serves no such snapshot. Ask another node: "
+    ChunkPathInvalid 142 400 "Invalid Chunk Path"
+        "The path of a state chunk must be 'root', or 1 to 64 lower-case hex characters: "
 }

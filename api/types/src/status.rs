@@ -35,6 +35,9 @@ pub struct Peer {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
 pub struct NodeState {
+    /// The newest block whose body the node lacks. Left out if it has the whole chain.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub base: Option<U64>,
     pub catching_up: Option<CatchingUp>,
     /// Why an agreed committee change has not taken effect yet.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -56,6 +59,9 @@ pub struct NodeState {
     /// How many validators have been heard from recently, including this one.
     pub heard: usize,
     pub height: U64,
+    /// The newest block in the node's id log. It is below `height` while an upgraded node computes the log.
+    #[schemars(with = "U64")]
+    pub ids_height: Option<U64>,
     pub is_quorum_heard: bool,
     #[schemars(with = "bool")]
     pub is_ready: Option<bool>,

@@ -31,14 +31,16 @@ export async function findBlock(visit, wanted = '') {
 /** @type {(visit: Visit, time: number, high: bigint) => Promise<Rest.Vertex>} */
 async function searchByTime(visit, time, high) {
   if (Number.isNaN(time)) throw notFound(words.badMoment);
+  /** @type {Rest.VertexList} */
+  const { paging } = await visit.get('dag', { limit: 1 });
   let found;
-  for (let low = 0n; low < high; ) {
+  for (let low = BigInt(paging.base ?? 0); low < high; ) {
     const middle = (low + high) / 2n;
     const block = await blockAt(visit, middle);
     if (Number(block.time_ms) <= time) [found, low] = [block, middle + 1n];
     else high = middle;
   }
-  if (!found) throw notFound(words.beforeGenesis);
+  if (!found) throw notFound(paging.base ? fill(words.belowBase, BigInt(paging.base)) : words.beforeGenesis);
   return found;
 }
 

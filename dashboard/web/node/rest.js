@@ -4,6 +4,8 @@ import { attempt } from '../codec/guess.js';
 import { frame as words } from '../words/en.js';
 
 const TIMEOUT_MS = 10_000;
+/** The code of the error for an item at or below the node's base. */
+export const HISTORY_NOT_KEPT = 138;
 
 /** An error response from the node. Its `title` becomes the error's `name`. */
 export class RestError extends Error {

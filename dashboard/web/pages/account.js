@@ -7,7 +7,7 @@ import { completed } from '../families/outcome.js';
 import { readAliases } from '../node/deeds.js';
 import { deedList } from '../parts/deeds.js';
 import { badge, href, id, idLink, link, text, time } from '../parts/inline.js';
-import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
+import { baseNote, card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
 import { accountLink, aliasTag } from '../parts/parties.js';
 import { ROWS, list, pager, records } from '../parts/table.js';
 import { checks, labels, money as words } from '../words/en.js';
@@ -74,9 +74,10 @@ async function payments(visit, path, head) {
     const [outcome, brief] = [completed(doneBy(it.verb)), briefly(it.verb, it.tid)];
     return { id: it.transaction_id, time_ms: it.time_ms, from, to, amount: it.change, outcome, brief, record: it };
   });
-  return deedList(visit, deeds, pager(visit, paging.next_position), [
+  const changes = await deedList(visit, deeds, pager(visit, paging.next_position), [
     [words.balance, it => amount(it.record.balance), 'number.side'],
   ]);
+  return [changes, baseNote(paging)];
 }
 
 /** @type {(account: Rest.Account, aliases: Aliases) => Content} */

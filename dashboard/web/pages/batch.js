@@ -1,10 +1,11 @@
 // The Batch page: the batch's status, rejection reason (if any) and transactions.
 
 import { REJECTED } from '../families/outcome.js';
+import { HISTORY_NOT_KEPT } from '../node/rest.js';
 import { outcomeBadge, transactionList } from '../parts/deeds.js';
 import { el } from '../parts/dom.js';
 import { badge, blockLink, id, longText, signerLink } from '../parts/inline.js';
-import { card, commands, curl, dgt, facts, heading, loading } from '../parts/layout.js';
+import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
 import { ROWS, pager } from '../parts/table.js';
 import { checks, frame, labels, ledger as words } from '../words/en.js';
 import { fill } from '../words/format.js';
@@ -32,7 +33,7 @@ async function content(visit) {
   /** @type {[Rest.Matches, Rest.BatchAnswer | false]} */
   const [found, batch] = await Promise.all([
     get('find', { id: item }),
-    status === 'COMMITTED' && get(`batches/${item}`),
+    status === 'COMMITTED' && get(`batches/${item}`).catch(unlessPruned),
   ]);
   const [height, why] = [found.data[0]?.block_num, invalid?.message ?? reason];
   return [
@@ -55,6 +56,7 @@ async function content(visit) {
         [labels.signer, batch && signerLink(batch.data.header.signer_public_key)],
       ),
     ),
+    status === 'COMMITTED' && !batch && note(words.batchPruned),
     batch &&
       card(
         labels.transactions,
@@ -62,6 +64,12 @@ async function content(visit) {
       ),
     commands(curl('batch_statuses', { id: item }), dgt('batch status', item)),
   ];
+}
+
+/** @type {(error: { code?: number }) => false} */
+function unlessPruned(error) {
+  if (error.code !== HISTORY_NOT_KEPT) throw error;
+  return false;
 }
 
 /** @type {(visit: Visit, batch: Rest.Batch) => Promise<Content>} */

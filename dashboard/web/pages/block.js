@@ -6,7 +6,7 @@ import { findBlock } from '../node/ledger.js';
 import { outcomeBadge, transactionList } from '../parts/deeds.js';
 import { el } from '../parts/dom.js';
 import { badge, href, id, idLink, leaderOf, text, time } from '../parts/inline.js';
-import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
+import { baseNote, card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
 import { signerTable } from '../parts/signers.js';
 import { ROWS, pageLink, pager, records } from '../parts/table.js';
 import { checks, labels, ledger as words } from '../words/en.js';
@@ -105,6 +105,7 @@ async function transactions(visit, block) {
     start: visit.query.start,
     limit: Math.min(left, ROWS),
   });
+  if (paging.base === block.block_num) return baseNote(paging);
   return transactionList(
     visit,
     data,

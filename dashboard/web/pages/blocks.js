@@ -2,7 +2,7 @@
 
 import { findBlock, position } from '../node/ledger.js';
 import { blockLink, idLink, leaderOf, time } from '../parts/inline.js';
-import { card, commands, curl, dgt, heading, loading, momentForm, note } from '../parts/layout.js';
+import { baseNote, card, commands, curl, dgt, heading, loading, momentForm, note } from '../parts/layout.js';
 import { ROWS, footer, pageLink, table } from '../parts/table.js';
 import { labels, ledger as words, network } from '../words/en.js';
 import { fill, number } from '../words/format.js';
@@ -16,7 +16,7 @@ async function content(visit) {
   const [newest, height, page] = [head.block_num, first.block_num, ROWS].map(BigInt);
   const query = { start: position(height), limit: ROWS };
   /** @type {Rest.VertexList} */
-  const { data } = await visit.get('dag', query);
+  const { data, paging } = await visit.get('dag', query);
   const rows = table(foldEmpty(data), [
     [
       labels.height,
@@ -37,10 +37,11 @@ async function content(visit) {
     card(
       '',
       rows,
+      baseNote(paging),
       footer(
         () => data,
         pageLink(words.newer, height < newest && visit.with({ at: height + page < newest ? height + page : null })),
-        pageLink(words.older, height >= page && visit.with({ at: height - page })),
+        pageLink(words.older, paging.next_position && visit.with({ at: height - page })),
       ),
     ),
     newest === 0n && card('', note(network.idle), dgt('bgt set alice 100')),

@@ -2,7 +2,7 @@
 
 import { transactionList } from '../parts/deeds.js';
 import { id, link, text } from '../parts/inline.js';
-import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
+import { baseNote, card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
 import { ROWS, pager } from '../parts/table.js';
 import { labels, ledger as words } from '../words/en.js';
 
@@ -18,12 +18,12 @@ export function transactions(visit) {
     card(
       '',
       loading(visit, async () => {
-        const {
-          data,
-          paging: { next_position },
-        } = await visit.get('transactions', query);
-        if (data.length) return transactionList(visit, data, pager(visit, next_position));
-        return note(next_position ? link(visit.with({ start: next_position }), words.searchOlder) : words.noMatches);
+        const { data, paging } = await visit.get('transactions', query);
+        const next = paging.next_position;
+        const found = data.length
+          ? await transactionList(visit, data, pager(visit, next))
+          : note(next ? link(visit.with({ start: next }), words.searchOlder) : words.noMatches);
+        return [found, baseNote(paging)];
       }),
     ),
     commands(curl('transactions', query), dgt('transaction list', ...flags), dgt('export transactions --format csv')),

@@ -6,7 +6,19 @@ import { findBlock, position, valueAt } from '../node/ledger.js';
 import { el } from '../parts/dom.js';
 import { blockLink, href, id, link, longText, signerLink, text, time } from '../parts/inline.js';
 import { valueText } from '../parts/items.js';
-import { card, commands, curl, dgt, facts, heading, loading, momentForm, note, redirect } from '../parts/layout.js';
+import {
+  baseNote,
+  card,
+  commands,
+  curl,
+  dgt,
+  facts,
+  heading,
+  loading,
+  momentForm,
+  note,
+  redirect,
+} from '../parts/layout.js';
 import { pager, records } from '../parts/table.js';
 import { checks, labels, ledger as words } from '../words/en.js';
 import { fill } from '../words/format.js';
@@ -74,12 +86,10 @@ async function history(visit, block) {
     query: { start = position(block.block_num) },
   } = visit;
   /** @type {Rest.RevisionList} */
-  const {
-    data,
-    paging: { next_position },
-    oldest_state,
-  } = await get(`state/${address}/history`, { start });
-  const end = !next_position && oldest_state !== '0' && note(fill(words.pruned, BigInt(oldest_state)));
+  const { data, paging, oldest_state } = await get(`state/${address}/history`, { start });
+  const { next_position, base = '0' } = paging;
+  const oldest = BigInt(oldest_state);
+  const end = oldest > BigInt(base) ? !next_position && note(fill(words.pruned, oldest)) : baseNote(paging);
   if (!data.length) return end || note(words.noHistory);
   /** @type {Rest.TransactionList} */
   const writers = await get('transactions', { id: data.flatMap(it => it.transactions.slice(-WRITERS)).join() });

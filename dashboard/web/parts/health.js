@@ -85,7 +85,7 @@ function arithmetic(node, validators) {
 /** @type {(node: NodeStatus) => Content} */
 function problems(node) {
   const { fault, catching_up, height, final_height, links, offenders, following, joining, leaving, change } = node;
-  const { obstacle, is_ready } = node;
+  const { obstacle, is_ready, base, ids_height } = node;
   /** @type {(tone: Tone, texts: string[], who: { name: string | null, validator: string }[]) => Content} */
   const about = (tone, [title, fix], who) =>
     who.length > 0 && notice(tone, fill(title, who.map(it => visible(it.name ?? it.validator)).join(', ')), fix);
@@ -110,6 +110,9 @@ function problems(node) {
     joining && notice('plain', words.joining, text(joining.detail, 500)),
     leaving && notice('plain', words.leaving, text(leaving.detail, 500)),
     change && notice('plain', words.change, text(change, 500)),
+    BigInt(ids_height) < BigInt(height) &&
+      notice('plain', words.idLog[0], fill(words.idLog[1], BigInt(ids_height), BigInt(height))),
+    base && notice('plain', words.base[0], fill(words.base[1], BigInt(base))),
     unservedNotice(node),
     about('bad', words.offenders, offenders),
     about(

@@ -1,6 +1,6 @@
 // Block-level elements: headings, cards, fact lists, notices and loading placeholders.
 
-import { urlOf } from '../node/rest.js';
+import { HISTORY_NOT_KEPT, urlOf } from '../node/rest.js';
 import { frame as words } from '../words/en.js';
 import { TIME_ZONE, fill } from '../words/format.js';
 import { el, replace } from './dom.js';
@@ -16,6 +16,13 @@ export const card = (title, ...content) => el('section.card', {}, title && el('h
 
 /** @type {(...content: Content[]) => HTMLElement} */
 export const note = (...content) => el('p.note', {}, content);
+
+/**
+ * Says on the last page of a list that it ends at the node's base.
+ * @type {(paging: Rest.Paging) => Content}
+ */
+export const baseNote = ({ base, next_position }) =>
+  !next_position && base && note(fill(words.belowBase, BigInt(base)));
 
 /** @type {(tone: Tone, title: string, ...content: Content[]) => HTMLElement} */
 export const notice = (tone, title, ...content) => el(`div.notice.${tone}`, {}, el('strong', {}, title), ' ', content);
@@ -65,6 +72,8 @@ export const redirect = href => new Promise(() => location.replace(href));
 
 /** @type {(visit: Visit, error: Error & { code?: number }, retry: () => void) => HTMLElement} */
 export function failure(visit, { name, message, code }, retry) {
+  // Nothing has gone wrong, and another try would not help.
+  if (code === HISTORY_NOT_KEPT) return notice('plain', name, text(message, 500));
   const oldest = code === STATE_NOT_KEPT && /\d+$/.exec(message)?.[0];
   return notice(
     'bad',

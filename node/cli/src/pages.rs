@@ -63,6 +63,8 @@ pub(super) struct End {
     next: Option<String>,
     /// For a history query, the height below which the state was pruned.
     oldest_state: Option<u64>,
+    /// The node's base, if the list ends there.
+    base: Option<u64>,
 }
 
 impl End {
@@ -71,6 +73,8 @@ impl End {
         list.finish(self.head.as_deref())?;
         if let Some(next) = &self.next {
             eprintln!("more items: use --start {}", printable(next));
+        } else if let Some(base) = self.base.filter(|base| Some(*base) >= self.oldest_state) {
+            eprintln!("the list may be incomplete: this node no longer has the blocks up to {base}");
         } else if let Some(oldest) = &self.oldest_state {
             eprintln!("the history may be incomplete: the state before block {oldest} is no longer kept");
         }
@@ -92,8 +96,8 @@ pub(super) fn read_list<T: DeserializeOwned>(
     query.extend(window.start.as_deref().map(|start| ("start", start)));
     let mut pages =
         connection.client()?.list(request(path, &query)).at_most(window.limit.unwrap_or(u64::MAX));
-    let mut end = End { head: None, next: None, oldest_state: None };
-    while let Some(Page { items, head, next, oldest_state }) =
+    let mut end = End { head: None, next: None, oldest_state: None, base: None };
+    while let Some(Page { items, head, next, oldest_state, base }) =
         connection.ask(|_| pages.next_page().transpose())?
     {
         take(items)?;
@@ -101,6 +105,7 @@ pub(super) fn read_list<T: DeserializeOwned>(
             head: Some(head.to_string()),
             next,
             oldest_state: oldest_state.filter(|height| *height > 0),
+            base,
         };
     }
     Ok(end)

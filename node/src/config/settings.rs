@@ -49,6 +49,7 @@ pub struct Settings {
     pub checkpoint: Option<Checkpoint>,
     /// Whether this node submits transactions that sweep expired and dropped container rows from the state.
     pub sweep: bool,
+    pub serve_snapshots: bool,
     /// Maximum size of each LMDB file, in GiB. 0 means that only the disk limits the size.
     pub map_gib: usize,
     /// The size in MiB at which the block file and the receipts file are closed. 0 means never.
@@ -98,6 +99,7 @@ impl Default for Settings {
             join: Vec::new(),
             checkpoint: None,
             sweep: false,
+            serve_snapshots: true,
             map_gib: 0,
             file_mib: 8192,
             check_mib: 256,
@@ -116,7 +118,7 @@ impl Settings {
         ))
     }
 
-    pub(crate) fn check_bytes(&self) -> u64 {
+    pub fn check_bytes(&self) -> u64 {
         (self.check_mib as u64) << 20
     }
 }

@@ -79,7 +79,8 @@ impl Answerer {
             }
             match self.answer(question) {
                 Ok(Some(message)) => self.links.send(Recipients::One(peer), &message),
-                Ok(None) => {}
+                // The peer asks another node, which may keep more history.
+                Ok(None) | Err(StoreError::Pruned { .. }) => {}
                 // Only log the error. The peer will ask another node, and any other code that reads the damaged record
                 // will report the error again.
                 Err(error) => tracing::error!(%peer, %error, "cannot answer a peer's request"),

@@ -4,8 +4,9 @@
 use std::fmt;
 use std::str::FromStr;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail};
 use ledger::Reader;
+use ledger::reader::ReadError;
 use ledger_types::{Lineage, NetworkId};
 
 use super::verify::Cursor;
@@ -32,14 +33,19 @@ impl Checkpoint {
     /// If the ledger has another block at that height.
     pub fn above(self, reader: &Reader, lineage: &Lineage) -> Result<Option<Cursor>> {
         let Some(Cursor { height, block }) = self.in_force(lineage)? else { return Ok(None) };
-        let Some(own) = reader.header(height)? else { return Ok(Some(Cursor { height, block })) };
-        ensure!(
-            own.id() == block,
-            "block {height} is {} here, but network.checkpoint names {block}. Check the setting with a member whom you \
-             trust. If it is right, this node has another history: back it up, then empty its data folder",
-            own.id()
-        );
-        Ok(None)
+        let own = match reader.block_id(height) {
+            Ok(None) => return Ok(Some(Cursor { height, block })),
+            Ok(Some(own)) if own == block => return Ok(None),
+            Ok(Some(own)) => own.to_string(),
+            // The id log knows the blocks below the base, too, but only by their ids.
+            Err(ReadError::Pruned { .. }) if reader.height_of(&block)? == Some(height) => return Ok(None),
+            Err(ReadError::Pruned { .. }) => "another".to_owned(),
+            Err(error) => return Err(error.into()),
+        };
+        bail!(
+            "block {height} is {own} here, but network.checkpoint names {block}. Check the setting with a member whom \
+             you trust. If it is right, this node has another history: back it up, then empty its data folder"
+        )
     }
 }
 

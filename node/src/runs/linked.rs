@@ -7,8 +7,10 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, bail};
 use bytes::Bytes;
 use consensus::message::BlockRange;
-use ledger_types::ValidatorId;
+use ledger_types::certificate::Certificate;
+use ledger_types::codec::{Decoder, Encoder};
 use ledger_types::topology::NetKey;
+use ledger_types::{BlockHeader, ValidatorId};
 use parking_lot::{Condvar, Mutex};
 
 use crate::network::{Links, StreamKind};
@@ -22,32 +24,40 @@ const PENALTY: Duration = Duration::from_secs(60);
 
 /// Unsigned frames on the consensus stream. Their first byte is a tag. A consensus message begins with a version byte
 /// instead, and every tag is greater than any version, so the two cannot be confused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum FollowerFrame {
     /// Requests a RUN message that starts at `from_height`.
     Fetch { from_height: u64 },
     /// The reply of a node that does not have the requested run.
     NoRun { head_height: u64 },
+    /// Follows `NoRun` if the requested block is a boundary whose body the node has pruned. A restored founder learns
+    /// from it that its epoch has ended. It is not verified yet.
+    PrunedBoundary(Box<(BlockHeader, Certificate)>),
 }
 
 impl FollowerFrame {
-    pub(crate) fn decode(frame: &[u8]) -> Option<Self> {
-        let (tag, height) = frame.split_first()?;
-        let height = u64::from_be_bytes(height.try_into().ok()?);
-        match tag {
-            3 => Some(Self::Fetch { from_height: height }),
-            4 => Some(Self::NoRun { head_height: height }),
-            _ => None,
-        }
+    pub(crate) fn decode(frame: &Bytes) -> Option<Self> {
+        let mut input = Decoder::new(frame.clone());
+        let decoded = match input.u8("tag").ok()? {
+            3 => Self::Fetch { from_height: input.u64("height").ok()? },
+            4 => Self::NoRun { head_height: input.u64("height").ok()? },
+            5 => {
+                let header = BlockHeader::decode(input.bytes("header").ok()?).ok()?;
+                Self::PrunedBoundary(Box::new((header, Certificate::decode(&mut input).ok()?)))
+            }
+            _ => return None,
+        };
+        input.finish().ok().map(|()| decoded)
     }
 
     pub(crate) fn send(self, links: &Links, peer: &NetKey) {
-        let (tag, height) = match self {
-            Self::Fetch { from_height } => (3, from_height),
-            Self::NoRun { head_height } => (4, head_height),
-        };
-        let frame: Bytes = [tag].into_iter().chain(height.to_be_bytes()).collect();
-        links.put_to(peer, StreamKind::Consensus, &frame);
+        let mut frame = Encoder::new();
+        match self {
+            Self::Fetch { from_height } => _ = frame.u8(3).u64(from_height),
+            Self::NoRun { head_height } => _ = frame.u8(4).u64(head_height),
+            Self::PrunedBoundary(proof) => proof.1.encode(frame.u8(5).bytes(&proof.0.encode())),
+        }
+        links.put_to(peer, StreamKind::Consensus, &frame.finish().into());
     }
 }
 

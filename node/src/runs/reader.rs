@@ -11,7 +11,7 @@ use ledger_types::BlockId;
 use super::folder::RunFolder;
 use super::format::EncodedRun;
 use super::linked::{LinkAnswer, LinkedSource};
-use super::remote::{RemoteNode, RunAnswer};
+use super::remote::{BlockGone, RemoteNode, RunAnswer};
 use super::source::ChainSource;
 use super::verify::{Cursor, RunVerifier, VerifiedRun};
 use crate::reason::reason;
@@ -165,7 +165,11 @@ impl RunReader {
         match open {
             OpenSource::Node(node) => {
                 if let Some(checkpoint) = self.checkpoint.filter(|_| !*has_checkpoint) {
-                    check_claim(node.run(checkpoint.height, Duration::ZERO, limit)?.run, checkpoint)?;
+                    match node.run(checkpoint.height, Duration::ZERO, limit) {
+                        // The reader has passed the checkpoint, and accepts only blocks that extend its own.
+                        Err(error) if error.is::<BlockGone>() && lacked.is_none() => {}
+                        answer => check_claim(answer?.run, checkpoint)?,
+                    }
                     *has_checkpoint = true;
                 }
                 // Long-poll only if the source is known to work. Batches are forwarded only to working sources, so a

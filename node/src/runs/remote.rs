@@ -31,6 +31,14 @@ pub(super) struct RunAnswer {
     pub(super) behind: Option<Duration>,
 }
 
+/// The block at this height is at or below the source's base.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "it no longer has block {0}. Add a source that has it: an archive, or a node with a longer history. A node can \
+     also skip the old blocks with `dgt snapshot install --replace`"
+)]
+pub(super) struct BlockGone(u64);
+
 /// Why a source did not do what was asked.
 pub struct SourceFailure {
     /// The HTTP status, if it responded with an error.
@@ -43,6 +51,11 @@ pub struct SourceFailure {
 
 impl RemoteNode {
     pub fn new(url: &str, credentials: &Credentials) -> Self {
+        Self::with_limit(url, credentials, ERROR_BYTES)
+    }
+
+    /// For requests whose answers, of up to `answer_bytes`, are read into memory.
+    pub(crate) fn with_limit(url: &str, credentials: &Credentials, answer_bytes: u64) -> Self {
         // A source must not be able to direct a node to other hosts.
         let client = Client::builder(url)
             .credentials(credentials.clone())
@@ -50,7 +63,7 @@ impl RemoteNode {
             .connect_timeout(CONNECT)
             .silence_timeout(SILENCE)
             .timeout(REQUEST)
-            .response_bytes(ERROR_BYTES);
+            .response_bytes(answer_bytes);
         Self(client.build().map_err(|error| error.to_string()))
     }
 
@@ -61,6 +74,7 @@ impl RemoteNode {
             Err(SourceFailure { status: Some(StatusCode::NOT_FOUND), .. }) => {
                 bail!("it has no /runs: it is an older dgt, or not a node's REST interface")
             }
+            Err(SourceFailure { status: Some(StatusCode::GONE), .. }) => bail!(BlockGone(height)),
             answer => answer.map_err(|failure| anyhow!(failure.message))?,
         };
         let run = answer.body.map(|mut body| {
@@ -80,7 +94,10 @@ impl RemoteNode {
         self.ask(|client| client.deliver(&request))
     }
 
-    fn ask<T>(&self, request: impl FnOnce(&Client) -> Result<T, Error>) -> Result<T, SourceFailure> {
+    pub(crate) fn ask<T>(
+        &self,
+        request: impl FnOnce(&Client) -> Result<T, Error>,
+    ) -> Result<T, SourceFailure> {
         let client = self.0.as_ref().map_err(|why| SourceFailure {
             status: None,
             message: why.clone(),

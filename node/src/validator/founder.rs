@@ -8,7 +8,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::Result;
 use bytes::Bytes;
-use consensus::message::Entries;
+use consensus::message::{BlockRange, Entries};
 use consensus::store::Operator;
 use consensus::{Committee, Ed25519Verifier, Frame, Message};
 use ledger_types::topology::NetKey;
@@ -121,7 +121,17 @@ struct Inquiry {
 
 impl Inbox for Inquiry {
     async fn take(&self, from: NetKey, _: StreamKind, frame: Bytes) -> Result<(), String> {
-        match Frame::decode(frame).map(|frame| frame.message) {
+        let message = match FollowerFrame::decode(&frame) {
+            // It proves as much as a run: only headers and certificate are verified here.
+            Some(FollowerFrame::PrunedBoundary(proof)) => {
+                let (header, certificate) = *proof;
+                let run =
+                    BlockRange { headers: vec![header], bodies: Vec::new(), certificate: Some(certificate) };
+                Ok(Message::Run(Box::new(run)))
+            }
+            _ => Frame::decode(frame).map(|frame| frame.message),
+        };
+        match message {
             // A node in a later epoch answers any message with the boundary's finalization. This one needs no signature.
             Ok(Message::Heartbeat(_)) => {
                 let nothing = Entries { block: BlockId::ZERO, entries: Bytes::new() };

@@ -7,6 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use consensus::Message;
 use ledger::store::StoreError;
+use ledger_types::BlockHeader;
 use ledger_types::topology::NetKey;
 use parking_lot::Mutex;
 use tokio::task::spawn_blocking;
@@ -48,6 +49,9 @@ impl HistoryServer {
             Some(run) => self.links.send_to(&peer, &Message::Run(Box::new(run))),
             None => {
                 FollowerFrame::NoRun { head_height: self.role.ledger.head().height }.send(&self.links, &peer);
+                if let Some(proof) = self.read(move |role| pruned_boundary(role, from_height)).await {
+                    proof.send(&self.links, &peer);
+                }
             }
         }
         sleep_until(began + PACE * (1 + u32::try_from(bytes).unwrap_or(u32::MAX) / PACE_BYTES)).await;
@@ -81,7 +85,22 @@ impl HistoryServer {
         read: impl FnOnce(&RoleContext) -> Result<Option<T>, StoreError> + Send + 'static,
     ) -> Option<T> {
         let role = self.role.clone();
-        let found = spawn_blocking(move || read(&role)).await.ok()?;
-        found.inspect_err(|error| tracing::error!(%error, "cannot answer a peer's request")).ok()?
+        match spawn_blocking(move || read(&role)).await.ok()? {
+            Err(StoreError::Pruned { .. }) => None,
+            found => {
+                found.inspect_err(|error| tracing::error!(%error, "cannot answer a peer's request")).ok()?
+            }
+        }
     }
+}
+
+/// The proof that the block at `height` is a boundary, if it is one that this node can no longer send in a run.
+fn pruned_boundary(role: &RoleContext, height: u64) -> Result<Option<FollowerFrame>, StoreError> {
+    let reader = role.ledger.reader();
+    if reader.base().is_none_or(|base| height > base) {
+        return Ok(None);
+    }
+    let Some(header) = reader.header(height)?.filter(BlockHeader::is_boundary) else { return Ok(None) };
+    let certificate = finalization(role.ledger.consensus(), height)?;
+    Ok(certificate.map(|certificate| FollowerFrame::PrunedBoundary(Box::new((header, certificate)))))
 }

@@ -74,7 +74,8 @@ impl PeerInbox {
             (FollowerFrame::NoRun { head_height }, Activity::Follows { source, .. }) => {
                 source.deliver(from, LinkAnswer::NoRun { head_height });
             }
-            (FollowerFrame::NoRun { .. }, Activity::Votes { .. }) => {}
+            (FollowerFrame::NoRun { .. }, Activity::Votes { .. }) | (FollowerFrame::PrunedBoundary(_), _) => {
+            }
         }
     }
 

@@ -20,10 +20,14 @@ const STALL_DELTAS: u64 = 30;
 const STALL_LEAST_MS: u64 = 30_000;
 /// A validator that lacks more final blocks than this is too far behind to vote on new ones.
 const LAG_BLOCKS: u64 = 100;
+/// If no peer has sent the next block for this long, they have probably all pruned it.
+const UNSERVED_MS: u64 = 30_000;
 
 pub(super) struct Readiness {
     context: Arc<ValidatorContext>,
     standstill: Mutex<Standstill>,
+    /// Runs while the peers are ahead, and this node lacks the next block.
+    unserved: Mutex<Standstill>,
 }
 
 /// Where a client's batches go.
@@ -34,7 +38,7 @@ pub(super) enum WriteTarget<'a> {
 
 impl Readiness {
     pub(super) fn new(context: Arc<ValidatorContext>) -> Self {
-        Self { context, standstill: Mutex::default() }
+        Self { context, standstill: Mutex::default(), unserved: Mutex::default() }
     }
 
     /// The most serious obstacle, if there is any. It must be called regularly, or a stall is noticed late.
@@ -45,7 +49,39 @@ impl Readiness {
             Activity::Votes { engine, .. } => not_voting_yet(engine, term),
             Activity::Follows { services, .. } => self.of_follower(&services.status.status(), term),
         };
-        refusal.or(stall).or_else(of_activity).or_else(|| self.full_pool())
+        match (refusal, self.unserved(term)) {
+            (Some(Obstacle { kind, detail }), Some(unserved)) => {
+                Some(kind.because(format!("{detail}. Also, {}", unserved.detail)))
+            }
+            (refusal, unserved) => {
+                refusal.or(unserved).or(stall).or_else(of_activity).or_else(|| self.full_pool())
+            }
+        }
+    }
+
+    /// A peer does not answer a request for a block at or below its base, so only time tells that none has it.
+    fn unserved(&self, term: &Term) -> Option<Obstacle> {
+        let ValidatorContext { role, clock, .. } = &*self.context;
+        let next = role.ledger.head().height + 1;
+        let is_lacking = match &term.activity {
+            _ if role.fault.get().is_some() => false,
+            Activity::Votes { engine, .. } => {
+                let status = engine.status();
+                status.decided_height < next && next <= status.final_height
+            }
+            // A node that has left the committee is refused later blocks on purpose.
+            Activity::Follows { source, handover, .. } => {
+                handover.is_none() && !source.holders_of(next).is_empty()
+            }
+        };
+        let waited_ms = self.unserved.lock().note(is_lacking.then_some(next), clock.now().monotonic_ms);
+        (is_lacking && waited_ms >= UNSERVED_MS).then(|| {
+            ObstacleKind::Behind.because(format!(
+                "no peer has sent block {next} for {} s. If all have pruned it (`dgt status` there shows the base), \
+                 stop this node and run `dgt snapshot install --replace`",
+                waited_ms / 1000
+            ))
+        })
     }
 
     /// Where to put a client's batches, or why they are refused. The other obstacles refuse nothing: a batch can wait

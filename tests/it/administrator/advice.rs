@@ -15,6 +15,7 @@ enum Remedy {
     /// Runs the command that finishes a rollback on a copy from before it.
     FinishRollback(String),
     PutKeyBack,
+    Install,
     SetJoin,
     Join,
     DeclareRestored,
@@ -66,6 +67,7 @@ fn remedies(site: &Site, number: Number, words: &str) -> Vec<Remedy> {
     let is_restored_alone = site.members.len() == 1 && machine.doubt == Doubt::Restored;
     let known = [
         ("the key back", machine.has_rotated(), Remedy::PutKeyBack),
+        ("dgt snapshot install", is_behind, Remedy::Install),
         ("network.join", is_behind, Remedy::SetJoin),
         ("dgt join", is_behind, Remedy::Join),
         ("--restored", !machine.is_running(), Remedy::DeclareRestored),
@@ -85,6 +87,7 @@ fn apply(site: &mut Site, number: Number, remedy: &Remedy) {
     match remedy {
         Remedy::FinishRollback(command) => finish_rollback(machine, command),
         Remedy::PutKeyBack => machine.put_vote_keys_back(),
+        Remedy::Install => site.install(&[number].into()),
         Remedy::SetJoin => machine.sources = Some(others.join(",")),
         Remedy::Join => machine.join(&source.unwrap()),
         Remedy::DeclareRestored => machine.declare_restored(),
@@ -96,7 +99,7 @@ fn finish_rollback(machine: &mut Machine, command: &str) {
     let ran = machine.dgt_at_home(command);
     if ran.code != Some(0) {
         // A node that does not have the block begins again with an empty folder.
-        assert!(ran.stderr.contains("newest block is"), "{ran:?}");
+        assert!(["newest block is", "base"].iter().any(|it| ran.stderr.contains(it)), "{ran:?}");
         machine.empty();
     }
     // With saved keys, nothing shows that the node has voted since the rollback.

@@ -60,12 +60,19 @@ impl Witness {
 
     /// Compares a node's blocks with those that were shown before. A block's id covers all earlier blocks.
     fn compare(&mut self, machine: &mut Machine) {
-        let export = format!("export blocks --from {}", machine.height.take().unwrap_or(0));
-        let blocks = match machine.is_running() {
-            true => machine.dgt(&format!("{export} --url {}", machine.client.url())).ok(),
-            // This prints nothing if the folder is empty, or if its files need a rollback or a start first.
-            false => machine.dgt_at_home(&export).stdout,
+        let export = |machine: &Machine, flags: &str| match machine.is_running() {
+            true => machine.dgt(&format!("export blocks {flags} --url {}", machine.client.url())),
+            false => machine.dgt_at_home(&format!("export blocks {flags}")),
         };
+        let from = machine.height.take().unwrap_or(0);
+        let mut ran = export(machine, &format!("--from {from}"));
+        if let Some((_, rest)) = ran.stderr.split_once("no longer has the blocks up to ") {
+            machine.base = Some(rest.split(';').next().unwrap().parse().unwrap());
+            machine.height = machine.base;
+            ran = export(machine, "");
+        }
+        // A stopped node prints nothing if its folder is empty, or if its files need a rollback or a start first.
+        let blocks = if machine.is_running() { ran.ok() } else { ran.stdout };
         for line in blocks.lines() {
             let block: Value = serde_json::from_str(line).unwrap();
             let height: usize = block["header"]["block_num"].as_str().unwrap().parse().unwrap();

@@ -11,7 +11,9 @@ pub(super) fn founders(random: &mut Random) -> Number {
 
 /// A few steps that belong together, such as stop, restore and start. Steps that were drawn one by one would rarely
 /// get that far. The rules may forbid some of them.
-pub(super) fn chore(random: &mut Random, site: &Site) -> Vec<Step> {
+///
+/// History is dropped only if the administrator `has_time`: a node that no peer can serve says so after 30 s.
+pub(super) fn chore(random: &mut Random, site: &Site, has_time: bool) -> Vec<Step> {
     let none = Nodes::new();
     if site.sound() != site.members && random.once_in(3) {
         return vec![Action::Mend.on(&none)];
@@ -20,7 +22,7 @@ pub(super) fn chore(random: &mut Random, site: &Site) -> Vec<Step> {
     let one: Nodes = [pick(random, &Vec::from_iter(site.members.iter().copied()))].into();
     let way = pick(random, &Way::ALL);
     let by_hand = pick(random, &[Way::MdbDump, Way::DgtDump, Way::Cp]);
-    match random.below(0..20) {
+    match random.below(0..if has_time { 23 } else { 20 }) {
         0..4 => back_up(random, site, way),
         4..10 => restore(random, site),
         10 => while_down(random, &nodes, []),
@@ -37,6 +39,9 @@ pub(super) fn chore(random: &mut Random, site: &Site) -> Vec<Step> {
             let roll_back = Action::RollBack(random.index(site.landmarks.len())).on(&none);
             vec![Action::Stop.on(&site.members), roll_back, Action::Mend.on(&none)]
         }
+        20 => [vec![Action::Fill.on(&none)], while_down(random, &nodes, [Action::Prune])].concat(),
+        21 => while_down(random, &one, [Action::Install]),
+        22 => while_down(random, &one, [Action::Empty, Action::Install]),
         _ => vec![Action::Start.on(&(&nodes - &site.running()))],
     }
 }

@@ -12,6 +12,7 @@ use tests::lmdb;
 use tests::node::{Home, Node, Process, Start, copy_files};
 
 use super::step::{Keys, Number, Way};
+use crate::pruning::common::PRUNE_ALL;
 
 /// A node listens for its peers, for clients and for the operator, in this order.
 pub(super) const PORTS: u16 = 3;
@@ -41,6 +42,8 @@ pub(super) struct Machine {
     pub(super) flags: Vec<String>,
     /// The newest block that it was seen to have in this network.
     pub(super) height: Option<u64>,
+    /// The newest block that it was seen to lack, because it has pruned or installed a snapshot.
+    pub(super) base: Option<u64>,
     pub(super) doubt: Doubt,
     /// Whether `keys` was restored since the node was last seen to vote.
     pub(super) has_old_keys: bool,
@@ -61,6 +64,7 @@ impl Machine {
             sources: None,
             flags: Vec::new(),
             height: None,
+            base: None,
             doubt: Doubt::None,
             has_old_keys: false,
             last_set: None,
@@ -85,7 +89,7 @@ impl Machine {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        !self.home.file(lmdb::BLOCK).exists()
+        FileName::any_in(&self.home.data()).is_none()
     }
 
     /// The node's status, or null if it does not answer.
@@ -97,7 +101,7 @@ impl Machine {
         let admin = format!("admin.address=127.0.0.1:{}", self.port + 2);
         self.flags.extend(self.sources.iter().map(|sources| format!("--set=network.join={sources}")));
         self.log(&format!("dgt start {}\n", self.flags.join(" ")));
-        let start = Start::as_settled(&self.home, &[]).arg("--set").arg(admin);
+        let start = Start::as_settled(&self.home, &[]).arg("--set").arg(admin).arg("--set=store.file_mib=1");
         self.flags.drain(..).fold(start, Start::arg).spawn()
     }
 
@@ -222,7 +226,22 @@ impl Machine {
 
     /// Forgets what was known about the data, which has been replaced.
     pub(super) fn forget_data(&mut self) {
-        (self.height, self.last_set, self.last_words) = (None, None, None);
+        (self.height, self.base, self.last_set, self.last_words) = (None, None, None, None);
+    }
+
+    pub(super) fn prune(&mut self) {
+        let ran = self.dgt_at_home(PRUNE_ALL);
+        if ran.stdout.starts_with("deleted") {
+            return self.forget_data();
+        }
+        assert!(ran.stdout.starts_with("nothing to prune") || ran.stderr.contains("must stay"), "{ran:?}");
+    }
+
+    pub(super) fn install(&mut self, source: &Client) {
+        let anchor = source.get("/dag?limit=1")["head"].take();
+        let (url, block) = (source.url(), anchor.as_str().unwrap());
+        self.dgt_at_home(&format!("snapshot install {url} --block {block} --replace")).ok();
+        self.forget_data();
     }
 
     pub(super) fn reload(&mut self, way: Way) {

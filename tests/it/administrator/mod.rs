@@ -15,7 +15,7 @@ mod rules;
 mod site;
 mod step;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use tests::random::Random;
@@ -26,13 +26,26 @@ use step::Scenario;
 
 /// After this many random steps a new network begins, so that a failure is short enough to shrink by hand.
 const STEPS_PER_NETWORK: usize = 40;
+/// A random run of this length also prunes and installs snapshots.
+const LONG_SECONDS: u64 = 120;
 
 #[test]
 #[ignore = "needs the LMDB tools"]
 fn stored_scenarios_do_no_harm() {
     let stored = || workspace::root().join("tests/vectors/administrator.txt");
-    let file = std::env::var_os("DGT_ADMIN_SCENARIOS").map_or_else(stored, PathBuf::from);
-    let scenarios = Scenario::parse_all(&std::fs::read_to_string(&file).unwrap());
+    play_all(&std::env::var_os("DGT_ADMIN_SCENARIOS").map_or_else(stored, PathBuf::from));
+}
+
+mod long {
+    #[test]
+    #[ignore = "needs the LMDB tools"]
+    fn pruning_and_snapshots_do_no_harm() {
+        super::play_all(&tests::workspace::root().join("tests/vectors/administrator-long.txt"));
+    }
+}
+
+fn play_all(file: &Path) {
+    let scenarios = Scenario::parse_all(&std::fs::read_to_string(file).unwrap());
     assert!(!scenarios.is_empty(), "no scenario in {}", file.display());
     for Scenario { founders, steps } in scenarios {
         let mut player = Player::found(founders);
@@ -53,7 +66,7 @@ fn random_steps_do_no_harm() {
         let mut random = seeds.fork();
         let mut player = Player::found(draw::founders(&mut random));
         while player.played() < STEPS_PER_NETWORK && Instant::now() < end {
-            for step in draw::chore(&mut random, player.site()) {
+            for step in draw::chore(&mut random, player.site(), seconds >= LONG_SECONDS) {
                 // The rest of a chore makes sense without a forbidden step, too.
                 let _ = player.play(&step);
             }

@@ -10,6 +10,7 @@ use super::machine::{Doubt, Machine};
 use super::site::{Landmark, Site};
 use super::step::{Action, Nodes, Number, Scenario, Step};
 use super::{advice, checks, rules};
+use crate::pruning::common::{KEPT_BLOCKS, add_blocks, close_pair};
 
 /// The client's pause between two writes.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -110,6 +111,17 @@ fn perform(site: &mut Site, Step { action, nodes }: &Step) {
             let source = site.source().unwrap();
             site.each(nodes, |machine| machine.join(&source));
         }
+        Action::Fill => {
+            let source = site.source().unwrap();
+            close_pair(&source);
+            // A node may write the next few blocks into the full pair, too.
+            add_blocks(&source, KEPT_BLOCKS + 4);
+        }
+        Action::Prune => {
+            site.each(nodes, Machine::prune);
+            site.note_new_bases();
+        }
+        Action::Install => site.install(nodes),
         Action::Add => site.add(nodes),
         Action::Remove => site.remove(*nodes.first().unwrap()),
         Action::Rotate => site.each(nodes, |machine| machine.rotate()),

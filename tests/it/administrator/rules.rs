@@ -21,7 +21,9 @@ pub(super) fn check(site: &Site, Step { action, nodes }: &Step) -> Result<(), &'
     };
     let unused = |name: &str, is_of_keys| need(site.copy(name, is_of_keys).is_none(), "the name is in use");
     match action {
-        Action::RollBack(_) | Action::Mend => need(nodes.is_empty(), "this concerns all members"),
+        Action::Fill | Action::RollBack(_) | Action::Mend => {
+            need(nodes.is_empty(), "this concerns all members")
+        }
         Action::Add => need(nodes.first() > site.machines.keys().last(), "the nodes must be new"),
         _ => need(!nodes.is_empty() && nodes.is_subset(members), "the nodes must be members"),
     }?;
@@ -55,7 +57,9 @@ pub(super) fn check(site: &Site, Step { action, nodes }: &Step) -> Result<(), &'
         Action::Reload(way) | Action::Move(way) => {
             stopped.and(has_data).and(need(!way.is_set(), "the manual moves dumps and files"))
         }
-        Action::Join => {
+        Action::Fill => commits,
+        Action::Prune => stopped.and(has_data),
+        Action::Join | Action::Install => {
             need(all(|it| it.height.is_some() || it.is_empty()), "the data must be of this network")?;
             stopped.and(need(site.source().is_some(), "a running node must have the newest block"))
         }

@@ -7,7 +7,7 @@ use tests::client::Client;
 use tests::node::Home;
 use tests::testnet::{free_ports, wait};
 
-use super::checks::Witness;
+use super::checks::{self, Witness};
 use super::machine::{Doubt, Machine, PORTS};
 use super::step::{Nodes, Number, Way};
 
@@ -186,7 +186,26 @@ impl Site {
     }
 
     pub(super) fn able_to_roll_back(&self, to: &Landmark) -> Nodes {
-        to.members.iter().copied().filter(|number| self.machines[number].height >= Some(to.height)).collect()
+        let has_block = |it: &Machine| it.base < Some(to.height) && it.height >= Some(to.height);
+        to.members.iter().copied().filter(|number| has_block(&self.machines[number])).collect()
+    }
+
+    pub(super) fn install(&mut self, nodes: &Nodes) {
+        let source = self.source().unwrap();
+        self.each(nodes, |machine| machine.install(&source));
+        self.note_new_bases();
+    }
+
+    /// A member that is below another one's base may find nobody to send it the blocks, and then needs help.
+    pub(super) fn note_new_bases(&mut self) {
+        checks::compare_chains(self);
+        let highest = self.highest_base();
+        let behind = self.members_that(|it| it.height.is_some() && it.height < highest);
+        self.each(&behind, |machine| machine.doubt = Doubt::Restored);
+    }
+
+    fn highest_base(&self) -> Option<u64> {
+        self.members.iter().filter_map(|number| self.machines[number].base).max()
     }
 
     /// The manual says to remove `network.join` from a node that is left alone.
@@ -209,6 +228,9 @@ impl Site {
         for &number in nodes {
             let mut machine = Machine::new(&self.root, number, false, free_ports(PORTS.into()));
             machine.join(&source);
+            if self.highest_base().is_some() {
+                machine.install(&source);
+            }
             change += &format!(" {}", machine.path("change.json").display());
             self.machines.insert(number, machine);
         }

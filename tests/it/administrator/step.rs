@@ -40,6 +40,12 @@ pub(super) enum Action {
     Move(Way),
     /// Runs `dgt join` on the folder of a member.
     Join,
+    /// Writes until a pair of files is closed, and has enough blocks above it to be pruned.
+    Fill,
+    /// Runs `dgt prune` for all that can go, without an archive.
+    Prune,
+    /// Runs `dgt snapshot install --replace`.
+    Install,
     /// Admits new nodes, in one change.
     Add,
     Remove,
@@ -113,6 +119,9 @@ impl Step {
             ["reload", word] => Action::Reload(way(word)?),
             ["move", word] => Action::Move(way(word)?),
             ["join"] => Action::Join,
+            ["fill"] => Action::Fill,
+            ["prune"] => Action::Prune,
+            ["install"] => Action::Install,
             ["add"] => Action::Add,
             ["remove"] => Action::Remove,
             ["rotate"] => Action::Rotate,
@@ -140,6 +149,9 @@ impl fmt::Display for Step {
             Action::Reload(way) => write!(out, "reload {}", way.word()),
             Action::Move(way) => write!(out, "move {}", way.word()),
             Action::Join => write!(out, "join"),
+            Action::Fill => write!(out, "fill"),
+            Action::Prune => write!(out, "prune"),
+            Action::Install => write!(out, "install"),
             Action::Add => write!(out, "add"),
             Action::Remove => write!(out, "remove"),
             Action::Rotate => write!(out, "rotate"),

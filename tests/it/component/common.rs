@@ -90,10 +90,7 @@ impl Port {
     }
 
     pub(super) fn connect(&self) -> Peer {
-        let mut peer = Peer::silent(self.address);
-        peer.write(&zmtp::opening(1));
-        peer.expect_opening();
-        peer
+        Peer::connect(self.address)
     }
 
     /// Waits until `dgt_component_NAME` has this value.
@@ -150,38 +147,45 @@ impl TransactionFamily for Caller {
     }
 }
 
-pub(super) struct Peer(TcpStream);
+pub(crate) struct Peer(TcpStream);
 
 impl Peer {
+    pub(crate) fn connect(address: SocketAddr) -> Self {
+        let mut peer = Self::silent(address);
+        peer.write(&zmtp::opening(1));
+        peer.expect_opening();
+        peer
+    }
+
     /// Connects, and sends nothing.
-    pub(super) fn silent(address: SocketAddr) -> Self {
+    pub(crate) fn silent(address: SocketAddr) -> Self {
         let stream = TcpStream::connect(address).unwrap();
         stream.set_read_timeout(Some(LONG)).unwrap();
         stream.set_nodelay(true).unwrap();
         Self(stream)
     }
 
-    pub(super) fn write(&mut self, bytes: &[u8]) {
+    pub(crate) fn write(&mut self, bytes: &[u8]) {
         self.0.write_all(bytes).unwrap();
     }
 
-    pub(super) fn read(&mut self, len: usize) -> Vec<u8> {
+    pub(crate) fn read(&mut self, len: usize) -> Vec<u8> {
         let mut bytes = vec![0; len];
         self.0.read_exact(&mut bytes).unwrap();
         bytes
     }
 
-    pub(super) fn expect_opening(&mut self) {
+    pub(crate) fn expect_opening(&mut self) {
         assert_eq!(self.read(64)[9..17], *b"\x7f\x03\0NULL\0");
         self.expect_ready();
     }
 
-    pub(super) fn expect_ready(&mut self) {
+    pub(crate) fn expect_ready(&mut self) {
         assert_eq!(self.frame(), (zmtp::COMMAND, b"\x05READY\x0bSocket-Type\0\0\0\x06ROUTER".to_vec()));
     }
 
     /// The flags and the body of the next frame.
-    pub(super) fn frame(&mut self) -> (u8, Vec<u8>) {
+    pub(crate) fn frame(&mut self) -> (u8, Vec<u8>) {
         let flags = self.read(1)[0];
         let len = self
             .read(if flags & 2 == 0 { 1 } else { 8 })
@@ -190,16 +194,16 @@ impl Peer {
         (flags, self.read(len))
     }
 
-    pub(super) fn receive(&mut self) -> Message {
+    pub(crate) fn receive(&mut self) -> Message {
         Message::decode(Bytes::from(self.frame().1)).unwrap()
     }
 
-    pub(super) fn send(&mut self, kind: MessageType, id: &str, content: &impl prost::Message) {
+    pub(crate) fn send(&mut self, kind: MessageType, id: &str, content: &impl prost::Message) {
         self.write(&zmtp::message(kind, id, content.encode_to_vec()));
     }
 
     /// Sends a request, and expects its answer as the next message.
-    pub(super) fn call<A: prost::Message + Default>(
+    pub(crate) fn call<A: prost::Message + Default>(
         &mut self,
         kind: MessageType,
         content: &impl prost::Message,
@@ -207,7 +211,7 @@ impl Peer {
         self.call_with(kind, content.encode_to_vec())
     }
 
-    pub(super) fn call_with<A: prost::Message + Default>(
+    pub(crate) fn call_with<A: prost::Message + Default>(
         &mut self,
         kind: MessageType,
         content: Vec<u8>,
@@ -220,7 +224,7 @@ impl Peer {
     }
 
     /// Waits until the node has closed the connection.
-    pub(super) fn expect_end(mut self) {
+    pub(crate) fn expect_end(mut self) {
         let ended = self.0.read_to_end(&mut Vec::new()).map(drop).map_err(|error| error.kind());
         assert!(matches!(ended, Ok(()) | Err(ErrorKind::ConnectionReset)), "{ended:?}");
     }

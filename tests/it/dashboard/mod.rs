@@ -17,4 +17,5 @@ mod money;
 mod outcomes;
 mod proofs;
 mod proxy;
+mod pruned;
 mod sample;

@@ -16,6 +16,7 @@ from ._http import Deadline, Node, Passing
 _SILENCE_SECONDS = 45.0
 _RECONNECT_SECONDS = 0.1
 _INVALID_HEIGHT = 107
+_HISTORY_NOT_KEPT = 138
 
 
 @dataclass(frozen=True)
@@ -57,7 +58,10 @@ def _follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Gen
         with suppress(Passing), ExitStack() as stream:
             # A node that refuses the height may only be behind the one that sent it, also to an earlier process.
             may_lag = last_id or len(nodes.nodes) > 1
-            node, deadline, answer = nodes.run(connect, behind=[_INVALID_HEIGHT] if may_lag else [])
+            behind = [_INVALID_HEIGHT] if may_lag else []
+            # Another node may keep more history.
+            behind += [_HISTORY_NOT_KEPT] if len(nodes.nodes) > 1 else []
+            node, deadline, answer = nodes.run(connect, behind)
             # A node that is cut off from its peers still serves streams, so each new stream goes to the next node.
             stream.callback(nodes.leave, node)
             for block in _blocks(answer, deadline):

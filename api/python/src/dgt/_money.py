@@ -217,6 +217,7 @@ class Wallet:
             # A node that is behind the rejection would deny the payment, and the caller would pay under another id.
             if is_spent and rejection.block_id is None:
                 raise BadAnswer("the node does not have the block of the rejection")
+            entry = None
             for entry in islice(self.history(head=rejection.block_id), _SEARCHED_CHANGES):
                 if entry.time < oldest and not is_spent:
                     break
@@ -226,6 +227,8 @@ class Wallet:
                         return Payment(self.account, to, amount, transfer_id, entry.transaction_id, is_repeat=True)
                     used_for = f"{entry.verb} {entry.change.copy_negate():f} to {entry.other}"
                     raise TransferIdUsed(f"the transfer id {transfer_id!r} was used for something else: {used_for}")
+            else:
+                self._require_history_since(oldest, entry, rejection.block_id)
         except TransferIdUsed:
             raise
         except Error as error:
@@ -235,6 +238,23 @@ class Wallet:
             searched = f"the last {_SEARCHED_CHANGES} changes of the balance"
             raise TransferIdUsed(f"{rejection}: it was cancelled, or its payment is not among {searched}")
         raise rejection
+
+    def _require_history_since(self, oldest: datetime, last: BalanceChange | None, head: str | None) -> None:
+        """Raises if the node may have pruned changes since `oldest` from the history, which ended with `last`."""
+        base = self._client.get("/dag", {"reverse": "", "limit": 1})
+        with reading_answer():
+            if "base" not in base["paging"] or time_of(int(base["data"][0]["time_ms"])) < oldest:
+                return
+        query = ({} if head is None else {"head": head}) | ({} if last is None else {"start": last.transaction_id})
+        try:
+            end = self._client.get(f"/dec/accounts/{self.account}/history", query | {"limit": 1000})
+        except NodeError as error:
+            if error.code == _ACCOUNT_NOT_FOUND:
+                return
+            raise
+        with reading_answer():
+            if "base" in end["paging"]:
+                raise Error(f"the node no longer has the blocks up to {end['paging']['base']}; ask another one")
 
 
 def _timestamp() -> str:

@@ -10,6 +10,7 @@ use serde::Serialize;
 use serde_json::json;
 use tokio::sync::watch;
 
+use crate::committed::oldest_header;
 use crate::error::{ApiResult, ErrorKind};
 use crate::json::to_line;
 use crate::metrics::ViewRecord;
@@ -105,7 +106,11 @@ fn blocks_event(shared: &ApiContext) -> ApiResult<Bytes> {
         Ok(TimedVertex { final_ms: by_height.get(&height).copied().map(milliseconds), vertex })
     };
     let data = LiveBlocks {
-        blocks: (0..=pin.height).rev().take(BLOCKS).map(block).collect::<ApiResult<_>>()?,
+        blocks: (oldest_header(&shared.api.reader)..=pin.height)
+            .rev()
+            .take(BLOCKS)
+            .map(block)
+            .collect::<ApiResult<_>>()?,
         finality_ms: Percentiles { p50: percentile(50), p99: percentile(99) },
         transactions_total: U64(pipeline.transactions()),
     };

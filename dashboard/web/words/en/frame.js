@@ -84,6 +84,7 @@ export const frame = {
   noAnswer: 'No answer',
   noAnswerWhy: 'The node is unreachable, or did not answer within 10 seconds.',
   code: ' (code {0})',
+  belowBase: 'This node no longer has the blocks up to {0}.',
   oldest: 'Show the state after block {0}',
   retry: 'Try again',
   unreachable: 'The node is unreachable.',

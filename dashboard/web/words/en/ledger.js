@@ -49,6 +49,7 @@ export const ledger = {
   changedBy: 'Changed by',
   moreWriters: 'and {0} more in this block',
   noHistory: 'No transaction had written to this address by then.',
+  batchPruned: 'This node no longer has the block with the batch’s transactions.',
   pruned: 'The history ends here: the state before block {0} is no longer kept.',
   match: 'Match',
   searchHelp: [

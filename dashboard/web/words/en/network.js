@@ -32,6 +32,8 @@ export const network = {
   joining: 'Joining:',
   leaving: 'Leaving:',
   change: 'Pending committee change:',
+  base: ['Shortened history:', 'this node has only the blocks above its base, block {0}.'],
+  idLog: ['Computing the id log:', 'at block {0} of {1}. Vote for protocol 3 once all nodes have finished.'],
   catchingUp: 'Catching up:',
   progress: 'at block {0} of {1}, {2} blocks per second. Time left: {3}.',
   offenders: [

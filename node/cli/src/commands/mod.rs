@@ -31,11 +31,13 @@ mod operator;
 mod peer;
 mod processor;
 mod proposal;
+mod prune;
 mod query;
 mod receipt;
 mod rollback;
 mod rotate;
 mod settings;
+mod snapshot;
 mod start;
 mod state;
 mod status;
@@ -164,6 +166,9 @@ enum Command {
     Backup(backup::Backup),
     /// Copy verified blocks into files, from which a replica can follow the chain offline.
     Archive(archive::Archive),
+    /// Start a node from the state of a recent block, without the blocks before it.
+    #[command(subcommand)]
+    Snapshot(snapshot::Snapshot),
     /// Mirror the ledger into PostgreSQL, and publish rows from PostgreSQL back to the ledger.
     Feed(feed::Feed),
     /// Export a ledger as JSON lines or CSV, from a stopped node's files or a running node.
@@ -174,6 +179,8 @@ enum Command {
     Mdb(mdb::Mdb),
     /// Verify the chain in a stopped node's files.
     Verify(verify::Verify),
+    /// Delete a stopped node's oldest blocks, once an archive has them.
+    Prune(prune::Prune),
     /// Roll a stopped node back to a block that all members agreed on. The chain continues under a new network id.
     Rollback(rollback::Rollback),
     /// Declare --restored or --trust-vote-store for a stopped node's next start only. Without a flag, show what is
@@ -283,10 +290,12 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Load(load) => load.run(out),
         Command::Backup(backup) => backup.run(out),
         Command::Archive(archive) => archive.run(out),
+        Command::Snapshot(snapshot) => snapshot.run(out),
         Command::Feed(feed) => feed.run(out),
         Command::Export(export) => export.run(out),
         Command::Mdb(mdb) => mdb.run(out),
         Command::Verify(verify) => verify.run(out),
+        Command::Prune(prune) => prune.run(out),
         Command::Rollback(rollback) => rollback.run(out),
         Command::NextStart(next) => next.run(out),
         Command::VerifyCertificate(verify) => verify.run(out),

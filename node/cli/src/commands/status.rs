@@ -53,6 +53,7 @@ fn print_status(out: &mut dyn Write, NamedStatus { status, has_epochs }: &NamedS
     };
     for (name, line) in lines
         .into_iter()
+        .chain(history_lines(node))
         .chain(has_epochs.then(|| ("epoch", node.epoch.to_string())))
         .chain(membership_lines(node))
         .chain(network_state(node))
@@ -93,6 +94,16 @@ fn readiness(node: &NodeState) -> impl Iterator<Item = (&'static str, String)> {
     let fault = node.fault.as_deref().map(|fault| ("fault", fault));
     let why = fault.or_else(|| Some(("obstacle", node.obstacle.as_ref()?.detail.as_str())));
     ready.into_iter().chain(why).map(|(name, line)| (name, line.to_owned()))
+}
+
+/// Status lines for the base and the id log. Older releases have neither.
+fn history_lines(node: &NodeState) -> impl Iterator<Item = (&'static str, String)> {
+    let base = node.base.map(|base| ("base", format!("{base}: this node has only the blocks above it")));
+    let ids = node.ids_height.map(|ids| match ids.0 < node.height.0 {
+        true => ("id log", format!("up to block {ids} of {}; protocol 3 needs all", node.height)),
+        false => ("id log", "complete".to_owned()),
+    });
+    base.into_iter().chain(ids)
 }
 
 /// Status lines for a pending committee change.
@@ -237,6 +248,19 @@ c1-2       tcp://127.0.0.1:8102  down
 ";
         let expected = expected.replace("beef", &"beef".repeat(32)).replace("cafe", &"cafe".repeat(16));
         assert_eq!(printed(&status()), expected);
+    }
+
+    #[test]
+    fn the_base_and_the_id_log_have_a_line_each() {
+        let mut status = status();
+        status["node"]["ids_height"] = json!("5");
+        assert!(printed(&status).contains("\nid log     up to block 5 of 7; protocol 3 needs all\n"));
+        status["node"]["ids_height"] = json!("7");
+        status["node"]["base"] = json!("3");
+        assert!(
+            printed(&status)
+                .contains("\nbase       3: this node has only the blocks above it\nid log     complete\n")
+        );
     }
 
     #[test]

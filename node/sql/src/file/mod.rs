@@ -156,6 +156,10 @@ fn open_existing(folder: &Path, reader: &Reader) -> Result<Option<(Connection, F
         return Ok(None);
     }
     let position = FilePosition::read(&db)?;
+    // The ledger no longer has the blocks that would bring the file up to date.
+    if reader.base().is_some_and(|base| position.height < base) {
+        return Ok(None);
+    }
     Ok((reader.block_id(position.height)? == Some(position.head)).then_some((db, position)))
 }
 

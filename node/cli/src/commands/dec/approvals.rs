@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use txfamilies::dec::{AccountId, Coin, DecRecord, Label, RecordGroup, RecordName};
 
 use super::lookup::Lookup;
-use super::outcome::{OF_CONTRACT, SignedCommand};
+use super::outcome::SignedCommand;
 use super::transfers::{Payer, approvals_in};
 use crate::client::Connection;
 use crate::output::{DocumentStyle, print_document};
@@ -56,7 +56,7 @@ impl ShowApprovals {
             let signed = SignedCommand::fetch(Lookup(&self.connection), first)?;
             commands.push(json!({
                 "approved_by": Value::from_iter(pending.approved_by.keys().map(AccountId::to_string)),
-                "command": signed.map_or_else(|| OF_CONTRACT.to_owned(), |it| it.payload.command.to_string()),
+                "command": signed.map_or_else(|why| why.to_string(), |it| it.payload.command.to_string()),
                 "lapses": utc(pending.lapses_ms),
                 "needed": signers.needed,
                 "payer": if payer == Payer::Pools { "pools".to_owned() } else { payer.to_string() },

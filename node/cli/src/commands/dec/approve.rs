@@ -3,13 +3,13 @@
 
 use std::io::Write;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
 use ledger_types::TransactionId;
 use txfamilies::dec::{AccountId, Coin, Command, Hold, Label, Order, PendingCommand, RecordName};
 
 use super::lookup::Lookup;
-use super::outcome::{OF_CONTRACT, SignedCommand};
+use super::outcome::SignedCommand;
 use super::transfers::{EXAMINED, Payer, Stage, Transfer, approve_command, explain_use};
 use super::wallet::{AsKey, Wallet};
 use crate::ask::{confirm, tell};
@@ -52,9 +52,9 @@ impl Approve {
             self.transaction.is_none_or(|expected| expected == first),
             "nothing was approved: {tid} is now another command, which began with the transaction {first}"
         );
-        let mut signed = SignedCommand::fetch(node, first)?.with_context(|| {
-            format!(
-                "nothing was approved: {tid} is {OF_CONTRACT}. To approve it, send the same command with --tid {} {}",
+        let mut signed = SignedCommand::fetch(node, first)?.map_err(|hidden| {
+            anyhow!(
+                "nothing was approved: {tid} is {hidden}. To approve it, send the same command with --tid {} {}",
                 shell_word(tid.as_str()),
                 transfer.payer.flag().join(" ")
             )
@@ -101,7 +101,7 @@ fn choose<'a>(
     let mut lines = Vec::new();
     for (transfer, pending) in own.iter().take(EXAMINED) {
         let signed = SignedCommand::fetch(node, TransactionId(pending.transaction))?;
-        let request = signed.map_or_else(|| OF_CONTRACT.to_owned(), |it| it.request(None));
+        let request = signed.map_or_else(|why| why.to_string(), |it| it.request(None));
         lines.push(format!("{request}\n  {}", approve_command(node, transfer.payer, tid)));
     }
     ensure!(

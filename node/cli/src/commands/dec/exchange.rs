@@ -8,6 +8,8 @@ use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use clap::{Args, Subcommand};
+use dgt_client::Request;
+use dgt_client::api::Data;
 use ledger_types::Transaction;
 use ledger_types::proto::client as proto;
 use prost::Message as _;
@@ -15,7 +17,7 @@ use serde::de::IgnoredAny;
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{Decimal, Offer, Order};
 
-use super::lookup::Lookup;
+use super::lookup::{Lookup, unless_pruned};
 use super::token::Lot;
 use super::wallet::{AsOwner, Wallet};
 use crate::client::Connection;
@@ -153,8 +155,12 @@ fn checked(node: Lookup<'_>, transfer: &proto::Transaction) -> Result<Offer> {
     let offer = Offer::read(Transaction::from_proto(transfer.clone())?, node.0.network_id()?, wall_ms());
     let offer = offer.map_err(|problem| anyhow!("the offer is refused: {problem}"))?;
     // Refuse a transfer that is already committed. Otherwise a seller could pass off an earlier delivery as a new one.
-    let committed: Vec<IgnoredAny> = node.0.data("/transactions", &[("id", &transfer.header_signature)])?;
-    ensure!(committed.is_empty(), "the offer is refused: its tokens have already been transferred");
+    let request = Request::get("/transactions").query("id", &transfer.header_signature);
+    let committed = node.0.ask(|node| unless_pruned(node.call::<Data<Vec<IgnoredAny>>>(&request)))?;
+    ensure!(
+        committed.is_some_and(|it| it.data.is_empty()),
+        "the offer is refused: its tokens have already been transferred"
+    );
     Ok(offer)
 }
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
-use dgt_client::api::Receipt;
+use dgt_client::api::{ErrorKind, Receipt};
 use ledger_types::contract::{self, Callee, Contract};
 use ledger_types::receipt::Event;
 use ledger_types::{AddressPrefix, PublicKey};
@@ -190,4 +190,12 @@ fn account_of(key: &PublicKey) -> Result<AccountId> {
         key.curve()
     );
     Ok(AccountId::of_key(key))
+}
+
+/// `None` for an item that is committed, but in a block that the node no longer has.
+pub(super) fn unless_pruned<T>(answer: dgt_client::Result<T>) -> dgt_client::Result<Option<T>> {
+    match answer {
+        Err(error) if error.is(ErrorKind::HistoryNotKept) => Ok(None),
+        answer => answer.map(Some),
+    }
 }

@@ -1,16 +1,32 @@
 //! Says who pays whom how much: before a command is posted, and from its receipt afterwards.
 
+use std::fmt;
+
 use anyhow::Result;
 use ledger_types::contract::Callee;
 use ledger_types::proto::client as proto;
 use ledger_types::{PublicKey, Transaction, TransactionId};
 use txfamilies::dec::{AccountId, BalanceChange, Command, Order, Payload, Settlement, Tally};
 
-use super::lookup::Lookup;
+use super::lookup::{Lookup, unless_pruned};
 use dgt::clock::utc;
 
-/// Stands for a pending command that a contract has begun. The ledger has only its hash.
-pub(super) const OF_CONTRACT: &str = "a contract's command, which the ledger does not show";
+/// Why the command in a committed transaction cannot be read. The text stands for the command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Hidden {
+    /// The payload is not the command that the contract gave, even if it looks like one. The ledger has only its hash.
+    OfContract,
+    Pruned,
+}
+
+impl fmt::Display for Hidden {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::OfContract => "a contract's command, which the ledger does not show",
+            Self::Pruned => "a command in a block that this node no longer has",
+        })
+    }
+}
 
 /// A command in a transaction.
 pub(super) struct SignedCommand {
@@ -35,15 +51,15 @@ impl SignedCommand {
         Self::new(transaction.id, &transaction.payload, &transaction.signer)
     }
 
-    /// `None` for a contract's transaction. Its payload is not the command that the contract gave, even if it looks
-    /// like one.
-    pub(super) fn fetch(node: Lookup<'_>, id: TransactionId) -> Result<Option<Self>> {
-        let found = node.0.ask(|node| node.transaction(&id))?;
+    pub(super) fn fetch(node: Lookup<'_>, id: TransactionId) -> Result<Result<Self, Hidden>> {
+        let Some(found) = node.0.ask(|node| unless_pruned(node.transaction(&id)))? else {
+            return Ok(Err(Hidden::Pruned));
+        };
         if found.header.family_name != Callee::Dec.name() {
-            return Ok(None);
+            return Ok(Err(Hidden::OfContract));
         }
         let signer = found.header.signer_public_key.parse()?;
-        Self::new(id, &found.payload.0, &signer).map(Some)
+        Self::new(id, &found.payload.0, &signer).map(Ok)
     }
 
     fn new(id: TransactionId, payload: &[u8], signer: &PublicKey) -> Result<Self> {

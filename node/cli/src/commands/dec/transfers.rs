@@ -11,7 +11,7 @@ use txfamilies::dec::{
 };
 
 use super::lookup::Lookup;
-use super::outcome::{OF_CONTRACT, Outcome, SignedCommand, as_typed};
+use super::outcome::{Hidden, Outcome, SignedCommand, as_typed};
 use crate::ask::{confirm, tell};
 use crate::output::shell_word;
 use crate::pages::Window;
@@ -136,12 +136,15 @@ impl Transfer {
         self.signers.terms.contains_key(&signer)
     }
 
-    fn command(&self, node: Lookup<'_>) -> Result<Option<SignedCommand>> {
+    fn command(&self, node: Lookup<'_>) -> Result<Result<SignedCommand, Hidden>> {
         match &self.stage {
             Stage::Pending(first) | Stage::Lapsed(first) => {
                 SignedCommand::fetch(node, TransactionId(first.transaction))
             }
-            Stage::Used => Ok(last_use(node, self.payer, &self.tid)?.map(|(command, _)| command)),
+            Stage::Used => {
+                let used = last_use(node, self.payer, &self.tid)?;
+                Ok(used.map(|(command, _)| command).ok_or(Hidden::OfContract))
+            }
         }
     }
 }
@@ -167,8 +170,8 @@ pub(super) fn check_own(node: Lookup<'_>, own: AccountId, tid: &Label, command: 
     for transfer in found.iter().filter(|transfer| transfer.has_signer(own)).take(EXAMINED) {
         let (payer, flag) = (transfer.payer, transfer.payer.flag().join(" "));
         let theirs = transfer.command(node)?;
-        let is_same = theirs.as_ref().is_some_and(|it| as_typed(&it.payload.command) == as_typed(command));
-        let request = theirs.map_or_else(|| OF_CONTRACT.to_owned(), |it| it.request(None));
+        let is_same = theirs.as_ref().is_ok_and(|it| as_typed(&it.payload.command) == as_typed(command));
+        let request = theirs.map_or_else(|why| why.to_string(), |it| it.request(None));
         match (&transfer.stage, command) {
             // A refusal would let a stranger keep the key from voiding a payment.
             (Stage::Pending(_), Command::Cancel) => {
@@ -224,7 +227,7 @@ pub(super) fn check_twin(node: Lookup<'_>, own: AccountId, command: &Command) ->
     }
     for (payer, tid, first) in waiting.into_iter().take(EXAMINED) {
         let theirs = SignedCommand::fetch(node, TransactionId(first))?;
-        if theirs.is_some_and(|it| as_typed(&it.payload.command) == as_typed(command)) {
+        if theirs.is_ok_and(|it| as_typed(&it.payload.command) == as_typed(command)) {
             tell(format_args!(
                 "warning: this pays from the key's own account, but the same payment is pending for {payer}, and \
                  stays so. To approve that one instead:\n  {}",
@@ -284,7 +287,7 @@ fn last_use(node: Lookup<'_>, payer: Payer, tid: &Label) -> Result<Option<(Signe
     // Earlier transactions of the block with this id were only approvals. A contract may have given the last one.
     let mut may_be_contracts = false;
     for id in revision.transactions.into_iter().rev() {
-        let Some(signed) = SignedCommand::fetch(node, id)? else {
+        let Ok(signed) = SignedCommand::fetch(node, id)? else {
             may_be_contracts = true;
             continue;
         };

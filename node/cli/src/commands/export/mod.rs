@@ -17,6 +17,7 @@ use txfamilies::describe;
 use self::choices::{Format, What};
 use self::sink::Sink;
 use self::source::{Running, Source, Stopped};
+use crate::ask::tell;
 use crate::client::{Connection, typed};
 use crate::files::write_output;
 use crate::place::Place;
@@ -38,7 +39,7 @@ pub(super) struct Export {
     /// Output format.
     #[arg(long, value_enum, default_value_t = Format::Jsonl)]
     format: Format,
-    /// Height of the first block [default: 0]. Ignored when exporting state.
+    /// Height of the first block [default: 0, or the one above the node's base]. Ignored when exporting state.
     #[arg(long, value_name = "HEIGHT")]
     from: Option<u64>,
     /// Height of the last block to export [default: the newest]. State is exported as of this block.
@@ -67,16 +68,33 @@ impl Export {
 
     fn write(&self, source: &dyn Source, out: &mut dyn Write) -> Result<()> {
         let newest = source.newest();
-        let from = self.from.unwrap_or(0);
         let to = self.to.unwrap_or(newest);
         ensure!(to <= newest, "there is no block {to}; the newest is {newest}");
-        ensure!(from <= to, "--from {from} is greater than --to {to}");
+        if let Some(from) = self.from {
+            ensure!(from <= to, "--from {from} is greater than --to {to}");
+        }
+        let from = if self.what == What::State { to } else { self.first_block(source.base(), to)? };
         let mut sink = Sink::new(out, self.format, rows::columns(self.what));
         let written = match self.what {
             What::State => state(source, to, &mut sink),
             what => blocks(source, what, from, to, &mut sink),
         };
         written.and_then(|()| sink.finish())
+    }
+
+    /// Never leaves out a block that was asked for by its height, and never another one silently.
+    fn first_block(&self, base: Option<u64>, to: u64) -> Result<u64> {
+        let Some(base) = base else { return Ok(self.from.unwrap_or(0)) };
+        let lacks = format!("this node no longer has the blocks up to {base}");
+        ensure!(
+            self.from.or(self.to).is_none_or(|lowest| lowest > base),
+            "{lacks}; export them from a node with a longer history"
+        );
+        if self.from.is_none() {
+            let rest = if to > base { "begins after them" } else { "is empty" };
+            tell(format_args!("warning: {lacks}, so the export {rest}"));
+        }
+        Ok(self.from.unwrap_or(base + 1))
     }
 }
 
@@ -98,6 +116,9 @@ fn state(source: &dyn Source, height: u64, sink: &mut Sink<'_>) -> Result<()> {
 
 /// Exports blocks or their contents, oldest block first.
 fn blocks(source: &dyn Source, what: What, from: u64, to: u64, sink: &mut Sink<'_>) -> Result<()> {
+    if from > to {
+        return Ok(());
+    }
     let mut progress = Progress::default();
     let mut done = 0;
     let written = source.blocks(from, to, &mut |block| {

@@ -2,13 +2,13 @@
 
 use anyhow::{Context as _, Result, bail};
 use dgt_client::Client;
-use dgt_client::api::Block;
+use dgt_client::api::Vertex;
 use ledger::reader::StateQuery;
 use ledger::{Epochs, LedgerError, Reader};
 use ledger_types::AddressPrefix;
 use serde_json::Value;
 
-use crate::client::{Connection, typed};
+use crate::client::Connection;
 use crate::pages::{Window, read_list};
 use crate::place::{Place, read_network};
 use crate::readable::ReceiptSource;
@@ -21,6 +21,8 @@ type Take<'a> = &'a mut dyn FnMut(Value) -> Result<()>;
 pub(super) trait Source: ReceiptSource {
     /// The height of the block that was the head when the export began.
     fn newest(&self) -> u64;
+    /// The height of the newest block that the node no longer has.
+    fn base(&self) -> Option<u64>;
     /// Reads the blocks in an inclusive range of heights.
     fn blocks(&self, from: u64, to: u64, take: Take<'_>) -> Result<()>;
     /// Reads all state values as of the block at `height`.
@@ -66,6 +68,10 @@ impl Source for Stopped {
         self.reader.head().height
     }
 
+    fn base(&self) -> Option<u64> {
+        self.reader.base()
+    }
+
     fn blocks(&self, from: u64, to: u64, take: Take<'_>) -> Result<()> {
         for height in from..=to {
             let block = self.reader.block(height)?.with_context(|| format!("block {height} is missing"))?;
@@ -94,23 +100,23 @@ impl Source for Stopped {
 pub(super) struct Running {
     connection: Connection,
     newest: u64,
+    base: Option<u64>,
     head: String,
 }
 
 impl Running {
     pub(super) fn new(connection: Connection) -> Result<Self> {
         let newest = connection.ask(Client::head)?;
-        Ok(Self { connection, newest: newest.block_num.0, head: newest.id.to_string() })
+        let base = connection.node_state()?.base.map(|base| base.0);
+        Ok(Self { connection, newest: newest.block_num.0, base, head: newest.id.to_string() })
     }
 
-    /// The id of the block at a height.
+    /// The id of the block at a height. `/blocks` would lack the base.
     fn id_at(&self, height: u64) -> Result<String> {
-        let mut id = None;
-        self.blocks(height, height, &mut |block| {
-            id = Some(typed::<Block>(&block)?.header_signature.to_string());
-            Ok(())
-        })?;
-        id.with_context(|| format!("/blocks: no block {height}"))
+        let start = format!("{height:#018x}");
+        let query = [("head", &*self.head), ("start", &start), ("limit", "1")];
+        let [block]: [Vertex; 1] = self.connection.data("/dag", &query)?;
+        Ok(block.id.to_string())
     }
 }
 
@@ -123,6 +129,10 @@ impl ReceiptSource for Running {
 impl Source for Running {
     fn newest(&self) -> u64 {
         self.newest
+    }
+
+    fn base(&self) -> Option<u64> {
+        self.base
     }
 
     fn blocks(&self, from: u64, to: u64, take: Take<'_>) -> Result<()> {

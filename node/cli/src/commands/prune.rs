@@ -1,0 +1,168 @@
+//! `dgt prune`.
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use clap::Args;
+use genesis::Genesis;
+use ledger::store::{FileKind, FileName};
+use ledger::{Ledger, LedgerError, OpenOptions, Pruning, Reader};
+use ledger_types::setting;
+
+use crate::ask::{confirm, tell};
+use crate::local_node::existing_home;
+use crate::node_flags::NodeFlags;
+use crate::place::read_network;
+use crate::progress::Progress;
+use dgt::clock::{utc, wall_ms};
+use dgt::ledger_options;
+use dgt::pruning::{check_archive, delete_old_finalizations};
+
+/// A node that was down for less than this finds the blocks that it missed at its peers.
+const LEAST_AGE: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+
+#[derive(Debug, Args)]
+pub(super) struct Prune {
+    /// Delete the closed pairs of files that end below this height. The newest 64 blocks always stay.
+    #[arg(long, value_name = "HEIGHT")]
+    before: u64,
+    /// A folder that `dgt archive` has written. Nothing is deleted unless it has every block that goes.
+    #[arg(long, value_name = "DIR", required_unless_present = "no_archive")]
+    archive: Option<PathBuf>,
+    /// Check no archive. The blocks are lost unless another node or an archive has them.
+    #[arg(long, conflicts_with = "archive")]
+    no_archive: bool,
+    /// Also delete blocks of the last seven days. A peer that lacks them then needs another source, or a snapshot.
+    #[arg(long)]
+    force: bool,
+    /// Make all checks and print what would be deleted, but delete nothing.
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    node: NodeFlags,
+}
+
+impl Prune {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let home = existing_home(&self.node.home)?;
+        // Opening would create a ledger.
+        ensure!(FileName::any_in(&home.data()).is_some(), "{} has no ledger to prune", home.data().display());
+        let settings = self.node.resolve()?.settings;
+        let genesis = read_network(&home.network_file())?;
+        let options = OpenOptions {
+            map_bytes: settings.map_gib << 30,
+            check_bytes: settings.check_bytes(),
+            ..ledger_options(&home.data(), &genesis)
+        };
+        let ledger = open(&options)?;
+        let Some(plan) = ledger.plan_pruning(self.before).context("nothing was pruned")? else {
+            return self.explain_nothing(out, &ledger.reader(), &home.data());
+        };
+        if !self.force {
+            check_age(&ledger, &plan)?;
+        }
+        if let Some(folder) = &self.archive {
+            verify_archive(folder, &ledger.reader(), &genesis, &plan)?;
+        }
+        if keeps_all_states(&ledger.reader())? {
+            tell(format_args!(
+                "warning: {} is not set, so the state of every block stays and {} keeps growing. The members can vote \
+                 for it with `dgt proposal create`",
+                setting::KEEP_VERSIONS,
+                FileKind::Merkle.file_name()
+            ));
+        }
+        let blocks = describe(&plan);
+        if self.dry_run {
+            return Ok(writeln!(out, "would delete {blocks}")?);
+        }
+        let copy = if self.no_archive { "No archive was checked." } else { "The archive has them." };
+        confirm(&format!("Delete {blocks}? {copy}"))?;
+        ledger.prune(&plan).context("pruning did not finish; repeat the command")?;
+        writeln!(out, "deleted {blocks}")?;
+        writeln!(out, "the base is block {}, of {}", plan.base.height, utc(plan.base.time_ms))?;
+        open(&options).map(drop)
+    }
+
+    /// Not an error, so that a scheduled or repeated command succeeds.
+    fn explain_nothing(&self, out: &mut dyn Write, ledger: &Reader, data: &Path) -> Result<()> {
+        let why = match FileName::pairs_in(data) {
+            0 | 1 => {
+                "all blocks are in the pair of files that is still written. It is closed when it reaches \
+                      store.file_mib"
+                    .to_owned()
+            }
+            _ => {
+                format!("no closed pair of files ends below block {}; choose a greater --before", self.before)
+            }
+        };
+        writeln!(out, "nothing to prune: {why}")?;
+        if let Some(base) = ledger.base() {
+            writeln!(out, "the base is block {base}")?;
+        }
+        Ok(())
+    }
+}
+
+/// Opens the ledger, and finishes the last pruning.
+fn open(options: &OpenOptions) -> Result<Ledger> {
+    let ledger = match Ledger::open(options) {
+        Err(error @ LedgerError::Lock(_)) => bail!("{error} Only a stopped node can be pruned"),
+        ledger => ledger?,
+    };
+    delete_old_finalizations(&ledger).context("deleting the finalizations below the base")?;
+    Ok(ledger)
+}
+
+/// Fails if the new base is too young, and then names the height below which pruning would work.
+fn check_age(ledger: &Ledger, plan: &Pruning) -> Result<()> {
+    let now_ms = wall_ms();
+    let is_old =
+        |plan: &Pruning| Duration::from_millis(now_ms.saturating_sub(plan.base.time_ms)) >= LEAST_AGE;
+    if is_old(plan) {
+        return Ok(());
+    }
+    let smaller = |plan: &Pruning| ledger.plan_pruning(plan.base.height).ok().flatten();
+    let advice = match std::iter::successors(smaller(plan), smaller).find(is_old) {
+        Some(old) => format!("Use --before {}", old.base.height + 1),
+        None => "Wait".to_owned(),
+    };
+    bail!(
+        "nothing was pruned: block {}, the last one that would go, is of {}. Blocks stay for seven days, so that a \
+         node that was down can catch up. {advice}, or pass --force",
+        plan.base.height,
+        utc(plan.base.time_ms)
+    )
+}
+
+fn verify_archive(folder: &Path, ledger: &Reader, genesis: &Genesis, plan: &Pruning) -> Result<()> {
+    let mut progress = Progress::default();
+    let all = plan.base.height + 1 - plan.first_height;
+    let checked = check_archive(folder, ledger, genesis, &plan.base, |height| {
+        progress.show("archive", "blocks", (height + 1 - plan.first_height).min(all), Some(all));
+    });
+    progress.clear();
+    let folder = folder.display();
+    checked.map_err(|error| {
+        anyhow!(
+            "nothing was pruned: {folder}: {error:#}. Put back files that were moved away or damaged, or add newer \
+             blocks with `dgt archive {folder} --from URL`"
+        )
+    })
+}
+
+fn keeps_all_states(ledger: &Reader) -> Result<bool> {
+    let stored = ledger.state_at_head(&setting::address(setting::KEEP_VERSIONS))?;
+    let versions = stored.and_then(|stored| setting::value_of(setting::KEEP_VERSIONS, &stored));
+    Ok(versions.and_then(|text| text.trim().parse::<u64>().ok()).unwrap_or(0) == 0)
+}
+
+fn describe(Pruning { base, first_height, pairs, bytes }: &Pruning) -> String {
+    let files = match (pairs.start(), pairs.end()) {
+        (first, last) if first == last => format!("pair {first}"),
+        (first, last) => format!("pairs {first} to {last}"),
+    };
+    format!("the blocks {first_height} to {} ({files}, {} MiB)", base.height, bytes.div_ceil(1 << 20))
+}

@@ -1,0 +1,77 @@
+//! The operator's tools on the files of a pruned node.
+
+use ledger::store::{FileKind, FileName};
+use tests::lmdb::{self, MERKLE};
+use tests::node::{Start, copy_files};
+
+use super::common::{PRUNE_ALL, add_blocks, assert_says, base_of, dgt, on_folder, prunable};
+
+#[test]
+fn a_pruned_node_is_compared_verified_and_restored_but_not_rebuilt() {
+    let (mut network, past, base) = prunable();
+    let home = network.home(0);
+    let whole = home.beside("whole");
+    copy_files(&home.data(), &whole.data());
+    on_folder(home, PRUNE_ALL).ok();
+
+    let digest = |home: &tests::node::Home, flags: &str| {
+        let printed = dgt(home, &format!("digest {} {flags}", home.data().display())).ok();
+        printed.replace(home.data().to_str().unwrap(), "")
+    };
+    for flags in [&format!("--from {}", base + 1), "--state"] {
+        assert_eq!(digest(home, flags), digest(&whole, flags), "{flags}");
+    }
+    let verified = on_folder(home, "verify").ok();
+    assert!(
+        verified.lines().any(|it| it.trim_start().starts_with("base") && it.contains(&base.to_string())),
+        "{verified}"
+    );
+    assert_eq!(on_folder(home, "doctor").code, Some(0));
+    let rollback = format!("rollback --to-height {} --to-block {}", past.height, past.block);
+    assert_says(&on_folder(home, &rollback).failed(1), "base");
+    assert_says(&Start::as_settled(home, &[]).arg("--rebuild").refusal(), "dgt snapshot install --replace");
+    assert!(home.file(MERKLE).exists(), "a refused rebuild must delete nothing");
+
+    on_folder(home, "backup create full").ok();
+    network.start_node(0);
+    add_blocks(network.client(0), 2);
+    let head = network.client(0).head();
+    network.stop(0);
+    let home = network.home(0);
+    on_folder(home, "backup create more --since full").ok();
+    on_folder(home, "backup restore more --replace").ok();
+    on_folder(home, "verify").ok();
+    network.start_with(0, &["--trust-vote-store"]);
+    let client = network.client(0);
+    assert_eq!((client.head(), base_of(client)), (head.clone(), Some(base)));
+    past.assert_remembered(client);
+
+    // A rollback above the base works as ever.
+    network.stop(0);
+    on_folder(network.home(0), &format!("rollback --to-height {} --to-block {}", head.height, head.id)).ok();
+    network.start_node(0);
+    past.assert_remembered(network.client(0));
+}
+
+#[test]
+#[ignore = "needs the LMDB tools"]
+fn the_stock_tools_dump_and_load_a_pruned_node_which_needs_its_id_store() {
+    let (mut network, past, base) = prunable();
+    let home = network.home(0);
+    on_folder(home, PRUNE_ALL).ok();
+    let names = FileName::all_in(&home.data()).unwrap();
+    let dumps = Vec::from_iter(names.into_iter().map(|name| (name, lmdb::dump(&name.path_in(&home.data())))));
+    let (ids, others): (Vec<_>, Vec<_>) = dumps.into_iter().partition(|(name, _)| name.kind == FileKind::Ids);
+    assert_eq!((ids.len(), others.len()), (1, 4));
+    std::fs::remove_dir_all(home.data()).unwrap();
+    std::fs::create_dir(home.data()).unwrap();
+    let load = |(name, dump): &(FileName, String)| lmdb::load_new(dump, &name.path_in(&home.data()));
+    others.iter().for_each(load);
+    assert_says(&Start::as_settled(home, &[]).refusal(), FileKind::Ids.file_name());
+    assert!(!home.file(FileKind::Ids.file_name()).exists(), "an empty file would be in the way of the dump");
+    ids.iter().for_each(load);
+    on_folder(home, "verify").ok();
+    network.start_with(0, &["--trust-vote-store"]);
+    assert_eq!(base_of(network.client(0)), Some(base));
+    past.assert_remembered(network.client(0));
+}

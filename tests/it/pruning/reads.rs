@@ -1,0 +1,309 @@
+//! What clients see of a node with a base: over REST, on the component port and through the command line.
+
+use std::net::TcpStream;
+use std::time::Duration;
+
+use component::proto::{self, MessageType};
+use dgt_client::api::ErrorKind;
+use serde_json::{Value, json};
+use tests::client::Client;
+use tests::money::{Payer, batches, emission, payout};
+use tests::node::Home;
+use tests::testnet::{Testnet, free_ports};
+use tokio_tungstenite::tungstenite;
+use txfamilies::dec::AccountId;
+use txfamilies::intkey;
+
+use super::common::{
+    KEPT_BLOCKS, PRUNE_ALL, Past, add_blocks, assert_says, base_of, close_pair, dgt, end_epoch, number,
+    on_folder, start, text,
+};
+use crate::component::common::Peer;
+use crate::schema;
+
+/// A running node with a base, and what lies below it.
+struct Site<'a> {
+    home: &'a Home,
+    client: &'a Client,
+    past: &'a Past,
+    base: u64,
+}
+
+/// Writes what later reads need from old blocks: a row, an alias, a payment, a settled offer, and a payment that waits
+/// for its second approval. Returns the admin's account.
+fn fill_state(network: &Testnet) -> AccountId {
+    let (client, admin) = (network.client(0), Payer::voter_of(network));
+    client.commit(&batches([admin.gives(emission(admin.account))])[0]);
+    client.commit(&batches([admin.gives(payout(admin.account, 5))])[0]);
+    as_admin(network, "container create parts", &["id INTEGER PRIMARY KEY"]);
+    as_admin(network, "container put parts id=1", &[]);
+    as_admin(network, "dec alias treasury --listed", &[&admin.account.to_string()]);
+    let (home, account) = (network.home(0), admin.account.to_string());
+    let by = |name: &str, line: &str| {
+        dgt(home, &format!("dec {line} --key .dgt/keys/{name}.priv --url {}", client.url())).ok()
+    };
+    dgt(home, "keygen bob").ok();
+    dgt(home, "keygen joint").ok();
+    as_admin(network, "dec send .dgt/keys/bob.pub 3", &[]);
+    as_admin(network, "dec token define GOLD", &[]);
+    as_admin(network, "dec token mint GOLD 1 --to", &[&account]);
+    let offer = as_admin(network, "dec exchange offer GOLD 1 --to .dgt/keys/bob.pub --price 1", &[]);
+    std::fs::write(home.scratch("offer"), offer).unwrap();
+    std::fs::write(home.scratch("accepted"), by("bob", "exchange accept offer GOLD 1 --price 1")).unwrap();
+    as_admin(network, "dec exchange settle accepted GOLD 1 --price 1", &[]);
+    by("joint", &format!("account open --owners 2 .dgt/keys/bob.pub {account}"));
+    as_admin(network, "dec send .dgt/keys/joint.pub 1", &[]);
+    by("bob", &format!("send {account} 1 --by .dgt/keys/joint.pub --tid half"));
+    admin.account
+}
+
+fn as_admin(network: &Testnet, line: &str, more: &[&str]) -> String {
+    let flags = ["--key", "net/keys/admin.priv", "--url", network.client(0).url()];
+    network.home(0).dgt(line.split(' ').chain(more.iter().copied()).chain(flags)).ok()
+}
+
+#[test]
+fn what_is_below_the_base_is_gone_and_everything_else_works() {
+    let mut network = start(1);
+    let client = network.client(0).clone();
+    assert_eq!(base_of(&client), None);
+    assert_eq!(client.get("/blocks")["paging"]["base"], Value::Null);
+    let past = Past::commit(&client);
+    let account = fill_state(&network);
+    end_epoch(&network);
+    // The SQL file stays at the boundary, whose header is kept, and misses the second row.
+    let position = format!("\ndgt_query_height {}\n", client.head().height);
+    crate::replicas::common::wait_for_words(&client, "/metrics", &position);
+    network.stop(0);
+    network.start_with(0, &["--set", "query.enabled=false"]);
+    as_admin(&network, "container put parts id=2", &[]);
+    let base = close_pair(&client);
+    let admin = Payer::voter_of(&network);
+    client.commit(&batches([admin.gives(payout(account, 7))])[0]);
+    add_blocks(&client, KEPT_BLOCKS);
+    network.stop(0);
+    on_folder(network.home(0), PRUNE_ALL).ok();
+    let exported = on_folder(network.home(0), "export blocks");
+    let component = format!("127.0.0.1:{}", free_ports(1));
+    network.start_with(0, &["--component", &format!("tcp://{component}")]);
+
+    let site = Site { home: network.home(0), client: &client, past: &past, base };
+    site.check_status();
+    site.check_items();
+    site.check_lists();
+    site.check_histories(account);
+    site.check_current_values();
+    site.check_streams();
+    site.check_component_port(Peer::connect(component.parse().unwrap()));
+    site.check_commands(account);
+    assert_says(
+        &exported.stderr,
+        &format!("no longer has the blocks up to {base}, so the export begins after"),
+    );
+    assert!(exported.ok() == site.dgt("export blocks").ok());
+    past.assert_remembered(&client);
+    let log = network.stop(0);
+    assert!(!log.contains("ERROR"), "{log}");
+}
+
+impl Site<'_> {
+    fn dgt(&self, line: &str) -> tests::binary::Ran {
+        dgt(self.home, &format!("{line} --url {}", self.client.url()))
+    }
+
+    fn base_id(&self) -> String {
+        text(&self.client.get("/dag?reverse&limit=1")["data"][0]["id"]).to_owned()
+    }
+
+    fn gone(&self, height: u64) -> String {
+        format!("the item is at height {height}, and the base at height {}", self.base)
+    }
+
+    fn check_status(&self) {
+        let status = self.client.get("/status");
+        let node = &status["data"]["node"];
+        assert_eq!((number(&node["base"]), &node["ids_height"]), (self.base, &node["height"]));
+        let document = self.client.get("/openapi.json");
+        schema::check(&document, &json!({"$ref": "#/components/schemas/Status"}), &status, "/status");
+        let metrics = self.client.try_get("/metrics").unwrap().text;
+        assert_says(&metrics, &format!("\ndgt_base_height {}\n", self.base));
+        assert_says(&metrics, &format!("\ndgt_ids_height {}\n", text(&node["height"])));
+        let lines = format!(
+            "base       {}: this node has only the blocks above it\nid log     complete\n",
+            self.base
+        );
+        assert_says(&self.dgt("status").ok(), &lines);
+    }
+
+    fn check_items(&self) {
+        let Past { block, height, .. } = self.past;
+        let (batch, transaction) = (&self.past.batch.header_signature, self.past.transaction());
+        let address = intkey::address("old");
+        let document = self.client.get("/openapi.json");
+        for (route, id, query) in [
+            ("/blocks/{id}", &block[..], String::new()),
+            ("/blocks/{id}/certificate", block, String::new()),
+            ("/blocks/{id}/rejections", block, String::new()),
+            ("/dag/{id}", block, String::new()),
+            ("/batches/{id}", batch, String::new()),
+            ("/transactions/{id}", transaction, String::new()),
+            ("/transactions/{id}/proof", transaction, String::new()),
+            ("/receipts/{id}/proof", transaction, String::new()),
+            ("/receipts", transaction, "?id={id}".to_owned()),
+            ("/outcomes", transaction, "?id={id}".to_owned()),
+            ("/blocks", block, "?id={id}".to_owned()),
+            ("/batches", batch, "?id={id}".to_owned()),
+            ("/transactions", transaction, "?id={id}".to_owned()),
+            ("/batches", batch, "?start={id}".to_owned()),
+            ("/blocks", "", format!("?start={height:#x}")),
+            ("/graph", "", format!("?start={height:#x}&reverse")),
+            ("/votes", "", format!("?height={height}")),
+            ("/runs/{height}", "", String::new()),
+            ("/state", block, "?head={id}".to_owned()),
+            ("/state/{address}", block, "?head={id}&proof=true".to_owned()),
+            ("/containers", block, "?head={id}".to_owned()),
+            ("/dec", block, "?head={id}".to_owned()),
+        ] {
+            let path =
+                route.replace("{height}", &height.to_string()).replace("{address}", &address.to_string())
+                    + &query;
+            let answer = self.client.try_get(&path.replace("{id}", id)).unwrap();
+            assert_eq!(
+                (answer.status, &answer.json()["error"]["code"]),
+                (410, &json!(138)),
+                "{path}: {answer:?}"
+            );
+            assert_says(&answer.text, &self.gone(*height));
+            assert!(document["paths"][route]["get"]["responses"]["410"].is_object(), "{route}");
+            if route.contains("{id}") {
+                let unknown = self.client.try_get(&path.replace("{id}", &"ab".repeat(64))).unwrap();
+                assert_eq!(unknown.status, 404, "{path}");
+            }
+        }
+        assert_says(
+            &self.client.try_get(&format!("/blocks/{}", self.base_id())).unwrap().text,
+            &self.gone(self.base),
+        );
+        assert_eq!(self.client.try_get(&format!("/runs/{}", self.base + 1)).unwrap().status, 200);
+        let found = self.client.get(&format!("/find?id={transaction}"));
+        let expected = json!([
+            {"block_id": null, "block_num": height.to_string(), "id": transaction, "kind": "transaction"}
+        ]);
+        assert_eq!(found["data"], expected);
+        assert_eq!(self.client.get(&format!("/find?id={block}"))["data"][0]["block_id"], **block);
+    }
+
+    fn check_lists(&self) {
+        let above = (self.client.head().height - self.base) as usize;
+        // The base has a header, and each later block one transaction.
+        for (list, count) in
+            [("blocks", above), ("batches", above), ("transactions", above), ("dag", above + 1)]
+        {
+            for order in ["", "&reverse"] {
+                let mut page = self.client.get(&format!("/{list}?limit=40{order}"));
+                let mut items = page["data"].as_array().unwrap().len();
+                while let Some(next) = page["paging"]["next"].as_str() {
+                    page = self.client.get(next.strip_prefix(self.client.url()).unwrap());
+                    items += page["data"].as_array().unwrap().len();
+                }
+                assert_eq!((items, number(&page["paging"]["base"])), (count, self.base), "{list}{order}");
+            }
+        }
+        assert_eq!(self.client.get(&format!("/blocks?head={}", self.base_id()))["data"], json!([]));
+    }
+
+    fn check_histories(&self, account: AccountId) {
+        let of_value = self.client.get(&format!("/state/{}/history", intkey::address("old")));
+        assert_eq!((&of_value["data"], number(&of_value["paging"]["base"])), (&json!([]), self.base));
+        let of_account = self.client.get(&format!("/dec/accounts/{account}/history"));
+        let changes =
+            Vec::from_iter(of_account["data"].as_array().unwrap().iter().map(|it| text(&it["change"])));
+        assert_eq!((changes, number(&of_account["paging"]["base"])), (vec!["7"], self.base));
+        assert_eq!(self.client.get(&format!("/dec/accounts/{account}"))["data"]["balance"], "9");
+        let aliases = self.client.get(&format!("/dec/aliases?account={account}"));
+        let alias = AccountId::of_text("treasury").to_string();
+        assert_eq!(aliases["data"], json!([{"account": account.to_string(), "id": alias, "name": null}]));
+    }
+
+    /// Values that were written below the base are still proven, also at the base itself, through the old boundary.
+    fn check_current_values(&self) {
+        let value = format!("/state/{}?proof=true", intkey::address("old"));
+        let at_base = format!("{value}&head={}", self.base_id());
+        for path in [&value, &at_base, "/containers/parts/rows?key=1&proof=true"] {
+            crate::epochs::common::check_offline(self.home, "verify-proof", &self.client.get(path)).ok();
+        }
+        let rows = self.home.dgt(["query", "-F", "csv", "SELECT id FROM parts", "--url", self.client.url()]);
+        assert_eq!(rows.ok().replace('\r', ""), "id\n1\n2\n", "the SQL file must be built again");
+    }
+
+    fn check_streams(&self) {
+        let client = dgt_client::Client::builder(self.client.url()).build().unwrap();
+        let refusal = client.subscribe().after(self.base - 1).next().unwrap().unwrap_err();
+        assert!(refusal.is(ErrorKind::HistoryNotKept), "{refusal}");
+        assert_eq!(
+            client.subscribe().after(self.base).next().unwrap().unwrap().block.block_num.0,
+            self.base + 1
+        );
+
+        let address = self.client.url().strip_prefix("http://").unwrap();
+        let stream = TcpStream::connect(address).unwrap();
+        stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+        let mut socket = tungstenite::client(format!("ws://{address}/subscriptions"), stream).unwrap().0;
+        let mut ask = |request: Value| {
+            socket.send(request.to_string().into()).unwrap();
+            socket.read().unwrap().to_string()
+        };
+        let old = ask(json!({"action": "get_block_deltas", "block_id": self.past.block}));
+        assert_says(&old, &self.gone(self.past.height));
+        assert_says(&ask(json!({"action": "subscribe"})), &self.client.head().id);
+    }
+
+    fn check_component_port(&self, mut peer: Peer) {
+        use proto::{block_response, subscribe_response};
+        let mut block = |block_num| {
+            peer.call::<proto::BlockResponse>(
+                MessageType::BlockByNumber,
+                &proto::BlockByNumberRequest { block_num },
+            )
+        };
+        assert_eq!(block(self.base).status(), block_response::Status::NoResource);
+        assert_eq!(block(self.base + 1).status(), block_response::Status::Ok);
+        let mut subscribe = |known: &str| {
+            let request = proto::SubscribeRequest {
+                subscriptions: Vec::new(),
+                last_known_block_ids: vec![known.to_owned()],
+            };
+            peer.call::<proto::SubscribeResponse>(MessageType::Subscribe, &request)
+        };
+        for (known, next) in [(&self.past.block[..], self.past.height + 1), ("0000000000000000", 0)] {
+            let refusal = subscribe(known);
+            assert_eq!(refusal.status(), subscribe_response::Status::InvalidFilter);
+            assert_says(&refusal.response_message, &self.gone(next));
+        }
+        assert_eq!(subscribe(&self.base_id()).status(), subscribe_response::Status::Ok);
+    }
+
+    fn check_commands(&self, account: AccountId) {
+        let lacks = format!("this node no longer has the blocks up to {}", self.base);
+        let histories =
+            [format!("state history {}", intkey::address("old")), format!("dec history {account}")];
+        for line in ["block list", "batch list", "transaction list", &histories[0], &histories[1]] {
+            let ran = self.dgt(line);
+            assert_says(&ran.stderr, &lacks);
+            ran.ok();
+        }
+        assert_says(
+            &self.dgt("dec exchange show offer").failed(1),
+            "its tokens have already been transferred",
+        );
+        assert_says(&self.dgt("dec approvals").ok(), "a command in a block that this node no longer has");
+        let approval = self.dgt("dec approve half --key net/keys/admin.priv").failed(1);
+        assert_says(&approval, "To approve it, send the same command with --tid half");
+        assert_says(&self.dgt("block show 1").failed(1), &self.gone(1));
+        assert_says(&self.dgt(&format!("export receipts --from {}", self.base)).failed(1), &lacks);
+        assert_says(
+            &self.dgt(&format!("export state --to {}", self.base)).ok(),
+            &intkey::address("old").to_string(),
+        );
+    }
+}
