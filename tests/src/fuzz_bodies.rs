@@ -39,7 +39,7 @@ pub use mutation::mutate;
 pub use permissions::{identity_payload, identity_state, xcert_payload, xcert_state};
 pub use port::component_port;
 pub use signed::{batch_list, transaction_header};
-pub use state::{presence_record, state_node, state_node_key, state_proof};
+pub use state::{presence_record, state_chunk, state_manifest, state_node, state_node_key, state_proof};
 pub use stored::{batch, batch_frame, block, block_header, entry, pages, receipt, rejection};
 pub use texts::{ids, network_file, sql_text};
 pub use topology::{topology_change, topology_payload};
@@ -68,7 +68,8 @@ bodies! {
     consensus_message, consensus_record, container_payload, container_state, contract_module, csv_file,
     dec_payload, entry, presence_record,
     griddb_properties, identity_payload, identity_state, ids, intkey_payload, json_file, network_file,
-    pages, receipt, rejection, setting_value, settings_payload, settings_proposals, sql_text, state_node,
+    pages, receipt, rejection, setting_value, settings_payload, settings_proposals, sql_text,
+    state_chunk, state_manifest, state_node,
     state_node_key, state_proof, statement, topology_change, topology_payload, transaction_header, xcert_payload,
     xcert_state, xlsx_sheet, xo_payload,
 }

@@ -11,6 +11,7 @@ use crate::ids::IdStore;
 use crate::index::Recent;
 use crate::place::Head;
 use crate::reader::{CommittedStores, Reader};
+use crate::snapshot::Marker;
 use crate::state::Top;
 use crate::store::{File, FileKind, FileLock, NumberedStore, StoreError, pages, schema};
 
@@ -28,6 +29,7 @@ impl Reader {
 
     fn open_stopped(directory: &Path, network_id: NetworkId, with_ids: bool) -> Result<Self, LedgerError> {
         let lock = FileLock::take_to_read(&directory.join("node.lock"))?;
+        Marker::refuse(directory)?;
         // Check the pages first, because reading a damaged one could crash LMDB.
         pages::check_stores(
             directory,

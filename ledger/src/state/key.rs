@@ -43,7 +43,7 @@ impl NodeKey {
 
     /// The key of the tree node that was written in `version`, at `depth` on the path to `key_hash`. `depth` is at most
     /// 64 nibbles.
-    pub(super) fn on_way(version: u64, key_hash: &Hash, depth: usize) -> Self {
+    pub(crate) fn on_way(version: u64, key_hash: &Hash, depth: usize) -> Self {
         let mut path = Hash::ZERO;
         let bytes = depth.div_ceil(2);
         path.0[..bytes].copy_from_slice(&key_hash.0[..bytes]);
@@ -54,14 +54,14 @@ impl NodeKey {
     }
 
     /// The key of this node's child at `nibble`, where `version` is the version that wrote the child.
-    pub(super) fn child(&self, version: u64, nibble: u8) -> Self {
+    pub(crate) fn child(&self, version: u64, nibble: u8) -> Self {
         let mut path = self.path;
         path.0[self.depth() / 2] |= if self.depth.is_multiple_of(2) { nibble << 4 } else { nibble };
         Self { version, depth: self.depth + 1, path }
     }
 
     /// The key of the tree node at the same position in another version.
-    pub(super) fn of_version(&self, version: u64) -> Self {
+    pub(crate) fn of_version(&self, version: u64) -> Self {
         Self { version, ..*self }
     }
 
@@ -71,17 +71,22 @@ impl NodeKey {
     }
 
     /// The length of the path from the root to this node, in nibbles. At most 64.
-    pub(super) fn depth(&self) -> usize {
+    pub(crate) fn depth(&self) -> usize {
         usize::from(self.depth)
     }
 
     /// Whether this tree node is on the path from the root to `key_hash`.
-    pub(super) fn leads_to(&self, key_hash: &Hash) -> bool {
+    pub(crate) fn leads_to(&self, key_hash: &Hash) -> bool {
         *self == Self::on_way(self.version, key_hash, self.depth())
     }
 
+    /// The path from the root, padded with zeros: the lowest key hash under this node.
+    pub(crate) fn lowest(&self) -> &Hash {
+        &self.path
+    }
+
     /// The path from the root. Each nibble is below 16.
-    pub(super) fn nibbles(&self) -> impl Iterator<Item = u8> {
+    pub(crate) fn nibbles(&self) -> impl Iterator<Item = u8> {
         (0..self.depth()).map(|at| hashing::nibble(&self.path, at))
     }
 

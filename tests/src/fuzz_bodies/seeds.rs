@@ -177,6 +177,7 @@ fn header(entry_count: usize, next_cfg_hash: Option<ConfigHash>) -> BlockHeader 
         receipts_root: Hash([7; 32]),
         cfg_hash: committee.cfg_hash(),
         next_cfg_hash,
+ids_hash: None,
     }
 }
 
@@ -317,6 +318,24 @@ pub(super) fn state_proof() -> Vec<Vec<u8>> {
         tree::prove(&nodes, 0, &Address([address; 35])).expect("the tree should be complete").encode()
     };
     vec![prove(0, 0), prove(1, 0), prove(1, 1), prove(40, 7), prove(40, 200), prove(40, 201)]
+}
+
+/// The manifest of an empty state, and one with a leaf at the path `1` and a branch at `2a`.
+pub(super) fn state_manifest() -> Vec<Vec<u8>> {
+    let size = 40u32.to_be_bytes();
+    let chunks = [&[1, 0x10, 1][..], &[0x11; 64], &size, &[2, 0x2a, 2], &[7; 32], &size].concat();
+    vec![vec![1, 0, 0, 0, 0], [&[1, 0, 0, 0, 2][..], &chunks].concat()]
+}
+
+/// States of 1 and 40 values as one chunk, each behind its root.
+pub(super) fn state_chunk() -> Vec<Vec<u8>> {
+    let chunk = |count: u8| {
+        let values = (0..count).map(|byte| (Address([byte; 35]), Some(Bytes::from(vec![byte]))));
+        let root = tree::update(&BTreeMap::new(), 0, &values.collect()).expect("the tree is new").root;
+        let encoded = (0..count).flat_map(|byte| [&[byte; 35][..], &[0, 0, 0, 1, byte]].concat());
+        root.0.into_iter().chain(encoded).collect()
+    };
+    vec![chunk(1), chunk(40)]
 }
 
 /// Two presence records: one for an address that has a value, and one for an address that has none.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use ledger::snapshot::{ChunkPath, StateChunk, StateManifest};
 use ledger::state::{EMPTY_ROOT, NodeKey, NodeSource, StateError, StateProof, presence, tree};
 use ledger_types::{Address, Hash};
 
@@ -20,6 +21,21 @@ pub fn state_proof(input: &[u8]) -> bool {
         }
         proof.encode()
     })
+}
+
+/// Decodes the input as the state manifest of a snapshot. It must not pass for an unrelated root.
+pub fn state_manifest(input: &[u8]) -> bool {
+    has_one_encoding(input, StateManifest::decode(Bytes::copy_from_slice(input)).ok(), |manifest| {
+        assert!(manifest.chunks(&Hash([0xee; 32])).is_err());
+        manifest.encode()
+    })
+}
+
+/// The input is a hash, and then the state chunk at the root that should have this hash.
+pub fn state_chunk(input: &[u8]) -> bool {
+    let Some((hash, encoded)) = input.split_first_chunk() else { return false };
+    let chunk = StateChunk { path: ChunkPath::root(), hash: Hash(*hash), bytes: 0 };
+    chunk.verify(&Bytes::copy_from_slice(encoded)).is_ok()
 }
 
 pub fn state_node_key(input: &[u8]) -> bool {

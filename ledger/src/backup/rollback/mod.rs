@@ -25,6 +25,7 @@ use ledger_types::{BlockHeader, Epoch, Lineage, NetworkId, Rollback};
 use crate::chain::{LedgerError, open_id_log};
 use crate::ids::IdLog;
 use crate::place::Head;
+use crate::snapshot::Marker;
 use crate::state_file;
 use crate::store::{
     ConsensusFile, Durability, File, FileKind, FileLock, FileOptions, NumberedStore, StoreError, Writer,
@@ -75,6 +76,7 @@ impl Rollbacks {
     /// file.
     pub fn open(directory: &Path, map_bytes: usize, network: &Lineage) -> Result<Self, LedgerError> {
         let lock = FileLock::take(&directory.join("node.lock"))?;
+        Marker::refuse(directory)?;
         // Check the pages first, because reading a damaged one could crash LMDB.
         pages::check_stores(directory, &FileKind::ALL)?;
         let options = FileOptions { durability: Durability::EveryCommit, map_bytes, must_exist: true };
@@ -191,6 +193,8 @@ impl Rollbacks {
         let after = self.stored.clone().then(*rollback);
         let network_id = after.current();
         let has_receipts_to_undo = !self.is_done(self.receipts.newest(), FileKind::Receipts, &after)?;
+        // An older program may have left lists of another fork.
+        let common = self.ids.as_ref().map(|ids| ids.common_end(&self.block)).transpose()?;
         self.block = self.block.reopen_at(to.height, self.options)?;
         self.receipts = self.receipts.reopen_at(to.height, self.options)?;
         if !self.is_done(self.consensus.file(), FileKind::Consensus, &after)? {
@@ -204,8 +208,8 @@ impl Rollbacks {
             receipts::truncate(self.receipts.newest(), &self.block, &head, network_id)?;
         }
         self.receipts.remove_leftovers()?;
-        if let Some(ids) = &self.ids {
-            ids.truncate(to.height + 1, network_id)?;
+        if let Some((ids, common)) = self.ids.as_ref().zip(common) {
+            ids.truncate(common.next.min(to.height + 1), network_id)?;
         }
         blocks::truncate(&self.block, &to, &after)?;
         self.block.remove_leftovers()?;

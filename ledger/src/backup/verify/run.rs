@@ -12,10 +12,11 @@ use super::ids::{self, LogCheck};
 use super::receipts::ReceiptCheck;
 use super::state::StateCheck;
 use super::{merged, pages, replay};
-use crate::chain::{GenesisBlock, LedgerError};
+use crate::chain::{GenesisBlock, LedgerError, check_heads};
 use crate::place::Head;
 use crate::reader::CommittedStores;
-use crate::store::{Base, File, FileKind, FileLock};
+use crate::snapshot::Marker;
+use crate::store::{Base, FileKind, FileLock};
 
 #[derive(Clone)]
 pub struct VerifyOptions<'a> {
@@ -82,6 +83,7 @@ pub fn verify(
     progress: &mut dyn FnMut(VerifyStep, u64, u64),
 ) -> Result<Summary, LedgerError> {
     let lock = FileLock::take_to_read(&options.directory.join("node.lock"))?;
+    Marker::refuse(&options.directory)?;
     files::check_presence(&options.directory)?;
     let pages = pages::check(&options.directory, &mut |done, all| progress(VerifyStep::Pages, done, all))?;
     let mut files = Files::open(lock, &options.directory, options.genesis.map(|genesis| &genesis.lineage))?;
@@ -112,8 +114,7 @@ fn check_chain(
     let mut receipts = ReceiptCheck::new(receipts)?;
     let mut state = StateCheck::new(merkle)?;
     let head = blocks.head();
-    check_ahead(files.of(FileKind::Receipts), receipts.head(), head.height)?;
-    check_ahead(merkle, state.head(), head.height)?;
+    check_heads(block, [files.of(FileKind::Receipts), merkle])?;
     let mut summary = Summary {
         pages: 0,
         head,
@@ -132,14 +133,6 @@ fn check_chain(
     };
     let mut ids = LogCheck::new(files)?;
     if let Some(base) = block.base() {
-        for (file, head) in [(files.of(FileKind::Receipts), receipts.head()), (merkle, state.head())] {
-            if head.is_none_or(|head| head.height < base.height()) {
-                return Err(LedgerError::BelowBase {
-                    cause: format!("{} is too old", file.name()),
-                    base: base.height(),
-                });
-            }
-        }
         genesis.map(|genesis| blocks.check_genesis(base.kept(0)?, genesis)).transpose()?;
         state.check_up_to(&Head::of_header(base.header()))?;
     }
@@ -162,13 +155,4 @@ fn check_chain(
     ids.finish()?;
     summary.state_values = state.finish()?;
     Ok((summary, CheckedChain { height: head.height, epochs }))
-}
-
-fn check_ahead(file: &File, head: Option<Head>, blocks: u64) -> Result<(), LedgerError> {
-    match head {
-        Some(head) if head.height > blocks => {
-            Err(LedgerError::Ahead { file: file.name().to_owned(), height: head.height, blocks })
-        }
-        _ => Ok(()),
-    }
 }
