@@ -37,6 +37,10 @@ impl Call {
         self.path.rsplit('/').next().unwrap_or_default()
     }
 
+    pub(crate) fn segment_before_last(&self) -> &str {
+        self.path.rsplit('/').nth(1).unwrap_or_default()
+    }
+
     /// Parses the last path segment as an id, or returns `InvalidResourceId`.
     pub(crate) fn path_id<T: FromStr>(&self) -> ApiResult<T> {
         parse_id(self.last_segment())
@@ -44,7 +48,7 @@ impl Call {
 
     /// Parses the second to last path segment as an id, or returns `InvalidResourceId`.
     pub(crate) fn id_before_last<T: FromStr>(&self) -> ApiResult<T> {
-        parse_id(self.path.rsplit('/').nth(1).unwrap_or_default())
+        parse_id(self.segment_before_last())
     }
 
     /// Whether the client has cached the response with this ETag.

@@ -47,6 +47,7 @@ pub mod scan;
 pub mod service;
 mod shapes;
 mod shared;
+mod snapshots;
 mod socket;
 mod sql;
 mod tls;
@@ -60,9 +61,9 @@ pub use audit::{AuditCategory, AuditEvent, AuditSink, AuditedPort, audited};
 pub use committed::StateAtHeight;
 pub use connection::serve;
 pub use dgt_api_types::{
-    BackupProgress, BackupRequest, BackupSummary, CatchingUp, FollowedSource, LastFailure, NodeRole,
+    BackupProgress, BackupRequest, BackupSummary, Base64, CatchingUp, FollowedSource, LastFailure, NodeRole,
     Obstacle, ObstacleKind, Offender, OperatorAccount, OperatorRole, RegisteredVersion, ResultSet, SafeName,
-    SqlRequest, Transition, TransitionStage, U64, VotingState, run_headers,
+    Snapshot, SqlRequest, Transition, TransitionStage, U64, VotingState, run_headers,
 };
 pub use intake::{BatchIntake, ForwardMark, IntakeError, Submission};
 pub use limits::{ApiLimits, Cors};
@@ -75,5 +76,6 @@ pub use node::{
 pub use router::router;
 pub use runs::{PreparedRun, RunError, RunSource};
 pub use shared::ApiState;
+pub use snapshots::{ChunkName, PreparedChunk, SnapshotRefusal, SnapshotSource};
 pub use sql::{SqlAnswer, SqlError, SqlFormat, SqlFuture, SqlSource};
 pub use tls::{Tls, TlsCertificate, TlsError};

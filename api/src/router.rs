@@ -13,8 +13,8 @@ use crate::limits::ApiLimits;
 use crate::login::{self, ClientDirectory, Login};
 use crate::routes::{
     batches, blocks, certificates, containers, dag, dec, docs, events, families, find, health, history,
-    legacy, live, metrics, network, pages, proofs, receipts, rejections, revisions, runs, simulation, speed,
-    sql, state, status, statuses, subscriptions, transactions, views,
+    legacy, live, metrics, network, pages, proofs, receipts, rejections, revisions, runs, simulation,
+    snapshots, speed, sql, state, status, statuses, subscriptions, transactions, views,
 };
 use crate::shared::{ApiContext, ApiState};
 use crate::{after, answers, error};
@@ -90,6 +90,9 @@ fn own_routes() -> Router<Arc<ApiContext>> {
         .route("/transactions/{id}/proof", get(proofs::of_transaction))
         .route("/receipts/{id}/proof", get(proofs::of_receipt))
         .route("/runs/{height}", get(runs::fetch))
+        .route("/snapshot", get(snapshots::manifest))
+        .route("/snapshot/{height}/{path}", get(snapshots::state_chunk))
+        .route("/ids/{height}", get(snapshots::id_chunk))
         .route("/blocks/{id}/rejections", get(rejections::of_block))
         .route("/state/{address}/history", get(revisions::list))
         .route("/query", post(sql::select))

@@ -6,8 +6,8 @@ use dgt_api_types::{
     Accepted, Account, AccountSummary, Aliases, Answer, BalanceChange, Base64, Batch, BatchStatus, Block,
     CastVote, Certificate, Coin, Container, Data, ErrorAnswer, Family, Gate, Health, History, Inclusion,
     LegacyGate, List, LiveBlocks, Match, Network, Outcome, Pinned, Receipt, Rejection, ResultSet,
-    RevisionList, Row, RowProof, Simulation, SimulationRequest, Speed, SqlRequest, StateProof, StateValue,
-    Status, Transaction, Vertex, View,
+    RevisionList, Row, RowProof, Simulation, SimulationRequest, Snapshot, Speed, SqlRequest, StateProof,
+    StateValue, Status, Transaction, Vertex, View,
 };
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
@@ -49,6 +49,7 @@ pub(super) fn all() -> Map<String, Value> {
         ("Rejections", of!(Answer<Vec<Rejection>>)),
         ("RowList", of!(List<Row>)),
         ("SimulationAnswer", of!(Data<Simulation>)),
+        ("SnapshotAnswer", of!(Answer<Snapshot>)),
         ("Speed", of!(Answer<Speed>)),
         ("StateList", of!(List<StateValue>)),
         ("Status", of!(Answer<Status>)),

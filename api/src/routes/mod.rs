@@ -23,6 +23,7 @@ pub(crate) mod rejections;
 pub(crate) mod revisions;
 pub(crate) mod runs;
 pub(crate) mod simulation;
+pub(crate) mod snapshots;
 pub(crate) mod speed;
 pub(crate) mod sql;
 pub(crate) mod state;

@@ -21,6 +21,7 @@ mod schema;
 mod serving;
 mod signing;
 mod simulation;
+mod snapshots;
 mod subscriptions;
 mod types;
 mod typescript;

@@ -247,6 +247,7 @@ impl Node {
             metrics: Arc::new(metrics),
             finality: engine.clone(),
             runs: engine.clone(),
+            snapshots: Arc::new(crate::snapshots::Stub),
             status: engine.clone(),
             sql: None,
             description: Arc::new(NodeDescription {

@@ -174,6 +174,7 @@ fn example(node: &Node, batch: &Batch, path: &str) -> String {
         ("{id}", id),
         ("{height}", "1".into()),
         ("{address}", address(1)),
+        ("{path}", "root".into()),
         ("{name}", "a".into()),
         ("{account}", format!("0x{:044}", 0)),
     ];

@@ -101,6 +101,7 @@ async fn a_query_has_every_described_parameter() {
         id: list(),
         key: text(),
         limit: Some(1),
+        min_height: Some(1),
         proof: true,
         reverse: true,
         signer: text(),

@@ -18,6 +18,7 @@ mod query;
 mod role;
 mod scalars;
 mod simulation;
+mod snapshot;
 mod status;
 mod streams;
 
@@ -52,6 +53,7 @@ pub use query::{Query, run_headers};
 pub use role::OperatorRole;
 pub use scalars::{Base64, U64};
 pub use simulation::{SimulatedRejection, Simulation, SimulationRequest};
+pub use snapshot::Snapshot;
 pub use status::{
     CatchingUp, FollowedSource, Following, Health, NetworkState, NodeRole, NodeState, Offender, Peer,
     PeerLink, Status, Transition, TransitionStage, VotingState,

@@ -27,6 +27,8 @@ pub struct Query {
     pub key: Option<String>,
     /// The maximum number of items on a page.
     pub limit: Option<u64>,
+    /// The lowest height that a snapshot's block may have.
+    pub min_height: Option<u64>,
     /// Asks for a proof.
     pub proof: bool,
     /// Reverses the order of a list.
@@ -58,6 +60,7 @@ impl Query {
             ("id", list(&self.id)),
             ("key", self.key.clone()),
             ("limit", number(self.limit)),
+            ("min_height", number(self.min_height)),
             ("proof", self.proof.then(|| "true".to_owned())),
             ("reverse", self.reverse.then(String::new)),
             ("signer", self.signer.clone()),

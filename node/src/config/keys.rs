@@ -275,6 +275,11 @@ pub const KEYS: &[SettingKey] = &[
         "Whether the node removes expired and dropped rows from the state, signing with keys/sweep.priv.",
         |it| Field::Switch(&mut it.sweep),
     ),
+    SettingKey::text(
+        "snapshots.serve",
+        "Whether the node builds and serves snapshots on request. Each takes about as much disk as the state's values.",
+        |it| Field::Switch(&mut it.serve_snapshots),
+    ),
     SettingKey::text("log.format", "The format of log lines: text or json.", |it| {
         Field::Format(&mut it.log.format)
     }),

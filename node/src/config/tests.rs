@@ -42,7 +42,7 @@ fn others(key: &SettingKey) -> [String; 3] {
         "network.advertise" => ["node-1.example:8101", "10.0.0.1:1", "[::1]:3"],
         "network.checkpoint" => return [1, 2, 3].map(|height| format!("{height}:{}", "ab".repeat(64))),
         "api.cors" => ["any", "https://a.example", "https://a.example,http://b.example:1"],
-        "api.dashboard" | "query.enabled" => ["false", "false", "false"],
+        "api.dashboard" | "query.enabled" | "snapshots.serve" => ["false", "false", "false"],
         "containers.sweep" | "api.login" => ["true", "true", "true"],
         "query.concurrent" | "query.answer_mib" => ["3", "4", "5"],
         "log.format" => ["json", "json", "json"],
