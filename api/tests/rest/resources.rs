@@ -159,6 +159,7 @@ async fn a_lone_node_has_a_status_and_no_peers() {
             "quorum": 1, "role": "leader", "time_ms": "1500", "validators": 1, "version": env!("CARGO_PKG_VERSION"), "view": "7",
             "may_fail": 0, "network_state": "STABLE", "is_ready": true, "obstacle": null, "voting": 1,
             "leader_name": "n1", "validator_name": "n1", "disk_free_bytes": "1073741824", "uptime_seconds": uptime,
+            "ids_height": "0",
         },
         "peers": [],
     });

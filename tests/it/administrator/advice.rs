@@ -99,7 +99,7 @@ fn finish_rollback(machine: &mut Machine, command: &str) {
     let ran = machine.dgt_at_home(command);
     if ran.code != Some(0) {
         // A node that does not have the block begins again with an empty folder.
-        assert!(["newest block is", "base"].iter().any(|it| ran.stderr.contains(it)), "{ran:?}");
+        assert!(["newest block is", "no blocks up to"].iter().any(|it| ran.stderr.contains(it)), "{ran:?}");
         machine.empty();
     }
     // With saved keys, nothing shows that the node has voted since the rollback.
