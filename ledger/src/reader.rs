@@ -64,6 +64,11 @@ impl CommittedStores {
     pub(crate) fn place_of<I: Id>(&self, id: &I, key: &IdKey) -> Result<Option<I::Place>, StoreError> {
         match self.complete_ids() {
             Some(ids) => Ok(ids.find(key)?.and_then(ChainPosition::of_logged)),
+            None if self.ids.is_none()
+                && schema::format_of(&self.block.newest().read()?)? >= schema::IDS_FORMAT_VERSION =>
+            {
+                Err(StoreError::IdsBehind)
+            }
             None => self.recent.place_of(&self.block, id),
         }
     }

@@ -68,7 +68,8 @@ pub fn delete_old_finalizations(ledger: &Ledger) -> Result<(), StoreError> {
                 Err(StoreError::Pruned { .. }) => {
                     deletions.push((RecordKey::FinalizedAt { height }.encode(), None));
                 }
-                kept => drop(kept?),
+                Err(error) => return Err(error),
+                Ok(_) => {}
             }
             next = height.saturating_add(1);
         }

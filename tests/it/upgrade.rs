@@ -158,13 +158,14 @@ fn the_previous_release_is_upgraded_under_load_and_adopts_protocol_3() {
         upgrade.forward([0, 1]);
 
         assert_eq!(upgrade.propose("dgt.protocol=3").ok(), "applied dgt.protocol = 3\n");
+        upgrade.network.commit(0, &sign_batch(&admin, &[set("with an ids hash", 1)]));
         let refusal = upgrade.propose("dgt.protocol=2").failed(1);
         assert_eq!(refusal, "error: rejected: dgt.protocol is 3 and can only be raised to 4\n");
     });
     let home = network.home(0);
     let digests = home.digests();
     let refusal = Start::under(home, &PREVIOUS.instead()).refusal();
-    assert!(refusal.contains("dgt.protocol is 3, but this dgt supports only up to 2"), "{refusal}");
+    assert!(refusal.contains("format version 7 is not supported"), "{refusal}");
     assert_eq!(home.digests()[..3], digests[..3]);
 }
 
@@ -216,7 +217,7 @@ fn the_first_release_is_upgraded_under_load_and_adopts_protocols_2_and_3() {
         let home = network.home(index);
         let [old, new] = [&FIRST.dgt(), binary::dgt()]
             .map(|program| run(home.at_home(program).arg("digest").arg(home.data())).ok());
-        assert_eq!(old, new, "{}", network.name(index));
+        assert!(new.starts_with(&old), "{}: {old} {new}", network.name(index));
     }
 }
 

@@ -14,6 +14,8 @@ pub const MERKLE: &str = "merkle-01.lmdb";
 pub const RECEIPTS: &str = "txn-receipts-01.lmdb";
 /// The vote store.
 pub const CONSENSUS: &str = "pbft_consensus-01.lmdb";
+/// The id store. A node without a base can do without it, so scripts need only [`FILES`].
+pub const IDS: &str = "ids-01.lmdb";
 pub const FILES: [&str; 4] = [BLOCK, MERKLE, RECEIPTS, CONSENSUS];
 
 /// Runs `mdb_dump -n FILE`.

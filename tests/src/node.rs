@@ -107,7 +107,7 @@ impl Home {
     pub fn digests(&self) -> [String; 4] {
         let printed = self.dgt([OsStr::new("digest"), self.data().as_os_str()]).ok();
         let digests = printed.lines().filter_map(|line| line.split(' ').next()).map(str::to_owned);
-        digests.collect::<Vec<_>>().try_into().expect("four digests")
+        digests.take(4).collect::<Vec<_>>().try_into().expect("four digests")
     }
 }
 
@@ -343,7 +343,7 @@ fn lines(stream: impl Read + Send + 'static) -> Receiver<String> {
     receiver
 }
 
-/// Copies the four stores into a folder, replacing any stores that are already there.
+/// Copies the stores into a folder, replacing any stores that are already there.
 pub fn copy_files(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).expect("creating the folder");
     let [names, old] = [from, to].map(|folder| FileName::all_in(folder).expect("listing the folder"));

@@ -15,6 +15,7 @@ use std::time::{Duration, Instant};
 use consensus::Record;
 use consensus::evidence::Evidence;
 use genesis::NetworkFile;
+use ledger::backup::{digest, has_settled_ids};
 use ledger::store::{ConsensusFile, Durability, File, FileOptions};
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
@@ -26,7 +27,7 @@ use txfamilies::sign_batch;
 
 use crate::binary::{self, Ran, run};
 use crate::client::{Client, HeadBlock, Outcome};
-use crate::lmdb::{self, BLOCK, CONSENSUS, MERKLE, RECEIPTS};
+use crate::lmdb::{self, BLOCK, CONSENSUS, IDS, MERKLE, RECEIPTS};
 use crate::load::{key, set};
 use crate::node::{self, Home, Node, Start};
 use crate::tools;
@@ -348,6 +349,13 @@ impl Testnet {
             let [block, merkle, receipts, _votes] = home.digests();
             [block, merkle, receipts]
         };
+        let ids = |index| {
+            let home = self.home(index);
+            has_settled_ids(&home.data())
+                .expect("reading the format")
+                .then(|| digest(&home.file(IDS)).expect("a digest"))
+        };
+        assert!((1..self.len()).all(|index| ids(index) == ids(0)), "the id stores differ");
         let first = digests(0);
         for index in 1..self.len() {
             assert_eq!(

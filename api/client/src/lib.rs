@@ -12,6 +12,7 @@ mod reads;
 mod request;
 mod runs;
 mod signing;
+mod snapshots;
 mod submit;
 mod subscription;
 mod transport;

@@ -41,6 +41,16 @@ pub fn digest_store(directory: &Path, kind: FileKind) -> Result<FileDigest, Stor
     Ok(hasher.finish())
 }
 
+/// Whether the folder has an id store that is equal on all nodes. Before protocol 3, a node may still be computing it.
+/// The caller must hold the directory's lock, and have checked the block store's pages.
+pub fn has_settled_ids(directory: &Path) -> Result<bool, StoreError> {
+    let [blocks, ids] =
+        [FileKind::Block, FileKind::Ids].map(|kind| FileName::newest_in(directory, kind).path_in(directory));
+    Ok(blocks.exists()
+        && ids.exists()
+        && schema::format_of(&File::open_existing(&blocks)?.read()?)? >= schema::IDS_FORMAT_VERSION)
+}
+
 /// The digest of the blocks, or of their receipts, from a height on. It is equal on all nodes that have these blocks,
 /// whatever their bases. The caller must hold the directory's lock.
 pub fn digest_from(directory: &Path, kind: FileKind, from: u64) -> Result<FileDigest, StoreError> {

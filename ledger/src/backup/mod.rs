@@ -6,7 +6,7 @@ mod rollback;
 mod set;
 mod verify;
 
-pub use digest::{FileDigest, digest, digest_from, digest_state, digest_store};
+pub use digest::{FileDigest, digest, digest_from, digest_state, digest_store, has_settled_ids};
 pub use dump::{
     DumpError, DumpReader, Encoding, Existing, LoadReport, MAX_VALUE_BYTES, Replace, dump, load, merge,
     open_dump, write_held_dump,

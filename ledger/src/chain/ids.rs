@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use super::Ledger;
-use crate::ids::IdStore;
+use crate::ids::{IdStore, SPARE_BYTES};
 use crate::index::SLICES;
 use crate::store::StoreError;
 
@@ -17,8 +17,11 @@ impl Ledger {
     /// A long piece fails once `go_on` returns `false`.
     pub fn tend_ids(&self, go_on: &dyn Fn() -> bool) -> Result<bool, StoreError> {
         let was_complete = self.ids().is_complete();
-        if !was_complete && self.ids().extend(&self.committed.block)? {
-            tracing::info!(blocks = self.ids().len(), "the id log is complete");
+        if !was_complete {
+            self.ids().log().file().require_room(SPARE_BYTES)?;
+            if self.ids().extend(&self.committed.block)? {
+                tracing::info!(blocks = self.ids().len(), "the id log is complete");
+            }
         }
         Ok(self.ids().tend(go_on)? || !was_complete)
     }

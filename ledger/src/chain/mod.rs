@@ -22,7 +22,7 @@ pub(crate) use init::MADE;
 pub use moment::{Moment, MomentFile};
 pub use options::{GenesisBlock, OpenOptions};
 pub(crate) use records::for_each_receipt_record;
-pub(crate) use stores::{check_lineage, open_id_log};
+pub(crate) use stores::{check_heads, check_lineage, open_id_log};
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -55,13 +55,15 @@ impl<'a> Moment<'a> {
         for newest in [stores.block.last(), stores.receipts.last()] {
             files.push(MomentFile { name: newest.name, closed: None, records: newest.file.hold()? });
         }
+        let mut format = schema::format_of(&stores.block.newest().read()?)?;
+        // Until protocol 3, a node may return to a release that refuses a set with an id store.
+        let ids = ids.filter(|_| format >= schema::IDS_FORMAT_VERSION);
         let single = [(FileKind::Merkle, &stores.merkle), (FileKind::Consensus, votes.file())];
         for (kind, file) in single.into_iter().chain(ids.map(|log| (FileKind::Ids, log.file()))) {
             files.push(MomentFile { name: FileName::first(kind), closed: None, records: file.hold()? });
         }
         let head = stores.block.last().head()?;
         let network_id = schema::network_of(stores.block.newest(), FileKind::Block)?;
-        let mut format = schema::format_of(&stores.block.newest().read()?)?;
         let closed_files: Vec<_> = stores.block.closed().chain(stores.receipts.closed()).collect();
         drop(writing);
         for closed in closed_files {

@@ -106,24 +106,9 @@ impl Ledger {
         let blocks = Head::of(block)?.ok_or_else(|| {
             StoreError::damaged(block.name(), "head", "missing although the file has blocks")
         })?;
-        let base = self.reader().base();
         let mut behind = blocks.height + 1;
         for file in [receipts, merkle] {
             match Head::of(file)? {
-                Some(ahead) if ahead.height > blocks.height => {
-                    let height = ahead.height;
-                    let blocks = blocks.height;
-                    return Err(LedgerError::Ahead { file: file.name().to_owned(), height, blocks });
-                }
-                found
-                    if let Some(base) = base
-                        && found.is_none_or(|head| head.height < base) =>
-                {
-                    return Err(LedgerError::BelowBase {
-                        cause: format!("{} is too old", file.name()),
-                        base,
-                    });
-                }
                 Some(head) if head != self.head_at(head.height)? => {
                     let reason = "does not match the block at that height in the block file";
                     return Err(StoreError::damaged(file.name(), "head", reason).into());

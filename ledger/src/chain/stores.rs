@@ -7,6 +7,7 @@ use ledger_types::Lineage;
 use super::{LedgerError, OpenOptions, pages};
 use crate::ids::{IdLog, IdStore};
 use crate::memory;
+use crate::place::Head;
 use crate::reader::CommittedStores;
 use crate::state::Top;
 use crate::store::{
@@ -50,6 +51,8 @@ pub(super) fn open_stores(
     schema::check_meta(block.newest(), FileKind::Block, network_id)?;
     schema::check_meta(receipts.newest(), FileKind::Receipts, network_id)?;
     schema::check_meta(&merkle, FileKind::Merkle, network_id)?;
+    // Everything from here on can delete something, so it must be known that the files belong together.
+    check_heads(&block, [receipts.newest(), &merkle])?;
     require_id_log(directory, &block)?;
     let ids = Some(IdStore::open(IdLog::new(open_first(FileKind::Ids)?), directory, &block, network_id)?);
     block.recover()?;
@@ -59,15 +62,33 @@ pub(super) fn open_stores(
     Ok((CommittedStores { block, receipts, merkle, ids, head, epoch, recent, top, _lock: lock }, consensus))
 }
 
+/// Checks that the other stores end between the base and the head of the block store.
+pub(crate) fn check_heads(blocks: &NumberedStore, others: [&File; 2]) -> Result<(), LedgerError> {
+    let Some(head) = Head::of(blocks.newest())? else { return Ok(()) };
+    for file in others {
+        let height = Head::of(file)?.map(|head| head.height);
+        if let Some(height) = height.filter(|height| *height > head.height) {
+            return Err(LedgerError::Ahead { file: file.name().to_owned(), height, blocks: head.height });
+        }
+        if let Some(base) = blocks.base().map(Base::height).filter(|base| height < Some(*base)) {
+            return Err(LedgerError::BelowBase { cause: format!("{} is too old", file.name()), base });
+        }
+    }
+    Ok(())
+}
+
 /// Opens the id log of a stopped node, if it has one. The caller must have checked its pages.
 pub(crate) fn open_id_log(directory: &Path, blocks: &NumberedStore) -> Result<Option<IdLog>, StoreError> {
     if !require_id_log(directory, blocks)? {
         return Ok(None);
     }
     let log = IdLog::new(File::open_existing(&FileName::first(FileKind::Ids).path_in(directory))?);
+    if blocks.base().is_some() {
+        log.common_end(blocks)?;
+    }
     if log.file().read()?.is_empty()? {
         // A first start after an upgrade was interrupted.
-        return log.common_end(blocks).map(|_| None);
+        return Ok(None);
     }
     schema::network_of(log.file(), FileKind::Ids).map(|_| Some(log))
 }

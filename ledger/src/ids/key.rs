@@ -35,11 +35,6 @@ impl IdKey {
         key[4..].copy_from_slice(&sha256(&[&[kind], id]).0[..Self::LEN - 4]);
         Self(key)
     }
-
-    /// The first eight bytes, by which segments are sorted.
-    pub(super) fn short(&self) -> u64 {
-        u64::from_be_bytes(std::array::from_fn(|at| self.0[at]))
-    }
 }
 
 /// What a key stands for.

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, RwLock};
 
+use super::salt::Salt;
 use super::segment::{Record, Segment, fingerprint};
 use super::{IdKey, IdList, IdLog, IdPlace};
 use crate::store::StoreError;
@@ -22,9 +23,12 @@ pub(super) struct Lookup {
     log: IdLog,
     /// Where new segments are written.
     folder: PathBuf,
+    salt: Salt,
     layers: RwLock<Layers>,
     /// Held while a full table is written. Segments are merged without it, so a long merge delays no table.
     flushing: Mutex<()>,
+    /// Held while the log is searched in place of a damaged segment, so that such searches take one core at most.
+    searching: Mutex<()>,
 }
 
 /// Oldest first.
@@ -44,7 +48,7 @@ struct Table {
 impl Lookup {
     /// Adds the list that was last appended to the log.
     pub(super) fn add(&self, height: u64, list: &IdList) {
-        let records: Vec<Record> = records_of(height, list).collect();
+        let records: Vec<Record> = self.records_of(height, list).collect();
         let mut layers = self.layers.write();
         layers.newest.records.extend(records);
         layers.newest.heights.end = height + 1;
@@ -56,9 +60,10 @@ impl Lookup {
     }
 
     pub(super) fn find(&self, key: &IdKey) -> Result<Option<IdPlace>, StoreError> {
-        let id = fingerprint(key.short());
+        let short = self.salt.short(key);
+        let id = fingerprint(short);
         let may_have = |segment: &Segment| segment.filter().may_have(id);
-        for record in self.records(&(key.short()..=key.short()), usize::MAX, may_have)? {
+        for record in self.records(&(short..=short), usize::MAX, may_have)? {
             let keys = self.log.keys_of_part(record.height(), record.part())?;
             if let Some((_, place)) = keys.into_iter().find(|(found, _)| found == key) {
                 return Ok(Some(place));
@@ -74,7 +79,9 @@ impl Lookup {
         let mut places = Vec::new();
         for record in records.into_iter().take(limit) {
             let keys = self.log.keys_of_part(record.height(), record.part())?.into_iter();
-            places.extend(keys.filter(|(key, _)| key.short() == record.short()).map(|(_, place)| place));
+            places.extend(
+                keys.filter(|(key, _)| self.salt.short(key) == record.short()).map(|(_, place)| place),
+            );
         }
         Ok(places)
     }
@@ -98,17 +105,20 @@ impl Lookup {
             match segment.range(&range, limit) {
                 Ok(records) => found.extend(records),
                 // Slow, but right. The segment is now known to be damaged, and is soon replaced.
-                Err(_) => self.log.for_each_list(segment.heights().clone(), |height, list| {
-                    found.extend(records_of(height, list).filter(|record| range.contains(record)));
-                    Ok(())
-                })?,
+                Err(_) => {
+                    let _searching = self.searching.lock();
+                    self.log.for_each_list(segment.heights().clone(), |height, list| {
+                        found.extend(self.records_of(height, list).filter(|record| range.contains(record)));
+                        Ok(())
+                    })?;
+                }
             }
         }
         found.extend(newer);
         Ok(found)
     }
-}
 
-fn records_of(height: u64, list: &IdList) -> impl Iterator<Item = Record> {
-    list.keys_by_part(height).map(move |(key, part)| Record::new(&key, height, part))
+    fn records_of(&self, height: u64, list: &IdList) -> impl Iterator<Item = Record> {
+        list.keys_by_part(height).map(move |(key, part)| Record::new(self.salt.short(&key), height, part))
+    }
 }

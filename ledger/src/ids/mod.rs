@@ -12,6 +12,7 @@ mod key;
 mod list;
 mod log;
 mod lookup;
+mod salt;
 mod segment;
 mod store;
 #[cfg(test)]
@@ -23,3 +24,6 @@ pub(crate) use list::IdList;
 pub(crate) use log::{IdLog, LogEnd};
 pub use lookup::FOLDER;
 pub(crate) use store::IdStore;
+
+/// Work on the log that can wait leaves so much of the disk free, so that it never takes the room of a vote.
+pub(crate) const SPARE_BYTES: u64 = 256 << 20;

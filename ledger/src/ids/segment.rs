@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use ledger_types::Hash;
 use ledger_types::hash::sha256;
 
-use super::IdKey;
+use super::salt::Salt;
 use crate::durable::TempFile;
 use crate::store::filter::{FilterWriter, Fingerprint, StoredFilter};
 
@@ -28,13 +28,13 @@ const FILTER_WINDOW_BYTES: usize = 64 << 20;
 /// One large sync would delay the votes of a node that uses the same disk.
 const PAGES_PER_SYNC: usize = 4096;
 
-/// Where the log has a key: the key's first 8 bytes, the height in 5 bytes, and the part in 3.
+/// Where the log has a key: its [short form](Salt::short) in 8 bytes, the height in 5 bytes, and the part in 3.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Record(u128);
 
 impl Record {
-    pub(super) fn new(key: &IdKey, height: u64, part: u32) -> Self {
-        Self(u128::from(key.short()) << 64 | u128::from(height << 24) | u128::from(part))
+    pub(super) fn new(short: u64, height: u64, part: u32) -> Self {
+        Self(u128::from(short) << 64 | u128::from(height << 24) | u128::from(part))
     }
 
     /// All records whose keys begin with one of `shorts`.
@@ -64,8 +64,8 @@ pub(super) struct Extent {
 
 impl Extent {
     /// `last` is the ids hash of the last block.
-    pub(super) fn new(heights: Range<u64>, last: &Hash) -> Self {
-        Self { identity: sha256(&[b"dgt-segment", &heights.start.to_be_bytes(), &last.0]), heights }
+    pub(super) fn new(heights: Range<u64>, last: &Hash, salt: Salt) -> Self {
+        Self { identity: sha256(&[b"dgt-segment", &salt.0, &heights.start.to_be_bytes(), &last.0]), heights }
     }
 
     /// The heights in the name of a segment's file.
@@ -126,7 +126,9 @@ impl Segment {
         let mut next_pass = Some(filter);
         while let Some(mut filter) = next_pass {
             for page in 0..pages.fences.len() {
-                unless_stopped(go_on)?;
+                if page.is_multiple_of(PAGES_PER_SYNC) {
+                    unless_stopped(go_on)?;
+                }
                 pages.read(page)?.into_iter().for_each(|record| filter.add(fingerprint(record.short())));
             }
             next_pass = filter.end_pass()?;

@@ -60,7 +60,10 @@ impl IdStore {
         let log = match found {
             Some(log) if end.next == blocks.next_height()? && end.next == log.len()? => log,
             found => {
-                let failed = StoreError::io(scratch.0.display(), "copying the id store");
+                let failed = StoreError::io(
+                    scratch.0.display(),
+                    "computing the id log in this temporary folder (TMPDIR names another)",
+                );
                 let path = scratch.copy(found.as_ref().map(|log| log.file().path())).map_err(failed)?;
                 let log = IdLog::new(File::open_growing(&path, Durability::OnlySync, 0)?);
                 log.truncate(end.next, schema::network_of(blocks.newest(), FileKind::Block)?)?;

@@ -50,7 +50,7 @@ fn log_of(folder: &Path) -> PathBuf {
 
 fn segment_files(folder: &Path, extension: &str) -> Vec<PathBuf> {
     let files = fs::read_dir(folder.join(FOLDER)).unwrap().map(|entry| entry.unwrap().path());
-    files.filter(|path| path.extension().unwrap() == extension).collect()
+    files.filter(|path| path.extension().is_some_and(|it| it == extension)).collect()
 }
 
 fn check(folder: &Path) -> Result<Option<u64>, LedgerError> {
@@ -210,6 +210,13 @@ fn deleting_or_damaging_a_segment_changes_no_verdict() {
         assert_eq!(check(folder.path()).unwrap(), None);
         assert_knows(&open(folder.path()), 120);
     }
+}
+
+#[test]
+fn segments_are_built_again_if_their_salt_is_lost() {
+    let folder = chain(120);
+    fs::write(folder.path().join(FOLDER).join("salt"), [0; 16]).unwrap();
+    assert_knows(&open(folder.path()), 120);
 }
 
 #[test]
@@ -410,6 +417,27 @@ fn a_start_finishes_an_interrupted_pruning() {
     assert_eq!(check(folder.path()).unwrap(), Some(base));
     assert_eq!(open(folder.path()).reader().base(), Some(base));
     assert_eq!(FileName::all_in(folder.path()).unwrap(), left);
+}
+
+#[test]
+fn a_refused_start_deletes_nothing() {
+    let [folder, old] = [chain(150), crate::testing::chain_of(5, 0)];
+    prune(folder.path(), u64::MAX);
+    let restore =
+        |kind: FileKind| fs::copy(old.path().join(kind.file_name()), folder.path().join(kind.file_name()));
+    for (kind, cause) in [(FileKind::Block, "restored beside newer files"), (FileKind::Merkle, "is too old")]
+    {
+        restore(kind).unwrap();
+        let refusal = Ledger::open(&options(folder.path())).err().unwrap().to_string();
+        assert!(refusal.contains(cause), "{refusal}");
+        assert!(folder.path().join("block-01.lmdb").exists());
+    }
+
+    let folder = chain(10);
+    let ids = digest_store(folder.path(), FileKind::Ids).unwrap();
+    fs::copy(old.path().join("block-01.lmdb"), folder.path().join("block-01.lmdb")).unwrap();
+    assert!(Ledger::open(&options(folder.path())).is_err());
+    assert_eq!(digest_store(folder.path(), FileKind::Ids).unwrap(), ids);
 }
 
 #[test]

@@ -92,6 +92,8 @@ impl ChunkWriter<'_> {
             let (address, value) = self.change(record?)?;
             fan.push(&address, value.as_deref())?;
         }
+        // Otherwise each level of the tree would keep its own copy on the disk.
+        drop(spill);
         Ok(fan)
     }
 

@@ -84,7 +84,7 @@ impl VoteStoreFate {
         match self {
             Self::Kept => return Ok(()),
             Self::SetAside => {
-                rename(path, &path.with_extension("damaged")).map_err(SnapshotError::io(path))?
+                rename(path, &path.with_extension("damaged")).map_err(SnapshotError::io(path))?;
             }
             Self::Created | Self::Emptied => {}
         }

@@ -28,6 +28,13 @@ pub(super) fn check_size(file: &File, bytes: u64) -> Result<(), StoreError> {
     }
 }
 
+impl File {
+    /// Fails unless the file's disk has so many bytes free.
+    pub(crate) fn require_room(&self, bytes: u64) -> Result<(), StoreError> {
+        require(self, bytes)
+    }
+}
+
 fn require(file: &File, reserve_bytes: u64) -> Result<(), StoreError> {
     let path = file.path();
     let free_bytes = free_bytes(path.parent().unwrap_or(path))

@@ -20,7 +20,7 @@ const EPOCHS_FORMAT_VERSION: u32 = 5;
 pub(crate) const CLOSED_FORMAT_VERSION: u32 = 6;
 /// The format version of a block store with blocks of protocol 3. Earlier releases refuse it: they would look for ids
 /// in the index, and for blocks below a base.
-const IDS_FORMAT_VERSION: u32 = 7;
+pub(crate) const IDS_FORMAT_VERSION: u32 = 7;
 /// The position of the format version in the meta record.
 const META_VERSION: Range<usize> = 5..9;
 const MAGIC: &[u8; 4] = b"dgt\0";

@@ -44,6 +44,7 @@ mod readable;
 mod setting_slips;
 mod short_ids;
 mod signing;
+mod snapshots;
 mod sources;
 mod submit;
 mod verification;

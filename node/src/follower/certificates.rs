@@ -7,7 +7,8 @@ use consensus::store::VoteStore as _;
 use consensus::{Change, Record, RecordKey};
 use ledger::Ledger;
 use ledger::store::StoreError;
-use ledger_types::Rollback;
+use ledger_types::certificate::Certificate;
+use ledger_types::{BlockHeader, Rollback};
 
 use crate::runs::VerifiedRun;
 use crate::votes::{LiveVotes, finalization};
@@ -56,12 +57,23 @@ impl CertificateWriter {
                 }
             }
         }
+        self.write_with_floor(changes, run.last(), run.certificate())
+    }
+
+    /// Durably writes `changes`, and raises the floor to `last`, which `certificate` or a rollback has made final.
+    pub(crate) fn write_with_floor(
+        &mut self,
+        mut changes: Vec<Change>,
+        last: &BlockHeader,
+        certificate: Option<&Certificate>,
+    ) -> Result<(), StoreError> {
+        let proof = certificate.and_then(|it| Some((it, it.certified().candidate()?)));
         // A certificate from before a rollback still proves that old blocks are final, but consensus must not resume
         // from it.
         let current =
             proof.filter(|(_, finalized)| self.origin.is_none_or(|origin| finalized.height > origin.height));
-        let view = current.map_or(run.last().view, |(_, finalized)| finalized.view);
-        let epoch = run.last().epoch;
+        let view = current.map_or(last.view, |(_, finalized)| finalized.view);
+        let epoch = last.epoch;
         if (epoch, view) > self.floor {
             let highest = current.map(|(certificate, _)| Record::Certificate(certificate.clone()));
             changes.extend(self.highest.map(Change::Delete));

@@ -2,7 +2,7 @@
 
 use ledger::store::{FileKind, FileName};
 use tests::lmdb::{self, MERKLE};
-use tests::node::{Start, copy_files};
+use tests::node::{Home, Start, copy_files};
 
 use super::common::{PRUNE_ALL, add_blocks, assert_says, base_of, dgt, on_folder, prunable};
 
@@ -14,7 +14,7 @@ fn a_pruned_node_is_compared_verified_and_restored_but_not_rebuilt() {
     copy_files(&home.data(), &whole.data());
     on_folder(home, PRUNE_ALL).ok();
 
-    let digest = |home: &tests::node::Home, flags: &str| {
+    let digest = |home: &Home, flags: &str| {
         let printed = dgt(home, &format!("digest {} {flags}", home.data().display())).ok();
         printed.replace(home.data().to_str().unwrap(), "")
     };

@@ -2,7 +2,7 @@
 
 use tests::binary::run;
 use tests::feed::feed_command;
-use tests::node::Home;
+use tests::node::{Home, Start};
 use tests::postgres::Postgres;
 use tests::testnet::Testnet;
 
@@ -48,7 +48,7 @@ fn a_replica_and_an_archive_ask_the_next_source_and_say_what_to_do_without_one()
     assert!(!network.stop(0).contains("ERROR"));
     let start = |block: &str| {
         let setting = format!("--set=network.checkpoint={}:{block}", past.height);
-        tests::node::Start::as_settled(network.home(0), &[]).arg(setting)
+        Start::as_settled(network.home(0), &[]).arg(setting)
     };
     start(&past.block).serve().stop();
     assert_says(&start(&"ab".repeat(64)).refusal(), "this node has another history");

@@ -1,5 +1,7 @@
 //! Repetitions, and scenarios that have to wait.
 
+mod network;
+
 use tests::binary::{self, run};
 use tests::faults::Operation::{Open, Sync, Through, Write};
 use tests::faults::{Action, Faults, Rule};
@@ -32,9 +34,9 @@ fn a_kill_at_any_step_leaves_the_old_ledger_or_the_pruned_one() {
     let files =
         [BLOCK, RECEIPTS, "block-02.lmdb", "txn-receipts-02.lmdb", "ids-01.lmdb", MERKLE, CONSENSUS, "data"];
     let mut outcomes = Vec::new();
-    for (file, operation) in
-        files.into_iter().flat_map(|file| [Open, Write, Through, Sync].map(|it| (file, it)))
-    {
+    let steps = files.into_iter().flat_map(|file| [Write, Through, Sync].map(|it| (file, it)));
+    // The vote store is opened before the pruning, and again after it.
+    for (file, operation) in steps.chain([(CONSENSUS, Open)]) {
         for skip in 0.. {
             copy(&saved, home);
             let rule = Rule::new(file, operation, Action::Kill).after(skip);
@@ -87,9 +89,9 @@ fn a_validator_that_no_peer_can_serve_is_told_to_install_a_snapshot() {
                 let mut network = start(4);
                 network.commit(0, &batch("seen by all"));
                 if is_wiped {
-                    network.wipe(3)
+                    network.wipe(3);
                 } else {
-                    drop(network.stop(3))
+                    network.stop(3);
                 }
                 if has_boundary {
                     end_epoch(&network);

@@ -6,5 +6,4 @@ mod files;
 mod followers;
 pub(crate) mod installed;
 mod long;
-mod network;
 mod reads;

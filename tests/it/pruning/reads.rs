@@ -6,6 +6,7 @@ use std::time::Duration;
 use component::proto::{self, MessageType};
 use dgt_client::api::ErrorKind;
 use serde_json::{Value, json};
+use tests::binary::Ran;
 use tests::client::Client;
 use tests::money::{Payer, batches, emission, payout};
 use tests::node::Home;
@@ -107,7 +108,7 @@ fn what_is_below_the_base_is_gone_and_everything_else_works() {
 }
 
 impl Site<'_> {
-    fn dgt(&self, line: &str) -> tests::binary::Ran {
+    fn dgt(&self, line: &str) -> Ran {
         dgt(self.home, &format!("{line} --url {}", self.client.url()))
     }
 

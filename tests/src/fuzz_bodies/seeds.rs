@@ -177,7 +177,7 @@ fn header(entry_count: usize, next_cfg_hash: Option<ConfigHash>) -> BlockHeader 
         receipts_root: Hash([7; 32]),
         cfg_hash: committee.cfg_hash(),
         next_cfg_hash,
-ids_hash: None,
+        ids_hash: None,
     }
 }
 

@@ -141,7 +141,7 @@ impl Manifest {
             return Err("a file is listed twice".to_owned());
         }
         // Only a chain of protocol 3 can have been pruned. Whether it was shows when the files are opened.
-        let oldest = listed.first().filter(|_| self.record_format > schema::CLOSED_FORMAT_VERSION);
+        let oldest = listed.first().filter(|_| self.record_format >= schema::IDS_FORMAT_VERSION);
         let first_pair = oldest.map_or(1, |name| name.number);
         let first =
             |kind: FileKind| FileName { kind, number: if kind.is_numbered() { first_pair } else { 1 } };

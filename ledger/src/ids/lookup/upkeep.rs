@@ -7,16 +7,17 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 use std::{fs, io};
 
-use parking_lot::Mutex;
-
-use super::{Lookup, TABLE_KEYS, Table, records_of};
-use crate::ids::IdLog;
+use super::{Lookup, TABLE_KEYS, Table};
+use crate::ids::salt::Salt;
 use crate::ids::segment::{Extent, Record, Segment};
+use crate::ids::{IdLog, SPARE_BYTES};
 use crate::memory;
 use crate::store::{RESERVE_BYTES, StoreError, free_bytes};
 
 /// So many keys are sorted in memory when segments are built from the log.
 const SORTED_KEYS: usize = 16 * TABLE_KEYS;
+/// A start keeps fewer keys than this in memory. So one that follows a full disk needs no room for segments.
+const UNWRITTEN_KEYS: usize = 8 * TABLE_KEYS;
 const MERGED: usize = 8;
 /// Segments are merged if the result is this many times as large as the largest of them. So a key is written again
 /// only a few times, however long the log grows.
@@ -28,8 +29,9 @@ impl Lookup {
     /// Uses the segments in `existing` that belong to this log, and builds the missing ones in `folder`.
     pub(in crate::ids) fn open(log: IdLog, existing: &Path, folder: &Path) -> Result<Self, StoreError> {
         let end = log.len()?;
+        let (layers, flushing, searching) = Default::default();
         let lookup =
-            Self { log, folder: folder.to_owned(), layers: Default::default(), flushing: Mutex::new(()) };
+            Self { log, folder: folder.to_owned(), salt: Salt::of(existing), layers, flushing, searching };
         let mut found: Vec<_> = files_in(existing).filter_map(|path| Extent::heights_of(&path)).collect();
         // A crash can leave the parts of a merged segment beside it.
         found.sort_by_key(|heights| (heights.start, Reverse(heights.end)));
@@ -40,22 +42,18 @@ impl Lookup {
                 && let Some(segment) =
                     Segment::open(existing, &lookup.extent(&heights)?, lookup.cache_for(&heights))
             {
-                lookup.build(next..heights.start)?;
+                lookup.build(next..heights.start, &|| true)?;
                 lookup.replace(vec![segment]);
                 next = heights.end;
             }
         }
         let mut newest = Table { heights: end..end, records: BTreeSet::new() };
         lookup.for_each_sorted(next..end, |heights, records| {
-            if records.len() < TABLE_KEYS {
+            if records.len() < UNWRITTEN_KEYS {
                 newest = Table { heights, records: records.into_iter().collect() };
             } else {
-                lookup.replace(vec![lookup.create(
-                    &heights,
-                    records.len(),
-                    records.into_iter().map(Ok),
-                    &|| true,
-                )?]);
+                let cache_bytes = lookup.cache_for(&heights);
+                lookup.replace(vec![lookup.create_of(&heights, records, cache_bytes, &|| true)?]);
             }
             Ok(())
         })?;
@@ -73,8 +71,13 @@ impl Lookup {
     pub(in crate::ids) fn flush(&self) -> Result<bool, StoreError> {
         let _flushing = self.flushing.lock();
         let Some(table) = self.layers.read().full.first().cloned() else { return Ok(false) };
-        let records = table.records.iter().copied().map(Ok);
-        self.replace(vec![self.create(&table.heights, table.records.len(), records, &|| true)?]);
+        let records = table.records.iter().copied().collect();
+        self.replace(vec![self.create_of(
+            &table.heights,
+            records,
+            self.cache_for(&table.heights),
+            &|| true,
+        )?]);
         self.layers.write().full.remove(0);
         Ok(true)
     }
@@ -82,9 +85,11 @@ impl Lookup {
     /// Does the most urgent piece of work, and returns whether there was any. Only one thread may call it.
     pub(in crate::ids) fn tend(&self, go_on: &dyn Fn() -> bool) -> Result<bool, StoreError> {
         let segments = self.layers.read().segments.clone();
+        // Tables fill up during long work. If one cannot be written, the next call reports that.
+        let go_on = || go_on() && self.flush().is_ok();
         if let Some(damaged) = segments.iter().find(|segment| segment.is_damaged()) {
             tracing::warn!(file = %damaged.files()[0].display(), "a segment is damaged; building it again");
-            self.build(damaged.heights().clone())?;
+            self.build(damaged.heights().clone(), &go_on)?;
         } else if !self.flush()? {
             let size = |window: &[Arc<Segment>]| window.iter().map(|segment| segment.len()).sum::<usize>();
             let is_even =
@@ -93,9 +98,10 @@ impl Lookup {
                 return Ok(false);
             };
             let heights = window[0].heights().start..window[MERGED - 1].heights().end;
-            // Tables fill up meanwhile. If one cannot be written, the next call reports that.
-            let go_on = || go_on() && self.flush().is_ok();
-            match self.create(&heights, size(window), merge(window), &go_on) {
+            // A merge is never urgent, so it gives way when the disk fills up.
+            let go_on = || go_on() && self.require_room(SPARE_BYTES).is_ok();
+            self.require_room(Segment::bytes_for(size(window)) + SPARE_BYTES)?;
+            match self.create(&heights, merge(window), self.cache_for(&heights), &go_on) {
                 Err(_) if window.iter().any(|segment| segment.is_damaged()) => {}
                 merged => self.replace(vec![merged?]),
             }
@@ -110,10 +116,12 @@ impl Lookup {
     }
 
     /// Builds the segments of these heights from the log.
-    fn build(&self, heights: Range<u64>) -> Result<(), StoreError> {
-        let mut built = Vec::new();
+    fn build(&self, heights: Range<u64>, go_on: &dyn Fn() -> bool) -> Result<(), StoreError> {
+        let (mut built, mut cache_bytes) = (Vec::new(), self.cache_for(&heights));
         self.for_each_sorted(heights, |heights, records| {
-            built.push(self.create(&heights, records.len(), records.into_iter().map(Ok), &|| true)?);
+            let segment = self.create_of(&heights, records, cache_bytes, go_on)?;
+            cache_bytes -= segment.filter().cache_bytes();
+            built.push(segment);
             Ok(())
         })?;
         self.replace(built);
@@ -128,7 +136,7 @@ impl Lookup {
     ) -> Result<(), StoreError> {
         let (mut first, mut records) = (heights.start, Vec::new());
         self.log.for_each_list(heights.clone(), |height, list| {
-            records.extend(records_of(height, list));
+            records.extend(self.records_of(height, list));
             if records.len() < SORTED_KEYS && height + 1 < heights.end {
                 return Ok(());
             }
@@ -137,23 +145,42 @@ impl Lookup {
         })
     }
 
+    fn create_of(
+        &self,
+        heights: &Range<u64>,
+        records: Vec<Record>,
+        cache_bytes: usize,
+        go_on: &dyn Fn() -> bool,
+    ) -> Result<Segment, StoreError> {
+        // Votes and blocks need the room more.
+        self.require_room(Segment::bytes_for(records.len()) + 2 * RESERVE_BYTES)?;
+        self.create(heights, records.into_iter().map(Ok), cache_bytes, go_on)
+    }
+
     fn create(
         &self,
         heights: &Range<u64>,
-        count: usize,
         records: impl Iterator<Item = io::Result<Record>>,
+        cache_bytes: usize,
         go_on: &dyn Fn() -> bool,
     ) -> Result<Segment, StoreError> {
         let extent = self.extent(heights)?;
-        let create = || {
-            fs::create_dir_all(&self.folder)?;
-            // Votes and blocks need the room more.
-            if free_bytes(&self.folder)? < Segment::bytes_for(count) + RESERVE_BYTES {
-                return Err(io::ErrorKind::StorageFull.into());
-            }
-            Segment::create(&self.folder, &extent, records, self.cache_for(heights), go_on)
-        };
-        create().map_err(|source| StoreError::NoSegment { folder: self.folder.clone(), source })
+        let created = self.salt.store(&self.folder);
+        created
+            .and_then(|()| Segment::create(&self.folder, &extent, records, cache_bytes, go_on))
+            .map_err(|source| self.failed(source))
+    }
+
+    /// Creates the folder, and fails unless its disk has so many bytes free.
+    fn require_room(&self, bytes: u64) -> Result<(), StoreError> {
+        match fs::create_dir_all(&self.folder).and_then(|()| free_bytes(&self.folder)) {
+            Ok(free) if free >= bytes => Ok(()),
+            found => Err(self.failed(found.err().unwrap_or_else(|| io::ErrorKind::StorageFull.into()))),
+        }
+    }
+
+    fn failed(&self, source: io::Error) -> StoreError {
+        StoreError::NoSegment { folder: self.folder.clone(), source }
     }
 
     /// Puts consecutive segments in the place of those that cover the same blocks, and deletes these.
@@ -181,7 +208,7 @@ impl Lookup {
     }
 
     fn extent(&self, heights: &Range<u64>) -> Result<Extent, StoreError> {
-        Ok(Extent::new(heights.clone(), &self.log.hash_at(heights.end - 1)?))
+        Ok(Extent::new(heights.clone(), &self.log.hash_at(heights.end - 1)?, self.salt))
     }
 
     /// The memory that the segments of other heights leave for a filter.

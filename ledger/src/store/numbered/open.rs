@@ -183,7 +183,7 @@ fn open_file(path: &Path, has_successor: bool, open: OpenNewest<'_>) -> Result<F
 }
 
 /// Opens a closed file. Checks its length first, because operators copy closed files and a copy may be truncated.
-fn open_closed(path: &Path) -> Result<File, StoreError> {
+pub(super) fn open_closed(path: &Path) -> Result<File, StoreError> {
     pages::check_length(path)?;
     File::open_closed(path)
 }

@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use super::open::open_closed;
 use super::{NumberedFile, NumberedStore};
 use crate::durable::{TempFile, unless_missing};
 use crate::store::filter::{FileIds, Fingerprint};
@@ -87,13 +88,28 @@ impl NumberedStore {
         self.remove_leftovers()
     }
 
-    /// Removes the files that have a lower number.
+    /// Removes the files that have a lower number. Pruning drops only closed files, so any other was put there later.
     pub(crate) fn remove_below(&self, number: u16) -> Result<(), StoreError> {
-        let names =
-            FileName::all_in(&self.directory).map_err(StoreError::io(self.directory.display(), "listing"))?;
-        let mut pruned = names.into_iter().filter(|name| name.kind == self.kind && name.number < number);
-        pruned
-            .try_for_each(|name| name.remove_from(&self.directory).map_err(StoreError::io(name, "removing")))
+        let listing = StoreError::io(self.directory.display(), "listing");
+        let mut names = FileName::all_in(&self.directory).map_err(listing)?;
+        names.retain(|name| name.kind == self.kind && name.number < number);
+        for name in names {
+            let is_ours = self.iter().any(|numbered| numbered.name == name);
+            let is_closed =
+                || open_closed(&name.path_in(&self.directory)).and_then(|file| schema::is_closed(&file));
+            if !is_ours && is_closed().is_ok_and(|is_closed| !is_closed) {
+                let reason =
+                    "it is not closed, and this node was pruned past it; was it restored beside newer files?";
+                return Err(StoreError::Mismatch {
+                    name,
+                    other: self.last().name,
+                    reason: reason.to_owned(),
+                });
+            }
+            name.remove_from(&self.directory).map_err(StoreError::io(name, "removing"))?;
+            tracing::info!(file = %name, "removed a pruned file");
+        }
+        Ok(())
     }
 
     /// Removes the leftover files past the end of the store. Also removes the newest file's stored filter, which exists

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
-use ledger::backup::{FileDigest, digest, digest_from, digest_state, digest_store};
+use ledger::backup::{FileDigest, digest, digest_from, digest_state, digest_store, has_settled_ids};
 use ledger::store::{FileKind, FileLock, FileName};
 
 use crate::files::lock_to_read;
@@ -46,27 +46,26 @@ impl Digest {
             if missing == FileKind::REQUIRED {
                 bail!("{}: no ledger in this folder", path.display());
             }
-            for kind in [FileKind::Block, FileKind::Receipts] {
-                if let Some(from) = self.from {
-                    let found = digest_from(&path, kind, from).with_context(|| path.display().to_string())?;
-                    ensure!(
-                        found.records > 0 || kind != FileKind::Block,
-                        "{}: no block has height {from}",
-                        path.display()
-                    );
-                    print(out, &path.join(kind.file_name()), found)?;
-                }
+            // Label each store's digest with the name of the store's first file, so that all nodes print the same lines.
+            let mut show = |kind: FileKind, found| print(out, &path.join(kind.file_name()), found);
+            if let Some(from) = self.from {
+                let of = |kind| digest_from(&path, kind, from).with_context(|| path.display().to_string());
+                let blocks = of(FileKind::Block)?;
+                ensure!(blocks.records > 0, "{}: no block has height {from}", path.display());
+                show(FileKind::Block, blocks)?;
+                show(FileKind::Receipts, of(FileKind::Receipts)?)?;
             }
             if self.state {
-                print(out, &path.join(FileKind::Merkle.file_name()), digest_state(&path)?)?;
+                show(FileKind::Merkle, digest_state(&path)?)?;
             }
-            let is_there = |kind: &FileKind| {
-                !missing.contains(kind) && (kind.is_numbered() || path.join(kind.file_name()).exists())
-            };
-            for kind in FileKind::ALL.into_iter().filter(|kind| !is_partial && is_there(kind)) {
-                // Label each store's digest with the name of the store's first file, so that all nodes print the same
-                // lines.
-                print(out, &path.join(kind.file_name()), digest_store(&path, kind)?)?;
+            if is_partial {
+                continue;
+            }
+            for kind in FileKind::REQUIRED.into_iter().filter(|kind| !missing.contains(kind)) {
+                show(kind, digest_store(&path, kind)?)?;
+            }
+            if has_settled_ids(&path)? {
+                show(FileKind::Ids, digest_store(&path, FileKind::Ids)?)?;
             }
         }
         Ok(())

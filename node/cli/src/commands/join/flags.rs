@@ -11,8 +11,8 @@ use dgt::config::parse_endpoint;
 
 #[derive(Debug, Args)]
 pub(crate) struct Join {
-    /// URLs of the nodes from which the new node will copy the chain, separated by commas. This command itself queries
-    /// only the first one.
+    /// URLs of the nodes from which the new node will copy the chain, separated by commas. Without --snapshot, this
+    /// command itself queries only the first one.
     #[arg(required = true, value_name = "URL", value_delimiter = ',', value_parser = node_url)]
     pub(super) urls: Vec<String>,
     /// The network's id, which is used to verify the network file. Get the id from a member you trust; `dgt status`
@@ -23,6 +23,10 @@ pub(crate) struct Join {
     /// which protects against one forged with the keys of former validators.
     #[arg(long, value_name = "ID")]
     pub(super) block: Option<BlockId>,
+    /// Install a snapshot from the URLs, so that the node need not copy and execute the blocks before it. Needs
+    /// --block.
+    #[arg(long, requires = "block")]
+    pub(super) snapshot: bool,
     /// The validator's name. If a validator with this name exists, this machine replaces it.
     #[arg(long)]
     pub(super) name: String,

@@ -3,6 +3,7 @@
 mod flags;
 mod folder;
 mod next_steps;
+mod snapshot;
 
 use std::io::Write;
 
@@ -12,6 +13,7 @@ use txfamilies::topology::TopologyChange;
 
 pub(super) use self::flags::Join;
 use self::folder::MachineKeys;
+use self::snapshot::Beginning;
 use crate::client::Connection;
 use crate::joining::{NewValidator, ServedNetwork};
 use crate::local_node::Port;
@@ -31,13 +33,16 @@ impl Join {
         folder::check_network(&home, &network.file)?;
         let keys = MachineKeys::read_or_make(&home)?;
         let change = self.change(&network.committee, &keys)?;
+        let beginning = Beginning::choose(&home, &self, &network)?;
         folder::write(&home, &self, &network, &keys, change.as_ref())?;
 
         let own = Connection::new(Port::Rest.url(&settings_of(&home)?));
         writeln!(out, "network   {} {}", network.file.name(), self.network_id)?;
         writeln!(out, "keys      {}", home.keys().display())?;
-        writeln!(out, "settings  {}\n", home.settings_file().display())?;
+        writeln!(out, "settings  {}", home.settings_file().display())?;
         let is_restored = change.is_none() && !unused::has_ledger(&home.data());
+        beginning.prepare(out)?;
+        writeln!(out)?;
         next_steps::for_members(out, &connection, &membership, change.as_ref())?;
         next_steps::for_operator(out, &self.home, &own, is_restored)
     }

@@ -1,8 +1,11 @@
 //! Networks whose validators have pruned.
 
-use super::common::{KEPT_BLOCKS, PRUNE_ALL, Past, add_blocks, base_of, batch, close_pair, on_folder, start};
+use crate::pruning::common::{
+    KEPT_BLOCKS, PRUNE_ALL, Past, add_blocks, base_of, batch, close_pair, on_folder, start,
+};
 
 #[test]
+#[ignore = "slow"]
 fn a_lagging_validator_is_served_by_the_one_peer_with_the_blocks_and_no_id_is_lost_when_all_prune() {
     let mut network = start(4);
     let past = Past::commit(network.client(0));

@@ -1,0 +1,113 @@
+//! `dgt snapshot`.
+
+use std::io::Write;
+use std::path::PathBuf;
+
+use anyhow::{Result, ensure};
+use clap::{Args, Subcommand};
+use genesis::Genesis;
+use ledger_types::BlockId;
+
+use crate::output::shell_word;
+use crate::place::{next_start, read_network};
+use crate::snapshots::{is_for_ledger, print_outcome, request, with_progress};
+use dgt::home::Home;
+use dgt::runs::ChainSource;
+use dgt::snapshot::{self, Target, finish_installed};
+
+#[derive(Debug, Subcommand)]
+pub(super) enum Snapshot {
+    /// Download and verify a snapshot, and keep it in a folder, from which nodes can install it offline.
+    Save {
+        /// The folder for the snapshot. Chunks that it already has are not fetched again.
+        #[arg(value_name = "FOLDER")]
+        folder: PathBuf,
+        /// The sources to copy from, separated by commas. Each is a node's URL or another snapshot's folder.
+        #[arg(long, required = true, value_delimiter = ',', value_name = "SOURCE")]
+        from: Vec<ChainSource>,
+        #[command(flatten)]
+        trusted: Trusted,
+    },
+    /// Download and verify a snapshot, and build a stopped node's files from it. If the command is interrupted, run it
+    /// again: it continues.
+    Install {
+        /// The sources to copy from, separated by commas. Each is a node's URL or a folder written by `dgt snapshot
+        /// save`. You need not trust them.
+        #[arg(required = true, value_delimiter = ',', value_name = "SOURCE")]
+        sources: Vec<ChainSource>,
+        #[command(flatten)]
+        trusted: Trusted,
+        /// Discard the blocks, receipts and state that the node has. Its keys and votes are kept.
+        #[arg(long)]
+        replace: bool,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Trusted {
+    /// The whole id of a recent block, from a member you trust (`head` in `dgt status`). It rules out a chain forged
+    /// with the keys of former validators.
+    #[arg(long, value_name = "ID")]
+    block: BlockId,
+    /// The network file used to verify the snapshot [default: etc/network.toml in --home].
+    #[arg(long, value_name = "FILE")]
+    network: Option<PathBuf>,
+    /// The node's folder.
+    #[arg(long, env = "DGT_HOME", default_value = "dgt_clust/c1/dgt1", value_name = "DIR")]
+    home: PathBuf,
+}
+
+impl Trusted {
+    fn genesis(&self) -> Result<Genesis> {
+        if let Some(given) = &self.network {
+            return read_network(given);
+        }
+        let own = Home::new(&self.home)?.network_file();
+        ensure!(own.exists(), "a network file is needed to verify the snapshot: pass it with --network FILE");
+        read_network(&own)
+    }
+}
+
+impl Snapshot {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Save { folder, from, trusted } => {
+                let request = request(from, trusted.genesis()?, trusted.block)?;
+                let outcome = with_progress(|report| snapshot::save(&folder, &request, report))?;
+                writeln!(out, "{}: saved", folder.display())?;
+                print_outcome(out, &outcome)
+            }
+            Self::Install { sources, trusted, replace } => install(out, sources, &trusted, replace),
+        }
+    }
+}
+
+fn install(out: &mut dyn Write, sources: Vec<ChainSource>, trusted: &Trusted, replace: bool) -> Result<()> {
+    let home = Home::new(&trusted.home)?;
+    let data = home.data();
+    let genesis = trusted.genesis()?;
+    let target = match Target::open(&home, &genesis, replace) {
+        Err(refusal) if is_for_ledger(&refusal) => {
+            let height = finish_installed(&home, &genesis)?.ok_or(refusal)?;
+            let data = data.display();
+            return Ok(writeln!(
+                out,
+                "{data}: has the snapshot of block {height} already; --replace installs another"
+            )?);
+        }
+        target => target?,
+    };
+    let request = request(sources, genesis, trusted.block)?;
+    let outcome = with_progress(|report| target.install(&request, report))?;
+    writeln!(out, "{}: installed", data.display())?;
+    print_outcome(out, &outcome)?;
+    if let Some(advice) = next_start(&data, &request.trust.genesis)? {
+        writeln!(out, "Before you start the node: {advice}")?;
+    }
+    let folder = trusted.home.to_string_lossy();
+    Ok(writeln!(
+        out,
+        "Start the node as usual; a new replica also needs --follow URL:\n  dgt start --home {}",
+        shell_word(&folder)
+    )?)
+}

@@ -1,0 +1,149 @@
+//! Downloads a snapshot into a stopped node's folder, and makes it the node's ledger.
+
+use std::io;
+use std::sync::Arc;
+
+use anyhow::{Context as _, Result, ensure};
+use consensus::store::VoteStore as _;
+use consensus::{Change, Record};
+use genesis::{Genesis, NetworkFile};
+use ledger::snapshot::{InstallProgress, InstallStep, Installation, SnapshotContent, StateChunk};
+use ledger::{Ledger, Reader};
+use ledger_types::{BlockHeader, Rollback};
+
+use super::download::{Downloaded, Request, download};
+use super::folder::{SnapshotFolder, read_id_chunk};
+use super::report::{Event, Outcome, Report};
+use super::trust::Offer;
+use crate::follower::CertificateWriter;
+use crate::home::Home;
+use crate::home::network_file::{read_network, write_whole};
+use crate::reason::reason;
+use crate::votes::{LiveVotes, finalization};
+use crate::wiring::ledger_options;
+
+/// The subfolder of the data folder that holds the chunks until they are installed.
+const DOWNLOAD: &str = "download";
+
+/// The locked folder of a stopped node that may take a snapshot.
+pub struct Target {
+    home: Home,
+    installation: Installation,
+    /// The network file to write, unless the node has it.
+    network_file: Option<NetworkFile>,
+}
+
+impl Target {
+    /// Refuses whatever can be refused without a source: a running node, another network's folder, and a ledger unless
+    /// it is to be replaced.
+    pub fn open(home: &Home, genesis: &Genesis, replace: bool) -> Result<Self> {
+        home.check_access()?;
+        let network_file = newer_network_file(home, &genesis.file)?;
+        if network_file.is_some() {
+            home.check_settling()?;
+        }
+        let installation = Installation::begin(ledger_options(&home.data(), genesis), replace)?;
+        Ok(Self { home: home.clone(), installation, network_file })
+    }
+
+    pub fn install(self, request: &Request, report: &mut Report<'_>) -> Result<Outcome> {
+        let Self { home, installation, network_file } = self;
+        let folder = download_folder(&home);
+        let _lock = folder.claim()?;
+        let downloaded = download(&folder, request, installation.min_height(), report)?;
+        let Downloaded { offer, ids, bytes, .. } = &downloaded;
+        let proven = offer.boundaries.iter().chain([&offer.block]).map(|it| &it.header);
+        let headers: Vec<BlockHeader> = [&request.trust.block_0].into_iter().chain(proven).cloned().collect();
+        let content = SnapshotContent {
+            headers: &headers,
+            epochs: &offer.epochs,
+            manifest: &offer.manifest,
+            state: &mut |chunk: &StateChunk| folder.state_chunk(chunk.path),
+            ids: &mut ids.iter().map(|(link, file)| {
+                let changed = |error| io::Error::other(format!("{}: {}", file.display(), reason(&error)));
+                link.verify(read_id_chunk(file)?).map_err(changed)
+            }),
+            bytes: *bytes,
+        };
+        let old_head = installation.head();
+        let staged = installation.stage(content, &mut |progress| report(event_of(progress)))?;
+        home.create()?;
+        // A ledger without its network file would not start. With a newer file, the old one refuses to, and says why.
+        if let Some(file) = network_file {
+            write_whole(&home.network_file(), &file.to_toml())?;
+        }
+        let origin = request.trust.genesis.lineage.origin();
+        staged.publish(|ledger| {
+            write_votes(ledger, origin, offer, old_head).context("writing the vote store")
+        })?;
+        folder.remove()?;
+        Ok(downloaded.outcome())
+    }
+}
+
+/// If a stopped node has an installed snapshot and no later block, removes what is left of the download, and returns
+/// the snapshot's height.
+pub fn finish_installed(home: &Home, genesis: &Genesis) -> Result<Option<u64>> {
+    let Ok(reader) = Reader::of_stopped(&home.data(), genesis.lineage.current()) else { return Ok(None) };
+    let Some(base) = reader.base().filter(|base| *base == reader.head().height) else { return Ok(None) };
+    download_folder(home).remove()?;
+    Ok(Some(base))
+}
+
+fn download_folder(home: &Home) -> SnapshotFolder {
+    SnapshotFolder::new(&home.data().join(DOWNLOAD))
+}
+
+/// The file that the node needs instead of its own: `given`, if the node has none, or lacks a rollback.
+fn newer_network_file(home: &Home, given: &NetworkFile) -> Result<Option<NetworkFile>> {
+    let path = home.network_file();
+    if !path.exists() {
+        return Ok(Some(given.clone()));
+    }
+    let own = read_network(&path)?;
+    let (stored, told) = (own.lineage(), given.lineage());
+    if stored == told {
+        return Ok(None);
+    }
+    ensure!(
+        !told.is_begin_of(&stored),
+        "{} has a rollback that the given network file lacks: leave out --network",
+        path.display()
+    );
+    ensure!(
+        stored.is_begin_of(&told),
+        "{} belongs to network {}, not to {}: use another folder",
+        home.path().display(),
+        stored.current(),
+        told.current()
+    );
+    let addresses = if own.addresses().is_empty() { given.addresses() } else { own.addresses() };
+    Ok(Some(given.clone().with_addresses(addresses.clone())?))
+}
+
+fn event_of(InstallProgress { step, done, total }: InstallProgress) -> Event<'static> {
+    let (task, unit) = match step {
+        InstallStep::SortingState => ("sorting the state", "chunks"),
+        InstallStep::WritingState => ("writing the state", "records"),
+        InstallStep::WritingIds => ("writing the ids", "blocks"),
+    };
+    Event::Progress { task, unit, done, all: total }
+}
+
+/// Stores the finalizations, with which the node proves its epochs and its head to others, and raises the floor.
+///
+/// That would cover up two signs of lost votes: a damaged record, and a store that does not know the node's old head.
+/// So either of them is recorded as a guard.
+fn write_votes(ledger: &Arc<Ledger>, origin: Option<Rollback>, offer: &Offer, old_head: u64) -> Result<()> {
+    let is_older = old_head > origin.map_or(0, |origin| origin.height)
+        && !finalization(ledger.consensus(), old_head).is_ok_and(|found| found.is_some());
+    let has_lost_votes = is_older || !LiveVotes(ledger.clone()).load()?.damaged.is_empty();
+    let guard =
+        has_lost_votes.then_some(Record::Guard { epoch: offer.block.header.next_epoch(), bound: None });
+    let finalizations = offer.boundaries.iter().chain([&offer.block]).filter_map(|it| {
+        Some(Record::FinalizedAt { height: it.header.height, certificate: it.certificate.clone()? })
+    });
+    let changes = guard.into_iter().chain(finalizations).map(Change::Put).collect();
+    let mut writer = CertificateWriter::open(ledger.clone(), origin)?;
+    Ok(writer.write_with_floor(changes, &offer.block.header, offer.block.certificate.as_ref())?)
+}

@@ -1,0 +1,115 @@
+//! Snapshots in folders, what an installed node serves, and the refusals.
+
+use tests::node::{Home, Start};
+use tests::testnet::Testnet;
+
+use super::common::{
+    Operator, Past, assert_same_state, assert_says, base_of, batch, copy, files, flip_last_byte, recipe,
+    typed,
+};
+use super::sources::assert_blames;
+use crate::epochs::common::{certificate, check_offline, wait_same_head};
+use crate::pruning::common::end_epoch;
+
+#[test]
+fn a_saved_snapshot_is_installed_offline_and_the_node_passes_it_on() {
+    let mut network = Testnet::start(1, 1);
+    let past = Past::commit(network.client(0));
+    end_epoch(&network);
+    // The head is a boundary.
+    let head = network.client(0).head();
+    let epochs = network.client(0).get("/network")["data"]["epochs"].take();
+    let url = network.client(0).url().to_owned();
+    let [save, install] = recipe("Without a connection", &network);
+    assert_says(&typed(&network, &save).ok(), "chunks  2, of which 2 were fetched now");
+    network.stop(0);
+    assert_says(&typed(&network, &save).ok(), "chunks  2, of which 0 were fetched now");
+
+    let member = &network.home(0).beside("net/dgt_clust/c1/dgt1");
+    let operator = Operator { member, block: head.id.clone() };
+    let (saved, home) = (member.scratch("snap"), member.beside("offline"));
+    let ids = format!("id chunk {}", head.height);
+    for (folder, part) in [("state", "state chunk root"), ("ids", &ids)] {
+        let [altered, fresh] = ["altered", "fresh"].map(|name| member.scratch(name));
+        copy(&saved, &altered);
+        let file = &files(&altered.join(folder))[0];
+        flip_last_byte(file);
+        assert_blames(&operator.save("fresh", "altered").failed(1), "altered", part, "do not have the hash");
+        std::fs::remove_file(file).unwrap();
+        let ran = operator.save("fresh", "altered,snap");
+        assert_blames(&ran.stderr, "altered", part, "its file is missing");
+        ran.ok();
+        std::fs::remove_dir_all(fresh).unwrap();
+    }
+    copy(&saved, &member.scratch("carried"));
+    std::fs::remove_dir_all(&saved).unwrap();
+    let install = install.replace(" snap ", " carried ");
+    assert_says(&typed(&network, &install).ok(), &format!("block   {} {}", head.height, head.id));
+    assert!(!home.data().join("download").exists());
+    assert_says(&typed(&network, &install).ok(), "has the snapshot of block");
+    assert_same_state(&home, member);
+
+    let replica = Start::new(&home).arg("--follow").arg(&url).serve();
+    let client = replica.client();
+    assert_eq!((client.head(), base_of(client)), (head.clone(), Some(head.height)));
+    assert_eq!(client.get("/network")["data"]["epochs"], epochs);
+    check_offline(&home, "verify-certificate", &certificate(client, &head.id)).ok();
+    let second = member.beside("second");
+    operator.install(&second, client.url()).ok();
+    assert_same_state(&second, member);
+
+    network.start_node(0);
+    network.commit(0, &batch("next"));
+    crate::replicas::common::wait_ready(client);
+    past.assert_remembered(client);
+    let second_node = Start::new(&second).arg("--follow").arg(client.url()).serve();
+    wait_same_head(&second_node, &replica);
+    // This node has the trusted block only in its log, and so cannot tell which committee to expect.
+    let old = Operator { member, block: past.block };
+    assert_says(&old.save("old", client.url()).failed(1), "ask a member for a more recent one");
+    old.save("old", &format!("{},{url}", client.url())).ok();
+}
+
+#[test]
+fn refusals_come_before_the_download_and_change_nothing() {
+    let (member, stranger) = (Home::new(), Home::new());
+    let (node, other) = (member.start(), stranger.start());
+    let (client, url) = (node.client(), node.client().url());
+    client.commit(&batch("one"));
+    other.client().commit(&batch("one"));
+    let operator = Operator::of(&member, client);
+    let home = member.beside("new");
+    let trusting = |block: &str| Operator { member: &member, block: block.to_owned() };
+
+    assert_says(&operator.install(&member, &format!("{url} --replace")).failed(1), "is the node running?");
+    assert_says(&trusting(&operator.block[1..]).install(&home, url).failed(2), "--block");
+    assert_says(&trusting(&"ab".repeat(64)).install(&home, url).failed(1), "Check the id");
+    let foreign = trusting(&other.client().head().id).install(&home, other.client().url());
+    assert_says(&foreign.failed(1), "either the networks differ");
+    assert_says(
+        &operator.install(&home, "nowhere").failed(1),
+        "not a folder that `dgt snapshot save` has written",
+    );
+    assert_says(&operator.save("c1", url).failed(1), "has other files than a snapshot's");
+    let without_file = member.dgt(["snapshot", "install", url, "--home", "new", "--block", &operator.block]);
+    assert_says(&without_file.failed(1), "--network FILE");
+    other.stop();
+    assert_says(&operator.install(&stranger, &format!("{url} --replace")).failed(1), "use another folder");
+    assert!(!member.data().join("snapshots.tmp").exists(), "nothing may have started a build");
+    assert!(!home.path().join("etc").exists() && files(&home.data().join("download")).is_empty());
+
+    operator.save("old", url).ok();
+    client.commit(&batch("two"));
+    let newer = Operator::of(&member, client);
+    assert_says(
+        &newer.install(&home, "old").failed(1),
+        &format!("was saved with --block {}", operator.block),
+    );
+    // The trusted block may be above the snapshot, in the same epoch.
+    assert_says(&newer.install(&home, &format!("old,{url}")).ok(), &operator.block);
+    node.stop();
+    let digests = member.digests();
+    assert_says(&operator.install(&member, "old").failed(1), "--replace");
+    assert_says(&operator.install(&member, "old --replace").failed(1), "at least block 2 is needed");
+    assert_eq!(member.digests(), digests);
+}

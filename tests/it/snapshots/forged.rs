@@ -1,0 +1,71 @@
+//! Chains and boundaries that are signed with retired keys.
+
+use tests::node::{Home, Start};
+
+use super::common::{Operator, assert_says, batch, copy, read_proof};
+use super::sources::assert_blames;
+use crate::epochs::common::{boundary, rotate};
+use crate::pruning::common::add_blocks;
+
+#[test]
+fn retired_keys_can_forge_neither_a_chain_nor_a_boundary() {
+    let home = Home::new();
+    let node = home.start();
+    node.client().commit(&batch("common"));
+    node.stop();
+    let start_copy = |name: &str| {
+        let thief = home.beside(name);
+        copy(&home.path(), &thief.path());
+        let node = Start::new(&thief).arg("--trust-vote-store").serve();
+        node.client().commit(&batch(name));
+        (thief, node)
+    };
+    let [(_, stays), (second, rotates), (third, imitates)] = ["stays", "rotates", "imitates"].map(start_copy);
+    add_blocks(stays.client(), 5);
+    rotate(&second, rotates.client(), "the thief's key");
+    add_blocks(rotates.client(), 5);
+    rotate(&third, imitates.client(), "the true key");
+
+    let node = home.start();
+    let honest = node.client();
+    honest.commit(&batch("honest"));
+    rotate(&home, honest, "the true key");
+    // A block that ends an epoch also retires the keys that have signed it.
+    let at_boundary = Operator { member: &home, block: boundary(honest, 1).id().to_string() };
+    honest.commit(&batch("later"));
+    let operator = Operator::of(&home, honest);
+    operator.save("true", honest.url()).ok();
+
+    assert_says(&operator.save("none", stays.client().url()).failed(1), "no source has the block");
+    for (forger, part, cause) in [
+        (stays.client(), "the manifest", "proves that epoch 1 has begun"),
+        (rotates.client(), "the epoch proofs", "another committee in epoch 1"),
+    ] {
+        // Have the forger build its snapshot, which is as good as any for those who trust its head.
+        Operator::of(&home, forger).save("forged", forger.url()).ok();
+        for operator in [&operator, &at_boundary] {
+            let _ = std::fs::remove_dir_all(home.scratch("saved"));
+            let ran = operator.save("saved", &format!("{},{}", forger.url(), honest.url()));
+            assert_blames(&ran.stderr, forger.url(), part, cause);
+            assert_says(&ran.ok(), &honest.head().id);
+        }
+    }
+
+    // This boundary has a valid certificate, and names the true committee.
+    let mut proof = read_proof(&home.scratch("true"));
+    proof["epochs"] = imitates.client().get("/network")["data"]["epochs"].take();
+    copy(&home.scratch("true"), &home.scratch("forged"));
+    std::fs::write(home.scratch("forged/snapshot.json"), proof.to_string()).unwrap();
+    let victim = home.beside("victim");
+    let refusal = operator.install(&victim, "forged").failed(1);
+    assert_blames(&refusal, "forged", "the epoch proofs", "the boundary in the epoch proofs is not block");
+    assert!(!victim.file("block-01.lmdb").exists());
+    assert_says(&operator.install(&victim, "forged,true").ok(), "of which 0 were fetched now");
+
+    // Even the true keys cannot pass off another branch: the trusted block must be in its log.
+    add_blocks(imitates.client(), 5);
+    Operator::of(&home, imitates.client()).save("branch", imitates.client().url()).ok();
+    let ran = operator.save("last", "branch,true");
+    assert_blames(&ran.stderr, "branch", "the epoch proofs", "--block is not block");
+    assert_says(&ran.ok(), &operator.block);
+}

@@ -1,0 +1,10 @@
+//! `dgt snapshot` and `dgt join --snapshot`.
+
+mod common;
+mod folders;
+mod forged;
+mod joining;
+mod long;
+mod relay;
+mod replacing;
+mod sources;

@@ -1,0 +1,96 @@
+//! `dgt snapshot install --replace`, and what becomes of the node's standing.
+
+use tests::lmdb::{CONSENSUS, MERKLE};
+use tests::testnet::Testnet;
+
+use super::common::{
+    Operator, Past, assert_same_state, assert_says, base_of, batch, on_folder, recipe, typed,
+};
+use crate::pruning::common::add_blocks;
+
+fn wait_duty(network: &Testnet, index: usize, duty: &str) {
+    network.wait(&format!("the duty is {duty}"), || {
+        let status = network.status(index);
+        if status["duty"] == duty { Ok(()) } else { Err(status.to_string()) }
+    });
+}
+
+/// A network of three can spare no node, so it commits only if this one votes, and nobody can vouch for lost votes.
+#[test]
+fn a_node_that_lost_its_state_votes_again_unless_it_also_lost_votes() {
+    let mut network = Testnet::start(1, 3);
+    let past = Past::commit(network.client(0));
+    let head = network.wait_same_head();
+    network.stop(2);
+    let home = network.home(2).beside("net/dgt_clust/c1/dgt3");
+    let saved = |name: &str| home.scratch(name);
+    let generation = home.path().join("keys/vote-generation");
+    std::fs::remove_file(home.file(MERKLE)).unwrap();
+    let [replace] = recipe("Replacing a node's ledger", &network);
+    assert_says(&typed(&network, &replace.replace(" --replace", "")).failed(1), "--replace");
+    assert!(!typed(&network, &replace).ok().contains("Before you start"));
+    network.start_node(2);
+    assert_eq!(base_of(network.client(2)), Some(head.height));
+    network.commit_until_all_vote("again");
+    past.assert_remembered(network.client(2));
+    network.wait_same_head();
+
+    // The vote store goes back within one run, so only the newer blocks show that it lacks votes.
+    network.pause(2);
+    std::fs::copy(home.file(CONSENSUS), saved("votes")).unwrap();
+    network.resume(2);
+    network.commit(0, &batch("forgotten"));
+    network.wait_same_head();
+    network.stop(2);
+    std::fs::write(home.file(CONSENSUS), std::fs::read(saved("votes")).unwrap()).unwrap();
+    let [replace] = recipe("Replacing a node's ledger", &network);
+    assert_says(
+        &typed(&network, &replace).ok(),
+        "Before you start the node: pbft_consensus-01.lmdb is older",
+    );
+
+    // Nothing but the guard record tells this folder from that of a node that has never voted.
+    std::fs::remove_dir_all(home.data()).unwrap();
+    std::fs::remove_file(generation).unwrap();
+    typed(&network, &replace).ok();
+    network.start_node(2);
+    wait_duty(&network, 2, "forgot");
+    network.stop(2);
+    network.start_with(2, &["--trust-vote-store"]);
+    network.commit(2, &batch("trusted"));
+    network.wait_same_head();
+    network.stop_all();
+    network.check_votes();
+    assert_same_state(&home, network.home(0));
+}
+
+#[test]
+fn a_node_whose_base_is_rolled_back_installs_the_agreed_block() {
+    let mut network = Testnet::start(1, 1);
+    add_blocks(network.client(0), 2);
+    let agreed = network.client(0).head();
+    add_blocks(network.client(0), 2);
+    let (member, home) = (network.home(0).beside("net/dgt_clust/c1/dgt1"), network.home(0).beside("stats"));
+    let url = network.client(0).url().to_owned();
+    let undone = Operator::of(&member, network.client(0));
+    let [_join, install, start] = recipe("Joining by snapshot", &network);
+    typed(&network, &install).ok();
+    Operator { member: &member, block: agreed.id.clone() }.save("undone", &url).ok();
+    network.stop(0);
+    let rollback = format!("rollback --to-height {} --to-block {}", agreed.height, agreed.id);
+    on_folder(&member, &rollback).ok();
+    assert_says(&on_folder(&home, &rollback).failed(1), "snapshot");
+    network.start_node(0);
+
+    let operator = Operator::of(&member, network.client(0));
+    assert_says(&operator.install(&home, "undone --replace").failed(1), "or was rolled back");
+    assert_says(&undone.install(&home, "undone --replace").failed(1), "which a rollback has undone");
+    assert_says(&operator.install(&home, &format!("{url} --replace")).ok(), &agreed.id);
+    let follow = start.split(' ').skip_while(|word| *word != "--follow").take(2);
+    let replica = follow.fold(tests::node::Start::new(&home), tests::node::Start::arg).serve();
+    network.commit(0, &batch("after"));
+    crate::replicas::common::wait_same_head(replica.client(), network.client(0));
+    replica.stop();
+    network.stop(0);
+    assert_same_state(&home, &member);
+}
