@@ -19,7 +19,7 @@ use ledger_types::{
 };
 use parking_lot::RwLock;
 
-use crate::ids::{IdChunk, IdKey, IdStore};
+use crate::ids::{IdChunk, IdKey, IdPlace, IdStore};
 use crate::index::{ChainPosition, Id, Recent};
 use crate::state::Top;
 use crate::store::{Base, File, FileLock, NumberedStore, StoreError, header_of, schema};
@@ -143,7 +143,7 @@ impl Reader {
             return Ok(Some(base.height()));
         }
         let place = self.0.complete_ids().map(|ids| ids.find(&IdKey::block(id))).transpose()?.flatten();
-        Ok(place.map(|place| place.height()).filter(|height| *height < base.height()))
+        Ok(place.map(IdPlace::height).filter(|height| *height < base.height()))
     }
 
     /// The header of the block at `height`, or `None` if `height` is above the head.

@@ -12,7 +12,7 @@ use ledger_types::signature::Curve;
 use tests::client::Client;
 use tests::load::{key, set};
 use tests::load_generator::{self, Options, make_accounts};
-use tests::measure::{Figures, Output, number_from_env, words};
+use tests::measure::{Output, number_from_env, words};
 use tests::node::{Home, Start, folder};
 use tokio::runtime::Runtime;
 use txfamilies::sign_batch;
@@ -57,12 +57,13 @@ fn main() -> Result<()> {
         (serving.join().expect("the load must not panic"), saved)
     });
     let (serving, (save_seconds, _)) = (serving?, saved?);
-    let figures = [("p99_ms", alone), ("p99_ms_serving", serving), ("p99_ratio", serving / alone)];
-    output.show(
-        "serving",
-        &[],
-        &[Figures::from_iter(figures.into_iter().chain([("save_seconds", save_seconds)]))],
-    );
+    let figures = [
+        ("p99_ms", alone),
+        ("p99_ms_serving", serving),
+        ("p99_ratio", serving / alone),
+        ("save_seconds", save_seconds),
+    ];
+    output.show("serving", &[], &[figures.into()]);
     fs::remove_dir_all(source.scratch("saved"))?;
 
     let new = Home::within(&scratch, "new");

@@ -38,12 +38,11 @@ impl IdChunk {
             before = preceding;
             lists.push(list);
         }
-        let mut chunk = Encoder::with_capacity(bytes);
-        chunk.u64(last + 1 - lists.len() as u64).raw(&before.0).u32(lists.len() as u32);
-        for list in lists.iter().rev() {
-            chunk.bytes(list.as_bytes());
-        }
-        Ok(chunk.finish().into())
+        Ok(encode(last + 1 - lists.len() as u64, before, lists.iter().rev()))
+    }
+
+    pub fn encode(&self) -> Bytes {
+        encode(self.first, self.before, self.lists.iter().map(|(list, _)| list))
     }
 
     pub fn decode(bytes: Bytes) -> Result<Self, CodecError> {
@@ -97,4 +96,13 @@ impl IdChunk {
     fn get(&self, height: u64) -> Option<&(IdList, Hash)> {
         self.lists.get(usize::try_from(height.checked_sub(self.first)?).ok()?)
     }
+}
+
+fn encode<'a>(first: u64, before: Hash, lists: impl ExactSizeIterator<Item = &'a IdList>) -> Bytes {
+    let mut chunk = Encoder::new();
+    chunk.u64(first).raw(&before.0).u32(lists.len() as u32);
+    for list in lists {
+        chunk.bytes(list.as_bytes());
+    }
+    chunk.finish().into()
 }

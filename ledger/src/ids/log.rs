@@ -6,7 +6,7 @@ use std::sync::Arc;
 use ledger_types::{Hash, NetworkId};
 
 use super::{IdKey, IdList, IdPlace};
-use crate::store::{File, FileKind, NumberedStore, StoreError, schema};
+use crate::store::{Base, File, FileKind, NumberedStore, StoreError, schema};
 
 #[derive(Clone)]
 pub(crate) struct IdLog(Arc<File>);
@@ -98,7 +98,7 @@ impl IdLog {
     /// # Errors
     /// Fails if that ends below the chain's base, because nothing can supply the rest.
     pub(crate) fn common_end(&self, blocks: &NumberedStore) -> Result<LogEnd, StoreError> {
-        let base = blocks.base().map(|base| base.height());
+        let base = blocks.base().map(Base::height);
         for height in (base.unwrap_or(0)..self.len()?.min(blocks.next_height()?)).rev() {
             let Some((before, list)) = self.find_list(height)? else { continue };
             let hash = list.hash_after(&before);

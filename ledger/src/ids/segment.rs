@@ -166,9 +166,10 @@ impl Segment {
     pub(super) fn range(&self, range: &RangeInclusive<Record>, limit: usize) -> io::Result<Vec<Record>> {
         let fences = &self.pages.fences;
         let mut found = Vec::new();
-        for page in fences.partition_point(|last| *last < range.start().short())..fences.len() {
+        let first = fences.partition_point(|last| *last < range.start().short());
+        for (page, last) in fences.iter().enumerate().skip(first) {
             found.extend(self.pages.read(page)?.into_iter().filter(|record| range.contains(record)));
-            if fences[page] > range.end().short() || found.len() >= limit {
+            if *last > range.end().short() || found.len() >= limit {
                 break;
             }
         }

@@ -225,7 +225,7 @@ fn segments_of_another_chain_are_not_used() {
     grow(&open(own.path()), 80);
     let ledger = open(other.path());
     (0..60).for_each(|number| {
-        drop(commit(&ledger, &[put(1_000 + number, b"other"), put(2_000 + number, b"more")]))
+        drop(commit(&ledger, &[put(1_000 + number, b"other"), put(2_000 + number, b"more")]));
     });
     tend(&ledger);
     fs::remove_dir_all(own.path().join(FOLDER)).unwrap();

@@ -21,6 +21,7 @@ use crate::home::refusal::{Refusal, Subject};
 use crate::home::signing_key::SigningKey;
 use crate::home::unused::{self, Stored};
 use crate::reason::reason;
+use crate::snapshot::DOWNLOAD;
 
 /// The suggested fix for an invalid network file.
 const OTHER_FILE: &str = "get the file from a member that runs a node, and check it with `dgt genesis show`";
@@ -127,6 +128,13 @@ impl Identity {
             let fix = "restore the file; in a network of several members, run `dgt start --network FILE` with \
                         the file that all members share";
             return Err(Refusal::new(Subject::Network, what, fix));
+        }
+        if home.data().join(DOWNLOAD).exists() {
+            let what = format!(
+                "{file} is missing, and a snapshot in {} is not installed yet",
+                home.data().display()
+            );
+            return Err(Refusal::new(Subject::Network, what, "run `dgt snapshot install` again"));
         }
         if !settings.follow.is_empty() || !settings.join.is_empty() {
             let what =

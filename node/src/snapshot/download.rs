@@ -13,6 +13,7 @@ use bytes::Bytes;
 use dgt_client::Credentials;
 use ledger::ids::IdChunk;
 use ledger::snapshot::StateChunk;
+use ledger::store::{RESERVE_BYTES, free_bytes};
 use ledger_types::{BlockHeader, Hash};
 
 use super::folder::{self, SnapshotFolder, read_id_chunk};
@@ -28,6 +29,13 @@ const ROUNDS: usize = 3;
 const BUILDING: Duration = Duration::from_secs(3600);
 /// The shortest and the longest pause between two requests to a source that is building.
 const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
+
+/// A download leaves this much of the disk to a node that may be running on it.
+const FREE_BYTES: u64 = 4 * RESERVE_BYTES;
+/// Only one source may have the state chunks of an offer. After this time, and a second for every [`SLOWEST`] bytes,
+/// the other sources get to make theirs.
+const GRACE: Duration = Duration::from_secs(300);
+const SLOWEST: u64 = 100_000;
 
 pub struct Request {
     pub sources: Vec<ChainSource>,
@@ -200,8 +208,13 @@ impl Download<'_, '_> {
     /// The state comes first, because a node keeps it only for a while.
     fn complete(&mut self, offer: Offer, offerer: &Source) -> Result<Option<Downloaded>> {
         self.folder.write_proof(&offer.proof)?;
-        let mut bytes = 0;
+        let (mut bytes, began) = (0, Instant::now());
         for (done, chunk) in (0..).zip(&offer.chunks) {
+            if self.turns.has_choice() && began.elapsed() > GRACE + Duration::from_secs(bytes / SLOWEST) {
+                let error = anyhow!("its snapshot arrives too slowly");
+                self.turns.blame(offerer, &error.context(Part::State(chunk.path)));
+                return Ok(None);
+            }
             self.show("state", "chunks", done, offer.chunks.len() as u64);
             let Some(size) = self.state_chunk(offer.height(), chunk)? else { return Ok(None) };
             bytes += size;
@@ -243,17 +256,22 @@ impl Download<'_, '_> {
         if let Some(found) = self.folder.id_files(link.height).into_iter().find_map(stored) {
             return Ok(Some(found));
         }
-        let fetch = |source: &Source| {
-            let bytes = source.id_chunk(link.height)?;
-            Ok((link.verify(bytes.clone())?, bytes))
-        };
-        let Some((chunk, bytes)) = self.turns.fetch(Part::Ids(link.height), fetch) else { return Ok(None) };
+        let fetch = |source: &Source| link.verify(source.id_chunk(link.height)?);
+        let Some(chunk) = self.turns.fetch(Part::Ids(link.height), fetch) else { return Ok(None) };
         let file = self.folder.id_file(&chunk.heights());
-        self.store(&file, &bytes)?;
+        // Only the proven lists are stored, or a source could fill the disk with others.
+        self.store(&file, &chunk.encode())?;
         Ok(Some((chunk, file)))
     }
 
     fn store(&mut self, file: &Path, bytes: &[u8]) -> Result<()> {
+        let folder = self.folder.path();
+        ensure!(
+            !free_bytes(folder).is_ok_and(|free| free < FREE_BYTES),
+            "less than {} MiB are free on the disk of {}: make room, and run the command again",
+            FREE_BYTES >> 20,
+            folder.display()
+        );
         self.fetched += 1;
         folder::write(file, bytes)
     }

@@ -23,7 +23,7 @@ use crate::votes::{LiveVotes, finalization};
 use crate::wiring::ledger_options;
 
 /// The subfolder of the data folder that holds the chunks until they are installed.
-const DOWNLOAD: &str = "download";
+pub(crate) const DOWNLOAD: &str = "download";
 
 /// The locked folder of a stopped node that may take a snapshot.
 pub struct Target {

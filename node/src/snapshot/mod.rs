@@ -10,6 +10,7 @@ mod trust;
 mod turns;
 
 pub use download::{Request, save};
+pub(crate) use install::DOWNLOAD;
 pub use install::{Target, finish_installed};
 pub use report::{Event, Outcome, Report};
 pub use trust::Trust;

@@ -16,8 +16,10 @@ use crate::runs::{ChainSource, RemoteNode};
 
 /// Size limit of an answer. Chunks have lower limits of their own.
 const ANSWER_BYTES: u64 = 32 << 20;
-/// How long a node that is busy or unreachable is asked again.
+/// How long a node that is unreachable is asked again.
 const PATIENCE: Duration = Duration::from_secs(2);
+/// How often a node is asked while it says that it is busy, which takes it a few seconds.
+const BUSY_ATTEMPTS: usize = 5;
 /// How much of a node's error is quoted.
 const MESSAGE_CHARS: usize = 400;
 
@@ -124,8 +126,14 @@ impl Source {
     }
 }
 
-fn ask<T>(node: &RemoteNode, request: impl FnOnce(&Client) -> dgt_client::Result<T>) -> Result<T> {
-    node.ask(|client| request(&client.retrying_for(PATIENCE))).map_err(|failure| {
+fn ask<T>(node: &RemoteNode, request: impl Fn(&Client) -> dgt_client::Result<T>) -> Result<T> {
+    let persist = |client: &Client| {
+        let attempt = || request(&client.retrying_for(PATIENCE));
+        let is_busy =
+            |answer: &dgt_client::Result<T>| answer.as_ref().is_err_and(|it| it.is(api::ErrorKind::Busy));
+        (1..BUSY_ATTEMPTS).map(|_| attempt()).find(|answer| !is_busy(answer)).unwrap_or_else(attempt)
+    };
+    node.ask(persist).map_err(|failure| {
         let message: String = failure.message.chars().take(MESSAGE_CHARS).collect();
         match failure.status {
             // A node's own 404 says what it lacks.

@@ -20,6 +20,9 @@ use ledger_types::{BlockHeader, BlockId, Epoch, Hash};
 use super::folder::Proof;
 use super::source::{Part, Source};
 
+/// How much older than the anchor a snapshot may be. The peers may have pruned the blocks that follow an old one.
+const BEHIND_MS: u64 = 3_600_000;
+
 /// What the operator vouches for.
 pub struct Trust {
     pub genesis: Genesis,
@@ -91,7 +94,8 @@ impl Trust {
         let anchor =
             anchor.context("the network has gone on since --block: ask a member for a recent block")?;
         let is_recent = header == *anchor || header.epoch >= anchor.next_epoch();
-        if !is_recent && min_height < anchor.height {
+        let is_fresh = header.time_ms.saturating_add(BEHIND_MS) >= anchor.time_ms;
+        if !(is_recent && is_fresh) && min_height < anchor.height {
             return self.offer_of(source, Some(anchor), anchor.height);
         }
         let check = || {
@@ -102,6 +106,7 @@ impl Trust {
                 header.epoch,
                 anchor.next_epoch()
             );
+            ensure!(is_fresh, "its block {height} is more than an hour older than --block");
             ensure!(
                 height >= min_height,
                 "it is of block {height}, but at least block {min_height} is needed"
@@ -165,6 +170,11 @@ impl Trust {
         let boundaries =
             proof.epochs.iter().map(|it| FinalHeader::decode(&it.header, it.certificate.as_ref()));
         let mut boundaries = boundaries.collect::<Result<Vec<_>>>()?;
+        // The id log cannot show that a boundary at or above the snapshot's block is forged.
+        ensure!(
+            boundaries.iter().all(|it| it.header.height < block.header.height || it.header == block.header),
+            "the boundary in the epoch proofs is not the snapshot's block: it is forged with the keys of former validators"
+        );
         boundaries.retain(|it| it.header.height < block.header.height);
         let epochs = (1..).map_while(|number| committees.epoch(number).cloned()).collect();
 

@@ -10,6 +10,8 @@ use crate::reason::reason;
 
 /// A source is asked until it has taken this much longer than another, so a slow one cannot hold a download back.
 const TURN: Duration = Duration::from_secs(10);
+/// A part counts like so much more time, so a source that sends tiny chunks also loses its turn.
+const STORING: Duration = Duration::from_millis(100);
 /// A failure counts like so much time.
 const PENALTY: Duration = Duration::from_secs(120);
 
@@ -26,6 +28,10 @@ impl<'a, 'r> Turns<'a, 'r> {
         Self { sources, spent: vec![Duration::ZERO; sources.len()], report, reported: Vec::new() }
     }
 
+    pub(super) fn has_choice(&self) -> bool {
+        self.sources.len() > 1
+    }
+
     /// Gets a part from the first source for which `fetch` succeeds. `None` if all have failed.
     pub(super) fn fetch<T>(&mut self, part: Part, fetch: impl Fn(&Source) -> Result<T>) -> Option<T> {
         let mut order = Vec::from_iter(0..self.sources.len());
@@ -33,7 +39,7 @@ impl<'a, 'r> Turns<'a, 'r> {
         order.into_iter().find_map(|index| {
             let (source, began) = (&self.sources[index], Instant::now());
             let fetched = fetch(source).context(part);
-            self.spent[index] += began.elapsed() + if fetched.is_ok() { Duration::ZERO } else { PENALTY };
+            self.spent[index] += began.elapsed() + if fetched.is_ok() { STORING } else { PENALTY };
             fetched.inspect_err(|error| self.blame(source, error)).ok()
         })
     }

@@ -24,6 +24,8 @@ fn retired_keys_can_forge_neither_a_chain_nor_a_boundary() {
     add_blocks(stays.client(), 5);
     rotate(&second, rotates.client(), "the thief's key");
     add_blocks(rotates.client(), 5);
+    // So its boundary is above the true one.
+    add_blocks(imitates.client(), 3);
     rotate(&third, imitates.client(), "the true key");
 
     let node = home.start();
@@ -32,8 +34,27 @@ fn retired_keys_can_forge_neither_a_chain_nor_a_boundary() {
     rotate(&home, honest, "the true key");
     // A block that ends an epoch also retires the keys that have signed it.
     let at_boundary = Operator { member: &home, block: boundary(honest, 1).id().to_string() };
+    at_boundary.save("boundary", honest.url()).ok();
+    let mut proof = read_proof(&home.scratch("boundary"));
+    proof["epochs"] = imitates.client().get("/network")["data"]["epochs"].take();
+    std::fs::write(home.scratch("boundary/snapshot.json"), proof.to_string()).unwrap();
+    let refusal = at_boundary.install(&home.beside("deceived"), "boundary").failed(1);
+    assert_blames(
+        &refusal,
+        "boundary",
+        "the manifest",
+        "the boundary in the epoch proofs is not the snapshot's block",
+    );
+    let refusal = home.beside("deceived").dgt(["start", "--home", "deceived"]).failed(1);
+    assert_says(&refusal, "run `dgt snapshot install` again");
+
+    // The snapshot that follows is of a new block, and above the forged boundary.
+    add_blocks(honest, 5);
     honest.commit(&batch("later"));
     let operator = Operator::of(&home, honest);
+    node.stop();
+    let node = home.start();
+    let honest = node.client();
     operator.save("true", honest.url()).ok();
 
     assert_says(&operator.save("none", stays.client().url()).failed(1), "no source has the block");
@@ -63,7 +84,7 @@ fn retired_keys_can_forge_neither_a_chain_nor_a_boundary() {
     assert_says(&operator.install(&victim, "forged,true").ok(), "of which 0 were fetched now");
 
     // Even the true keys cannot pass off another branch: the trusted block must be in its log.
-    add_blocks(imitates.client(), 5);
+    add_blocks(imitates.client(), 10);
     Operator::of(&home, imitates.client()).save("branch", imitates.client().url()).ok();
     let ran = operator.save("last", "branch,true");
     assert_blames(&ran.stderr, "branch", "the epoch proofs", "--block is not block");

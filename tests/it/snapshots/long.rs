@@ -69,9 +69,8 @@ fn a_kill_at_any_step_leaves_the_old_ledger_or_the_new_one_or_names_the_command(
             outcomes.push(match Start::new(&tried).arg("--follow").arg(&silent).spawn().serving() {
                 Ok(node) => match (node.client().head().height, base_of(node.client())) {
                     (head, None) if head == if has_ledger { past.height } else { 0 } => "old",
-                    found => (found == (height, Some(height)))
-                        .then_some("new")
-                        .unwrap_or_else(|| panic!("{rule}: {found:?}")),
+                    found if found == (height, Some(height)) => "new",
+                    found => panic!("{rule}: {found:?}"),
                 },
                 Err(refused) => {
                     assert_says(&refused.failed(1), "dgt snapshot install");

@@ -89,7 +89,7 @@ impl Shared {
         let Ok(answer) = self.node.send(&Request::get(path)) else { return };
         let is_ok = answer.status.is_success();
         let body =
-            if is_ok && path.starts_with("/ids/") { shortened(answer.body.into()) } else { answer.body };
+            if is_ok && path.starts_with("/ids/") { shortened(&answer.body.into()) } else { answer.body };
         let reply = match &mut self.lie {
             Some((about, lie)) if is_ok && path.starts_with(&**about) => lie(body),
             _ => Reply::Body(body),
@@ -110,7 +110,7 @@ impl Shared {
 }
 
 /// The newest [`LISTS`] lists of an id chunk.
-fn shortened(encoded: Bytes) -> Vec<u8> {
+fn shortened(encoded: &Bytes) -> Vec<u8> {
     let chunk = IdChunk::decode(encoded.clone()).unwrap();
     let (first, last) = chunk.heights().into_inner();
     let kept = (last + 1).saturating_sub(LISTS).max(first);

@@ -84,13 +84,11 @@ pub(super) fn check(
             return Err(damaged(format!("it finalizes only height {}", found.block_height)));
         }
         // Blocks above the head are not in the block store yet: the node writes them at its next start.
-        if found.block_height <= head {
-            if reader.height_of(&found.block)? != Some(found.block_height) {
-                return Err(damaged(format!(
-                    "it finalizes a block other than the one stored at height {}",
-                    found.block_height
-                )));
-            }
+        if found.block_height <= head && reader.height_of(&found.block)? != Some(found.block_height) {
+            return Err(damaged(format!(
+                "it finalizes a block other than the one stored at height {}",
+                found.block_height
+            )));
         }
         if let Some(Epoch { number, height, block, .. }) =
             unproven.next_if(|it| it.height <= found.block_height)

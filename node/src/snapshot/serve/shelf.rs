@@ -10,6 +10,8 @@ use api::{Snapshot, SnapshotRefusal};
 const FRESH: Duration = Duration::from_secs(600);
 /// A snapshot counts as being downloaded for this long after its build and after each read.
 const IN_USE: Duration = Duration::from_secs(600);
+/// An older snapshot is not in use, whoever reads it. Otherwise one client could keep new ones from being built.
+const LONGEST_USE: Duration = Duration::from_secs(6 * 3_600);
 /// Even the newest snapshot is deleted after this long without a read.
 const IDLE: Duration = Duration::from_secs(3_600);
 /// So many snapshots stay although they are not in use.
@@ -156,7 +158,7 @@ impl Kept {
     }
 
     fn is_in_use(&self, now: Instant) -> bool {
-        now.duration_since(self.read_at) < IN_USE
+        now.duration_since(self.read_at) < IN_USE && now.duration_since(self.built_at) < LONGEST_USE
     }
 }
 

@@ -79,6 +79,6 @@ impl Create {
 
 /// Opens a ledger as a starting node would, but never creates one.
 pub(super) fn open_existing(data: &Path, genesis: &Genesis) -> Result<Ledger> {
-    ensure!(FileName::pairs_in(&data) > 0, "there is no ledger in {}", data.display());
+    ensure!(FileName::pairs_in(data) > 0, "there is no ledger in {}", data.display());
     Ok(Ledger::open(&dgt::ledger_options(data, genesis))?)
 }
