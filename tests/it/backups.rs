@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use ledger_types::signature::Curve;
 use tests::binary::{Ran, run};
-use tests::lmdb::{self, BLOCK, FILES, MERKLE};
+use tests::lmdb::{self, BLOCK, FILES, IDS, MERKLE};
 use tests::load::{key, set};
 use tests::node::{Home, copy_files};
 use tests::stopped;
@@ -42,7 +42,7 @@ fn names(folder: &Path) -> Vec<String> {
 }
 
 fn sorted_files() -> Vec<String> {
-    let mut files = FILES.map(str::to_owned).to_vec();
+    let mut files = Vec::from_iter(FILES.into_iter().chain([IDS]).map(str::to_owned));
     files.sort();
     files
 }

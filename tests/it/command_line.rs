@@ -243,7 +243,7 @@ fn digest_and_verify_need_a_stopped_node() {
     }
     node.stop();
     let digests = home.dgt(["digest", data]).ok();
-    assert_eq!(digests.lines().count(), 4);
+    assert_eq!(digests.lines().count(), 5);
     assert!(FILES.iter().all(|name| digests.contains(name)), "{digests}");
     home.dgt(["verify", "--quick", data]).ok();
     home.dgt(["verify", data]).ok();

@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 
 use ledger::backup::{DumpError, DumpReader, Encoding, Replace, dump, load};
 use tests::binary::{Ran, run};
-use tests::lmdb::{self, BLOCK, FILES, MERKLE};
+use tests::lmdb::{self, BLOCK, FILES, IDS, MERKLE};
 use tests::node::Home;
 use tests::random::Random;
 use tests::stopped;
@@ -252,7 +252,7 @@ fn dgt_load_reports_errors_and_changes_nothing() {
     let mut names: Vec<PathBuf> =
         std::fs::read_dir(home.data()).unwrap().map(|entry| entry.unwrap().path()).collect();
     names.sort();
-    let mut expected = FILES.map(|name| home.file(name));
+    let mut expected = Vec::from_iter(FILES.into_iter().chain([IDS]).map(|name| home.file(name)));
     expected.sort();
     assert_eq!(names, expected);
     let node = home.start();

@@ -224,8 +224,11 @@ fn a_generated_chain_is_valid_and_a_node_continues_it() {
 fn the_doctor_warns_before_the_numbers_run_out() {
     let home = Home::new();
     home.start().stop();
+    let add =
+        |number: u16| std::fs::hard_link(home.file(BLOCK), home.file(&format!("block-{number:02}.lmdb")));
+    (2..225).try_for_each(add).unwrap();
     for (number, warns) in [(225, false), (226, true)] {
-        std::fs::copy(home.file(BLOCK), home.file(&format!("block-{number}.lmdb"))).unwrap();
+        add(number).unwrap();
         assert_eq!(
             on_folder(&home, "doctor").stdout.contains("of 256 possible file pairs"),
             warns,

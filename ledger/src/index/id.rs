@@ -5,7 +5,6 @@ use std::hash::Hash as Hashed;
 
 use ledger_types::{BatchId, Hash, TransactionId};
 
-use super::recent::Places;
 use crate::ids::{IdKey, IdPlace};
 use crate::place::{BatchPlace, TransactionPlace};
 use crate::store::schema::{self, StoreKey};
@@ -29,13 +28,20 @@ pub(crate) trait Id: Copy + Ord + Hashed + Display {
     fn key(&self) -> StoreKey;
     /// The id's key in the id log.
     fn log_key(&self) -> IdKey;
-    fn among(&self, recent: &Places) -> Option<Self::Place>;
+    fn among(&self, recent: &impl IdTables) -> Option<Self::Place>;
     /// The first byte of the id. In the key, this byte follows the tag byte.
     fn first_byte(&self) -> u8;
 
     fn slice(&self) -> u64 {
         u64::from(self.first_byte()) * SLICES / 256
     }
+}
+
+/// Positions in memory, for each kind of id.
+pub(crate) trait IdTables {
+    fn batch(&self, id: &BatchId) -> Option<BatchPlace>;
+    fn transaction(&self, id: &TransactionId) -> Option<TransactionPlace>;
+    fn content(&self, hash: &Hash) -> Option<TransactionPlace>;
 }
 
 /// The position of an item in the chain.
@@ -95,7 +101,7 @@ impl Id for BatchId {
         IdKey::batch(self)
     }
 
-    fn among(&self, recent: &Places) -> Option<Self::Place> {
+    fn among(&self, recent: &impl IdTables) -> Option<Self::Place> {
         recent.batch(self)
     }
 
@@ -115,7 +121,7 @@ impl Id for TransactionId {
         IdKey::transaction(self)
     }
 
-    fn among(&self, recent: &Places) -> Option<Self::Place> {
+    fn among(&self, recent: &impl IdTables) -> Option<Self::Place> {
         recent.transaction(self)
     }
 
@@ -135,7 +141,7 @@ impl Id for Hash {
         IdKey::content(self)
     }
 
-    fn among(&self, recent: &Places) -> Option<Self::Place> {
+    fn among(&self, recent: &impl IdTables) -> Option<Self::Place> {
         recent.content(self)
     }
 

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use ledger_types::{BatchId, Block, Hash, TransactionId};
 use parking_lot::{RwLock, RwLockReadGuard};
 
-use super::id::{ChainPosition, Id, SLICES, written_at};
+use super::id::{ChainPosition, Id, IdTables, SLICES, written_at};
 use super::prefix::IdPrefix;
 use crate::place::{BatchPlace, Head, TransactionPlace};
 use crate::store::{NumberedStore, StoreError};
@@ -55,7 +55,7 @@ impl Recent {
         id: &I,
     ) -> Result<Option<I::Place>, StoreError> {
         // Search memory first: a record is evicted only after it is in the file, so this order cannot miss it.
-        if let Some(place) = id.among(&self.read()) {
+        if let Some(place) = id.among(&*self.read()) {
             return Ok(Some(place));
         }
         let Some((file, stored)) = blocks.find(&id.key())? else { return Ok(None) };
@@ -109,19 +109,21 @@ impl Recent {
     }
 }
 
-impl Places {
-    pub(crate) fn batch(&self, id: &BatchId) -> Option<BatchPlace> {
+impl IdTables for Places {
+    fn batch(&self, id: &BatchId) -> Option<BatchPlace> {
         self.batches.get(id)
     }
 
-    pub(crate) fn transaction(&self, id: &TransactionId) -> Option<TransactionPlace> {
+    fn transaction(&self, id: &TransactionId) -> Option<TransactionPlace> {
         self.transactions.get(id)
     }
 
-    pub(crate) fn content(&self, hash: &Hash) -> Option<TransactionPlace> {
+    fn content(&self, hash: &Hash) -> Option<TransactionPlace> {
         self.contents.get(hash)
     }
+}
 
+impl Places {
     /// The ids in memory that start with `prefix`. They all belong to one slice.
     pub(crate) fn with_prefix(&self, prefix: &IdPrefix) -> (Vec<BatchId>, Vec<TransactionId>) {
         let slice = BatchId(prefix.lowest()).slice();

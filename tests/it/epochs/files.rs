@@ -84,7 +84,7 @@ fn verify_names_a_wrong_committee_and_one_that_nothing_proves() {
             "differs from what the blocks produce",
         ),
         (BLOCK, record(4), |_| Some(vec![0]), "has 4 records, but the blocks produce 3"),
-        (BLOCK, vec![0], |meta| Some([&meta[..8], &[4], &meta[9..]].concat()), "the blocks require 5"),
+        (BLOCK, vec![0], |meta| Some([&meta[..8], &[4], &meta[9..]].concat()), "the blocks require 7"),
         (CONSENSUS, finalization, |_| None, "nothing proves the committee of epoch 2"),
     ];
     for (name, key, change, words) in cases {

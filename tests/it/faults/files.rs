@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use tests::binary;
 use tests::faults::{Action, Faults, Operation, Rule};
-use tests::lmdb::{BLOCK, CONSENSUS, FILES, MERKLE, RECEIPTS};
+use tests::lmdb::{BLOCK, CONSENSUS, FILES, IDS, MERKLE, RECEIPTS};
 use tests::node::{Home, Start, copy_files};
 
 use crate::faults::batch;
@@ -91,7 +91,7 @@ fn an_interrupted_first_start_can_be_repeated() {
             .map(|entry| entry.unwrap().file_name().into_string().unwrap())
             .collect();
         names.sort();
-        let mut expected = FILES;
+        let mut expected = [&FILES[..], &[IDS]].concat();
         expected.sort_unstable();
         assert_eq!(names, expected, "{cut}");
     }

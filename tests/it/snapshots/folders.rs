@@ -1,7 +1,7 @@
 //! Snapshots in folders, what an installed node serves, and the refusals.
 
 use tests::node::{Home, Start};
-use tests::testnet::Testnet;
+use tests::testnet::{Testnet, wait};
 
 use super::common::{
     Operator, Past, assert_same_state, assert_says, base_of, batch, copy, files, flip_last_byte, recipe,
@@ -60,7 +60,9 @@ fn a_saved_snapshot_is_installed_offline_and_the_node_passes_it_on() {
 
     network.start_node(0);
     network.commit(0, &batch("next"));
-    crate::replicas::common::wait_ready(client);
+    wait("the replica has the next block", || {
+        (client.head() == network.client(0).head()).then_some(()).ok_or_else(String::new)
+    });
     past.assert_remembered(client);
     let second_node = Start::new(&second).arg("--follow").arg(client.url()).serve();
     wait_same_head(&second_node, &replica);

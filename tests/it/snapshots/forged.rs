@@ -21,9 +21,9 @@ fn retired_keys_can_forge_neither_a_chain_nor_a_boundary() {
         (thief, node)
     };
     let [(_, stays), (second, rotates), (third, imitates)] = ["stays", "rotates", "imitates"].map(start_copy);
-    add_blocks(stays.client(), 5);
+    add_blocks(stays.client(), 10);
     rotate(&second, rotates.client(), "the thief's key");
-    add_blocks(rotates.client(), 5);
+    add_blocks(rotates.client(), 10);
     // So its boundary is above the true one.
     add_blocks(imitates.client(), 3);
     rotate(&third, imitates.client(), "the true key");
