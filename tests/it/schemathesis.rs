@@ -9,6 +9,7 @@ use tests::binary::run;
 use tests::load::{key, set};
 use tests::measure::number_from_env;
 use tests::node::{Home, Start};
+use tests::testnet::wait;
 use tests::tools;
 use txfamilies::sign_batch;
 
@@ -31,6 +32,11 @@ fn every_answer_matches_the_description() {
         let name = format!("described {number}");
         node.client().commit(&sign_batch(&key(Curve::Ed25519, "alice"), &[set(&name, 1)]));
     }
+    // While it is being built, the answer is 503.
+    wait("the node has a snapshot", || {
+        let answer = node.client().try_get("/snapshot").map_err(|error| error.to_string())?;
+        (answer.status == 200).then_some(()).ok_or(answer.text)
+    });
     // Run Schemathesis in a scratch folder, because it writes files. `no_proxy` overrides proxies set in the
     // environment.
     let folder = home.scratch("schemathesis");

@@ -7,9 +7,11 @@ use ledger_types::Hash;
 use ledger_types::codec::CodecError;
 use thiserror::Error;
 
-use super::{ChunkPath, StateManifest};
+use super::ChunkPath;
 use crate::chain::LedgerError;
 use crate::store::StoreError;
+
+pub(super) const MANIFEST_BYTES: usize = 4 << 20;
 
 #[derive(Debug, Error)]
 pub enum SnapshotError {
@@ -19,7 +21,7 @@ pub enum SnapshotError {
     OtherRoot { found: Hash, expected: Hash },
     #[error("state chunk {path} is wrong: {reason}")]
     Chunk { path: ChunkPath, reason: String },
-    #[error("the state is too large for a snapshot: its manifest exceeds {} bytes", StateManifest::MAX_BYTES)]
+    #[error("the state is too large for a snapshot: its manifest exceeds {MANIFEST_BYTES} bytes")]
     TooLarge,
     #[error("block {height} is older than protocol 3: snapshots need the members' vote for dgt.protocol 3")]
     BeforeProtocol3 { height: u64 },

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use ledger_types::Hash;
 use ledger_types::codec::{CodecError, Decoder, Encoder};
 
+use super::error::MANIFEST_BYTES;
 use super::{ChunkPath, SnapshotError, StateChunk};
 use crate::state::{EMPTY_ROOT, Leaf, Placed, Subtree};
 
@@ -28,7 +29,7 @@ pub(super) struct ListedChunk {
 
 impl StateManifest {
     /// Enough for 16^4 chunks, which hold up to 512 GiB.
-    pub const MAX_BYTES: usize = 4 << 20;
+    pub const MAX_BYTES: usize = MANIFEST_BYTES;
 
     pub fn encode(&self) -> Vec<u8> {
         let mut writer = Encoder::new();
