@@ -260,16 +260,20 @@ fn zeroed_missing_and_swapped_pages_are_reported() {
             let other = random.index(pages);
             let mut changed = bytes.clone();
             changed[place(one)].fill(0);
-            zeroed += usize::from(site.check(file, &changed, &format!("{} page {one} zeroed", FILES[file])));
+            zeroed +=
+                usize::from(site.check(file, &changed, &format!("{} page {one} zeroed", site.names[file])));
             changed.copy_from_slice(bytes);
             changed[place(one)].copy_from_slice(&bytes[place(other)]);
             changed[place(other)].copy_from_slice(&bytes[place(one)]);
-            let what = format!("{} pages {one} and {other} swapped", FILES[file]);
+            let what = format!("{} pages {one} and {other} swapped", site.names[file]);
             swapped += usize::from(site.check(file, &changed, &what));
         }
-        eprintln!("{}: {pages} pages; detected {zeroed} zeroed pages and {swapped} swaps", FILES[file]);
+        eprintln!("{}: {pages} pages; detected {zeroed} zeroed pages and {swapped} swaps", site.names[file]);
         for len in [bytes.len() / 2, 2 * PAGE + 100, PAGE, 100] {
-            assert!(site.check(file, &bytes[..len], &format!("{} truncated to {len}", FILES[file])), "{len}");
+            assert!(
+                site.check(file, &bytes[..len], &format!("{} truncated to {len}", site.names[file])),
+                "{len}"
+            );
         }
     }
 }
@@ -305,7 +309,7 @@ fn find(site: &Site, file: usize, random: &mut Random, words: Option<&str>) -> V
         let mut changed = site.files[file].clone();
         let at = random.index(changed.len());
         changed[at] ^= random.below(1..256) as u8;
-        let path = site.directory.join(FILES[file]);
+        let path = site.directory.join(site.names[file]);
         std::fs::write(&path, &changed).unwrap();
         let found = pages::check(&path, &mut |_| {}).map_err(|error| error.to_string());
         site.restore();

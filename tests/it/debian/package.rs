@@ -31,9 +31,9 @@ fn removing_the_package_keeps_the_ledger() {
     let output = ran.clone().ok();
     let has = |line: &str| assert!(output.lines().any(|it| it == line), "missing line {line:?}: {ran:?}");
     has(&format!("dgt {}", env!("CARGO_PKG_VERSION")));
-    has("removed: no dgt, 4 files");
+    has("removed: no dgt, 5 files");
     has("To delete them for good: rm -r /var/lib/dgt && userdel dgt");
-    has("purged: no settings, 4 files");
+    has("purged: no settings, 5 files");
     assert!(
         output.lines().last().unwrap().contains("100"),
         "the wallet did not survive the reinstallation: {ran:?}"

@@ -28,7 +28,7 @@ fn exports_dumps_backups_and_rebuilds_keep_all_epochs() {
 
     let digests = home.digests();
     on_folder(&home, "backup create set").ok();
-    assert_says(&std::fs::read_to_string(home.scratch("set/manifest.json")).unwrap(), "\"record_format\": 5");
+    assert_says(&std::fs::read_to_string(home.scratch("set/manifest.json")).unwrap(), "\"record_format\": 7");
     Start::new(&home).arg("--rebuild").serve().stop();
     assert_eq!(home.digests()[..3], digests[..3]);
     let restored = on_folder(&home, "backup restore set --replace").ok();

@@ -9,7 +9,7 @@ use ledger_types::signature::Curve;
 use tests::client::{Client, Outcome};
 use tests::faults::mount::Mount;
 use tests::faults::{Action, Operation, Rule};
-use tests::lmdb::{BLOCK, CONSENSUS, FILES, MERKLE, RECEIPTS};
+use tests::lmdb::{BLOCK, CONSENSUS, FILES, IDS, MERKLE, RECEIPTS};
 use tests::load::{key, set};
 use tests::node::{Home, Start};
 use tests::pairs::{self, Layout};
@@ -138,7 +138,7 @@ fn a_disk_that_fills_up_during_a_write_is_reported_as_full() {
 fn memory_maps_grow_repeatedly_under_load() {
     let (home, _) = stopped::node();
     // Give each file the smallest possible LMDB map size. `dgt load` takes that size from the dump.
-    for name in FILES {
+    for name in FILES.into_iter().chain([IDS]) {
         let file = home.file(name);
         let dump = home.scratch("dump");
         let text = home.dgt([OsStr::new("dump"), file.as_os_str()]).ok();
@@ -149,7 +149,7 @@ fn memory_maps_grow_repeatedly_under_load() {
     }
     let node = home.start();
     let before = map_sizes_without_vote_store(node.client());
-    assert!(before.len() == 3 && before.iter().all(|bytes| *bytes <= 2.0 * 1_048_576.0), "{before:?}");
+    assert!(before.len() == 4 && before.iter().all(|bytes| *bytes <= 2.0 * 1_048_576.0), "{before:?}");
     let mut load = load();
     while map_sizes_without_vote_store(node.client()).iter().any(|bytes| *bytes < 8.0 * 1_048_576.0) {
         let batches: Vec<_> = load.by_ref().take(20).collect();

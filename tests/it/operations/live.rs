@@ -66,7 +66,7 @@ fn a_node_notices_its_lost_votes_even_if_the_stock_tools_load_the_set() {
     let home = site.home;
     let digests = home.digests();
     let set = set_in(&home, "set");
-    assert_eq!(names(&set).len(), 5, "the set must contain four dumps and the manifest");
+    assert_eq!(names(&set).len(), 6, "the set must contain five dumps and the manifest");
     for name in lmdb::FILES {
         lmdb::load(&fs::read_to_string(set.join(format!("{name}.dump"))).unwrap(), &home.file(name));
     }

@@ -77,6 +77,10 @@ fn a_kill_at_any_step_leaves_the_old_ledger_or_the_new_one_or_names_the_command(
                     "refused"
                 }
             });
+            // After a complete installation, --replace asks for another one.
+            if outcomes.last() == Some(&"new") && !home.data().join("download/snapshot.json").exists() {
+                relay.take_served();
+            }
             operator.install(&home, &words).ok();
             let served = relay.take_served();
             assert_eq!(BTreeSet::from_iter(&served).len(), served.len(), "{rule}: {served:?}");
@@ -143,7 +147,7 @@ fn a_validator_whose_peers_have_pruned_its_next_block_votes_after_a_replacement(
     network.start_node(2);
     network.commit_until_all_vote("back");
     network.stop(3);
-    network.commit(2, &batch("needs the replaced node"));
+    network.commit(2, &batch("needs it"));
     past.assert_remembered(network.client(2));
     network.wait_same_head();
     network.stop_all();
