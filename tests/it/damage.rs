@@ -309,7 +309,7 @@ fn find(site: &Site, file: usize, random: &mut Random, words: Option<&str>) -> V
         let mut changed = site.files[file].clone();
         let at = random.index(changed.len());
         changed[at] ^= random.below(1..256) as u8;
-        let path = site.directory.join(site.names[file]);
+        let path = site.directory.join(&site.names[file]);
         std::fs::write(&path, &changed).unwrap();
         let found = pages::check(&path, &mut |_| {}).map_err(|error| error.to_string());
         site.restore();
