@@ -81,7 +81,11 @@ impl Core {
             // If a signer is unreachable, ask the reachable peers instead: the signers of an old epoch may have left
             // the network for good.
             let is_any_gone = self.has_listened() && signers.iter().any(|signer| !self.is_heard(*signer));
-            return Some(if is_any_gone && !heard.is_empty() { heard } else { signers });
+            // The same if only others have committed the block: all its signers may have been restored since.
+            let height = goal.certified().candidate().map_or(0, |candidate| candidate.height);
+            let has_it = |peer: &ValidatorId| self.final_height_of(*peer) >= height;
+            let is_elsewhere = !signers.iter().any(has_it) && heard.iter().any(has_it);
+            return Some(if (is_any_gone && !heard.is_empty()) || is_elsewhere { heard } else { signers });
         }
         self.is_below_origin().then(|| self.holders_of_origin())
     }

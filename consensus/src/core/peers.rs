@@ -197,6 +197,11 @@ impl Core {
         Ok(())
     }
 
+    /// The height of the newest block that a peer says it has committed.
+    pub(super) fn final_height_of(&self, peer: ValidatorId) -> u64 {
+        self.peers.known.get(&peer).map_or(0, |known| known.final_height)
+    }
+
     /// Sends a heartbeat when it is due, and notices when a quorum is reachable again.
     pub(super) fn live(&mut self) -> bool {
         let now_ms = self.now.monotonic_ms;
