@@ -15,7 +15,7 @@ use ledger_types::{BlockHeader, Epoch};
 use super::existing::Existing;
 use super::spill::require_room;
 use super::state_store::{SORTED_BYTES, StateStore};
-use super::{Marker, SnapshotError, StateChunk, StateManifest, VoteStoreFate};
+use super::{InstallProgress, InstallStep, Marker, SnapshotError, StateChunk, StateManifest, VoteStoreFate};
 use crate::chain::{self, Ledger, LedgerError, OpenOptions};
 use crate::durable::{TempFolder, rename, sync_folder, unless_missing};
 use crate::ids::{self, IdChunk};
@@ -37,24 +37,6 @@ pub struct SnapshotContent<'a> {
     pub ids: &'a mut dyn Iterator<Item = io::Result<IdChunk>>,
     /// The size of all chunks, for [`Installation::check_room`].
     pub bytes: u64,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct InstallProgress {
-    pub step: InstallStep,
-    pub done: u64,
-    pub total: u64,
-}
-
-/// The long steps of [`Installation::stage`], in their order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum InstallStep {
-    /// Counts chunks.
-    SortingState,
-    /// Counts records.
-    WritingState,
-    /// Counts blocks. After the last one, the log is checked and its segments are built.
-    WritingIds,
 }
 
 /// The locked data folder of a stopped node, which may take a snapshot.
