@@ -82,6 +82,12 @@ fn import(out: &mut dyn Write, home: &Home, file: &Path) -> Result<()> {
     match imported {
         Imported::New => {
             writeln!(out, "imported the keys into {folder}")?;
+            // The folder has no network file yet, so the command cannot tell whose bundle this is.
+            writeln!(
+                out,
+                "Check that your member file lists this net key for the node: {}",
+                bundle.public()?.1
+            )?;
             writeln!(out, "If this node has run before, see docs/operate/recovery.md before you start it.")?;
         }
         Imported::Same => writeln!(out, "{folder} has these keys already")?,

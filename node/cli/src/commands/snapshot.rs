@@ -8,6 +8,7 @@ use clap::{Args, Subcommand};
 use genesis::Genesis;
 use ledger_types::BlockId;
 
+use crate::ask::confirm;
 use crate::output::shell_word;
 use crate::place::{next_start, read_network};
 use crate::snapshots::{is_for_ledger, print_outcome, request, with_progress};
@@ -97,6 +98,9 @@ fn install(out: &mut dyn Write, sources: Vec<ChainSource>, trusted: &Trusted, re
         }
         target => target?,
     };
+    if replace {
+        confirm(&format!("This discards all blocks and receipts in {}. Go on?", data.display()))?;
+    }
     let request = request(sources, genesis, trusted.block)?;
     let outcome = with_progress(|report| target.install(&request, report))?;
     writeln!(out, "{}: installed", data.display())?;

@@ -98,7 +98,8 @@ impl Deployment {
             );
             ensure!(
                 topology.find(&node.vote_key) == topology.find_by_net_key(&node.net_key),
-                "the network file lists the net key of {name}, but with another vote key"
+                "the network file lists the net key of {name}, but with another vote key. If the node has rotated \
+                 its key since, pass --join URL"
             );
         }
         let names = topology.validators().map(|(_, validator)| validator.name.as_str());
