@@ -6,6 +6,7 @@ use std::path::Path;
 use ledger_types::{BlockHeader, Epoch, Lineage};
 
 use super::{Ledger, LedgerError};
+use crate::durable::{TempFile, sync_folder};
 use crate::ids::{IdChunk, IdKey, IdList, IdLog, IdStore, LogEnd};
 use crate::place::Head;
 use crate::store::{
@@ -14,6 +15,8 @@ use crate::store::{
 
 /// So many blocks stay above the base. After a power loss, a start executes some of them again.
 const KEPT_BLOCKS: u64 = 64;
+/// An empty file that exists while pairs are being deleted. It tells their rest from pairs that were copied back.
+pub(super) const PRUNING: &str = "pruning";
 
 /// What [`Ledger::prune`] deletes.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -72,12 +75,23 @@ impl Ledger {
         // From now on, nothing could compute these lists again.
         check_log(self.ids().log(), &base)?;
         self.sync()?;
+        let marker = blocks.directory().join(PRUNING);
+        TempFile::create(&marker, 0o644)
+            .and_then(TempFile::publish)
+            .map_err(StoreError::io(marker.display(), "creating"))?;
         blocks.newest().change(|writer| base.put(writer))?;
         [blocks, &self.committed.receipts]
             .into_iter()
             .try_for_each(|store| store.remove_below(base.first_pair))?;
-        Ok(())
+        Ok(end_pruning(blocks.directory())?)
     }
+}
+
+pub(super) fn end_pruning(directory: &Path) -> Result<(), StoreError> {
+    let marker = directory.join(PRUNING);
+    std::fs::remove_file(&marker)
+        .and_then(|()| sync_folder(directory))
+        .map_err(StoreError::io(marker.display(), "removing"))
 }
 
 /// Creates the block store, the receipt store and the id store of a ledger whose head is its base, in an empty folder.

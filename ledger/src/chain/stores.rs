@@ -4,6 +4,7 @@ use std::path::Path;
 
 use ledger_types::Lineage;
 
+use super::base::{PRUNING, end_pruning};
 use super::{LedgerError, OpenOptions, pages};
 use crate::ids::{IdLog, IdStore};
 use crate::memory;
@@ -55,8 +56,12 @@ pub(super) fn open_stores(
     check_heads(&block, [receipts.newest(), &merkle])?;
     require_id_log(directory, &block)?;
     let ids = Some(IdStore::open(IdLog::new(open_first(FileKind::Ids)?), directory, &block, network_id)?);
-    block.recover()?;
-    receipts.recover()?;
+    let was_pruning = directory.join(PRUNING).exists();
+    block.recover(was_pruning)?;
+    receipts.recover(was_pruning)?;
+    if was_pruning {
+        end_pruning(directory)?;
+    }
     let (head, epoch, recent) = Default::default();
     let top = Top::within(memory::limit_bytes());
     Ok((CommittedStores { block, receipts, merkle, ids, head, epoch, recent, top, _lock: lock }, consensus))

@@ -405,7 +405,7 @@ fn pruning_needs_protocol_3_and_leaves_64_blocks() {
 }
 
 #[test]
-fn a_start_finishes_an_interrupted_pruning() {
+fn a_start_finishes_an_interrupted_pruning_but_deletes_no_pair_that_was_copied_back() {
     let [folder, whole] = [chain(150), chain(150)];
     let base = prune(folder.path(), u64::MAX).height;
     let left = FileName::all_in(folder.path()).unwrap();
@@ -415,8 +415,16 @@ fn a_start_finishes_an_interrupted_pruning() {
         fs::copy(name.path_in(whole.path()), name.path_in(folder.path())).unwrap();
     }
     assert_eq!(check(folder.path()).unwrap(), Some(base));
+    let copied = FileName::all_in(folder.path()).unwrap();
+    let refusal = Ledger::open(&options(folder.path())).err().unwrap().to_string();
+    assert!(refusal.contains("Move the pair out of the folder"), "{refusal}");
+    assert_eq!(FileName::all_in(folder.path()).unwrap(), copied);
+
+    let marker = folder.path().join("pruning");
+    fs::write(&marker, "").unwrap();
     assert_eq!(open(folder.path()).reader().base(), Some(base));
     assert_eq!(FileName::all_in(folder.path()).unwrap(), left);
+    assert!(!marker.exists());
 }
 
 #[test]

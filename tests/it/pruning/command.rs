@@ -79,10 +79,17 @@ fn blocks_go_only_if_the_rules_allow_it_and_the_archive_has_them() {
     );
     assert!(home.file(BLOCK).exists() && finalized_heights(&network, 0)[0] == 1, "nothing may be gone yet");
 
+    let moved = home.scratch(RECEIPTS);
+    std::fs::rename(home.file(RECEIPTS), &moved).unwrap();
+    std::os::unix::fs::symlink(&moved, home.file(RECEIPTS)).unwrap();
     let ran = prune(first_end + 1, "--force --archive old");
+    assert_says(&ran.stderr, &format!("{RECEIPTS} is a link; {} stays", moved.display()));
     assert_says(&ran.stderr, "warning: dgt.state.keep_versions is not set");
     assert_says(&ran.ok(), &format!("deleted {what}"));
     assert!(!home.file(BLOCK).exists() && !home.file(RECEIPTS).exists());
+    std::fs::rename(&moved, home.file(RECEIPTS)).unwrap();
+    assert_says(&prune(first_end + 1, "--no-archive --dry-run").failed(1), "Move the pair out of the folder");
+    std::fs::remove_file(home.file(RECEIPTS)).unwrap();
     assert_eq!(finalized_heights(&network, 0)[..3], [boundary, first_end, first_end + 1]);
     assert_says(
         &prune(first_end + 1, "--force --archive old").ok(),

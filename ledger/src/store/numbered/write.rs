@@ -77,34 +77,44 @@ impl NumberedStore {
     }
 
     /// Completes any file switch, rollback or pruning that a crash interrupted. Call it before the first write.
-    pub(crate) fn recover(&mut self) -> Result<(), StoreError> {
+    pub(crate) fn recover(&mut self, was_pruning: bool) -> Result<(), StoreError> {
         // If the process died just after closing a file, the closed mark may not have reached the disk yet.
         if let Some(NumberedFile { name, file, .. }) = self.closed().last()
             && self.last().head()?.height < self.last().first_height
         {
             file.source()?.sync_data().map_err(StoreError::io(name, "syncing"))?;
         }
-        self.remove_below(self.get(0).name.number)?;
+        let first = self.get(0).name.number;
+        if was_pruning {
+            self.remove_below(first)?;
+        } else if let Some(name) = self.names_below(first)?.into_iter().next() {
+            return Err(self.not_ours(name));
+        }
         self.remove_leftovers()
+    }
+
+    fn names_below(&self, number: u16) -> Result<Vec<FileName>, StoreError> {
+        let listing = StoreError::io(self.directory.display(), "listing");
+        let mut names = FileName::all_in(&self.directory).map_err(listing)?;
+        names.retain(|name| name.kind == self.kind && name.number < number);
+        Ok(names)
+    }
+
+    /// Such a file may be the only copy of its blocks, so it is not deleted.
+    fn not_ours(&self, name: FileName) -> StoreError {
+        let reason = "this node was pruned past it, and cannot take a pair back; was it restored beside newer \
+                      files? Move the pair out of the folder";
+        StoreError::Mismatch { name, other: self.last().name, reason: reason.to_owned() }
     }
 
     /// Removes the files that have a lower number. Pruning drops only closed files, so any other was put there later.
     pub(crate) fn remove_below(&self, number: u16) -> Result<(), StoreError> {
-        let listing = StoreError::io(self.directory.display(), "listing");
-        let mut names = FileName::all_in(&self.directory).map_err(listing)?;
-        names.retain(|name| name.kind == self.kind && name.number < number);
-        for name in names {
+        for name in self.names_below(number)? {
             let is_ours = self.iter().any(|numbered| numbered.name == name);
             let is_closed =
                 || open_closed(&name.path_in(&self.directory)).and_then(|file| schema::is_closed(&file));
             if !is_ours && is_closed().is_ok_and(|is_closed| !is_closed) {
-                let reason =
-                    "it is not closed, and this node was pruned past it; was it restored beside newer files?";
-                return Err(StoreError::Mismatch {
-                    name,
-                    other: self.last().name,
-                    reason: reason.to_owned(),
-                });
+                return Err(self.not_ours(name));
             }
             name.remove_from(&self.directory).map_err(StoreError::io(name, "removing"))?;
             tracing::info!(file = %name, "removed a pruned file");

@@ -74,6 +74,7 @@ impl Prune {
                 FileKind::Merkle.file_name()
             ));
         }
+        warn_of_links(&home.data(), &plan)?;
         let blocks = describe(&plan);
         if self.dry_run {
             return Ok(writeln!(out, "would delete {blocks}")?);
@@ -147,10 +148,22 @@ fn verify_archive(folder: &Path, ledger: &Reader, genesis: &Genesis, plan: &Prun
     let folder = folder.display();
     checked.map_err(|error| {
         anyhow!(
-            "nothing was pruned: {folder}: {error:#}. Put back files that were moved away or damaged, or add newer \
-             blocks with `dgt archive {folder} --from URL`"
+            "nothing was pruned: {folder}: {error:#}. Put back files that were moved away, or add newer blocks with \
+             `dgt archive {folder} --from URL`. If a file is damaged and has no copy, archive into an empty folder"
         )
     })
+}
+
+fn warn_of_links(data: &Path, plan: &Pruning) -> Result<()> {
+    let is_pruned = |name: &FileName| {
+        matches!(name.kind, FileKind::Block | FileKind::Receipts) && plan.pairs.contains(&name.number)
+    };
+    for name in FileName::all_in(data)?.into_iter().filter(is_pruned) {
+        if let Ok(target) = name.path_in(data).read_link() {
+            tell(format_args!("warning: {name} is a link; {} stays until you delete it", target.display()));
+        }
+    }
+    Ok(())
 }
 
 fn keeps_all_states(ledger: &Reader) -> Result<bool> {
