@@ -364,7 +364,7 @@ fn low_disk_space_is_found() {
 }
 
 /// Returns a command prefix that runs a program with its clock shifted by `offset`.
-fn at_another_time(offset: &str) -> Vec<OsString> {
+pub(crate) fn at_another_time(offset: &str) -> Vec<OsString> {
     tools::require("faketime");
     ["env", "FAKETIME_DONT_FAKE_MONOTONIC=1", "faketime", "-f", offset].map(OsString::from).to_vec()
 }

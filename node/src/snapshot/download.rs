@@ -93,6 +93,18 @@ impl IdLink {
     }
 }
 
+/// Fails unless a source or the folder has the anchor, and it is in the network file's chain.
+pub(super) fn check_anchor(
+    folder: &SnapshotFolder,
+    request: &Request,
+    report: &mut Report<'_>,
+) -> Result<()> {
+    let Request { sources, credentials, trust } = request;
+    let sources = Vec::from_iter(sources.iter().map(|name| Source::new(name, credentials)));
+    let turns = Turns::new(&sources, report);
+    Download { folder, trust, min_height: 0, turns, fetched: 0 }.anchor(credentials).map(drop)
+}
+
 /// The caller must have claimed the folder.
 pub(super) fn download(
     folder: &SnapshotFolder,
@@ -148,8 +160,8 @@ impl Download<'_, '_> {
             Some(anchor) => trust.check_anchor(&anchor).map(|()| Some(anchor)),
             None if trust.genesis.lineage.origin().is_some_and(|it| it.block == trust.block) => Ok(None),
             None => Err(anyhow!(
-                "no source has the block that --block names ({}). Check the id and the sources; if they have pruned \
-                 that block, ask a member for a more recent one",
+                "no source gave the header of --block ({}). Check that the sources answer, and then the id; if they \
+                 have pruned that block, ask a member for a more recent one",
                 self.turns.last_failure()
             )),
         }

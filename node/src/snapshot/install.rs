@@ -11,10 +11,10 @@ use ledger::snapshot::{InstallProgress, InstallStep, Installation, SnapshotConte
 use ledger::{Ledger, Reader};
 use ledger_types::{BlockHeader, Rollback};
 
-use super::download::{Downloaded, Request, download};
+use super::download::{Downloaded, Request, check_anchor, download};
 use super::folder::{SnapshotFolder, read_id_chunk};
 use super::report::{Event, Outcome, Report};
-use super::trust::Offer;
+use super::trust::{Offer, Trust};
 use crate::follower::CertificateWriter;
 use crate::home::Home;
 use crate::home::network_file::{read_network, write_whole};
@@ -82,11 +82,17 @@ impl Target {
 }
 
 /// If a stopped node has an installed snapshot and no later block, removes what is left of the download, and returns
-/// the snapshot's height.
-pub fn finish_installed(home: &Home, genesis: &Genesis) -> Result<Option<u64>> {
+/// the snapshot's height. Fails if the request's anchor is of another chain.
+pub fn finish_installed(home: &Home, request: &Request, report: &mut Report<'_>) -> Result<Option<u64>> {
+    let Trust { genesis, block, .. } = &request.trust;
     let Ok(reader) = Reader::of_stopped(&home.data(), genesis.lineage.current()) else { return Ok(None) };
     let Some(base) = reader.base().filter(|base| *base == reader.head().height) else { return Ok(None) };
-    download_folder(home).remove()?;
+    let folder = download_folder(home);
+    // The anchor may be above the snapshot.
+    if reader.height_of(block)?.is_none() {
+        check_anchor(&folder, request, report)?;
+    }
+    folder.remove()?;
     Ok(Some(base))
 }
 

@@ -68,7 +68,7 @@ impl Trust {
         ensure!(
             lineage.as_of(network_id).is_some(),
             "--block belongs to network {network_id}, but the network file to {}: either the networks differ, or the \
-             file lacks a rollback. Get the current file from a member",
+             file lacks a rollback. Get the current file from a member, and pass it with --network",
             lineage.current()
         );
         ensure!(

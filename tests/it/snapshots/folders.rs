@@ -47,6 +47,8 @@ fn a_saved_snapshot_is_installed_offline_and_the_node_passes_it_on() {
     assert_says(&typed(&network, &install).ok(), &format!("block   {} {}", head.height, head.id));
     assert!(!home.data().join("download").exists());
     assert_says(&typed(&network, &install).ok(), "has the snapshot of block");
+    let mistyped = install.replace(&head.id, &"ab".repeat(64));
+    assert_says(&typed(&network, &mistyped).failed(1), "no source gave the header of --block");
     assert_same_state(&home, member);
 
     let replica = Start::new(&home).arg("--follow").arg(&url).serve();
@@ -85,7 +87,7 @@ fn refusals_come_before_the_download_and_change_nothing() {
 
     assert_says(&operator.install(&member, &format!("{url} --replace")).failed(1), "is the node running?");
     assert_says(&trusting(&operator.block[1..]).install(&home, url).failed(2), "--block");
-    assert_says(&trusting(&"ab".repeat(64)).install(&home, url).failed(1), "Check the id");
+    assert_says(&trusting(&"ab".repeat(64)).install(&home, url).failed(1), "and then the id");
     let foreign = trusting(&other.client().head().id).install(&home, other.client().url());
     assert_says(&foreign.failed(1), "either the networks differ");
     assert_says(
@@ -109,6 +111,7 @@ fn refusals_come_before_the_download_and_change_nothing() {
     );
     // The trusted block may be above the snapshot, in the same epoch.
     assert_says(&newer.install(&home, &format!("old,{url}")).ok(), &operator.block);
+    assert_says(&newer.install(&home, url).ok(), "has the snapshot of block");
     node.stop();
     let digests = member.digests();
     assert_says(&operator.install(&member, "old").failed(1), "--replace");

@@ -57,7 +57,7 @@ fn retired_keys_can_forge_neither_a_chain_nor_a_boundary() {
     let honest = node.client();
     operator.save("true", honest.url()).ok();
 
-    assert_says(&operator.save("none", stays.client().url()).failed(1), "no source has the block");
+    assert_says(&operator.save("none", stays.client().url()).failed(1), "no source gave the header");
     for (forger, part, cause) in [
         (stays.client(), "the manifest", "proves that epoch 1 has begun"),
         (rotates.client(), "the epoch proofs", "another committee in epoch 1"),

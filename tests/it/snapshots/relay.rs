@@ -18,6 +18,8 @@ pub(super) const LISTS: u64 = 3;
 pub(super) enum Reply {
     Body(Vec<u8>),
     NotFound,
+    /// The node's answer when it has no room for a request.
+    Busy,
     /// Closes the connection.
     Nothing,
     /// Keeps the connection open.
@@ -97,6 +99,9 @@ impl Shared {
         let (status, body) = match reply {
             Reply::Body(body) => (answer.status.as_u16(), body),
             Reply::NotFound => (404, Vec::new()),
+            Reply::Busy => {
+                (503, br#"{"error":{"code":105,"title":"Node Busy","message":"Later."}}"#.to_vec())
+            }
             Reply::Nothing => return,
             Reply::Silence => return self.silent.push(stream),
         };

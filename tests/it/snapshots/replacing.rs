@@ -1,6 +1,8 @@
 //! `dgt snapshot install --replace`, and what becomes of the node's standing.
 
+use tests::binary::run;
 use tests::lmdb::{CONSENSUS, MERKLE};
+use tests::node::Home;
 use tests::testnet::Testnet;
 
 use super::common::{
@@ -93,4 +95,30 @@ fn a_node_whose_base_is_rolled_back_installs_the_agreed_block() {
     replica.stop();
     network.stop(0);
     assert_same_state(&home, &member);
+}
+
+#[test]
+#[ignore = "needs script"]
+fn a_person_is_asked_before_the_ledger_is_discarded() {
+    tests::tools::require("script");
+    let home = Home::new();
+    let node = home.start();
+    node.client().commit(&batch("one"));
+    let operator = Operator::of(&home, node.client());
+    operator.save("snap", node.client().url()).ok();
+    node.stop();
+    let digests = home.digests();
+    let replace = |answer: &str| {
+        let (dgt, folder, block) = (tests::binary::dgt(), home.path(), &operator.block);
+        let (dgt, folder) = (dgt.display(), folder.display());
+        let line = format!("{dgt} snapshot install snap --replace --block {block} --home {folder}");
+        std::fs::write(home.scratch("typed"), answer).unwrap();
+        let mut script = home.at_home("script");
+        script.args(["--quiet", "--return", "--command", &line, "/dev/null"]);
+        run(script.stdin(std::fs::File::open(home.scratch("typed")).unwrap()))
+    };
+    let refused = replace("\n");
+    assert_says(&refused.stdout, "This discards all blocks and receipts");
+    assert_eq!((refused.code, home.digests()), (Some(1), digests));
+    assert_says(&replace("y\n").ok(), "installed");
 }

@@ -2,15 +2,17 @@
 
 use std::collections::BTreeSet;
 use std::process::Stdio;
+use std::time::{Duration, Instant};
 
 use data_encoding::BASE64;
 use ledger_types::BlockHeader;
 use serde_json::Value;
-use tests::node::Home;
+use tests::node::{Home, Start};
 use tests::testnet::{PATIENCE, Testnet, wait};
 
 use super::common::{Operator, Past, assert_same_state, assert_says, batch, files, flip_last_byte};
 use super::relay::{LISTS, Lie, Relay, Reply, bytes, json};
+use crate::doctor::at_another_time;
 use crate::epochs::common::{change_quorum, follow};
 use crate::login::Closed;
 use crate::pruning::common::add_blocks;
@@ -115,6 +117,11 @@ fn a_source_that_lies_is_named_at_that_part_and_another_completes_the_download()
             body.extend([&[0, 0, 0, 24][..], &[7; 24]].concat());
         }),
     );
+    operator.save("padded", &relay.url).ok();
+    for file in files(&home.scratch("padded/ids")) {
+        let stored = std::fs::read(&file).unwrap();
+        assert!(!stored.ends_with(&[7; 24]), "{file:?} has a list that nothing proves");
+    }
     let installed = home.beside("installed");
     operator.install(&installed, &relay.url).ok();
     let replica = follow(&installed, &home, client.url());
@@ -169,6 +176,44 @@ fn no_verified_chunk_is_fetched_twice_after_a_kill_or_a_move_to_a_newer_snapshot
     assert!(!download.exists());
     network.stop(0);
     assert_same_state(&home, &member);
+}
+
+#[test]
+fn a_busy_source_is_asked_again_and_one_with_tiny_chunks_loses_its_turn() {
+    const TURN_PARTS: u64 = 100;
+    let home = Home::new();
+    let node = home.start();
+    let client = node.client();
+    add_blocks(client, (TURN_PARTS + 5) * LISTS);
+    let operator = Operator::of(&home, client);
+    let relay = Relay::to(client.url());
+    let mut since = None;
+    // Longer than an unreachable source is waited for.
+    let mut is_busy = move || since.get_or_insert_with(Instant::now).elapsed() < Duration::from_secs(3);
+    relay.lie("/snapshot/", Box::new(move |body| if is_busy() { Reply::Busy } else { Reply::Body(body) }));
+    let ran = operator.save("patient", &relay.url);
+    assert!(!ran.stderr.contains("warning"), "{ran:?}");
+    ran.ok();
+    assert!(relay.take_served().len() as u64 > TURN_PARTS + 5);
+
+    operator.save("shared", &format!("{},{}", relay.url, client.url())).ok();
+    assert!((1..=TURN_PARTS).contains(&(relay.take_served().len() as u64)));
+}
+
+#[test]
+#[ignore = "needs faketime"]
+fn a_snapshot_that_is_much_older_than_the_trusted_block_is_refused() {
+    let home = Home::new();
+    let node = home.start();
+    node.client().commit(&batch("early"));
+    Operator::of(&home, node.client()).save("old", node.client().url()).ok();
+    node.stop();
+    let node = Start::under(&home, &at_another_time("+2h")).serve();
+    node.client().commit(&batch("late"));
+    let operator = Operator::of(&home, node.client());
+    let ran = operator.save("new", &format!("old,{}", node.client().url()));
+    assert_blames(&ran.stderr, "old", "the manifest", "more than an hour older than --block");
+    assert_says(&ran.ok(), &operator.block);
 }
 
 #[test]

@@ -89,7 +89,8 @@ fn install(out: &mut dyn Write, sources: Vec<ChainSource>, trusted: &Trusted, re
     let genesis = trusted.genesis()?;
     let target = match Target::open(&home, &genesis, replace) {
         Err(refusal) if is_for_ledger(&refusal) => {
-            let height = finish_installed(&home, &genesis)?.ok_or(refusal)?;
+            let request = request(sources, genesis, trusted.block)?;
+            let height = with_progress(|report| finish_installed(&home, &request, report))?.ok_or(refusal)?;
             let data = data.display();
             return Ok(writeln!(
                 out,

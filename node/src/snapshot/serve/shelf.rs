@@ -247,6 +247,19 @@ mod tests {
     }
 
     #[test]
+    fn a_client_that_keeps_reading_holds_a_snapshot_for_six_hours_at_most() {
+        let mut shelf = Timed::new();
+        (1..=MOST as u64).for_each(|head| shelf.build(head, 0, 0));
+        let mut expire_while_read = |second| {
+            (1..=4).for_each(|height| drop(shelf.0.open(height, shelf.at(second)).unwrap()));
+            shelf.expire(second)
+        };
+        assert!(expire_while_read(6 * 3_600 - 1).is_empty());
+        assert_eq!(expire_while_read(6 * 3_600), [1, 2]);
+        shelf.build(9, 6 * 3_600, 6 * 3_600);
+    }
+
+    #[test]
     fn a_failure_is_told_for_a_while_and_then_the_build_is_repeated() {
         let mut shelf = Timed::new();
         shelf.build(1, 0, 0);

@@ -27,14 +27,14 @@ impl Beginning {
     pub(super) fn choose(home: &Home, join: &Join, network: &ServedNetwork) -> Result<Self> {
         let Some(block) = join.block.filter(|_| join.snapshot) else { return Ok(Self::Blocks) };
         let genesis = network.file.genesis()?;
-        match Target::open(home, &genesis, false) {
+        let target = Target::open(home, &genesis, false);
+        let request = request(join.urls.iter().cloned().map(ChainSource::Node).collect(), genesis, block)?;
+        match target {
             Err(refusal) if is_for_ledger(&refusal) => {
-                Ok(finish_installed(home, &genesis)?.map_or(Self::OwnLedger, Self::Installed))
+                let installed = with_progress(|report| finish_installed(home, &request, report))?;
+                Ok(installed.map_or(Self::OwnLedger, Self::Installed))
             }
-            target => {
-                let sources = join.urls.iter().cloned().map(ChainSource::Node).collect();
-                Ok(Self::Snapshot(Box::new((target?, request(sources, genesis, block)?))))
-            }
+            target => Ok(Self::Snapshot(Box::new((target?, request)))),
         }
     }
 
