@@ -15,6 +15,8 @@ use parking_lot::Mutex;
 use serde::Serialize;
 use tokio::time::Instant;
 
+use crate::private::requests::is_private;
+
 /// Text from a client is truncated to this many bytes.
 const TEXT_BYTES: usize = 1024;
 
@@ -27,6 +29,8 @@ pub enum AuditCategory {
     Write,
     /// An SQL query, or any other read request.
     Query,
+    /// A request that carries or asks for private values.
+    Private,
     /// A request to the admin port.
     Admin,
 }
@@ -61,8 +65,10 @@ pub struct AuditEvent {
 }
 
 impl AuditEvent {
-    pub fn has_operator(&self) -> bool {
+    /// Whether it is from an operator, or from a known client about private values.
+    pub fn is_important(&self) -> bool {
         self.fields.operator.is_some()
+            || (self.category == AuditCategory::Private && self.fields.client.is_some())
     }
 }
 
@@ -168,6 +174,7 @@ fn category_of(port: AuditedPort, request: &Request) -> Option<AuditCategory> {
         (_, "/healthz" | "/readyz" | "/metrics") => None,
         (AuditedPort::Admin, "/spare") => None,
         (AuditedPort::Admin, _) => Some(AuditCategory::Admin),
+        _ if is_private(request.uri()) => Some(AuditCategory::Private),
         (_, "/batches") if request.method() == Method::POST => Some(AuditCategory::Write),
         (_, "/subscriptions" | "/events" | "/live") => Some(AuditCategory::Connect),
         _ => Some(AuditCategory::Query),

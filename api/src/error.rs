@@ -242,6 +242,9 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (140, 410),
             (141, 404),
             (142, 400),
+            (143, 403),
+            (144, 503),
+            (145, 400),
         ];
         let rows: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.row()).collect();
         assert!(rows.iter().map(|row| (row.0, row.1)).eq(expected));

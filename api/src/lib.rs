@@ -32,11 +32,13 @@ mod limits;
 mod link;
 mod listing;
 mod login;
+mod members;
 mod metrics;
 mod modules;
 mod node;
 mod openapi;
 mod paging;
+mod private;
 mod processors;
 mod query;
 pub mod render;
@@ -61,18 +63,21 @@ pub use audit::{AuditCategory, AuditEvent, AuditSink, AuditedPort, audited};
 pub use committed::StateAtHeight;
 pub use connection::serve;
 pub use dgt_api_types::{
-    BackupProgress, BackupRequest, BackupSummary, Base64, CatchingUp, FollowedSource, LastFailure, NodeRole,
-    Obstacle, ObstacleKind, Offender, OperatorAccount, OperatorRole, RegisteredVersion, ResultSet, SafeName,
-    Snapshot, SqlRequest, Transition, TransitionStage, U64, VotingState, run_headers,
+    BackupProgress, BackupRequest, BackupSummary, Base64, BodyCounts, CatchingUp, FollowedSource,
+    HolderReport, Holdings, LastFailure, NodeRole, Obstacle, ObstacleKind, Offender, OperatorAccount,
+    OperatorRole, PrivateState, Purged, RegisteredVersion, ResultSet, SafeName, Snapshot, SqlRequest,
+    Transition, TransitionStage, U64, VotingState, run_headers,
 };
 pub use intake::{BatchIntake, ForwardMark, IntakeError, Submission};
 pub use limits::{ApiLimits, Cors};
 pub use login::{ClientDirectory, ClientRole, KnownClient, LoginError};
+pub use members::member_record;
 pub use metrics::{CommitContents, Metrics, Pipeline, Stage, ViewEnd, ViewLog, ViewRecord};
 pub use node::{
     FamilyStatus, FinalitySource, Following, Link, LinkTraffic, NodeDescription, NodeStatus, PeerReport,
     SeatStatus, StatusSource, Vitals,
 };
+pub use private::store::{Draft, PrivateError, PrivateFuture, PrivateStore, RowVersion};
 pub use router::router;
 pub use runs::{PreparedRun, RunError, RunSource};
 pub use shared::ApiState;

@@ -94,7 +94,7 @@ pub struct NodeStatus {
 
 impl NodeStatus {
     /// Why clients should use another node, or `None` if this one is ready.
-    pub(crate) fn not_ready(&self) -> Option<&str> {
+    pub fn not_ready(&self) -> Option<&str> {
         self.obstacle.as_ref().filter(|it| !it.kind.is_ready()).map(|it| it.detail.as_str())
     }
 

@@ -13,13 +13,14 @@ use crate::limits::ApiLimits;
 use crate::login::{self, ClientDirectory, Login};
 use crate::routes::{
     batches, blocks, certificates, containers, dag, dec, docs, events, families, find, health, history,
-    legacy, live, metrics, network, pages, proofs, receipts, rejections, revisions, runs, simulation,
-    snapshots, speed, sql, state, status, statuses, subscriptions, transactions, views,
+    legacy, live, metrics, network, pages, private, proofs, receipts, rejections, revisions, runs,
+    simulation, snapshots, speed, sql, state, status, statuses, subscriptions, transactions, views,
 };
 use crate::shared::{ApiContext, ApiState};
 use crate::{after, answers, error};
 
-/// Builds the router for a node's API. Every GET route also supports HEAD. With `clients`, requests need a login.
+/// Builds the router for a node's API. Every GET route also supports HEAD. With `clients`, some or all requests need a
+/// login.
 pub fn router(state: ApiState, limits: ApiLimits, clients: Option<Arc<dyn ClientDirectory>>) -> Router {
     let cors = limits.cors.layer(clients.is_some());
     let login = clients.map(|clients| Arc::new(Login::new(clients, &limits.cors)));
@@ -79,6 +80,9 @@ fn own_routes() -> Router<Arc<ApiContext>> {
         .route("/containers", get(containers::list))
         .route("/containers/{name}", get(containers::fetch))
         .route("/containers/{name}/rows", get(containers::rows))
+        .route("/private/batches", post(private::submit))
+        .route("/private/bodies", post(private::bodies))
+        .route("/private/reports", post(private::reports))
         .route("/dec", get(dec::coin))
         .route("/dec/accounts", get(dec::accounts))
         .route("/dec/accounts/{account}", get(dec::account))

@@ -20,6 +20,7 @@ use crate::limits::ApiLimits;
 use crate::metrics::Metrics;
 use crate::modules::Modules;
 use crate::node::{FinalitySource, NodeDescription, StatusSource};
+use crate::private::store::PrivateStore;
 use crate::runs::RunSource;
 use crate::snapshots::SnapshotSource;
 use crate::sql::SqlSource;
@@ -45,6 +46,8 @@ pub struct ApiState {
     pub status: Arc<dyn StatusSource>,
     /// `None` if SQL is turned off.
     pub sql: Option<Arc<dyn SqlSource>>,
+    /// `None` if the node has no private store.
+    pub private: Option<Arc<dyn PrivateStore>>,
     /// Shared by all routers of the node.
     pub metrics: Arc<Metrics>,
     pub description: Arc<NodeDescription>,

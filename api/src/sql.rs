@@ -8,13 +8,20 @@ use ledger_types::BlockId;
 use serde::{Deserialize, Serialize};
 
 use crate::error::{ApiError, ErrorKind};
+use crate::private::store::PrivateError;
 
 pub type SqlFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, SqlError>> + Send + 'a>>;
 
 pub trait SqlSource: Send + Sync + 'static {
     /// Runs a query against data that includes at least the blocks up to `height`. Dropping the future aborts the
-    /// query.
-    fn select(&self, request: SqlRequest, format: SqlFormat, height: u64) -> SqlFuture<'_, SqlAnswer>;
+    /// query. With `private`, it sees the private columns that this node holds.
+    fn select(
+        &self,
+        request: SqlRequest,
+        format: SqlFormat,
+        private: bool,
+        height: u64,
+    ) -> SqlFuture<'_, SqlAnswer>;
 
     /// Builds the indexes that were too large to build automatically, and returns their names.
     fn reindex(&self) -> SqlFuture<'_, Vec<String>>;
@@ -43,6 +50,7 @@ pub enum SqlError {
     Aborted(String),
     /// A temporary failure: the same query may succeed later.
     Unavailable(String),
+    Private(PrivateError),
 }
 
 impl From<SqlError> for ApiError {
@@ -51,6 +59,7 @@ impl From<SqlError> for ApiError {
             SqlError::Invalid(reason) => Self::with_reason(ErrorKind::SqlInvalid, reason),
             SqlError::Aborted(reason) => Self::with_reason(ErrorKind::SqlAborted, reason),
             SqlError::Unavailable(reason) => Self::with_reason(ErrorKind::SqlUnavailable, reason),
+            SqlError::Private(error) => error.into(),
         }
     }
 }

@@ -15,6 +15,7 @@ pub mod memory;
 pub mod permissions;
 mod place;
 pub mod pool;
+pub mod private;
 pub mod reader;
 pub mod roots;
 pub mod snapshot;

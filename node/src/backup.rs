@@ -53,6 +53,7 @@ pub fn create_incremental(
     let first = base_height(base, ledger, lineage)?;
     let mut set = IncrementalSet::begin(new, base, progress)?;
     let target = ledger.head().height;
+    set.add_private(new, progress)?;
     let mut height = first;
     while height < target {
         progress(blocks("writing", height - first, target - first))?;
@@ -132,6 +133,7 @@ fn blocks(action: &'static str, done: u64, total: u64) -> SetProgress<'static> {
 pub fn finish(
     CreatedSet { set, linked_bytes }: CreatedSet,
     keep: Option<NonZeroUsize>,
+    skipped: Vec<String>,
 ) -> Result<CreatedBackup> {
     let folder = set.folder.display().to_string();
     let deleted = keep.map(|keep| set.delete_older(keep)).transpose();
@@ -143,6 +145,7 @@ pub fn finish(
         linked_bytes,
         written_bytes: set.bytes().saturating_sub(linked_bytes),
         manifest: set.manifest,
+        skipped,
     })
 }
 

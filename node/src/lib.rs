@@ -68,6 +68,8 @@ pub mod log;
 #[doc(hidden)]
 pub mod login;
 #[doc(hidden)]
+pub mod private;
+#[doc(hidden)]
 pub mod progress;
 #[doc(hidden)]
 pub mod pruning;

@@ -8,9 +8,11 @@ use component::Registry;
 use dgt_client::Credentials;
 use ledger::{Epochs, Ledger};
 use ledger_types::Lineage;
+use ledger_types::topology::NetKey;
 use tokio::sync::watch;
 
 use crate::fault::Fault;
+use crate::network::Links;
 use crate::runs::Cursor;
 
 /// The resources that every role uses. They outlive epochs.
@@ -37,6 +39,11 @@ pub(crate) trait RunningRole {
     /// node serves requests.
     fn recovered_height(&self) -> u64 {
         0
+    }
+
+    /// The node's net key and its links. A replica has neither.
+    fn links(&self) -> Option<(NetKey, Links)> {
+        None
     }
 
     /// Stops taking input from other nodes.

@@ -38,6 +38,9 @@ pub trait TokenList: Default + Serialize + DeserializeOwned {
 pub struct TokenHolder<Role> {
     pub name: SafeName,
     pub role: Role,
+    /// Whether a client may also use private values.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub private: bool,
     /// The token's SHA-256 hash. A token has 256 random bits, so unlike a password it needs neither a salt nor a slow
     /// hash. The comparison need not be constant-time either: its timing does not help an attacker guess the token.
     pub(crate) token_sha256: Hash,
@@ -85,12 +88,12 @@ impl<List: TokenList> TokenFile<List> {
     }
 
     /// Returns the only copy of the new token.
-    pub fn issue(&self, name: SafeName, role: List::Role) -> Result<String> {
+    pub fn issue(&self, name: SafeName, role: List::Role, private: bool) -> Result<String> {
         self.update(|holders| {
             let is_taken = holders.iter().any(|holder| holder.has_name(&name));
             ensure!(!is_taken, AdminError::Conflict(format!("the {} {name} already exists", List::NOUN)));
             let token = new_token()?;
-            holders.push(TokenHolder { name, role, token_sha256: hash_of(&token) });
+            holders.push(TokenHolder { name, role, private, token_sha256: hash_of(&token) });
             Ok(token)
         })
     }

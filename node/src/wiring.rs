@@ -10,6 +10,7 @@ use api::{AdminServices, ApiState, ClientDirectory, Metrics, NodeDescription, Se
 use component::Registry;
 use consensus::store::Operator;
 use genesis::Genesis;
+use ledger::private::PrivateFile;
 use ledger::store::FileLock;
 use ledger::{GenesisBlock, Ledger, OpenOptions};
 use ledger_types::Topology;
@@ -30,6 +31,7 @@ use crate::home::identity::{Beginning, Identity, Seat};
 use crate::home::peers::{endpoint, with_file_addresses};
 use crate::log::{AuditFiles, AuditLog, ProcessLog};
 use crate::login::{self, Clients, credentials};
+use crate::private::{self, PrivateService};
 use crate::processors::WithProcessors;
 use crate::pruning::delete_old_finalizations;
 use crate::role::{RoleContext, RoleServices, RunningRole};
@@ -111,6 +113,7 @@ impl OpenNode {
     pub(crate) fn open(settings: NodeSettings) -> Result<Self> {
         let home = settings.home;
         home.check_access()?;
+        private::check_settings(&settings.own)?;
         // `Identity::read` writes nothing, so a refused start leaves no new files behind.
         let identity = Identity::read(&home, &settings.own, settings.network.as_deref(), settings.operator)?;
         home.create()?;
@@ -227,14 +230,14 @@ impl OpenNode {
         let processors = context.processors.clone();
         let (role, RoleServices { intake, status }) = match self.seat {
             Some(seat) => boxed(RunningValidator::start(
-                context,
+                context.clone(),
                 seat.net_key,
                 &self.home,
                 &self.settings,
                 self.operator,
                 self.beginning,
             )?),
-            None => boxed(Follower::start(context, &self.settings.follow, None)?),
+            None => boxed(Follower::start(context.clone(), &self.settings.follow, None)?),
         };
         let on_panic = {
             let fault = fault.clone();
@@ -242,10 +245,22 @@ impl OpenNode {
         };
         self.tls.watch(&metrics, on_panic.clone())?;
         thread::spawn_task("obstacles", log_obstacles(status.clone()), on_panic.clone());
+        let private_file = Arc::new(PrivateFile::in_folder(&self.home.data()));
+        let own = (&self.home, &self.settings);
+        let private =
+            PrivateService::start(private_file.clone(), own, &context, status.clone(), role.links())?;
         let registry = component.is_some().then(|| processors.clone());
         let status = Arc::new(WithProcessors { role: status, reader: ledger.reader(), registry });
         let start_sql = |program| {
-            SqlService::start(self.settings.query, program, &self.home.data(), ledger.reader(), head.clone())
+            let holder = private.as_ref().map(|it| it.holder.clone());
+            SqlService::start(
+                self.settings.query,
+                program,
+                &self.home.data(),
+                ledger.reader(),
+                head.clone(),
+                holder,
+            )
         };
         let sql = self.sql_worker.filter(|_| self.settings.query.enabled).map(start_sql).transpose()?;
         let origin = self.genesis.lineage.origin();
@@ -266,6 +281,7 @@ impl OpenNode {
             status,
             metrics,
             sql: sql.map(|sql| Arc::new(sql) as _),
+            private: private.map(|private| Arc::new(private) as _),
             description: Arc::new(NodeDescription {
                 endpoint: endpoint(&self.settings, listener.local_addr()?),
                 lineage: self.genesis.lineage.clone(),
@@ -299,6 +315,7 @@ impl OpenNode {
             admin,
             component,
             processors,
+            private_file,
             state,
             log,
         };
@@ -324,6 +341,7 @@ struct Service {
     admin: TcpListener,
     component: Option<TcpListener>,
     processors: Arc<Registry>,
+    private_file: Arc<PrivateFile>,
     state: ApiState,
     /// Its lines are those of the audit files, if there are any.
     log: ProcessLog,
@@ -368,7 +386,7 @@ impl RunningNode {
             component,
             processors: &service.processors,
             scheme: if service.tls.api.is_some() { "https" } else { "http" },
-            has_login: service.clients.is_some(),
+            has_login: service.settings.login,
             has_dashboard: service.settings.limits.dashboard,
             height: self.ledger.head().height,
             beginning: service.beginning,
@@ -380,9 +398,14 @@ impl RunningNode {
         let limits = &service.settings.limits;
         let services = AdminServices {
             levels: service.log.levels,
-            has_login: service.clients.is_some(),
+            has_login: service.settings.login,
             operators: Arc::new(OperatorFile::of(&service.home)),
-            backups: Arc::new(LiveBackups::new(service.home, self.ledger.clone(), service.genesis.lineage)),
+            backups: Arc::new(LiveBackups::new(
+                service.home,
+                self.ledger.clone(),
+                service.private_file,
+                service.genesis.lineage,
+            )),
         };
         let place = status.seat.place.map(|place| place.to_string());
         let node = place.unwrap_or_else(|| service.state.description.endpoint.clone());

@@ -58,6 +58,7 @@ mod numbered;
 mod operations;
 mod partitions;
 mod power_loss;
+mod private;
 mod process;
 mod processors;
 mod proposals;

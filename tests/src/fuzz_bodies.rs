@@ -36,7 +36,7 @@ pub use families::{
 };
 pub use imports::{csv_file, griddb_properties, json_file, xlsx_sheet};
 pub use mutation::mutate;
-pub use permissions::{identity_payload, identity_state, xcert_payload, xcert_state};
+pub use permissions::{identity_payload, identity_state, member_payload, xcert_payload, xcert_state};
 pub use port::component_port;
 pub use signed::{batch_list, transaction_header};
 pub use state::{presence_record, state_chunk, state_manifest, state_node, state_node_key, state_proof};
@@ -67,7 +67,8 @@ bodies! {
     batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, component_port,
     consensus_message, consensus_record, container_payload, container_state, contract_module, csv_file,
     dec_payload, entry, presence_record,
-    griddb_properties, identity_payload, identity_state, ids, intkey_payload, json_file, network_file,
+    griddb_properties, identity_payload, identity_state, ids, intkey_payload, json_file, member_payload,
+    network_file,
     pages, receipt, rejection, setting_value, settings_payload, settings_proposals, sql_text,
     state_chunk, state_manifest, state_node,
     state_node_key, state_proof, statement, topology_change, topology_payload, transaction_header, xcert_payload,

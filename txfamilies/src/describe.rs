@@ -16,6 +16,7 @@ use prost::Message as _;
 use serde::de::IgnoredAny;
 
 use crate::cbor::{Item, read_state};
+use crate::member::{self, MemberRecord};
 use crate::topology::{self, Declaration};
 use crate::{bgt, code, container, dec, identity, intkey, settings, xcert, xo};
 
@@ -60,6 +61,7 @@ pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String
         }
         ("xcert", "1.0") => of_xcert(&xcert::Payload::decode(payload, Protocol::NEWEST).ok()?),
         (code::FAMILY, code::VERSION) => format!("store {}", of_code(payload)),
+        (member::FAMILY, member::VERSION) => MemberRecord::decode(payload).ok()?.to_string(),
         _ if sabre::is_sabre(family, version) => {
             let call = sabre::Execution::of(Bytes::copy_from_slice(payload)).ok()?;
             let payload = of_json(&call.payload).unwrap_or_else(|| format!("{} bytes", call.payload.len()));
@@ -86,6 +88,7 @@ pub fn state(address: &Address, value: &[u8]) -> Option<String> {
             let names = read_state(value).ok()?.into_iter();
             ("intkey", names.map(|(name, item)| Some(holds(&name, number(item)?))).collect::<Option<_>>()?)
         }
+        member::NAMESPACE => (member::FAMILY, vec![MemberRecord::decode(value).ok()?.to_string()]),
         setting::NAMESPACE => {
             let entries = Setting::decode(value).ok()?.entries;
             ("settings", entries.iter().map(|it| format!("{} = {:?}", word(&it.key), it.value)).collect())

@@ -14,6 +14,7 @@ pub mod dec;
 pub mod describe;
 pub mod identity;
 pub mod intkey;
+pub mod member;
 pub mod memory;
 pub mod settings;
 pub mod topology;

@@ -8,6 +8,7 @@ use crate::container::ContainerFamily;
 use crate::dec::Dec;
 use crate::identity::IdentityFamily;
 use crate::intkey::Intkey;
+use crate::member::MemberFamily;
 use crate::settings::SettingsFamily;
 use crate::topology::TopologyFamily;
 use crate::xcert::Xcert;
@@ -20,7 +21,7 @@ pub fn registry() -> Registry {
     Registry
 }
 
-static FAMILIES: [&dyn TransactionFamily; 10] = [
+static FAMILIES: [&dyn TransactionFamily; 11] = [
     &SettingsFamily,
     &Bgt,
     &Intkey,
@@ -31,6 +32,7 @@ static FAMILIES: [&dyn TransactionFamily; 10] = [
     &Dec,
     &ContainerFamily,
     &CodeFamily,
+    &MemberFamily,
 ];
 
 impl FamilyRegistry for Registry {
@@ -73,6 +75,6 @@ mod tests {
         }
         assert!(registry().find("", "1.0").is_none());
         assert!(registry().find("Intkey", "1.0").is_none());
-        assert_eq!(registry().describe_all().len(), 10);
+        assert_eq!(registry().describe_all().len(), 11);
     }
 }

@@ -174,7 +174,7 @@ impl Client {
         self.list(self.reading(format!("/dec/accounts/{id}/history")))
     }
 
-    fn rows_of(&self, container: &str) -> Request {
+    pub(crate) fn rows_of(&self, container: &str) -> Request {
         self.reading(format!("/containers/{}/rows", encoded(container)))
     }
 }
@@ -203,7 +203,11 @@ impl Client {
 
     /// A proof of a row, or that there is none.
     pub fn row_proof(&self, container: &str, key: &str) -> Result<RowProof> {
-        let proof: RowProof = self.data(&self.rows_of(container).query("key", key).query("proof", true))?;
+        self.proof_of_row(self.rows_of(container), container, key)
+    }
+
+    pub(crate) fn proof_of_row(&self, rows: Request, container: &str, key: &str) -> Result<RowProof> {
+        let proof: RowProof = self.data(&rows.query("key", key).query("proof", true))?;
         ensure(proof.container.eq_ignore_ascii_case(container) && proof.key == key, ProofError::OtherRow)?;
         Ok(proof)
     }

@@ -1,10 +1,11 @@
 //! A request to any route, and its response. The typed methods of [`Client`](crate::Client) are built on these.
 
 use std::collections::BTreeMap;
-use std::fmt::Display;
+use std::fmt::{self, Display};
 use std::time::Duration;
 
-use dgt_api_types::{ErrorAnswer, ErrorDetail};
+use bytes::Bytes;
+use dgt_api_types::{BODIES_FIELD, ErrorAnswer, ErrorDetail};
 use ledger_types::proto::client::{Batch, BatchList};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, utf8_percent_encode};
 use prost::Message as _;
@@ -18,7 +19,7 @@ use crate::error::{Error, Refusal, Result};
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 /// A request for [`Client::call`](crate::Client::call) or [`Client::send`](crate::Client::send).
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 #[must_use]
 pub struct Request {
     pub(crate) method: Method,
@@ -28,6 +29,13 @@ pub struct Request {
     pub(crate) headers: Vec<(&'static str, String)>,
     pub(crate) body: Vec<u8>,
     pub(crate) time: TimeLimit,
+}
+
+/// Leaves out the body, which may have private values.
+impl fmt::Debug for Request {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.method, self.target())
+    }
 }
 
 /// How long a request may take as a whole.
@@ -68,6 +76,16 @@ impl Request {
         Self::new(Method::POST, "/batches")
             .header("content-type", "application/octet-stream")
             .body(list.encode_to_vec())
+    }
+
+    /// Like [`Request::batches`], with the bodies of their private rows if there are any.
+    pub fn with_bodies(batches: &[Batch], bodies: &[Bytes]) -> Self {
+        let mut request = Self::batches(batches);
+        if !bodies.is_empty() {
+            "/private/batches".clone_into(&mut request.path);
+            prost::encoding::bytes::encode_repeated(BODIES_FIELD, bodies, &mut request.body);
+        }
+        request
     }
 
     /// Sets a query parameter. It is percent-encoded when it is sent.

@@ -33,7 +33,7 @@ pub fn parse_key(curve: Curve, text: &str) -> Option<PrivateKey> {
     PrivateKey::from_bytes(curve, text.trim().parse::<Hash>().ok()?.0).ok()
 }
 
-fn random<const N: usize>() -> io::Result<[u8; N]> {
+pub(crate) fn random<const N: usize>() -> io::Result<[u8; N]> {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes)
         .map_err(|error| io::Error::other(format!("reading random bytes from the system: {error}")))?;

@@ -8,6 +8,7 @@ use std::fmt::Display;
 use std::slice;
 use std::time::{Duration, Instant};
 
+use bytes::Bytes;
 use dgt_api_types::{BatchState, BatchStatus, Data};
 use ledger_types::BatchId;
 use ledger_types::proto::client::Batch;
@@ -29,8 +30,12 @@ impl Client {
     /// [`Error::Undecided`] if the batch may still be committed. After any other error, such as [`Error::Rejected`],
     /// this call has had no effect.
     pub fn commit(&self, batch: &Batch, patience: Duration) -> Result<BatchId> {
+        self.commit_with(batch, &[], patience)
+    }
+
+    pub(crate) fn commit_with(&self, batch: &Batch, bodies: &[Bytes], patience: Duration) -> Result<BatchId> {
         let start = Instant::now();
-        let posted = self.retrying_for(patience).post_one(batch)?;
+        let posted = self.retrying_for(patience).post_one(batch, bodies)?;
         self.retrying_for(patience.saturating_sub(start.elapsed())).settle(&posted, &VecDeque::new())
     }
 
@@ -39,19 +44,19 @@ impl Client {
     /// # Errors
     /// [`Error::Undecided`], with the first batch, if a node may have accepted them all the same.
     pub fn submit(&self, batches: &[Batch]) -> Result<()> {
-        self.post(batches).map(drop)
+        self.post(batches, &Request::batches(batches)).map(drop)
     }
 
-    fn post_one(&self, batch: &Batch) -> Result<Posted> {
-        self.post(slice::from_ref(batch)).map(|url| Posted { batch: batch.clone(), url })
+    fn post_one(&self, batch: &Batch, bodies: &[Bytes]) -> Result<Posted> {
+        let request = Request::with_bodies(slice::from_ref(batch), bodies);
+        self.post(slice::from_ref(batch), &request).map(|url| Posted { batch: batch.clone(), request, url })
     }
 
     /// Returns the URL of the node that has accepted the batches.
-    fn post(&self, batches: &[Batch]) -> Result<String> {
-        let request = Request::batches(batches);
+    fn post(&self, batches: &[Batch], request: &Request) -> Result<String> {
         let mut is_open = false;
         let posted = self.on_any(|node| {
-            node.deliver(&request).inspect_err(|error| is_open |= error.may_have_arrived())?;
+            node.deliver(request).inspect_err(|error| is_open |= error.may_have_arrived())?;
             Ok(node.url().to_owned())
         });
         posted.map_err(|error| match batches.first() {
@@ -98,12 +103,11 @@ impl Client {
         let id = &batch.header_signature;
         let mut takers = vec![posted.url.clone()];
         let settled = self.on_any(|node| {
-            let deliver = |batch| node.deliver(&Request::batches(slice::from_ref(batch)));
             let ask = || node.statuses(slice::from_ref(id), POLL).map(|mut statuses| statuses.remove(0));
             let mut status = ask()?;
             // A node that has not seen this post may report the rejection of an earlier one.
             if status.status == BatchState::Invalid && !takers.iter().any(|url| url == node.url()) {
-                deliver(batch)?;
+                node.deliver(&posted.request)?;
                 takers.push(node.url().to_owned());
                 status = ask()?;
             }
@@ -118,7 +122,7 @@ impl Client {
                 BatchState::Pending => {}
                 // The node has lost its pool, or the client has failed over to another node.
                 BatchState::Unknown => {
-                    std::iter::once(posted).chain(others).try_for_each(|it| deliver(&it.batch))?;
+                    std::iter::once(posted).chain(others).try_for_each(|it| node.deliver(&it.request))?;
                 }
             }
             Err(undecided(batch, None))
@@ -134,6 +138,7 @@ impl Client {
 #[derive(Debug)]
 struct Posted {
     batch: Batch,
+    request: Request,
     url: String,
 }
 
@@ -152,7 +157,12 @@ pub struct Pipeline {
 impl Pipeline {
     /// Posts a batch. If that fails, the batch is not tracked.
     pub fn push(&mut self, batch: &Batch) -> Result<()> {
-        self.pending.push_back(self.client.post_one(batch)?);
+        self.push_private(batch, &[])
+    }
+
+    /// Like [`Pipeline::push`], with the bodies of the batch's private rows.
+    pub fn push_private(&mut self, batch: &Batch, bodies: &[Bytes]) -> Result<()> {
+        self.pending.push_back(self.client.post_one(batch, bodies)?);
         Ok(())
     }
 

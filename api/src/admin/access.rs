@@ -18,7 +18,7 @@ use crate::tls::{is_confidential, is_from_loopback};
 /// Passes a request on only if its sender has the required role.
 pub(super) async fn require(
     State((admin, required)): State<(AdminContext, OperatorRole)>,
-    request: Request,
+    mut request: Request,
     next: Next,
 ) -> ApiResult {
     let (token, has_login) = (bearer_token(&request), admin.services.has_login);
@@ -26,6 +26,7 @@ pub(super) async fn require(
         Authentication::NotRequired => check_anonymous(&request, has_login),
         Authentication::Accepted(account) => {
             AuditNote::of(request.extensions()).operator(account.name.as_str());
+            request.extensions_mut().insert(account.clone());
             check_operator(&request, &account, required)
         }
         Authentication::Rejected => {

@@ -1,16 +1,16 @@
 //! `/backups`: lists, creates, serves and deletes backup sets.
 
 use axum::extract::{Path, Query, Request, State};
-use axum::http::Uri;
 use axum::response::{IntoResponse as _, Response};
-use dgt_api_types::BackupRequest;
+use dgt_api_types::{BackupRequest, OperatorAccount};
+use ledger::private::is_private_dump;
 use serde::Deserialize;
 use tokio::sync::oneshot;
 
 use super::context::{AdminContext, invalid};
 use crate::audit::AuditNote;
 use crate::envelope;
-use crate::error::ApiResult;
+use crate::error::{ApiError, ApiResult, ErrorKind};
 
 /// A file is sent in parts, so that each request has a limit on its time and memory.
 const PART_BYTES: u64 = 4 << 20;
@@ -52,10 +52,16 @@ pub(super) async fn create(State(admin): State<AdminContext>, request: Request) 
 pub(super) async fn part(
     State(admin): State<AdminContext>,
     Path((name, file)): Path<(String, String)>,
-    uri: Uri,
+    request: Request,
 ) -> ApiResult {
+    // Otherwise any user of the machine could read private values without a token.
+    if is_private_dump(&file) && request.extensions().get::<OperatorAccount>().is_none() {
+        let reason =
+            "fetching private values needs an operator's token; see `dgt operator add`, or pass --no-private";
+        return Err(ApiError::with_reason(ErrorKind::AccessDenied, reason));
+    }
     let (name, file) = (name.parse().map_err(invalid)?, file.parse().map_err(invalid)?);
-    let Query(PartRequest { offset }) = Query::try_from_uri(&uri).map_err(invalid)?;
+    let Query(PartRequest { offset }) = Query::try_from_uri(request.uri()).map_err(invalid)?;
     Ok(admin.call(move |node| node.backups.read(&name, &file, offset, PART_BYTES)).await?.into_response())
 }
 

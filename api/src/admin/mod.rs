@@ -5,6 +5,7 @@ mod backups;
 mod context;
 mod log;
 mod operators;
+mod private;
 mod services;
 mod sql;
 
@@ -42,6 +43,7 @@ pub fn admin_router(state: ApiState, services: AdminServices) -> Router {
         (Admin, "/log", put(log::replace)),
         (Admin, "/operators", post(operators::add)),
         (Admin, "/operators/{name}", delete(operators::remove)),
+        (Admin, "/private/purge", post(private::purge)),
         (Admin, "/query/reindex", post(sql::reindex)),
     ];
     let limits = ApiLimits { body_bytes: BODY_BYTES, bodies_bytes: 64 * BODY_BYTES, ..ApiLimits::default() };

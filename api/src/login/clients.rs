@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 pub trait ClientDirectory: Send + Sync + 'static {
     /// May block.
     fn identify(&self, token: &str) -> Result<KnownClient, LoginError>;
+
+    /// Whether all requests need a token. Otherwise only the private ones do.
+    fn guards_all(&self) -> bool;
 }
 
 /// The owner of a valid token.
@@ -17,11 +20,20 @@ pub struct KnownClient {
     pub name: String,
     /// `None` if an identity provider knows the client, but gives it no role here.
     pub role: Option<ClientRole>,
+    /// Whether its role also applies to private values.
+    pub private: bool,
+}
+
+/// What a request needs.
+#[derive(Clone, Copy)]
+pub(super) struct Rights {
+    pub(super) role: ClientRole,
+    pub(super) private: bool,
 }
 
 impl KnownClient {
-    pub(super) fn has(&self, role: ClientRole) -> bool {
-        self.role >= Some(role)
+    pub(super) fn has(&self, rights: Rights) -> bool {
+        self.role >= Some(rights.role) && (self.private || !rights.private)
     }
 }
 

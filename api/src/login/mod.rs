@@ -6,7 +6,7 @@ mod sessions;
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
-use axum::http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
+use axum::http::header::{AUTHORIZATION, CACHE_CONTROL, WWW_AUTHENTICATE};
 use axum::http::{HeaderMap, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
@@ -15,15 +15,18 @@ use data_encoding::BASE64;
 use crate::audit::AuditNote;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::limits::Cors;
+use crate::private::requests::{PrivateRight, is_private};
 use crate::socket::RequestCounter;
 use crate::tls::is_confidential;
+use clients::Rights;
 pub use clients::{ClientDirectory, ClientRole, KnownClient, LoginError};
 use sessions::Sessions;
 
 /// With Basic, a browser asks for the token and sends it with all requests of the dashboard.
 const CHALLENGE: &str = r#"Basic realm="dgt", charset="UTF-8""#;
 /// The routes that only read, although they take a body.
-const READING_POSTS: [&str; 4] = ["/batch_statuses", "/query", "/receipts", "/simulate"];
+const READING_POSTS: [&str; 6] =
+    ["/batch_statuses", "/private/bodies", "/private/reports", "/query", "/receipts", "/simulate"];
 /// The size limit of the header. Identity providers list a person's groups in a JWT.
 const HEADER_BYTES: usize = 16 * 1024;
 
@@ -34,17 +37,21 @@ pub(crate) struct Anonymous;
 pub(crate) struct Login {
     sessions: Arc<Sessions>,
     cors: Cors,
+    guards_all: bool,
 }
 
 impl Login {
     pub(crate) fn new(clients: Arc<dyn ClientDirectory>, cors: &Cors) -> Self {
         // A browser adds Basic credentials to the requests of any site, so only sites that are named may send some.
         let cors = if *cors == Cors::Any { Cors::Off } else { cors.clone() };
-        Self { sessions: Arc::new(Sessions::new(clients)), cors }
+        Self { guards_all: clients.guards_all(), sessions: Arc::new(Sessions::new(clients)), cors }
     }
 
-    async fn admit(&self, mut request: Request) -> ApiResult<Request> {
-        let Some(needed) = needed_role(request.method(), request.uri().path()) else {
+    async fn admit(&self, mut request: Request, private: bool) -> ApiResult<Request> {
+        if !self.guards_all && !private {
+            return Ok(request);
+        }
+        let Some(role) = needed_role(request.method(), request.uri().path()) else {
             request.extensions_mut().insert(Anonymous);
             return Ok(request);
         };
@@ -59,12 +66,19 @@ impl Login {
         let token = token_in(request.headers())?;
         let client = self.sessions.identify(&token).await?;
         AuditNote::of(request.extensions()).client(&client.name);
+        let needed = Rights { role, private };
+        if private && !client.private {
+            return Err(denied("the token has no right to private values; see `dgt client add --private`"));
+        }
         if !client.has(needed) {
             let has = client.role.map_or("no role".to_owned(), |role| format!("the role {role}"));
-            return Err(denied(&format!("it requires the role {needed}, but the token has {has}")));
+            return Err(denied(&format!("it requires the role {role}, but the token has {has}")));
         }
         if let Some(connection) = request.extensions().get::<RequestCounter>() {
             connection.cut_when(Arc::clone(&self.sessions).until_revoked(token, needed));
+        }
+        if private {
+            request.extensions_mut().insert(PrivateRight);
         }
         Ok(request)
     }
@@ -72,7 +86,9 @@ impl Login {
 
 /// Passes a request on only if its sender may make it. Its body has not been read yet.
 pub(crate) async fn require(State(login): State<Arc<Login>>, request: Request, next: Next) -> Response {
-    match login.admit(request).await {
+    let private = is_private(request.uri());
+    match login.admit(request, private).await {
+        Ok(request) if private => ([(CACHE_CONTROL, "no-store")], next.run(request).await).into_response(),
         Ok(request) => next.run(request).await,
         Err(error) => match error.into_response() {
             refusal if refusal.status() == StatusCode::UNAUTHORIZED => {

@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::clients::{ClientDirectory, ClientRole, KnownClient, LoginError};
+use super::clients::{ClientDirectory, KnownClient, LoginError, Rights};
 
 /// How long the directory's answer is used, from the moment that it was asked.
 const TRUSTED: Duration = Duration::from_secs(1);
@@ -48,11 +48,11 @@ impl Sessions {
         }
     }
 
-    /// Ends when the token is not known to have the role any more.
-    pub(super) async fn until_revoked(self: Arc<Self>, token: String, role: ClientRole) {
+    /// Ends when the token is not known to have the rights any more.
+    pub(super) async fn until_revoked(self: Arc<Self>, token: String, rights: Rights) {
         loop {
             sleep(RECHECK).await;
-            if !self.identify(&token).await.is_ok_and(|client| client.has(role)) {
+            if !self.identify(&token).await.is_ok_and(|client| client.has(rights)) {
                 return;
             }
         }

@@ -4,6 +4,7 @@
 mod common;
 mod component;
 mod pipeline;
+mod private;
 mod processors;
 mod speed;
 mod standing;
@@ -14,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::StatusCode;
+use dgt_api_types::PrivateState;
 use ledger::Reader;
 use prometheus_client::encoding::{EncodeLabelSet, text};
 use prometheus_client::metrics::counter::Counter;
@@ -88,11 +90,13 @@ impl Metrics {
         &self,
         reader: &Reader,
         query_height: Option<u64>,
+        private: &PrivateState,
         node: &NodeDescription,
         source: &dyn StatusSource,
     ) -> String {
         let mut output = String::new();
-        let parts = [&self.registry, &standing::read(reader, query_height, node, source)];
+        let parts =
+            [&self.registry, &standing::read(reader, query_height, node, source), &private::read(private)];
         let written = parts.into_iter().try_for_each(|part| text::encode_registry(&mut output, part));
         written
             .and_then(|()| text::encode_eof(&mut output))

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use dgt_api_types::{
     Accepted, Account, AccountSummary, Aliases, Answer, BalanceChange, Base64, Batch, BatchStatus, Block,
-    CastVote, Certificate, Coin, Container, Data, ErrorAnswer, Family, Gate, Health, History, Inclusion,
-    LegacyGate, List, LiveBlocks, Match, Network, Outcome, Pinned, Receipt, Rejection, ResultSet,
-    RevisionList, Row, RowProof, Simulation, SimulationRequest, Snapshot, Speed, SqlRequest, StateProof,
-    StateValue, Status, Transaction, Vertex, View,
+    CastVote, Certificate, Coin, Container, Data, ErrorAnswer, Family, Gate, Health, History, HolderReport,
+    Inclusion, LegacyGate, List, LiveBlocks, Match, NamedRows, Network, Outcome, Pinned, Receipt, Rejection,
+    ResultSet, RevisionList, Row, RowProof, Simulation, SimulationRequest, Snapshot, Speed, SqlRequest,
+    StateProof, StateValue, Status, Transaction, Vertex, View,
 };
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
@@ -33,6 +33,7 @@ pub(super) fn all() -> Map<String, Value> {
         ("BatchStatuses", of!(Data<Vec<BatchStatus>>)),
         ("BlockAnswer", of!(Answer<Block>)),
         ("BlockList", of!(List<Block>)),
+        ("Bodies", of!(Data<Vec<Option<Base64>>>)),
         ("CertificateAnswer", of!(Answer<Certificate>)),
         ("CoinAnswer", of!(Pinned<Coin>)),
         ("ContainerAnswer", of!(Pinned<Container>)),
@@ -40,6 +41,7 @@ pub(super) fn all() -> Map<String, Value> {
         ("Families", of!(Answer<Vec<Family>>)),
         ("Gates", of!(Answer<Vec<Gate>>)),
         ("HistoryAnswer", of!(Answer<History>)),
+        ("HolderReports", of!(Data<Vec<HolderReport>>)),
         ("InclusionAnswer", of!(Answer<Inclusion>)),
         ("LegacyGates", of!(Answer<BTreeMap<String, LegacyGate>>)),
         ("Matches", of!(Answer<Vec<Match>>)),
@@ -75,6 +77,7 @@ pub(super) fn body(name: &str) -> Value {
     match name {
         "Ids" => json!({"type": "array", "items": id, "minItems": 1, "maxItems": 1000}),
         "Draft" => SchemaGenerator::new(settings()).subschema_for::<SimulationRequest>().to_value(),
+        "NamedRows" => SchemaGenerator::new(settings()).subschema_for::<NamedRows>().to_value(),
         "Sql" => SchemaGenerator::new(settings()).subschema_for::<SqlRequest>().to_value(),
         _ => json!({"type": "string", "format": "binary"}),
     }

@@ -13,7 +13,8 @@ use components::reference;
 use operations::{Body, OPERATIONS, Operation, Parameter};
 
 const LOGIN: &str = "A client's token or a JWT. A node with `api.login` needs one for every route except /healthz and \
-                     /readyz, and otherwise answers with error 136 (401), 129 (403) or 137 (503).";
+                     /readyz, and otherwise answers with error 136 (401), 129 (403) or 137 (503). Private values \
+                     always need one.";
 
 pub(crate) fn document() -> Value {
     let mut paths: BTreeMap<&str, Map<String, Value>> = BTreeMap::new();

@@ -58,6 +58,7 @@ pub(super) enum Parameter {
     WaitForBlock,
     Prefix,
     Prefixes,
+    Private,
     Proof,
     Height,
     FromEpoch,
@@ -67,8 +68,8 @@ pub(super) enum Parameter {
 
 use Parameter::{
     After, Family, FromEpoch, Head, Height, IdPrefix, Ids, IdsRequired, LastEventId, Limit, OwnLimit,
-    PathAccount, PathAddress, PathChunk, PathHeight, PathId, PathName, Prefix, Prefixes, Proof, Reverse,
-    Signer, Start, Text, Wait, WaitForBlock,
+    PathAccount, PathAddress, PathChunk, PathHeight, PathId, PathName, Prefix, Prefixes, Private, Proof,
+    Reverse, Signer, Start, Text, Wait, WaitForBlock,
 };
 
 impl Parameter {
@@ -173,6 +174,12 @@ impl Parameter {
                     "Return only addresses that start with one of these comma-separated prefixes.",
                 )
             }
+            Private => {
+                let schema = json!({"type": "string", "enum": ["true", "false"]});
+                let description =
+                    "Add the private columns, and `_private`. It needs a token with the right to them.";
+                ("query", "private", false, schema, description)
+            }
             Proof => {
                 let schema = json!({"type": "string", "enum": ["true", "false"]});
                 ("query", "proof", false, schema, "Return a proof, even if there is no value.")
@@ -251,6 +258,21 @@ const LIST: &[ErrorKind] = &[
     HistoryNotKept,
 ];
 const BODY: [ErrorKind; 3] = [BodyTooLarge, BodyIncomplete, Busy];
+const NAMED_ROWS: Body = Body {
+    media: "application/json",
+    schema: "NamedRows",
+    description: "A container, and the addresses of some rows.",
+};
+const OF_NAMED_ROWS: &[ErrorKind] = &[
+    NotHolder,
+    PrivateUnavailable,
+    PrivateInvalid,
+    ContainerNotFound,
+    ContainerNameInvalid,
+    BODY[0],
+    BODY[1],
+    BODY[2],
+];
 
 /// All operations, sorted by path. Excluded from rustfmt to keep the table compact.
 #[rustfmt::skip]
@@ -303,12 +325,13 @@ pub(super) const OPERATIONS: &[Operation] = &[
                          Required for a proof."),
             Text("from", "The lowest value of the key's first column, inclusive."),
             Text("to", "The highest value of the key's first column, inclusive."),
-            Head, Start, Limit, Reverse("default"), Proof, FromEpoch, After],
+            Head, Start, Limit, Reverse("default"), Private, Proof, FromEpoch, After],
         json("RowsAnswer", "A page of rows, or the proof if requested. A request examines up to 10,000 rows, so a page \
                             may be short or empty and still have `paging.next`. If over 10,000 rows share the first \
                             8 bytes of the key's first column, they are returned in separately sorted chunks."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept,
-            CertificateNotFound, EpochInvalid, ContainerNotFound, ContainerNameInvalid, RowKeyInvalid, HistoryNotKept]),
+            CertificateNotFound, EpochInvalid, ContainerNotFound, ContainerNameInvalid, RowKeyInvalid, HistoryNotKept,
+            NotHolder, PrivateUnavailable, PrivateInvalid]),
     get("/dag", "getDag", "Blocks as the vertices of a graph, newest first",
         &[Head, Start, Limit, Reverse("block_num")], json("VertexList", "A page of vertices."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, HistoryNotKept]),
@@ -374,10 +397,33 @@ pub(super) const OPERATIONS: &[Operation] = &[
             HistoryNotKept]),
     get("/peers", "getPeers", "The endpoints of the connected peers", &[], json("Peers", "The endpoints."), &[]),
     Operation {
-        method: "post", path: "/query", id: "postQuery", summary: "Runs a SELECT on containers", parameters: &[After],
+        method: "post", path: "/private/batches", id: "postPrivateBatches", summary: "Submits batches with their private values",
+        parameters: &[],
+        body: Some(Body { description: "A protobuf BatchList, with one body in field 15 for each private row.", ..BATCH_LIST }),
+        answer: SuccessResponse {
+            status: 202, media: "application/json", schema: "Link",
+            description: "The bodies are durable on this node, and the batches were admitted.",
+        },
+        errors: &[NotHolder, PrivateUnavailable, PrivateInvalid, SubmittedBatchesInvalid, BatchQueueFull, NoBatchesSubmitted,
+            BadProtobufSubmitted, SubmissionWrongContentType, ValidatorNotReady, TooManyBatches, BODY[0], BODY[1], BODY[2]],
+    },
+    Operation {
+        method: "post", path: "/private/bodies", id: "postBodies", summary: "The bodies of private rows", parameters: &[],
+        body: Some(NAMED_ROWS),
+        answer: json("Bodies", "A body or null for each row. A large answer ends early: ask again for the rest."),
+        errors: OF_NAMED_ROWS,
+    },
+    Operation {
+        method: "post", path: "/private/reports", id: "postReports", summary: "What the holders of a container have",
+        parameters: &[], body: Some(NAMED_ROWS), answer: json("HolderReports", "A report for each node of each holder."),
+        errors: OF_NAMED_ROWS,
+    },
+    Operation {
+        method: "post", path: "/query", id: "postQuery", summary: "Runs a SELECT on containers", parameters: &[Private, After],
         body: Some(Body { media: "application/json", schema: "Sql", description: "The query. Plain SQL is accepted, too." }),
         answer: json("ResultSet", "The result. With `Accept: text/csv` it is CSV."),
-        errors: &[SqlInvalid, SqlAborted, SqlUnavailable, SqlDisabled, InvalidResourceId, BatchNotFound, BODY[0], BODY[1], BODY[2]],
+        errors: &[SqlInvalid, SqlAborted, SqlUnavailable, SqlDisabled, InvalidResourceId, BatchNotFound, NotHolder,
+            PrivateUnavailable, BODY[0], BODY[1], BODY[2]],
     },
     get("/readyz", "getReadiness", "Whether a write to this node can be committed", &[], json("Health", "The node is ready."),
         &[NodeNotReady]),

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
+use axum::response::Response;
 use bytes::Bytes;
 use ledger_types::proto::client as proto;
 use ledger_types::{Batch, BatchError, BatchId, TransactionId, limits::TRANSACTIONS_PER_BATCH};
@@ -35,8 +36,12 @@ pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Reque
     let body = body::read(&shared, &parts.headers, body).await?;
     let mark = parts.headers.get(ForwardMark::HEADER).and_then(|it| ForwardMark::parse(it.to_str().ok()?));
     let ids = admit(&shared, body.bytes.clone(), AuditNote::of(&parts.extensions), mark).await?;
+    Ok(accepted(&call, &ids))
+}
+
+pub(super) fn accepted(call: &Call, ids: &[BatchId]) -> Response {
     let ids = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
-    Ok(envelope::accepted(call.link_to("/batch_statuses", &[("id", &ids)])))
+    envelope::accepted(call.link_to("/batch_statuses", &[("id", &ids)]))
 }
 
 /// Gives the batches of a `BatchList` to the node, and returns their ids.
@@ -51,6 +56,14 @@ pub(crate) async fn admit(
     } else {
         Arc::clone(shared).heavy(move |shared| decode_permitted(shared, list, &note)).await?
     };
+    hand_over(shared, batches, mark).await
+}
+
+pub(super) async fn hand_over(
+    shared: &ApiContext,
+    batches: Vec<Batch>,
+    mark: Option<ForwardMark>,
+) -> ApiResult<Vec<BatchId>> {
     let ids: Vec<BatchId> = batches.iter().map(|batch| batch.id).collect();
     let submission = match mark {
         Some(mark) => shared.api.intake.submit_forwarded(batches, mark),
@@ -63,7 +76,7 @@ pub(crate) async fn admit(
 
 /// Decodes a `BatchList` and checks that the role policies permit its signers. This check runs before signature
 /// verification, which is far more expensive.
-fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNote) -> ApiResult<Vec<Batch>> {
+pub(super) fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNote) -> ApiResult<Vec<Batch>> {
     let batches = decode(list, shared.limits.batches_per_list)?;
     note.signers(&batches);
     for (at, batch) in batches.iter().enumerate() {

@@ -2,19 +2,21 @@
 
 mod page;
 mod range;
-mod records;
+pub(super) mod records;
 
 use std::sync::Arc;
 
 use axum::extract::State;
-use dgt_api_types::{RowProof, RowStatus};
-use txfamilies::container::{RowClaim, parse_key_value, row_claim};
+use dgt_api_types::{Base64, RowProof, RowStatus};
+use txfamilies::container::{Definition, RowClaim, Value, parse_key_value, row_claim};
 
 use crate::call::Call;
 use crate::committed::StateAtHeight;
 use crate::envelope;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::paging::Page;
+use crate::private::access::PrivateAccess;
+use crate::private::store::PrivateError;
 use crate::query::SortOrder;
 use crate::routes::proofs::{final_block, proven_value};
 use crate::scan::ScannedState;
@@ -58,15 +60,17 @@ fn read_rows(shared: &ApiContext, call: &Call) -> ApiResult {
     if key.is_some() && from.or(to).is_some() {
         return Err(invalid_key("'key' cannot be combined with 'from' or 'to'"));
     }
+    let access = call.is_private.then(|| private_access(shared, call, &name)).transpose()?;
     if call.query.asks_for("proof") {
         let key = key.ok_or_else(|| invalid_key("'proof' requires 'key'"))?;
-        return Ok(envelope::pinned(prove(shared, &linked, state, pin, name, key)?, &linked, pin.id));
+        let proof = prove(shared, &linked, (state, access), pin, name, key)?;
+        return Ok(envelope::pinned(proof, &linked, pin.id));
     }
     let definition = &records::existing(state, &name)?;
     let block_time_ms = state.block_time_ms()?;
     let page = match key {
         Some(key) => Page::of(
-            records::row(state, definition, key, block_time_ms)?.into_iter().collect(),
+            records::row(state, (definition, access), key, block_time_ms)?.into_iter().collect(),
             None,
             &request,
         ),
@@ -74,31 +78,45 @@ fn read_rows(shared: &ApiContext, call: &Call) -> ApiResult {
             let schema = &definition.schema;
             let parse = |text| parse_key_value(&schema.columns()[schema.key()[0]], text);
             let (from, to) = (from.map(parse).transpose()?, to.map(parse).transpose()?);
-            RowRange { definition, block_time_ms, from, to, reverse }
+            RowRange { definition, access, block_time_ms, from, to, reverse }
                 .page(ScannedState::Pinned(state), &request)?
         }
     };
     page.respond(&linked, &request, pin.id, Ok)
 }
 
+/// The holders are those of the newest block, whichever block the request is pinned to.
+fn private_access<'a>(shared: &'a ApiContext, call: &Call, name: &str) -> ApiResult<PrivateAccess<'a>> {
+    PrivateAccess::of(&shared.api, call)?.check(&records::existing(shared.state_at(None)?.1, name)?)
+}
+
 /// The result of looking up a key, with a proof of each state value that the result depends on.
 fn prove(
     shared: &ApiContext,
     call: &Call,
-    state: StateAtHeight<'_>,
+    (state, access): (StateAtHeight<'_>, Option<PrivateAccess<'_>>),
     pin: Pin,
     container: String,
     key: &str,
 ) -> ApiResult<RowProof> {
     let mut addresses = Vec::new();
+    let mut body = None;
+    let read = |address| {
+        addresses.push(address);
+        records::read(state, address)
+    };
+    let find_body = |definition: &Definition, address, row: &[Value]| -> ApiResult<_> {
+        let Some(access) = access else { return Ok(None) };
+        let lacking = || PrivateError::Unavailable("this node lacks the body of that row".to_owned());
+        body = Some(access.body(definition, address, row)?.ok_or_else(lacking)?);
+        Ok(body.clone())
+    };
     let RowClaim { columns, status, values } =
-        row_claim(&container, key, state.block_time_ms()?, |address| {
-            addresses.push(address);
-            records::read(state, address)
-        })?;
+        row_claim(&container, key, state.block_time_ms()?, read, find_body)?;
     Ok(RowProof {
         state: addresses.into_iter().map(|it| proven_value(shared, it, pin)).collect::<ApiResult<_>>()?,
         block: final_block(shared, call, pin.height)?,
+        body: body.map(Base64),
         columns,
         container,
         key: key.to_owned(),

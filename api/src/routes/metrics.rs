@@ -18,7 +18,8 @@ pub(crate) async fn scrape(State(shared): State<Arc<ApiContext>>) -> Response {
     let content_type = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     let api = &shared.api;
     let query_height = api.sql.as_ref().and_then(|sql| sql.height());
-    let text = api.metrics.encode(&api.reader, query_height, &api.description, api.status.as_ref());
+    let private = api.private.as_ref().map(|store| store.state()).unwrap_or_default();
+    let text = api.metrics.encode(&api.reader, query_height, &private, &api.description, api.status.as_ref());
     ([(CONTENT_TYPE, HeaderValue::from_static(content_type))], text).into_response()
 }
 

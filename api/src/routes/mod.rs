@@ -17,6 +17,7 @@ pub(crate) mod live;
 pub(crate) mod metrics;
 pub(crate) mod network;
 pub(crate) mod pages;
+pub(crate) mod private;
 pub(crate) mod proofs;
 pub(crate) mod receipts;
 pub(crate) mod rejections;

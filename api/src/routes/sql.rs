@@ -9,24 +9,31 @@ use dgt_api_types::{SqlRequest, run_headers};
 
 use crate::audit::AuditNote;
 use crate::body;
+use crate::call::Call;
 use crate::error::{ApiError, ApiResult, ErrorKind};
+use crate::private::access::PrivateAccess;
 use crate::shared::ApiContext;
 use crate::sql::SqlFormat;
 
 /// `POST /query`.
 pub(crate) async fn select(State(shared): State<Arc<ApiContext>>, request: Request) -> ApiResult {
-    let source = shared.api.sql.as_ref().ok_or(ErrorKind::SqlDisabled)?;
     let (parts, body) = request.into_parts();
+    let call = Call::of(&parts);
+    let private = call.is_private.then(|| PrivateAccess::of(&shared.api, &call)).transpose()?.is_some();
+    let source = shared.api.sql.as_ref().ok_or(ErrorKind::SqlDisabled)?;
     let body = body::read_up_to(&shared, &parts.headers, body, shared.limits.sql_bytes).await?;
     let request =
         parse(&body.bytes).map_err(|reason| ApiError::with_reason(ErrorKind::SqlInvalid, reason))?;
-    AuditNote::of(&parts.extensions).sql(&request.sql);
+    // The text of a private query may have private values.
+    if !private {
+        AuditNote::of(&parts.extensions).sql(&request.sql);
+    }
     let accept = parts.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok()).unwrap_or_default();
     let (format, media) = match accept.to_ascii_lowercase().starts_with("text/csv") {
         true => (SqlFormat::Csv, "text/csv; charset=utf-8"),
         false => (SqlFormat::Json, "application/json"),
     };
-    let answer = source.select(request, format, shared.api.reader.head().height).await?;
+    let answer = source.select(request, format, private, shared.api.reader.head().height).await?;
     let content = [("content-type", media), ("x-content-type-options", "nosniff")];
     let block =
         [(run_headers::HEIGHT, answer.height.to_string()), (run_headers::HEAD, answer.head.to_string())];

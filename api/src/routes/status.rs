@@ -9,6 +9,7 @@ use ledger_types::{Topology, ValidatorId};
 use crate::call::Call;
 use crate::envelope;
 use crate::error::ApiResult;
+use crate::members;
 use crate::node::{Link, NodeStatus, Vitals};
 use crate::processors;
 use crate::shared::{ApiContext, ApiState};
@@ -77,12 +78,15 @@ fn node_state(status: &NodeStatus, api: &ApiState) -> NodeState {
         leader_name: name_of(&epoch.topology, status.leader),
         links: status.links.iter().map(|link| peer_link(link, &epoch.topology)).collect(),
         may_fail: status.may_fail,
+        // A fault of the state shows in `fault`.
+        members: members::with_validators(&api.reader, &epoch.topology).unwrap_or_default(),
         name: status.seat.name(),
         network_id: description.lineage.current(),
         network_state: network_state(status, validators, api.metrics.pipeline().has_heard_quorum()),
         obstacle: status.obstacle.clone(),
         offenders: status.offenders.clone(),
         pool_batches: status.pool_batches,
+        private: api.private.as_ref().map(|store| store.state()),
         processors: processors::families(status, description),
         quorum: status.quorum,
         role: status.role,

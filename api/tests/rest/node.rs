@@ -250,6 +250,7 @@ impl Node {
             snapshots: Arc::new(crate::snapshots::Stub),
             status: engine.clone(),
             sql: None,
+            private: None,
             description: Arc::new(NodeDescription {
                 endpoint: "tcp://127.0.0.1:8101".into(),
                 lineage: NetworkId([9; 32]).into(),

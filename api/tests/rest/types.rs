@@ -102,6 +102,7 @@ async fn a_query_has_every_described_parameter() {
         key: text(),
         limit: Some(1),
         min_height: Some(1),
+        private: true,
         proof: true,
         reverse: true,
         signer: text(),

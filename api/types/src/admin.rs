@@ -43,6 +43,9 @@ pub struct BackupRequest {
     pub since: Option<SafeName>,
     /// After the backup, keep only this many sets.
     pub keep: Option<NonZeroUsize>,
+    /// Leaves the private store out.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub no_private: bool,
 }
 
 /// A backup set as an item of a list.
@@ -68,6 +71,9 @@ pub struct CreatedBackup<M = Value> {
     /// The size of the files shared with an earlier set.
     pub linked_bytes: u64,
     pub manifest: M,
+    /// The `.lmdb` files in the data folder that are not the node's, and so are not in the set.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub skipped: Vec<String>,
     pub written_bytes: u64,
 }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::proofs::{FinalBlock, ProvenValue, sorted};
-use crate::scalars::{Hex, schema, words};
+use crate::scalars::{Base64, Hex, schema, words};
 
 /// The definition of a container.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -24,8 +24,19 @@ pub struct Container {
     pub kind: ContainerKind,
     pub name: String,
     pub owner: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub private: Option<PrivateColumns>,
     /// Public keys, or `*` for anyone.
     pub writers: Vec<String>,
+}
+
+/// The columns whose values are not on the ledger.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct PrivateColumns {
+    pub columns: Vec<Column>,
+    /// The public keys of the members whose nodes have the values, including the owner.
+    pub holders: Vec<String>,
 }
 
 words! {
@@ -47,7 +58,8 @@ pub struct Column {
     pub kind: String,
 }
 
-/// A row, with one value for each column.
+/// A row, with one value for each column. With `private=true`, the private values follow, and then `ok`, `missing` or
+/// `invalid`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Row {
     #[schemars(with = "Hex<70>")]
@@ -61,6 +73,9 @@ pub struct Row {
 pub struct RowProof {
     #[serde(serialize_with = "sorted")]
     pub block: FinalBlock,
+    /// With `private=true`: the salt and the private values, whose hash is the row's commitment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub body: Option<Base64>,
     pub columns: Vec<String>,
     pub container: String,
     pub key: String,
@@ -102,6 +117,9 @@ pub struct ResultSet {
     pub height: u64,
     #[schemars(with = "Hex<128>")]
     pub head: BlockId,
+    /// With `private=true`: in how many of the rows that the query read the private values are missing or invalid.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unreadable_rows: Option<u64>,
 }
 
 struct Cell;

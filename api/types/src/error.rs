@@ -236,4 +236,10 @@ error_table! {
         "This node serves no such snapshot. Ask another node: "
     ChunkPathInvalid 142 400 "Invalid Chunk Path"
         "The path of a state chunk must be 'root', or 1 to 64 lower-case hex characters: "
+    NotHolder 143 403 "Not a Holder"
+        "This node does not hold these private values: "
+    PrivateUnavailable 144 503 "Private Values Unavailable"
+        "The private values are unavailable now: "
+    PrivateInvalid 145 400 "Invalid Private Request"
+        "The request for private values is invalid: "
 }

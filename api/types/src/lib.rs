@@ -12,6 +12,7 @@ mod error;
 mod name;
 mod network;
 mod obstacle;
+mod private;
 mod processors;
 mod proofs;
 mod query;
@@ -34,7 +35,9 @@ pub use chain::{
 pub use coin::{
     Account, AccountSummary, Alias, Aliases, BalanceChange, Coin, Hold, Holding, Pools, Signers, TokenKind,
 };
-pub use containers::{Column, Container, ContainerKind, ResultSet, Row, RowProof, RowStatus, SqlRequest};
+pub use containers::{
+    Column, Container, ContainerKind, PrivateColumns, ResultSet, Row, RowProof, RowStatus, SqlRequest,
+};
 pub use contracts::{ContractDefinition, DeployedContract, ModuleSummary};
 pub use envelopes::{Accepted, Answer, Data, List, Paging, Pinned};
 pub use error::{ErrorAnswer, ErrorDetail, ErrorKind, NOT_FORWARDED};
@@ -44,6 +47,9 @@ pub use network::{
     ValidatorTag,
 };
 pub use obstacle::{Obstacle, ObstacleKind};
+pub use private::{
+    BODIES_FIELD, BodyCounts, HolderReport, Holdings, MemberNodes, NamedRows, PrivateState, Purged,
+};
 pub use processors::{EnabledFamily, LastFailure, ProcessorFamily, ProcessorState, RegisteredVersion};
 pub use proofs::{
     CastVote, Certificate, Epoch, FinalBlock, History, Inclusion, ProvenValue, Rollback, RootKind, Section,

@@ -29,6 +29,8 @@ pub struct Query {
     pub limit: Option<u64>,
     /// The lowest height that a snapshot's block may have.
     pub min_height: Option<u64>,
+    /// Asks for the private values, too.
+    pub private: bool,
     /// Asks for a proof.
     pub proof: bool,
     /// Reverses the order of a list.
@@ -61,6 +63,7 @@ impl Query {
             ("key", self.key.clone()),
             ("limit", number(self.limit)),
             ("min_height", number(self.min_height)),
+            ("private", self.private.then(|| "true".to_owned())),
             ("proof", self.proof.then(|| "true".to_owned())),
             ("reverse", self.reverse.then(String::new)),
             ("signer", self.signer.clone()),

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use self::TransitionStage::{Done, Follows, Ready, Serves, Waits};
 use crate::obstacle::Obstacle;
+use crate::private::{MemberNodes, PrivateState};
 use crate::processors::ProcessorFamily;
 use crate::scalars::{Hex, U64, words};
 
@@ -78,6 +79,9 @@ pub struct NodeState {
     pub links: Vec<PeerLink>,
     /// How many more validators can fail, in the worst case, without loss of the quorum.
     pub may_fail: Option<usize>,
+    /// Who runs which validator, in the members' own words. Left out if none has said so.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub members: Vec<MemberNodes>,
     /// The node's place. Its name is in `validator_name`.
     pub name: String,
     #[schemars(with = "Hex<64>")]
@@ -86,6 +90,9 @@ pub struct NodeState {
     pub obstacle: Option<Obstacle>,
     pub offenders: Vec<Offender>,
     pub pool_batches: usize,
+    /// Left out if the node has no private store.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub private: Option<PrivateState>,
     /// The families that are enabled or registered, by name. Left out if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub processors: Vec<ProcessorFamily>,

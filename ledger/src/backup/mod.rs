@@ -14,6 +14,6 @@ pub use dump::{
 pub use rollback::{Rollbacks, Undone, Votes};
 pub use set::{
     CreatedSet, Increment, IncrementalSet, Manifest, NewSet, OnProgress, Restoring, SetError, SetFile,
-    SetProgress, SetRunFile, Staged, StoredSet, check_set,
+    SetPrivate, SetProgress, SetRunFile, Staged, StoredSet, check_set, unknown_files,
 };
 pub use verify::{CertificateCheck, CheckedChain, Finalized, Summary, VerifyOptions, VerifyStep, verify};

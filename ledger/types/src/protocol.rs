@@ -32,6 +32,7 @@ pub enum Protocol {
     /// - [contracts](crate::contract), the checks of their settings, the limits on fuel, and the families `dgt_code` and
     ///   `sabre`.
     /// - the cofactor in the rule for clients' ed25519 [signatures](crate::signature).
+    /// - private columns of containers, and the family `dgt_member`.
     /// - the [ids hash](crate::BlockHeader::ids_hash) in headers.
     V3,
 }

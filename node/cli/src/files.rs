@@ -8,8 +8,17 @@ use ledger::store::{FileLock, FileName, LockError, is_open_somewhere};
 
 /// Writes an output file atomically.
 pub(super) fn write_output<T>(path: &Path, write: impl FnOnce(&mut TempFile) -> Result<T>) -> Result<T> {
+    write_output_as(path, 0o666, write)
+}
+
+/// Like [`write_output`], with these permissions.
+pub(super) fn write_output_as<T>(
+    path: &Path,
+    mode: u32,
+    write: impl FnOnce(&mut TempFile) -> Result<T>,
+) -> Result<T> {
     let context = || format!("writing {}", path.display());
-    let mut file = TempFile::create(path, 0o666).with_context(context)?;
+    let mut file = TempFile::create(path, mode).with_context(context)?;
     let written = write(&mut file)?;
     file.publish().with_context(context)?;
     Ok(written)

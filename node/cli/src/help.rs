@@ -8,7 +8,10 @@ pub(super) const WIDTH: usize = 100;
 /// Each heading, and the names of its commands.
 pub(super) const GROUPS: [(&str, &str); 6] = [
     ("Run a node", "start init config status peer doctor healthcheck log operator client"),
-    ("Use the ledger", "container query contract dec bgt batch block transaction receipt state export feed"),
+    (
+        "Use the ledger",
+        "container query private contract dec bgt batch block transaction receipt state export feed",
+    ),
     (
         "Set up and govern a network",
         "testnet keygen member genesis deploy join topology rotate settings proposal processor identity",

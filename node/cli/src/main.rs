@@ -24,6 +24,7 @@ mod files;
 mod governance;
 mod help;
 mod history;
+mod holders;
 mod in_flight;
 mod joining;
 mod local_node;

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
 use dgt_client::api::{BatchState, BatchStatus};
-use dgt_client::{Error, Request};
+use dgt_client::{Bytes, Error, Request};
 use ledger_types::limits::BATCHES_PER_LIST;
 use ledger_types::proto::client as proto;
 use prost::Message as _;
@@ -82,9 +82,14 @@ fn settle(connection: &Connection, ids: &[String], patience: Duration) -> Result
 
 /// Submits batches in one request. From now on, a command that ends early says that they may still be committed.
 pub(super) fn submit(connection: &Connection, batches: &[proto::Batch]) -> Result<()> {
+    submit_with(connection, batches, &[])
+}
+
+/// Like [`submit`], with the bodies of their private rows.
+pub(super) fn submit_with(connection: &Connection, batches: &[proto::Batch], bodies: &[Bytes]) -> Result<()> {
     let new =
         in_flight::add(batches.iter().map(|batch| batch.header_signature.clone()), connection.client()?)?;
-    let submitted = connection.ask(|node| node.deliver(&Request::batches(batches)));
+    let submitted = connection.ask(|node| node.deliver(&Request::with_bodies(batches, bodies)));
     if submitted.as_ref().is_err_and(|error| !error.downcast_ref().is_some_and(Error::may_have_arrived)) {
         new.iter().for_each(|id| in_flight::remove(id));
     }

@@ -103,6 +103,13 @@ impl StagedRows {
         Ok(select.query_row([start.0], |found| found.get::<_, Option<_>>(0))?.map(Address))
     }
 
+    /// The first addresses, at most `limit`.
+    pub fn addresses(&self, limit: usize) -> Result<Vec<Address>, ImportError> {
+        let mut select = self.database.prepare("SELECT address FROM staged LIMIT ?")?;
+        let found = select.query_map([limit as i64], |found| found.get(0).map(Address))?;
+        Ok(found.collect::<Result<_, _>>()?)
+    }
+
     /// Visits the rows, each with its line, in the order of their addresses.
     pub fn try_for_each<E: From<ImportError>>(
         &self,

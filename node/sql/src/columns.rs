@@ -8,7 +8,7 @@ use crate::lexer::{Lexeme, split};
 use crate::type_names::{column_type, written};
 
 /// The words that begin a constraint, and thus end a type.
-const CONSTRAINTS: [&str; 14] = [
+const CONSTRAINTS: [&str; 15] = [
     "AS",
     "AUTOINCREMENT",
     "AUTO_INCREMENT",
@@ -21,6 +21,7 @@ const CONSTRAINTS: [&str; 14] = [
     "NOT",
     "NULL",
     "PRIMARY",
+    "PRIVATE",
     "REFERENCES",
     "UNIQUE",
 ];
@@ -30,12 +31,17 @@ type NameParser = fn(&str) -> Result<Identifier, String>;
 
 /// Parses text such as `ts TIMESTAMP, value DOUBLE NOT NULL, PRIMARY KEY (ts)`.
 pub fn parse_columns(text: &str) -> Result<TableSchema, String> {
-    ColumnList::parse(text, str::parse)?.schema()
+    match ColumnList::parse(text, str::parse)? {
+        list if list.private.is_empty() => list.schema(),
+        _ => Err("PRIVATE is not supported here".to_owned()),
+    }
 }
 
 #[derive(Debug, Default)]
 pub struct ColumnList {
     pub columns: Vec<Column>,
+    /// Those with PRIVATE. They are not among `columns`.
+    pub private: Vec<Column>,
     /// Empty if the list has no PRIMARY KEY.
     pub key: Vec<Identifier>,
     /// What the user may not expect of these columns.
@@ -54,9 +60,10 @@ impl ColumnList {
                 _ => list.add_column(item, parse_name)?,
             }
         }
-        match list.columns.len() {
+        let all = [&list.columns[..], &list.private].concat();
+        match all.len() {
             1..=COLUMNS => {
-                list.notes.extend(keyword_notes(&list.columns).map_err(|error| error.to_string())?);
+                list.notes.extend(keyword_notes(&all).map_err(|error| error.to_string())?);
             }
             _ => return Err(format!("expected 1 to {COLUMNS} columns, each with a name and a type")),
         }
@@ -66,6 +73,12 @@ impl ColumnList {
     pub fn schema(&self) -> Result<TableSchema, String> {
         if self.key.is_empty() {
             return Err("a container needs a PRIMARY KEY".to_owned());
+        }
+        if let Some(Column { name, .. }) = self.private.iter().find(|column| self.key.contains(&column.name))
+        {
+            return Err(format!(
+                "column {name}: a key cannot be PRIVATE; use a case number or a random id as the key"
+            ));
         }
         let is_decimal = |column: &&Column| matches!(column.kind, ColumnType::Decimal(_));
         match self.columns.iter().filter(is_decimal).find(|column| self.key.contains(&column.name)) {
@@ -89,10 +102,15 @@ impl ColumnList {
         })?;
         self.notes.extend(caveat.map(|caveat| format!("{name} {} becomes {kind}: {caveat}", written(words))));
         let mut column = Column::new(name, kind);
+        let mut is_private = false;
         while !constraints.is_empty() {
             constraints = match constraints {
                 [constraint, _, rest @ ..] if constraint.is("CONSTRAINT") => rest,
                 [null, rest @ ..] if null.is("NULL") => rest,
+                [private, rest @ ..] if private.is("PRIVATE") => {
+                    is_private = true;
+                    rest
+                }
                 [not, null, rest @ ..] if not.is("NOT") && null.is("NULL") => {
                     column.not_null = true;
                     rest
@@ -104,7 +122,7 @@ impl ColumnList {
                 _ => return Err(unsupported(constraints)),
             };
         }
-        self.columns.push(column);
+        if is_private { &mut self.private } else { &mut self.columns }.push(column);
         Ok(())
     }
 

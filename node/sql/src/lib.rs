@@ -17,4 +17,7 @@ mod type_names;
 
 pub use columns::{ColumnList, parse_columns};
 pub use file::{FILE_NAME, FileError, QueryFile, TableLimits};
-pub use select::{AnswerLimits, ResultSet, SelectError, limit_memory, rewrite, select, translate};
+pub use select::{
+    AnswerLimits, BodyPage, BodyRequest, BodySource, ResultSet, SelectError, limit_memory, rewrite, select,
+    select_with, translate,
+};

@@ -8,7 +8,8 @@ use std::sync::Arc;
 use anyhow::{Context as _, Result};
 use api::{AdminError, BackupProgress, BackupRequest, BackupStore, BackupSummary, CreatedBackup, SafeName};
 use ledger::Ledger;
-use ledger::backup::{NewSet, OnProgress, SetError, SetProgress, StoredSet};
+use ledger::backup::{NewSet, OnProgress, SetError, SetProgress, StoredSet, unknown_files};
+use ledger::private::PrivateFile;
 use ledger::store::free_bytes;
 use ledger_types::Lineage;
 use parking_lot::{Mutex, MutexGuard};
@@ -24,6 +25,7 @@ const MIN_FREE_MIB: u64 = 256;
 pub(crate) struct LiveBackups {
     home: Home,
     ledger: Arc<Ledger>,
+    private: Arc<PrivateFile>,
     lineage: Lineage,
     /// Held while a backup set is being created or deleted.
     changing: Mutex<()>,
@@ -31,8 +33,8 @@ pub(crate) struct LiveBackups {
 }
 
 impl LiveBackups {
-    pub(crate) fn new(home: Home, ledger: Arc<Ledger>, lineage: Lineage) -> Self {
-        Self { home, ledger, lineage, changing: Mutex::default(), progress: Mutex::default() }
+    pub(crate) fn new(home: Home, ledger: Arc<Ledger>, private: Arc<PrivateFile>, lineage: Lineage) -> Self {
+        Self { home, ledger, private, lineage, changing: Mutex::default(), progress: Mutex::default() }
     }
 
     fn lock(&self) -> Result<MutexGuard<'_, ()>, AdminError> {
@@ -46,14 +48,20 @@ impl LiveBackups {
 
     fn write(&self, request: &BackupRequest, progress: &mut OnProgress<'_>) -> Result<CreatedBackup> {
         let folder = self.folder(&request.name);
-        let new = NewSet { folder: &folder, compress: request.compress, time: clock::utc(clock::wall_ms()) };
+        let (time, private) =
+            (clock::utc(clock::wall_ms()), Some(&*self.private).filter(|_| !request.no_private));
+        let new = NewSet { folder: &folder, compress: request.compress, time, private };
+        let skipped = unknown_files(&self.home.data()).context("listing the data folder")?;
         let created = match &request.since {
             Some(base) => {
                 backup::create_incremental(&new, &self.folder(base), &self.ledger, &self.lineage, progress)?
             }
             None => backup::create_live(&new, &self.ledger, progress)?,
         };
-        backup::finish(created, request.keep)
+        skipped
+            .iter()
+            .for_each(|file| tracing::warn!(?file, "the backup set lacks a file that is not the node's"));
+        backup::finish(created, request.keep, skipped)
     }
 
     /// Publishes the progress. Aborts the backup if it was cancelled or the disk is nearly full.
@@ -103,8 +111,7 @@ impl BackupStore for LiveBackups {
     fn read(&self, name: &SafeName, file: &SafeName, offset: u64, limit: u64) -> Result<Vec<u8>, AdminError> {
         let StoredSet { folder, manifest } = StoredSet::open(&self.folder(name)).map_err(admin_error)?;
         // An operator may have put other files into the folder, such as the node's keys.
-        let dumps = manifest.files.iter().map(|it| it.dump.as_str());
-        let mut own = dumps.chain(manifest.runs().iter().map(|it| it.file.as_str())).chain(["manifest.json"]);
+        let mut own = manifest.names().map(String::as_str).chain(["manifest.json"]);
         if !own.any(|own| own == file.as_str()) {
             return Err(AdminError::Conflict(format!("the set {name} has no file {file}")));
         }

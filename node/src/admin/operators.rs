@@ -52,7 +52,7 @@ impl OperatorStore for OperatorFile {
     }
 
     fn add(&self, OperatorAccount { name, role }: OperatorAccount) -> Result<String, AdminError> {
-        self.issue(name, role).map_err(admin_error)
+        self.issue(name, role, false).map_err(admin_error)
     }
 
     fn remove(&self, name: &SafeName) -> Result<(), AdminError> {

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use api::Cors;
+use ledger_types::PublicKey;
 
 use super::peers::{format_peers, parse_endpoint, parse_peers};
 use super::settings::LogFormat;
@@ -23,6 +24,7 @@ pub(crate) enum Field<'a> {
     Peers(&'a mut Vec<(String, String)>),
     Sources(&'a mut Vec<ChainSource>),
     Checkpoint(&'a mut Option<Checkpoint>),
+    Member(&'a mut Option<PublicKey>),
     Number(&'a mut usize),
     Millis(&'a mut Duration),
     Switch(&'a mut bool),
@@ -56,6 +58,7 @@ impl Field<'_> {
             Self::Peers(peers) => format_peers(peers),
             Self::Sources(sources) => sources.iter().map(ToString::to_string).collect::<Vec<_>>().join(","),
             Self::Checkpoint(checkpoint) => checkpoint.map(|it| it.to_string()).unwrap_or_default(),
+            Self::Member(key) => key.map(|it| it.to_string()).unwrap_or_default(),
             Self::Number(number) => number.to_string(),
             Self::Millis(time) => time.as_millis().to_string(),
             Self::Switch(is_on) => is_on.to_string(),
@@ -88,6 +91,11 @@ impl Field<'_> {
             }
             Self::Checkpoint(checkpoint) => {
                 *checkpoint = (!text.is_empty()).then(|| text.parse()).transpose()?;
+            }
+            Self::Member(key) => {
+                let parsed = (!text.is_empty()).then(|| text.trim().to_ascii_lowercase().parse()).transpose();
+                *key =
+                    parsed.map_err(|_| "expected the member's public key, as `dgt member list` shows it")?;
             }
             Self::Number(number) => {
                 let value = parse_number(text, range)?;

@@ -280,6 +280,17 @@ pub const KEYS: &[SettingKey] = &[
         "Whether the node builds and serves snapshots on request. Each takes about as much disk as the state's values.",
         |it| Field::Switch(&mut it.serve_snapshots),
     ),
+    SettingKey::text(
+        "private.member",
+        "The public key of the member whose private values this node holds; empty for none.",
+        |it| Field::Member(&mut it.private_member),
+    ),
+    SettingKey::number(
+        "private.purge_hours",
+        "So long after a private value was erased, the node rewrites the file in which its bytes linger; 0 means at once.",
+        0..=8_760,
+        |it| Field::Number(&mut it.purge_hours),
+    ),
     SettingKey::text("log.format", "The format of log lines: text or json.", |it| {
         Field::Format(&mut it.log.format)
     }),

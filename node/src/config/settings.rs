@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::str::FromStr;
 
 use api::ApiLimits;
+use ledger_types::PublicKey;
 
 use crate::login::JwtSettings;
 use crate::network::Transport;
@@ -50,6 +51,9 @@ pub struct Settings {
     /// Whether this node submits transactions that sweep expired and dropped container rows from the state.
     pub sweep: bool,
     pub serve_snapshots: bool,
+    /// The member whose private values the node holds.
+    pub private_member: Option<PublicKey>,
+    pub(crate) purge_hours: usize,
     /// Maximum size of each LMDB file, in GiB. 0 means that only the disk limits the size.
     pub map_gib: usize,
     /// The size in MiB at which the block file and the receipts file are closed. 0 means never.
@@ -100,6 +104,8 @@ impl Default for Settings {
             checkpoint: None,
             sweep: false,
             serve_snapshots: true,
+            private_member: None,
+            purge_hours: 24,
             map_gib: 0,
             file_mib: 8192,
             check_mib: 256,

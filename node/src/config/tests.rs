@@ -41,6 +41,12 @@ fn others(key: &SettingKey) -> [String; 3] {
         }
         "network.advertise" => ["node-1.example:8101", "10.0.0.1:1", "[::1]:3"],
         "network.checkpoint" => return [1, 2, 3].map(|height| format!("{height}:{}", "ab".repeat(64))),
+        "private.member" => {
+            let key = |byte| {
+                ledger_types::PrivateKey::from_bytes(ledger_types::signature::Curve::Ed25519, [byte; 32])
+            };
+            return [1, 2, 3].map(|byte| key(byte).unwrap().public_key().to_string());
+        }
         "api.cors" => ["any", "https://a.example", "https://a.example,http://b.example:1"],
         "api.dashboard" | "query.enabled" | "snapshots.serve" => ["false", "false", "false"],
         "containers.sweep" | "api.login" => ["true", "true", "true"],

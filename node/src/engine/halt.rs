@@ -51,7 +51,8 @@ impl HaltFile {
              forked or this node's files are wrong. First back up every node (`dgt backup create`): this one may \
              hold the only copy of committed blocks. Then ask the members which nodes were restored or copied, \
              and compare the newest blocks of all nodes. If this node alone differs and no other was restored, \
-             empty its data folder and remove halted.json. Otherwise run `dgt rollback` on all nodes, to a block \
+             empty its data folder and remove halted.json, but keep private-01.lmdb. \
+             Otherwise run `dgt rollback` on all nodes, to a block \
              that the members agree on",
             proof.time,
             proof.reason

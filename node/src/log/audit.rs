@@ -83,8 +83,8 @@ struct AuditLine<'a> {
 impl AuditSink for AuditLog {
     fn is_enabled(&self, category: AuditCategory) -> bool {
         match category {
-            // Ignore the log filter, so that an operator cannot hide admin requests by changing it.
-            AuditCategory::Admin => true,
+            // Ignore the log filter, so that an operator cannot hide these requests by changing it.
+            AuditCategory::Admin | AuditCategory::Private => true,
             AuditCategory::Connect => enabled!(target: "audit::connect", Level::DEBUG),
             AuditCategory::Write => enabled!(target: "audit::write", Level::DEBUG),
             AuditCategory::Query => enabled!(target: "audit::query", Level::DEBUG),
@@ -96,7 +96,7 @@ impl AuditSink for AuditLog {
         let line = AuditLine { time: time.to_string(), target: "audit", node: &self.node, event };
         let mut line = serde_json::to_vec(&line).expect("invariant: an audit event is always serializable");
         line.push(b'\n');
-        let put = if event.has_operator() { LogQueue::put_important } else { LogQueue::put };
+        let put = if event.is_important() { LogQueue::put_important } else { LogQueue::put };
         self.lines.as_ref().map_or_else(|| emit(&line), |log| put(log, &line));
     }
 }

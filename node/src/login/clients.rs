@@ -25,7 +25,8 @@ pub struct ClientList {
 impl TokenList for ClientList {
     type Role = ClientRole;
     const NOUN: &str = "client";
-    const HEADING: &str = "Written by `dgt client`. It has an effect only with the setting api.login = true.";
+    const HEADING: &str =
+        "Written by `dgt client`. It has an effect only with api.login = true, or for private values.";
 
     fn path_in(home: &Home) -> PathBuf {
         home.clients_file()
@@ -75,7 +76,10 @@ impl ListedClients {
     fn parse(&self, text: &str) -> Result<HashMap<Hash, KnownClient>, String> {
         let holders = self.file.parse(text).map_err(|error| reason(&error))?;
         let entry = |it: TokenHolder<ClientRole>| {
-            (it.token_sha256, KnownClient { name: it.name.to_string(), role: Some(it.role) })
+            (
+                it.token_sha256,
+                KnownClient { name: it.name.to_string(), role: Some(it.role), private: it.private },
+            )
         };
         Ok(holders.into_iter().map(entry).collect())
     }

@@ -102,7 +102,7 @@ impl JwtSettings {
             list => list.into_iter().flat_map(texts).collect(),
         });
         let role = ClientRole::ALL.into_iter().filter(|role| roles.contains(&&*format!("dgt.{role}"))).max();
-        Ok(KnownClient { name: format!("jwt:{name}"), role })
+        Ok(KnownClient { name: format!("jwt:{name}"), role, private: roles.contains(&"dgt.private") })
     }
 }
 

@@ -28,14 +28,15 @@ pub(crate) struct Clients {
     listed: ListedClients,
     provider: Option<IdentityProvider>,
     own: Hash,
+    guards_all: bool,
 }
 
 impl Clients {
-    /// Makes the token of this start, and saves it for commands that reach the node at `address`. Returns `None` if the
-    /// login is off.
+    /// Makes the token of this start, and saves it for commands that reach the node at `address`. Returns `None` if no
+    /// request needs a token.
     pub(crate) fn open(home: &Home, settings: &Settings, address: SocketAddr) -> Result<Option<Self>> {
         credentials::forget_own(home);
-        if !settings.login {
+        if !settings.login && settings.private_member.is_none() {
             return Ok(None);
         }
         let token = new_token()?;
@@ -43,7 +44,12 @@ impl Clients {
             tracing::warn!(reason = reason(&error), "commands on this machine need a token of their own");
         }
         let provider = IdentityProvider::of(&settings.jwt)?;
-        Ok(Some(Self { listed: ListedClients::of(home), provider, own: hash_of(&token) }))
+        Ok(Some(Self {
+            listed: ListedClients::of(home),
+            provider,
+            own: hash_of(&token),
+            guards_all: settings.login,
+        }))
     }
 }
 
@@ -51,11 +57,15 @@ impl ClientDirectory for Clients {
     fn identify(&self, token: &str) -> Result<KnownClient, LoginError> {
         match (&self.provider, hash_of(token)) {
             (_, hash) if hash == self.own => {
-                Ok(KnownClient { name: OWN_NAME.to_owned(), role: Some(ClientRole::Write) })
+                Ok(KnownClient { name: OWN_NAME.to_owned(), role: Some(ClientRole::Write), private: true })
             }
             (Some(provider), _) if !token.starts_with(TOKEN_PREFIX) => provider.identify(token),
             (_, hash) => self.listed.identify(&hash),
         }
+    }
+
+    fn guards_all(&self) -> bool {
+        self.guards_all
     }
 }
 
@@ -64,13 +74,15 @@ impl ClientDirectory for Clients {
 /// # Errors
 /// Fails if the login is on, and the file of the clients or of the identity provider's keys is invalid.
 pub fn exposure(home: &Home, settings: &Settings) -> Result<Option<String>> {
-    if settings.login {
+    if settings.login || settings.private_member.is_some() {
         ClientFile::of(home).read()?;
         IdentityProvider::of(&settings.jwt)?;
     }
     let problem = match (settings.login, &settings.tls_certificate) {
         (false, _)
-            if ClientFile::of(home).read().is_ok_and(|clients| clients.is_some_and(|it| !it.is_empty())) =>
+            if ClientFile::of(home)
+                .read()
+                .is_ok_and(|clients| clients.iter().flatten().any(|it| !it.private)) =>
         {
             "etc/clients.toml lists clients, but api.login is off, so nobody needs a token"
         }

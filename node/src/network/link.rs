@@ -199,3 +199,26 @@ pub(super) async fn write_vitals(links: Links, stream: Stream) {
         tracing::debug!(%error, "the stream of vitals ended");
     }
 }
+
+/// Answers a peer's questions, once its process is accepted.
+pub(super) async fn answer_questions(
+    links: Links,
+    peer: NetKey,
+    stream: Stream,
+    mut welcome: watch::Receiver<bool>,
+) {
+    let is_welcome = welcome.wait_for(|is_welcome| *is_welcome).await.is_ok();
+    if let Some(end) = links.peer(&peer).filter(|_| is_welcome)
+        && let Err(error) = end.questions.answer_all(stream.compat(), |it| links.answer(peer, it)).await
+    {
+        tracing::debug!(%error, "the stream of a peer's questions ended");
+    }
+}
+
+pub(super) async fn ask_questions(links: Links, peer: NetKey, stream: Stream) {
+    if let Some(end) = links.peer(&peer)
+        && let Err(error) = end.questions.ask_all(stream.compat()).await
+    {
+        tracing::debug!(%error, "the stream of questions ended");
+    }
+}

@@ -1,7 +1,7 @@
 //! The handle through which the node uses its peer links. Senders use it to queue frames without blocking.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use api::Vitals;
@@ -10,9 +10,10 @@ use consensus::{Message, Recipients};
 use ledger_types::ValidatorId;
 use ledger_types::topology::NetKey;
 use parking_lot::RwLock;
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, oneshot, watch};
 
 use super::peer::Peer;
+use super::questions::Answerer;
 use super::roster::{Handover, PeerConfig, Roster};
 use super::streams::StreamKind;
 use super::transport::Transport;
@@ -64,6 +65,7 @@ pub(crate) struct Links {
     pub(super) changed: Arc<Notify>,
     /// What this node tells its peers about itself.
     pub(crate) own_vitals: watch::Sender<Option<VitalsReport>>,
+    answerer: Arc<OnceLock<Weak<dyn Answerer>>>,
     transport: Transport,
 }
 
@@ -88,6 +90,7 @@ impl Links {
             table: Arc::default(),
             changed: Arc::default(),
             own_vitals: watch::Sender::new(None),
+            answerer: Arc::default(),
             transport,
         }
     }
@@ -223,6 +226,25 @@ impl Links {
 
     pub(crate) fn put_to(&self, peer: &NetKey, way: StreamKind, frame: &Bytes) {
         self.peer(peer).into_iter().for_each(|peer| peer.push(way, frame));
+    }
+
+    /// Asks a peer, without a time limit. `None` if the stream to it is down, or too many questions wait.
+    pub(crate) async fn ask(&self, peer: &NetKey, question: Bytes) -> Option<Bytes> {
+        let (answer, answered) = oneshot::channel();
+        self.peer(peer)?.questions.queue.lock().as_ref()?.try_send((question, answer)).ok()?;
+        answered.await.ok()
+    }
+
+    /// Without an answerer, all answers are empty.
+    pub(crate) fn answer_with(&self, answerer: Weak<dyn Answerer>) {
+        let _ = self.answerer.set(answerer);
+    }
+
+    pub(super) async fn answer(&self, from: NetKey, question: Bytes) -> Bytes {
+        match self.answerer.get().and_then(Weak::upgrade) {
+            Some(answerer) => answerer.answer(from, question).await,
+            None => Bytes::new(),
+        }
     }
 
     pub(crate) fn totals(&self) -> Totals {

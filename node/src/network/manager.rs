@@ -359,6 +359,15 @@ impl<I: Inbox> ConnectionManager<I> {
                 welcomed.subscribe(),
             )),
             (StreamUse::Vitals, false) => tasks.spawn(link::write_vitals(shared.links.clone(), ready.stream)),
+            (StreamUse::Questions, true) => tasks.spawn(link::answer_questions(
+                shared.links.clone(),
+                *peer,
+                ready.stream,
+                welcomed.subscribe(),
+            )),
+            (StreamUse::Questions, false) => {
+                tasks.spawn(link::ask_questions(shared.links.clone(), *peer, ready.stream))
+            }
         };
     }
 

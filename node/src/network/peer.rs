@@ -8,6 +8,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 
 use super::lane::{Lane, Overflow};
+use super::questions::Questions;
 use super::streams::StreamKind;
 use super::traffic::{RateLimiter, Traffic};
 use super::trouble::LinkProblem;
@@ -27,6 +28,7 @@ pub(super) struct Peer {
     trouble: Mutex<Option<LinkProblem>>,
     /// The peer's last report, and when it arrived.
     vitals: Mutex<Option<(Vitals, Instant)>>,
+    pub(super) questions: Questions,
     consensus: Track,
     blocks: Track,
     batches: Track,
@@ -66,6 +68,7 @@ impl Peer {
             came_up_at: Mutex::new(Instant::now()),
             trouble: Mutex::default(),
             vitals: Mutex::default(),
+            questions: Questions::new(),
             consensus: Track::new(StreamKind::Consensus),
             blocks: Track::new(StreamKind::Blocks),
             batches: Track::new(StreamKind::Batches),

@@ -1,4 +1,5 @@
-//! The streams of one connection: one for each kind of frame and one for vitals, opened by the side that sends on it.
+//! The streams of one connection: one for each kind of frame, one for vitals and one for questions. Each is opened by
+//! the side that sends on it.
 
 use std::collections::VecDeque;
 use std::convert::Infallible;
@@ -44,14 +45,17 @@ pub(super) enum StreamUse {
     Frames(StreamKind),
     /// A link works without this stream.
     Vitals,
+    /// A link works without this one, too. It also carries the answers.
+    Questions,
 }
 
 /// The protocol name of each kind of stream. Each name ends with the protocol's version number.
-const NAMES: [(StreamUse, &str); 4] = [
+const NAMES: [(StreamUse, &str); 5] = [
     (StreamUse::Frames(StreamKind::Consensus), "/dgt/consensus/1"),
     (StreamUse::Frames(StreamKind::Blocks), "/dgt/blocks/1"),
     (StreamUse::Frames(StreamKind::Batches), "/dgt/batches/1"),
     (StreamUse::Vitals, "/dgt/vitals/1"),
+    (StreamUse::Questions, "/dgt/private/1"),
 ];
 /// Maximum number of streams waiting to be handled. An honest peer never exceeds it, so any excess streams are closed.
 const MOST_WAITING: usize = 2 * NAMES.len();

@@ -44,7 +44,8 @@ impl Checkpoint {
         };
         bail!(
             "block {height} is {own} here, but network.checkpoint names {block}. Check the setting with a member whom \
-             you trust. If it is right, this node has another history: back it up, then empty its data folder"
+             you trust. If it is right, this node has another history: back it up, then empty its data folder, \
+             except for private-01.lmdb"
         )
     }
 }

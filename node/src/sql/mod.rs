@@ -9,14 +9,16 @@ pub mod worker;
 mod writer;
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
-use api::{SqlAnswer, SqlError, SqlFormat, SqlFuture, SqlRequest, SqlSource};
+use api::{PrivateError, SqlAnswer, SqlError, SqlFormat, SqlFuture, SqlRequest, SqlSource};
 use ledger::Reader;
 use parking_lot::Mutex;
 use query::{AnswerLimits, SelectError};
 use tokio::sync::{Semaphore, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 
+use crate::private::Holder;
 use process::WorkerProcess;
 pub(crate) use settings::SqlSettings;
 use worker::SqlJob;
@@ -29,6 +31,7 @@ pub(crate) struct SqlService {
     turns: Semaphore,
     idle_workers: Mutex<Vec<WorkerProcess>>,
     writer: SqlWriter,
+    holder: Option<Arc<Holder>>,
 }
 
 impl SqlService {
@@ -38,6 +41,7 @@ impl SqlService {
         folder: &Path,
         reader: Reader,
         head: watch::Receiver<u64>,
+        holder: Option<Arc<Holder>>,
     ) -> std::io::Result<Self> {
         Ok(Self {
             settings,
@@ -46,6 +50,7 @@ impl SqlService {
             turns: Semaphore::new(settings.concurrent),
             idle_workers: Mutex::default(),
             writer: SqlWriter::start(folder.to_owned(), reader, head)?,
+            holder,
         })
     }
 
@@ -61,6 +66,9 @@ impl SqlService {
                     Ok(answer) => return Ok(answer),
                     Err(SelectError::Invalid(reason)) => return Err(SqlError::Invalid(reason)),
                     Err(SelectError::Aborted(reason)) => return Err(SqlError::Aborted(reason)),
+                    Err(SelectError::NotHeld(reason)) => {
+                        return Err(SqlError::Private(PrivateError::NotHolder(reason)));
+                    }
                     Err(SelectError::Unavailable(reason)) => reason,
                     Err(damaged @ SelectError::Damaged) => {
                         self.writer.rebuild();
@@ -86,7 +94,7 @@ impl SqlService {
             SelectError::Aborted("its worker process failed".to_owned())
         };
         let mut worker = self.take_worker().map_err(failed)?;
-        let Ok(answered) = timeout(self.settings.timeout, worker.run(job)).await else {
+        let Ok(answered) = timeout(self.settings.timeout, worker.run(job, self.holder.as_ref())).await else {
             let ms = self.settings.timeout.as_millis();
             return Err(SelectError::Aborted(format!("it ran for more than {ms} ms (query.timeout_ms)")));
         };
@@ -103,15 +111,19 @@ impl SqlService {
 }
 
 impl SqlSource for SqlService {
-    fn select(&self, request: SqlRequest, format: SqlFormat, height: u64) -> SqlFuture<'_, SqlAnswer> {
+    fn select(
+        &self,
+        request: SqlRequest,
+        format: SqlFormat,
+        private: bool,
+        height: u64,
+    ) -> SqlFuture<'_, SqlAnswer> {
         let SqlSettings { rows, answer_mib, memory_mib, .. } = self.settings;
         let limits = AnswerLimits { rows, bytes: answer_mib << 20 };
-        Box::pin(
-            self.select_at(
-                SqlJob { request, format, limits, memory_bytes: (memory_mib as u64) << 20 },
-                height,
-            ),
-        )
+        Box::pin(self.select_at(
+            SqlJob { request, format, private, limits, memory_bytes: (memory_mib as u64) << 20 },
+            height,
+        ))
     }
 
     fn reindex(&self) -> SqlFuture<'_, Vec<String>> {

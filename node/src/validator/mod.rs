@@ -52,6 +52,7 @@ pub(crate) struct RunningValidator {
     recovered_height: u64,
     /// Cancelling this token shuts down the links. `None` if the node has no network port.
     network: Option<CancellationToken>,
+    links: (NetKey, Links),
     wake: SyncSender<Wakeup>,
     _supervisor: Joined,
 }
@@ -113,6 +114,7 @@ impl RunningValidator {
         };
         let pool = ClientIntake::start(verifiers, context.client_admission(&term))?;
         let readiness = Arc::new(Readiness::new(context.clone()));
+        let links = (public, context.links.clone());
         let services = RoleServices {
             intake: Arc::new(ValidatorIntake { readiness: readiness.clone(), term: term.clone(), pool }),
             status: Arc::new(ValidatorStatus { context, readiness, term }),
@@ -130,13 +132,17 @@ impl RunningValidator {
         let recovered_height = supervisor.recovered_height();
         let thread = Joined::spawn("epochs", on_panic, move || supervisor.run(&wakeups))
             .context("starting a thread")?;
-        Ok((Self { recovered_height, network, wake, _supervisor: thread }, services))
+        Ok((Self { recovered_height, network, links, wake, _supervisor: thread }, services))
     }
 }
 
 impl RunningRole for RunningValidator {
     fn recovered_height(&self) -> u64 {
         self.recovered_height
+    }
+
+    fn links(&self) -> Option<(NetKey, Links)> {
+        Some(self.links.clone())
     }
 
     fn disconnect(&self) {

@@ -83,7 +83,7 @@ impl Restraint {
                 "the network has reached epoch {reached}, but this node's blocks end in epoch {number}, so it is \
                  catching up. If it has no links, run `dgt join` or set network.join to the URL of a validator. If no \
                  node has the later blocks, run `dgt rollback`. If `dgt status` says that its sources have another \
-                 history, it has written blocks alone: back it up, then empty its data folder"
+                 history, it has written blocks alone: back it up, then empty its data folder, except for private-01.lmdb"
             ),
             Self::Rejoins => format!(
                 "this node was the only validator in epoch {number}, but it may have been moved or restored, and \

@@ -142,7 +142,7 @@ impl Recorder {
         self.create(
             "ts TIMESTAMP, x FLOAT",
             &["ts"],
-            TableOptions { keep_ms, insert_only: false, writers: Writers::Anyone },
+            TableOptions { keep_ms, writers: Writers::Anyone, ..TableOptions::default() },
         );
         self.container(Verb::Put(vec![vec![Value::Integer(now.cast_signed()), Value::Float(1.5)]]));
         for (age, row) in [(999, json!({"ts": now, "x": 1.5})), (1_000, Json::Null)] {

@@ -115,6 +115,9 @@ const AFTER_PROTOCOL_2: &[&str] = &[
     "contract {name} cannot run on this node",
     "The batch uses more than ",
     "txfamilies/src/code.rs",
+    "txfamilies/src/container/private.rs",
+    "txfamilies/src/member.rs",
+    " had private columns, so its name ",
 ];
 
 /// Steps that trigger the hard-to-reach rejections, which need a buggy family, invalid state or a very long wait.

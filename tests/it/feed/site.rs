@@ -133,7 +133,11 @@ pub(crate) fn create(container: &str, list: &str) -> UnsignedTransaction {
 }
 
 pub(crate) fn create_publishable(container: &str, list: &str) -> UnsignedTransaction {
-    create_with(container, list, TableOptions { insert_only: true, writers: Writers::Anyone, keep_ms: None })
+    create_with(
+        container,
+        list,
+        TableOptions { insert_only: true, writers: Writers::Anyone, ..TableOptions::default() },
+    )
 }
 
 fn create_with(container: &str, list: &str, options: TableOptions) -> UnsignedTransaction {

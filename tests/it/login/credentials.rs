@@ -154,7 +154,7 @@ fn a_client_is_not_added_if_its_token_is_lost() {
     assert_says(&on_folder(&site.home, "doctor").stdout, "lists clients, but api.login is off");
     assert_eq!(
         Vec::from_iter(on_folder(&site.home, "client list -F csv").ok().lines()),
-        ["NAME,ROLE", "teller,write"]
+        ["NAME,ROLE,PRIVATE", "teller,write,false"]
     );
     assert_says(&on_folder(&site.home, "client remove tellr").failed(1), "there is no client tellr");
 }

@@ -35,7 +35,8 @@ fn routes() -> Vec<String> {
 fn every_route_is_closed_unless_the_token_has_its_role() {
     let node = Closed::start(&[]);
     let (reader, writer) = (node.add("reader", "read"), node.add("writer", "write"));
-    let writes = "POST /batches,POST /legacy/batches,POST /healthz,POST /new,PUT /query,DELETE /blocks,OPTIONS /blocks";
+    let writes = "POST /batches,POST /legacy/batches,POST /legacy/private/batches,POST /healthz,\
+                  POST /new,PUT /query,DELETE /blocks,OPTIONS /blocks";
     for route in routes() {
         let anonymous = node.exchange(&route, &[]);
         if ["GET /healthz", "GET /readyz"].contains(&&*route) {
@@ -45,6 +46,10 @@ fn every_route_is_closed_unless_the_token_has_its_role() {
         assert_eq!(anonymous.status(), 401, "{route}");
         assert_says(anonymous.headers()["www-authenticate"].to_str().unwrap(), "Basic realm=");
         let [read, written] = [&reader, &writer].map(|token| node.send(&route, token).status);
+        if route.starts_with("POST /private/") {
+            assert_eq!([read, written], [403; 2], "{route} needs the right to private values");
+            continue;
+        }
         assert_eq!(read == 403, writes.split(',').any(|write| write == route), "{route}: {read}");
         assert!(read != 401 && ![401, 403].contains(&written), "{route}: {read}, {written}");
     }

@@ -87,6 +87,7 @@ pub(super) fn valid_payloads() -> Vec<Vec<u8>> {
         keep_ms: Some(None),
         writers: Some(Writers::Anyone),
         owner: Some(signer()),
+        holders: None,
     });
     let delete = Verb::Delete(vec![vec![Value::Integer(900), Value::Text("é".to_owned())]]);
     let guarded = Payload {

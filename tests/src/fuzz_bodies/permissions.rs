@@ -1,4 +1,4 @@
-//! The bodies of the fuzz targets for the identity and xcert families.
+//! The bodies of the fuzz targets for the identity, member and xcert families.
 
 use std::sync::LazyLock;
 
@@ -8,7 +8,7 @@ use ledger_types::proto::families::policy::EntryType;
 use ledger_types::signature::Curve;
 use ledger_types::{Address, Protocol, setting};
 use txfamilies::settings::propose;
-use txfamilies::{MemoryContext, UnsignedTransaction, describe, identity, registry, xcert};
+use txfamilies::{MemoryContext, UnsignedTransaction, describe, identity, member, registry, xcert};
 
 use super::families::{accepted_or_refused, transaction};
 use crate::load::key;
@@ -36,6 +36,14 @@ pub fn identity_payload(input: &[u8]) -> bool {
     let applied = apply(FAMILY, input);
     let Ok(payload) = accepted_or_refused(identity::Payload::decode(input), &applied) else { return false };
     assert_eq!(identity::Payload::decode(&payload.encode()), Ok(payload));
+    true
+}
+
+/// A record is both the payload and the value in the state.
+pub fn member_payload(input: &[u8]) -> bool {
+    let Ok(record) = member::MemberRecord::decode(input) else { return false };
+    describe_state(&member::address(&record.key), input);
+    assert_eq!(member::MemberRecord::decode(&record.encode()), Ok(record));
     true
 }
 

@@ -27,6 +27,8 @@ pub const CONSENSUS: &str = "/dgt/consensus/1";
 /// The protocol name of the stream for entries and block ranges.
 pub const BLOCKS: &str = "/dgt/blocks/1";
 pub const BATCHES: &str = "/dgt/batches/1";
+/// The protocol name of the stream for private values.
+pub const PRIVATE: &str = "/dgt/private/1";
 /// The handshake reply that tells a peer that its process has been accepted.
 const WELCOME: u8 = 1;
 /// The capacity of the queue of received frames. Frames are dropped while the queue is full.
@@ -50,6 +52,8 @@ pub enum Ears {
     Open,
     /// Streams that the node opens are accepted but never read.
     Closed,
+    /// Like `Open`, but a node that asks for private values gets this body for every row.
+    Answering(&'static [u8]),
 }
 
 /// The three streams for sending to a node.
@@ -195,7 +199,8 @@ async fn listen(mut opened: mpsc::Receiver<yamux::Stream>, tell: mpsc::Sender<By
 
 /// Reads to the end of a stream that the node opened.
 async fn read(mut stream: Stream, tell: mpsc::Sender<Bytes>, ears: Ears) -> io::Result<()> {
-    if dial::accept(&mut stream).await? == CONSENSUS {
+    let name = dial::accept(&mut stream).await?;
+    if name == CONSENSUS {
         stream.read_exact(&mut [0; 16]).await?;
         stream.write_u8(WELCOME).await?;
         stream.flush().await?;
@@ -211,8 +216,17 @@ async fn read(mut stream: Stream, tell: mpsc::Sender<Bytes>, ears: Ears) -> io::
         }
         let mut frame = vec![0; length];
         stream.read_exact(&mut frame).await?;
-        if length > 0 {
+        if let (Ears::Answering(body), PRIVATE) = (ears, name.as_str()) {
+            say(&mut stream, &same_bodies(&frame, body)).await?;
+        } else if length > 0 {
             let _ = tell.try_send(frame.into());
         }
     }
+}
+
+/// The answer to a question for private values. Its number of rows follows a flag, a height and an address.
+fn same_bodies(question: &[u8], body: &[u8]) -> Vec<u8> {
+    let count: [u8; 4] = question[44..48].try_into().expect("these are four bytes");
+    let one = [&(body.len() as u32).to_be_bytes()[..], body].concat();
+    [&[1], &count[..], &one.repeat(u32::from_be_bytes(count) as usize)].concat()
 }

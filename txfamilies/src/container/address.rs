@@ -96,6 +96,13 @@ pub fn is_definition_address(address: &Address) -> bool {
     address.0.starts_with(&NAMESPACE_BYTES) && address.0[PART] == 0
 }
 
+/// The address of the definition of the container that `address` belongs to.
+pub fn definition_address(address: &Address) -> Address {
+    let mut definition = *address;
+    definition.0[PART..].fill(0);
+    definition
+}
+
 /// The first address after all rows of the container that `address` belongs to. The first entry at or after this
 /// address is the next container's definition, so containers can be listed without reading their rows.
 pub fn next_definition_address(address: &Address) -> Option<Address> {

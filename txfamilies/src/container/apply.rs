@@ -103,9 +103,16 @@ impl<'a> ContainerAccess<'a> {
         let name = self.name.clone();
         let drops = match self.slot {
             None => 0,
+            Some(DefinitionSlot::Dropped { name, was_private: true, .. }) => {
+                return reject(format!("{name} had private columns, so its name cannot be used again"));
+            }
             Some(DefinitionSlot::Dropped { drops, .. }) => *drops,
             Some(live) if *live.name() == name => return reject(format!("container {name} already exists")),
             Some(live) => return reject(format!("container {} has the same address as {name}", live.name())),
+        };
+        let schema = match &options.private {
+            Some(privacy) => privacy.ledger_schema(&schema).map_err(ApplyError::Invalid)?,
+            None => schema,
         };
         let id = self.transaction.id;
         let owner = self.transaction.signer;
@@ -121,6 +128,7 @@ impl<'a> ContainerAccess<'a> {
             let invalid = |error: RowError| ApplyError::Invalid(error.at(format_args!("row {number}")));
             let values = definition.schema.check_row(row).map_err(invalid)?;
             definition.check_time(&values, self.now_ms).map_err(invalid)?;
+            definition.check_commitment(&values).map_err(invalid)?;
             let (address, old) = self.find(definition, &definition.schema.key_of(&values), number)?;
             self.check_distinct(address, number)?;
             if definition.options.insert_only && old.is_some_and(|old| old != values) {
@@ -150,8 +158,12 @@ impl<'a> ContainerAccess<'a> {
     }
 
     fn alter(&mut self, alteration: Alteration) -> Result<(), ApplyError> {
-        let (old, privilege) = self.owned()?;
-        self.context.count_steps(steps::of_alteration(&old.schema, &alteration))?;
+        let (old, privilege) = match self.definition()? {
+            // The admins are voted for, so a majority could otherwise make itself a holder.
+            old if old.options.private.is_some() => self.as_owner(old)?,
+            _ => self.owned()?,
+        };
+        self.context.count_steps(steps::of_alteration(old, &alteration))?;
         let schema = altered(&old.schema, &alteration).map_err(ApplyError::Invalid)?;
         let mut definition =
             Definition { schema, name: old.name.clone(), options: old.options.clone(), ..*old };
@@ -167,8 +179,9 @@ impl<'a> ContainerAccess<'a> {
             definition.options.keep_ms = keep_ms;
             definition.options.check(&definition.schema).map_err(ApplyError::Invalid)?;
         }
-        definition.options.writers = alteration.writers.unwrap_or(definition.options.writers);
         definition.owner = alteration.owner.unwrap_or(definition.owner);
+        definition.alter_privacy(old, &alteration).map_err(ApplyError::Invalid)?;
+        definition.options.writers = alteration.writers.unwrap_or(definition.options.writers);
         self.set(self.name.address(), &definition.encode())
     }
 
@@ -177,7 +190,9 @@ impl<'a> ContainerAccess<'a> {
         if options.insert_only && privilege != Privilege::Admin {
             return reject(format!("{name} is insert-only, so it cannot be dropped"));
         }
-        self.set(name.address(), &DefinitionSlot::Dropped { name: name.clone(), drops: drops + 1 }.encode())
+        let was_private = options.private.is_some();
+        let dropped = DefinitionSlot::Dropped { name: name.clone(), drops: drops + 1, was_private };
+        self.set(name.address(), &dropped.encode())
     }
 
     /// Deletes the listed rows. The client must supply the list, because finding the rows during execution would mean
@@ -234,10 +249,15 @@ impl<'a> ContainerAccess<'a> {
         let admins = self.context.setting(setting::CONTAINER_ADMINS)?.unwrap_or_default();
         if authorized_keys(&admins).any(|admin| admin.parse() == Ok(signer)) {
             Ok((definition, Privilege::Admin))
-        } else if definition.owner == signer {
-            Ok((definition, Privilege::Owner))
         } else {
-            reject(format!("{signer} is not the owner of {}", self.name))
+            self.as_owner(definition)
+        }
+    }
+
+    fn as_owner(&self, definition: &'a Definition) -> Result<(&'a Definition, Privilege), ApplyError> {
+        match self.transaction.signer {
+            signer if signer == definition.owner => Ok((definition, Privilege::Owner)),
+            signer => reject(format!("{signer} is not the owner of {}", self.name)),
         }
     }
 

@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 use super::definition::Definition;
 use super::json::{LookupError, parse_key, parse_name, row_to_json};
 use super::stored::{DefinitionSlot, StoredRow};
-use super::value::Row;
+use super::value::{Row, Value};
 
 /// What the state has for a key.
 pub enum RowLookup {
@@ -33,19 +33,31 @@ pub struct RowClaim {
     pub values: Option<Vec<Json>>,
 }
 
-/// Looks up `key` in the container `name`. `read` returns the state value at an address.
+/// Looks up `key` in the container `name`. `read` returns the state value at an address. If `find_body` returns one for
+/// the row, the claim has the private values, too.
 pub fn row_claim<E: From<LookupError>>(
     name: &str,
     key: &str,
     block_time_ms: u64,
     mut read: impl FnMut(Address) -> Result<Option<Bytes>, E>,
+    find_body: impl FnOnce(&Definition, Address, &[Value]) -> Result<Option<Bytes>, E>,
 ) -> Result<RowClaim, E> {
     let Some(definition) = find_definition(name, &mut read)? else {
         return Ok(RowClaim { columns: Vec::new(), status: "NO_CONTAINER", values: None });
     };
-    let columns = definition.schema.columns().iter().map(|column| column.name.as_str().to_owned()).collect();
+    let mut columns =
+        Vec::from_iter(definition.schema.columns().iter().map(|it| it.name.as_str().to_owned()));
     let (status, values) = match find_row(&definition, key, block_time_ms, read)? {
-        RowLookup::Present(_, row) => ("PRESENT", Some(row_to_json(&definition.schema, &row))),
+        RowLookup::Present(address, row) => {
+            let mut values = row_to_json(&definition.schema, &row);
+            if let Some((privacy, body)) =
+                definition.options.private.as_ref().zip(find_body(&definition, address, &row)?)
+            {
+                columns.extend(privacy.names().map(str::to_owned));
+                values.extend(privacy.to_json(Some(&body)));
+            }
+            ("PRESENT", Some(values))
+        }
         RowLookup::Expired => ("EXPIRED", None),
         RowLookup::Absent => ("ABSENT", None),
     };

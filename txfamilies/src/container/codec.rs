@@ -14,7 +14,7 @@ use crate::cbor_writer::encode;
 
 /// Reads CBOR values of expected types. Its errors are hashed into blocks as part of rejections, so they must not
 /// include error messages from a library.
-pub(super) struct TypedReader<'a>(CborReader<'a>);
+pub(crate) struct TypedReader<'a>(CborReader<'a>);
 
 fn expected<E>(what: &'static str) -> impl FnOnce(E) -> String {
     move |_| format!("expected {what}")
@@ -22,7 +22,7 @@ fn expected<E>(what: &'static str) -> impl FnOnce(E) -> String {
 
 impl<'a> TypedReader<'a> {
     /// Reads one item with `read`. Fails if any input remains.
-    pub(super) fn whole<T>(
+    pub(crate) fn whole<T>(
         bytes: &'a [u8],
         read: impl FnOnce(&mut Self) -> Result<T, String>,
     ) -> Result<T, String> {
@@ -35,7 +35,7 @@ impl<'a> TypedReader<'a> {
     }
 
     /// Reads a map, calling `read_value` to read each key's value. Returns the keys.
-    pub(super) fn map(
+    pub(crate) fn map(
         &mut self,
         mut read_value: impl FnMut(&mut Self, &str) -> Result<(), String>,
     ) -> Result<BTreeSet<String>, String> {
@@ -52,7 +52,7 @@ impl<'a> TypedReader<'a> {
         Ok(keys)
     }
 
-    pub(super) fn list<T>(
+    pub(crate) fn list<T>(
         &mut self,
         limit: usize,
         mut read: impl FnMut(&mut Self) -> Result<T, String>,
@@ -72,7 +72,7 @@ impl<'a> TypedReader<'a> {
         matches!(self.0.decoder.datatype(), Ok(Type::Array | Type::ArrayIndef))
     }
 
-    pub(super) fn text(&mut self) -> Result<String, String> {
+    pub(crate) fn text(&mut self) -> Result<String, String> {
         self.0.text().map(String::from).map_err(expected("text"))
     }
 
@@ -80,7 +80,7 @@ impl<'a> TypedReader<'a> {
         self.0.bytes().map(Vec::from).map_err(expected("a byte string"))
     }
 
-    pub(super) fn unsigned(&mut self) -> Result<u64, String> {
+    pub(crate) fn unsigned(&mut self) -> Result<u64, String> {
         self.0.decoder.u64().map_err(expected("a non-negative integer"))
     }
 

@@ -6,6 +6,7 @@ use ledger_types::{PublicKey, TransactionId};
 
 use super::identifier::Identifier;
 use super::limits::{AHEAD_MS, KEEP_MS};
+use super::private::Privacy;
 use super::schema::{RowError, TableSchema};
 use super::timestamp;
 use super::value::{Value, quoted};
@@ -33,6 +34,7 @@ pub struct TableOptions {
     pub keep_ms: Option<u64>,
     pub insert_only: bool,
     pub writers: Writers,
+    pub private: Option<Privacy>,
 }
 
 impl TableOptions {

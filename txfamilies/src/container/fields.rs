@@ -1,11 +1,14 @@
 //! The CBOR fields that describe a table. They appear both in the payload of `create` and in the stored definition.
 
-use ledger_types::{Protocol, TransactionId};
+use std::collections::BTreeSet;
+
+use ledger_types::{Protocol, PublicKey, TransactionId};
 
 use super::codec::TypedReader;
 use super::definition::{TableOptions, Writers};
 use super::identifier::Identifier;
 use super::limits::{COLUMNS, KEY_COLUMNS, WRITERS};
+use super::private::{self, Privacy};
 use super::schema::{Column, TableSchema};
 use super::value::{ColumnType, Value};
 use crate::cbor::Item;
@@ -19,6 +22,8 @@ pub(super) struct TableFields {
     /// `None` if the field is absent, `Some(None)` if it is null.
     pub(super) keep_ms: Option<Option<u64>>,
     pub(super) writers: Option<Writers>,
+    private: Option<Vec<Column>>,
+    pub(super) holders: Option<BTreeSet<PublicKey>>,
 }
 
 impl TableFields {
@@ -34,6 +39,8 @@ impl TableFields {
             "InsertOnly" => self.insert_only = reader.bool()?,
             "Keep" => self.keep_ms = Some(reader.nullable(TypedReader::unsigned)?),
             "Writers" => self.writers = Some(Writers::parse(&reader.list(WRITERS, TypedReader::text)?)?),
+            "Private" if protocol >= Protocol::V3 => self.private = Some(columns(reader, protocol)?),
+            "Holders" if protocol >= Protocol::V3 => self.holders = Some(private::holders(reader)?),
             _ => return Err("unknown key".to_owned()),
         }
         Ok(())
@@ -42,21 +49,28 @@ impl TableFields {
     pub(super) fn finish(self) -> Result<(TableSchema, TableOptions), String> {
         let schema = TableSchema::new(required("Columns", self.columns)?, &required("Key", self.key)?)?;
         let writers = self.writers.unwrap_or_default();
+        let private = Privacy::of_fields(self.private, self.holders)?;
         let options =
-            TableOptions { keep_ms: self.keep_ms.flatten(), insert_only: self.insert_only, writers };
+            TableOptions { keep_ms: self.keep_ms.flatten(), insert_only: self.insert_only, writers, private };
         options.check(&schema)?;
         Ok((schema, options))
     }
 }
 
-pub(super) fn table_item<'a>(schema: &'a TableSchema, options: &TableOptions) -> Item<'a> {
+pub(super) fn table_item<'a>(schema: &'a TableSchema, options: &'a TableOptions) -> Item<'a> {
     map! {
         "Columns" => Item::from_iter(schema.columns()),
         "Key" => Item::from_iter(schema.key_columns().map(|column| &column.name)),
         "InsertOnly" => options.insert_only,
         "Keep" => options.keep_ms,
         "Writers" => &options.writers,
+        "Private" => options.private.as_ref().map(|it| Item::from_iter(&it.columns)),
+        "Holders" => options.private.as_ref().map(|it| keys_item(&it.holders)),
     }
+}
+
+pub(super) fn keys_item(keys: &BTreeSet<PublicKey>) -> Item<'static> {
+    keys.iter().map(PublicKey::to_string).collect()
 }
 
 pub(super) fn required<T>(key: &str, value: Option<T>) -> Result<T, String> {

@@ -19,3 +19,7 @@ pub const ROWS_PER_TRANSACTION: usize = 1_000;
 pub const AHEAD_MS: u64 = 24 * 3_600_000;
 /// The longest retention period: 10,000 years, which is more than the whole range of timestamps.
 pub const KEEP_MS: u64 = 3_652_425 * 24 * 3_600_000;
+/// How many members hold a container's private values besides its owner.
+pub const HOLDERS: usize = 64;
+/// The maximum size of a row's private values, with their salt.
+pub const BODY_BYTES: usize = 4 << 20;

@@ -10,7 +10,7 @@ mod address;
 mod apply;
 mod change;
 mod claim;
-mod codec;
+pub(crate) mod codec;
 mod decimal;
 mod definition;
 mod fields;
@@ -18,6 +18,7 @@ mod identifier;
 mod json;
 pub mod limits;
 mod payload;
+mod private;
 mod rounding;
 mod schema;
 mod steps;
@@ -26,7 +27,9 @@ pub mod timestamp;
 mod value;
 mod words;
 
-pub use address::{NAMESPACE, RowSuffix, is_definition_address, namespace, next_definition_address};
+pub use address::{
+    NAMESPACE, RowSuffix, definition_address, is_definition_address, namespace, next_definition_address,
+};
 pub use apply::ContainerFamily;
 pub use change::ContainerChange;
 pub use claim::{RowClaim, RowLookup, find_definition, find_row, row_claim};
@@ -35,6 +38,7 @@ pub use definition::{Definition, TableOptions, Writers};
 pub use identifier::Identifier;
 pub use json::{LookupError, parse_key_value, row_to_json};
 pub use payload::{Alteration, FAMILY, Payload, VERSION, Verb};
+pub use private::{BodyStatus, COMMITMENT, Privacy, STATUS_COLUMN, commitment};
 pub use schema::{Column, RowError, TableSchema};
 pub use stored::{DefinitionSlot, StoredRow, encoded_len};
 pub use value::{ColumnType, Row, Value};

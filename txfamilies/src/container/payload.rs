@@ -1,11 +1,13 @@
 //! The payload: a CBOR map with the keys `Verb` and `Name`, plus keys specific to the verb.
 
+use std::collections::BTreeSet;
+
 use ledger_types::{Protocol, PublicKey, TransactionId};
 
 use super::address::RowSuffix;
 use super::codec::TypedReader;
 use super::definition::{TableOptions, Writers, public_key};
-use super::fields::{TableFields, columns, identifier, required, table_item, transaction_id};
+use super::fields::{TableFields, columns, identifier, keys_item, required, table_item, transaction_id};
 use super::identifier::Identifier;
 use super::limits::{INDEXED_COLUMNS, RENAMES, ROWS_PER_TRANSACTION};
 use super::schema::{Column, TableSchema};
@@ -55,6 +57,8 @@ pub struct Alteration {
     pub keep_ms: Option<Option<u64>>,
     pub writers: Option<Writers>,
     pub owner: Option<PublicKey>,
+    /// The complete list of those who hold the private values besides the owner.
+    pub holders: Option<BTreeSet<PublicKey>>,
 }
 
 impl Verb {
@@ -71,10 +75,10 @@ impl Verb {
 
     fn takes(&self, key: &str) -> bool {
         let own: &[&str] = match self {
-            Self::Create(..) => &["Columns", "Key", "Keep", "InsertOnly", "Writers"],
+            Self::Create(..) => &["Columns", "Key", "Keep", "InsertOnly", "Writers", "Private", "Holders"],
             Self::Put(_) => &["Of", "Rows"],
             Self::Delete(_) => &["Of", "Keys"],
-            Self::Alter(_) => &["Of", "Rename", "Add", "Index", "Keep", "Writers", "Owner"],
+            Self::Alter(_) => &["Of", "Rename", "Add", "Index", "Keep", "Writers", "Owner", "Holders"],
             Self::Drop => &["Of"],
             Self::Sweep(_) => &["Rows"],
         };
@@ -137,6 +141,7 @@ impl Alteration {
             "Index" => self.index.as_ref().map(Item::from_iter),
             "Writers" => self.writers.as_ref(),
             "Owner" => self.owner.map(|owner| owner.to_string()),
+            "Holders" => self.holders.as_ref().map(keys_item),
         };
         merged(others, Item::Map(keep.into_iter().collect()))
     }
@@ -181,8 +186,8 @@ impl PayloadFields {
             "put" => Verb::Put(rows?.map(RowsItem::into_values).collect::<Result<_, _>>()?),
             "delete" => Verb::Delete(required("Keys", self.keys)?),
             "alter" => {
-                let TableFields { keep_ms, writers, .. } = self.table;
-                Verb::Alter(Alteration { keep_ms, writers, ..self.alteration })
+                let TableFields { keep_ms, writers, holders, .. } = self.table;
+                Verb::Alter(Alteration { keep_ms, writers, holders, ..self.alteration })
             }
             "drop" => Verb::Drop,
             "sweep" => Verb::Sweep(rows?.map(RowsItem::into_suffix).collect::<Result<_, _>>()?),

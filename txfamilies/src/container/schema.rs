@@ -25,7 +25,7 @@ impl Column {
         Self { name, kind, not_null: false, indexed: false }
     }
 
-    fn accept(&self, value: Value) -> Result<Value, RowError> {
+    pub(super) fn accept(&self, value: Value) -> Result<Value, RowError> {
         match self.kind.accept(value).map_err(|reason| self.error(reason))? {
             Value::Null if self.not_null => Err(self.error("NULL is not allowed".to_owned())),
             value if self.indexed && value.size() > KEY_BYTES => {
@@ -47,6 +47,7 @@ pub struct TableSchema {
     key: Vec<usize>,
     /// The number of columns up to and including the last NOT NULL column.
     required: usize,
+    row_bytes: usize,
 }
 
 impl TableSchema {
@@ -71,8 +72,25 @@ impl TableSchema {
             }
             *not_null = true;
         }
-        let required = columns.iter().rposition(|column| column.not_null).map_or(0, |last| last + 1);
-        Ok(Self { columns, key, required })
+        Ok(Self { required: required_of(&columns), columns, key, row_bytes: ROW_BYTES })
+    }
+
+    /// The same key with other columns, which must be valid and leave the key's columns in their places.
+    pub(super) fn widened(&self, columns: Vec<Column>, row_bytes: usize) -> Self {
+        Self { required: required_of(&columns), columns, key: self.key.clone(), row_bytes }
+    }
+
+    /// The same schema, in which only the key's columns are NOT NULL.
+    #[must_use]
+    pub fn allowing_nulls(&self) -> Self {
+        let columns = self.columns.iter().enumerate();
+        let columns =
+            columns.map(|(at, column)| Column { not_null: self.key.contains(&at), ..column.clone() });
+        self.widened(columns.collect(), self.row_bytes)
+    }
+
+    pub(super) fn required(&self) -> usize {
+        self.required
     }
 
     pub fn columns(&self) -> &[Column] {
@@ -125,8 +143,8 @@ impl TableSchema {
         let accepted = row.into_iter().zip(&self.columns).map(|(value, column)| column.accept(value));
         let row = accepted.collect::<Result<Row, _>>()?;
         check_key_size(self.key.iter().map(|position| &row[*position]))?;
-        if encode_row(&row).len() > ROW_BYTES {
-            return Err(format!("a row can have at most {ROW_BYTES} bytes").into());
+        if encode_row(&row).len() > self.row_bytes {
+            return Err(format!("a row can have at most {} bytes", self.row_bytes).into());
         }
         Ok(row)
     }
@@ -143,6 +161,10 @@ impl TableSchema {
         check_key_size(key.iter())?;
         key.into_iter().zip(self.key_columns()).map(|(value, column)| column.accept(value)).collect()
     }
+}
+
+fn required_of(columns: &[Column]) -> usize {
+    columns.iter().rposition(|column| column.not_null).map_or(0, |last| last + 1)
 }
 
 pub(super) fn position_in(columns: &[Column], name: &Identifier) -> Result<usize, String> {

@@ -2,6 +2,7 @@
 //! bytes: a blob is only copied, while a number of one byte must be decoded, checked and encoded. These numbers
 //! determine which batches are rejected, so changing one requires a new protocol version.
 
+use super::definition::{Definition, TableOptions};
 use super::payload::{Alteration, Verb};
 use super::schema::TableSchema;
 use super::stored::{DefinitionSlot, StoredRow};
@@ -18,7 +19,7 @@ const PER_COMPARISON: usize = 32;
 /// The steps for what a payload contains.
 pub(super) fn of_verb(verb: &Verb) -> usize {
     match verb {
-        Verb::Create(schema, _) => 2 * of_schema(schema),
+        Verb::Create(schema, options) => 2 * of_table(schema, options),
         Verb::Put(rows) | Verb::Delete(rows) => PER_NEW_VALUE * rows.iter().map(Vec::len).sum::<usize>(),
         Verb::Alter(alteration) => 2 * PER_COLUMN * alteration.add.len(),
         Verb::Drop | Verb::Sweep(_) => 0,
@@ -26,13 +27,16 @@ pub(super) fn of_verb(verb: &Verb) -> usize {
 }
 
 /// The steps to find the renamed columns, and to check and encode the result.
-pub(super) fn of_alteration(schema: &TableSchema, alteration: &Alteration) -> usize {
-    of_schema(schema) + PER_COMPARISON * alteration.rename.len() * schema.columns().len()
+pub(super) fn of_alteration(
+    Definition { schema, options, .. }: &Definition,
+    alteration: &Alteration,
+) -> usize {
+    of_table(schema, options) + PER_COMPARISON * alteration.rename.len() * schema.columns().len()
 }
 
 pub(super) fn of_slot(slot: &DefinitionSlot) -> usize {
     match slot {
-        DefinitionSlot::Live(definition) => of_schema(&definition.schema),
+        DefinitionSlot::Live(definition) => of_table(&definition.schema, &definition.options),
         DefinitionSlot::Dropped { .. } => 0,
     }
 }
@@ -41,6 +45,8 @@ pub(super) fn of_row(row: &StoredRow) -> usize {
     PER_STORED_VALUE * row.values.len()
 }
 
-fn of_schema(schema: &TableSchema) -> usize {
-    PER_COLUMN * schema.columns().len()
+/// Beside private columns, the names of all columns are checked once more.
+fn of_table(schema: &TableSchema, options: &TableOptions) -> usize {
+    let public = schema.columns().len();
+    PER_COLUMN * options.private.as_ref().map_or(public, |it| 2 * (public + it.columns.len()))
 }

@@ -22,6 +22,8 @@ pub enum DefinitionSlot {
     Dropped {
         name: Identifier,
         drops: u64,
+        /// Whether it had private columns. Then its name stays taken, or a look-alike could capture later writes.
+        was_private: bool,
     },
 }
 
@@ -51,13 +53,16 @@ impl DefinitionSlot {
     pub fn encode(&self) -> Vec<u8> {
         match self {
             Self::Live(definition) => definition.encode(),
-            Self::Dropped { name, drops } => encode(&map! { "Name" => name, "Drops" => *drops }),
+            Self::Dropped { name, drops, was_private } => encode(
+                &map! { "Name" => name, "Drops" => *drops, "WasPrivate" => was_private.then_some(true) },
+            ),
         }
     }
 
     pub fn decode(bytes: &[u8]) -> Result<Self, String> {
         let (mut name, mut drops, mut id, mut created_ms, mut owner, mut expired_until) = Default::default();
         let mut table = TableFields::default();
+        let mut was_private = false;
         let read = |reader: &mut TypedReader<'_>, key: &str| {
             match key {
                 "Name" => name = Some(identifier(reader)?),
@@ -66,6 +71,7 @@ impl DefinitionSlot {
                 "Created" => created_ms = Some(reader.unsigned()?),
                 "Owner" => owner = Some(public_key(&reader.text()?)?),
                 "ExpiredUntil" => expired_until = Some(reader.integer()?),
+                "WasPrivate" => was_private = reader.bool()?,
                 _ => table.read(reader, key, Protocol::NEWEST)?,
             }
             Ok(())
@@ -73,7 +79,7 @@ impl DefinitionSlot {
         TypedReader::whole(bytes, |reader| reader.map(read))?;
         let name = required("Name", name)?;
         let drops = required("Drops", drops)?;
-        let Some(id) = id else { return Ok(Self::Dropped { name, drops }) };
+        let Some(id) = id else { return Ok(Self::Dropped { name, drops, was_private }) };
         let created_ms = required("Created", created_ms)?;
         let owner = required("Owner", owner)?;
         let (schema, options) = table.finish()?;

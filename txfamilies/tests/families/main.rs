@@ -5,6 +5,7 @@ mod dec;
 mod hostile_payloads;
 mod identity_rules;
 mod known_answers;
+mod member_rules;
 mod named_values;
 mod protocol;
 mod settings_rules;

@@ -32,6 +32,9 @@ pub enum ProofError {
     #[error("the node sent no proof of epoch {0}")]
     WithheldEpoch(u64),
 
+    #[error("the private values do not match the row's commitment")]
+    OtherBody,
+
     #[error("there are no headers")]
     NoHeaders,
     #[error("the headers are not consecutive")]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use dgt_api_types::{ProvenValue, RowProof};
 use serde_json::Value;
-use txfamilies::container::{Definition, RowClaim, find_definition, row_claim};
+use txfamilies::container::{self, Definition, RowClaim, find_definition, row_claim};
 
 use super::anchor::Anchor;
 use super::claim::{Proven, proven_value};
@@ -31,7 +31,14 @@ impl Anchor {
             proven.insert(*address, proven_value(address, value.as_ref(), proof, &block.header)?);
         }
         let read = |address| proven.get(&address).cloned().ok_or(ProofError::OtherRow);
-        let row = row_claim(&proof.container, &proof.key, block.header.time_ms, read)?;
+        let mut is_committed = false;
+        let find_body = |definition: &Definition, address, row: &[container::Value]| {
+            let Some(body) = &proof.body else { return Ok(None) };
+            is_committed = definition.commitment_in(row) == Some(definition.commitment_of(&address, &body.0));
+            Ok(Some(body.0.clone()))
+        };
+        let row = row_claim(&proof.container, &proof.key, block.header.time_ms, read, find_body)?;
+        ensure(proof.body.is_none() || is_committed, ProofError::OtherBody)?;
         ensure(proof.columns == row.columns, ProofError::OtherField("columns"))?;
         ensure(proof.status.name() == row.status, ProofError::OtherField("status"))?;
         let [shown, found] = [&proof.values, &row.values].map(|values| Value::from(values.clone()));

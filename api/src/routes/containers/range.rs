@@ -11,16 +11,19 @@ use bytes::Bytes;
 use dgt_api_types::Row;
 use ledger::reader::ReadError;
 use ledger_types::Address;
-use txfamilies::container::{Definition, StoredRow, Value, row_to_json};
+use txfamilies::container::{Definition, StoredRow, Value};
 
 use super::page::{EXAMINED_VALUES, PageBuilder, row_bytes};
+use super::records::row_shape;
 use crate::error::{ApiResult, ErrorKind};
 use crate::paging::Page;
+use crate::private::access::PrivateAccess;
 use crate::query::PageRequest;
 use crate::scan::{ALL_ADDRESSES, ScannedState, ScannedValue, ascending, damaged, descending};
 
 pub(super) struct RowRange<'a> {
     pub(super) definition: &'a Definition,
+    pub(super) access: Option<PrivateAccess<'a>>,
     pub(super) block_time_ms: u64,
     /// The inclusive bounds on the first key column.
     pub(super) from: Option<Value>,
@@ -71,8 +74,7 @@ impl RowRange<'_> {
                 first_row.take().map_or(Some(0), |first| rows.iter().position(|row| row.address == first));
             for KeyedRow { address, stored, .. } in &rows[skipped.ok_or(ErrorKind::PagingInvalid)?..] {
                 let row = StoredRow::decode(stored).map_err(damaged)?;
-                let row =
-                    Row { address: *address, values: row_to_json(&self.definition.schema, &row.values) };
+                let row = row_shape(self.definition, self.access, *address, &row.values)?;
                 if !page.try_add(row_bytes(&row), row) {
                     return Ok(page.finish(Some(format!("{group}-{address}"))));
                 }

@@ -1,17 +1,19 @@
 //! Reads definitions and rows from the state, and converts them to their JSON forms.
 
 use bytes::Bytes;
-use dgt_api_types::{Column, Container, ContainerKind, Row};
+use dgt_api_types::{Column, Container, ContainerKind, PrivateColumns, Row};
 use ledger_types::Address;
 use serde_json::json;
 use txfamilies::container::{
-    Definition, DefinitionSlot, Identifier, LookupError, RowLookup, find_definition, find_row, row_to_json,
+    self, Definition, DefinitionSlot, Identifier, LookupError, RowLookup, Value, find_definition, find_row,
+    row_to_json,
 };
 
 use super::page::{EXAMINED_VALUES, PageBuilder, response_bytes};
 use crate::committed::StateAtHeight;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::paging::Page;
+use crate::private::access::PrivateAccess;
 use crate::query::PageRequest;
 use crate::scan::{ScannedState, damaged, slots};
 
@@ -39,15 +41,19 @@ pub(super) fn list(state: StateAtHeight<'_>, request: &PageRequest) -> ApiResult
 
 pub(super) fn shape(definition: &Definition) -> Container {
     let Definition { name, schema, options, .. } = definition;
-    let columns = schema.columns().iter().map(|column| Column {
+    let column = |column: &container::Column| Column {
         indexed: column.indexed,
         name: column.name.as_str().to_owned(),
         not_null: column.not_null,
         kind: column.kind.to_string(),
+    };
+    let private = options.private.as_ref().map(|privacy| PrivateColumns {
+        columns: privacy.columns.iter().map(column).collect(),
+        holders: definition.holders().iter().map(ToString::to_string).collect(),
     });
     Container {
         address: name.address(),
-        columns: columns.collect(),
+        columns: schema.columns().iter().map(column).collect(),
         id: definition.id,
         insert_only: options.insert_only,
         keep_ms: options.keep_ms,
@@ -55,30 +61,43 @@ pub(super) fn shape(definition: &Definition) -> Container {
         kind: if schema.is_time_series() { ContainerKind::TimeSeries } else { ContainerKind::Collection },
         name: name.as_str().to_owned(),
         owner: definition.owner.to_string(),
+        private,
         writers: options.writers.to_texts(),
     }
 }
 
 pub(super) fn row(
     state: StateAtHeight<'_>,
-    definition: &Definition,
+    (definition, access): (&Definition, Option<PrivateAccess<'_>>),
     key: &str,
     block_time_ms: u64,
 ) -> ApiResult<Option<Row>> {
     Ok(match find_row(definition, key, block_time_ms, |address| read(state, address))? {
-        RowLookup::Present(address, row) => {
-            Some(Row { address, values: row_to_json(&definition.schema, &row) })
-        }
+        RowLookup::Present(address, row) => Some(row_shape(definition, access, address, &row)?),
         RowLookup::Expired | RowLookup::Absent => None,
     })
 }
 
-pub(super) fn existing(state: StateAtHeight<'_>, name: &str) -> ApiResult<Definition> {
+/// With `access`, the private values follow the public ones.
+pub(super) fn row_shape(
+    definition: &Definition,
+    access: Option<PrivateAccess<'_>>,
+    address: Address,
+    row: &[Value],
+) -> ApiResult<Row> {
+    let mut values = row_to_json(&definition.schema, row);
+    if let Some((access, privacy)) = access.zip(definition.options.private.as_ref()) {
+        values.extend(privacy.to_json(access.body(definition, address, row)?.as_deref()));
+    }
+    Ok(Row { address, values })
+}
+
+pub(crate) fn existing(state: StateAtHeight<'_>, name: &str) -> ApiResult<Definition> {
     find_definition(name, |address| read(state, address))?
         .ok_or_else(|| ApiError::with_reason(ErrorKind::ContainerNotFound, name))
 }
 
-pub(super) fn read(state: StateAtHeight<'_>, address: Address) -> ApiResult<Option<Bytes>> {
+pub(crate) fn read(state: StateAtHeight<'_>, address: Address) -> ApiResult<Option<Bytes>> {
     Ok(state.reader.proven_state(&address, state.height)?)
 }
 

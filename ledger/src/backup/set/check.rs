@@ -7,7 +7,7 @@ use ledger_types::Hash;
 use sha2::{Digest as _, Sha256};
 
 use super::error::SetError;
-use super::manifest::{Manifest, SetFile};
+use super::manifest::{Manifest, SetFile, SetPrivate};
 use super::progress::{OnProgress, SetProgress};
 use crate::backup::FileDigest;
 use crate::backup::dump::{DATA_END, open_dump, push_hex_line};
@@ -17,12 +17,22 @@ const REPORT_BYTES: usize = 1 << 20;
 
 /// Checks that a folder contains a complete backup set and that the files match the manifest.
 pub fn check_set(folder: &Path, progress: &mut OnProgress<'_>) -> Result<Manifest, SetError> {
-    let manifest = Manifest::read(folder)?;
+    check_files(folder, Manifest::read(folder)?, progress)
+}
+
+pub(super) fn check_files(
+    folder: &Path,
+    manifest: Manifest,
+    progress: &mut OnProgress<'_>,
+) -> Result<Manifest, SetError> {
     if let Some(path) = manifest.names().map(|name| folder.join(name)).find(|path| !path.is_file()) {
         return Err(SetError::Partial { path });
     }
     for file in &manifest.files {
         check_dump(folder, file, progress)?;
+    }
+    if let Some(SetPrivate { dump, records, sha256 }) = &manifest.private {
+        check_digest(folder, dump, FileDigest { sha256: *sha256, records: *records }, progress)?;
     }
     for runs in manifest.runs() {
         if hash_of_file(folder, &runs.file, progress)? != runs.sha256 {
@@ -37,9 +47,18 @@ pub(super) fn check_dump(
     file: &SetFile,
     progress: &mut OnProgress<'_>,
 ) -> Result<(), SetError> {
-    match digest_of_dump(folder, &file.dump, file.records, progress)? {
-        found if found == file.digest() => Ok(()),
-        found => Err(SetError::Differs { path: folder.join(&file.dump), expected: file.digest(), found }),
+    check_digest(folder, &file.dump, file.digest(), progress)
+}
+
+fn check_digest(
+    folder: &Path,
+    dump: &str,
+    expected: FileDigest,
+    progress: &mut OnProgress<'_>,
+) -> Result<(), SetError> {
+    match digest_of_dump(folder, dump, expected.records, progress)? {
+        found if found == expected => Ok(()),
+        found => Err(SetError::Differs { path: folder.join(dump), expected, found }),
     }
 }
 

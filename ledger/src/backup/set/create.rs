@@ -1,8 +1,10 @@
 //! Creates full backup sets of a stopped or running node.
 
 use std::cell::Cell;
+use std::fmt::Display;
 use std::fs;
 use std::io::{self, Write};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use ledger_types::Hash;
@@ -11,23 +13,42 @@ use super::catalog::StoredSet;
 use super::check::{check_dump, digest_of_dump};
 use super::draft::{CreatedSet, SetDraft};
 use super::error::SetError;
-use super::manifest::{FORMAT, Manifest, SetFile};
+use super::manifest::{FORMAT, Manifest, SetFile, SetPrivate};
 use super::moment;
 use super::progress::{OnProgress, SetProgress};
 use crate::backup::FileDigest;
 use crate::backup::dump::{Encoding, write_held_dump};
 use crate::backup::verify::{Files, check_presence};
-use crate::store::{FileKind, FileLock, FileName, existing_files, pages};
+use crate::private::{PRIVATE_FILE, PrivateFile};
+use crate::store::{FileKind, FileLock, FileName, HeldFile, KeyValue, existing_files, pages};
 use crate::{Ledger, Moment, MomentFile};
 
 /// A backup set to create.
-#[derive(Clone, Debug)]
+#[derive(Clone)]
 pub struct NewSet<'a> {
     /// The folder to write the backup set to. It must be empty or not exist yet.
     pub folder: &'a Path,
     pub compress: bool,
     /// The time of the backup in UTC, in RFC 3339 format.
     pub time: String,
+    /// `None` leaves the private store out.
+    pub private: Option<&'a PrivateFile>,
+}
+
+/// The files in a data directory that are named like LMDB files, but that no backup set includes.
+pub fn unknown_files(data: &Path) -> io::Result<Vec<String>> {
+    let mut names = Vec::new();
+    for entry in fs::read_dir(data)? {
+        let name = entry?.file_name().to_string_lossy().into_owned();
+        if name.to_ascii_lowercase().ends_with(".lmdb")
+            && name != PRIVATE_FILE
+            && FileName::parse(&name).is_none()
+        {
+            names.push(name);
+        }
+    }
+    names.sort_unstable();
+    Ok(names)
 }
 
 impl NewSet<'_> {
@@ -59,7 +80,7 @@ impl NewSet<'_> {
         SetWriter { new: self, draft, vote_record, progress }.write(ledger.hold()?)
     }
 
-    fn dump_name(&self, file: FileName) -> String {
+    pub(super) fn dump_name(&self, file: impl Display) -> String {
         format!("{file}.dump{}", if self.compress { ".gz" } else { "" })
     }
 }
@@ -80,6 +101,8 @@ struct WrittenDump {
 
 impl SetWriter<'_, '_> {
     fn write(mut self, moment: Moment<'_>) -> Result<CreatedSet, SetError> {
+        // At once, before a later block erases values that these files still commit to.
+        let private = save_private(self.new, self.draft.path(), self.progress)?;
         let manifest = Manifest {
             format: FORMAT.to_owned(),
             time: self.new.time.clone(),
@@ -90,6 +113,7 @@ impl SetWriter<'_, '_> {
             record_format: moment.format,
             files: self.save_all(moment.files)?,
             increment: None,
+            private,
         };
         self.draft.publish(manifest)
     }
@@ -143,21 +167,52 @@ impl SetWriter<'_, '_> {
     }
 
     fn dump(&mut self, file: &MomentFile<'_>) -> Result<WrittenDump, SetError> {
-        let name = self.new.dump_name(file.name);
-        let path = self.draft.path().join(&name);
-        let encoding = if self.new.compress { Encoding::Gzip } else { Encoding::Hex };
+        let path = self.draft.path().join(self.new.dump_name(file.name));
+        let output = fs::File::create_new(&path).map_err(SetError::io(&path, "creating"))?;
         let replaced = self.vote_record.filter(|_| file.name.kind == FileKind::Consensus);
-        let latest = Cell::new(SetProgress::records("writing", &name, 0, 0));
-        let mut count = |done, total| latest.set(SetProgress { done, total, ..latest.get() });
-        let mut output = DumpOutput {
-            file: fs::File::create_new(&path).map_err(SetError::io(&path, "creating"))?,
-            unsynced_bytes: 0,
-            report: || (self.progress)(latest.get()),
-        };
-        let records = write_held_dump(&file.records, replaced, encoding, &mut output, &mut count)?;
-        output.file.sync_all().map_err(SetError::io(&path, "syncing"))?;
+        let records = write_dump(self.new, &file.records, replaced, (output, &path), self.progress)?;
         Ok(WrittenDump { file: file.name, closed: file.closed, records })
     }
+}
+
+/// Dumps the private store into the folder of an unfinished set, if the set is to have it. Each set has a dump
+/// of its own, so that erased values go with the old sets.
+pub(super) fn save_private(
+    new: &NewSet<'_>,
+    folder: &Path,
+    progress: &mut OnProgress<'_>,
+) -> Result<Option<SetPrivate>, SetError> {
+    let Some(file) = new.private.filter(|file| file.exists()) else { return Ok(None) };
+    let dump = new.dump_name(PRIVATE_FILE);
+    let path = folder.join(&dump);
+    let output = fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path);
+    let output = output.map_err(SetError::io(&path, "creating"))?;
+    let records = file.hold(|held| write_dump(new, held, None, (output, &path), progress)).map_err(
+        |error| match error {
+            SetError::Ledger(cause) => SetError::Private(cause),
+            other => other,
+        },
+    )?;
+    let FileDigest { sha256, records } = digest_of_dump(folder, &dump, records, progress)?;
+    Ok(Some(SetPrivate { dump, records, sha256 }))
+}
+
+/// Writes a dump into a new file, syncs it, and returns the number of records.
+fn write_dump(
+    new: &NewSet<'_>,
+    records: &HeldFile<'_>,
+    replaced: Option<KeyValue<'_>>,
+    (file, path): (fs::File, &Path),
+    progress: &mut OnProgress<'_>,
+) -> Result<u64, SetError> {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let encoding = if new.compress { Encoding::Gzip } else { Encoding::Hex };
+    let latest = Cell::new(SetProgress::records("writing", &name, 0, 0));
+    let mut count = |done, total| latest.set(SetProgress { done, total, ..latest.get() });
+    let mut output = DumpOutput { file, unsynced_bytes: 0, report: || progress(latest.get()) };
+    let records = write_held_dump(records, replaced, encoding, &mut output, &mut count)?;
+    output.file.sync_all().map_err(SetError::io(path, "syncing"))?;
+    Ok(records)
 }
 
 /// A dump is synced in chunks of this size. One huge sync would delay the votes of a node that uses the same disk.

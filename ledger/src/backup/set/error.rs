@@ -39,6 +39,8 @@ pub enum SetError {
     ReservedName { path: PathBuf },
     #[error("{}: is a symbolic link; specify the set's real path", path.display())]
     Symlink { path: PathBuf },
+    #[error("{0}; --no-private makes a set without the private store")]
+    Private(LedgerError),
     #[error("the backup was aborted: {0}")]
     Aborted(String),
     #[error(

@@ -3,8 +3,8 @@
 
 use std::path::Path;
 
-use super::check::{check_set, hash_of_file};
-use super::create::NewSet;
+use super::check::{check_files, hash_of_file};
+use super::create::{NewSet, save_private};
 use super::draft::{CreatedSet, SetDraft};
 use super::error::SetError;
 use super::manifest::{Increment, Manifest, SetRunFile};
@@ -21,11 +21,18 @@ impl IncrementalSet {
     /// Checks the set `base` and hard-links its files into the new set.
     pub fn begin(new: &NewSet<'_>, base: &Path, progress: &mut OnProgress<'_>) -> Result<Self, SetError> {
         let mut draft = SetDraft::begin(new.folder)?;
-        let manifest = Manifest { time: new.time.clone(), ..check_set(base, progress)? };
+        let shared = Manifest { time: new.time.clone(), private: None, ..Manifest::read(base)? };
+        let manifest = check_files(base, shared, progress)?;
         for name in manifest.names() {
             draft.link(base, name).map_err(|source| SetError::NoLink { path: base.join(name), source })?;
         }
         Ok(Self { draft, manifest })
+    }
+
+    /// Dumps the private store. Call it right after choosing the set's newest block, so that the two match.
+    pub fn add_private(&mut self, new: &NewSet<'_>, progress: &mut OnProgress<'_>) -> Result<(), SetError> {
+        self.manifest.private = save_private(new, self.draft.path(), progress)?;
+        Ok(())
     }
 
     pub fn folder(&self) -> &Path {

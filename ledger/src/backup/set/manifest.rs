@@ -36,6 +36,17 @@ pub struct Manifest {
     pub files: Vec<SetFile>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub increment: Option<Increment>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub private: Option<SetPrivate>,
+}
+
+/// The dump of the private store. The fields are as in [`SetFile`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SetPrivate {
+    pub dump: String,
+    pub records: u64,
+    pub sha256: Hash,
 }
 
 /// The dump of one LMDB file.
@@ -121,8 +132,9 @@ impl Manifest {
     }
 
     /// The names of all files in the set, except the manifest.
-    pub(super) fn names(&self) -> impl Iterator<Item = &String> {
-        self.files.iter().map(|file| &file.dump).chain(self.runs().iter().map(|runs| &runs.file))
+    pub fn names(&self) -> impl Iterator<Item = &String> {
+        let dumps = self.files.iter().map(|file| &file.dump).chain(self.private.iter().map(|it| &it.dump));
+        dumps.chain(self.runs().iter().map(|runs| &runs.file))
     }
 
     fn check(&self) -> Result<(), String> {

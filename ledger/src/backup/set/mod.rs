@@ -22,10 +22,10 @@ mod restore;
 
 pub use catalog::StoredSet;
 pub use check::check_set;
-pub use create::NewSet;
+pub use create::{NewSet, unknown_files};
 pub use draft::CreatedSet;
 pub use error::SetError;
 pub use incremental::IncrementalSet;
-pub use manifest::{Increment, Manifest, SetFile, SetRunFile};
+pub use manifest::{Increment, Manifest, SetFile, SetPrivate, SetRunFile};
 pub use progress::{OnProgress, SetProgress};
 pub use restore::{Restoring, Staged};

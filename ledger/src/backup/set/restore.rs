@@ -7,13 +7,14 @@ use ledger_types::NetworkId;
 
 use super::check::check_set;
 use super::error::SetError;
-use super::manifest::Manifest;
+use super::manifest::{Manifest, SetPrivate};
 use super::moment;
 use super::progress::{OnProgress, SetProgress};
 use crate::backup::dump::{Replace, load, open_dump};
 use crate::backup::verify::Files;
 use crate::chain::LedgerError;
 use crate::durable::{TempFolder, rename};
+use crate::private::PrivateFile;
 use crate::snapshot::Marker;
 use crate::store::{FileKind, FileLock, FileName, StoreError, is_open_somewhere};
 
@@ -91,6 +92,19 @@ impl Staged {
     /// The folder of the new files, where they can be checked before they are published.
     pub fn folder(&self) -> &Path {
         self.folder.path()
+    }
+
+    /// Loads the set's private store into the data directory, unless there is one: that may have the only copy of newer
+    /// values.
+    pub fn restore_private(&self, set: &Path, progress: &mut OnProgress<'_>) -> Result<(), SetError> {
+        let target = PrivateFile::in_folder(&self.data);
+        if let Some(SetPrivate { dump, records, .. }) =
+            self.manifest.private.as_ref().filter(|_| !target.exists())
+        {
+            let mut report = |done| _ = progress(SetProgress::records("loading", dump, done, *records));
+            load(open_dump(Some(&set.join(dump)))?, target.path(), Replace::No, &mut report)?;
+        }
+        Ok(())
     }
 
     /// Moves the new files into place. The oldest block file is removed first and the new one is moved in last. An

@@ -13,8 +13,11 @@ use crate::output::{Cell, Column, List, ListStyle};
 use dgt::home::Home;
 use dgt::login::ClientFile;
 
-const COLUMNS: &[Column] =
-    &[Column { key: "name", heading: "NAME" }, Column { key: "role", heading: "ROLE" }];
+const COLUMNS: &[Column] = &[
+    Column { key: "name", heading: "NAME" },
+    Column { key: "role", heading: "ROLE" },
+    Column { key: "private", heading: "PRIVATE" },
+];
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Clients {
@@ -25,6 +28,9 @@ pub(super) enum Clients {
         /// The client's role: `read` can read everything, and `write` can also post batches.
         #[arg(long, value_name = "read|write")]
         role: ClientRole,
+        /// Extend the role to private values. These need a token even if api.login is false.
+        #[arg(long)]
+        private: bool,
         #[command(flatten)]
         node: ClientsNode,
     },
@@ -57,14 +63,15 @@ impl Clients {
         let home = existing_home(&node.home)?;
         let file = ClientFile::of(&home);
         match self {
-            Self::Add { name, role, .. } => {
-                let token =
-                    file.issue(name.clone(), role).map_err(|error| match error.is::<AdminError>() {
+            Self::Add { name, role, private, .. } => {
+                let token = file.issue(name.clone(), role, private).map_err(|error| {
+                    match error.is::<AdminError>() {
                         true => anyhow!(
                             "{error}; for a new token, run `dgt client remove {name}` and add it again"
                         ),
                         false => error,
-                    })?;
+                    }
+                })?;
                 if let Err(error) = writeln!(out, "{token}").and_then(|()| out.flush()) {
                     // Nobody has the token, and the name would be taken at the next attempt.
                     file.revoke(&name)?;
@@ -72,12 +79,18 @@ impl Clients {
                         "{name} was not added, because its token cannot be written: {error}"
                     ));
                 }
-                eprintln!("Added {name} with the role {role}. Save the token: it is shown only once.");
+                let more = if private { ", also for private values" } else { "" };
+                eprintln!("Added {name} with the role {role}{more}. Save the token: it is shown only once.");
             }
             Self::List { style, .. } => {
                 let clients = file.read()?.into_iter().flatten();
-                let rows =
-                    clients.map(|it| vec![Cell::Text(it.name.to_string()), Cell::Text(it.role.to_string())]);
+                let rows = clients.map(|it| {
+                    vec![
+                        Cell::Text(it.name.to_string()),
+                        Cell::Text(it.role.to_string()),
+                        Cell::Json(it.private.into()),
+                    ]
+                });
                 List::new(out, style.format, COLUMNS).print_all(&Vec::from_iter(rows))?;
             }
             Self::Remove { name, .. } => {
@@ -91,9 +104,10 @@ impl Clients {
 }
 
 fn warn_if_open(home: &Home) {
-    if settings_of(home).is_ok_and(|settings| !settings.login) {
+    if let Some(settings) = settings_of(home).ok().filter(|settings| !settings.login) {
+        let but = if settings.private_member.is_some() { "except for private values, " } else { "" };
         eprintln!(
-            "warning: the REST interface needs no token, unless the node is started with api.login = true"
+            "warning: {but}the REST interface needs no token, unless the node is started with api.login = true"
         );
     }
 }

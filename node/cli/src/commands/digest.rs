@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use ledger::backup::{FileDigest, digest, digest_from, digest_state, digest_store, has_settled_ids};
+use ledger::private::PRIVATE_FILE;
 use ledger::store::{FileKind, FileLock, FileName};
 
 use crate::files::lock_to_read;
@@ -66,6 +67,10 @@ impl Digest {
             }
             if has_settled_ids(&path)? {
                 show(FileKind::Ids, digest_store(&path, FileKind::Ids)?)?;
+            }
+            let private = path.join(PRIVATE_FILE);
+            if private.exists() {
+                print(out, &private, digest(&private)?)?;
             }
         }
         Ok(())

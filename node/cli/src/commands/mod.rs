@@ -29,6 +29,7 @@ mod member;
 mod next_start;
 mod operator;
 mod peer;
+mod private;
 mod processor;
 mod proposal;
 mod prune;
@@ -89,7 +90,7 @@ enum Command {
     /// Export a node's secret keys as one file, and import them into a node's folder.
     #[command(subcommand)]
     Keys(keys::Keys),
-    /// Create the keys of a company that takes part in a network.
+    /// Create the keys of a company that takes part in a network, and record which nodes it runs.
     #[command(subcommand)]
     Member(member::Members),
     /// Create and inspect network files, which define a network and its block 0.
@@ -149,6 +150,9 @@ enum Command {
     /// Create tables on the ledger, and write, import, read and export their rows.
     #[command(subcommand)]
     Container(Box<ContainerCommand>),
+    /// Show who has the values of private columns, and purge erased ones from a node's files.
+    #[command(subcommand)]
+    Private(private::Private),
     /// Write, deploy and call contracts: the members' own rules, in WebAssembly.
     #[command(subcommand)]
     Contract(Box<contract::Contracts>),
@@ -283,6 +287,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Client(client) => client.run(out),
         Command::Bgt(bgt) => bgt.run(out),
         Command::Container(container) => container.run(out),
+        Command::Private(private) => private.run(out),
         Command::Contract(contract) => contract.run(out),
         Command::Dec(dec) => dec.run(out),
         Command::Digest(digest) => digest.run(out),

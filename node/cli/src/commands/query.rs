@@ -5,12 +5,14 @@ use std::io::Write;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
+use dgt_client::Client;
 use dgt_client::api::ResultSet;
 use serde_json::Value;
 use txfamilies::container::{Identifier, timestamp};
 
 use crate::admin_client::AdminConnection;
 use crate::client::Connection;
+use crate::holders::warn_of_unreadable;
 use crate::output::{Cell, Format, List, ListStyle, printable};
 use dgt::text_file::read_text;
 
@@ -29,6 +31,9 @@ pub(super) struct Query {
     /// such as 007 or 10.50 is a number beside a number, and keeps its digits beside a STRING.
     #[arg(short, long = "parameter", value_name = "VALUE", allow_hyphen_values = true)]
     parameters: Vec<String>,
+    /// Include the private columns, and `_private`. This needs a holder's node, and a token with the right to them.
+    #[arg(long)]
+    private: bool,
     #[command(flatten)]
     connection: Connection,
     #[command(flatten)]
@@ -54,7 +59,9 @@ impl Query {
         };
 
         let parameters: Vec<Value> = self.parameters.into_iter().map(parameter).collect();
-        let answer = self.connection.ask(|node| node.query(&sql, &parameters))?;
+        let query = if self.private { Client::private_query } else { Client::query };
+        let answer = self.connection.ask(|node| query(node, &sql, &parameters))?;
+        warn_of_unreadable(answer.unreadable_rows.unwrap_or(0));
         print(answer, self.style.format, out)
     }
 }

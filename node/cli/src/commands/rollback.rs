@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use genesis::NetworkFile;
 use ledger::backup::{Rollbacks, Undone};
+use ledger::private::PrivateFile;
 use ledger_types::{BlockId, Lineage, NetworkId, Topology};
 
 use crate::node_flags::NodeFlags;
@@ -62,6 +63,12 @@ impl Rollback {
         let after = files.stored().clone().then(rollback).current();
         let undone = files.check(&rollback)?;
         let committee = undone.epoch.as_ref().map_or(network_file.topology(), |epoch| &epoch.topology);
+        if undone.blocks > 0 && PrivateFile::in_folder(&home.data()).exists() {
+            eprintln!(
+                "warning: the private values of undone rows are erased at the next start. Rows that were deleted or replaced \
+                 since come back without their values, and holders that were removed since get values again"
+            );
+        }
         if self.dry_run {
             report(out, "would roll", &undone, before, after)?;
             return report_committee(out, committee, &home);

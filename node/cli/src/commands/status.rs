@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use clap::Args;
-use dgt_client::api::{Following, Health, NodeState, Offender, Transition};
+use dgt_client::api::{Following, Health, NodeState, Offender, PrivateState, Transition};
 use dgt_client::{Client, Request, StatusCode};
 
 use crate::client::Connection;
@@ -58,6 +58,7 @@ fn print_status(out: &mut dyn Write, NamedStatus { status, has_epochs }: &NamedS
         .chain(membership_lines(node))
         .chain(network_state(node))
         .chain(of_role)
+        .chain(private_lines(node))
         .chain(node.has_component_port.then(|| ("component", "open".to_owned())))
         .chain(readiness(node))
     {
@@ -104,6 +105,25 @@ fn history_lines(node: &NodeState) -> impl Iterator<Item = (&'static str, String
         false => ("id log", "complete".to_owned()),
     });
     base.into_iter().chain(ids)
+}
+
+/// Status lines for the members and the private store.
+fn private_lines(node: &NodeState) -> impl Iterator<Item = (&'static str, String)> {
+    let members = node.members.iter().map(|it| match it.validators.is_empty() {
+        true => ("member", format!("{} runs no validator", it.name)),
+        false => ("member", format!("{} runs {}", it.name, it.validators.join(", "))),
+    });
+    let store = node.private.iter().map(|PrivateState { counts, trouble, .. }| {
+        let trouble = trouble.as_ref().map(|trouble| format!("; {trouble}")).unwrap_or_default();
+        (
+            "private",
+            format!(
+                "rows: {} ok, {} missing, {} invalid{trouble}",
+                counts.ok, counts.missing, counts.invalid
+            ),
+        )
+    });
+    members.chain(store)
 }
 
 /// Status lines for a pending committee change.

@@ -4,6 +4,7 @@ use std::io::Write;
 use std::path::PathBuf;
 
 use anyhow::{Result, bail};
+use api::BodyCounts;
 use clap::Args;
 
 use crate::verification::verify_files;
@@ -36,7 +37,13 @@ impl Verify {
                 bail!("{} is missing; to verify without it, pass the data folder", network_file.display())
             }
         };
-        verify_files(out, &directory, network_file.as_deref(), self.quick)
+        // First, so that no folder with a damaged file is called clean.
+        let private = dgt::private::verify(&directory)?;
+        verify_files(out, &directory, network_file.as_deref(), self.quick)?;
+        if let Some(BodyCounts { ok, missing, invalid }) = private {
+            writeln!(out, "  private rows   {ok} ok, {missing} missing, {invalid} invalid")?;
+        }
+        Ok(())
     }
 
     /// The data folder and the network file.

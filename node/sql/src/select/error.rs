@@ -19,6 +19,9 @@ pub enum SelectError {
     /// The same query may succeed later.
     #[error("{0}")]
     Unavailable(String),
+    /// The node does not hold the private values of a container in the query.
+    #[error("{0}")]
+    NotHeld(String),
     #[error("the SQL file is damaged")]
     Damaged,
 }

@@ -3,6 +3,7 @@
 mod error;
 mod functions;
 mod listings;
+mod private;
 mod result;
 mod rewrite;
 #[cfg(test)]
@@ -17,12 +18,13 @@ use rusqlite::hooks::{AuthAction, AuthContext, Authorization};
 use rusqlite::limits::Limit;
 use rusqlite::{Connection, OpenFlags, Statement};
 use serde_json::Value as Json;
-use txfamilies::container::Identifier;
+use txfamilies::container::{ColumnType, Identifier, STATUS_COLUMN};
 
 use crate::catalog::FilePosition;
 use crate::lexer::split;
 use crate::sqlite::{connect, identifier};
 pub use error::SelectError;
+pub use private::{BodyPage, BodyRequest, BodySource};
 pub use result::{AnswerLimits, ResultSet};
 pub use rewrite::rewrite;
 use typing::SqlType;
@@ -45,6 +47,17 @@ pub fn select(
     parameters: &[Json],
     limits: AnswerLimits,
 ) -> Result<ResultSet, SelectError> {
+    select_with(file, sql, parameters, limits, None)
+}
+
+/// Like [`select`]. With a source of bodies, the containers have their private columns, too.
+pub fn select_with(
+    file: &Path,
+    sql: &str,
+    parameters: &[Json],
+    limits: AnswerLimits,
+    bodies: Option<BodySource>,
+) -> Result<ResultSet, SelectError> {
     let sql = rewrite(sql).map_err(SelectError::Invalid)?;
     let lexemes = split(&sql).map_err(SelectError::Invalid)?;
     let mut db = connect(file, OpenFlags::SQLITE_OPEN_READ_ONLY)?;
@@ -55,7 +68,8 @@ pub fn select(
         return Err(SelectError::Unavailable("the SQL file is being built: 0 % done".to_owned()));
     }
     let listing = listings::query(&db, &lexemes)?;
-    let containers = views::create(&db, &lexemes, position.time_ms)?;
+    let containers = views::create(&db, &lexemes, position.time_ms, bodies.is_some())?;
+    let unreadable = bodies.map(|it| private::register(&db, containers.private.clone(), it)).transpose()?;
     functions::register(&db, position.time_ms)?;
     restrict(&mut db, limits)?;
     let tables = |name: &str| columns(&db, &containers, name);
@@ -67,7 +81,9 @@ pub fn select(
         reason.cloned().map_or(error, SelectError::Unavailable)
     })?;
     bind(&mut statement, parameters)?;
-    ResultSet::read(&mut statement, &typed.kinds, &position, limits)
+    let mut result = ResultSet::read(&mut statement, &typed.kinds, &position, limits)?;
+    result.unreadable_rows = unreadable.and_then(|rows| Some(rows.lock().ok()?.len() as u64));
+    Ok(result)
 }
 
 /// The statement that SQLite would get for a query if there were no containers.
@@ -77,11 +93,12 @@ pub fn translate(sql: &str) -> Result<String, String> {
 
 fn columns(db: &Connection, containers: &NamedContainers, table: &str) -> Vec<(String, SqlType)> {
     if let Some(schema) = table.parse().ok().and_then(|name: Identifier| containers.schemas.get(&name)) {
-        return schema
-            .columns()
-            .iter()
-            .map(|it| (it.name.as_str().to_owned(), SqlType::of(it.kind)))
-            .collect();
+        let private = containers.private.iter().find(|it| it.name.matches(table));
+        let private = private.and_then(|it| it.options.private.as_ref());
+        let columns = schema.columns().iter().chain(private.into_iter().flat_map(|it| &it.columns));
+        let status = private.map(|_| (STATUS_COLUMN, ColumnType::String));
+        let columns = columns.map(|it| (it.name.as_str(), it.kind)).chain(status);
+        return columns.map(|(name, kind)| (name.to_owned(), SqlType::of(kind))).collect();
     }
     // Other tables, such as json_each, have names but no types.
     let Ok(statement) = db.prepare(&format!("SELECT * FROM {}", identifier(table))) else {

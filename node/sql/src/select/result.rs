@@ -28,6 +28,8 @@ pub struct ResultSet {
     /// The height of the last block that is reflected in the result.
     pub height: u64,
     pub head: BlockId,
+    /// Of a private query: in how many rows the private values were missing or invalid.
+    pub unreadable_rows: Option<u64>,
     /// The positions of the columns whose strings are decimals.
     decimals: Vec<usize>,
 }
@@ -69,7 +71,14 @@ impl ResultSet {
             }
             rows.push(values);
         }
-        Ok(Self { columns, rows, height: position.height, head: position.head, decimals })
+        Ok(Self {
+            columns,
+            rows,
+            height: position.height,
+            head: position.head,
+            unreadable_rows: None,
+            decimals,
+        })
     }
 
     /// Formats a header line, then the rows. Text is always quoted, to distinguish the empty string from NULL.

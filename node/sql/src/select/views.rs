@@ -7,6 +7,7 @@ use rusqlite::Connection;
 use txfamilies::container::{Definition, Identifier, TableSchema, timestamp};
 
 use super::error::SelectError;
+use super::private;
 use crate::catalog::CatalogEntry;
 use crate::lexer::Lexeme;
 
@@ -14,6 +15,8 @@ use crate::lexer::Lexeme;
 #[derive(Default)]
 pub(super) struct NamedContainers {
     pub(super) schemas: BTreeMap<Identifier, TableSchema>,
+    /// Those whose private columns the query sees.
+    pub(super) private: Vec<Definition>,
     /// Those that cannot be read yet, each with the reason. This is no error yet, because the query may be using the
     /// name for a column.
     pub(super) unavailable: BTreeMap<Identifier, String>,
@@ -24,6 +27,7 @@ pub(super) fn create(
     db: &Connection,
     query: &[Lexeme<'_>],
     block_time_ms: u64,
+    is_private: bool,
 ) -> Result<NamedContainers, SelectError> {
     // Skip function calls, so that a container named json_each does not shadow that function.
     let is_call = |index: usize| query.get(index + 1).is_some_and(|next| next.is("("));
@@ -34,7 +38,12 @@ pub(super) fn create(
         let reason = match CatalogEntry::named(db, name.as_str())? {
             None => continue,
             Some(CatalogEntry { definition, number: Some(number), copy_from: None, .. }) => {
-                db.execute_batch(&view(&definition, number, block_time_ms))?;
+                let mut more = Vec::new();
+                if is_private && definition.options.private.is_some() {
+                    more = private::columns(containers.private.len(), &definition);
+                    containers.private.push(definition.clone());
+                }
+                db.execute_batch(&view(&definition, number, block_time_ms, more))?;
                 containers.schemas.insert(name, definition.schema);
                 continue;
             }
@@ -50,10 +59,10 @@ pub(super) fn create(
     Ok(containers)
 }
 
-fn view(definition: &Definition, number: i64, block_time_ms: u64) -> String {
+fn view(definition: &Definition, number: i64, block_time_ms: u64, more: Vec<String>) -> String {
     let columns = definition.schema.columns().iter().enumerate();
     let columns: Vec<String> =
-        columns.map(|(position, column)| format!("c{position} AS \"{}\"", column.name)).collect();
+        columns.map(|(position, column)| format!("c{position} AS \"{}\"", column.name)).chain(more).collect();
     let mut sql =
         format!("CREATE TEMP VIEW \"{}\" AS SELECT {} FROM _{number}", definition.name, columns.join(", "));
     if let Some(limit) = definition.expiry_limit(block_time_ms) {

@@ -1,9 +1,9 @@
-//! Valid payloads and state values for the identity and xcert families.
+//! Valid payloads and state values for the identity, member and xcert families.
 
 use ledger_types::proto::families::policy::{Entry, EntryType};
 use ledger_types::proto::families::{Policy, PolicyList, Role, RoleList};
 use prost::Message as _;
-use txfamilies::{identity, xcert};
+use txfamilies::{identity, member, xcert};
 
 fn policy() -> Policy {
     let entries = [(EntryType::DenyKey, "02".repeat(33)), (EntryType::PermitKey, "*".to_owned())];
@@ -18,6 +18,12 @@ pub(crate) fn identity_payload() -> Vec<Vec<u8>> {
 pub(crate) fn identity_state() -> Vec<Vec<u8>> {
     let roles = ["a", "a."].map(|name| Role { name: name.into(), policy_name: "a".into() }).into();
     vec![PolicyList { policies: vec![policy()] }.encode_to_vec(), RoleList { roles }.encode_to_vec()]
+}
+
+pub(crate) fn member_payload() -> Vec<Vec<u8>> {
+    let key = crate::load::key(ledger_types::signature::Curve::Ed25519, "fuzz").public_key();
+    let nodes = key.to_string().parse().into_iter().collect();
+    vec![member::MemberRecord { key, name: "a".into(), sequence: 1, nodes }.encode()]
 }
 
 pub(crate) fn xcert_payload() -> Vec<Vec<u8>> {

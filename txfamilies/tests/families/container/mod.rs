@@ -7,6 +7,7 @@ mod decimals;
 mod encoding;
 mod expiry;
 mod limits;
+mod private;
 mod tables;
 mod types;
 mod verbs;

@@ -9,7 +9,8 @@ use api::BackupRequest;
 use clap::{ArgGroup, Args};
 use genesis::Genesis;
 use ledger::Ledger;
-use ledger::backup::{CreatedSet, NewSet, OnProgress};
+use ledger::backup::{CreatedSet, NewSet, OnProgress, unknown_files};
+use ledger::private::PrivateFile;
 use ledger::store::FileName;
 
 use super::report::{print_manifest, with_progress};
@@ -32,6 +33,9 @@ pub(crate) struct Create {
     /// Compress the dumps with gzip.
     #[arg(long)]
     compress: bool,
+    /// Leave out the values of private columns.
+    #[arg(long)]
+    no_private: bool,
     /// Create an incremental set: hard-link the files of this earlier set, and write only the newer blocks.
     #[arg(long, value_name = "SET")]
     since: Option<PathBuf>,
@@ -49,8 +53,18 @@ impl Create {
         let created = match (self.admin.client()?, &self.fetch) {
             (Some(client), Some(folder)) => fetch::create(&client, self.request()?, folder)?,
             (Some(client), None) => remote::create(&client, &self.request()?)?,
-            (None, _) => backup::finish(with_progress(|progress| self.of_stopped(progress))?, self.keep)?,
+            (None, _) => {
+                let created = with_progress(|progress| self.of_stopped(progress))?;
+                let skipped = unknown_files(&self.place.data()?).context("listing the data folder")?;
+                backup::finish(created, self.keep, skipped)?
+            }
         };
+        for file in &created.skipped {
+            eprintln!(
+                "warning: {} is not one of the node's files, so the set lacks it; `dgt dump` can save it",
+                printable(file)
+            );
+        }
         writeln!(out, "{}: created", printable(&created.folder))?;
         print_manifest(out, &created.manifest)?;
         writeln!(out, "  bytes    {} written, {} linked", created.written_bytes, created.linked_bytes)?;
@@ -64,12 +78,15 @@ impl Create {
             compress: self.compress,
             since,
             keep: self.keep,
+            no_private: self.no_private,
         })
     }
 
     fn of_stopped(&self, progress: &mut OnProgress<'_>) -> Result<CreatedSet> {
         let data = self.place.data()?;
-        let new = NewSet { folder: &self.set, compress: self.compress, time: clock::utc(clock::wall_ms()) };
+        let (time, private) =
+            (clock::utc(clock::wall_ms()), (!self.no_private).then(|| PrivateFile::in_folder(&data)));
+        let new = NewSet { folder: &self.set, compress: self.compress, time, private: private.as_ref() };
         let Some(base) = &self.since else { return Ok(new.of_stopped(&data, progress)?) };
         let genesis =
             read_network(&self.place.network_file()?.context("--since needs the node's etc/network.toml")?)?;

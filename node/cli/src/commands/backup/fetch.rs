@@ -2,12 +2,14 @@
 
 use std::fs::{self, File};
 use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use api::{BackupRequest, CreatedBackup, SafeName};
 use ledger::backup::{CreatedSet, Manifest, OnProgress, SetFile, SetProgress, StoredSet, check_set};
 use ledger::durable::TempFolder;
+use ledger::private::is_private_dump;
 
 use super::remote;
 use super::report::with_progress;
@@ -42,7 +44,7 @@ pub(super) fn create(client: &AdminClient, request: BackupRequest, parent: &Path
     if let Err(error) = client.delete(&format!("/backups/{name}")) {
         eprintln!("warning: the node still has the set {name}; use `dgt backup delete`: {}", reason(&error));
     }
-    backup::finish(fetched.with_context(|| format!("fetching the set {name}"))?, keep)
+    backup::finish(fetched.with_context(|| format!("fetching the set {name}"))?, keep, created.skipped)
 }
 
 fn lock(parent: &Path) -> Result<File> {
@@ -80,6 +82,7 @@ impl Download<'_> {
                 None => self.file(&file.dump, progress)?,
             }
         }
+        manifest.private.iter().try_for_each(|private| self.file(&private.dump, progress))?;
         manifest.runs().iter().try_for_each(|runs| self.file(&runs.file, progress))?;
         match check_set(self.folder, progress) {
             Ok(_) => return Ok(linked.iter().map(|(_, bytes)| bytes).sum()),
@@ -109,7 +112,9 @@ impl Download<'_> {
             name.parse().map_err(|rule| anyhow!("the set has a file {name:?}, but {rule}"))?;
         let path = self.folder.join(name.as_str());
         let writing = || format!("writing {}", path.display());
-        let mut file = File::create_new(&path).with_context(writing)?;
+        let mode = if is_private_dump(name.as_str()) { 0o600 } else { 0o666 };
+        let mut file =
+            File::options().write(true).create_new(true).mode(mode).open(&path).with_context(writing)?;
         let mut offset = 0;
         loop {
             let part = self.client.bytes(&format!("/backups/{}/{name}?offset={offset}", self.set))?;

@@ -4,6 +4,7 @@ use std::io::Write;
 
 use anyhow::Result;
 use ledger::backup::{Manifest, OnProgress};
+use ledger::private::PRIVATE_FILE;
 
 use crate::output::printable;
 use crate::progress::Progress;
@@ -29,6 +30,9 @@ pub(super) fn print_manifest(out: &mut dyn Write, manifest: &Manifest) -> Result
     }
     for file in &manifest.files {
         writeln!(out, "  {}  {}  {} records", file.sha256, file.file, file.records)?;
+    }
+    if let Some(private) = &manifest.private {
+        writeln!(out, "  {}  {PRIVATE_FILE}  {} records", private.sha256, private.records)?;
     }
     for runs in manifest.runs() {
         writeln!(out, "  {}  {}", runs.sha256, printable(&runs.file))?;

@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result};
 use clap::Args;
 use genesis::Genesis;
 use ledger::backup::{OnProgress, Restoring, Rollbacks, Staged, StoredSet};
+use ledger::private::{PRIVATE_FILE, PrivateFile};
 use ledger_types::{Lineage, NetworkId, Rollback};
 
 use super::create::open_existing;
@@ -55,9 +56,22 @@ impl Restore {
             verify_files(out, staged.folder(), network_file.as_deref(), false)
                 .with_context(|| self.failure())?;
         }
+        let has_private = PrivateFile::in_folder(&data).exists();
+        with_progress(|progress| staged.restore_private(&self.set, progress))
+            .with_context(|| self.failure())?;
         let manifest = staged.publish()?;
         writeln!(out, "{}: restored", data.display())?;
         print_manifest(out, &manifest)?;
+        if has_private {
+            writeln!(out, "{PRIVATE_FILE} was kept, because it may have the only copy of newer values.")?;
+            if let Some(private) = &manifest.private {
+                writeln!(
+                    out,
+                    "The set's {} was NOT loaded. To load it, move {PRIVATE_FILE} away and restore again.",
+                    private.dump
+                )?;
+            }
+        }
         notes.iter().try_for_each(|note| writeln!(out, "{note}"))?;
         let Some(genesis) = network else { return Ok(()) };
         if let Some(advice) = next_start(&data, &genesis)? {

@@ -15,6 +15,7 @@ use crate::progress::Progress;
 
 /// The maximum number of bad lines to report when the import fails.
 const EXPLAINED: u64 = 20;
+const COMPARED_AT_ONCE: usize = 100;
 
 /// Counts of the rows that an import skips, by reason.
 #[derive(Default)]
@@ -31,6 +32,7 @@ pub(super) struct CheckedRows {
 }
 
 pub(super) struct RowChecker<'a> {
+    /// With whole rows.
     definition: &'a Definition,
     now_ms: u64,
     rejects: Option<&'a mut RejectsFile>,
@@ -146,14 +148,15 @@ impl<'a> RowChecker<'a> {
         Ok(Some(problem.into()))
     }
 
-    pub(super) fn finish(mut self, nodes: &Failover) -> Result<CheckedRows> {
+    /// `stored` is the container as the ledger has it.
+    pub(super) fn finish(mut self, nodes: &Failover, stored: &Definition) -> Result<CheckedRows> {
         self.progress.clear();
         ensure!(
             self.skipped.bad == 0 || self.rejects.is_some() || self.has_reported,
             "found errors in {}, so nothing was imported; correct them, or add --rejects FILE to import the rest",
             rows_text(self.skipped.bad)
         );
-        let compared = self.skip_unchanged(nodes);
+        let compared = self.skip_unchanged(nodes, stored);
         self.progress.clear();
         compared?;
         if self.omission.merges() {
@@ -169,7 +172,7 @@ impl<'a> RowChecker<'a> {
 
     /// Removes staged rows that already exist on the ledger with the same values, so that a repeated import sends only
     /// the missing rows.
-    fn skip_unchanged(&mut self, nodes: &Failover) -> Result<()> {
+    fn skip_unchanged(&mut self, nodes: &Failover, stored: &Definition) -> Result<()> {
         let prefix = self.definition.rows_prefix();
         let all = self.staged.count();
         let mut next = self.staged.first_from(&Address::ZERO)?;
@@ -181,9 +184,18 @@ impl<'a> RowChecker<'a> {
                 node.ask(Client::ready)?;
                 remote::values(node, prefix, from, limit)
             })?;
-            let mut shared = 0;
+            let (mut shared, mut existing) = (0, Vec::new());
             for (address, value) in &page.values {
-                shared += usize::from(self.compare(address, value)?);
+                if self.staged.first_from(address)? == Some(*address) {
+                    shared += 1;
+                    let old = StoredRow::decode(value).map_err(Error::msg)?;
+                    existing.extend((old.drops == stored.drops).then_some((*address, old.values)));
+                }
+            }
+            // A commitment changes with its salt, so the private values are compared. Few at a time, as each may be large.
+            for some in existing.chunks(COMPARED_AT_ONCE) {
+                let whole = nodes.retry(|node| remote::whole_rows(node, stored, some))?;
+                some.iter().zip(whole).try_for_each(|((address, _), old)| self.compare(address, old))?;
             }
             // If few of the fetched rows also occur in the import file, keep the next page small.
             limit = (shared * 10).clamp(10, remote::LARGEST_PAGE);
@@ -195,25 +207,22 @@ impl<'a> RowChecker<'a> {
         Ok(())
     }
 
-    /// Compares a row on the ledger with the staged row at its address. Returns whether there is one.
-    fn compare(&mut self, address: &Address, value: &[u8]) -> Result<bool> {
-        let Definition { name, drops, .. } = self.definition;
-        let Some(StagedRow { line, row: mut new, absent }) = self.staged.get(address)? else {
-            return Ok(false);
-        };
-        let old = StoredRow::decode(value).map_err(Error::msg)?;
-        if old.drops != *drops {
-            return Ok(true);
+    /// Compares a row on the ledger with the staged row at its address. `old` is `None` if it cannot be read.
+    fn compare(&mut self, address: &Address, old: Option<Row>) -> Result<()> {
+        let name = &self.definition.name;
+        let Some(StagedRow { line, row: mut new, absent }) = self.staged.get(address)? else { return Ok(()) };
+        match &old {
+            Some(old) => self.omission.meet(&mut new.values, &absent, old),
+            None => self.omission.meet_unreadable(&absent)?,
         }
-        self.omission.meet(&mut new.values, &absent, &old.values);
-        if new == old {
+        if old.is_some_and(|old| old == new.values) {
             self.staged.remove(address)?;
         } else if let Some(reason) = &self.protection {
             bail!("line {line} would change a row, but {name} {reason}; nothing was imported");
         } else if self.omission.merges() {
             self.staged.replace(address, &new)?;
         }
-        Ok(true)
+        Ok(())
     }
 }
 

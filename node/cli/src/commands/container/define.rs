@@ -1,5 +1,6 @@
 //! `dgt container create`, `alter` and `drop`.
 
+use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::Path;
 use std::str::FromStr;
@@ -8,9 +9,12 @@ use anyhow::{Context as _, Error, Result, bail, ensure};
 use clap::Args;
 use ledger_types::PublicKey;
 use query::ColumnList;
-use txfamilies::container::{Alteration, Column, Identifier, TableOptions, TableSchema, Verb, Writers};
+use txfamilies::container::{
+    Alteration, Column, Definition, Identifier, TableOptions, TableSchema, Verb, Writers,
+};
 
 use super::edit::{pair, position};
+use super::holding;
 use super::names::new_name;
 use super::writer::ContainerWriter;
 use crate::client::Connection;
@@ -25,7 +29,7 @@ pub(crate) struct CreateContainer {
     #[arg(value_parser = new_name)]
     name: Identifier,
     /// The columns in SQL syntax, such as "ts TIMESTAMP, meter STRING, value DOUBLE, PRIMARY KEY (ts, meter)". For
-    /// amounts, use a type such as DECIMAL(12,2).
+    /// amounts, use a type such as DECIMAL(12,2). The values of a column with PRIVATE stay off the ledger.
     columns: String,
     /// Expire rows at this age, such as 90d. The primary key must begin with a TIMESTAMP column.
     #[arg(long, value_name = "AGE", default_value = "forever")]
@@ -40,23 +44,37 @@ pub(crate) struct CreateContainer {
     /// anyone; may be repeated.
     #[arg(long, value_name = "KEY")]
     writer: Vec<String>,
+    /// A member whose nodes get the private values, in addition to the owner: its public key or its .pub file; may be
+    /// repeated.
+    #[arg(long, value_name = "KEY")]
+    holder: Vec<String>,
     #[command(flatten)]
     signing: Signing,
 }
 
 impl CreateContainer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let parsed = column_list(&self.columns)?.schema().map_err(Error::msg)?;
+        let list = column_list(&self.columns)?;
+        let parsed = list.schema().map_err(Error::msg)?;
         let mut columns = parsed.columns().to_vec();
         for name in &self.index {
+            ensure!(
+                list.private.iter().all(|it| it.name != *name),
+                "the private column {name} cannot be indexed"
+            );
             columns[position(&parsed, name)?].indexed = true;
         }
         let key: Vec<_> = parsed.key_columns().map(|column| column.name.clone()).collect();
         let schema = TableSchema::new(columns, &key).map_err(Error::msg)?;
         let writers = changed_writers(&self.signing.connection, &Writers::default(), &self.writer, &[])?;
-        let options = TableOptions { keep_ms: self.keep.0, insert_only: self.insert_only, writers };
+        let private = holding::privacy(&schema, list.private, &self.holder)?;
+        let options = TableOptions { keep_ms: self.keep.0, insert_only: self.insert_only, writers, private };
         options.check(&schema).map_err(Error::msg)?;
         let writer = ContainerWriter::connect(&self.signing, &[])?;
+        if let Some(privacy) = &options.private {
+            let holders = privacy.holders.iter().copied().chain([writer.public_key()]);
+            holding::describe(&writer, BTreeSet::from_iter(holders))?;
+        }
         writer.send(out, &writer.payload(&self.name, Verb::Create(schema, options)))
     }
 }
@@ -89,6 +107,15 @@ pub(crate) struct AlterContainer {
     /// Transfer the container to a new owner, given as a public key, a public key file or contract:NAME.
     #[arg(long, value_name = "KEY")]
     owner: Option<String>,
+    /// Add a holder, who gets all private values, also the older ones; may be repeated.
+    #[arg(long, value_name = "KEY")]
+    holder: Vec<String>,
+    /// Remove a holder, whose nodes then erase the private values; may be repeated.
+    #[arg(long, value_name = "KEY")]
+    drop_holder: Vec<String>,
+    /// Remove a holder even if no other is known to have all private values.
+    #[arg(long)]
+    force: bool,
     #[command(flatten)]
     signing: Signing,
 }
@@ -103,13 +130,38 @@ impl AlterContainer {
         let alteration = Alteration {
             add: added.collect::<Result<Vec<_>>>()?.concat(),
             index: self.indexes(&definition.schema)?,
+            holders: self.holders(&definition)?,
             rename: self.rename,
             keep_ms: self.keep.map(|keep| keep.0),
             writers: (self.writer.len() + self.drop_writer.len() > 0).then_some(writers),
             owner: self.owner.as_deref().map(|owner| signer(node, owner)).transpose()?,
         };
         ensure!(alteration != Alteration::default(), "nothing to change; see `dgt container alter --help`");
+        if definition.options.private.is_some() {
+            let holders = alteration.holders.iter().flatten().copied().chain(alteration.owner);
+            holding::describe(&writer, holders.filter(|key| !definition.is_holder(key)))?;
+        }
+        if !self.force {
+            holding::check_removal(&writer, &definition, &alteration)?;
+        }
         writer.send(out, &writer.payload_for(&definition, Verb::Alter(alteration)))
+    }
+
+    /// All holders besides the owner after the alteration, or `None` if none is added or removed.
+    fn holders(&self, definition: &Definition) -> Result<Option<BTreeSet<PublicKey>>> {
+        if self.holder.is_empty() && self.drop_holder.is_empty() {
+            return Ok(None);
+        }
+        let name = &definition.name;
+        let privacy =
+            definition.options.private.as_ref().with_context(|| format!("{name} has no private columns"))?;
+        let [added, removed] =
+            [&self.holder, &self.drop_holder].map(|texts| holding::keys(texts).map(Vec::from_iter));
+        let removed = removed?;
+        ensure!(self.owner.is_some() || !removed.contains(&definition.owner), "the owner is always a holder");
+        let holders =
+            changed(Vec::from_iter(privacy.holders.clone()), &added?, &removed, "is not among the holders")?;
+        Ok(Some(holders.into_iter().collect()))
     }
 
     /// The names of all indexed columns after the alteration, or `None` if no index is added or removed.
@@ -150,6 +202,7 @@ fn column_list(text: &str) -> Result<ColumnList> {
 fn new_columns(text: &str) -> Result<Vec<Column>> {
     let list = column_list(text)?;
     ensure!(list.key.is_empty(), "the PRIMARY KEY of a container cannot be changed");
+    ensure!(list.private.is_empty(), "private columns cannot be added later; create another container");
     Ok(list.columns)
 }
 

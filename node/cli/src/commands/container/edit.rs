@@ -1,13 +1,16 @@
 //! `dgt container put` and `delete`, and the parsing of column values given on the command line.
 
 use std::fmt::Display;
-use std::io::Write;
+use std::fs::File;
+use std::io::{Read as _, Write};
 use std::str::FromStr;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use clap::Args;
+use txfamilies::container::limits::BODY_BYTES;
 use txfamilies::container::{Column, ColumnType, Identifier, Row, TableSchema, Value, Verb};
 
+use super::copies::CopiesFlag;
 use super::omitted::{Omission, OmissionFlags};
 use super::remote;
 use super::writer::ContainerWriter;
@@ -18,11 +21,13 @@ pub(crate) struct PutRow {
     /// The container's name.
     name: Identifier,
     /// The column values; omitted columns become NULL, unless you pass --merge. Give times in ISO 8601 or as `now`, and
-    /// blobs in hex.
+    /// blobs in hex or as @FILE.
     #[arg(required = true, value_name = "COLUMN=VALUE", value_parser = pair::<Identifier, String>)]
     values: Vec<(Identifier, String)>,
     #[command(flatten)]
     omission: OmissionFlags,
+    #[command(flatten)]
+    copies: CopiesFlag,
     #[command(flatten)]
     signing: Signing,
 }
@@ -31,7 +36,9 @@ impl PutRow {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let writer = ContainerWriter::connect(&self.signing, &[])?;
         let definition = writer.definition(&self.name)?;
-        let schema = &definition.schema;
+        self.copies.check(&writer, &definition)?;
+        let whole = definition.whole();
+        let schema = &whole.schema;
         let now_ms = writer.now_ms();
         let mut row = vec![Value::Null; schema.columns().len()];
         for (name, text) in &self.values {
@@ -41,23 +48,43 @@ impl PutRow {
                 Column { kind: ColumnType::Timestamp, .. } if text == "now" => {
                     Value::Integer(now_ms.cast_signed())
                 }
+                Column { kind: ColumnType::Blob, .. } if text.starts_with('@') => read_blob(&text[1..])?,
                 column => value(column, text)?,
             };
         }
         let omitted = (0..row.len()).filter(|at| row[*at] == Value::Null).collect();
-        let mut omission = Omission::new(&definition, self.omission, omitted);
-        let mut row = self.omission.schema_to_read(schema)?.check_row(row)?;
+        let mut omission = Omission::new(&whole, self.omission, omitted);
+        let mut row = self.omission.schema_to_read(schema).check_row(row)?;
         if omission.needs_old_rows() {
             let address = definition.row_address(&schema.key_of(&row));
             let old = writer.nodes.retry(|node| remote::row(node, &address))?;
             if let Some(old) = old.filter(|old| definition.holds(old, now_ms)) {
-                omission.meet(&mut row, &[], &old.values);
+                let old = [(address, old.values)];
+                match writer.nodes.retry(|node| remote::whole_rows(node, &definition, &old))?.pop().flatten()
+                {
+                    Some(old) => omission.meet(&mut row, &[], &old),
+                    None => omission.meet_unreadable(&[])?,
+                }
             }
         }
         let row = schema.check_row(row)?;
         omission.confirm_losses()?;
-        writer.send(out, &writer.payload_for(&definition, Verb::Put(vec![row])))
+        let put = writer.put(&definition, vec![row])?;
+        writer.send_with(out, &put.payload, &put.bodies)?;
+        self.copies.confirm(out, &writer, &definition, &put.addresses)
     }
+}
+
+fn read_blob(path: &str) -> Result<Value> {
+    let mut bytes = Vec::new();
+    let read = File::open(path).and_then(|file| file.take(BODY_BYTES as u64 + 1).read_to_end(&mut bytes));
+    read.with_context(|| format!("reading {path}"))?;
+    ensure!(
+        bytes.len() <= BODY_BYTES,
+        "{path} is larger than {} MiB, which no value can be",
+        BODY_BYTES >> 20
+    );
+    Ok(Value::Blob(bytes))
 }
 
 #[derive(Debug, Args)]

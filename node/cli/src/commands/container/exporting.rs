@@ -7,10 +7,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Error, Result, ensure};
 use clap::{Args, ValueEnum};
-use dgt_client::api::Container;
 use import::WorkbookWriter;
 
-use super::read::{ChosenRows, list_for};
+use super::read::{ChosenRows, RowView};
 use crate::output::{Cell, Format};
 use crate::pages::Window;
 
@@ -50,7 +49,8 @@ impl ExportRows {
         // The file gets its name only when it is complete, because a part of the rows could be taken for all of them.
         let creating = || format!("creating {}", path.display());
         let mut builder = tempfile::Builder::new();
-        let file = builder.permissions(Permissions::from_mode(0o666)).tempfile_in(path.with_file_name(""));
+        let mode = if self.chosen.private { 0o600 } else { 0o666 };
+        let file = builder.permissions(Permissions::from_mode(mode)).tempfile_in(path.with_file_name(""));
         let file = file.with_context(creating)?;
         self.export(&mut BufWriter::new(file.as_file()), self.format.unwrap_or(format_of(path)))?;
         file.persist_noclobber(path).map(drop).with_context(creating)
@@ -58,17 +58,24 @@ impl ExportRows {
 
     fn export(&self, out: &mut dyn Write, format: RowsFormat) -> Result<()> {
         let (container, head) = self.chosen.container(self.head.as_deref())?;
+        let view = self.chosen.view(&container, false)?;
         match format {
-            RowsFormat::Csv => self.chosen.print(list_for(out, Format::Csv, container), &Window::at(head)),
-            RowsFormat::Xlsx => self.write_workbook(out, container, &Window::at(head)),
+            RowsFormat::Csv => self.chosen.print(out, Format::Csv, view, &Window::at(head)),
+            RowsFormat::Xlsx => self.write_workbook(out, &container.name, view, &Window::at(head)),
         }
     }
 
-    fn write_workbook(&self, out: &mut dyn Write, container: Container, window: &Window) -> Result<()> {
-        let columns = container.columns.into_iter().map(|column| Ok((column.name, column.kind.parse()?)));
+    fn write_workbook(
+        &self,
+        out: &mut dyn Write,
+        name: &str,
+        mut view: RowView,
+        window: &Window,
+    ) -> Result<()> {
+        let columns = view.columns.iter().map(|column| Ok((column.name.clone(), column.kind.parse()?)));
         let columns = columns.collect::<Result<_, String>>().map_err(Error::msg)?;
-        let mut workbook = WorkbookWriter::new(&container.name, columns).map_err(Error::msg)?;
-        self.chosen.read(window, |rows| {
+        let mut workbook = WorkbookWriter::new(name, columns).map_err(Error::msg)?;
+        self.chosen.read(&mut view, window, |rows| {
             let mut rows = rows.iter().map(|row| Vec::from_iter(row.iter().map(Cell::nullable_text)));
             rows.try_for_each(|row| workbook.add(&row)).map_err(Error::msg)
         })?;

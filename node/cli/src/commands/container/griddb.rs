@@ -99,7 +99,7 @@ impl ExportImport {
                 }
                 let folder = container.file.with_file_name("");
                 container.table.read(&folder, options, |file, row| checker.check(file, row))?;
-                checker.finish(&writer.nodes)
+                checker.finish(&writer.nodes, &target.definition)
             };
         // Check all containers before writing any. Only one is staged at a time, so several are read twice.
         let are_several = targets.len() > 1;

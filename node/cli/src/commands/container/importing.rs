@@ -8,9 +8,11 @@ use anyhow::{Context as _, Error, Result, bail, ensure};
 use clap::Args;
 use dgt_client::api::Row;
 use import::{CsvTable, InferredSchema, TableFile};
+use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{Identifier, TableOptions};
 
 use super::checking::{RowChecker, rows_text};
+use super::copies::CopiesFlag;
 use super::failover::BulkSigning;
 use super::file_format::{CsvFlags, TimeFlags};
 use super::griddb::{ExportFlags, ExportImport};
@@ -42,6 +44,8 @@ pub(crate) struct ImportRows {
     dry_run: bool,
     #[command(flatten)]
     omission: OmissionFlags,
+    #[command(flatten)]
+    copies: CopiesFlag,
     #[command(flatten)]
     bulk: BulkSigning,
     #[command(flatten)]
@@ -104,12 +108,14 @@ impl ImportRows {
                 &self.creation.infer(writer, &mut file, &options).context(label.clone())?,
             )?,
         };
-        let schema = self.omission.schema_to_read(&target.definition.schema)?;
+        self.copies.check(writer, &target.definition)?;
+        let whole = target.definition.whole();
+        let schema = self.omission.schema_to_read(&whole.schema);
         let table = CsvTable::survey(&mut file, &schema, &options).context(label.clone())?;
         print_notes(table.notes());
         table.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
         let mut rejects = self.rejects.clone().map(|path| RejectsFile::new(path, table.header_text()));
-        let mut checker = RowChecker::new(&target.definition, writer.now_ms(), rejects.as_mut())?;
+        let mut checker = RowChecker::new(&whole, writer.now_ms(), rejects.as_mut())?;
         checker.omit(self.omission, table.omitted_columns());
         if let Some(reason) = self.protection(writer, &target, table.numbered_column())? {
             checker.protect_existing_rows(&reason);
@@ -118,7 +124,7 @@ impl ImportRows {
             checker.rehearse();
         }
         table.rows(&mut file)?.try_for_each(|row| checker.check(&label, row?))?;
-        let rows = checker.finish(&writer.nodes)?;
+        let rows = checker.finish(&writer.nodes, &target.definition)?;
         if table.numbered_column().is_some() && rows.skipped.unchanged > 0 {
             eprintln!(
                 "note: skipping {} that {name} has under the same numbers; if this is another file, add --first-row",
@@ -138,7 +144,8 @@ impl ImportRows {
             confirm("Import the file anyway?")?;
         }
         let definition = target.create_if_missing(out, writer)?;
-        upload(out, writer, &definition, &rows)
+        upload(out, writer, &definition, &rows)?;
+        self.copies.confirm(out, writer, &definition, &rows.staged.addresses(ROWS_PER_TRANSACTION + 1)?)
     }
 
     /// Why the import must not change existing rows, if it must not. `numbered` is the column of the row numbers.

@@ -1,12 +1,14 @@
 //! `dgt container`.
 
 mod checking;
+mod copies;
 mod define;
 mod edit;
 mod exporting;
 mod failover;
 mod file_format;
 mod griddb;
+mod holding;
 mod importing;
 mod inferring;
 mod names;
@@ -39,7 +41,7 @@ pub(super) enum ContainerCommand {
     Put(edit::PutRow),
     /// Delete one row.
     Delete(edit::DeleteRow),
-    /// Change a container's columns, indexes, expiry, writers or owner.
+    /// Change a container's columns, indexes, expiry, writers, holders or owner.
     Alter(define::AlterContainer),
     /// Drop a container with all its rows.
     Drop(define::DropContainer),

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::{Error, Result, anyhow, bail};
+use anyhow::{Result, anyhow, bail, ensure};
 use clap::Args;
 use txfamilies::container::{Column, Definition, Row, RowError, TableSchema, Value};
 
@@ -21,10 +21,8 @@ pub(super) struct OmissionFlags {
 
 impl OmissionFlags {
     /// The schema that the input must satisfy. When merging, an existing row can supply the NOT NULL columns.
-    pub(super) fn schema_to_read(self, schema: &TableSchema) -> Result<TableSchema> {
-        let relaxed = |column: &Column| Column { not_null: column.not_null && !self.merge, ..column.clone() };
-        let key: Vec<_> = schema.key_columns().map(|column| column.name.clone()).collect();
-        TableSchema::new(schema.columns().iter().map(relaxed).collect(), &key).map_err(Error::msg)
+    pub(super) fn schema_to_read(self, schema: &TableSchema) -> TableSchema {
+        if self.merge { schema.allowing_nulls() } else { schema.clone() }
     }
 }
 
@@ -80,6 +78,23 @@ impl<'a> Omission<'a> {
             self.losses.0.extend(filled);
             self.losses.1 += 1;
         }
+    }
+
+    /// Like [`Self::meet`], if the node cannot read the existing row's private values. They may arrive yet.
+    pub(super) fn meet_unreadable(&mut self, absent: &[usize]) -> Result<()> {
+        if self.columns.is_empty() && absent.is_empty() {
+            return Ok(());
+        }
+        let name = &self.definition.name;
+        ensure!(
+            !self.flags.merge,
+            "this node lacks the private values of a row, so it cannot be merged; see `dgt private status {name}`"
+        );
+        if !self.flags.replace {
+            self.losses.0.extend(self.columns.iter().chain(absent));
+            self.losses.1 += 1;
+        }
+        Ok(())
     }
 
     /// Checks a row of a file once it has all the values that it will get.

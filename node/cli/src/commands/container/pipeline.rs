@@ -6,7 +6,6 @@ use std::collections::VecDeque;
 
 use anyhow::{Error, Result};
 use dgt_client::Pipeline;
-use ledger_types::proto::client as proto;
 use txfamilies::container::{Definition, Payload, Verb};
 
 use super::writer::ContainerWriter;
@@ -23,8 +22,8 @@ pub(super) struct BatchPipeline<'a> {
     /// The container that the rows are written to.
     target: Option<&'a Definition>,
     batches: Pipeline,
-    /// The row count of each batch in flight, oldest first.
-    pending: VecDeque<usize>,
+    /// The payload of each batch in flight, oldest first. Its rows are whole.
+    pending: VecDeque<Payload>,
     pub(super) committed_rows: u64,
 }
 
@@ -45,19 +44,19 @@ impl<'a> BatchPipeline<'a> {
         while self.pending.len() >= WINDOW {
             self.settle_oldest()?;
         }
-        let rows = match &payload.verb {
-            Verb::Put(rows) => rows.len(),
-            Verb::Sweep(rows) => rows.len(),
-            _ => 0,
+        let sealed = match (self.target.filter(|it| it.options.private.is_some()), &payload.verb) {
+            (Some(definition), Verb::Put(rows)) => Some(self.writer.put(definition, rows.clone())?),
+            _ => None,
         };
-        let batch = self.writer.sign(payload)?;
+        let (sent, bodies) = sealed.as_ref().map_or((payload, &[][..]), |it| (&it.payload, &it.bodies));
+        let batch = self.writer.sign(sent)?;
         in_flight::add([batch.header_signature.clone()].into_iter(), self.writer.nodes.client.clone())?;
-        let posted = self.batches.push(&batch);
+        let posted = self.batches.push_private(&batch, bodies);
         if posted.as_ref().is_err_and(|error| !error.may_have_arrived()) {
             in_flight::remove(&batch.header_signature);
         }
         posted.map_err(last_failure)?;
-        self.pending.push_back(rows);
+        self.pending.push_back(payload.clone());
         Ok(())
     }
 
@@ -71,16 +70,22 @@ impl<'a> BatchPipeline<'a> {
     }
 
     fn settle_oldest(&mut self) -> Result<()> {
-        let Some(((batch, outcome), rows)) = self.batches.settle().zip(self.pending.pop_front()) else {
+        let Some(((batch, outcome), Payload { verb, .. })) =
+            self.batches.settle().zip(self.pending.pop_front())
+        else {
             return Ok(());
         };
         if let Ok(_) | Err(dgt_client::Error::Rejected { .. }) = outcome {
             in_flight::remove(&batch.header_signature);
         }
         match outcome {
-            Ok(_) => self.committed_rows += rows as u64,
+            Ok(_) => match &verb {
+                Verb::Put(rows) => self.committed_rows += rows.len() as u64,
+                Verb::Sweep(rows) => self.committed_rows += rows.len() as u64,
+                _ => {}
+            },
             Err(error @ dgt_client::Error::Rejected { .. }) => {
-                self.push(&self.without_expired_rows(&batch)?.ok_or(error)?)?;
+                self.push(&self.without_expired_rows(verb).ok_or(error)?)?;
             }
             Err(error) => return Err(last_failure(error)),
         }
@@ -89,13 +94,12 @@ impl<'a> BatchPipeline<'a> {
 
     /// Rebuilds a rejected `Put` without the rows that have expired or are about to expire, since one expired row
     /// causes the whole `Put` to be rejected. Returns `None` if there is no row to remove.
-    fn without_expired_rows(&self, batch: &proto::Batch) -> Result<Option<Payload>> {
-        let payload = Payload::decode(&batch.transactions[0].payload).map_err(Error::msg)?;
-        let (Some(definition), Verb::Put(mut rows)) = (self.target, payload.verb) else { return Ok(None) };
+    fn without_expired_rows(&self, verb: Verb) -> Option<Payload> {
+        let (Some(definition), Verb::Put(mut rows)) = (self.target, verb) else { return None };
         let count = rows.len();
         let soon_ms = self.writer.now_ms().saturating_add(EXPIRY_MARGIN_MS);
         rows.retain(|row| !definition.has_expired(row, soon_ms));
-        Ok((rows.len() < count).then(|| self.writer.payload_for(definition, Verb::Put(rows))))
+        (rows.len() < count).then(|| self.writer.payload_for(definition, Verb::Put(rows)))
     }
 }
 

@@ -1,15 +1,17 @@
 //! `dgt container list`, `show` and `rows`.
 
-use std::io::Write;
+use std::io::{IsTerminal as _, Write};
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
+use data_encoding::HEXLOWER;
 use dgt_client::api::{self, Container, Pinned};
 use serde_json::Value;
-use txfamilies::container::Identifier;
+use txfamilies::container::{BodyStatus, COMMITMENT, Identifier, STATUS_COLUMN};
 
 use super::edit::no_row;
 use crate::client::{Connection, typed};
+use crate::holders::warn_of_unreadable;
 use crate::output::{
     Cell, Column, DocumentFormat, DocumentStyle, Format, List, ListStyle, Row, print_document, printable,
 };
@@ -36,7 +38,7 @@ fn row(container: &Container) -> Row {
     vec![
         Cell::shown(name),
         Cell::shown(kind),
-        Cell::count(columns.len()),
+        Cell::count(columns.len() + container.private.as_ref().map_or(0, |it| it.columns.len())),
         Cell::Text(keep(container)),
         Cell::id(owner),
     ]
@@ -53,9 +55,13 @@ fn print(out: &mut dyn Write, container: &Container) -> Result<()> {
             &format!("{name} {kind}{}{}", flag(*not_null, " NOT NULL"), flag(*indexed, ", indexed")),
         )?;
     }
+    for api::Column { name, kind, not_null, .. } in container.private.iter().flat_map(|it| &it.columns) {
+        line("column", &format!("{name} {kind}{} PRIVATE", flag(*not_null, " NOT NULL")))?;
+    }
     line("key", &container.key.join(", "))?;
     line("keep", &keep(container))?;
     line("owner", &container.owner)?;
+    container.private.iter().flat_map(|it| &it.holders).try_for_each(|holder| line("holder", holder))?;
     Ok(container.writers.iter().try_for_each(|writer| line("writer", writer))?)
 }
 
@@ -109,6 +115,9 @@ pub(super) struct ChosenRows {
     /// Only rows whose first key column is at most this value.
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     to: Option<String>,
+    /// Include the private columns. This needs a holder's node, and a token with the right to them.
+    #[arg(long)]
+    pub(super) private: bool,
     #[command(flatten)]
     connection: Connection,
 }
@@ -125,28 +134,91 @@ impl ChosenRows {
         format!("/containers/{}/rows", self.name)
     }
 
+    /// The columns that a command shows. `with_status` applies only to private values.
+    pub(super) fn view(&self, container: &Container, with_status: bool) -> Result<RowView> {
+        let mut columns = container.columns.clone();
+        if !self.private {
+            return Ok(RowView { columns, commitment: None, with_status, unreadable: 0 });
+        }
+        let private =
+            container.private.as_ref().with_context(|| format!("{} has no private columns", self.name))?;
+        let commitment = columns.iter().position(|column| column.name == COMMITMENT);
+        commitment.into_iter().for_each(|at| drop(columns.remove(at)));
+        columns.extend(private.columns.iter().cloned());
+        let status = api::Column {
+            indexed: false,
+            name: STATUS_COLUMN.to_owned(),
+            not_null: true,
+            kind: "STRING".to_owned(),
+        };
+        columns.extend(with_status.then_some(status));
+        Ok(RowView { columns, commitment, with_status, unreadable: 0 })
+    }
+
+    fn query(&self) -> Vec<(&str, &str)> {
+        let private = self.private.then_some("true");
+        let given = [("from", self.from.as_deref()), ("to", self.to.as_deref()), ("private", private)];
+        given.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+    }
+
     /// Passes the rows to `each`, page by page.
-    pub(super) fn read(&self, window: &Window, mut each: impl FnMut(&[Row]) -> Result<()>) -> Result<End> {
-        let bounds = [("from", &self.from), ("to", &self.to)];
-        let query: Vec<_> =
-            bounds.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?))).collect();
-        read_list(&self.connection, &self.path(), &query, window, |items| {
-            each(&Vec::from_iter(items.iter().map(cells)))
+    pub(super) fn read(
+        &self,
+        view: &mut RowView,
+        window: &Window,
+        mut each: impl FnMut(&[Row]) -> Result<()>,
+    ) -> Result<End> {
+        read_list(&self.connection, &self.path(), &self.query(), window, |items: Vec<api::Row>| {
+            each(&items.into_iter().map(|row| view.cells(row)).collect::<Result<Vec<_>>>()?)
         })
     }
 
-    pub(super) fn print(&self, mut list: List<'_>, window: &Window) -> Result<()> {
-        let end = self.read(window, |rows| list.print(rows))?;
-        end.finish(list)
+    pub(super) fn print(
+        &self,
+        out: &mut dyn Write,
+        format: Format,
+        mut view: RowView,
+        window: &Window,
+    ) -> Result<()> {
+        let mut list = view.list(out, format);
+        self.read(&mut view, window, |rows| list.print(rows))?.finish(list)?;
+        warn_of_unreadable(view.unreadable);
+        Ok(())
     }
 }
 
-pub(super) fn list_for(out: &mut dyn Write, format: Format, container: Container) -> List<'_> {
-    List::named(out, format, container.columns.into_iter().map(|column| column.name).collect())
+pub(super) struct RowView {
+    pub(super) columns: Vec<api::Column>,
+    /// If private values are shown: the position of the commitment, which is not.
+    commitment: Option<usize>,
+    with_status: bool,
+    unreadable: u64,
 }
 
-fn cells(row: &api::Row) -> Row {
-    row.values.iter().cloned().map(Cell::Json).collect()
+impl RowView {
+    fn list<'a>(&self, out: &'a mut dyn Write, format: Format) -> List<'a> {
+        List::named(out, format, self.columns.iter().map(|column| column.name.clone()).collect())
+    }
+
+    fn values(&mut self, api::Row { address, mut values }: api::Row) -> Result<Vec<Value>> {
+        let Some(commitment) = self.commitment.filter(|at| *at < values.len()) else { return Ok(values) };
+        values.remove(commitment);
+        let is_readable = values.last().is_some_and(|status| status == BodyStatus::Ok.name());
+        self.unreadable += u64::from(!is_readable);
+        if !self.with_status {
+            // Its NULLs could be taken for the values.
+            ensure!(
+                is_readable,
+                "the private values of the row at {address} are missing or invalid; see `dgt private status`"
+            );
+            values.pop();
+        }
+        Ok(values)
+    }
+
+    fn cells(&mut self, row: api::Row) -> Result<Row> {
+        Ok(self.values(row)?.into_iter().map(Cell::Json).collect())
+    }
 }
 
 #[derive(Debug, Args)]
@@ -159,6 +231,9 @@ pub(crate) struct ListRows {
     /// Print a proof that the row does or does not exist. Check the proof with `dgt verify-proof`.
     #[arg(long, requires = "row")]
     proof: bool,
+    /// Print only this column's value, as it is: the bytes of a blob, or the text of any other value.
+    #[arg(long, value_name = "COLUMN", requires = "row", conflicts_with = "proof")]
+    raw: Option<Identifier>,
     #[command(flatten)]
     window: Window,
     #[command(flatten)]
@@ -167,11 +242,12 @@ pub(crate) struct ListRows {
 
 impl ListRows {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let Self { chosen, row, proof, mut window, style: ListStyle { format } } = self;
+        let Self { chosen, row, proof, raw, mut window, style: ListStyle { format } } = self;
         let (container, head) = chosen.container(window.head.as_deref())?;
+        let mut view = chosen.view(&container, raw.is_none())?;
         if row.is_empty() {
             window.head = Some(head);
-            return chosen.print(list_for(out, format, container), &window.printed(format));
+            return chosen.print(out, format, view, &window.printed(format));
         }
         let names = &container.key;
         ensure!(
@@ -180,7 +256,7 @@ impl ListRows {
             names.join(", ")
         );
         let key = if let [only] = &row[..] { only.clone() } else { serde_json::to_string(&row)? };
-        let mut query = vec![("key", key.as_str()), ("head", &head)];
+        let mut query = [&chosen.query()[..], &[("key", key.as_str()), ("head", &head)]].concat();
         query.extend(proof.then_some(("proof", "true")));
         if proof {
             return print_document(
@@ -189,8 +265,34 @@ impl ListRows {
                 &chosen.connection.get(&chosen.path(), &query)?,
             );
         }
-        let found: Vec<api::Row> = chosen.connection.data(&chosen.path(), &query)?;
-        list_for(out, format, container)
-            .print_all(&[cells(found.first().with_context(|| no_row(&chosen.name, &row))?)])
+        let mut found: Vec<api::Row> = chosen.connection.data(&chosen.path(), &query)?;
+        let found = found.pop().with_context(|| no_row(&chosen.name, &row))?;
+        if let Some(name) = raw {
+            let is_private =
+                container.private.iter().flat_map(|it| &it.columns).any(|it| name.matches(&it.name));
+            ensure!(chosen.private || !is_private, "{name} is a private column; add --private");
+            let values = view.values(found)?;
+            let found = view.columns.iter().zip(&values).find(|(column, _)| name.matches(&column.name));
+            let (column, value) = found.with_context(|| format!("there is no column {name}"))?;
+            return print_raw(out, column, value);
+        }
+        let cells = view.cells(found)?;
+        view.list(out, format).print_all(&[cells])?;
+        warn_of_unreadable(view.unreadable);
+        Ok(())
     }
+}
+
+fn print_raw(out: &mut dyn Write, column: &api::Column, value: &Value) -> Result<()> {
+    let bytes = match value {
+        Value::Null => bail!("{} is NULL in that row", column.name),
+        Value::String(hex) if column.kind == "BLOB" => {
+            HEXLOWER.decode(hex.as_bytes()).context("unexpected response")?
+        }
+        Value::String(text) => text.clone().into_bytes(),
+        other => other.to_string().into_bytes(),
+    };
+    // A terminal would interpret control characters.
+    ensure!(!std::io::stdout().is_terminal(), "--raw is not for a terminal; redirect the output to a file");
+    Ok(out.write_all(&bytes)?)
 }

@@ -4,7 +4,7 @@ use anyhow::{Error, Result, ensure};
 use dgt_client::Client;
 use dgt_client::api::{List, StateValue};
 use ledger_types::{Address, AddressPrefix};
-use txfamilies::container::{Definition, DefinitionSlot, Identifier, StoredRow};
+use txfamilies::container::{Definition, DefinitionSlot, Identifier, Row, StoredRow};
 
 use crate::client::Connection;
 
@@ -25,6 +25,20 @@ pub(super) fn row(node: &Connection, address: &Address) -> Result<Option<StoredR
     node.ask(Client::ready)?;
     let found = node.state(address)?;
     found.map(|found| StoredRow::decode(&found).map_err(Error::msg)).transpose()
+}
+
+/// Turns rows of the ledger into whole rows. `None` for one whose private values the node cannot read.
+pub(super) fn whole_rows(
+    node: &Connection,
+    definition: &Definition,
+    rows: &[(Address, Row)],
+) -> Result<Vec<Option<Row>>> {
+    if definition.options.private.is_none() {
+        return Ok(rows.iter().map(|(_, row)| Some(row.clone())).collect());
+    }
+    let addresses = Vec::from_iter(rows.iter().map(|(address, _)| *address));
+    let bodies = node.ask(|node| node.bodies(definition.name.as_str(), &addresses))?;
+    Ok(rows.iter().zip(bodies).map(|((_, row), body)| definition.unseal(row, &body?)).collect())
 }
 
 pub(super) fn unknown(name: &Identifier) -> String {

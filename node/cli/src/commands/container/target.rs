@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use ledger_types::TransactionId;
 use txfamilies::container::{
     Column, Definition, DefinitionSlot, Identifier, TableOptions, TableSchema, Verb,
@@ -35,9 +35,14 @@ impl ImportTarget {
     ) -> Result<Option<Self>> {
         let drops = match writer.nodes.retry(|node| remote::slot(node, name))? {
             None => 0,
+            Some(DefinitionSlot::Dropped { was_private: true, .. }) => {
+                bail!("{name} had private columns, so its name cannot be used again")
+            }
             Some(DefinitionSlot::Dropped { drops, .. }) => drops,
             Some(DefinitionSlot::Live(found)) => {
-                let fits = found.name == *name && has_same_rows(&found.schema, schema);
+                let fits = found.name == *name
+                    && found.options.private.is_none()
+                    && has_same_rows(&found.schema, schema);
                 return fits.then(|| Self::writable(writer, *found)).transpose();
             }
         };

@@ -4,10 +4,11 @@ use std::io::Write;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Error, Result, bail};
+use dgt_client::{Bytes, SealedPut};
 use ledger_types::proto::client as proto;
 use ledger_types::{NetworkId, Protocol, PublicKey, nonce};
 use txfamilies::BatchSigner as _;
-use txfamilies::container::{ColumnType, Definition, Identifier, Payload, Verb};
+use txfamilies::container::{ColumnType, Definition, Identifier, Payload, Row, Verb};
 
 use super::failover::Failover;
 use super::remote;
@@ -21,9 +22,10 @@ const VALID_MS: u64 = 3_600_000;
 /// A signing key, and the nodes to which the signed batches are submitted.
 pub(super) struct ContainerWriter {
     pub(super) nodes: Failover,
+    has_fallbacks: bool,
     key: SigningKey,
     network: NetworkId,
-    wait: Duration,
+    pub(super) wait: Duration,
     /// The time that the node reported, and when it was read. Expiry times are based on the node's clock, because the
     /// local clock may be wrong.
     clock: (u64, Instant),
@@ -35,6 +37,7 @@ impl ContainerWriter {
         let clock = (status.time_ms.0, Instant::now());
         Ok(Self {
             nodes,
+            has_fallbacks: !fallbacks.is_empty(),
             key: signing.private_key()?,
             network: status.network_id,
             wait: Duration::from_secs(signing.wait),
@@ -79,13 +82,18 @@ impl ContainerWriter {
 
     /// Refuses a column type that the network does not have yet. Its rejection would only call the type unknown.
     fn check_types(&self, verb: &Verb) -> Result<()> {
-        let columns = match verb {
-            Verb::Create(schema, _) => schema.columns(),
-            Verb::Alter(alteration) => &alteration.add,
-            _ => &[],
+        let (columns, private) = match verb {
+            Verb::Create(schema, options) => (schema.columns(), options.private.as_ref()),
+            Verb::Alter(alteration) => (&alteration.add[..], None),
+            _ => return Ok(()),
         };
-        let Some(column) = columns.iter().find(|it| matches!(it.kind, ColumnType::Decimal(_))) else {
-            return Ok(());
+        let decimal = columns.iter().find(|it| matches!(it.kind, ColumnType::Decimal(_)));
+        let (column, what, meanwhile) = match (private.and_then(|it| it.columns.first()), decimal) {
+            (Some(column), _) => (column, "PRIVATE", ""),
+            (None, Some(column)) => {
+                (column, "DECIMAL", ". Until then, a LONG keeps an amount exactly, in cents")
+            }
+            (None, None) => return Ok(()),
         };
         let (protocol, url) = self.nodes.retry(|node| Ok((node.protocol()?, node.flag())))?;
         let next = match protocol {
@@ -94,20 +102,49 @@ impl ContainerWriter {
             _ => return Ok(()),
         };
         bail!(
-            "column {}: DECIMAL needs dgt.protocol 3, but the network runs {protocol}. Once all nodes are upgraded, \
-             the members vote for the next one: `dgt proposal create dgt.protocol={next}{url}`. Until then, a LONG \
-             keeps an amount exactly, in cents",
+            "column {}: {what} needs dgt.protocol 3, but the network runs {protocol}. Once all nodes are upgraded, \
+             the members vote for the next one: `dgt proposal create dgt.protocol={next}{url}`{meanwhile}",
             column.name
         )
     }
 
+    /// Fails if private values would go to a node that is no holder's. It would see them before it refuses them.
+    pub(super) fn check_holder(&self, definition: &Definition) -> Result<()> {
+        if definition.options.private.is_none() {
+            return Ok(());
+        }
+        let name = definition.name.as_str();
+        anyhow::ensure!(
+            !self.has_fallbacks,
+            "{name} has private columns, so its rows go to one node only: remove --fallback"
+        );
+        let request = dgt_client::Request::post("/private/bodies", &serde_json::json!({"container": name}));
+        self.nodes.retry(|node| node.ask(|node| node.call::<serde_json::Value>(&request))).map(drop)
+    }
+
+    /// A put of whole rows. If the container has private columns, their values are replaced by commitments.
+    pub(super) fn put(&self, definition: &Definition, rows: Vec<Row>) -> Result<SealedPut> {
+        if definition.options.private.is_some() {
+            return Ok(SealedPut::new(definition, rows, self.now_ms())?);
+        }
+        Ok(SealedPut {
+            payload: self.payload_for(definition, Verb::Put(rows)),
+            bodies: Vec::new(),
+            addresses: Vec::new(),
+        })
+    }
+
     /// Submits one transaction and prints its status.
     pub(super) fn send(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
+        self.send_with(out, payload, &[])
+    }
+
+    pub(super) fn send_with(&self, out: &mut dyn Write, payload: &Payload, bodies: &[Bytes]) -> Result<()> {
         // Check the family's limits locally, to avoid leaving a rejection on the ledger.
         Payload::decode(&payload.encode()).map_err(Error::msg)?;
         let batch = self.sign(payload)?;
         self.nodes.retry(|node| {
-            submit::submit(node, std::slice::from_ref(&batch))?;
+            submit::submit_with(node, std::slice::from_ref(&batch), bodies)?;
             submit::report(out, node, std::slice::from_ref(&batch.header_signature), self.wait)
         })
     }

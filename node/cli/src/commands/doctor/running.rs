@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use dgt_client::Client;
-use dgt_client::api::{FollowedSource, Following, NodeState, Obstacle, ObstacleKind, Offender, PeerLink};
+use dgt_client::api::{
+    FollowedSource, Following, NodeState, Obstacle, ObstacleKind, Offender, PeerLink, PrivateState,
+};
 use dgt_client::url::without_password;
 use genesis::Genesis;
 use ledger_types::{Protocol, Topology, setting};
@@ -61,7 +63,19 @@ pub(super) fn own(url: &str, genesis: &Genesis) -> Vec<Finding> {
     }
     findings.extend(offenders(&node, url));
     findings.extend(links(&node.links));
+    findings.extend(node.private.as_ref().and_then(private_store));
     findings
+}
+
+fn private_store(PrivateState { counts, trouble, .. }: &PrivateState) -> Option<Finding> {
+    let fix = "see docs/build/private.md, When values are missing";
+    match trouble {
+        Some(trouble) => Some(Finding::warning(format!("the private store: {trouble}"), fix)),
+        None if counts.missing > 0 => {
+            Some(Finding::warning(format!("private rows that the node lacks: {}", counts.missing), fix))
+        }
+        None => None,
+    }
 }
 
 /// Reports the node's own answer to why a write cannot be committed. What passes by itself is only a warning.

@@ -1,0 +1,142 @@
+//! Writes and reads private columns. All of it needs a holder's node, and a token with the right to private values.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use dgt_api_types::{Base64, Data, HolderReport, ResultSet, Row as ShownRow, RowProof};
+use ledger_types::proto::client::Batch;
+use ledger_types::{Address, BatchId};
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use txfamilies::container::limits::ROWS_PER_TRANSACTION;
+use txfamilies::container::{Definition, DefinitionSlot, Identifier, Payload, Row, Verb};
+
+use crate::client::Client;
+use crate::error::Result;
+use crate::items::Items;
+use crate::request::Request;
+use crate::signing::random;
+
+/// How long a put of private rows stays valid. A node refuses more than an hour, and clocks differ.
+const VALID_MS: u64 = 1_800_000;
+const POLL: Duration = Duration::from_millis(100);
+
+/// A put whose private values are replaced by commitments. It has no `Debug`, so that they cannot end up in a log.
+#[derive(Clone)]
+pub struct SealedPut {
+    pub payload: Payload,
+    /// One for each row.
+    pub bodies: Vec<Bytes>,
+    pub addresses: Vec<Address>,
+}
+
+impl SealedPut {
+    /// Each row has its public values without the commitment, and then the private ones. The salts are random, so to
+    /// retry, post the same batch and bodies again. `now_ms` is the time since 1970.
+    pub fn new(container: &Definition, rows: Vec<Row>, now_ms: u64) -> io::Result<Self> {
+        let (mut sealed, mut bodies, mut addresses) = (Vec::new(), Vec::new(), Vec::new());
+        for row in rows {
+            let invalid = |error| io::Error::new(io::ErrorKind::InvalidInput, error);
+            let (row, body) = container.seal(row, random()?).map_err(invalid)?;
+            addresses.push(container.row_address(&container.schema.key_of(&row)));
+            sealed.push(row);
+            bodies.push(body.into());
+        }
+        let put = Payload::new(container.name.clone(), Verb::Put(sealed));
+        let payload =
+            Payload { of: Some(container.id), until_ms: Some(now_ms.saturating_add(VALID_MS)), ..put };
+        Ok(Self { payload, bodies, addresses })
+    }
+}
+
+impl Client {
+    /// A container's definition, for [`SealedPut::new`]. `None` if there is no such container.
+    pub fn definition(&self, name: &Identifier) -> Result<Option<Definition>> {
+        let slot = self.state(&name.address())?.map(|value| DefinitionSlot::decode(&value)).transpose();
+        let slot = slot.map_err(|_| self.unexpected("/state", "expected a container's definition"))?;
+        Ok(slot.and_then(|slot| slot.definition_of(name)))
+    }
+
+    /// Like [`Client::commit`], with the bodies of the batch's private rows, in order. After the commit, only the node
+    /// that accepted them is certain to have them: see [`Client::await_copies`]. Each of the client's nodes may see
+    /// the bodies, so name only those of holders.
+    pub fn commit_private(&self, batch: &Batch, bodies: &[Bytes], patience: Duration) -> Result<BatchId> {
+        self.commit_with(batch, bodies, patience)
+    }
+
+    /// Like [`Client::rows`]. The private values follow the public ones, and then `ok`, `missing` or `invalid`.
+    pub fn private_rows(&self, container: &str) -> Items<ShownRow> {
+        self.list(self.rows_of(container).query("private", true))
+    }
+
+    /// Like [`Client::row`], with the values of [`Client::private_rows`].
+    pub fn private_row(&self, container: &str, key: &str) -> Result<Option<ShownRow>> {
+        let request = self.rows_of(container).query("key", key).query("private", true);
+        Ok(self.call::<Data<Vec<ShownRow>>>(&request)?.data.pop())
+    }
+
+    /// Like [`Client::row_proof`]. The proof discloses the row's private values to whoever gets it.
+    pub fn private_row_proof(&self, container: &str, key: &str) -> Result<RowProof> {
+        self.proof_of_row(self.rows_of(container).query("private", true), container, key)
+    }
+
+    /// Like [`Client::query`], with the private columns and `_private`.
+    pub fn private_query(&self, sql: &str, parameters: &[Value]) -> Result<ResultSet> {
+        let request = Request::post("/query", &json!({"sql": sql, "parameters": parameters}));
+        self.call(&self.waiting(request).query("private", true).timeout(None))
+    }
+
+    /// The bodies of rows, for [`Definition::unseal`]. `None` for a row whose body the node lacks.
+    pub fn bodies(&self, container: &str, rows: &[Address]) -> Result<Vec<Option<Bytes>>> {
+        let mut bodies = Vec::new();
+        while let rest @ [_, ..] = &rows[bodies.len()..] {
+            let asked = &rest[..rest.len().min(ROWS_PER_TRANSACTION)];
+            let page: Vec<Option<Base64>> = self.about_rows("/private/bodies", container, asked)?;
+            if !(1..=asked.len()).contains(&page.len()) {
+                return Err(self.unexpected("/private/bodies", "expected one body per row in the response"));
+            }
+            bodies.extend(page.into_iter().map(|body| body.map(|body| body.0)));
+        }
+        Ok(bodies)
+    }
+
+    /// What each node of each holder says that it has of up to 1,000 rows, or without any, of all.
+    pub fn holder_reports(&self, container: &str, rows: &[Address]) -> Result<Vec<HolderReport>> {
+        self.about_rows("/private/reports", container, rows)
+    }
+
+    /// Waits until `members` holders, or all, report that a node of theirs has the rows, and returns the last reports.
+    /// They may be fewer after `patience`. Of more than 1,000 rows, a node must lack none in the whole container.
+    pub fn await_copies(
+        &self,
+        container: &str,
+        rows: &[Address],
+        members: usize,
+        patience: Duration,
+    ) -> Result<Vec<HolderReport>> {
+        let (began, rows) = (Instant::now(), if rows.len() > ROWS_PER_TRANSACTION { &[] } else { rows });
+        loop {
+            let reports = self.holder_reports(container, rows)?;
+            let confirmed = confirmed_members(&reports);
+            let is_all = reports.iter().all(|report| confirmed.contains(report.member.as_str()));
+            if is_all || confirmed.len() >= members || began.elapsed() >= patience {
+                return Ok(reports);
+            }
+            // Each question is a line in the audit log.
+            std::thread::sleep((began.elapsed() / 4).clamp(POLL, 20 * POLL));
+        }
+    }
+
+    fn about_rows<T: DeserializeOwned>(&self, path: &str, container: &str, rows: &[Address]) -> Result<T> {
+        let request = Request::post(path, &json!({"container": container, "rows": rows}));
+        self.call::<Data<T>>(&request).map(|answer| answer.data)
+    }
+}
+
+/// The keys of the members of which a node has the rows.
+pub fn confirmed_members(reports: &[HolderReport]) -> BTreeSet<&str> {
+    let confirming = reports.iter().filter(|report| report.holding.is_some_and(|it| it.has_rows));
+    confirming.map(|report| report.member.as_str()).collect()
+}

@@ -1,0 +1,53 @@
+//! The only way by which a handler gets to private values.
+
+use bytes::Bytes;
+use ledger_types::{Address, PublicKey};
+use txfamilies::container::{Definition, Value};
+
+use super::store::{PrivateError, PrivateStore, RowVersion};
+use crate::call::Call;
+use crate::error::{ApiError, ApiResult, ErrorKind};
+use crate::shared::ApiState;
+
+/// The private store, for a request that may use it.
+#[derive(Clone, Copy)]
+pub(crate) struct PrivateAccess<'a> {
+    pub(crate) store: &'a dyn PrivateStore,
+    member: PublicKey,
+}
+
+impl<'a> PrivateAccess<'a> {
+    pub(crate) fn of(api: &'a ApiState, call: &Call) -> ApiResult<Self> {
+        let no_member = || PrivateError::NotHolder("it has no setting private.member".to_owned());
+        let store = api.private.as_deref().ok_or_else(no_member)?;
+        let member = store.member()?;
+        // The login has refused such a request already. This holds even if a route escapes `is_private`.
+        let denied =
+            || ApiError::with_reason(ErrorKind::AccessDenied, "it needs the right to private values");
+        call.private_right.ok_or_else(denied)?;
+        Ok(Self { store, member })
+    }
+
+    pub(crate) fn check(self, container: &Definition) -> ApiResult<Self> {
+        if container.options.private.is_none() {
+            return Err(invalid(format_args!("{} has no private columns", container.name)));
+        }
+        PrivateError::check_holder(container, &self.member)?;
+        Ok(self)
+    }
+
+    /// The body of a row that is on the ledger.
+    pub(crate) fn body(
+        self,
+        container: &Definition,
+        address: Address,
+        row: &[Value],
+    ) -> ApiResult<Option<Bytes>> {
+        let Some(commitment) = container.commitment_in(row) else { return Ok(None) };
+        Ok(self.store.body(&RowVersion { address, commitment })?)
+    }
+}
+
+pub(crate) fn invalid(reason: impl std::fmt::Display) -> ApiError {
+    ApiError::with_reason(ErrorKind::PrivateInvalid, reason)
+}

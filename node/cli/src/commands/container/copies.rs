@@ -1,0 +1,77 @@
+//! After a write of private rows: which holders have them.
+
+use std::io::Write;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use clap::Args;
+use ledger_types::Address;
+use txfamilies::container::Definition;
+
+use super::writer::ContainerWriter;
+use crate::ask::tell;
+use crate::holders::confirmations;
+use crate::output::printable;
+
+/// How long a write waits for all holders if no number was asked for.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub(super) struct CopiesFlag {
+    /// With private columns: fail unless so many holders confirm within --wait that they have the values.
+    #[arg(long, value_name = "MEMBERS", value_parser = clap::value_parser!(u8).range(1..))]
+    copies: Option<u8>,
+}
+
+impl CopiesFlag {
+    /// Refuses, before anything is written, what cannot succeed.
+    pub(super) fn check(self, writer: &ContainerWriter, definition: &Definition) -> Result<()> {
+        writer.check_holder(definition)?;
+        let Some(copies) = self.copies else { return Ok(()) };
+        let (name, holders) = (&definition.name, definition.holders().len());
+        ensure!(holders > 0, "{name} has no private columns, so --copies does not apply");
+        ensure!(usize::from(copies) <= holders, "--copies {copies}: {name} has only {holders} holders");
+        ensure!(!writer.wait.is_zero(), "--copies needs a --wait above 0");
+        Ok(())
+    }
+
+    /// Waits for the holders, and prints who has confirmed. No rows stand for all of the container.
+    pub(super) fn confirm(
+        self,
+        out: &mut dyn Write,
+        writer: &ContainerWriter,
+        definition: &Definition,
+        rows: &[Address],
+    ) -> Result<()> {
+        if definition.options.private.is_none() || writer.wait.is_zero() {
+            return Ok(());
+        }
+        let name = definition.name.as_str();
+        let (members, patience) =
+            self.copies.map_or((usize::MAX, PATIENCE), |copies| (copies.into(), writer.wait));
+        let reports = match writer.nodes.client.await_copies(name, rows, members, patience) {
+            Err(error) if self.copies.is_none() => {
+                tell(format_args!(
+                    "warning: the rows are committed, but who has their values is unknown: {error}"
+                ));
+                return Ok(());
+            }
+            reports => reports.context("the rows are committed, but who has their values is unknown")?,
+        };
+        let (have, lack) = confirmations(&reports);
+        // That nobody reads it is no reason to fail a command that has taken effect.
+        let _ = writeln!(out, "held by: {}", printable(&have.join(", ")));
+        let lack = printable(&lack.join(", "));
+        if let Some(copies) = self.copies {
+            ensure!(
+                have.len() >= members,
+                "the rows are committed, but only {} of {copies} holders have confirmed; not yet: {lack}. Do not write them \
+                 again: see `dgt private status {name}`",
+                have.len()
+            );
+        } else if !lack.is_empty() {
+            tell(format_args!("warning: not confirmed yet by {lack}; see `dgt private status {name}`"));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,84 @@
+//! The holders in `dgt container create` and `alter`.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Result, bail, ensure};
+use dgt_client::api::HolderReport;
+use ledger_types::PublicKey;
+use txfamilies::container::{Alteration, Column, Definition, Privacy, TableSchema};
+
+use super::writer::ContainerWriter;
+use crate::ask::tell;
+use crate::holders::{confirmations, member_key, record_of};
+use crate::output::printable;
+
+/// The privacy of a new container. `None` if it has no private columns.
+pub(super) fn privacy(
+    schema: &TableSchema,
+    columns: Vec<Column>,
+    holders: &[String],
+) -> Result<Option<Privacy>> {
+    if columns.is_empty() {
+        // Otherwise a forgotten word would publish the values for ever.
+        ensure!(holders.is_empty(), "--holder needs a column with PRIVATE, such as \"price LONG PRIVATE\"");
+        return Ok(None);
+    }
+    let privacy = Privacy { columns, holders: keys(holders)? };
+    privacy.ledger_schema(schema).map_err(anyhow::Error::msg)?;
+    let public = Vec::from_iter(schema.columns().iter().map(|column| column.name.as_str()));
+    tell(format_args!(
+        "note: every node keeps these columns for ever: {}. For the key, use case numbers or random ids, never names or \
+         account numbers",
+        public.join(", ")
+    ));
+    Ok(Some(privacy))
+}
+
+pub(super) fn keys(texts: &[String]) -> Result<BTreeSet<PublicKey>> {
+    texts.iter().map(|text| member_key(text)).collect()
+}
+
+/// Names the members behind new holders' keys, because a wrong key would get all values, or none.
+pub(super) fn describe(writer: &ContainerWriter, holders: impl IntoIterator<Item = PublicKey>) -> Result<()> {
+    for key in holders {
+        match writer.nodes.retry(|node| record_of(node, &key))? {
+            Some(record) if !record.nodes.is_empty() => tell(format_args!("holder {key}: {record}")),
+            _ => tell(format_args!(
+                "warning: the holder {key} lists no node, so it gets no values; see `dgt member set`"
+            )),
+        }
+    }
+    Ok(())
+}
+
+/// Fails if an alteration removes a holder, unless one that stays reports that it has all values.
+pub(super) fn check_removal(
+    writer: &ContainerWriter,
+    old: &Definition,
+    alteration: &Alteration,
+) -> Result<()> {
+    let Some(privacy) = &old.options.private else { return Ok(()) };
+    let mut staying = alteration.holders.clone().unwrap_or_else(|| privacy.holders.clone());
+    staying.insert(alteration.owner.unwrap_or(old.owner));
+    // An insert-only container rejects the change.
+    if staying.is_superset(&old.holders()) || old.options.insert_only {
+        return Ok(());
+    }
+    let stays = |report: &HolderReport| report.member.parse().is_ok_and(|key| staying.contains(&key));
+    let why = match writer.nodes.client.holder_reports(old.name.as_str(), &[]) {
+        Ok(mut reports) => {
+            reports.retain(stays);
+            match confirmations(&reports) {
+                (have, _) if !have.is_empty() => return Ok(()),
+                (_, lack) if lack.is_empty() => "none of today's holders stays".to_owned(),
+                (_, lack) => lack.join(", "),
+            }
+        }
+        Err(error) => error.to_string(),
+    };
+    bail!(
+        "a removed holder erases its values, and no holder that stays is known to have them all: {}. Nothing was changed; \
+         --force removes it anyway",
+        printable(&why)
+    )
+}

@@ -1,0 +1,150 @@
+//! `dgt member set` and `list`: the members' records on the ledger.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, Error, Result, bail, ensure};
+use clap::Args;
+use dgt_client::Client;
+use ledger_types::topology::NetKey;
+use ledger_types::{Protocol, nonce};
+use txfamilies::BatchSigner as _;
+use txfamilies::member::{self, MemberRecord};
+
+use crate::ask::{confirm, tell};
+use crate::client::Connection;
+use crate::holders::record_of;
+use crate::output::{Cell, Column, List, ListStyle, printable};
+use crate::pages::{Window, read_values};
+use crate::submit;
+use dgt::home::company::Company;
+use dgt::home::keys::{ADMIN, read_private, read_public};
+
+const COLUMNS: &[Column] = &[
+    Column { key: "name", heading: "NAME" },
+    Column { key: "nodes", heading: "NODES" },
+    Column { key: "key", heading: "KEY" },
+];
+
+#[derive(Debug, Args)]
+pub(crate) struct SetMember {
+    /// The name under which others see the member.
+    name: String,
+    /// A node that may fetch the member's private values: a validator's name, a net key, or a .pub file with one or with
+    /// a company's nodes. Name all, because the list replaces the earlier one.
+    #[arg(long = "node", num_args = 1.., value_name = "NODE", required_unless_present = "no_nodes")]
+    nodes: Vec<String>,
+    /// List no node.
+    #[arg(long, conflicts_with = "nodes")]
+    no_nodes: bool,
+    /// The member's private key file, normally its admin key.
+    #[arg(long, value_name = "FILE")]
+    key: PathBuf,
+    /// Wait up to this many seconds for the batch to be committed; 0 means do not wait.
+    #[arg(long, default_value_t = 30, value_name = "SECONDS")]
+    wait: u64,
+    #[command(flatten)]
+    connection: Connection,
+}
+
+impl SetMember {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let (node, key) = (&self.connection, read_private(&self.key, ADMIN)?);
+        let protocol = node.protocol()?;
+        ensure!(protocol >= Protocol::V3, "members need dgt.protocol 3, but the network runs {protocol}");
+        let validators = validators(node)?;
+        let mut nodes = BTreeSet::new();
+        for text in &self.nodes {
+            nodes.extend(net_keys(text, &validators)?);
+        }
+        let old = record_of(node, &key.public_key())?;
+        let sequence = old.as_ref().map_or(1, |old| old.sequence + 1);
+        let record = MemberRecord { key: key.public_key(), name: self.name, sequence, nodes };
+        MemberRecord::decode(&record.encode()).map_err(Error::msg)?;
+        for unknown in record.nodes.iter().filter(|key| !validators.contains_key(key)) {
+            tell(format_args!("warning: no validator has the net key {unknown}"));
+        }
+        let dropped = names(old.iter().flat_map(|old| old.nodes.difference(&record.nodes)), &validators);
+        if !dropped.is_empty() {
+            tell(format_args!(
+                "warning: these nodes will get no more of the member's values: {}",
+                printable(&dropped)
+            ));
+            confirm("Go on?")?;
+        }
+        let nonce = nonce::naming(node.network_id()?, dgt_client::new_nonce()?);
+        let batch = key.sign_batch(&[record.transaction().with_nonce(nonce)])?;
+        let what = format!("{} runs: {}", record.name, printable(&names(&record.nodes, &validators)));
+        submit::post(out, node, batch, &what, Duration::from_secs(self.wait))?;
+        if !record.nodes.is_empty() {
+            tell(format_args!(
+                "To hold private values, each of these nodes needs the setting private.member={}",
+                record.key
+            ));
+        }
+        Ok(())
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ListMembers {
+    #[command(flatten)]
+    connection: Connection,
+    #[command(flatten)]
+    style: ListStyle,
+}
+
+impl ListMembers {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let validators = validators(&self.connection)?;
+        let mut records = Vec::new();
+        read_values(&self.connection, member::NAMESPACE, &Window::default(), |values| {
+            let decoded = values.iter().map(|value| MemberRecord::decode(&value.data.0));
+            records.extend(decoded.collect::<Result<Vec<_>, _>>().map_err(Error::msg)?);
+            Ok(())
+        })?;
+        records.sort_by(|one, other| one.name.cmp(&other.name));
+        if let Some([twin, _]) = records.array_windows().find(|[one, other]| one.name == other.name) {
+            tell(format_args!(
+                "warning: several keys call themselves {}; get the right one from that member",
+                twin.name
+            ));
+        }
+        let row = |it: &MemberRecord| {
+            vec![Cell::shown(&it.name), Cell::Text(names(&it.nodes, &validators)), Cell::shown(&it.key)]
+        };
+        List::new(out, self.style.format, COLUMNS).print_all(&Vec::from_iter(records.iter().map(row)))
+    }
+}
+
+/// The names of the validators.
+fn validators(node: &Connection) -> Result<BTreeMap<NetKey, String>> {
+    let clusters = node.ask(Client::topology)?.children.into_values();
+    Ok(clusters.flat_map(|cluster| cluster.children.into_values()).map(|it| (it.net_key, it.name)).collect())
+}
+
+fn names<'a>(nodes: impl IntoIterator<Item = &'a NetKey>, validators: &BTreeMap<NetKey, String>) -> String {
+    let names = nodes.into_iter().map(|key| validators.get(key).cloned().unwrap_or_else(|| key.to_string()));
+    Vec::from_iter(BTreeSet::from_iter(names)).join(", ")
+}
+
+fn net_keys(text: &str, validators: &BTreeMap<NetKey, String>) -> Result<Vec<NetKey>> {
+    ensure!(!text.ends_with(".priv"), "{text} is a private key; use the .pub file");
+    let named = validators.iter().find(|(_, name)| *name == text).map(|(key, _)| *key);
+    if let Some(key) = named.or_else(|| text.parse().ok()) {
+        return Ok(vec![key]);
+    }
+    let path = Path::new(text);
+    if !path.is_file() {
+        bail!(
+            "{text:?} is no validator, net key or file; the validators are {}",
+            printable(&names(validators.keys(), validators))
+        );
+    }
+    match read_public(path) {
+        Ok(key) => Ok(vec![key.to_string().parse().ok().with_context(|| format!("{text} has no net key"))?]),
+        Err(_) => Ok(Company::read(path)?.nodes.iter().map(|node| node.net_key).collect()),
+    }
+}

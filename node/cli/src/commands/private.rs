@@ -1,0 +1,80 @@
+//! `dgt private`.
+
+use std::io::Write;
+
+use anyhow::Result;
+use clap::Subcommand;
+use dgt_client::api::{HolderReport, Holdings, Purged};
+use txfamilies::container::Identifier;
+
+use crate::admin_client::AdminConnection;
+use crate::ask::tell;
+use crate::client::Connection;
+use crate::holders::member_of;
+use crate::output::{Cell, Column, List, ListStyle, Row};
+
+const COLUMNS: &[Column] = &[
+    Column { key: "member", heading: "MEMBER" },
+    Column { key: "node", heading: "NODE" },
+    Column { key: "ok", heading: "OK" },
+    Column { key: "missing", heading: "MISSING" },
+    Column { key: "invalid", heading: "INVALID" },
+    Column { key: "height", heading: "HEIGHT" },
+    Column { key: "purged_height", heading: "PURGED" },
+    Column { key: "trouble", heading: "TROUBLE" },
+];
+
+#[derive(Debug, Subcommand)]
+#[expect(clippy::large_enum_variant, reason = "there is one command per process")]
+pub(super) enum Private {
+    /// Show what each holder's nodes report: how many rows they have and lack, and up to which block they have purged.
+    Status {
+        /// The container's name.
+        name: Identifier,
+        #[command(flatten)]
+        connection: Connection,
+        #[command(flatten)]
+        style: ListStyle,
+    },
+    /// Rewrite a running node's private store now, so that its file has no trace of erased values.
+    Purge(AdminConnection),
+}
+
+impl Private {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        match self {
+            Self::Status { name, connection, style } => {
+                let mut reports = connection.ask(|node| node.holder_reports(name.as_str(), &[]))?;
+                reports
+                    .sort_by(|one, other| (member_of(one), &one.node).cmp(&(member_of(other), &other.node)));
+                List::new(out, style.format, COLUMNS).print_all(&Vec::from_iter(reports.iter().map(row)))
+            }
+            Self::Purge(admin) => {
+                let Purged { drafts, height } = admin.client()?.post("/private/purge", &())?;
+                if drafts > 0 {
+                    tell(format_args!(
+                        "note: the values of rows that were posted but not committed stay until a block is later than \
+                         their transactions' Until: {drafts}"
+                    ));
+                }
+                Ok(writeln!(
+                    out,
+                    "purged: the private store has no value that was erased up to block {height}; older backup sets still do"
+                )?)
+            }
+        }
+    }
+}
+
+fn row(report: &HolderReport) -> Row {
+    let numbers = report.holding.map(|Holdings { counts, height, purged_height, .. }| {
+        [counts.ok, counts.missing, counts.invalid, height.0, purged_height.0]
+    });
+    let numbers = (0..5).map(|at| Cell::Json(numbers.map(|numbers| numbers[at]).into()));
+    let text = |text: &Option<String>| Cell::Text(text.clone().unwrap_or_default());
+    [Cell::shown(&member_of(report)), text(&report.node)]
+        .into_iter()
+        .chain(numbers)
+        .chain([text(&report.trouble)])
+        .collect()
+}

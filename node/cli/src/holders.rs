@@ -1,0 +1,67 @@
+//! What the commands about private columns share: members' keys and the holders' reports.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use dgt_client::api::HolderReport;
+use dgt_client::confirmed_members;
+use ledger_types::PublicKey;
+use txfamilies::member::{self, MemberRecord};
+
+use crate::ask::tell;
+use crate::client::Connection;
+use dgt::home::company::Company;
+use dgt::home::keys::read_public;
+
+/// A public key, its file, or the file from `dgt member init`.
+pub(super) fn member_key(text: &str) -> Result<PublicKey> {
+    // A private key could be mistaken for a public one, and would then be published on the ledger permanently.
+    ensure!(!text.ends_with(".priv"), "{text} is a private key; use the .pub file");
+    let path = Path::new(text);
+    let key = match text.parse().or_else(|_| read_public(path)) {
+        Ok(key) => key,
+        Err(_) if path.exists() => {
+            let neither = || format!("{text} is neither a public key's file nor one from `dgt member init`");
+            Company::read(path).with_context(neither)?.admin_key
+        }
+        Err(_) => bail!("{text:?} is neither a public key nor a file; `dgt member list` shows the keys"),
+    };
+    ensure!(key.has_private_key(), "{key} cannot be anybody's public key; is it mistyped?");
+    Ok(key)
+}
+
+pub(super) fn record_of(node: &Connection, key: &PublicKey) -> Result<Option<MemberRecord>> {
+    let record = node.state(&member::address(key))?.map(|value| MemberRecord::decode(&value));
+    record.transpose().map_err(anyhow::Error::msg).context("a member's record")
+}
+
+/// The name of a report's member, or else its key.
+pub(super) fn member_of(report: &HolderReport) -> &str {
+    report.member_name.as_deref().unwrap_or(&report.member)
+}
+
+/// The members that have confirmed their copies, and the others with the reason.
+pub(super) fn confirmations(reports: &[HolderReport]) -> (Vec<&str>, Vec<String>) {
+    let confirmed = confirmed_members(reports);
+    let members = BTreeMap::from_iter(reports.iter().map(|report| (report.member.as_str(), report)));
+    let (have, lack): (Vec<_>, Vec<_>) =
+        members.into_values().partition(|it| confirmed.contains(it.member.as_str()));
+    let why = |it: &HolderReport| {
+        format!("{} ({})", member_of(it), it.trouble.as_deref().unwrap_or("it lacks rows"))
+    };
+    let (mut have, mut lack) =
+        (Vec::from_iter(have.into_iter().map(member_of)), Vec::from_iter(lack.into_iter().map(why)));
+    have.sort_unstable();
+    lack.sort_unstable();
+    (have, lack)
+}
+
+pub(super) fn warn_of_unreadable(rows: u64) {
+    if rows > 0 {
+        let rows = if rows == 1 { "1 row".to_owned() } else { format!("{rows} rows") };
+        tell(format_args!(
+            "warning: the private values of {rows} are missing or invalid, and count as NULL; see `dgt private status`"
+        ));
+    }
+}

@@ -1,0 +1,144 @@
+//! Answers the questions of peers. This is the only code by which a body gets to another node (P2, P4).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use api::{Holdings, PrivateError, U64};
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use ledger::store::StoreError;
+use ledger_types::topology::NetKey;
+use parking_lot::Mutex;
+use tokio::time::timeout;
+use txfamilies::container::limits::BODY_BYTES;
+use txfamilies::container::{BodyStatus, Definition};
+
+use super::chain::ChainView;
+use super::holder::Holder;
+use super::records::{
+    BODY, CONTAINER, ContainerRecord, ROW, Record as _, Records as _, RowRecord, key, version_key,
+};
+use super::wire::{Answer, Question, Refusal};
+use crate::network::Answerer;
+
+/// How long a question waits for the asker's newest block.
+const CATCH_UP: Duration = Duration::from_millis(500);
+/// A peer that keeps asking for what it must not have is logged this seldom.
+const WARN_EVERY: Duration = Duration::from_secs(10);
+
+pub(super) struct Answers {
+    pub(super) holder: Arc<Holder>,
+    pub(super) warned_at: Mutex<BTreeMap<NetKey, Instant>>,
+}
+
+impl Answerer for Answers {
+    fn answer(self: Arc<Self>, from: NetKey, question: Bytes) -> BoxFuture<'static, Bytes> {
+        Box::pin(async move {
+            let answer = match Question::decode(question) {
+                Ok(question) => self.to(Some(from), question).await,
+                Err(_) => Answer::Refused(Refusal::Unavailable),
+            };
+            answer.encode().into()
+        })
+    }
+}
+
+impl Answers {
+    /// `from` is `None` if this node asks itself.
+    pub(super) async fn to(&self, from: Option<NetKey>, question: Question) -> Answer {
+        let (mut head, mut progress) = (self.holder.head.clone(), self.holder.progress.subscribe());
+        let Question { height, container, is_for_report, .. } = question;
+        let caught_up = async {
+            match is_for_report {
+                true => drop(progress.wait_for(|it| it.followed >= height && !it.is_scanning).await),
+                false => drop(head.wait_for(|head| *head >= height).await),
+            }
+        };
+        let _ = timeout(CATCH_UP, caught_up).await;
+        let answer = self.holder.blocking(move |holder| answer(holder, from, &question)).await;
+        if let (Some(peer), Ok(Answer::Refused(Refusal::NotListed))) = (from, &answer) {
+            let mut warned_at = self.warned_at.lock();
+            if warned_at.get(&peer).is_none_or(|last| last.elapsed() >= WARN_EVERY) {
+                warned_at.insert(peer, Instant::now());
+                let peer = self.holder.links.name(&peer);
+                tracing::warn!(%peer, %container, "refused private values to a node that no holder lists");
+            }
+        }
+        answer.unwrap_or_else(|error| match error {
+            PrivateError::NotHolder(_) => Answer::Refused(Refusal::NotHolder),
+            PrivateError::Unavailable(_) => Answer::Refused(Refusal::Unavailable),
+        })
+    }
+}
+
+fn answer(holder: &Holder, from: Option<NetKey>, question: &Question) -> Result<Answer, PrivateError> {
+    let member = holder.member()?;
+    let is_following = holder.progress.borrow().is_following;
+    // A node that is behind may not know that a holder was removed.
+    if from.is_some() && !(is_following && holder.is_ready()) {
+        return Ok(Answer::Refused(Refusal::NotReady));
+    }
+    let answer = || {
+        let chain = ChainView::at_head(&holder.reader)?;
+        let Some(container) = chain.container(&question.container)?.filter(|it| it.is_holder(&member)) else {
+            return Ok(Answer::Refused(Refusal::NotHolder));
+        };
+        if let Some(peer) = from
+            && !chain.nodes_of(&container)?.contains(&peer)
+        {
+            return Ok(Answer::Refused(Refusal::NotListed));
+        }
+        match question.is_for_report {
+            true => report(holder, &container, question)
+                .map(|it| Answer::Report(txfamilies::member::address(&member), it)),
+            false => bodies(holder, chain, &container, question).map(Answer::Bodies),
+        }
+    };
+    answer().map_err(|error| holder.failed(&error))
+}
+
+fn bodies(
+    holder: &Holder,
+    chain: ChainView<'_>,
+    container: &Definition,
+    question: &Question,
+) -> Result<Vec<Option<Bytes>>, StoreError> {
+    holder.file.read(|view| {
+        let (mut bodies, mut bytes) = (Vec::new(), 0);
+        for row in &question.rows {
+            let is_current = chain.row(container, row.address)? == Some(*row);
+            let body = is_current.then(|| view.get(&version_key(BODY, row))).transpose()?.flatten();
+            bytes += body.map_or(0, <[u8]>::len);
+            if bytes > BODY_BYTES {
+                break;
+            }
+            bodies.push(body.map(Bytes::copy_from_slice));
+        }
+        Ok(bodies)
+    })
+}
+
+fn report(holder: &Holder, container: &Definition, question: &Question) -> Result<Holdings, StoreError> {
+    let progress = holder.progress.borrow().clone();
+    holder.file.read(|view| {
+        let record: Option<ContainerRecord> = view.record(&key(CONTAINER, &question.container))?;
+        let counts = record.map(|it| it.counts).unwrap_or_default();
+        let is_complete =
+            progress.followed >= question.height && !progress.is_scanning && counts.missing == 0;
+        let mut has_rows = is_complete || !question.rows.is_empty();
+        let prefix = container.rows_prefix();
+        for row in &question.rows {
+            let found: Option<RowRecord> = view.record(&key(ROW, &row.address))?;
+            has_rows &= prefix.covers(&row.address)
+                && found
+                    .is_some_and(|it| it.commitment == row.commitment && it.status != BodyStatus::Missing);
+        }
+        Ok(Holdings {
+            counts,
+            has_rows,
+            height: U64(progress.followed),
+            purged_height: U64(progress.purged_height),
+        })
+    })
+}

@@ -1,0 +1,70 @@
+//! What the ledger says about private rows, as of one block.
+
+use std::collections::BTreeSet;
+
+use api::{RowVersion, member_record};
+use ledger::Reader;
+use ledger::store::StoreError;
+use ledger_types::topology::NetKey;
+use ledger_types::{Address, BlockId, TransactionId};
+use txfamilies::container::{Definition, DefinitionSlot, StoredRow, is_definition_address};
+
+#[derive(Clone, Copy)]
+pub(super) struct ChainView<'a> {
+    pub(super) reader: &'a Reader,
+    pub(super) height: u64,
+    pub(super) block: BlockId,
+    pub(super) time_ms: u64,
+}
+
+impl<'a> ChainView<'a> {
+    pub(super) fn at_head(reader: &'a Reader) -> Result<Self, StoreError> {
+        let head = reader.head();
+        let header = reader.header(head.height)?.ok_or_else(|| damaged("the head has no header"))?;
+        Ok(Self { reader, height: head.height, block: head.id, time_ms: header.time_ms })
+    }
+
+    /// The container that is defined at this address, if it has private columns.
+    pub(super) fn container(self, address: &Address) -> Result<Option<Definition>, StoreError> {
+        if !is_definition_address(address) {
+            return Ok(None);
+        }
+        let slot = self.reader.state(address, self.height)?.map(|value| DefinitionSlot::decode(&value));
+        Ok(match slot.transpose().map_err(damaged)? {
+            Some(DefinitionSlot::Live(found)) if found.options.private.is_some() => Some(*found),
+            _ => None,
+        })
+    }
+
+    /// `None` unless the container has a row there that has not expired.
+    pub(super) fn row(
+        self,
+        container: &Definition,
+        address: Address,
+    ) -> Result<Option<RowVersion>, StoreError> {
+        if !container.rows_prefix().covers(&address) {
+            return Ok(None);
+        }
+        let row = self.reader.state(&address, self.height)?.map(|value| StoredRow::decode(&value));
+        let row = row.transpose().map_err(damaged)?.filter(|row| container.holds(row, self.time_ms));
+        let commitment = row.and_then(|row| container.commitment_in(&row.values));
+        Ok(commitment.map(|commitment| RowVersion { address, commitment }))
+    }
+
+    pub(super) fn is_committed(self, transaction: &TransactionId) -> Result<bool, StoreError> {
+        Ok(self.reader.transaction_place(transaction)?.is_some_and(|place| place.batch.height <= self.height))
+    }
+
+    /// The nodes that the records of the container's holders list.
+    pub(super) fn nodes_of(self, container: &Definition) -> Result<BTreeSet<NetKey>, StoreError> {
+        let mut nodes = BTreeSet::new();
+        for holder in container.holders() {
+            nodes.extend(member_record(self.reader, &holder)?.into_iter().flat_map(|record| record.nodes));
+        }
+        Ok(nodes)
+    }
+}
+
+pub(super) fn damaged(reason: impl std::fmt::Display) -> StoreError {
+    StoreError::damaged("state", "of the container family", reason)
+}

@@ -1,0 +1,158 @@
+//! The values of private columns on a holder's node. ARCHITECTURE.md has the rules P1 to P7.
+
+mod answers;
+mod chain;
+mod fetch;
+mod holder;
+mod keeper;
+mod records;
+mod reports;
+mod update;
+mod verify;
+mod wire;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use api::{
+    Draft, HolderReport, PrivateError, PrivateFuture, PrivateState, PrivateStore, Purged, RowVersion,
+    StatusSource, member_record,
+};
+use bytes::Bytes;
+use ledger::private::PrivateFile;
+use ledger_types::topology::NetKey;
+use ledger_types::{Address, PublicKey};
+use tokio::sync::{mpsc, oneshot, watch};
+use txfamilies::container::Definition;
+
+use self::answers::Answers;
+use self::fetch::Fetcher;
+use self::holder::Halt;
+pub(crate) use self::holder::Holder;
+use self::keeper::{Keeper, PurgeAnswer};
+use self::records::{BODY, version_key};
+pub use self::verify::verify;
+use crate::config::Settings;
+use crate::home::Home;
+use crate::network::Links;
+use crate::role::RoleContext;
+use crate::thread::{self, Joined};
+
+pub(crate) struct PrivateService {
+    pub(crate) holder: Arc<Holder>,
+    answers: Arc<Answers>,
+    // Must be dropped before `_thread`: closing the channel ends it.
+    purges: mpsc::Sender<PurgeAnswer>,
+    _thread: Joined,
+}
+
+/// Fails if the settings ask a replica to hold private values.
+pub fn check_settings(settings: &Settings) -> Result<()> {
+    ensure!(
+        settings.private_member.is_none() || settings.follow.is_empty(),
+        "private.member is set, but a replica has no links on which it could get private values: remove the setting"
+    );
+    Ok(())
+}
+
+impl PrivateService {
+    /// Also starts without the setting if there is a store, whose values must still be erased. Must be called within a
+    /// tokio runtime.
+    pub(crate) fn start(
+        file: Arc<PrivateFile>,
+        (home, settings): (&Home, &Settings),
+        role: &RoleContext,
+        status: Arc<dyn StatusSource>,
+        validator: Option<(NetKey, Links)>,
+    ) -> Result<Option<Self>> {
+        if settings.private_member.is_none() && !file.exists() {
+            return Ok(None);
+        }
+        let (net_key, links) = validator.unzip();
+        let holder = Arc::new(Holder {
+            file,
+            reader: role.ledger.reader(),
+            epochs: role.epochs.clone(),
+            head: role.head.subscribe(),
+            status,
+            links: links.unwrap_or_else(Links::none),
+            net_key,
+            setting: settings.private_member,
+            progress: watch::Sender::default(),
+            has_new_drafts: false.into(),
+            damage: None.into(),
+        });
+        let answers = Arc::new(Answers { holder: holder.clone(), warned_at: Default::default() });
+        holder.links.answer_with(Arc::downgrade(&answers) as _);
+        let on_panic = |holder: Arc<Holder>| {
+            move |reason: String| {
+                tracing::error!("private values are unavailable until the node restarts: {reason}");
+                holder.progress.send_modify(|progress| progress.is_following = false);
+                *holder.damage.lock() = Some(reason);
+            }
+        };
+        thread::spawn_task("fetch", Fetcher::new(holder.clone()).run(), on_panic(holder.clone()));
+        let purge_after = Duration::from_secs(settings.purge_hours as u64 * 3_600);
+        let keeper = Keeper::new(holder.clone(), role.lineage.clone(), home.backup(), purge_after);
+        let (purges, queue) = mpsc::channel(1);
+        let run = move || match tokio::runtime::Builder::new_current_thread().enable_time().build() {
+            Ok(runtime) => runtime.block_on(keeper.run(queue)),
+            Err(error) => tracing::error!(%error, "private values are unavailable until the node restarts"),
+        };
+        let thread = Joined::spawn("private", on_panic(holder.clone()), run).context("starting a thread")?;
+        Ok(Some(Self { holder, answers, purges, _thread: thread }))
+    }
+
+    fn unlisted(&self, member: &PublicKey) -> Option<String> {
+        let record = member_record(&self.holder.reader, member).ok()?;
+        let is_listed =
+            record.zip(self.holder.net_key).is_some_and(|(record, own)| record.nodes.contains(&own));
+        (!is_listed).then(|| {
+            "its member's record does not list this node, so it exchanges no values with others; see `dgt member set`"
+                .to_owned()
+        })
+    }
+}
+
+impl PrivateStore for PrivateService {
+    fn member(&self) -> Result<PublicKey, PrivateError> {
+        self.holder.member()
+    }
+
+    fn body(&self, row: &RowVersion) -> Result<Option<Bytes>, PrivateError> {
+        self.holder.read(|view| view.get_copy(&version_key(BODY, row)))
+    }
+
+    fn accept(&self, drafts: &[Draft]) -> Result<(), PrivateError> {
+        // No other holder would ever ask this node for them.
+        match self.unlisted(&self.holder.member()?) {
+            Some(reason) => Err(PrivateError::NotHolder(reason)),
+            None => self.holder.accept(drafts),
+        }
+    }
+
+    fn reports(&self, container: Definition, rows: Vec<Address>) -> PrivateFuture<'_, Vec<HolderReport>> {
+        Box::pin(reports::collect(&self.answers, container, rows))
+    }
+
+    fn purge(&self) -> PrivateFuture<'_, Purged> {
+        Box::pin(async {
+            let (answer, answered) = oneshot::channel();
+            let _ = self.purges.send(answer).await;
+            let purged = answered.await.unwrap_or_else(|_| Err("see the node's log".to_owned()));
+            purged.map_err(PrivateError::Unavailable)
+        })
+    }
+
+    fn state(&self) -> PrivateState {
+        let progress = self.holder.progress.borrow().clone();
+        let trouble = self.holder.check_writable().err().map(|error| error.to_string());
+        let unlisted = || self.unlisted(&progress.member.filter(|_| progress.counts.missing > 0)?);
+        let trouble = trouble
+            .or(progress.halt.as_ref().map(Halt::to_string))
+            .or_else(unlisted)
+            .or(progress.purge_failure);
+        PrivateState { counts: progress.counts, member: progress.member.map(|key| key.to_string()), trouble }
+    }
+}

@@ -1,0 +1,95 @@
+//! Collects the reports of all holders' nodes on a container.
+
+use std::time::Duration;
+
+use api::{HolderReport, PrivateError, member_record};
+use futures_util::future::join_all;
+use ledger::store::StoreError;
+use ledger_types::Address;
+use ledger_types::topology::NetKey;
+use tokio::time::timeout;
+use txfamilies::container::Definition;
+use txfamilies::member;
+
+use super::answers::Answers;
+use super::chain::ChainView;
+use super::holder::Holder;
+use super::records::Record as _;
+use super::wire::{Answer, Question, Refusal};
+
+const PATIENCE: Duration = Duration::from_secs(3);
+
+/// A report that is still empty, and the node to ask for it.
+type Asked = (HolderReport, Option<NetKey>);
+
+pub(super) async fn collect(
+    answers: &Answers,
+    container: Definition,
+    rows: Vec<Address>,
+) -> Result<Vec<HolderReport>, PrivateError> {
+    let holder = &answers.holder;
+    let prepare =
+        move |holder: &Holder| prepare(holder, &container, &rows).map_err(|error| holder.failed(&error));
+    let (question, asked) = holder.blocking(prepare).await?;
+    let question = &question;
+    let fill = |(report, node): Asked| async move {
+        let answer = match node {
+            None => Err("the member lists no node; see `dgt member set`"),
+            Some(_) if node == holder.net_key => Ok(answers.to(None, question.clone()).await),
+            Some(node) if !holder.links.is_up(&node) => Err("there is no link to it"),
+            Some(node) => {
+                let answer = timeout(PATIENCE, holder.links.ask(&node, question.encode().into())).await;
+                answer.ok().flatten().map(Answer::of_peer).ok_or("it does not answer")
+            }
+        };
+        let trouble = match answer {
+            Ok(Answer::Report(of, holding))
+                if report.member.parse().is_ok_and(|key| member::address(&key) == of) =>
+            {
+                return HolderReport { holding: Some(holding), ..report };
+            }
+            Ok(Answer::Report(..)) => {
+                "it holds values for another member; see private.member there".to_owned()
+            }
+            Ok(Answer::Refused(refusal)) => refusal.to_string(),
+            Ok(Answer::Bodies(_)) => Refusal::Unavailable.to_string(),
+            Err(trouble) => trouble.to_owned(),
+        };
+        HolderReport { trouble: Some(trouble), ..report }
+    };
+    Ok(join_all(asked.into_iter().map(fill)).await)
+}
+
+fn prepare(
+    holder: &Holder,
+    container: &Definition,
+    rows: &[Address],
+) -> Result<(Question, Vec<Asked>), StoreError> {
+    let chain = ChainView::at_head(&holder.reader)?;
+    let rows =
+        rows.iter().filter_map(|row| chain.row(container, *row).transpose()).collect::<Result<_, _>>()?;
+    let epoch = holder.epochs.current();
+    let name_of = |node: NetKey| {
+        let validator = epoch.topology.validators().find(|(_, it)| it.net_key == node);
+        validator.map_or_else(|| node.to_string(), |(_, it)| it.name.clone())
+    };
+    let mut asked = Vec::new();
+    for member in container.holders() {
+        let (member_name, mut nodes) =
+            member_record(&holder.reader, &member)?.map(|it| (it.name, it.nodes)).unzip();
+        let nodes = nodes.get_or_insert_default();
+        // This node speaks only for its own member, whoever else lists it.
+        nodes.retain(|node| Some(*node) != holder.net_key);
+        nodes.extend(holder.net_key.filter(|_| holder.setting == Some(member)));
+        for node in nodes.iter().copied().map(Some).chain(nodes.is_empty().then_some(None)) {
+            let (member, member_name) = (member.to_string(), member_name.clone());
+            let report =
+                HolderReport { holding: None, member, member_name, node: node.map(name_of), trouble: None };
+            asked.push((report, node));
+        }
+    }
+    Ok((
+        Question { is_for_report: true, height: chain.height, container: container.name.address(), rows },
+        asked,
+    ))
+}

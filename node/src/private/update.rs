@@ -1,0 +1,348 @@
+//! One write to the private store.
+//!
+//! [`Update::reconcile`] makes the records of one row agree with the ledger, and is the only code that deletes a body
+//! (P5). Everything else only finds the rows that need it: new blocks, a new or lost holder, expiry, a draft.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use api::{BodyCounts, RowVersion};
+use ledger::reader::StateQuery;
+use ledger::store::{StoreError, Writer};
+use ledger_types::{Address, Hash};
+use txfamilies::container::{
+    BodyStatus, Definition, Value, definition_address, is_definition_address, namespace,
+    next_definition_address,
+};
+
+use super::chain::ChainView;
+use super::records::{
+    BODY, CONTAINER, ContainerRecord, DRAFT, DraftRecord, Position, ROW, Record as _, Records as _,
+    RowRecord, SCAN, Unpurged, due_key, key, version_key,
+};
+use crate::clock::wall_ms;
+
+/// How many rows one update examines for each of its tasks. Clients' writes wait meanwhile.
+pub(super) const PORTION: usize = 2_000;
+/// The same for containers, whose definitions are much larger.
+const CONTAINERS: usize = 50;
+/// The wait after a row's first failed attempt, which doubles up to the longest.
+const FIRST_WAIT_MS: u64 = 1_000;
+pub(super) const LONGEST_WAIT_MS: u64 = 60_000;
+
+pub(super) struct Update<'a, 'w> {
+    writer: &'a mut Writer<'w>,
+    chain: ChainView<'a>,
+    pub(super) position: Position,
+    /// Everything that was erased up to this block had been deleted before this update.
+    erased_height: u64,
+    /// The container that was used last, by its address, and its definition if the member holds it.
+    last: Option<(Address, Option<Arc<Definition>>)>,
+    /// Counts that are not written yet, as differences, by container.
+    differences: BTreeMap<Address, [i64; 3]>,
+    pub(super) has_written: bool,
+}
+
+impl<'a, 'w> Update<'a, 'w> {
+    pub(super) fn new(
+        writer: &'a mut Writer<'w>,
+        chain: ChainView<'a>,
+        position: Position,
+        erased_height: u64,
+    ) -> Self {
+        Self {
+            writer,
+            chain,
+            position,
+            erased_height,
+            last: None,
+            differences: BTreeMap::new(),
+            has_written: false,
+        }
+    }
+
+    /// Writes the counts and the position, unless nothing has changed. Most blocks then cost no sync.
+    pub(super) fn finish(mut self) -> Result<Position, StoreError> {
+        self.write_counts()?;
+        if self.has_written {
+            self.position.seen = (self.chain.height, self.chain.block);
+            self.position.put(self.writer)?;
+        }
+        Ok(self.position)
+    }
+
+    fn write_counts(&mut self) -> Result<(), StoreError> {
+        for (container, difference) in std::mem::take(&mut self.differences) {
+            add(&mut self.position.counts, difference);
+            if let Some(mut record) = self.container_record(&container)? {
+                add(&mut record.counts, difference);
+                self.put(&key(CONTAINER, &container), &record.encode())?;
+            }
+        }
+        Ok(())
+    }
+
+    fn put(&mut self, key: &[u8], value: &[u8]) -> Result<(), StoreError> {
+        self.has_written = true;
+        self.writer.put(key, value)
+    }
+
+    fn delete(&mut self, key: &[u8]) -> Result<bool, StoreError> {
+        self.writer.delete(key).inspect(|existed| self.has_written |= existed)
+    }
+
+    fn container_record(&self, container: &Address) -> Result<Option<ContainerRecord>, StoreError> {
+        self.writer.record(&key(CONTAINER, container))
+    }
+
+    /// The definition of a container, if the member holds it. If that is news, all its rows will be compared.
+    fn held(&mut self, container: Address) -> Result<Option<Arc<Definition>>, StoreError> {
+        if let Some((_, held)) = self.last.as_ref().filter(|(last, _)| *last == container) {
+            return Ok(held.clone());
+        }
+        let held = self.chain.container(&container)?.filter(|it| it.is_holder(&self.position.member));
+        let old = self.container_record(&container)?;
+        let counts = old.map(|it| it.counts).unwrap_or_default();
+        let new = match &held {
+            Some(definition) => Some(ContainerRecord { id: definition.id, is_held: true, counts }),
+            None => old.map(|old| ContainerRecord { is_held: false, ..old }),
+        };
+        if let Some(new) = new.filter(|new| old != Some(*new)) {
+            self.put(&key(CONTAINER, &container), &new.encode())?;
+            self.put(&key(SCAN, &container), &container.0)?;
+        }
+        Ok(self.last.insert((container, held.map(Arc::new))).1.clone())
+    }
+
+    /// Follows a change that a block has made at an address of the container family.
+    pub(super) fn follow(&mut self, address: Address) -> Result<(), StoreError> {
+        let container = definition_address(&address);
+        if is_definition_address(&address) {
+            self.held(container)?;
+        } else if self.container_record(&container)?.is_some() {
+            self.reconcile(address)?;
+        }
+        Ok(())
+    }
+
+    fn reconcile(&mut self, address: Address) -> Result<(), StoreError> {
+        let held = self.held(definition_address(&address))?;
+        let wanted = held.as_ref().map(|it| self.chain.row(it, address)).transpose()?.flatten();
+        let old: Option<RowRecord> = self.writer.record(&key(ROW, &address))?;
+        let mut versions = Vec::from_iter(old.map(|old| RowVersion { address, commitment: old.commitment }));
+        for (version, draft) in self.drafts_at(address)? {
+            if draft.until_ms < self.chain.time_ms || self.chain.is_committed(&draft.transaction)? {
+                self.delete(&version_key(DRAFT, &version))?;
+                versions.push(version);
+            }
+        }
+        for version in versions.into_iter().filter(|version| Some(*version) != wanted) {
+            if self.writer.get(&version_key(DRAFT, &version))?.is_none()
+                && self.delete(&version_key(BODY, &version))?
+            {
+                let first = Unpurged { since_ms: wall_ms(), clean_height: self.erased_height };
+                self.position.unpurged.get_or_insert(first);
+            }
+        }
+        let new = match wanted.zip(held.as_ref().and_then(|it| it.options.private.as_ref())) {
+            None => None,
+            Some((wanted, privacy)) => match old.filter(|old| old.commitment == wanted.commitment) {
+                Some(known) if known.status != BodyStatus::Missing => Some(known),
+                known => {
+                    let (_, status) = privacy.open(self.writer.get(&version_key(BODY, &wanted))?);
+                    let fresh = RowRecord { commitment: wanted.commitment, status, attempts: 0, due_ms: 0 };
+                    known.filter(|known| known.status == status).or(Some(fresh))
+                }
+            },
+        };
+        self.replace_row(address, old, new)
+    }
+
+    fn drafts_at(&self, address: Address) -> Result<Vec<(RowVersion, DraftRecord)>, StoreError> {
+        let mut drafts = Vec::new();
+        for found in
+            self.writer.starting_at(version_key(DRAFT, &RowVersion { address, commitment: Hash::ZERO }))
+        {
+            let (key, value) = found?;
+            if !key.starts_with(&address.0) {
+                break;
+            }
+            drafts.push((RowVersion::stored(key)?, DraftRecord::stored(value)?));
+        }
+        Ok(drafts)
+    }
+
+    /// Keeps the counts and the queue of missing rows in step.
+    fn replace_row(
+        &mut self,
+        address: Address,
+        old: Option<RowRecord>,
+        new: Option<RowRecord>,
+    ) -> Result<(), StoreError> {
+        if old == new {
+            return Ok(());
+        }
+        let difference = self.differences.entry(definition_address(&address)).or_default();
+        old.into_iter().for_each(|old| difference[old.status as usize] -= 1);
+        new.into_iter().for_each(|new| difference[new.status as usize] += 1);
+        let is_missing = |row: &RowRecord| row.status == BodyStatus::Missing;
+        if let Some(old) = old.filter(is_missing) {
+            self.delete(&due_key(old.due_ms, &address))?;
+        }
+        if let Some(new) = new.filter(is_missing) {
+            self.put(&due_key(new.due_ms, &address), &[])?;
+        }
+        match new {
+            Some(new) => self.put(&key(ROW, &address), &new.encode()),
+            None => self.delete(&key(ROW, &address)).map(drop),
+        }
+    }
+
+    fn missing(&self, row: &RowVersion) -> Result<Option<RowRecord>, StoreError> {
+        let found: Option<RowRecord> = self.writer.record(&key(ROW, &row.address))?;
+        Ok(found.filter(|it| it.commitment == row.commitment && it.status == BodyStatus::Missing))
+    }
+
+    /// Stores a body that matches its commitment, if its row still lacks it.
+    pub(super) fn deliver(&mut self, row: &RowVersion, body: &[u8]) -> Result<(), StoreError> {
+        if self.missing(row)?.is_some() {
+            self.put(&version_key(BODY, row), body)?;
+            self.reconcile(row.address)?;
+        }
+        Ok(())
+    }
+
+    /// Moves a missing row to the end of the queue. After a failure, it also waits longer than before.
+    pub(super) fn postpone(&mut self, row: &RowVersion, has_failed: bool) -> Result<(), StoreError> {
+        let Some(old) = self.missing(row)? else { return Ok(()) };
+        let wait_ms = if has_failed { LONGEST_WAIT_MS.min(FIRST_WAIT_MS << old.attempts.min(16)) } else { 0 };
+        let attempts = old.attempts.saturating_add(has_failed.into());
+        self.replace_row(
+            row.address,
+            Some(old),
+            Some(RowRecord { attempts, due_ms: wall_ms() + wait_ms, ..old }),
+        )
+    }
+
+    /// Forgets what the blocks so far have said. Everything is compared with the state instead.
+    pub(super) fn begin_anew(&mut self) -> Result<(), StoreError> {
+        let containers: Vec<Address> =
+            self.writer.addresses(CONTAINER, &Address::ZERO).collect::<Result<_, _>>()?;
+        containers.iter().try_for_each(|container| self.put(&key(SCAN, container), &container.0))?;
+        self.position.followed = self.chain.height;
+        self.position.discover = Some(Address::ZERO);
+        self.has_written = true;
+        Ok(())
+    }
+
+    /// Goes on comparing the store with the state. Returns whether there was anything to compare.
+    pub(super) fn scan(&mut self) -> Result<bool, StoreError> {
+        let was_discovering = self.discover()?;
+        let (mut containers, mut rows) = (0, 0);
+        while containers < CONTAINERS && rows < PORTION {
+            let Some(container) = self.writer.addresses(SCAN, &Address::ZERO).next().transpose()? else {
+                break;
+            };
+            rows += self.scan_rows(container)?;
+            containers += 1;
+        }
+        Ok(was_discovering || containers > 0)
+    }
+
+    fn discover(&mut self) -> Result<bool, StoreError> {
+        let was_discovering = self.position.discover.is_some();
+        for _ in 0..CONTAINERS {
+            let Some(start) = self.position.discover else { break };
+            let query = StateQuery {
+                prefix: namespace(),
+                height: self.chain.height,
+                start: Some(start),
+                reverse: false,
+                limit: 1,
+            };
+            let found = self.chain.reader.state_range(&query)?.pop().map(|(address, _)| address);
+            found.map(|container| self.held(container)).transpose()?;
+            self.position.discover = found.as_ref().and_then(next_definition_address);
+            self.has_written = true;
+        }
+        Ok(was_discovering)
+    }
+
+    /// Reconciles the next rows that the ledger or the store has, and returns their number.
+    fn scan_rows(&mut self, container: Address) -> Result<usize, StoreError> {
+        let held = self.held(container)?;
+        let start: Address = self.writer.record(&key(SCAN, &container))?.unwrap_or(container);
+        let mut rows = self.rows_while(start, PORTION + 1, |row| definition_address(row) == container)?;
+        if let Some(definition) = &held {
+            let (prefix, height) = (definition.rows_prefix(), self.chain.height);
+            let query = StateQuery { prefix, height, start: Some(start), reverse: false, limit: PORTION + 1 };
+            rows.extend(self.chain.reader.state_range(&query)?.into_iter().map(|(address, _)| address));
+        }
+        rows.sort_unstable();
+        rows.dedup();
+        rows.iter().take(PORTION).try_for_each(|row| self.reconcile(*row))?;
+        if let Some(next) = rows.get(PORTION) {
+            self.put(&key(SCAN, &container), &next.0)?;
+        } else {
+            self.delete(&key(SCAN, &container))?;
+            if held.is_none() {
+                self.write_counts()?;
+                self.delete(&key(CONTAINER, &container))?;
+            }
+        }
+        Ok(rows.len())
+    }
+
+    fn rows_while(
+        &self,
+        start: Address,
+        limit: usize,
+        goes_on: impl Fn(&Address) -> bool,
+    ) -> Result<Vec<Address>, StoreError> {
+        let rows = self.writer.addresses(ROW, &start).take(limit);
+        rows.take_while(|row| row.as_ref().map_or(true, &goes_on)).collect()
+    }
+
+    /// Settles some drafts from `start` on, and returns where to go on.
+    pub(super) fn settle_drafts(&mut self, start: Address) -> Result<Option<Address>, StoreError> {
+        let mut rows: Vec<Address> = Vec::new();
+        for row in self.writer.addresses(DRAFT, &start) {
+            let row = row?;
+            match rows.last() == Some(&row) {
+                false if rows.len() > PORTION => break,
+                false => rows.push(row),
+                true => {}
+            }
+        }
+        rows.iter().take(PORTION).try_for_each(|row| self.reconcile(*row))?;
+        Ok(rows.get(PORTION).copied())
+    }
+
+    /// Erases some expired rows of the containers from `start` on, and returns where to go on.
+    pub(super) fn expire(&mut self, start: Address) -> Result<Option<Address>, StoreError> {
+        let containers = self.writer.addresses(CONTAINER, &start).take(CONTAINERS + 1);
+        let containers: Vec<Address> = containers.collect::<Result<_, _>>()?;
+        let mut left = PORTION;
+        for container in containers.iter().take(CONTAINERS) {
+            let Some(definition) = self.held(*container)? else { continue };
+            let Some(limit) = definition.expiry_limit(self.chain.time_ms) else { continue };
+            let last = definition.last_address(&Value::Integer(limit));
+            let expired =
+                self.rows_while(definition.first_address(&Value::Null), left, |row| *row <= last)?;
+            expired.iter().try_for_each(|row| self.reconcile(*row))?;
+            left -= expired.len();
+            if left == 0 {
+                return Ok(Some(*container));
+            }
+        }
+        Ok(containers.get(CONTAINERS).copied())
+    }
+}
+
+fn add(counts: &mut BodyCounts, difference: [i64; 3]) {
+    for (count, more) in
+        [&mut counts.ok, &mut counts.missing, &mut counts.invalid].into_iter().zip(difference)
+    {
+        *count = count.saturating_add_signed(more);
+    }
+}

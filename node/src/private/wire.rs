@@ -1,0 +1,149 @@
+//! The questions and answers that holders exchange on their links.
+
+use api::{BodyCounts, Holdings, RowVersion, U64};
+use bytes::Bytes;
+use ledger_types::Address;
+use ledger_types::codec::{CodecError, Decoder, Encoder};
+use txfamilies::container::limits::ROWS_PER_TRANSACTION;
+
+use super::records::Record;
+
+/// The most rows in a question.
+pub(super) const ROWS: usize = ROWS_PER_TRANSACTION;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Question {
+    /// Otherwise it asks for the bodies.
+    pub(super) is_for_report: bool,
+    /// The asker's newest block. The other node may be a moment behind.
+    pub(super) height: u64,
+    /// The address of the definition.
+    pub(super) container: Address,
+    pub(super) rows: Vec<RowVersion>,
+}
+
+/// It has no `Debug`, so that bodies cannot end up in a log.
+pub(super) enum Answer {
+    Refused(Refusal),
+    /// For the first rows, or all of them.
+    Bodies(Vec<Option<Bytes>>),
+    /// With the address of the record of the member for whom the node holds values.
+    Report(Address, Holdings),
+}
+
+/// A peer sends no text, so none of its words reach a log or a terminal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum Refusal {
+    #[error("it is not ready")]
+    NotReady,
+    #[error("it does not hold this container; see private.member and `dgt status` there")]
+    NotHolder,
+    #[error("no holder's record lists the asking node; see `dgt member set`")]
+    NotListed,
+    #[error("its private store is unavailable; see `dgt status` there")]
+    Unavailable,
+}
+
+impl Record for Question {
+    fn write(&self, out: &mut Encoder) {
+        self.is_for_report.write(out);
+        out.u64(self.height).raw(&self.container.0).u32(self.rows.len() as u32);
+        self.rows.iter().for_each(|row| row.write(out));
+    }
+
+    fn read(input: &mut Decoder) -> Result<Self, CodecError> {
+        let (is_for_report, height) = (bool::read(input)?, input.u64("height")?);
+        Ok(Self {
+            is_for_report,
+            height,
+            container: Address::read(input)?,
+            rows: list(input, RowVersion::read)?,
+        })
+    }
+}
+
+impl Record for Answer {
+    fn write(&self, out: &mut Encoder) {
+        match self {
+            Self::Refused(refusal) => _ = out.u8(0).u8(*refusal as u8),
+            Self::Bodies(bodies) => {
+                out.u8(1).u32(bodies.len() as u32);
+                bodies.iter().for_each(|body| _ = out.bytes(body.as_deref().unwrap_or_default()));
+            }
+            Self::Report(member, Holdings { counts, has_rows, height, purged_height }) => {
+                out.u8(2).raw(&member.0).u64(height.0).u64(purged_height.0);
+                has_rows.write(out);
+                counts.write(out);
+            }
+        }
+    }
+
+    fn read(input: &mut Decoder) -> Result<Self, CodecError> {
+        let body = |input: &mut Decoder| Ok(Some(input.bytes("body")?).filter(|body| !body.is_empty()));
+        Ok(match input.u8("kind")? {
+            0 => {
+                let known = [Refusal::NotReady, Refusal::NotHolder, Refusal::NotListed];
+                Self::Refused(
+                    known.get(usize::from(input.u8("refusal")?)).copied().unwrap_or(Refusal::Unavailable),
+                )
+            }
+            1 => Self::Bodies(list(input, body)?),
+            2 => Self::Report(
+                Address::read(input)?,
+                Holdings {
+                    height: U64(input.u64("height")?),
+                    purged_height: U64(input.u64("height")?),
+                    has_rows: bool::read(input)?,
+                    counts: BodyCounts::read(input)?,
+                },
+            ),
+            _ => return input.bad("kind"),
+        })
+    }
+}
+
+impl Answer {
+    /// A node without a private store answers with nothing.
+    pub(super) fn of_peer(bytes: Bytes) -> Self {
+        let otherwise = if bytes.is_empty() { Refusal::NotHolder } else { Refusal::Unavailable };
+        Self::decode(bytes).unwrap_or(Self::Refused(otherwise))
+    }
+}
+
+fn list<T>(
+    input: &mut Decoder,
+    item: impl Fn(&mut Decoder) -> Result<T, CodecError>,
+) -> Result<Vec<T>, CodecError> {
+    match input.count(1, "rows")? {
+        count @ ..=ROWS => (0..count).map(|_| item(input)).collect(),
+        _ => input.bad("number of rows"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::{Address, Answer, Question, ROWS, Record as _, RowVersion};
+
+    #[test]
+    fn a_question_has_a_limit_on_its_rows() {
+        let row = RowVersion { address: Address([1; 35]), commitment: ledger_types::Hash([2; 32]) };
+        let of = |rows| Question {
+            is_for_report: true,
+            height: 7,
+            container: Address([3; 35]),
+            rows: vec![row; rows],
+        };
+        assert_eq!(Question::decode(of(ROWS).encode().into()), Ok(of(ROWS)));
+        assert!(Question::decode(of(ROWS + 1).encode().into()).is_err());
+    }
+
+    proptest! {
+        #[test]
+        fn any_bytes_are_an_answer_of_bounded_size(kind in 0..4u8, rest in prop::collection::vec(0..3u8, 0..80)) {
+            let bytes = [&[kind], &rest[..]].concat();
+            prop_assert!(Answer::of_peer(bytes.clone().into()).encode().len() <= bytes.len().max(2));
+        }
+    }
+}

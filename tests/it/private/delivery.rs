@@ -1,0 +1,60 @@
+//! Holders get what they lack by themselves.
+
+use tests::testnet::PATIENCE;
+
+use super::common::{Members, STORE, sealed};
+use crate::containers::common::assert_says;
+
+const ROWS: u64 = 10_000;
+
+#[test]
+#[ignore = "slow"]
+fn holders_that_were_stopped_emptied_added_or_removed_catch_up_without_the_writer() {
+    let [relay, stopped, emptied, added, returned] = [1, 2, 3, 4, 5];
+    let mut members =
+        Members::with_deals(7, "--holder m1.pub --holder m2.pub --holder m3.pub --holder m5.pub");
+    members.network.stop(stopped);
+    let (container, writer) = (members.definition(0, "deals"), members.client(0));
+    for first in (0..ROWS).step_by(1_000) {
+        let put = sealed(&container, (first..first + 1_000).map(|row| (format!("D-{row}"), row.to_string())));
+        writer.commit_private(&members.sign(0, &put), &put.bodies, PATIENCE).unwrap();
+    }
+    let document = Vec::from_iter((0..3u32 << 20).map(|at| (at % 251) as u8));
+    std::fs::write(members.file("big.pdf"), document).unwrap();
+    members.on(0, "dgt container put deals id=big contract=@big.pdf --key m0.priv").ok();
+    let all = [ROWS + 1, 0, 0];
+    [relay, emptied, returned].into_iter().for_each(|node| members.wait_counts(node, all));
+
+    members.network.stop(0);
+    members.on(relay, "dgt container alter deals --drop-holder m5.pub --key m0.priv").ok();
+    members.wait_counts(returned, [0, 0, 0]);
+    assert_says(&members.on(returned, "dgt container rows deals --private").failed(1), "holder");
+    members.on(relay, "dgt container alter deals --holder m4.pub --holder m5.pub --key m0.priv").ok();
+    members.network.start_node(stopped);
+    members.network.wait_node_ready(stopped);
+    members.network.stop(emptied);
+    tests::lmdb::remove(&members.network.home(emptied).file(STORE));
+    members.network.start_node(emptied);
+
+    for node in [stopped, emptied, added, returned] {
+        members.wait_counts(node, all);
+        assert_eq!(members.note(node, "D-9999"), ("9999".into(), "ok".into()));
+        members.on(node, "dgt container rows deals big --private --raw contract > got; cmp got big.pdf").ok();
+    }
+    members.wait_counts(6, [0, 0, 0]);
+}
+
+#[test]
+fn the_last_copy_is_not_given_up_by_mistake() {
+    let mut members = Members::with_deals(4, "--holder m1.pub");
+    members.network.stop(1);
+    let put = members.on(0, "dgt container put deals id=D-1 note=x --key m0.priv --copies 2 --wait 3");
+    assert_says(&put.failed(1), "the rows are committed, but only 1 of 2 holders have confirmed");
+    let hand_over = "dgt container alter deals --owner m1.pub --key m0.priv";
+    assert_says(&members.on(0, hand_over).failed(1), "no holder that stays is known to have them all");
+    members.network.start_node(1);
+    members.wait_counts(1, [1, 0, 0]);
+    members.network.wait_ready();
+    members.on(0, hand_over).ok();
+    members.wait_counts(0, [0, 0, 0]);
+}

@@ -1,0 +1,110 @@
+//! What is erased leaves nothing in any file, and nothing else is erased.
+
+use std::os::unix::fs::PermissionsExt as _;
+
+use super::common::{MARKER, Members, STORE, marked_files};
+use crate::containers::common::{assert_says, now_ms};
+
+const PURGE: &str = "dgt private purge --home $DGT_HOME";
+
+#[test]
+fn a_deleted_value_is_in_no_file_and_no_new_set_and_an_old_set_does_not_bring_it_back() {
+    let mut members = Members::with_deals(4, "--holder m1.pub");
+    members.put("D-1", MARKER);
+    members.put("D-2", "kept");
+    members.wait_counts(1, [2, 0, 0]);
+    assert_says(&members.on(1, "dgt query --private 'SELECT * FROM deals ORDER BY note'").ok(), MARKER);
+    members.network.stop(1);
+    members.on(1, "dgt backup create old --home $DGT_HOME; dgt backup verify old").ok();
+    members.on(1, "dgt backup create public --no-private --home $DGT_HOME").ok();
+    let dump = format!("{STORE}.dump");
+    assert_eq!(marked_files(&members.file("old")), [dump.as_str()]);
+    assert_eq!(members.file("old").join(dump).metadata().unwrap().permissions().mode() & 0o777, 0o600);
+    assert_eq!(marked_files(&members.file("public")), [""; 0]);
+
+    members.network.start_node(1);
+    members.on(0, "dgt container delete deals D-1 --key m0.priv").ok();
+    members.network.wait_same_head();
+    for node in [0, 1] {
+        members.on(node, PURGE).ok();
+        assert_eq!(members.marked_files(node), [""; 0]);
+        assert_eq!(members.note(node, "D-2"), ("kept".into(), "ok".into()));
+    }
+    members.network.stop(1);
+    members.on(1, "dgt backup create new --since old --home $DGT_HOME").ok();
+    assert_eq!(marked_files(&members.file("new")), [""; 0]);
+
+    members.on(1, "rm -r $DGT_HOME/data; dgt backup restore old --home $DGT_HOME").ok();
+    assert_eq!(members.marked_files(1), [STORE]);
+    members.network.start_with(1, &[]);
+    members.wait_counts(1, [1, 0, 0]);
+    members.on(1, PURGE).ok();
+    assert_eq!(members.marked_files(1), [""; 0]);
+}
+
+#[test]
+fn a_replaced_or_expired_value_is_purged_without_a_command() {
+    let mut members = Members::with_deals(1, "");
+    members.network.stop(0);
+    members.on(0, "printf '[private]\\npurge_hours = 0\\n' >> $DGT_HOME/etc/dgt.toml").ok();
+    members.network.start_node(0);
+    members.network.wait_ready();
+    let wait_clean = |members: &Members| {
+        members.network.wait("no file has the value", || {
+            // Only a block makes time pass on the ledger.
+            members.put("tick", "tock");
+            let files = members.marked_files(0);
+            files.is_empty().then_some(()).ok_or(format!("{files:?}"))
+        });
+    };
+    members.put("D-1", MARKER);
+    assert_eq!(members.marked_files(0), [STORE]);
+    members.put("D-1", "corrected");
+    wait_clean(&members);
+
+    let columns = "at TIMESTAMP PRIMARY KEY, note STRING PRIVATE";
+    members.on(0, &format!("dgt container create visits '{columns}' --keep 1h --key m0.priv")).ok();
+    let at = (now_ms() - 3_600_000 + 8_000) / 1_000;
+    members
+        .on(
+            0,
+            &format!("dgt container put visits at=$(date -u -d @{at} +%FT%TZ) note={MARKER} --key m0.priv"),
+        )
+        .ok();
+    wait_clean(&members);
+    members.wait_counts(0, [2, 0, 0]);
+}
+
+#[test]
+fn neither_a_setting_nor_an_older_ledger_erases_a_value() {
+    let mut members = Members::with_deals(4, "--holder m1.pub");
+    members.network.stop(1);
+    members.on(1, "dgt backup create old --home $DGT_HOME").ok();
+    members.network.start_node(1);
+    members.put("D-1", MARKER);
+    members.wait_counts(1, [1, 0, 0]);
+    members.network.stop_all();
+
+    let restored = members.on(1, "dgt backup restore old --replace --home $DGT_HOME").ok();
+    assert_says(&restored, "private-01.lmdb was kept");
+    members.network.start_node(1);
+    members.network.wait("the store waits for the ledger", || {
+        let ran = members.on(1, PURGE);
+        ran.stderr.contains("nothing is erased or fetched").then_some(()).ok_or(ran.stderr)
+    });
+    members.network.stop(1);
+
+    // So that nobody could deliver the value again.
+    tests::lmdb::remove(&members.network.home(0).file(STORE));
+    let other = format!("DGT_PRIVATE_MEMBER={}", members.key(3).public_key());
+    members.network.run_under(1, vec!["env".into(), other.into()]);
+    members.network.start_all();
+    members.network.wait_ready();
+    members.network.wait_same_head();
+    assert_says(&members.on(1, "dgt container rows deals --private").failed(1), "belongs to the member");
+    members
+        .network
+        .wait("a purge", || Some(members.on(1, PURGE)).filter(|it| it.code == Some(0)).ok_or(String::new()));
+    members.wait_counts(1, [1, 0, 0]);
+    assert_eq!(members.marked_files(1), [STORE]);
+}

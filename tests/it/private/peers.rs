@@ -1,0 +1,118 @@
+//! Dishonest nodes, which have a validator's keys and speak on its links.
+
+use std::time::Duration;
+
+use dgt_client::Request;
+use ledger_types::Address;
+use tests::hostile::liar::Liar;
+use tests::hostile::link::{Ears, PRIVATE, say};
+use tests::testnet::PATIENCE;
+use tokio::io::AsyncReadExt as _;
+use tokio::runtime::Runtime;
+use txfamilies::container::{Payload, Value, Verb};
+
+use super::common::{MARKER, Members, sealed};
+use crate::containers::common::assert_says;
+
+const NOT_LISTED: [u8; 2] = [0, 2];
+const NO_BODY: [u8; 9] = [1, 0, 0, 0, 1, 0, 0, 0, 0];
+
+/// Asks the owner's node about one row of `deals` in the name of a node that is stopped.
+fn ask(members: &Members, liar: &Liar, is_for_report: bool, row: Address, body: &[u8]) -> Vec<u8> {
+    let container = members.definition(0, "deals");
+    let commitment = container.commitment_of(&row, body);
+    let (name, count) = (container.name.address(), 1u32.to_be_bytes());
+    let question = [&[is_for_report.into()][..], &[0; 8], &name.0, &count, &row.0, &commitment.0].concat();
+    let runtime = Runtime::new().unwrap();
+    let exchange = || async {
+        let (link, _ways) = liar.link(liar.doors[0], Ears::Open).await?;
+        let mut stream = link.open_way(PRIVATE).await?;
+        say(&mut stream, &question).await?;
+        let mut answer = vec![0; stream.read_u32().await? as usize];
+        stream.read_exact(&mut answer).await.map(|_| answer)
+    };
+    members.network.wait("an answer", || runtime.block_on(exchange()).map_err(|error| error.to_string()))
+}
+
+/// Keeps links to all nodes open until the runtime is dropped.
+fn linked(liar: Liar, ears: Ears) -> Runtime {
+    let (runtime, liar) = (Runtime::new().unwrap(), std::sync::Arc::new(liar));
+    for door in liar.doors.clone() {
+        let liar = liar.clone();
+        runtime.spawn(async move {
+            let mut life = tokio::time::interval(Duration::from_millis(200));
+            loop {
+                life.tick().await;
+                let Ok((_link, mut ways)) = liar.link(door, ears).await else { continue };
+                while say(&mut ways.consensus, &[]).await.is_ok() {
+                    life.tick().await;
+                }
+            }
+        });
+    }
+    runtime
+}
+
+#[test]
+fn a_node_gets_only_committed_bodies_and_only_while_a_holder_lists_it() {
+    let mut members = Members::with_deals(4, "");
+    members.network.stop(3);
+    let liar = Liar::instead_of(&members.network, 3);
+    let container = members.definition(0, "deals");
+    let [put, draft] = ["D-1", "D-2"].map(|id| sealed(&container, [(id.to_owned(), MARKER.to_owned())]));
+    members.client(0).commit_private(&members.sign(0, &put), &put.bodies, PATIENCE).unwrap();
+    let asked = |is_for_report| ask(&members, &liar, is_for_report, put.addresses[0], &put.bodies[0]);
+    assert_eq!([asked(false), asked(true)], [NOT_LISTED; 2]);
+
+    members.on(0, "dgt container alter deals --holder m3.pub --key m0.priv").ok();
+    assert!(asked(false).ends_with(&put.bodies[0]));
+    // The node stores the body, but the batch is rejected.
+    let failing = Payload::new("none".parse().unwrap(), Verb::Drop).transaction();
+    let batch = dgt_client::sign(&members.key(0), [draft.payload.transaction(), failing]).unwrap();
+    members.client(0).deliver(&Request::with_bodies(&[batch], &draft.bodies)).unwrap();
+    assert_eq!(ask(&members, &liar, false, draft.addresses[0], &draft.bodies[0]), NO_BODY);
+    assert_eq!(members.client(0).bodies("deals", &draft.addresses).unwrap(), [None]);
+
+    members.on(0, "dgt member set m3 --no-nodes --key m3.priv").ok();
+    assert_eq!(asked(false), NOT_LISTED);
+    assert_says(&members.network.stop(0), "refused private values to a node that no holder lists");
+}
+
+#[test]
+fn a_holder_that_never_answers_delays_no_row() {
+    let mut members = Members::with_deals(4, "--holder m1.pub --holder m3.pub");
+    members.network.stop(3);
+    let _silent = linked(Liar::instead_of(&members.network, 3), Ears::Open);
+    for row in 1..=4 {
+        members.put(&format!("D-{row}"), MARKER);
+        members.wait_counts(1, [row, 0, 0]);
+    }
+    let put = members.on(0, "dgt container put deals id=D-5 note=x --key m0.priv");
+    assert_says(&put.stderr, "not confirmed yet by m3");
+}
+
+#[test]
+fn a_forged_body_is_logged_and_one_of_the_wrong_type_is_invalid_everywhere() {
+    let mut members = Members::with_deals(4, "--holder m1.pub --holder m3.pub --writer m3.pub");
+    members.network.stop(3);
+    let container = members.definition(0, "deals");
+    // A salt, and a number where the note must be text.
+    const BODY: &[u8] = b"0123456789abcdef0123456789abcdef\x81\x07";
+    let _forger = linked(Liar::instead_of(&members.network, 3), Ears::Answering(BODY));
+    let withheld = sealed(&container, [("withheld".to_owned(), MARKER.to_owned())]);
+    let id = Value::Text("typed".to_owned());
+    let commitment = container.commitment_of(&container.row_address(std::slice::from_ref(&id)), BODY);
+    let Verb::Put(mut rows) = withheld.payload.verb else { panic!("a put") };
+    rows.push(vec![id, Value::Blob(commitment.0.to_vec())]);
+    let put = Payload::new(container.name.clone(), Verb::Put(rows)).transaction();
+    members.network.commit(0, &dgt_client::sign(&members.key(3), [put]).unwrap());
+    members.put("D-1", MARKER);
+    for node in [0, 1] {
+        members.wait_counts(node, [1, 1, 1]);
+        assert_eq!(members.note(node, "typed"), (serde_json::Value::Null, "invalid".into()));
+    }
+    let logs = members.network.stop(0) + &members.network.stop(1);
+    assert!(
+        logs.lines().any(|line| line.contains("do not match their commitments") && line.contains("c1-4"))
+    );
+}

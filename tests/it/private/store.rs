@@ -1,0 +1,124 @@
+//! The file of the private store: the stock tools, kills and damage. `DGT_PRIVATE_KILLS` sets how often the node is
+//! killed (default 5).
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc;
+use std::time::Duration;
+
+use tests::lmdb;
+
+use super::common::{MARKER, Members, STORE, sealed};
+use crate::consortium::number;
+use crate::containers::common::assert_says;
+use crate::membership::common::batch;
+
+#[test]
+#[ignore = "needs the LMDB tools"]
+fn the_stock_tools_dump_and_load_it() {
+    tests::tools::require("mdb_dump");
+    let mut members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    members.wait_counts(0, [1, 0, 0]);
+    members.network.stop(0);
+    let file = members.network.home(0).file(STORE);
+    let digests = members.on(0, "dgt digest $DGT_HOME/data").ok();
+    assert_says(&digests, STORE);
+    let dump = lmdb::dump(&file);
+    lmdb::remove(&file);
+    lmdb::load_new(&dump, &file);
+    assert_eq!(members.on(0, "dgt digest $DGT_HOME/data").ok(), digests);
+    assert_says(&members.on(0, "dgt verify $DGT_HOME/data").ok(), "private rows   1 ok");
+    members.network.start_node(0);
+    members.wait_counts(0, [1, 0, 0]);
+    assert_eq!(members.note(0, "D-1"), (MARKER.into(), "ok".into()));
+}
+
+#[test]
+fn a_backup_names_each_lmdb_file_that_it_leaves_out() {
+    let mut members = Members::start(1);
+    let create = |members: &Members, set: &str| {
+        let ran = members.on(0, &format!("touch $DGT_HOME/data/other.lmdb; dgt backup create {set}"));
+        assert_says(&ran.stderr, "other.lmdb is not one of the node's files");
+        ran.ok();
+    };
+    let settings = std::fs::read_to_string(members.network.home(0).path().join("etc/dgt.toml")).unwrap();
+    let admin = settings.split("[admin]").nth(1).unwrap().split('"').nth(1).unwrap();
+    create(&members, &format!("running --url http://{admin}"));
+    members.network.stop(0);
+    create(&members, "stopped --home $DGT_HOME");
+}
+
+#[test]
+#[ignore = "slow"]
+fn every_committed_row_has_its_body_after_kills_during_writes_and_purges() {
+    let mut members = Members::with_deals(1, "");
+    let (container, key) = (members.definition(0, "deals"), members.key(0));
+    let mut committed = Vec::new();
+    for kill in 0..number("DGT_PRIVATE_KILLS", 5) {
+        let (client, home) = (members.client(0), members.network.home(0).beside("net/dgt_clust/c1/dgt1"));
+        let (is_killed, (tell, written)) = (AtomicBool::new(false), mpsc::channel());
+        let goes_on = || !is_killed.load(Ordering::Relaxed);
+        std::thread::scope(|scope| {
+            scope.spawn(|| {
+                for row in (0..).take_while(|_| goes_on()) {
+                    // The second row is replaced each time, so that there is something to purge.
+                    let id = format!("D-{kill}-{row}");
+                    let put =
+                        sealed(&container, [(id.clone(), id.repeat(500)), ("last".to_owned(), id.clone())]);
+                    let batch = dgt_client::sign(&key, [put.payload.transaction()]).unwrap();
+                    if client.commit_private(&batch, &put.bodies, Duration::from_secs(1)).is_ok() {
+                        tell.send(id).unwrap();
+                    }
+                }
+            });
+            scope.spawn(|| {
+                while goes_on() {
+                    home.dgt(["private", "purge", "--home", home.path().to_str().unwrap()]);
+                }
+            });
+            committed.extend(written.iter().take(3 + (kill * 7 % 20) as usize));
+            members.network.kill(0);
+            is_killed.store(true, Ordering::Relaxed);
+        });
+        committed.extend(written.try_iter());
+        members.network.start_node(0);
+        members.network.wait_ready();
+        members.network.wait("the store is open", || {
+            members.client(0).private_row("deals", "last").map_err(|it| it.to_string())
+        });
+    }
+    let rows = Vec::from_iter(members.client(0).private_rows("deals").map(|row| row.unwrap().values));
+    assert!(rows.iter().all(|values| values[4] == "ok"));
+    for id in &committed {
+        assert!(rows.iter().any(|values| values[0] == **id && values[2] == *id.repeat(500)), "{id}");
+    }
+    members.network.stop(0);
+    members.on(0, "dgt verify $DGT_HOME/data").ok();
+    println!("{} committed rows have their bodies", committed.len());
+}
+
+#[test]
+fn a_node_with_a_damaged_store_keeps_voting() {
+    let mut members = Members::with_deals(4, "--holder m1.pub");
+    members.put("D-1", MARKER);
+    members.wait_counts(1, [1, 0, 0]);
+    // Without the fourth node, each block needs the vote of the damaged one.
+    members.network.stop(3);
+    members.network.stop(1);
+    let file = members.network.home(1).file(STORE);
+    let whole = std::fs::read(&file).unwrap();
+    let pages = [&whole[..8_192], &vec![0xa5; whole.len() - 8_192]].concat();
+    for (name, damaged) in [("pages", &pages[..]), ("end", &whole[..8_192]), ("text", b"no database")] {
+        std::fs::write(&file, damaged).unwrap();
+        members.network.start_node(1);
+        members.network.wait_ready();
+        members.network.commit(1, &batch(name));
+        let put = members.on(1, "dgt container put deals id=D-2 note=x --key m0.priv --wait 2");
+        assert_says(&put.failed(1), STORE);
+        members.network.stop(1);
+        assert_eq!(std::fs::read(&file).unwrap(), damaged, "it may have the only copy of a value");
+    }
+    lmdb::remove(&file);
+    members.network.start_node(1);
+    members.wait_counts(1, [1, 0, 0]);
+}

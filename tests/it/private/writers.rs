@@ -1,0 +1,84 @@
+//! Dishonest writers and owners.
+
+use dgt_client::{Request, SealedPut};
+use tests::testnet::PATIENCE;
+use txfamilies::container::{Payload, Value, Verb};
+
+use super::common::{MARKER, Members, sealed};
+use crate::containers::common::assert_says;
+
+fn one(members: &Members, id: &str) -> SealedPut {
+    sealed(&members.definition(0, "deals"), [(id.to_owned(), MARKER.to_owned())])
+}
+
+#[test]
+fn a_withheld_body_delays_no_other_row() {
+    let members = Members::with_deals(4, "--holder m1.pub");
+    members.network.commit(0, &members.sign(0, &one(&members, "withheld")));
+    members.put("D-1", MARKER);
+    for node in [0, 1] {
+        members.wait_counts(node, [1, 1, 0]);
+        assert_eq!(members.note(node, "withheld"), (serde_json::Value::Null, "missing".into()));
+    }
+    let asked = members.on(1, "dgt query --private -F csv 'SELECT count(note) FROM deals'");
+    assert_says(&asked.stderr, "missing");
+    assert!(asked.ok().ends_with("\n1\n"));
+    assert_says(&members.on(1, "dgt container export deals --private").failed(1), "missing");
+    let metrics = members.network.client(1).try_get("/metrics").unwrap().text;
+    assert_says(&metrics, "dgt_private_rows{status=\"missing\"} 1");
+}
+
+#[test]
+fn a_node_takes_only_bodies_that_it_has_checked() {
+    let members = Members::with_deals(1, "");
+    let refused = |signer, put: &SealedPut, words| {
+        let request = Request::with_bodies(&[members.sign(signer, put)], &put.bodies);
+        let error = members.client(0).deliver(&request).unwrap_err().to_string();
+        assert_says(&error, words);
+    };
+    let (good, other) = (one(&members, "D-1"), one(&members, "D-2"));
+    let with = |payload| SealedPut { payload, ..good.clone() };
+    refused(0, &SealedPut { bodies: other.bodies.clone(), ..good.clone() }, "does not match the commitment");
+    refused(
+        0,
+        &SealedPut { bodies: vec![good.bodies[0].clone(); 2], ..good.clone() },
+        "more bodies than rows",
+    );
+    refused(0, &with(Payload { until_ms: None, ..good.payload.clone() }), "Until must be set");
+    refused(0, &with(Payload { until_ms: Some(u64::MAX >> 8), ..good.payload.clone() }), "at most an hour");
+    refused(0, &with(Payload { of: None, ..good.payload.clone() }), "Of must be");
+    members.on(0, "dgt keygen m9 --key-dir .").ok();
+    refused(9, &good, "is not a writer");
+    assert_eq!(members.marked_files(0), [""; 0]);
+}
+
+#[test]
+fn a_copied_commitment_gets_no_body() {
+    let members = Members::with_deals(4, "");
+    members.create("bait", 3, "--holder m0.pub");
+    let put = one(&members, "D-1");
+    members.client(0).commit_private(&members.sign(0, &put), &put.bodies, PATIENCE).unwrap();
+    let Verb::Put(rows) = put.payload.verb else { panic!("a put") };
+    assert!(matches!(&rows[0][1], Value::Blob(commitment) if commitment.len() == 32));
+    let copy = Payload::new("bait".parse().unwrap(), Verb::Put(rows)).transaction();
+    members.network.commit(3, &dgt_client::sign(&members.key(3), [copy]).unwrap());
+    members.wait_counts(0, [1, 1, 0]);
+
+    // Once this row has arrived, the fourth node has asked for the older one, too.
+    members.on(3, "dgt container alter bait --writer m0.pub --key m3.priv").ok();
+    members.network.wait_same_head();
+    members.on(0, "dgt container put bait id=D-2 note=harmless --key m0.priv --copies 2").ok();
+    members.wait_counts(3, [1, 1, 0]);
+    assert_eq!(members.marked_files(3), [""; 0]);
+}
+
+#[test]
+fn the_name_of_a_dropped_container_stays_taken() {
+    let members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    members.on(0, "dgt container drop deals --key m0.priv").ok();
+    members.wait_counts(0, [0, 0, 0]);
+    let again =
+        members.on(0, "dgt container create deals 'id STRING PRIMARY KEY, note STRING' --key m0.priv");
+    assert_says(&again.failed(1), "its name cannot be used again");
+}
