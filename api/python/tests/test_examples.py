@@ -57,5 +57,7 @@ def test_the_readme(node, key, tmp_path, monkeypatch):
     node.fund(dgt.account_of(key.public), 20)
     monkeypatch.chdir(tmp_path)
     blocks = re.findall(r"```python\n(.*?)```", (PACKAGE / "README.md").read_text(), re.DOTALL)
+    # test_private.py runs that one, on a holder's node.
+    blocks = [block for block in blocks if "private=True" not in block]
     assert blocks
     exec("".join(blocks).replace("http://127.0.0.1:8108", node.url), {})

@@ -18,7 +18,7 @@ from ._failover import Failover
 from ._http import Deadline, Node, Passing, Token
 from ._keys import Key
 from ._simulation import Simulation, simulation_of
-from ._transactions import ADDRESS, ID, PREFIX, PUBLIC_KEY, Batch, Transaction, checked, listed
+from ._transactions import ADDRESS, ID, PREFIX, PUBLIC_KEY, Batch, Transaction, checked, listed, post_of
 from ._values import Value, to_parameter, to_query
 
 _HEAD_NOT_FOUND, _BATCH_NOT_FOUND, _STATE_NOT_FOUND = 50, 71, 75
@@ -30,11 +30,15 @@ _MOST_DECLARED = 1000
 
 @dataclass(frozen=True)
 class Result:
-    """The answer to a query, as of the block at `height`. Decimals, times, blobs and huge integers are text."""
+    """The answer to a query, as of the block at `height`. Decimals, times, blobs and huge integers are text.
+
+    `unreadable_rows` counts the rows that a private query read whose private values are missing or invalid.
+    """
 
     columns: list[str]
     rows: list[tuple[Any, ...]]
     height: int
+    unreadable_rows: int = 0
 
 
 class Client:
@@ -75,7 +79,7 @@ class Client:
 
         Raises `Rejected` or `NodeError` if the batch was refused, and `OutcomeUnknown` after any other failure.
         """
-        body = ("application/octet-stream", batch.encode())
+        path, content = post_of(batch)
         attempts = 0
         refusal: NodeError | None = None
 
@@ -83,7 +87,7 @@ class Client:
             nonlocal attempts, refusal
             attempts += 1
             try:
-                node.ask(deadline, "/batches", {}, body)
+                node.ask(deadline, path, {}, ("application/octet-stream", content))
             except NodeError as error:
                 # After an earlier post, or from a proxy, a refusal does not show that no node has the batch.
                 if attempts == 1 and error.code is not None:
@@ -210,8 +214,8 @@ class Client:
             raise ValueError("`after` must be the height of a block")
         return follow(self._nodes, {"address": ",".join(selected)} if selected and all(selected) else {}, after)
 
-    def query(self, sql: str, parameters: Sequence[Value] = ()) -> Result:
-        """Runs a SELECT on the containers, with a parameter for each `?`."""
+    def query(self, sql: str, parameters: Sequence[Value] = (), *, private: bool = False) -> Result:
+        """Runs a SELECT on the containers, with a parameter for each `?`. `private` adds the private columns."""
         if isinstance(parameters, str | bytes) or not isinstance(parameters, Sequence):
             raise TypeError("the parameters must be a list or a tuple")
         body = json.dumps({"sql": sql, "parameters": [to_parameter(value) for value in parameters]}).encode()
@@ -219,9 +223,10 @@ class Client:
         lowest, _ = self._newest
 
         def attempt(node: Node, deadline: Deadline) -> Result:
-            answer = node.ask(deadline, "/query", {}, ("application/json", body))
+            answer = node.ask(deadline, "/query", {"private": "true"} if private else {}, ("application/json", body))
             with reading_answer():
-                result = Result(answer["columns"], [tuple(row) for row in answer["rows"]], int(answer["height"]))
+                rows = [tuple(row) for row in answer["rows"]]
+                result = Result(answer["columns"], rows, int(answer["height"]), int(answer.get("unreadable_rows", 0)))
             if result.height < lowest:
                 raise Passing(f"it is at block {result.height}, and not yet at {lowest}")
             return result

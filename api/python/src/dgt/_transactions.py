@@ -13,6 +13,7 @@ ID = ("[0-9a-f]{128}", "an id of 128 lower-case hex characters")
 ADDRESS = ("[0-9a-f]{70}", "an address of 70 lower-case hex characters")
 PUBLIC_KEY = ("(0[23])?[0-9a-f]{64}", "a public key of 64 or 66 lower-case hex characters")
 PREFIX = ("([0-9a-f]{2}){0,35}", "an address or its beginning, in pairs of lower-case hex characters")
+_BODIES_FIELD = 15
 
 
 def checked(text: str, form: tuple[str, str]) -> str:
@@ -88,11 +89,15 @@ class Transaction:
 
 @dataclass(frozen=True)
 class Batch:
-    """Signed transactions that take effect together or not at all. However often it is posted, it commits once."""
+    """Signed transactions that take effect together or not at all. However often it is posted, it commits once.
+
+    `bodies` has the private values of the rows that it puts. They are not signed, and not part of `encode`.
+    """
 
     id: str
     header: bytes = field(repr=False)
     transactions: tuple[Transaction, ...] = field(repr=False)
+    bodies: tuple[bytes, ...] = field(default=(), repr=False)
 
     @classmethod
     def sign(cls, key: Key, transactions: Iterable[Transaction]) -> "Batch":
@@ -109,6 +114,11 @@ class Batch:
         """A protobuf `BatchList` with this batch, for `POST /batches` or `dgt batch submit`. Lists can be joined."""
         transactions = _repeated(3, (member.encode() for member in self.transactions))
         return _single(1, _single(1, self.header) + _single(2, self.id) + transactions)
+
+
+def post_of(batch: Batch) -> tuple[str, bytes]:
+    """The route that takes a batch, and the bytes to post there."""
+    return "/private/batches" if batch.bodies else "/batches", batch.encode() + _repeated(_BODIES_FIELD, batch.bodies)
 
 
 def _single(number: int, value: str | bytes) -> bytes:

@@ -1,0 +1,155 @@
+import itertools
+import pickle
+import re
+from datetime import date
+from pathlib import Path
+
+import cbor2
+import pytest
+from conftest import Relay, run_dgt, started
+from test_containers import EXTREMES, column_name
+
+import dgt
+
+MEMBER = dgt.Key.generate()
+DEALS = [dgt.Column("price", "LONG", private=True), dgt.Column("id", "STRING"), dgt.Column("note", "STRING")]
+
+
+@pytest.fixture(scope="module")
+def node(tmp_path_factory):
+    """A network of one node, which holds the private values of `MEMBER`."""
+    with started(tmp_path_factory.mktemp("holder"), "--set", f"private.member={MEMBER.public}") as node:
+        MEMBER.save(node.folder / "member.priv")
+        node.run("member", "set", "alpha", "--node", "home/keys/net.pub", "--key", "member.priv")
+        node.token = run_dgt(node.folder, "client", "add", "teller", "--role", "write", "--private", "--home", "home")
+        yield node
+
+
+@pytest.fixture
+def client(node):
+    return dgt.Client(node.url, token=node.token)
+
+
+@pytest.fixture
+def deals(client, key, name):
+    deals = dgt.Container(client, name, key)
+    deals.create(DEALS, ["id"], holders=[MEMBER.public])
+    return deals
+
+
+def test_private_values_are_read_only_on_request(client, deals, key, name):
+    definition = deals.definition()
+    assert [column.name for column in definition.columns] == ["id", "note", "commitment"]
+    assert (definition.private_columns, set(definition.holders)) == ((DEALS[0],), {key.public, MEMBER.public})
+
+    deals.put([{"id": "D-17", "PRICE": 950_000, "note": "open"}, {"id": "D-18"}])
+    public = deals.get("D-17")
+    assert list(public) == ["id", "note", "commitment"]
+    assert deals.get("D-17", private=True) == public | {"price": 950_000, "_private": "ok"}
+    assert [row["price"] for row in deals.rows(reverse=True, private=True)] == [None, 950_000]
+    result = client.query(f"SELECT id, _private FROM {name} WHERE price = ?", [950_000], private=True)
+    assert (result.rows, result.unreadable_rows) == ([("D-17", "ok")], 0)
+    with pytest.raises(dgt.NodeError, match="price"):
+        client.query(f"SELECT price FROM {name}")
+    deals.delete(["D-17"])
+    assert deals.get("D-17", private=True) is None
+
+
+def test_all_types_come_back_unchanged(client, name):
+    table = dgt.Container(client, name, MEMBER)
+    table.create(
+        [dgt.Column("id", "LONG"), *(dgt.Column(column_name(it), it, private=True) for it in EXTREMES)], ["id"]
+    )
+    rows = [{"id": id} | {column_name(kind): pair[id] for kind, pair in EXTREMES.items()} for id in (0, 1)]
+    table.put(rows)
+    assert [{name: row[name] for name in rows[0]} for row in table.rows(private=True)] == rows
+
+
+@pytest.mark.parametrize(
+    ("kind", "firsts"),
+    [
+        ("STRING", ["", "a", "abcdefg日本語"]),
+        ("LONG", [-(2**63), -1, 0, 24, 2**63 - 1]),
+        ("TIMESTAMP", [date(1969, 12, 31), date(2024, 1, 1)]),
+    ],
+)
+def test_commitments_fit_any_key_under_a_reused_name(client, name, kind, firsts):
+    table = dgt.Container(client, name, MEMBER)
+    table.create([dgt.Column("id", "LONG")], ["id"])
+    table.drop()
+    table.create([*DEALS, dgt.Column("first", kind)], ["first", "id"])
+    table.put({"first": first, "id": "x", "price": price} for price, first in enumerate(firsts))
+    assert [row["price"] for row in table.rows(private=True)] == list(range(len(firsts)))
+
+
+def test_many_rows_and_a_large_one(client, name):
+    table = dgt.Container(client, name, MEMBER)
+    table.create([dgt.Column("id", "LONG"), dgt.Column("scan", "BLOB", private=True)], ["id"])
+    scans = [bytes(3 << 20), *(id.to_bytes(2, "big") for id in range(2100))]
+    table.put({"id": id, "scan": scan} for id, scan in enumerate(scans))
+    assert [row["scan"] for row in table.rows(private=True)] == scans
+    with pytest.raises(dgt.NodeError, match="at most"):
+        table.put([{"id": 0, "scan": bytes(4 << 20)}])
+
+
+def test_a_row_is_put_back_only_with_its_private_values(deals):
+    deals.put([{"id": "a", "price": 1}])
+    old = deals.get("a", private=True)
+    for row in (deals.get("a"), old | {"price": None, "_private": "missing"}):
+        with pytest.raises(ValueError, match="without its private values"):
+            deals.put([row])
+    with pytest.raises(ValueError, match="key"):
+        deals.put([{"price": 1}])
+    deals.put([old | {"note": "seen"}])
+    new = deals.get("a", private=True)
+    assert (new["price"], new["note"]) == (1, "seen")
+    assert new["commitment"] != old["commitment"]
+
+
+def test_a_retry_posts_the_same_bytes(node, client, proxy, deals, key, name):
+    proxy.faults["/private"] = itertools.repeat(lambda request: request.reply(503))
+    with pytest.raises(dgt.OutcomeUnknown) as unknown:
+        dgt.Container(dgt.Client(proxy.url, token=node.token, timeout=2), name, key).put([{"id": "a", "price": 7}])
+    batch = pickle.loads(pickle.dumps(unknown.value)).batch
+    [body] = batch.bodies
+    assert body not in batch.encode()
+    assert repr(body) not in repr(unknown.value)
+
+    proxy.faults["/private"] = iter([Relay.lose_answer])
+    for _ in range(2):
+        dgt.Client(proxy.url, token=node.token).submit(batch)
+    posts = [(request.path, request.body) for request in proxy.requests if request.command == "POST"]
+    assert len(posts) > 3
+    assert set(posts) == {("/private/batches", posts[0][1])}
+    assert deals.get("a", private=True)["price"] == 7
+
+
+def test_a_row_without_its_body_is_missing(client, deals, key, name):
+    verb = {"Verb": "put", "Name": name, "Rows": [["a", None, bytes(32)]]}
+    client.call(key, "container", "1.0", cbor2.dumps(verb))
+    row = deals.get("a", private=True)
+    assert (row["price"], row["_private"]) == (None, "missing")
+    result = client.query(f"SELECT price FROM {name}", private=True)
+    assert (result.rows, result.unreadable_rows) == ([(None,)], 1)
+
+
+def test_private_values_need_the_right_and_a_holder(node, client, deals, key, name):
+    anonymous = dgt.Container(dgt.Client(node.url), name, key)
+    foreign = dgt.Container(client, f"{name}_foreign", key)
+    foreign.create(DEALS, ["id"])
+    for table, status in [(anonymous, 401), (foreign, 403)]:
+        with pytest.raises(dgt.NodeError, match=f"HTTP {status}"):
+            table.put([{"id": "a", "price": 1}])
+        with pytest.raises(dgt.NodeError, match=f"HTTP {status}"):
+            table.get("a", private=True)
+        assert list(table.rows()) == []
+    with pytest.raises(dgt.Rejected, match="needs a private column"):
+        dgt.Container(client, f"{name}_public", key).create(DEALS[1:], ["id"], holders=[MEMBER.public])
+
+
+def test_the_readme(node, key, capsys):
+    blocks = re.findall(r"```python\n(.*?)```", (Path(__file__).parents[1] / "README.md").read_text(), re.DOTALL)
+    [block] = (block for block in blocks if "private=True" in block)
+    given = {"dgt": dgt, "key": key, "token": node.token, "beta_public_key": MEMBER.public}
+    exec(block.replace("http://127.0.0.1:8108", node.url), given)
+    assert capsys.readouterr().out == "950000\n[(950000,)]\n"
