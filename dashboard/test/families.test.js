@@ -1,11 +1,12 @@
 // Tests what the page makes of transactions: with the legacy client's recorded payloads, and with hostile names.
 
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { toHex } from '../web/codec/bytes.js';
 import { indented } from '../web/codec/json.js';
-import { movementOf, payloadFields } from '../web/families/all.js';
+import { addressesOf, describePayload, describeState, movementOf, payloadFields } from '../web/families/all.js';
 import { accountOf } from '../web/families/dec.js';
 import { outcomeOf } from '../web/families/outcome.js';
 import { readDeeds } from '../web/node/deeds.js';
@@ -40,6 +41,17 @@ test('a vote that changes no setting is not shown as done', () => {
   const proposals = 'sawtooth.settings.vote.proposals';
   assert.equal(outcomeOf(updates(proposals)).label, 'vote counted, nothing changed');
   assert.equal(outcomeOf(updates('example.fee', proposals)).label, 'done');
+});
+
+test('the record of a member is decoded, and found by its key', () => {
+  const text = it => `${String.fromCharCode(0x60 + it.length)}${it}`;
+  const record = name =>
+    btoa(`\xa3${text('Key')}${text('02ab')}${text('Name')}${text(name)}${text('Nodes')}\x81${text('cd')}`);
+  assert.equal(describePayload('dgt_member', record('alpha')), 'member alpha lists 1 node');
+  assert.equal(describePayload('dgt_member', record('a lists <b>')), 'member "a lists <b>" lists 1 node');
+  const address = `00d001${createHash('sha256').update('02ab').digest('hex')}`;
+  assert.ok(addressesOf('02ab').includes(address));
+  assert.deepEqual(describeState({ address, data: record('alpha') }), { name: 'alpha', value: 'key 02ab, 1 node\ncd' });
 });
 
 test('a name cannot pose as an account, a pool or another name', () => {

@@ -8,12 +8,13 @@ import { code, sabre } from './contracts.js';
 import { dec } from './dec.js';
 import { identity } from './identity.js';
 import { intkey } from './intkey.js';
+import { member } from './member.js';
 import { settings } from './settings.js';
 import { topology } from './topology.js';
 import { xcert } from './xcert.js';
 import { xo } from './xo.js';
 
-const FAMILIES = [settings, dec, container, bgt, intkey, xo, identity, xcert, topology, code, sabre];
+const FAMILIES = [settings, dec, container, bgt, intkey, xo, identity, xcert, topology, member, code, sabre];
 
 /** @param {string} name */
 export const familyOf = name => FAMILIES.find(it => it.names.includes(name));

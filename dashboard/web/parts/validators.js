@@ -18,6 +18,8 @@ export function validatorTable(node, validators, views) {
     const peer = node.links.find(link => link.validator === it.validator);
     return { ...it, peer, vitals: it.validator === node.name ? node : peer };
   });
+  /** @type {Column<Validator>[]} */
+  const member = node.members ? [[labels.member, it => membersOf(node, it)]] : [];
   return [
     table(rows, [
       [
@@ -30,6 +32,7 @@ export function validatorTable(node, validators, views) {
       [labels.version, ({ vitals }) => (vitals?.version ? visible(vitals.version) : words.unknown)],
       [labels.uptime, ({ vitals }) => uptime(vitals?.uptime_seconds), 'number'],
       [labels.freeDisk, ({ vitals }) => freeDisk(vitals?.disk_free_bytes), 'number'],
+      ...member,
       [labels.cluster, it => visible(it.cluster)],
       [labels.role, it => roleOf(node, it)],
       [labels.link, ({ peer, validator }) => (peer ? linkState(peer) : validator === node.name ? words.self : '–')],
@@ -51,9 +54,20 @@ export function validatorTable(node, validators, views) {
     note(
       fill(words.columns, LAG_TOLERANCE_BLOCKS, duration(CLOCK_TOLERANCE_MS)),
       ended.length > 0 && fill(words.missed, ended.length),
+      node.members && words.members,
     ),
     !node.following && node.offenders.length === 0 && el('p', {}, words.noOffenders),
   ];
+}
+
+/**
+ * Several members can list the same validator, or choose the same name. Only their keys tell them apart.
+ * @type {(node: NodeStatus, validator: Validator) => Content}
+ */
+function membersOf({ members = [] }, { name }) {
+  const found = members.filter(it => it.validators.includes(name));
+  const links = found.map((it, index) => [index > 0 && ', ', link(href('search', it.key), visible(it.name))]);
+  return links.length > 0 ? links : '–';
 }
 
 /** @type {(seconds: number | null | undefined) => string} */

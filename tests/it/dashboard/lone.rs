@@ -226,3 +226,15 @@ fn policies_roles_and_certificates_are_decoded_and_found_by_name() {
     browser.search("transactor.batch_signer").see("policy staff role transactor.batch_signer: policy staff");
     browser.search(&signer()).click(&format!("{}:", signer())).see("-----BEGIN add the certificate of");
 }
+
+#[test]
+#[ignore = "needs Chromium"]
+fn the_network_page_shows_which_member_runs_a_validator() {
+    let (mut browser, lone) = Lone::start();
+    let name = lone.node.client().get("/status")["data"]["node"]["name"].as_str().unwrap().to_owned();
+    let key = lone.home.path().join("keys/admin.priv");
+    lone.dgt(&format!("member set alpha --node {name} --key {}", key.display())).ok();
+    browser
+        .click("Network")
+        .until("document.querySelector('td[data-label=Member] a')?.textContent === 'alpha'");
+}

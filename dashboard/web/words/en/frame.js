@@ -30,6 +30,7 @@ export const labels = {
   kind: 'Kind',
   leader: 'Leader',
   link: 'Link',
+  member: 'Member',
   missed: 'Missed',
   money: 'Money',
   name: 'Name',

@@ -108,6 +108,13 @@ export const families = {
     item: 'an item of {0}, owned by {1}',
     burnt: 'a burnt item of {0}',
   },
+  member: {
+    title: 'Members',
+    set: 'member {0} lists {1}',
+    record: 'key {0}, {1}',
+    one: '1 node',
+    many: '{0} nodes',
+  },
   topology: {
     ready: 'ready for change {0}',
     rotate: 'change the vote key to {1}',

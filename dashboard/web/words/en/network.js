@@ -73,6 +73,7 @@ export const network = {
   byzantine: 'Byzantine',
   columns:
     'Behind: lag in blocks, reported once a second; up to {0} is normal. Clock: offset from this node’s clock; up to {1} either way is normal.',
+  members: ' Member: who says that it runs the validator.',
   missed: ' Missed: views in which it did not vote, out of the last {0}.',
   noOffenders: 'No validator is known to be Byzantine.',
 };

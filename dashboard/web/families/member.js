@@ -1,0 +1,30 @@
+// The dgt_member family: each member's name, and the net keys of its nodes.
+
+import { decodeCbor } from '../codec/cbor.js';
+import { families as words } from '../words/en.js';
+import { fill } from '../words/format.js';
+import { sentence, shortHash } from './common.js';
+
+const namespace = '00d001';
+
+/** @type {(nodes: string[]) => string} */
+const count = ({ length }) => fill(length === 1 ? words.member.one : words.member.many, length);
+
+/** @type {Family} */
+export const member = {
+  names: ['dgt_member'],
+  payload(bytes) {
+    const { Name, Nodes } = decodeCbor(bytes);
+    return fill(words.member.set, sentence('{0}', Name), count(Nodes));
+  },
+  fields: decodeCbor,
+  state: {
+    namespace,
+    title: words.member.title,
+    entries(bytes) {
+      const { Key, Name, Nodes } = decodeCbor(bytes);
+      return [[Name, [fill(words.member.record, Key, count(Nodes)), ...Nodes].join('\n')]];
+    },
+    addresses: key => [namespace + shortHash(key, 64)],
+  },
+};
