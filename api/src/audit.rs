@@ -3,7 +3,9 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
+use std::num::NonZeroU64;
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::Router;
 use axum::extract::{ConnectInfo, Request, State};
@@ -19,6 +21,9 @@ use crate::private::requests::is_private;
 
 /// Text from a client is truncated to this many bytes.
 const TEXT_BYTES: usize = 1024;
+/// How many private requests of unknown clients get a line of their own in one `STRANGERS_PERIOD`.
+const STRANGERS: u32 = 60;
+const STRANGERS_PERIOD: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "UPPERCASE")]
@@ -60,6 +65,9 @@ pub struct AuditEvent {
     /// `None` if the connection ended before there was a response.
     status: Option<u16>,
     ms: u128,
+    /// The private requests of unknown clients that got no line since the last line about a private request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    omitted: Option<NonZeroU64>,
     #[serde(flatten)]
     fields: HandlerFields,
 }
@@ -124,13 +132,47 @@ impl AuditNote {
     }
 }
 
+/// Private requests are always audited, and anybody can send one. So that this cannot fill the disk, those of unknown
+/// clients are only counted once there are many.
+#[derive(Default)]
+struct Strangers {
+    period_began: Option<Instant>,
+    recorded: u32,
+    omitted: u64,
+}
+
+impl Strangers {
+    /// Whether the event gets a line. If so, it takes the count along.
+    fn admit(&mut self, event: &mut AuditEvent, now: Instant) -> bool {
+        if event.fields.client.is_none() {
+            if self.period_began.is_none_or(|began| now - began >= STRANGERS_PERIOD) {
+                (self.period_began, self.recorded) = (Some(now), 0);
+            }
+            if self.recorded == STRANGERS {
+                self.omitted += 1;
+                return false;
+            }
+            self.recorded += 1;
+        }
+        event.omitted = NonZeroU64::new(std::mem::take(&mut self.omitted));
+        true
+    }
+}
+
+#[derive(Clone)]
+struct Observer {
+    port: AuditedPort,
+    sink: Arc<dyn AuditSink>,
+    strangers: Arc<Mutex<Strangers>>,
+}
+
 /// Reports a router's requests to the audit log.
 pub fn audited(router: Router, port: AuditedPort, sink: Arc<dyn AuditSink>) -> Router {
-    router.layer(from_fn_with_state((port, sink), observe))
+    router.layer(from_fn_with_state(Observer { port, sink, strangers: Arc::default() }, observe))
 }
 
 async fn observe(
-    State((port, sink)): State<(AuditedPort, Arc<dyn AuditSink>)>,
+    State(Observer { port, sink, strangers }): State<Observer>,
     mut request: Request,
     next: Next,
 ) -> Response {
@@ -140,8 +182,9 @@ async fn observe(
     if !is_wanted && !sink.is_enabled(AuditCategory::Connect) {
         return next.run(request).await;
     }
+    let is_limited = category == Some(AuditCategory::Private) && !sink.is_enabled(AuditCategory::Connect);
     let mut pending = PendingEvent::begin(sink, category.unwrap_or(AuditCategory::Connect), &request);
-    pending.is_wanted = is_wanted;
+    (pending.is_wanted, pending.strangers) = (is_wanted, is_limited.then_some(strangers));
     request.extensions_mut().insert(pending.note.clone());
     let response = next.run(request).await;
     pending.event.status = Some(response.status().as_u16());
@@ -188,6 +231,7 @@ struct PendingEvent {
     note: AuditNote,
     began: Instant,
     is_wanted: bool,
+    strangers: Option<Arc<Mutex<Strangers>>>,
 }
 
 impl PendingEvent {
@@ -210,17 +254,20 @@ impl PendingEvent {
             path: truncated(path),
             status: None,
             ms: 0,
+            omitted: None,
             fields: HandlerFields::default(),
         };
-        Self { sink, event, note: AuditNote(Some(Arc::default())), began: Instant::now(), is_wanted: true }
+        let note = AuditNote(Some(Arc::default()));
+        Self { sink, event, note, began: Instant::now(), is_wanted: true, strangers: None }
     }
 }
 
 impl Drop for PendingEvent {
     fn drop(&mut self) {
-        let Self { sink, event, note, began, is_wanted } = self;
+        let Self { sink, event, note, began, is_wanted, strangers } = self;
         event.ms = began.elapsed().as_millis();
         note.update(|fields| event.fields = std::mem::take(fields));
+        *is_wanted &= strangers.as_ref().is_none_or(|it| it.lock().admit(event, Instant::now()));
         // Successful requests to this route are not recorded, because a progress bar polls it several times a second.
         if *is_wanted && (event.path.as_str(), event.status) != ("/backup_progress", Some(200)) {
             sink.record(event);
@@ -256,5 +303,15 @@ mod tests {
         drop(pending);
         let event = sink.lock();
         assert_eq!((&event["sql"], &event["status"]), (&json!("€".repeat(341)), &Value::Null));
+    }
+
+    #[test]
+    fn strangers_get_lines_again_in_the_next_period() {
+        let sink = Arc::new(Mutex::new(Value::Null));
+        let event = &mut PendingEvent::begin(sink, AuditCategory::Private, &Request::default()).event;
+        let (mut strangers, began) = (Strangers::default(), Instant::now());
+        assert_eq!((0..100).filter(|_| strangers.admit(event, began)).count(), 60);
+        assert!(strangers.admit(event, began + STRANGERS_PERIOD));
+        assert_eq!(json!(event)["omitted"], 40);
     }
 }

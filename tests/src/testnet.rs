@@ -158,6 +158,11 @@ impl Testnet {
         self.node(index).client()
     }
 
+    /// Waits until a node logs a warning with these words.
+    pub fn await_warning(&mut self, index: usize, words: &str) {
+        self.seats[index].node.as_mut().expect("the node should be running").await_warning(words);
+    }
+
     fn node(&self, index: usize) -> &Node {
         self.seats[index].node.as_ref().unwrap_or_else(|| panic!("{} is not running", self.name(index)))
     }

@@ -18,7 +18,8 @@ pub(crate) struct PrivateAccess<'a> {
 
 impl<'a> PrivateAccess<'a> {
     pub(crate) fn of(api: &'a ApiState, call: &Call) -> ApiResult<Self> {
-        let no_member = || PrivateError::NotHolder("it has no setting private.member".to_owned());
+        let no_member =
+            || PrivateError::NotHolder("it was started without the setting private.member".to_owned());
         let store = api.private.as_deref().ok_or_else(no_member)?;
         let member = store.member()?;
         // The login has refused such a request already. This holds even if a route escapes `is_private`.

@@ -27,7 +27,10 @@ pub(super) fn member_key(text: &str) -> Result<PublicKey> {
         }
         Err(_) => bail!("{text:?} is neither a public key nor a file; `dgt member list` shows the keys"),
     };
-    ensure!(key.has_private_key(), "{key} cannot be anybody's public key; is it mistyped?");
+    ensure!(
+        key.has_private_key(),
+        "{text} cannot be anybody's public key; is it mistyped, or a private key?"
+    );
     Ok(key)
 }
 

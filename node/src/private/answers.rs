@@ -109,6 +109,8 @@ fn bodies(
         for row in &question.rows {
             let is_current = chain.row(container, row.address)? == Some(*row);
             let body = is_current.then(|| view.get(&version_key(BODY, row))).transpose()?.flatten();
+            // After a rollback, it may be the body of an undone container with the same name.
+            let body = body.filter(|body| container.commitment_of(&row.address, body) == row.commitment);
             bytes += body.map_or(0, <[u8]>::len);
             if bytes > BODY_BYTES {
                 break;
@@ -131,8 +133,7 @@ fn report(holder: &Holder, container: &Definition, question: &Question) -> Resul
         for row in &question.rows {
             let found: Option<RowRecord> = view.record(&key(ROW, &row.address))?;
             has_rows &= prefix.covers(&row.address)
-                && found
-                    .is_some_and(|it| it.commitment == row.commitment && it.status != BodyStatus::Missing);
+                && found.is_some_and(|it| it.commitment == row.commitment && it.status == BodyStatus::Ok);
         }
         Ok(Holdings {
             counts,

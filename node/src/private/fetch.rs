@@ -12,6 +12,7 @@ use ledger_types::topology::NetKey;
 use ledger_types::{Address, TransactionId};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 use tokio::time::timeout;
+use txfamilies::container::limits::BODY_BYTES;
 use txfamilies::container::{commitment, definition_address};
 
 use super::chain::ChainView;
@@ -26,8 +27,8 @@ use crate::thread;
 const POLL: Duration = Duration::from_millis(250);
 /// After this time the next node is asked. The answer is still stored when it arrives.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// A node that takes this long in one pass to deliver nothing is left out for a while, so that it cannot delay other
-/// rows (P6).
+/// So that a node cannot delay other rows (P6), it gets no more questions in a pass once it has taken this long. If it
+/// took so long for one answer without a body, it is left out for a while.
 const SLOW: Duration = Duration::from_secs(1);
 const LEFT_OUT: Duration = Duration::from_secs(20);
 
@@ -50,14 +51,14 @@ pub(super) struct Fetcher {
     /// The questions that were not answered in time. Their nodes get no other.
     late: BTreeMap<NetKey, oneshot::Receiver<Delivery>>,
     left_out: BTreeMap<NetKey, Instant>,
-    /// The time in this pass that each node has taken to deliver nothing.
-    wasted: BTreeMap<NetKey, Duration>,
+    /// The time that each node has taken in this pass.
+    spent: BTreeMap<NetKey, Duration>,
     turn: usize,
 }
 
 impl Fetcher {
     pub(super) fn new(holder: Arc<Holder>) -> Self {
-        Self { holder, late: BTreeMap::new(), left_out: BTreeMap::new(), wasted: BTreeMap::new(), turn: 0 }
+        Self { holder, late: BTreeMap::new(), left_out: BTreeMap::new(), spent: BTreeMap::new(), turn: 0 }
     }
 
     pub(super) async fn run(mut self) {
@@ -66,18 +67,29 @@ impl Fetcher {
             progress.mark_unchanged();
             // The status has the reason for an error.
             let due = self.holder.blocking(due).await.unwrap_or_default();
-            self.wasted.clear();
-            let mut goes_on = !due.is_empty();
-            for wanted in due {
-                goes_on &= self.attempt(wanted).await.is_ok();
-            }
-            if !goes_on {
+            if due.is_empty() || self.pass(due).await.is_err() {
                 let _ = timeout(POLL, progress.changed()).await;
             }
         }
     }
 
-    async fn attempt(&mut self, Wanted { id, mut nodes, mut question }: Wanted) -> Result<(), PrivateError> {
+    async fn pass(&mut self, due: Vec<Wanted>) -> Result<(), PrivateError> {
+        self.spent.clear();
+        let mut left = Vec::new();
+        for wanted in due {
+            left.extend(self.attempt(wanted).await);
+        }
+        let postpone = move |holder: &Holder| {
+            let done = holder.update(|update| {
+                left.iter().try_for_each(|(row, has_failed)| update.postpone(row, *has_failed))
+            });
+            done.map(drop).map_err(|error| holder.failed(&error))
+        };
+        self.holder.blocking(postpone).await
+    }
+
+    /// Returns the rows that are still missing, and for each whether all nodes had their chance to deliver it.
+    async fn attempt(&mut self, Wanted { id, mut nodes, mut question }: Wanted) -> Vec<(RowVersion, bool)> {
         self.late.retain(|node, answer| match answer.try_recv() {
             Err(TryRecvError::Empty) => true,
             Ok(delivery) if !delivery.stored.is_empty() => false,
@@ -96,19 +108,17 @@ impl Fetcher {
             if question.rows.is_empty() {
                 break;
             }
+            if self.spent.get(&node).is_some_and(|spent| *spent > SLOW) {
+                cut_off.extend(question.rows.iter().map(|row| row.address));
+                continue;
+            }
             let Delivery { stored, answered } = self.ask(node, id, question.clone()).await;
             if !stored.is_empty() {
                 cut_off.extend(question.rows.iter().skip(answered).map(|row| row.address));
             }
             question.rows.retain(|row| !stored.contains(&row.address));
         }
-        let postpone = move |holder: &Holder| {
-            let has_failed = |row: &RowVersion| !cut_off.contains(&row.address);
-            let done = holder
-                .update(|update| question.rows.iter().try_for_each(|it| update.postpone(it, has_failed(it))));
-            done.map(drop).map_err(|error| holder.failed(&error))
-        };
-        self.holder.blocking(postpone).await
+        question.rows.into_iter().map(|row| (row, !cut_off.contains(&row.address))).collect()
     }
 
     async fn ask(&mut self, node: NetKey, id: TransactionId, question: Question) -> Delivery {
@@ -121,14 +131,14 @@ impl Fetcher {
             let _ = sender.send(stored.unwrap_or_default());
         };
         thread::spawn_task("fetch", fetch, |reason| tracing::error!("{reason}"));
-        let Ok(answered) = timeout(PATIENCE, &mut delivery).await else {
+        let answered = timeout(PATIENCE, &mut delivery).await;
+        *self.spent.entry(node).or_default() += began.elapsed();
+        let Ok(answered) = answered else {
             self.late.insert(node, delivery);
             return Delivery::default();
         };
         let delivery = answered.unwrap_or_default();
-        let wasted = self.wasted.entry(node).or_default();
-        *wasted += if delivery.stored.is_empty() { began.elapsed() } else { Duration::ZERO };
-        if *wasted > SLOW {
+        if delivery.stored.is_empty() && began.elapsed() > SLOW {
             self.left_out.insert(node, Instant::now());
         }
         delivery
@@ -143,7 +153,8 @@ fn due(holder: &Holder) -> Result<Vec<Wanted>, PrivateError> {
     }
     holder.check_writable()?;
     let now_ms = wall_ms();
-    let mut containers = BTreeMap::<Address, Vec<RowVersion>>::new();
+    // With the place of their first row in the queue, so that those which a pass does not reach lead the next.
+    let mut containers = BTreeMap::<Address, (usize, Vec<RowVersion>)>::new();
     holder.read(|view| {
         let later = due_key(now_ms + 1, &Address::ZERO);
         let early = view
@@ -151,11 +162,11 @@ fn due(holder: &Holder) -> Result<Vec<Wanted>, PrivateError> {
             .take_while(|it| it.as_ref().map_or(true, |(key, _)| **key < later[1..]));
         // These were postponed by a clock that was ahead.
         let far = view.starting_at(due_key(now_ms + 2 * LONGEST_WAIT_MS, &Address::ZERO));
-        for found in early.chain(far).take(ROWS) {
+        for (place, found) in early.chain(far).take(ROWS).enumerate() {
             let address = Address::stored(found?.0.get(size_of::<u64>()..).unwrap_or_default())?;
             let row: Option<RowRecord> = view.record(&key(ROW, &address))?;
             let row = row.map(|row| RowVersion { address, commitment: row.commitment });
-            containers.entry(definition_address(&address)).or_default().extend(row);
+            containers.entry(definition_address(&address)).or_insert((place, Vec::new())).1.extend(row);
         }
         Ok(())
     })?;
@@ -164,8 +175,9 @@ fn due(holder: &Holder) -> Result<Vec<Wanted>, PrivateError> {
     }
     let wanted = || {
         let chain = ChainView::at_head(&holder.reader)?;
-        let mut wanted = Vec::new();
-        for (address, rows) in containers {
+        let (mut wanted, mut containers) = (Vec::new(), Vec::from_iter(containers));
+        containers.sort_unstable_by_key(|(_, (place, _))| *place);
+        for (address, (_, rows)) in containers {
             let Some(container) = chain.container(&address)? else { continue };
             let nodes =
                 chain.nodes_of(&container)?.into_iter().filter(|node| holder.links.is_up(node)).collect();
@@ -187,11 +199,13 @@ fn store(
 ) -> Result<Delivery, PrivateError> {
     let answered = bodies.len();
     let sent = rows.iter().zip(bodies).filter_map(|(row, body)| Some((row, body?)));
-    let (right, wrong): (Vec<_>, Vec<_>) =
-        sent.partition(|(row, body)| commitment(&id, &row.address, body) == row.commitment);
+    // A larger one would fit in no answer, and so block the rows behind it.
+    let (right, wrong): (Vec<_>, Vec<_>) = sent.partition(|(row, body)| {
+        body.len() <= BODY_BYTES && commitment(&id, &row.address, body) == row.commitment
+    });
     if let Some((row, _)) = wrong.first() {
         let (peer, rows) = (holder.links.name(&node), wrong.len());
-        tracing::warn!(%peer, rows, first = %row.address, "a peer sent bodies that do not match their commitments");
+        tracing::warn!(%peer, rows, first = %row.address, "a peer sent bodies that do not match their commitments, or are too large");
     }
     if !right.is_empty() {
         holder.check_writable()?;

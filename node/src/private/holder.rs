@@ -183,7 +183,27 @@ impl Holder {
         stored.map_err(|error| self.failed(&error))
     }
 
-    /// Up to `count` bodies of a container, from `first` on. It has none of a row that was never committed (P4).
+    /// Whether all that the blocks up to `height` have erased is deleted. A halted store may lag for a long time.
+    fn has_erased(&self, height: u64) -> bool {
+        self.progress.borrow().erased_height >= height
+    }
+
+    /// The body of a row that was committed, unless it has been erased since.
+    pub(super) fn body(&self, row: &RowVersion) -> Result<Option<Bytes>, PrivateError> {
+        let is_current = || -> Result<bool, StoreError> {
+            let chain = ChainView::at_head(&self.reader)?;
+            let container = chain.container(&definition_address(&row.address))?;
+            Ok(container.map(|it| chain.row(&it, row.address)).transpose()?.flatten() == Some(*row))
+        };
+        let has_erased = self.has_erased(self.reader.head().height);
+        self.read(|view| match has_erased || is_current()? {
+            true => view.get_copy(&version_key(BODY, row)),
+            false => Ok(None),
+        })
+    }
+
+    /// Up to `count` bodies of a container, from `first` on. It has none of a row that is erased, or was never
+    /// committed (P4).
     pub(crate) fn page(
         &self,
         first: &RowVersion,
@@ -195,6 +215,7 @@ impl Holder {
             return Ok(Vec::new());
         };
         PrivateError::check_holder(&container, &member)?;
+        let has_erased = self.has_erased(chain.height);
         self.read(|view| {
             let (mut page, mut bytes) = (Vec::new(), 0);
             for found in view.starting_at(version_key(BODY, first)).take(count) {
@@ -203,8 +224,8 @@ impl Holder {
                 if definition_address(&row.address) != address || bytes >= PAGE_BYTES {
                     break;
                 }
-                let is_draft = view.get(&version_key(DRAFT, &row))?.is_some();
-                if !is_draft || chain.row(&container, row.address)? == Some(row) {
+                let is_settled = has_erased && view.get(&version_key(DRAFT, &row))?.is_none();
+                if is_settled || chain.row(&container, row.address)? == Some(row) {
                     bytes += body.len();
                     page.push((row, Bytes::copy_from_slice(body)));
                 }

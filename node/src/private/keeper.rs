@@ -18,7 +18,7 @@ use txfamilies::container::namespace;
 
 use super::chain::damaged;
 use super::holder::{FREE_BYTES, Halt, Holder};
-use super::records::{DRAFT, Position, Records as _};
+use super::records::{CONTAINER, DRAFT, Position, Records as _};
 use super::update::PORTION;
 use crate::clock::wall_ms;
 
@@ -184,7 +184,13 @@ impl Keeper {
     fn resume(&self) -> Result<u64, Halt> {
         let Holder { file, reader, .. } = &*self.holder;
         file.open()?;
-        let position = match file.read(|view| view.position())? {
+        let (position, is_empty) =
+            file.read(|view| Ok::<_, StoreError>((view.position()?, view.seek(&[CONTAINER])?.is_none())))?;
+        // A store without any body passes to the member in the setting, which may have been mistyped.
+        let is_kept = |it: &Position| {
+            !is_empty || it.unpurged.is_some() || self.holder.setting.is_none_or(|set| set == it.member)
+        };
+        let position = match position.filter(is_kept) {
             Some(position) => position,
             None => self.first_position()?,
         };

@@ -31,7 +31,6 @@ use self::fetch::Fetcher;
 use self::holder::Halt;
 pub(crate) use self::holder::Holder;
 use self::keeper::{Keeper, PurgeAnswer};
-use self::records::{BODY, version_key};
 pub use self::verify::verify;
 use crate::config::Settings;
 use crate::home::Home;
@@ -106,8 +105,13 @@ impl PrivateService {
 
     fn unlisted(&self, member: &PublicKey) -> Option<String> {
         let record = member_record(&self.holder.reader, member).ok()?;
-        let is_listed =
-            record.zip(self.holder.net_key).is_some_and(|(record, own)| record.nodes.contains(&own));
+        let Some(record) = record else {
+            return Some(
+                "no member's record has the key in private.member; correct it, or see `dgt member set`"
+                    .to_owned(),
+            );
+        };
+        let is_listed = self.holder.net_key.is_some_and(|own| record.nodes.contains(&own));
         (!is_listed).then(|| {
             "its member's record does not list this node, so it exchanges no values with others; see `dgt member set`"
                 .to_owned()
@@ -121,7 +125,7 @@ impl PrivateStore for PrivateService {
     }
 
     fn body(&self, row: &RowVersion) -> Result<Option<Bytes>, PrivateError> {
-        self.holder.read(|view| view.get_copy(&version_key(BODY, row)))
+        self.holder.body(row)
     }
 
     fn accept(&self, drafts: &[Draft]) -> Result<(), PrivateError> {
@@ -148,7 +152,7 @@ impl PrivateStore for PrivateService {
     fn state(&self) -> PrivateState {
         let progress = self.holder.progress.borrow().clone();
         let trouble = self.holder.check_writable().err().map(|error| error.to_string());
-        let unlisted = || self.unlisted(&progress.member.filter(|_| progress.counts.missing > 0)?);
+        let unlisted = || self.unlisted(&progress.member?);
         let trouble = trouble
             .or(progress.halt.as_ref().map(Halt::to_string))
             .or_else(unlisted)

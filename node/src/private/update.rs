@@ -30,6 +30,13 @@ const CONTAINERS: usize = 50;
 const FIRST_WAIT_MS: u64 = 1_000;
 pub(super) const LONGEST_WAIT_MS: u64 = 60_000;
 
+/// Which bodies are compared with their commitments.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Check {
+    NewBody,
+    AnyBody,
+}
+
 pub(super) struct Update<'a, 'w> {
     writer: &'a mut Writer<'w>,
     chain: ChainView<'a>,
@@ -126,6 +133,10 @@ impl<'a, 'w> Update<'a, 'w> {
     }
 
     fn reconcile(&mut self, address: Address) -> Result<(), StoreError> {
+        self.reconcile_with(address, Check::NewBody)
+    }
+
+    fn reconcile_with(&mut self, address: Address, check: Check) -> Result<(), StoreError> {
         let held = self.held(definition_address(&address))?;
         let wanted = held.as_ref().map(|it| self.chain.row(it, address)).transpose()?.flatten();
         let old: Option<RowRecord> = self.writer.record(&key(ROW, &address))?;
@@ -137,25 +148,42 @@ impl<'a, 'w> Update<'a, 'w> {
             }
         }
         for version in versions.into_iter().filter(|version| Some(*version) != wanted) {
-            if self.writer.get(&version_key(DRAFT, &version))?.is_none()
-                && self.delete(&version_key(BODY, &version))?
-            {
-                let first = Unpurged { since_ms: wall_ms(), clean_height: self.erased_height };
-                self.position.unpurged.get_or_insert(first);
+            if self.writer.get(&version_key(DRAFT, &version))?.is_none() {
+                self.erase(&version)?;
             }
         }
-        let new = match wanted.zip(held.as_ref().and_then(|it| it.options.private.as_ref())) {
+        let new = match wanted.zip(held) {
             None => None,
-            Some((wanted, privacy)) => match old.filter(|old| old.commitment == wanted.commitment) {
-                Some(known) if known.status != BodyStatus::Missing => Some(known),
+            Some((wanted, container)) => match old.filter(|old| old.commitment == wanted.commitment) {
+                Some(known) if known.status != BodyStatus::Missing && check == Check::NewBody => Some(known),
                 known => {
-                    let (_, status) = privacy.open(self.writer.get(&version_key(BODY, &wanted))?);
+                    let status = self.examine(&container, &wanted)?;
                     let fresh = RowRecord { commitment: wanted.commitment, status, attempts: 0, due_ms: 0 };
                     known.filter(|known| known.status == status).or(Some(fresh))
                 }
             },
         };
         self.replace_row(address, old, new)
+    }
+
+    /// Erases a body that is not the row's. A rollback frees a container's name, and whoever takes it can put the old
+    /// keys with the old commitments.
+    fn examine(&mut self, container: &Definition, row: &RowVersion) -> Result<BodyStatus, StoreError> {
+        let body = self.writer.get(&version_key(BODY, row))?;
+        let body = body.filter(|body| container.commitment_of(&row.address, body) == row.commitment);
+        let status = container.options.private.as_ref().map_or(BodyStatus::Missing, |it| it.open(body).1);
+        if status == BodyStatus::Missing {
+            self.erase(row)?;
+        }
+        Ok(status)
+    }
+
+    fn erase(&mut self, row: &RowVersion) -> Result<(), StoreError> {
+        if self.delete(&version_key(BODY, row))? {
+            let first = Unpurged { since_ms: wall_ms(), clean_height: self.erased_height };
+            self.position.unpurged.get_or_insert(first);
+        }
+        Ok(())
     }
 
     fn drafts_at(&self, address: Address) -> Result<Vec<(RowVersion, DraftRecord)>, StoreError> {
@@ -280,7 +308,7 @@ impl<'a, 'w> Update<'a, 'w> {
         }
         rows.sort_unstable();
         rows.dedup();
-        rows.iter().take(PORTION).try_for_each(|row| self.reconcile(*row))?;
+        rows.iter().take(PORTION).try_for_each(|row| self.reconcile_with(*row, Check::AnyBody))?;
         if let Some(next) = rows.get(PORTION) {
             self.put(&key(SCAN, &container), &next.0)?;
         } else {

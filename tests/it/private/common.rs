@@ -71,6 +71,11 @@ impl Members {
         Client::builder(self.network.client(node).url()).credentials(token).no_proxy().build().unwrap()
     }
 
+    pub(super) fn admin_url(&self, node: usize) -> String {
+        let settings = std::fs::read_to_string(self.network.home(node).path().join("etc/dgt.toml")).unwrap();
+        format!("http://{}", settings.split("[admin]").nth(1).unwrap().split('"').nth(1).unwrap())
+    }
+
     pub(super) fn file(&self, name: &str) -> PathBuf {
         self.network.home(0).scratch(name)
     }

@@ -58,3 +58,12 @@ fn the_last_copy_is_not_given_up_by_mistake() {
     members.on(0, hand_over).ok();
     members.wait_counts(0, [0, 0, 0]);
 }
+
+#[test]
+fn one_node_does_not_count_as_a_copy_of_two_members() {
+    let members = Members::with_deals(4, "--holder m1.pub --holder m2.pub");
+    members.on(0, "dgt member set m2 --node c1-1 --node c1-2 --force --key m2.priv").ok();
+    members.network.wait_same_head();
+    let put = members.on(0, "dgt container put deals id=D-1 note=x --key m0.priv --copies 3 --wait 3");
+    assert_says(&put.failed(1), "m2 (it holds values for another member");
+}

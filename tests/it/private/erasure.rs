@@ -87,6 +87,7 @@ fn neither_a_setting_nor_an_older_ledger_erases_a_value() {
 
     let restored = members.on(1, "dgt backup restore old --replace --home $DGT_HOME").ok();
     assert_says(&restored, "private-01.lmdb was kept");
+    assert_says(&restored, "private-01.lmdb.dump was NOT loaded");
     members.network.start_node(1);
     members.network.wait("the store waits for the ledger", || {
         let ran = members.on(1, PURGE);
@@ -107,4 +108,30 @@ fn neither_a_setting_nor_an_older_ledger_erases_a_value() {
         .wait("a purge", || Some(members.on(1, PURGE)).filter(|it| it.code == Some(0)).ok_or(String::new()));
     members.wait_counts(1, [1, 0, 0]);
     assert_eq!(members.marked_files(1), [STORE]);
+}
+
+#[test]
+fn a_halted_store_hides_what_it_cannot_erase_yet() {
+    let mut members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    let head = members.network.client(0).head().id;
+    let commitment = members.on(0, "dgt query -F csv 'SELECT hex(commitment) FROM deals' | tail -1").ok();
+    members.network.stop(0);
+    members.on(0, "dgt backup create old --home $DGT_HOME").ok();
+    members.network.start_node(0);
+    (2..6).for_each(|row| _ = members.put(&format!("D-{row}"), "newer"));
+    members.wait_counts(0, [5, 0, 0]);
+    members.network.stop(0);
+    members.on(0, "dgt backup restore old --replace --home $DGT_HOME").ok();
+    members.network.start_with(0, &["--trust-vote-store"]);
+    members.wait_counts(0, [5, 0, 0]);
+
+    let rows = format!("dgt container rows deals --private --head {head}");
+    let sql = format!("SELECT _private_value(0, 0, x'{}', 'D-1'), count(*) FROM deals", commitment.trim());
+    let shows = |script: &str| members.on(0, script).ok().contains(MARKER);
+    let query = format!("dgt query --private \"{sql}\"");
+    assert!(shows(&rows) && shows(&query));
+    members.on(0, "dgt container delete deals D-1 --key m0.priv").ok();
+    assert_eq!(members.marked_files(0), [STORE]);
+    assert!(!shows(&rows) && !shows(&query));
 }

@@ -26,6 +26,10 @@ fn the_fourth_member_learns_nothing_and_an_auditor_checks_one_row() {
     for asked in [query, "dgt container rows deals --private", "dgt private status deals", &put] {
         assert_says(&members.on(3, asked).failed(1), "holder");
     }
+    let import = "printf 'id,note\\nD-1,x\\n' | dgt container import deals - --key m0.priv";
+    assert_says(&members.on(3, import).failed(1), "holder");
+    let fallback = format!("{import} --fallback {}", members.network.client(3).url());
+    assert_says(&members.on(0, &fallback).failed(1), "remove --fallback");
     let public = "dgt container export deals; dgt query 'SELECT * FROM deals'";
     assert!(!members.on(3, public).ok().contains(MARKER));
     assert_eq!(members.marked_files(3), [""; 0]);
@@ -36,6 +40,7 @@ fn the_fourth_member_learns_nothing_and_an_auditor_checks_one_row() {
 
     let logs = [0, 1, 2, 3].map(|node| members.network.stop(node));
     assert!(logs.iter().all(|log| !log.contains(MARKER)));
+    assert!(logs[0].contains("/private/batches") && !logs[3].contains("/private/batches"));
     let verify = "dgt verify-proof --network net/network.toml";
     assert_says(&members.on(3, &format!("{verify} deal.json")).ok(), MARKER);
     members.on(3, &format!("sed s/{MARKER}/other/ deal.json | {verify}")).failed(1);
@@ -90,6 +95,21 @@ fn private_requests_need_the_right_and_are_audited_without_their_text() {
     assert!(audit.lines().any(|line| line.contains("\"reader\"") && line.contains("/query")), "{audit}");
     assert!(!log.contains(MARKER));
     assert_eq!(members.marked_files(0), [STORE]);
+}
+
+#[test]
+fn requests_without_a_token_cannot_fill_the_audit_log() {
+    let mut members = Members::with_deals(1, "");
+    let client = members.network.client(0);
+    (0..500).for_each(|_| assert_eq!(client.try_get("/private/nothing").unwrap().status, 401));
+    members.put("D-1", MARKER);
+    let log = members.network.stop(0);
+    let lines =
+        Vec::from_iter(log.lines().filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok()));
+    let recorded = lines.iter().filter(|line| line["path"] == "/private/nothing").count() as u64;
+    let omitted: u64 = lines.iter().filter_map(|line| line["omitted"].as_u64()).sum();
+    assert!(recorded <= 120, "{recorded}");
+    assert_eq!(recorded + omitted, 500);
 }
 
 #[test]

@@ -1,10 +1,14 @@
 //! Private columns, on real networks. ARCHITECTURE.md has the rules P1 to P7.
 
+mod backups;
 mod common;
 mod delivery;
 mod erasure;
 mod example;
+mod mistakes;
+mod page;
 mod peers;
+mod recovery;
 mod store;
 mod timing;
 mod writers;

@@ -9,7 +9,7 @@ use tests::hostile::link::{Ears, PRIVATE, say};
 use tests::testnet::PATIENCE;
 use tokio::io::AsyncReadExt as _;
 use tokio::runtime::Runtime;
-use txfamilies::container::{Payload, Value, Verb};
+use txfamilies::container::{Definition, Payload, TableSchema, Value, Verb};
 
 use super::common::{MARKER, Members, sealed};
 use crate::containers::common::assert_says;
@@ -32,6 +32,13 @@ fn ask(members: &Members, liar: &Liar, is_for_report: bool, row: Address, body: 
         stream.read_exact(&mut answer).await.map(|_| answer)
     };
     members.network.wait("an answer", || runtime.block_on(exchange()).map_err(|error| error.to_string()))
+}
+
+/// The row on the ledger for any body.
+fn row_with(container: &Definition, id: &str, body: &[u8]) -> Vec<Value> {
+    let id = Value::Text(id.to_owned());
+    let commitment = container.commitment_of(&container.row_address(std::slice::from_ref(&id)), body);
+    vec![id, Value::Blob(commitment.0.to_vec())]
 }
 
 /// Keeps links to all nodes open until the runtime is dropped.
@@ -98,12 +105,10 @@ fn a_forged_body_is_logged_and_one_of_the_wrong_type_is_invalid_everywhere() {
     let container = members.definition(0, "deals");
     // A salt, and a number where the note must be text.
     const BODY: &[u8] = b"0123456789abcdef0123456789abcdef\x81\x07";
-    let _forger = linked(Liar::instead_of(&members.network, 3), Ears::Answering(BODY));
+    let _forger = linked(Liar::instead_of(&members.network, 3), Ears::Answering(BODY, Duration::ZERO));
     let withheld = sealed(&container, [("withheld".to_owned(), MARKER.to_owned())]);
-    let id = Value::Text("typed".to_owned());
-    let commitment = container.commitment_of(&container.row_address(std::slice::from_ref(&id)), BODY);
     let Verb::Put(mut rows) = withheld.payload.verb else { panic!("a put") };
-    rows.push(vec![id, Value::Blob(commitment.0.to_vec())]);
+    rows.push(row_with(&container, "typed", BODY));
     let put = Payload::new(container.name.clone(), Verb::Put(rows)).transaction();
     members.network.commit(0, &dgt_client::sign(&members.key(3), [put]).unwrap());
     members.put("D-1", MARKER);
@@ -115,4 +120,43 @@ fn a_forged_body_is_logged_and_one_of_the_wrong_type_is_invalid_everywhere() {
     assert!(
         logs.lines().any(|line| line.contains("do not match their commitments") && line.contains("c1-4"))
     );
+}
+
+#[test]
+fn a_body_that_fits_in_no_answer_is_not_stored() {
+    let mut members = Members::with_deals(4, "--holder m3.pub --writer m3.pub");
+    members.network.stop(3);
+    let body = vec![7; 4_300_000].leak();
+    let container = members.definition(0, "deals");
+    let put = Payload::new(container.name.clone(), Verb::Put(vec![row_with(&container, "large", body)]));
+    let _sender = linked(Liar::instead_of(&members.network, 3), Ears::Answering(body, Duration::ZERO));
+    members.network.commit(0, &dgt_client::sign(&members.key(3), [put.transaction()]).unwrap());
+    members.network.await_warning(0, "or are too large");
+    members.wait_counts(0, [0, 1, 0]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_holder_that_delivers_slowly_in_many_containers_delays_no_other_row() {
+    const BODY: &[u8] = b"0123456789abcdef0123456789abcdef\x80";
+    const CONTAINERS: u64 = 60;
+    let mut members = Members::with_deals(4, "--holder m1.pub");
+    members.create("bait", 3, "--holder m1.pub");
+    members.network.stop(3);
+    let _slow =
+        linked(Liar::instead_of(&members.network, 3), Ears::Answering(BODY, Duration::from_millis(900)));
+    let bait = members.definition(0, "bait");
+    let commit = |verb: &dyn Fn(&str) -> Verb| {
+        let names = (0..CONTAINERS).map(|number| format!("bait{number}"));
+        let all = names.map(|name| Payload::new(name.parse().unwrap(), verb(&name)).transaction());
+        members.network.commit(0, &dgt_client::sign(&members.key(3), all).unwrap());
+    };
+    let public = TableSchema::new(bait.schema.columns()[..1].to_vec(), &["id".parse().unwrap()]).unwrap();
+    commit(&|_| Verb::Create(public.clone(), bait.options.clone()));
+    commit(&|name| Verb::Put(vec![row_with(&members.definition(0, name), "row", BODY)]));
+    let counts = || members.client(1).status().unwrap().node.private.unwrap().counts;
+    members.network.wait("a first body", || (counts().ok > 0).then_some(()).ok_or(String::new()));
+
+    members.on(0, "dgt container put deals id=D-1 note=x --key m0.priv --copies 2").ok();
+    assert!(counts().missing > CONTAINERS / 2, "{:?}", counts());
 }

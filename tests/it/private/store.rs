@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
 use std::time::Duration;
 
+use tests::faults::mount::Mount;
 use tests::lmdb;
 
 use super::common::{MARKER, Members, STORE, sealed};
@@ -31,21 +32,6 @@ fn the_stock_tools_dump_and_load_it() {
     members.network.start_node(0);
     members.wait_counts(0, [1, 0, 0]);
     assert_eq!(members.note(0, "D-1"), (MARKER.into(), "ok".into()));
-}
-
-#[test]
-fn a_backup_names_each_lmdb_file_that_it_leaves_out() {
-    let mut members = Members::start(1);
-    let create = |members: &Members, set: &str| {
-        let ran = members.on(0, &format!("touch $DGT_HOME/data/other.lmdb; dgt backup create {set}"));
-        assert_says(&ran.stderr, "other.lmdb is not one of the node's files");
-        ran.ok();
-    };
-    let settings = std::fs::read_to_string(members.network.home(0).path().join("etc/dgt.toml")).unwrap();
-    let admin = settings.split("[admin]").nth(1).unwrap().split('"').nth(1).unwrap();
-    create(&members, &format!("running --url http://{admin}"));
-    members.network.stop(0);
-    create(&members, "stopped --home $DGT_HOME");
 }
 
 #[test]
@@ -121,4 +107,23 @@ fn a_node_with_a_damaged_store_keeps_voting() {
     lmdb::remove(&file);
     members.network.start_node(1);
     members.wait_counts(1, [1, 0, 0]);
+}
+
+#[test]
+#[ignore = "needs root"]
+fn a_nearly_full_disk_stops_private_writes_and_purges_but_not_the_ledger() {
+    let mut members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    members.network.stop(0);
+    let _disk = Mount::small_disk(&members.file("disk"));
+    members.on(0, &format!("mv $DGT_HOME/data/{STORE} disk; ln -s $PWD/disk/{STORE} $DGT_HOME/data")).ok();
+    members.network.start_node(0);
+    members.wait_counts(0, [1, 0, 0]);
+    let put = members.on(0, "dgt container put deals id=D-2 note=x --key m0.priv --wait 2");
+    assert_says(&put.failed(1), "less than 1 GiB is free");
+    assert_eq!(members.note(0, "D-1"), (MARKER.into(), "ok".into()));
+    members.on(0, "dgt container delete deals D-1 --key m0.priv").ok();
+    members.wait_counts(0, [0, 0, 0]);
+    assert_says(&members.on(0, "dgt private purge --home $DGT_HOME").failed(1), "MiB of free space");
+    members.network.stop(0);
 }

@@ -49,6 +49,28 @@ fn a_node_takes_only_bodies_that_it_has_checked() {
     refused(0, &with(Payload { of: None, ..good.payload.clone() }), "Of must be");
     members.on(0, "dgt keygen m9 --key-dir .").ok();
     refused(9, &good, "is not a writer");
+
+    let mut forged = members.sign(0, &good);
+    forged.transactions[0].header_signature = members.sign(0, &other).header_signature;
+    let mut unsigned = members.sign(0, &good);
+    unsigned.header_signature = members.sign(0, &other).header_signature;
+    for batch in [forged, unsigned] {
+        assert_eq!(
+            members.client(0).send(&Request::with_bodies(&[batch], &good.bodies)).unwrap().status,
+            400
+        );
+    }
+    let versions = Vec::from_iter((0..65).map(|_| one(&members, "D-1")));
+    let batch =
+        dgt_client::sign(&members.key(0), versions.iter().map(|it| it.payload.transaction())).unwrap();
+    let bodies = Vec::from_iter(versions.iter().map(|it| it.bodies[0].clone()));
+    let crowded =
+        members.client(0).send(&Request::with_bodies(&[batch], &bodies)).unwrap().json::<serde_json::Value>();
+    assert_says(&crowded.unwrap_err().to_string(), "more than 64 versions of one row");
+
+    // No other holder would ever fetch from this node.
+    members.on(0, "dgt member set m0 --no-nodes --key m0.priv").ok();
+    refused(0, &good, "does not list this node");
     assert_eq!(members.marked_files(0), [""; 0]);
 }
 

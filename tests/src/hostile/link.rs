@@ -6,6 +6,7 @@ use std::future::poll_fn;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use bytes::Bytes;
 use ledger_types::NetworkId;
@@ -52,8 +53,8 @@ pub enum Ears {
     Open,
     /// Streams that the node opens are accepted but never read.
     Closed,
-    /// Like `Open`, but a node that asks for private values gets this body for every row.
-    Answering(&'static [u8]),
+    /// Like `Open`, but a node that asks for private values gets this body for every row, after this time.
+    Answering(&'static [u8], Duration),
 }
 
 /// The three streams for sending to a node.
@@ -216,7 +217,8 @@ async fn read(mut stream: Stream, tell: mpsc::Sender<Bytes>, ears: Ears) -> io::
         }
         let mut frame = vec![0; length];
         stream.read_exact(&mut frame).await?;
-        if let (Ears::Answering(body), PRIVATE) = (ears, name.as_str()) {
+        if let (Ears::Answering(body, delay), PRIVATE) = (ears, name.as_str()) {
+            tokio::time::sleep(delay).await;
             say(&mut stream, &same_bodies(&frame, body)).await?;
         } else if length > 0 {
             let _ = tell.try_send(frame.into());

@@ -66,7 +66,8 @@ impl Rollback {
         if undone.blocks > 0 && PrivateFile::in_folder(&home.data()).exists() {
             eprintln!(
                 "warning: the private values of undone rows are erased at the next start. Rows that were deleted or replaced \
-                 since come back without their values, and holders that were removed since get values again"
+                 since come back without their values, and holders and nodes that were removed since get values again. \
+                 `--keep` deletes no backup set from before a rollback, so erased values stay there until you delete those"
             );
         }
         if self.dry_run {

@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use api::{BackupRequest, CreatedBackup, SafeName};
 use ledger::backup::{CreatedSet, Manifest, OnProgress, SetFile, SetProgress, StoredSet, check_set};
 use ledger::durable::TempFolder;
-use ledger::private::is_private_dump;
+use ledger::private::mode_of_copy;
 
 use super::remote;
 use super::report::with_progress;
@@ -112,7 +112,7 @@ impl Download<'_> {
             name.parse().map_err(|rule| anyhow!("the set has a file {name:?}, but {rule}"))?;
         let path = self.folder.join(name.as_str());
         let writing = || format!("writing {}", path.display());
-        let mode = if is_private_dump(name.as_str()) { 0o600 } else { 0o666 };
+        let mode = mode_of_copy(&path);
         let mut file =
             File::options().write(true).create_new(true).mode(mode).open(&path).with_context(writing)?;
         let mut offset = 0;

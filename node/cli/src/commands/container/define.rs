@@ -124,6 +124,12 @@ impl AlterContainer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let writer = ContainerWriter::connect(&self.signing, &[])?;
         let definition = writer.definition(&self.name)?;
+        let mut private = definition.options.private.iter().flat_map(|it| &it.columns).map(|it| &it.name);
+        let changes =
+            |name: &&Identifier| self.index.contains(name) || self.rename.iter().any(|(old, _)| old == *name);
+        if let Some(name) = private.find(changes) {
+            bail!("{name} is a private column, which cannot be renamed or indexed");
+        }
         let added = self.add.iter().map(|text| new_columns(text));
         let node = &self.signing.connection;
         let writers = changed_writers(node, &definition.options.writers, &self.writer, &self.drop_writer)?;

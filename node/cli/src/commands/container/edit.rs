@@ -53,7 +53,7 @@ impl PutRow {
             };
         }
         let omitted = (0..row.len()).filter(|at| row[*at] == Value::Null).collect();
-        let mut omission = Omission::new(&whole, self.omission, omitted);
+        let mut omission = Omission::new(&whole, self.omission.of(&definition), omitted);
         let mut row = self.omission.schema_to_read(schema).check_row(row)?;
         if omission.needs_old_rows() {
             let address = definition.row_address(&schema.key_of(&row));
@@ -127,7 +127,8 @@ pub(super) fn key(schema: &TableSchema, texts: &[String]) -> Result<Row> {
 fn value(column: &Column, text: &str) -> Result<Value> {
     let advice = match column.kind {
         ColumnType::Timestamp => "; write it as in 2024-12-31T14:05:00Z",
-        ColumnType::Bool | ColumnType::String | ColumnType::Blob => "",
+        ColumnType::Blob => "; write it in hex, or as @FILE",
+        ColumnType::Bool | ColumnType::String => "",
         _ if text.contains([',', ' ', '\'']) => {
             "; write a decimal point and no other separator, as in 1234.50"
         }

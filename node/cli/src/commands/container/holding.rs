@@ -1,9 +1,9 @@
-//! The holders in `dgt container create` and `alter`.
+//! Keeps `dgt container create`, `alter` and `import --create` from publishing or losing private values.
 
 use std::collections::BTreeSet;
 
 use anyhow::{Result, bail, ensure};
-use dgt_client::api::HolderReport;
+use dgt_client::api::{Container, HolderReport};
 use ledger_types::PublicKey;
 use txfamilies::container::{Alteration, Column, Definition, Privacy, TableSchema};
 
@@ -11,6 +11,8 @@ use super::writer::ContainerWriter;
 use crate::ask::tell;
 use crate::holders::{confirmations, member_key, record_of};
 use crate::output::printable;
+
+const COMPARED_CONTAINERS: usize = 10_000;
 
 /// The privacy of a new container. `None` if it has no private columns.
 pub(super) fn privacy(
@@ -38,11 +40,17 @@ pub(super) fn keys(texts: &[String]) -> Result<BTreeSet<PublicKey>> {
     texts.iter().map(|text| member_key(text)).collect()
 }
 
-/// Names the members behind new holders' keys, because a wrong key would get all values, or none.
+/// Names the members behind new holders' keys, because a wrong key would get all values, or none. A key that is no
+/// member's may even be a private one, so it is neither published nor shown.
 pub(super) fn describe(writer: &ContainerWriter, holders: impl IntoIterator<Item = PublicKey>) -> Result<()> {
     for key in holders {
         match writer.nodes.retry(|node| record_of(node, &key))? {
             Some(record) if !record.nodes.is_empty() => tell(format_args!("holder {key}: {record}")),
+            None if key != writer.public_key() => bail!(
+                "the holder whose key begins with {:.8} is not in `dgt member list`: check the key, or have that member \
+                 run `dgt member set` first",
+                key.to_string()
+            ),
             _ => tell(format_args!(
                 "warning: the holder {key} lists no node, so it gets no values; see `dgt member set`"
             )),
@@ -81,4 +89,23 @@ pub(super) fn check_removal(
          --force removes it anyway",
         printable(&why)
     )
+}
+
+/// Fails if a planned container looks like a public copy of one with private columns, as after a mistyped name.
+pub(super) fn check_not_private(writer: &ContainerWriter, planned: &Definition) -> Result<()> {
+    let has = |name: &str| planned.schema.columns().iter().any(|column| column.name.matches(name));
+    let own = writer.public_key().to_string();
+    for container in writer.nodes.client.containers().take(COMPARED_CONTAINERS) {
+        let Container { name, key, private, owner, writers, .. } = container?;
+        let may_write = owner == own || writers.iter().any(|it| *it == own || it == "*");
+        let column = private.into_iter().flat_map(|it| it.columns).find(|column| has(&column.name));
+        if let Some(column) = column.filter(|_| may_write && key.iter().all(|name| has(name))) {
+            let (name, column) = (printable(&name), printable(&column.name));
+            bail!(
+                "the column {column} is private in {name}, but --create would publish it for ever. Did you mean to import \
+                 into {name}? If not, run `dgt container create` first; --dry-run prints the columns for it"
+            );
+        }
+    }
+    Ok(())
 }

@@ -16,6 +16,7 @@ use super::copies::CopiesFlag;
 use super::failover::BulkSigning;
 use super::file_format::{CsvFlags, TimeFlags};
 use super::griddb::{ExportFlags, ExportImport};
+use super::holding::check_not_private;
 use super::inferring::{CreationFlags, column_list};
 use super::names::new_name;
 use super::omitted::OmissionFlags;
@@ -108,15 +109,21 @@ impl ImportRows {
                 &self.creation.infer(writer, &mut file, &options).context(label.clone())?,
             )?,
         };
+        if !target.exists && !self.dry_run {
+            check_not_private(writer, &target.definition)?;
+        }
         self.copies.check(writer, &target.definition)?;
         let whole = target.definition.whole();
         let schema = self.omission.schema_to_read(&whole.schema);
         let table = CsvTable::survey(&mut file, &schema, &options).context(label.clone())?;
         print_notes(table.notes());
         table.warnings().iter().for_each(|warning| eprintln!("warning: {warning}"));
-        let mut rejects = self.rejects.clone().map(|path| RejectsFile::new(path, table.header_text()));
+        let mut rejects = self
+            .rejects
+            .clone()
+            .map(|path| RejectsFile::new(path, table.header_text()).of(&target.definition));
         let mut checker = RowChecker::new(&whole, writer.now_ms(), rejects.as_mut())?;
-        checker.omit(self.omission, table.omitted_columns());
+        checker.omit(self.omission.of(&target.definition), table.omitted_columns());
         if let Some(reason) = self.protection(writer, &target, table.numbered_column())? {
             checker.protect_existing_rows(&reason);
         }

@@ -17,9 +17,16 @@ pub(super) struct OmissionFlags {
     /// Replace existing rows entirely, without a question or a warning: the columns that you leave out become NULL.
     #[arg(long, conflicts_with = "merge")]
     replace: bool,
+    /// Whether erased values are gone for good, so that a warning is not enough.
+    #[arg(skip)]
+    is_final: bool,
 }
 
 impl OmissionFlags {
+    pub(super) fn of(self, container: &Definition) -> Self {
+        Self { is_final: container.options.private.is_some(), ..self }
+    }
+
     /// The schema that the input must satisfy. When merging, an existing row can supply the NOT NULL columns.
     pub(super) fn schema_to_read(self, schema: &TableSchema) -> TableSchema {
         if self.merge { schema.allowing_nulls() } else { schema.clone() }
@@ -109,9 +116,16 @@ impl<'a> Omission<'a> {
         checked.map_err(|error| anyhow!("{}; nothing was imported", error.at(format_args!("line {line}"))))
     }
 
-    /// If values would be lost, warns, and asks a person at a terminal.
+    /// If values would be lost, warns, and asks a person at a terminal. With private columns, it fails.
     pub(super) fn confirm_losses(&self) -> Result<()> {
-        if self.warn_of_losses() { confirm("Erase them?") } else { Ok(()) }
+        if !self.warn_of_losses() {
+            return Ok(());
+        }
+        ensure!(
+            !self.flags.is_final,
+            "nothing was written: with private columns, this needs --merge or --replace"
+        );
+        confirm("Erase them?")
     }
 
     /// Returns whether values would be lost.

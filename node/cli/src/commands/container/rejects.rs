@@ -2,22 +2,35 @@
 
 use std::fs::File;
 use std::io::{Read as _, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, ensure};
+use txfamilies::container::Definition;
 
 /// The file is created when the first bad line is found. An existing file is never overwritten: its lines must match
 /// the ones being written, which is the case when an import is repeated.
 pub(super) struct RejectsFile {
     path: PathBuf,
     header: Option<String>,
+    mode: u32,
     file: Option<File>,
 }
 
 impl RejectsFile {
     pub(super) fn new(path: PathBuf, header: Option<&str>) -> Self {
         // JSON has no header.
-        Self { path, header: header.filter(|text| !text.is_empty()).map(str::to_owned), file: None }
+        Self {
+            path,
+            header: header.filter(|text| !text.is_empty()).map(str::to_owned),
+            mode: 0o666,
+            file: None,
+        }
+    }
+
+    /// Lines with private values are for the user's eyes only.
+    pub(super) fn of(self, container: &Definition) -> Self {
+        Self { mode: if container.options.private.is_some() { 0o600 } else { self.mode }, ..self }
     }
 
     pub(super) fn add(&mut self, line: &str) -> Result<()> {
@@ -29,7 +42,9 @@ impl RejectsFile {
     fn write(&mut self, bytes: &[u8]) -> Result<()> {
         let file = match &mut self.file {
             Some(file) => file,
-            None => self.file.insert(File::options().read(true).append(true).create(true).open(&self.path)?),
+            None => self.file.insert(
+                File::options().read(true).append(true).create(true).mode(self.mode).open(&self.path)?,
+            ),
         };
         let mut present = Vec::new();
         if file.metadata()?.is_file() {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use anyhow::Result;
 use clap::Args;
 use ledger::backup::{Encoding, dump};
-use ledger::private::PRIVATE_FILE;
+use ledger::private::mode_of_copy;
 
 use crate::files::{lock_to_read, write_output_as};
 use crate::progress::Progress;
@@ -30,10 +30,9 @@ impl Dump {
         let mut progress = Progress::default();
         let mut show = |done, all| progress.show("dump", "records", done, Some(all));
         let mut write = |out: &mut dyn Write| Ok(dump(&self.file, encoding, out, &mut show)?);
-        let mode = if self.file.ends_with(PRIVATE_FILE) { 0o600 } else { 0o666 };
         let written = match &self.output {
             None => write(out),
-            Some(path) => write_output_as(path, mode, |file| write(file)),
+            Some(path) => write_output_as(path, mode_of_copy(&self.file), |file| write(file)),
         };
         progress.clear();
         let records = written?;

@@ -2,9 +2,11 @@
 
 use std::fs::File;
 use std::io::Write;
+use std::os::unix::fs::OpenOptionsExt as _;
 
 use anyhow::{Context as _, Result};
 use ledger::backup::{Encoding, dump};
+use ledger::private::mode_of_copy;
 
 use super::{NO_NAMED, NO_PREVIOUS, Options, Tool};
 use crate::files::lock_to_read;
@@ -26,7 +28,9 @@ pub(super) fn run(options: &Options, out: &mut dyn Write) -> Result<()> {
         None => write(out)?,
         // Like LMDB's `mdb_dump`, write directly to the file, which may be a pipe.
         Some(path) => {
-            let mut file = File::create(path).with_context(|| path.display().to_string())?;
+            let mode = mode_of_copy(options.file());
+            let file = File::options().write(true).create(true).truncate(true).mode(mode).open(path);
+            let mut file = file.with_context(|| path.display().to_string())?;
             write(&mut file)?
         }
     };

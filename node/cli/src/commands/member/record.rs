@@ -39,6 +39,9 @@ pub(crate) struct SetMember {
     /// List no node.
     #[arg(long, conflicts_with = "nodes")]
     no_nodes: bool,
+    /// Go on although another member's record has the same name, or one of the nodes.
+    #[arg(long)]
+    force: bool,
     /// The member's private key file, normally its admin key.
     #[arg(long, value_name = "FILE")]
     key: PathBuf,
@@ -63,6 +66,9 @@ impl SetMember {
         let sequence = old.as_ref().map_or(1, |old| old.sequence + 1);
         let record = MemberRecord { key: key.public_key(), name: self.name, sequence, nodes };
         MemberRecord::decode(&record.encode()).map_err(Error::msg)?;
+        if !self.force {
+            check_not_taken(node, &record)?;
+        }
         for unknown in record.nodes.iter().filter(|key| !validators.contains_key(key)) {
             tell(format_args!("warning: no validator has the net key {unknown}"));
         }
@@ -99,12 +105,7 @@ pub(crate) struct ListMembers {
 impl ListMembers {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let validators = validators(&self.connection)?;
-        let mut records = Vec::new();
-        read_values(&self.connection, member::NAMESPACE, &Window::default(), |values| {
-            let decoded = values.iter().map(|value| MemberRecord::decode(&value.data.0));
-            records.extend(decoded.collect::<Result<Vec<_>, _>>().map_err(Error::msg)?);
-            Ok(())
-        })?;
+        let mut records = records(&self.connection)?;
         records.sort_by(|one, other| one.name.cmp(&other.name));
         if let Some([twin, _]) = records.array_windows().find(|[one, other]| one.name == other.name) {
             tell(format_args!(
@@ -117,6 +118,30 @@ impl ListMembers {
         };
         List::new(out, self.style.format, COLUMNS).print_all(&Vec::from_iter(records.iter().map(row)))
     }
+}
+
+fn records(node: &Connection) -> Result<Vec<MemberRecord>> {
+    let mut records = Vec::new();
+    read_values(node, member::NAMESPACE, &Window::default(), |values| {
+        let decoded = values.iter().map(|value| MemberRecord::decode(&value.data.0));
+        records.extend(decoded.collect::<Result<Vec<_>, _>>().map_err(Error::msg)?);
+        Ok(())
+    })?;
+    Ok(records)
+}
+
+/// With the wrong --key, a member would hand its values to another member's nodes.
+fn check_not_taken(node: &Connection, new: &MemberRecord) -> Result<()> {
+    for other in records(node)?.iter().filter(|other| other.key != new.key) {
+        let what = if other.name == new.name { "that name" } else { "one of these nodes" };
+        ensure!(
+            other.name != new.name && other.nodes.is_disjoint(&new.nodes),
+            "the record of {}, with the key {}, has {what}; is --key the right one? --force goes on anyway",
+            other.name,
+            other.key
+        );
+    }
+    Ok(())
 }
 
 /// The names of the validators.

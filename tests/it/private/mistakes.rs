@@ -1,0 +1,58 @@
+//! A hurried user's mistakes publish nothing and erase nothing.
+
+use super::common::{MARKER, Members, STORE};
+use crate::containers::common::assert_says;
+
+#[test]
+fn commands_refuse_what_cannot_be_undone() {
+    let members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    members.on(0, "dgt keygen m9 --key-dir .; dgt container export deals --private -o deals.csv").ok();
+    let head = members.network.client(0).head();
+    let stranger = members.key(9).public_key().to_string();
+    for (command, words) in [
+        ("container import dealz deals.csv --create --key m0.priv", "the column note is private in deals"),
+        ("container put deals id=D-1 contract=00 --key m0.priv", "needs --merge or --replace"),
+        (
+            "container import deals <(printf 'id,contract\\nD-1,00\\n') --key m0.priv",
+            "needs --merge or --replace",
+        ),
+        ("container put deals id=D-2 contract=deals.csv --key m0.priv", "as @FILE"),
+        ("container alter deals --holder m9.pub --key m0.priv", "is not in `dgt member list`"),
+        (
+            "container create more 'id LONG PRIMARY KEY, x LONG PRIVATE' --holder m9.pub --key m0.priv",
+            "member set",
+        ),
+        ("container alter deals --rename note=memo --key m0.priv", "note is a private column"),
+        ("member set m0 --no-nodes --key m9.priv", "has that name"),
+        ("member set m9 --node c1-1 --key m9.priv", "has one of these nodes"),
+    ] {
+        let said = members.on(0, &format!("dgt {command}")).failed(1);
+        assert_says(&said, words);
+        assert!(!said.contains(&stranger), "a key that is no member's may be a private one: {said}");
+    }
+    assert_eq!(members.network.client(0).head(), head);
+    assert_eq!(members.marked_files(0), [STORE]);
+    members.on(0, "dgt container put deals id=D-1 contract=00 --replace --key m0.priv").ok();
+    assert_eq!(members.note(0, "D-1"), (serde_json::Value::Null, "ok".into()));
+}
+
+#[test]
+fn a_mistyped_member_is_reported_and_can_be_corrected() {
+    let mut members = Members::start(1);
+    members.on(0, "dgt keygen m9 --key-dir .").ok();
+    for (member, expected) in [(9, Some("no member's record has the key in private.member")), (0, None)] {
+        let key = members.key(member).public_key().to_string();
+        members.network.stop(0);
+        members.network.run_under(0, vec!["env".into(), format!("DGT_PRIVATE_MEMBER={key}").into()]);
+        members.network.start_node(0);
+        let state = members.network.wait("the store is that member's", || {
+            let state = members.client(0).status().unwrap().node.private.unwrap();
+            (state.member.as_ref() == Some(&key)).then(|| state.clone()).ok_or(format!("{state:?}"))
+        });
+        assert_eq!(state.trouble.as_deref().and_then(|it| it.split(';').next()), expected);
+    }
+    members.create("deals", 0, "");
+    members.put("D-1", MARKER);
+    members.wait_counts(0, [1, 0, 0]);
+}
