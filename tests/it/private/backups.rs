@@ -31,8 +31,9 @@ fn only_its_owner_can_read_a_file_with_private_values() {
     members
         .on(0, &format!("umask 022; dgt dump {store} -o out/dump; dgt mdb dump -n -f out/mdb {store}"))
         .ok();
-    assert_eq!(marked_files(&members.file("out")).len(), 4);
-    assert_eq!(members.on(0, "stat -c %a out/*").ok(), "600\n".repeat(4));
+    members.on(0, &format!("umask 022; dgt mdb copy -n {store} out/copy")).ok();
+    assert_eq!(marked_files(&members.file("out")).len(), 5);
+    assert_eq!(members.on(0, "stat -c %a out/*").ok(), "600\n".repeat(5));
 }
 
 #[test]

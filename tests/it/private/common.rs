@@ -14,6 +14,7 @@ use txfamilies::container::{Definition, Value};
 use crate::containers::common::{User, now_ms};
 
 pub(super) const STORE: &str = "private-01.lmdb";
+pub(super) const PURGE: &str = "dgt private purge --home $DGT_HOME";
 /// A private value. It is long enough to be in no file by chance.
 pub(super) const MARKER: &str = "Zanzibar-Quokka-7719";
 

@@ -2,10 +2,8 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 
-use super::common::{MARKER, Members, STORE, marked_files};
+use super::common::{MARKER, Members, PURGE, STORE, marked_files};
 use crate::containers::common::{assert_says, now_ms};
-
-const PURGE: &str = "dgt private purge --home $DGT_HOME";
 
 #[test]
 fn a_deleted_value_is_in_no_file_and_no_new_set_and_an_old_set_does_not_bring_it_back() {

@@ -3,10 +3,8 @@
 use tests::testnet::PATIENCE;
 use txfamilies::container::Payload;
 
-use super::common::{MARKER, Members, STORE, sealed};
+use super::common::{MARKER, Members, PURGE, STORE, sealed};
 use crate::containers::common::assert_says;
-
-const PURGE: &str = "dgt private purge --home $DGT_HOME";
 
 #[test]
 fn the_values_of_an_undone_container_do_not_pass_to_its_namesake() {
