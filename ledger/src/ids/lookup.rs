@@ -61,9 +61,7 @@ impl Lookup {
 
     pub(super) fn find(&self, key: &IdKey) -> Result<Option<IdPlace>, StoreError> {
         let short = self.salt.short(key);
-        let id = fingerprint(short);
-        let may_have = |segment: &Segment| segment.filter().may_have(id);
-        for record in self.records(&(short..=short), usize::MAX, may_have)? {
+        for record in self.records(&(short..=short), usize::MAX)? {
             let keys = self.log.keys_of_part(record.height(), record.part())?;
             if let Some((_, place)) = keys.into_iter().find(|(found, _)| found == key) {
                 return Ok(Some(place));
@@ -75,7 +73,7 @@ impl Lookup {
     /// The places of the ids that begin with `prefix`. If there are more than `limit`, some are left out.
     pub(super) fn with_prefix(&self, prefix: [u8; 4], limit: usize) -> Result<Vec<IdPlace>, StoreError> {
         let lowest = u64::from(u32::from_be_bytes(prefix)) << 32;
-        let records = self.records(&(lowest..=lowest | u64::from(u32::MAX)), limit, |_| true)?;
+        let records = self.records(&(lowest..=lowest | u64::from(u32::MAX)), limit)?;
         let mut places = Vec::new();
         for record in records.into_iter().take(limit) {
             let keys = self.log.keys_of_part(record.height(), record.part())?.into_iter();
@@ -87,12 +85,7 @@ impl Lookup {
     }
 
     /// The records of a range of keys, oldest layer first, and up to `limit` from each.
-    fn records(
-        &self,
-        shorts: &RangeInclusive<u64>,
-        limit: usize,
-        may_have: impl Fn(&Segment) -> bool,
-    ) -> Result<Vec<Record>, StoreError> {
+    fn records(&self, shorts: &RangeInclusive<u64>, limit: usize) -> Result<Vec<Record>, StoreError> {
         let range = Record::all_of(shorts);
         let layers = self.layers.read();
         let tables = layers.full.iter().map(Arc::as_ref).chain([&layers.newest]);
@@ -101,7 +94,7 @@ impl Lookup {
         let segments = layers.segments.clone();
         drop(layers);
         let mut found = Vec::new();
-        for segment in segments.iter().filter(|segment| may_have(segment)) {
+        for segment in candidates(&segments, shorts) {
             match segment.range(&range, limit) {
                 Ok(records) => found.extend(records),
                 // Slow, but right. The segment is now known to be damaged, and is soon replaced.
@@ -121,4 +114,19 @@ impl Lookup {
     fn records_of(&self, height: u64, list: &IdList) -> impl Iterator<Item = Record> {
         list.keys_by_part(height).map(move |(key, part)| Record::new(self.salt.short(&key), height, part))
     }
+}
+
+/// The segments that may have one of these keys. Filters can rule out only a single key.
+fn candidates<'a>(segments: &'a [Arc<Segment>], shorts: &RangeInclusive<u64>) -> Vec<&'a Arc<Segment>> {
+    if shorts.start() != shorts.end() {
+        return segments.iter().collect();
+    }
+    let id = fingerprint(*shorts.start());
+    let probes: Vec<_> = segments.iter().map(|segment| segment.filter().probe(id)).collect();
+    segments
+        .iter()
+        .zip(&probes)
+        .filter(|(_, probe)| probe.is_positive())
+        .map(|(segment, _)| segment)
+        .collect()
 }

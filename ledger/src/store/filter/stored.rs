@@ -61,6 +61,18 @@ fn offset_of(page: usize) -> u64 {
     (HEADER_BYTES + page * SEALED_PAGE_BYTES) as u64
 }
 
+/// An id's hash, and a copy of its Bloom block in one filter.
+pub(crate) struct Probe {
+    hash: BloomHash,
+    block: BloomBlock,
+}
+
+impl Probe {
+    pub(crate) fn is_positive(&self) -> bool {
+        self.hash.is_in(&self.block)
+    }
+}
+
 pub(crate) struct StoredFilter {
     file: fs::File,
     header: FilterHeader,
@@ -96,8 +108,15 @@ impl StoredFilter {
 
     /// Whether the closed file may contain the id. There are no false negatives.
     pub(crate) fn may_have(&self, id: Fingerprint) -> bool {
+        self.probe(id).is_positive()
+    }
+
+    /// Fetches the bits for an id, but does not test them. In a large filter they are rarely in the processor's cache.
+    /// Whoever probes all filters first lets it wait for them together.
+    #[inline]
+    pub(crate) fn probe(&self, id: Fingerprint) -> Probe {
         let (hash, page, block) = self.header.locate(id);
-        self.with_page(page, |page| hash.is_in(&page[block])).unwrap_or(true)
+        Probe { hash, block: self.with_page(page, |page| page[block]).unwrap_or([u32::MAX; 8]) }
     }
 
     /// Fills the cache by reading pages sequentially, which is faster than the random reads that lookups cause.
