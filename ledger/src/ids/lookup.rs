@@ -1,5 +1,6 @@
 //! Finds keys in the log, through tables in memory and segments on the disk. Together they always cover all its lists.
 
+mod merging;
 mod upkeep;
 
 use std::collections::BTreeSet;

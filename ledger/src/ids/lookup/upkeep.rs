@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, LazyLock};
 use std::{fs, io};
 
+use super::merging::next_merge;
 use super::{Lookup, TABLE_KEYS, Table};
 use crate::ids::salt::Salt;
 use crate::ids::segment::{Extent, Record, Segment};
@@ -18,10 +19,6 @@ use crate::store::{RESERVE_BYTES, StoreError, free_bytes};
 const SORTED_KEYS: usize = 16 * TABLE_KEYS;
 /// A start keeps fewer keys than this in memory. So one that follows a full disk needs no room for segments.
 const UNWRITTEN_KEYS: usize = 8 * TABLE_KEYS;
-const MERGED: usize = 8;
-/// Segments are merged if the result is this many times as large as the largest of them. So a key is written again
-/// only a few times, however long the log grows.
-const GROWTH: usize = 6;
 /// The memory for the filters of all segments: a quarter of what there is.
 static CACHE_BYTES: LazyLock<usize> = LazyLock::new(|| memory::limit_bytes().unwrap_or(1 << 30) as usize / 4);
 
@@ -91,16 +88,13 @@ impl Lookup {
             tracing::warn!(file = %damaged.files()[0].display(), "a segment is damaged; building it again");
             self.build(damaged.heights().clone(), &go_on)?;
         } else if !self.flush()? {
-            let size = |window: &[Arc<Segment>]| window.iter().map(|segment| segment.len()).sum::<usize>();
-            let is_even =
-                |window: &&[Arc<Segment>]| window.iter().all(|it| it.len() * GROWTH <= size(window));
-            let Some(window) = segments.windows(MERGED).filter(is_even).min_by_key(|it| size(it)) else {
-                return Ok(false);
-            };
-            let heights = window[0].heights().start..window[MERGED - 1].heights().end;
+            let sizes = Vec::from_iter(segments.iter().map(|segment| segment.len()));
+            let Some(run) = next_merge(&sizes) else { return Ok(false) };
+            let heights = segments[run.start].heights().start..segments[run.end - 1].heights().end;
+            let window = &segments[run.clone()];
             // A merge is never urgent, so it gives way when the disk fills up.
             let go_on = || go_on() && self.require_room(SPARE_BYTES).is_ok();
-            self.require_room(Segment::bytes_for(size(window)) + SPARE_BYTES)?;
+            self.require_room(Segment::bytes_for(sizes[run].iter().sum()) + SPARE_BYTES)?;
             match self.create(&heights, merge(window), self.cache_for(&heights), &go_on) {
                 Err(_) if window.iter().any(|segment| segment.is_damaged()) => {}
                 merged => self.replace(vec![merged?]),
