@@ -12,8 +12,8 @@ use ledger::store::free_bytes;
 use tests::client::Client;
 use tests::load_generator::{self, Options};
 use tests::long_chain::{BATCH_SIZE, TRANSACTIONS_PER_BLOCK, generate};
-use tests::measure::{CpuTimes, Figures, Output, number_from_env, per_second, words};
-use tests::node::{Home, Node, folder};
+use tests::measure::{Figures, Output, number_from_env, per_second, settled, words};
+use tests::node::{Home, folder};
 use tests::random::Random;
 
 /// A file with ids of transactions sampled from the whole chain. It is written last, so its presence also shows that
@@ -148,21 +148,6 @@ fn measure_start(home: &Home) -> Figures {
     let elapsed = began.elapsed();
     node.stop();
     Figures::from([("start_ms", elapsed.as_secs_f64() * 1e3)])
-}
-
-/// Starts a node and waits until it is idle.
-fn settled(home: &Home, patience: Duration) -> Node {
-    let node = home.start();
-    let began = Instant::now();
-    let mut is_busy = true;
-    while is_busy && began.elapsed() < patience {
-        let before = CpuTimes::of(node.pid());
-        std::thread::sleep(Duration::from_secs(2));
-        is_busy = CpuTimes::of(node.pid()).since(&before).total() > 0.03;
-    }
-    let state = if is_busy { "still checking its files" } else { "idle" };
-    println!("  {}: {state} after {:.0?}", home.path().display(), began.elapsed());
-    node
 }
 
 fn seconds() -> u64 {

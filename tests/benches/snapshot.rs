@@ -12,7 +12,7 @@ use ledger_types::signature::Curve;
 use tests::client::Client;
 use tests::load::{key, set};
 use tests::load_generator::{self, Options, make_accounts};
-use tests::measure::{Output, number_from_env, words};
+use tests::measure::{Output, number_from_env, settled, words};
 use tests::node::{Home, Start, folder};
 use tokio::runtime::Runtime;
 use txfamilies::sign_batch;
@@ -32,7 +32,7 @@ fn main() -> Result<()> {
     let mut output = Output::new("snapshot", arguments.json.as_deref());
     let scratch = folder();
     let source = Home::within(&scratch, std::path::absolute(&arguments.chain)?);
-    let node = source.start();
+    let node = settled(&source, Duration::from_secs(600));
     let client = node.client();
     let accounts = u32::try_from(number_from_env("DGT_BENCH_ACCOUNTS", 1_000_000))?;
     Runtime::new()?.block_on(make_accounts(&load(client, 1), client.head().height, 0..accounts))?;
@@ -43,7 +43,7 @@ fn main() -> Result<()> {
         command
     };
 
-    let seconds = number_from_env("DGT_BENCH_SECONDS", 20);
+    let seconds = number_from_env("DGT_BENCH_SECONDS", 40);
     let alone = p99_ms(client, seconds)?;
     let mut save = snapshot(&["save", "saved", "--from", client.url()]);
     let (serving, saved) = std::thread::scope(|scope| {
@@ -68,7 +68,7 @@ fn main() -> Result<()> {
 
     let new = Home::within(&scratch, "new");
     let (install_seconds, install_mib) =
-        watch(snapshot(&["install", client.url(), "--home"]).arg(new.path()))?;
+        watch(snapshot(&["install", client.url()]).arg("--home").arg(new.path()))?;
     node.stop();
     fs::create_dir_all(new.path().join("keys"))?;
     for name in ["vote.priv", "net.priv"] {

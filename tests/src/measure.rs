@@ -5,6 +5,7 @@ mod calibration;
 mod cpu;
 mod figures;
 mod output;
+mod settled;
 mod stand;
 mod usage;
 
@@ -14,6 +15,7 @@ pub use calibration::{Calibration, at_most, calibrate, ceiling};
 pub use cpu::CpuTimes;
 pub use figures::{Figures, Spread, Summary};
 pub use output::{Output, number_from_env, words};
+pub use settled::settled;
 pub use stand::{Shape, Stand};
 pub use usage::{Gauge, Usage};
 
