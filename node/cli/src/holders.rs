@@ -29,7 +29,8 @@ pub(super) fn member_key(text: &str) -> Result<PublicKey> {
     };
     ensure!(
         key.has_private_key(),
-        "{text} cannot be anybody's public key; is it mistyped, or a private key?"
+        "the key that begins with {:.8} cannot be anybody's public key; is it mistyped, or a private key?",
+        key.to_string()
     );
     Ok(key)
 }

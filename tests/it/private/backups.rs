@@ -22,7 +22,7 @@ fn only_its_owner_can_read_a_file_with_private_values() {
     members.put("D-1", MARKER);
     std::fs::write(members.file("deals.csv"), format!("id,note,contract\nD-2,{MARKER},no hex\nD-3,x,\n"))
         .unwrap();
-    let online = "umask 022; mkdir out
+    let online = "umask 022; mkdir out; touch out/mdb
         dgt container import deals deals.csv --rejects out/rejects.csv --key m0.priv
         dgt container export deals --private -o out/export.csv";
     members.on(0, online).ok();

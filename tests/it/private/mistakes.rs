@@ -1,5 +1,7 @@
 //! A hurried user's mistakes publish nothing and erase nothing.
 
+use serde_json::json;
+
 use super::common::{MARKER, Members, STORE};
 use crate::containers::common::assert_says;
 
@@ -8,10 +10,17 @@ fn commands_refuse_what_cannot_be_undone() {
     let members = Members::with_deals(1, "");
     members.put("D-1", MARKER);
     members.on(0, "dgt keygen m9 --key-dir .; dgt container export deals --private -o deals.csv").ok();
+    let columns = ["id", "note"].map(|name| json!({"columnName": name, "type": "string"}));
+    let export = json!({"container": "deals", "containerFile": "grid.csv", "columnSet": columns, "rowKeySet": ["id"], "version": "5.6.0"});
+    std::fs::write(members.file("grid_properties.json"), export.to_string()).unwrap();
+    std::fs::write(members.file("grid.csv"), format!("\"$\",\"deals\"\nD-2,{MARKER}\n")).unwrap();
     let head = members.network.client(0).head();
     let stranger = members.key(9).public_key().to_string();
     for (command, words) in [
         ("container import dealz deals.csv --create --key m0.priv", "the column note is private in deals"),
+        ("container import dealz deals.csv --create --key m9.priv", "the column note is private in deals"),
+        ("container import dealz grid_properties.json --key m0.priv", "the column note is private in deals"),
+        ("container import grid_properties.json --key m0.priv", "deals exists and has private columns"),
         ("container put deals id=D-1 contract=00 --key m0.priv", "needs --merge or --replace"),
         (
             "container import deals <(printf 'id,contract\\nD-1,00\\n') --key m0.priv",
@@ -55,4 +64,18 @@ fn a_mistyped_member_is_reported_and_can_be_corrected() {
     members.create("deals", 0, "");
     members.put("D-1", MARKER);
     members.wait_counts(0, [1, 0, 0]);
+}
+
+#[test]
+fn a_strangers_look_alikes_stop_no_script() {
+    let members = Members::start(1);
+    let stranger = "dgt keygen m9 --key-dir .
+        dgt member set m0 --node c1-1 --key m9.priv --force
+        dgt container create bait 'id STRING PRIMARY KEY, note STRING PRIVATE' --writer m0.pub --key m9.priv";
+    members.on(0, stranger).ok();
+    std::fs::write(members.file("notes.csv"), "id,note\nN-1,for all\n").unwrap();
+    let import = members.on(0, "dgt container import notes notes.csv --create --key m0.priv");
+    assert_says(&import.stderr, "warning: the column note is private in bait");
+    assert_says(&import.ok(), "notes: created");
+    members.on(0, "dgt member set m0 --node c1-1 --key m0.priv").ok();
 }

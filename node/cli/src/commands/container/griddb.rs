@@ -12,6 +12,7 @@ use txfamilies::container::Identifier;
 
 use super::checking::{CheckedRows, RowChecker};
 use super::edit::pair;
+use super::holding::check_not_private;
 use super::names::new_name;
 use super::rejects::RejectsFile;
 use super::target::ImportTarget;
@@ -83,7 +84,11 @@ impl ExportImport {
             let advice = renaming(table);
             let taken =
                 || format!("the container {name} exists with different columns or a different key; {advice}");
-            targets.push((container, target.with_context(taken)?));
+            let target = target.with_context(taken)?;
+            if !target.exists {
+                check_not_private(writer, &target.definition)?;
+            }
+            targets.push((container, target));
             table.notes.iter().for_each(|note| eprintln!("note: {name}: {note}"));
         }
         let mut rejects = rejects.map(|path| RejectsFile::new(path, None));

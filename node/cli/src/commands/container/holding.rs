@@ -8,7 +8,7 @@ use ledger_types::PublicKey;
 use txfamilies::container::{Alteration, Column, Definition, Privacy, TableSchema};
 
 use super::writer::ContainerWriter;
-use crate::ask::tell;
+use crate::ask::{confirm, tell};
 use crate::holders::{confirmations, member_key, record_of};
 use crate::output::printable;
 
@@ -91,21 +91,30 @@ pub(super) fn check_removal(
     )
 }
 
-/// Fails if a planned container looks like a public copy of one with private columns, as after a mistyped name.
+/// Guards against a public copy of a container with private columns, as after a mistyped name. Anybody can create a
+/// look-alike, so this stops a script only if it can read that container's private values.
 pub(super) fn check_not_private(writer: &ContainerWriter, planned: &Definition) -> Result<()> {
     let has = |name: &str| planned.schema.columns().iter().any(|column| column.name.matches(name));
-    let own = writer.public_key().to_string();
-    for container in writer.nodes.client.containers().take(COMPARED_CONTAINERS) {
-        let Container { name, key, private, owner, writers, .. } = container?;
-        let may_write = owner == own || writers.iter().any(|it| *it == own || it == "*");
+    let mut warning = None;
+    for container in
+        writer.nodes.client.retrying_for(writer.nodes.patience).containers().take(COMPARED_CONTAINERS)
+    {
+        let Container { name, key, private, .. } = container?;
         let column = private.into_iter().flat_map(|it| it.columns).find(|column| has(&column.name));
-        if let Some(column) = column.filter(|_| may_write && key.iter().all(|name| has(name))) {
-            let (name, column) = (printable(&name), printable(&column.name));
-            bail!(
-                "the column {column} is private in {name}, but --create would publish it for ever. Did you mean to import \
-                 into {name}? If not, run `dgt container create` first; --dry-run prints the columns for it"
-            );
-        }
+        let Some(column) = column.filter(|_| key.iter().all(|name| has(name))) else { continue };
+        let (shown, column) = (printable(&name), printable(&column.name));
+        let risk = format!(
+            "the column {column} is private in {shown}, but {} would publish it for ever",
+            planned.name
+        );
+        ensure!(
+            writer.check_private_access(&name).is_err(),
+            "{risk}. Did you mean to import into {shown}? If not, run `dgt container create` first"
+        );
+        warning.get_or_insert(risk);
     }
-    Ok(())
+    warning.map_or(Ok(()), |risk| {
+        tell(format_args!("warning: {risk}"));
+        confirm("Create it anyway?")
+    })
 }

@@ -39,10 +39,12 @@ impl ImportTarget {
                 bail!("{name} had private columns, so its name cannot be used again")
             }
             Some(DefinitionSlot::Dropped { drops, .. }) => drops,
+            // The callers' advice to choose another name would publish the values.
+            Some(DefinitionSlot::Live(found)) if found.options.private.is_some() => {
+                bail!("{name} exists and has private columns: import a CSV file into it, without --create")
+            }
             Some(DefinitionSlot::Live(found)) => {
-                let fits = found.name == *name
-                    && found.options.private.is_none()
-                    && has_same_rows(&found.schema, schema);
+                let fits = found.name == *name && has_same_rows(&found.schema, schema);
                 return fits.then(|| Self::writable(writer, *found)).transpose();
             }
         };

@@ -118,6 +118,11 @@ impl ContainerWriter {
             !self.has_fallbacks,
             "{name} has private columns, so its rows go to one node only: remove --fallback"
         );
+        self.check_private_access(name)
+    }
+
+    /// Fails unless the node holds this container's private values, and gives them to this client.
+    pub(super) fn check_private_access(&self, name: &str) -> Result<()> {
         let request = dgt_client::Request::post("/private/bodies", &serde_json::json!({"container": name}));
         self.nodes.retry(|node| node.ask(|node| node.call::<serde_json::Value>(&request))).map(drop)
     }

@@ -1,8 +1,8 @@
 //! `mdb_dump`: writes the records of an LMDB file as text.
 
-use std::fs::File;
+use std::fs::{File, Permissions};
 use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _};
 
 use anyhow::{Context as _, Result};
 use ledger::backup::{Encoding, dump};
@@ -31,6 +31,11 @@ pub(super) fn run(options: &Options, out: &mut dyn Write) -> Result<()> {
             let mode = mode_of_copy(options.file());
             let file = File::options().write(true).create(true).truncate(true).mode(mode).open(path);
             let mut file = file.with_context(|| path.display().to_string())?;
+            // A file that exists would keep its mode.
+            if mode == 0o600 && file.metadata()?.is_file() {
+                let protecting = || format!("keeping other users from {}", path.display());
+                file.set_permissions(Permissions::from_mode(mode)).with_context(protecting)?;
+            }
             write(&mut file)?
         }
     };

@@ -67,7 +67,7 @@ impl SetMember {
         let record = MemberRecord { key: key.public_key(), name: self.name, sequence, nodes };
         MemberRecord::decode(&record.encode()).map_err(Error::msg)?;
         if !self.force {
-            check_not_taken(node, &record)?;
+            check_not_taken(node, old.as_ref(), &record)?;
         }
         for unknown in record.nodes.iter().filter(|key| !validators.contains_key(key)) {
             tell(format_args!("warning: no validator has the net key {unknown}"));
@@ -131,11 +131,15 @@ fn records(node: &Connection) -> Result<Vec<MemberRecord>> {
 }
 
 /// With the wrong --key, a member would hand its values to another member's nodes.
-fn check_not_taken(node: &Connection, new: &MemberRecord) -> Result<()> {
+/// Only what changes is checked, because anybody can copy a record afterwards.
+fn check_not_taken(node: &Connection, old: Option<&MemberRecord>, new: &MemberRecord) -> Result<()> {
+    let added = old.map_or_else(|| new.nodes.clone(), |old| &new.nodes - &old.nodes);
+    let is_new_name = old.is_none_or(|old| old.name != new.name);
     for other in records(node)?.iter().filter(|other| other.key != new.key) {
-        let what = if other.name == new.name { "that name" } else { "one of these nodes" };
+        let has_name = is_new_name && other.name == new.name;
+        let what = if has_name { "that name" } else { "one of these nodes" };
         ensure!(
-            other.name != new.name && other.nodes.is_disjoint(&new.nodes),
+            !has_name && other.nodes.is_disjoint(&added),
             "the record of {}, with the key {}, has {what}; is --key the right one? --force goes on anyway",
             other.name,
             other.key
