@@ -109,12 +109,12 @@ fn bodies(
         for row in &question.rows {
             let is_current = chain.row(container, row.address)? == Some(*row);
             let body = is_current.then(|| view.get(&version_key(BODY, row))).transpose()?.flatten();
-            // After a rollback, it may be the body of an undone container with the same name.
-            let body = body.filter(|body| container.commitment_of(&row.address, body) == row.commitment);
             bytes += body.map_or(0, <[u8]>::len);
             if bytes > BODY_BYTES {
                 break;
             }
+            // After a rollback, it may be the body of an undone container with the same name.
+            let body = body.filter(|body| container.commitment_of(&row.address, body) == row.commitment);
             bodies.push(body.map(Bytes::copy_from_slice));
         }
         Ok(bodies)

@@ -51,6 +51,18 @@ impl<'a> ChainView<'a> {
         Ok(commitment.map(|commitment| RowVersion { address, commitment }))
     }
 
+    /// Whether this is the body of a row that the container has now. After a rollback, the store may have that of an
+    /// undone container with the same name.
+    pub(super) fn is_current(
+        self,
+        container: &Definition,
+        row: &RowVersion,
+        body: &[u8],
+    ) -> Result<bool, StoreError> {
+        Ok(self.row(container, row.address)? == Some(*row)
+            && container.commitment_of(&row.address, body) == row.commitment)
+    }
+
     pub(super) fn is_committed(self, transaction: &TransactionId) -> Result<bool, StoreError> {
         Ok(self.reader.transaction_place(transaction)?.is_some_and(|place| place.batch.height <= self.height))
     }

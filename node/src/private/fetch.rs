@@ -13,12 +13,12 @@ use ledger_types::{Address, TransactionId};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 use tokio::time::timeout;
 use txfamilies::container::limits::BODY_BYTES;
-use txfamilies::container::{commitment, definition_address};
+use txfamilies::container::{commitment, definition_address, next_definition_address};
 
 use super::chain::ChainView;
 use super::holder::Holder;
-use super::records::{DUE, ROW, Record as _, Records as _, RowRecord, due_key, key};
-use super::update::LONGEST_WAIT_MS;
+use super::queue::{Miss, due_rows};
+use super::records::{ROW, Record as _, Records as _, RowRecord, key};
 use super::wire::{Answer, Question, ROWS};
 use crate::clock::wall_ms;
 use crate::thread;
@@ -63,10 +63,13 @@ impl Fetcher {
 
     pub(super) async fn run(mut self) {
         let mut progress = self.holder.progress.subscribe();
+        let mut start = Address::ZERO;
         loop {
             progress.mark_unchanged();
             // The status has the reason for an error.
-            let due = self.holder.blocking(due).await.unwrap_or_default();
+            let due = self.holder.blocking(move |holder| due(holder, start)).await.unwrap_or_default();
+            let next = due.last().and_then(|last| next_definition_address(&last.question.container));
+            start = next.unwrap_or(Address::ZERO);
             if due.is_empty() || self.pass(due).await.is_err() {
                 let _ = timeout(POLL, progress.changed()).await;
             }
@@ -80,16 +83,14 @@ impl Fetcher {
             left.extend(self.attempt(wanted).await);
         }
         let postpone = move |holder: &Holder| {
-            let done = holder.update(|update| {
-                left.iter().try_for_each(|(row, has_failed)| update.postpone(row, *has_failed))
-            });
+            let done = holder.update(|update| update.postpone(left.iter().copied()));
             done.map(drop).map_err(|error| holder.failed(&error))
         };
         self.holder.blocking(postpone).await
     }
 
-    /// Returns the rows that are still missing, and for each whether all nodes had their chance to deliver it.
-    async fn attempt(&mut self, Wanted { id, mut nodes, mut question }: Wanted) -> Vec<(RowVersion, bool)> {
+    /// Returns the rows that are still missing.
+    async fn attempt(&mut self, Wanted { id, mut nodes, mut question }: Wanted) -> Vec<(RowVersion, Miss)> {
         self.late.retain(|node, answer| match answer.try_recv() {
             Err(TryRecvError::Empty) => true,
             Ok(delivery) if !delivery.stored.is_empty() => false,
@@ -103,13 +104,13 @@ impl Fetcher {
         self.turn = self.turn.wrapping_add(1);
         let first = self.turn.checked_rem(nodes.len()).unwrap_or(0);
         nodes.rotate_left(first);
-        let mut cut_off = BTreeSet::new();
+        let (mut cut_off, mut others) = (BTreeSet::new(), Miss::Failed);
         for node in nodes {
             if question.rows.is_empty() {
                 break;
             }
             if self.spent.get(&node).is_some_and(|spent| *spent > SLOW) {
-                cut_off.extend(question.rows.iter().map(|row| row.address));
+                others = Miss::Skipped;
                 continue;
             }
             let Delivery { stored, answered } = self.ask(node, id, question.clone()).await;
@@ -118,7 +119,8 @@ impl Fetcher {
             }
             question.rows.retain(|row| !stored.contains(&row.address));
         }
-        question.rows.into_iter().map(|row| (row, !cut_off.contains(&row.address))).collect()
+        let miss = |row: &RowVersion| if cut_off.contains(&row.address) { Miss::CutOff } else { others };
+        question.rows.iter().map(|row| (*row, miss(row))).collect()
     }
 
     async fn ask(&mut self, node: NetKey, id: TransactionId, question: Question) -> Delivery {
@@ -145,25 +147,18 @@ impl Fetcher {
     }
 }
 
-/// The first missing rows whose time has come. New rows come before all that have failed.
-fn due(holder: &Holder) -> Result<Vec<Wanted>, PrivateError> {
+/// The first missing rows whose time has come.
+fn due(holder: &Holder, start: Address) -> Result<Vec<Wanted>, PrivateError> {
     let progress = holder.progress.borrow().clone();
     if progress.counts.missing == 0 || !progress.is_following {
         return Ok(Vec::new());
     }
     holder.check_writable()?;
-    let now_ms = wall_ms();
     // With the place of their first row in the queue, so that those which a pass does not reach lead the next.
     let mut containers = BTreeMap::<Address, (usize, Vec<RowVersion>)>::new();
     holder.read(|view| {
-        let later = due_key(now_ms + 1, &Address::ZERO);
-        let early = view
-            .starting_at(vec![DUE])
-            .take_while(|it| it.as_ref().map_or(true, |(key, _)| **key < later[1..]));
-        // These were postponed by a clock that was ahead.
-        let far = view.starting_at(due_key(now_ms + 2 * LONGEST_WAIT_MS, &Address::ZERO));
-        for (place, found) in early.chain(far).take(ROWS).enumerate() {
-            let address = Address::stored(found?.0.get(size_of::<u64>()..).unwrap_or_default())?;
+        for (place, address) in due_rows(view, start, wall_ms()).take(ROWS).enumerate() {
+            let address = address?;
             let row: Option<RowRecord> = view.record(&key(ROW, &address))?;
             let row = row.map(|row| RowVersion { address, commitment: row.commitment });
             containers.entry(definition_address(&address)).or_insert((place, Vec::new())).1.extend(row);
@@ -209,8 +204,11 @@ fn store(
     }
     if !right.is_empty() {
         holder.check_writable()?;
-        let stored =
-            holder.update(|update| right.iter().try_for_each(|(row, body)| update.deliver(row, body)));
+        let stored = holder.update(|update| {
+            right.iter().try_for_each(|(row, body)| update.deliver(row, body))?;
+            // On a slow link, the pass has given up on this answer, and has counted these rows as failed.
+            update.postpone(rows.iter().skip(answered).map(|row| (*row, Miss::CutOff)))
+        });
         let ((), position) = stored.map_err(|error| holder.failed(&error))?;
         holder.progress.send_modify(|progress| progress.counts = position.counts);
     }

@@ -190,15 +190,16 @@ impl Holder {
 
     /// The body of a row that was committed, unless it has been erased since.
     pub(super) fn body(&self, row: &RowVersion) -> Result<Option<Bytes>, PrivateError> {
-        let is_current = || -> Result<bool, StoreError> {
+        let is_current = |body: &[u8]| -> Result<bool, StoreError> {
             let chain = ChainView::at_head(&self.reader)?;
             let container = chain.container(&definition_address(&row.address))?;
-            Ok(container.map(|it| chain.row(&it, row.address)).transpose()?.flatten() == Some(*row))
+            container.map_or(Ok(false), |it| chain.is_current(&it, row, body))
         };
         let has_erased = self.has_erased(self.reader.head().height);
-        self.read(|view| match has_erased || is_current()? {
-            true => view.get_copy(&version_key(BODY, row)),
-            false => Ok(None),
+        self.read(|view| {
+            let Some(body) = view.get_copy(&version_key(BODY, row))? else { return Ok(None) };
+            let is_settled = has_erased && view.get(&version_key(DRAFT, row))?.is_none();
+            Ok((is_settled || is_current(&body)?).then_some(body))
         })
     }
 
@@ -225,7 +226,7 @@ impl Holder {
                     break;
                 }
                 let is_settled = has_erased && view.get(&version_key(DRAFT, &row))?.is_none();
-                if is_settled || chain.row(&container, row.address)? == Some(row) {
+                if is_settled || chain.is_current(&container, &row, body)? {
                     bytes += body.len();
                     page.push((row, Bytes::copy_from_slice(body)));
                 }

@@ -294,8 +294,8 @@ impl Keeper {
         }
         let removed = remove_unfinished_dumps(&rewriting, &self.sets);
         let rewritten = rewriting.rewrite(|writer| match writer.position()? {
-            Some(position) => Position { unpurged: None, ..position }.put(writer),
-            None => Ok(()),
+            Some(position) if removed.is_ok() => Position { unpurged: None, ..position }.put(writer),
+            _ => Ok(()),
         });
         let count =
             || file.read(|view| view.starting_at(vec![DRAFT]).try_fold(0, |count, it| it.map(|_| count + 1)));

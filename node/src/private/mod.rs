@@ -5,6 +5,7 @@ mod chain;
 mod fetch;
 mod holder;
 mod keeper;
+mod queue;
 mod records;
 mod reports;
 mod update;

@@ -16,6 +16,7 @@ use txfamilies::container::{
 };
 
 use super::chain::ChainView;
+use super::queue::Miss;
 use super::records::{
     BODY, CONTAINER, ContainerRecord, DRAFT, DraftRecord, Position, ROW, Record as _, Records as _,
     RowRecord, SCAN, Unpurged, due_key, key, version_key,
@@ -26,9 +27,8 @@ use crate::clock::wall_ms;
 pub(super) const PORTION: usize = 2_000;
 /// The same for containers, whose definitions are much larger.
 const CONTAINERS: usize = 50;
-/// The wait after a row's first failed attempt, which doubles up to the longest.
-const FIRST_WAIT_MS: u64 = 1_000;
-pub(super) const LONGEST_WAIT_MS: u64 = 60_000;
+/// A comparison with the state pauses once the update has hashed this much.
+const HASHED_BYTES: usize = 32 << 20;
 
 /// Which bodies are compared with their commitments.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -47,6 +47,7 @@ pub(super) struct Update<'a, 'w> {
     last: Option<(Address, Option<Arc<Definition>>)>,
     /// Counts that are not written yet, as differences, by container.
     differences: BTreeMap<Address, [i64; 3]>,
+    hashed_bytes: usize,
     pub(super) has_written: bool,
 }
 
@@ -64,6 +65,7 @@ impl<'a, 'w> Update<'a, 'w> {
             erased_height,
             last: None,
             differences: BTreeMap::new(),
+            hashed_bytes: 0,
             has_written: false,
         }
     }
@@ -170,6 +172,7 @@ impl<'a, 'w> Update<'a, 'w> {
     /// keys with the old commitments.
     fn examine(&mut self, container: &Definition, row: &RowVersion) -> Result<BodyStatus, StoreError> {
         let body = self.writer.get(&version_key(BODY, row))?;
+        self.hashed_bytes += body.map_or(0, <[u8]>::len);
         let body = body.filter(|body| container.commitment_of(&row.address, body) == row.commitment);
         let status = container.options.private.as_ref().map_or(BodyStatus::Missing, |it| it.open(body).1);
         if status == BodyStatus::Missing {
@@ -240,16 +243,16 @@ impl<'a, 'w> Update<'a, 'w> {
         Ok(())
     }
 
-    /// Moves a missing row to the end of the queue. After a failure, it also waits longer than before.
-    pub(super) fn postpone(&mut self, row: &RowVersion, has_failed: bool) -> Result<(), StoreError> {
-        let Some(old) = self.missing(row)? else { return Ok(()) };
-        let wait_ms = if has_failed { LONGEST_WAIT_MS.min(FIRST_WAIT_MS << old.attempts.min(16)) } else { 0 };
-        let attempts = old.attempts.saturating_add(has_failed.into());
-        self.replace_row(
-            row.address,
-            Some(old),
-            Some(RowRecord { attempts, due_ms: wall_ms() + wait_ms, ..old }),
-        )
+    pub(super) fn postpone(
+        &mut self,
+        rows: impl Iterator<Item = (RowVersion, Miss)>,
+    ) -> Result<(), StoreError> {
+        let now_ms = wall_ms();
+        for (row, miss) in rows {
+            let old = self.missing(&row)?;
+            self.replace_row(row.address, old, old.map(|old| miss.postpone(old, now_ms)))?;
+        }
+        Ok(())
     }
 
     /// Forgets what the blocks so far have said. Everything is compared with the state instead.
@@ -273,6 +276,9 @@ impl<'a, 'w> Update<'a, 'w> {
             };
             rows += self.scan_rows(container)?;
             containers += 1;
+            if self.hashed_bytes >= HASHED_BYTES {
+                break;
+            }
         }
         Ok(was_discovering || containers > 0)
     }
@@ -308,8 +314,14 @@ impl<'a, 'w> Update<'a, 'w> {
         }
         rows.sort_unstable();
         rows.dedup();
-        rows.iter().take(PORTION).try_for_each(|row| self.reconcile_with(*row, Check::AnyBody))?;
-        if let Some(next) = rows.get(PORTION) {
+        let mut rest = rows.iter();
+        for row in rest.by_ref().take(PORTION) {
+            self.reconcile_with(*row, Check::AnyBody)?;
+            if self.hashed_bytes >= HASHED_BYTES {
+                break;
+            }
+        }
+        if let Some(next) = rest.next() {
             self.put(&key(SCAN, &container), &next.0)?;
         } else {
             self.delete(&key(SCAN, &container))?;

@@ -1,8 +1,14 @@
 //! What is erased leaves nothing in any file, and nothing else is erased.
 
 use std::os::unix::fs::PermissionsExt as _;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
 
-use super::common::{MARKER, Members, PURGE, STORE, marked_files};
+use dgt_client::Request;
+use tests::testnet::PATIENCE;
+use txfamilies::container::{Payload, Verb};
+
+use super::common::{MARKER, Members, PURGE, STORE, marked_files, sealed};
 use crate::containers::common::{assert_says, now_ms};
 
 #[test]
@@ -132,4 +138,65 @@ fn a_halted_store_hides_what_it_cannot_erase_yet() {
     members.on(0, "dgt container delete deals D-1 --key m0.priv").ok();
     assert_eq!(members.marked_files(0), [STORE]);
     assert!(!shows(&rows) && !shows(&query));
+}
+
+#[test]
+fn a_deleted_value_is_hidden_while_a_draft_keeps_it() {
+    let members = Members::with_deals(1, "");
+    let put = sealed(&members.definition(0, "deals"), [("D-1".to_owned(), MARKER.to_owned())]);
+    members.client(0).commit_private(&members.sign(0, &put), &put.bodies, PATIENCE).unwrap();
+    let rows = format!("dgt container rows deals --private --head {}", members.network.client(0).head().id);
+    let failing = Payload::new("none".parse().unwrap(), Verb::Drop).transaction();
+    let again = dgt_client::sign(&members.key(0), [put.payload.transaction(), failing]).unwrap();
+    members.client(0).deliver(&Request::with_bodies(&[again], &put.bodies)).unwrap();
+    assert_says(&members.on(0, &rows).ok(), MARKER);
+    members.on(0, &format!("dgt container delete deals D-1 --key m0.priv; {PURGE}")).ok();
+    assert_eq!(members.marked_files(0), [STORE]);
+    assert!(!members.on(0, &rows).ok().contains(MARKER));
+}
+
+#[test]
+fn a_purge_that_leaves_an_unfinished_dump_is_not_reported() {
+    let members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    // Not even root can remove a folder as if it were a file.
+    let dump = format!("$DGT_HOME/backup/set.tmp/{STORE}.dump");
+    members.on(0, &format!("mkdir -p {dump}; dgt container delete deals D-1 --key m0.priv")).ok();
+    let deleted = members.network.client(0).head().height;
+    assert_says(&members.on(0, PURGE).failed(1), "but not the unfinished sets");
+    members.put("D-2", "later");
+    members.wait_counts(0, [1, 0, 0]);
+    let purged =
+        || members.client(0).holder_reports("deals", &[]).unwrap()[0].holding.unwrap().purged_height.0;
+    assert!(purged() < deleted);
+    members.on(0, &format!("rmdir {dump}; {PURGE}")).ok();
+    assert!(purged() > deleted);
+}
+
+#[test]
+fn a_write_that_meets_a_purge_is_refused_and_can_be_repeated() {
+    let members = Members::with_deals(1, "");
+    let (container, client) = (members.definition(0, "deals"), members.client(0));
+    let home = members.network.home(0).beside("net/dgt_clust/c1/dgt1");
+    let (began, is_done) = (Instant::now(), AtomicBool::new(false));
+    let goes_on = || began.elapsed() < PATIENCE && !is_done.load(Ordering::Relaxed);
+    let refused = std::thread::scope(|scope| {
+        scope.spawn(|| {
+            while goes_on() {
+                home.dgt(["private", "purge", "--home", home.path().to_str().unwrap()]);
+            }
+        });
+        let refused = (0..).take_while(|_| goes_on()).find_map(|row| {
+            let put = sealed(&container, [(format!("D-{row}"), MARKER.to_owned())]);
+            let batch = members.sign(0, &put);
+            let error =
+                client.deliver(&Request::with_bodies(std::slice::from_ref(&batch), &put.bodies)).err()?;
+            error.to_string().contains("being purged").then_some((row, batch, put.bodies))
+        });
+        is_done.store(true, Ordering::Relaxed);
+        refused
+    });
+    let (row, batch, bodies) = refused.expect("no write met a purge");
+    client.commit_private(&batch, &bodies, PATIENCE).unwrap();
+    assert_eq!(members.note(0, &format!("D-{row}")), (MARKER.into(), "ok".into()));
 }

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use dgt_client::Request;
+use dgt_client::{Request, confirmed_members};
+use ledger::private::PrivateFile;
 use ledger_types::Address;
 use tests::hostile::liar::Liar;
 use tests::hostile::link::{Ears, PRIVATE, say};
@@ -86,6 +87,30 @@ fn a_node_gets_only_committed_bodies_and_only_while_a_holder_lists_it() {
 }
 
 #[test]
+fn a_stored_body_that_is_not_the_rows_is_not_sent() {
+    let mut members = Members::with_deals(4, "--holder m3.pub");
+    let container = members.definition(0, "deals");
+    let put = sealed(&container, [("D-1".to_owned(), "public knowledge".to_owned())]);
+    members.client(0).commit_private(&members.sign(0, &put), &put.bodies, PATIENCE).unwrap();
+    members.wait_counts(0, [1, 0, 0]);
+    members.network.stop(0);
+    let (row, body) = (put.addresses[0], &put.bodies[0]);
+    let key = [&[7][..], &row.0, &container.commitment_of(&row, body).0].concat();
+    let store = PrivateFile::in_folder(&members.network.home(0).data());
+    store.open().unwrap();
+    store.change(|writer| writer.put(&key, MARKER.as_bytes())).unwrap();
+    drop(store);
+    members.network.start_node(0);
+    members.network.wait_ready();
+    members.network.stop(3);
+    let liar = Liar::instead_of(&members.network, 3);
+    let answer = members.network.wait("an answer that is no refusal", || {
+        Some(ask(&members, &liar, false, row, body)).filter(|answer| answer[0] != 0).ok_or(String::new())
+    });
+    assert_eq!(answer, NO_BODY);
+}
+
+#[test]
 fn a_holder_that_never_answers_delays_no_row() {
     let mut members = Members::with_deals(4, "--holder m1.pub --holder m3.pub");
     members.network.stop(3);
@@ -116,6 +141,11 @@ fn a_forged_body_is_logged_and_one_of_the_wrong_type_is_invalid_everywhere() {
         members.wait_counts(node, [1, 1, 1]);
         assert_eq!(members.note(node, "typed"), (serde_json::Value::Null, "invalid".into()));
     }
+    let copies = |id: &str| {
+        let row = container.row_address(&[Value::Text(id.to_owned())]);
+        confirmed_members(&members.client(0).holder_reports("deals", &[row]).unwrap()).len()
+    };
+    assert_eq!([copies("D-1"), copies("typed")], [2, 0]);
     let logs = members.network.stop(0) + &members.network.stop(1);
     assert!(
         logs.lines().any(|line| line.contains("do not match their commitments") && line.contains("c1-4"))
