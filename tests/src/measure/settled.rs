@@ -1,4 +1,5 @@
 //! After a start, a node reads all its large files. That would distort whatever is measured meanwhile.
+#![allow(clippy::print_stdout, reason = "a benchmark prints")]
 
 use std::time::{Duration, Instant};
 
