@@ -13,11 +13,11 @@ use ledger_types::{Address, TransactionId};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 use tokio::time::timeout;
 use txfamilies::container::limits::BODY_BYTES;
-use txfamilies::container::{commitment, definition_address, next_definition_address};
+use txfamilies::container::{commitment, definition_address};
 
 use super::chain::ChainView;
 use super::holder::Holder;
-use super::queue::{Miss, due_rows};
+use super::queue::{Miss, Turn, due_rows};
 use super::records::{ROW, Record as _, Records as _, RowRecord, key};
 use super::wire::{Answer, Question, ROWS};
 use crate::clock::wall_ms;
@@ -53,23 +53,22 @@ pub(super) struct Fetcher {
     left_out: BTreeMap<NetKey, Instant>,
     /// The time that each node has taken in this pass.
     spent: BTreeMap<NetKey, Duration>,
-    turn: usize,
+    attempts: usize,
 }
 
 impl Fetcher {
     pub(super) fn new(holder: Arc<Holder>) -> Self {
-        Self { holder, late: BTreeMap::new(), left_out: BTreeMap::new(), spent: BTreeMap::new(), turn: 0 }
+        Self { holder, late: BTreeMap::new(), left_out: BTreeMap::new(), spent: BTreeMap::new(), attempts: 0 }
     }
 
     pub(super) async fn run(mut self) {
         let mut progress = self.holder.progress.subscribe();
-        let mut start = Address::ZERO;
+        let mut turn = Turn::FIRST;
         loop {
             progress.mark_unchanged();
             // The status has the reason for an error.
-            let due = self.holder.blocking(move |holder| due(holder, start)).await.unwrap_or_default();
-            let next = due.last().and_then(|last| next_definition_address(&last.question.container));
-            start = next.unwrap_or(Address::ZERO);
+            let due = self.holder.blocking(move |holder| due(holder, turn)).await.unwrap_or_default();
+            turn = turn.next(due.last().map(|last| &last.question.container));
             if due.is_empty() || self.pass(due).await.is_err() {
                 let _ = timeout(POLL, progress.changed()).await;
             }
@@ -101,8 +100,8 @@ impl Fetcher {
         });
         self.left_out.retain(|_, since| since.elapsed() < LEFT_OUT);
         nodes.retain(|node| !self.late.contains_key(node) && !self.left_out.contains_key(node));
-        self.turn = self.turn.wrapping_add(1);
-        let first = self.turn.checked_rem(nodes.len()).unwrap_or(0);
+        self.attempts = self.attempts.wrapping_add(1);
+        let first = self.attempts.checked_rem(nodes.len()).unwrap_or(0);
         nodes.rotate_left(first);
         let (mut cut_off, mut others) = (BTreeSet::new(), Miss::Failed);
         for node in nodes {
@@ -148,7 +147,7 @@ impl Fetcher {
 }
 
 /// The first missing rows whose time has come.
-fn due(holder: &Holder, start: Address) -> Result<Vec<Wanted>, PrivateError> {
+fn due(holder: &Holder, turn: Turn) -> Result<Vec<Wanted>, PrivateError> {
     let progress = holder.progress.borrow().clone();
     if progress.counts.missing == 0 || !progress.is_following {
         return Ok(Vec::new());
@@ -157,7 +156,7 @@ fn due(holder: &Holder, start: Address) -> Result<Vec<Wanted>, PrivateError> {
     // With the place of their first row in the queue, so that those which a pass does not reach lead the next.
     let mut containers = BTreeMap::<Address, (usize, Vec<RowVersion>)>::new();
     holder.read(|view| {
-        for (place, address) in due_rows(view, start, wall_ms()).take(ROWS).enumerate() {
+        for (place, address) in due_rows(view, turn, wall_ms()).take(ROWS).enumerate() {
             let address = address?;
             let row: Option<RowRecord> = view.record(&key(ROW, &address))?;
             let row = row.map(|row| RowVersion { address, commitment: row.commitment });

@@ -2,6 +2,7 @@
 
 use ledger::store::StoreError;
 use ledger_types::Address;
+use txfamilies::container::next_definition_address;
 
 use super::records::{Record as _, Records, RowRecord, due_key};
 
@@ -35,22 +36,39 @@ impl Miss {
     }
 }
 
-/// The missing rows whose time has come. New rows, whose time is 0, come first. They begin at `turn` and wrap around, so
-/// that a container with many cannot keep those at higher addresses waiting.
+/// Which rows lead a pass. The two kinds alternate, so that a flood of one cannot keep the other waiting.
+#[derive(Clone, Copy)]
+pub(super) struct Turn {
+    retries_lead: bool,
+    /// New rows begin here and wrap around, so that a container with many cannot keep those at higher addresses waiting.
+    start: Address,
+}
+
+impl Turn {
+    pub(super) const FIRST: Self = Self { retries_lead: false, start: Address::ZERO };
+
+    /// `last` is the last container of this turn's pass.
+    pub(super) fn next(self, last: Option<&Address>) -> Self {
+        let start = match self.retries_lead {
+            true => self.start,
+            false => last.and_then(next_definition_address).unwrap_or(Address::ZERO),
+        };
+        Self { retries_lead: !self.retries_lead, start }
+    }
+}
+
+/// The missing rows whose time has come. That of a new row is 0.
 pub(super) fn due_rows(
     view: &impl Records,
-    turn: Address,
+    Turn { retries_lead, start }: Turn,
     now_ms: u64,
 ) -> impl Iterator<Item = Result<Address, StoreError>> {
     let at = |due_ms: u64| due_key(due_ms, &Address::ZERO);
-    let ranges = [
-        due_key(0, &turn)..at(1),
-        at(0)..due_key(0, &turn),
-        at(1)..at(now_ms + 1),
-        // These were postponed by a clock that was ahead.
-        at(now_ms + 2 * LONGEST_WAIT_MS)..at(u64::MAX),
-    ];
-    let records = ranges.into_iter().flat_map(|range| {
+    let new = [due_key(0, &start)..at(1), at(0)..due_key(0, &start)];
+    // The second range was postponed by a clock that was ahead.
+    let retries = [at(1)..at(now_ms + 1), at(now_ms + 2 * LONGEST_WAIT_MS)..at(u64::MAX)];
+    let ranges = if retries_lead { [retries, new] } else { [new, retries] };
+    let records = ranges.into_iter().flatten().flat_map(|range| {
         let end = range.end;
         view.starting_at(range.start)
             .take_while(move |it| it.as_ref().map_or(true, |(key, _)| **key < end[1..]))
@@ -67,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn new_rows_take_turns_and_skipped_rows_lead_the_rest() {
+    fn containers_and_retries_take_turns_and_skipped_rows_lead_the_retries() {
         const NOW: u64 = 1_000_000;
         let new = RowRecord { commitment: Hash::ZERO, status: BodyStatus::Missing, attempts: 0, due_ms: 0 };
         let rows = [
@@ -88,14 +106,17 @@ mod tests {
         }
         let due = |turn, now_ms| -> Vec<u8> {
             file.read(|view| {
-                due_rows(view, address(turn), now_ms)
-                    .map(|row| row.map(|it| it.0[0]))
-                    .collect::<Result<_, _>>()
+                due_rows(view, turn, now_ms).map(|row| row.map(|it| it.0[0])).collect::<Result<_, _>>()
             })
             .unwrap()
         };
-        assert_eq!(due(0, NOW), [4, 5, 6, 3, 2, 0]);
-        assert_eq!(due(6, NOW), [6, 4, 5, 3, 2, 0]);
-        assert_eq!(due(7, NOW + FIRST_WAIT_MS), [4, 5, 6, 3, 2, 1, 0]);
+        let from = |number| Turn { start: address(number), ..Turn::FIRST };
+        assert_eq!(due(Turn::FIRST, NOW), [4, 5, 6, 3, 2, 0]);
+        assert_eq!(due(from(6), NOW), [6, 4, 5, 3, 2, 0]);
+        assert_eq!(due(from(7), NOW + FIRST_WAIT_MS), [4, 5, 6, 3, 2, 1, 0]);
+
+        let second = Turn::FIRST.next(Some(&address(4)));
+        assert_eq!(due(second, NOW), [3, 2, 0, 5, 6, 4]);
+        assert_eq!(due(second.next(Some(&address(0))), NOW), [5, 6, 4, 3, 2, 0]);
     }
 }
