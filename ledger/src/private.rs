@@ -24,25 +24,38 @@ pub struct PrivateFile {
     file: RwLock<Option<File>>,
     /// Held by each write, and while the records are copied.
     writing: Mutex<()>,
-    /// Held while the file is opened, dumped or replaced.
+    /// Held while the file is opened or dumped.
     upkeep: Mutex<()>,
+    /// Held by a [`BackingUp`] or a [`Rewriting`].
+    copying: Mutex<()>,
     is_rewriting: AtomicBool,
 }
 
-/// The right to replace the file. No backup reads it meanwhile.
+/// The right to replace the file. No backup set with its records is being written meanwhile.
 pub struct Rewriting<'a> {
     file: &'a PrivateFile,
-    _upkeep: MutexGuard<'a, ()>,
+    _copying: MutexGuard<'a, ()>,
+}
+
+/// The right to dump the file. It must last until the set is finished, because a purge removes the dumps from unfinished
+/// sets.
+pub struct BackingUp<'a> {
+    pub(crate) file: &'a PrivateFile,
+    _copying: MutexGuard<'a, ()>,
 }
 
 impl PrivateFile {
     pub fn in_folder(data: &Path) -> Self {
-        let (file, writing, upkeep, is_rewriting) = Default::default();
-        Self { path: data.join(PRIVATE_FILE), file, writing, upkeep, is_rewriting }
+        let (file, writing, upkeep, copying, is_rewriting) = Default::default();
+        Self { path: data.join(PRIVATE_FILE), file, writing, upkeep, copying, is_rewriting }
     }
 
     pub fn path(&self) -> &Path {
         &self.path
+    }
+
+    pub fn is_open(&self) -> bool {
+        self.file.read_recursive().is_some()
     }
 
     pub fn exists(&self) -> bool {
@@ -52,7 +65,7 @@ impl PrivateFile {
     /// Checks the whole file and opens it, or creates it.
     pub fn open(&self) -> Result<(), StoreError> {
         let _upkeep = self.upkeep.lock();
-        if self.file.read().is_some() {
+        if self.is_open() {
             return Ok(());
         }
         if self.exists() {
@@ -110,11 +123,16 @@ impl PrivateFile {
         }
     }
 
-    /// `None` while a backup reads the file.
+    /// Waits for the end of a purge.
+    pub fn backing_up(&self) -> BackingUp<'_> {
+        BackingUp { file: self, _copying: self.copying.lock() }
+    }
+
+    /// `None` during a backup.
     pub fn rewriting(&self) -> Option<Rewriting<'_>> {
-        let upkeep = self.upkeep.try_lock()?;
+        let copying = self.copying.try_lock()?;
         self.is_rewriting.store(true, Ordering::Relaxed);
-        Some(Rewriting { file: self, _upkeep: upkeep })
+        Some(Rewriting { file: self, _copying: copying })
     }
 
     /// Whether a write would have to wait for a copy of the whole file.
@@ -213,20 +231,24 @@ pub fn mode_of_copy(source: &Path) -> u32 {
 
 /// Removes the private values from the sets that killed backups have left unfinished in a folder.
 pub fn remove_unfinished_dumps(_no_backup_runs: &Rewriting<'_>, sets: &Path) -> io::Result<()> {
-    let entries = match fs::read_dir(sets) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
-        entries => entries?,
-    };
     let is_unfinished = |path: &PathBuf| path.extension().is_some_and(|it| it == "tmp") && path.is_dir();
-    for folder in entries.flatten().map(|entry| entry.path()).filter(is_unfinished) {
-        for file in fs::read_dir(&folder)?.flatten() {
-            if is_private_dump(&file.file_name().to_string_lossy()) {
-                fs::remove_file(file.path())?;
+    for folder in paths_in(sets)?.into_iter().filter(is_unfinished) {
+        for file in paths_in(&folder)? {
+            if file.file_name().is_some_and(|name| is_private_dump(&name.to_string_lossy())) {
+                unless_missing(fs::remove_file(file))?;
                 sync_folder(&folder)?;
             }
         }
     }
     Ok(())
+}
+
+/// A folder that is gone has none: a set without private values may have been finished meanwhile.
+fn paths_in(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    match fs::read_dir(folder) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+        entries => entries?.map(|entry| Ok(entry?.path())).collect(),
+    }
 }
 
 fn failed(operation: &'static str) -> impl FnOnce(io::Error) -> StoreError {

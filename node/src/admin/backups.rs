@@ -48,9 +48,9 @@ impl LiveBackups {
 
     fn write(&self, request: &BackupRequest, progress: &mut OnProgress<'_>) -> Result<CreatedBackup> {
         let folder = self.folder(&request.name);
-        let (time, private) =
-            (clock::utc(clock::wall_ms()), Some(&*self.private).filter(|_| !request.no_private));
-        let new = NewSet { folder: &folder, compress: request.compress, time, private };
+        let private = (!request.no_private).then(|| self.private.backing_up());
+        let time = clock::utc(clock::wall_ms());
+        let new = NewSet { folder: &folder, compress: request.compress, time, private: private.as_ref() };
         let skipped = unknown_files(&self.home.data()).context("listing the data folder")?;
         let created = match &request.since {
             Some(base) => {

@@ -123,7 +123,8 @@ impl Keeper {
 
     /// Does a bounded amount of work, and returns whether there may be more.
     fn step(&mut self) -> Result<bool, Halt> {
-        let followed = match self.followed {
+        // A purge may have failed to open its copy.
+        let followed = match self.followed.filter(|_| self.holder.file.is_open()) {
             Some(followed) => followed,
             None => self.resume()?,
         };
@@ -269,15 +270,15 @@ impl Keeper {
         let began = Instant::now();
         let purged = self.rewrite().map(|drafts| Purged { drafts, height: U64(height) });
         self.holder.progress.send_modify(|progress| progress.purge_failure = purged.clone().err());
+        // Writes wait during a purge, also one that fails, so they must get their share of the time.
+        self.rest_until = Instant::now() + 4 * began.elapsed();
         match &purged {
             Ok(_) => {
-                // Writes wait during a purge, so they must get their share of the time.
-                self.rest_until = Instant::now() + 4 * began.elapsed();
                 self.holder.progress.send_modify(|progress| progress.purged_height = height);
                 tracing::info!(height, ms = began.elapsed().as_millis(), "purged the private store");
             }
             Err(reason) => {
-                self.rest_until = Instant::now() + LONG_PAUSE;
+                self.rest_until += LONG_PAUSE;
                 tracing::warn!(reason, "cannot purge the private store");
             }
         }
@@ -287,7 +288,7 @@ impl Keeper {
     /// Returns the number of drafts.
     fn rewrite(&self) -> Result<u64, String> {
         let file = &self.holder.file;
-        let rewriting = file.rewriting().ok_or("a backup is reading the store; try again when it is done")?;
+        let rewriting = file.rewriting().ok_or("a backup set is being written; try again when it is done")?;
         let needed = FREE_BYTES + file.used_bytes().map_err(|error| error.to_string())?;
         if free_bytes(file.path()).is_ok_and(|free| free < needed) {
             return Err(format!("a purge needs {} MiB of free space beside {PRIVATE_FILE}", needed >> 20));

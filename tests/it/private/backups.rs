@@ -1,6 +1,6 @@
 //! Backups and other files that commands write with private values.
 
-use super::common::{MARKER, Members, STORE, marked_files};
+use super::common::{MARKER, Members, PURGE, STORE, marked_files};
 use crate::containers::common::assert_says;
 
 #[test]
@@ -77,4 +77,22 @@ fn a_backup_during_writes_has_the_body_of_each_of_its_rows() {
         members.client(0).private_rows("deals").collect::<Result<Vec<_>, _>>().map_err(|it| it.to_string())
     });
     assert!(!rows.is_empty() && rows.iter().all(|row| row.values[4] == "ok"));
+}
+
+#[test]
+fn a_purge_takes_nothing_from_a_set_that_is_being_written() {
+    let members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    let create = format!("dgt backup create set$n --url {}", members.admin_url(0));
+    let script = format!(
+        "(until [ -e done ]; do {PURGE} || :; done) >/dev/null 2>purges &
+        trap 'touch done; wait' EXIT
+        for n in $(seq 200); do
+          {create} || exit
+          dgt backup verify $DGT_HOME/backup/set$n || exit
+          if [ $n -ge 10 ] && grep -q 'a backup set is being written' purges; then exit; fi
+        done
+        echo 'no purge met a backup' >&2; exit 1"
+    );
+    members.on(0, &script).ok();
 }

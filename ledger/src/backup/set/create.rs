@@ -19,7 +19,7 @@ use super::progress::{OnProgress, SetProgress};
 use crate::backup::FileDigest;
 use crate::backup::dump::{Encoding, write_held_dump};
 use crate::backup::verify::{Files, check_presence};
-use crate::private::{PRIVATE_FILE, PrivateFile};
+use crate::private::{BackingUp, PRIVATE_FILE};
 use crate::store::{FileKind, FileLock, FileName, HeldFile, KeyValue, existing_files, pages};
 use crate::{Ledger, Moment, MomentFile};
 
@@ -32,7 +32,7 @@ pub struct NewSet<'a> {
     /// The time of the backup in UTC, in RFC 3339 format.
     pub time: String,
     /// `None` leaves the private store out.
-    pub private: Option<&'a PrivateFile>,
+    pub private: Option<&'a BackingUp<'a>>,
 }
 
 /// The files in a data directory that are named like LMDB files, but that no backup set includes.
@@ -182,7 +182,7 @@ pub(super) fn save_private(
     folder: &Path,
     progress: &mut OnProgress<'_>,
 ) -> Result<Option<SetPrivate>, SetError> {
-    let Some(file) = new.private.filter(|file| file.exists()) else { return Ok(None) };
+    let Some(file) = new.private.map(|it| it.file).filter(|file| file.exists()) else { return Ok(None) };
     let dump = new.dump_name(PRIVATE_FILE);
     let path = folder.join(&dump);
     let output = fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path);

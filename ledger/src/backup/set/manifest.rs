@@ -131,9 +131,10 @@ impl Manifest {
         self.increment.as_ref().map_or(&[], |increment| &increment.runs)
     }
 
-    /// The names of all files in the set, except the manifest.
+    /// The names of all files in the set, except the manifest. The private dump is first, so that an interrupted deletion
+    /// does not leave it in a set that is incomplete, and that `--keep` therefore ignores.
     pub fn names(&self) -> impl Iterator<Item = &String> {
-        let dumps = self.files.iter().map(|file| &file.dump).chain(self.private.iter().map(|it| &it.dump));
+        let dumps = self.private.iter().map(|it| &it.dump).chain(self.files.iter().map(|file| &file.dump));
         dumps.chain(self.runs().iter().map(|runs| &runs.file))
     }
 

@@ -84,8 +84,8 @@ impl Create {
 
     fn of_stopped(&self, progress: &mut OnProgress<'_>) -> Result<CreatedSet> {
         let data = self.place.data()?;
-        let (time, private) =
-            (clock::utc(clock::wall_ms()), (!self.no_private).then(|| PrivateFile::in_folder(&data)));
+        let (time, store) = (clock::utc(clock::wall_ms()), PrivateFile::in_folder(&data));
+        let private = (!self.no_private).then(|| store.backing_up());
         let new = NewSet { folder: &self.set, compress: self.compress, time, private: private.as_ref() };
         let Some(base) = &self.since else { return Ok(new.of_stopped(&data, progress)?) };
         let genesis =
