@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, bail, ensure};
+use dgt_client::Error;
 use dgt_client::api::{Container, HolderReport};
 use ledger_types::PublicKey;
 use txfamilies::container::{Alteration, Column, Definition, Privacy, TableSchema};
@@ -92,13 +93,12 @@ pub(super) fn check_removal(
 }
 
 /// Guards against a public copy of a container with private columns, as after a mistyped name. Anybody can create a
-/// look-alike, so this stops a script only if it can read that container's private values.
+/// look-alike, so a script that is denied that container's private values only gets a warning.
 pub(super) fn check_not_private(writer: &ContainerWriter, planned: &Definition) -> Result<()> {
     let has = |name: &str| planned.schema.columns().iter().any(|column| column.name.matches(name));
     let mut warning = None;
-    for container in
-        writer.nodes.client.retrying_for(writer.nodes.patience).containers().take(COMPARED_CONTAINERS)
-    {
+    let mut containers = writer.nodes.client.retrying_for(writer.nodes.patience).containers();
+    for container in containers.by_ref().take(COMPARED_CONTAINERS) {
         let Container { name, key, private, .. } = container?;
         let column = private.into_iter().flat_map(|it| it.columns).find(|column| has(&column.name));
         let Some(column) = column.filter(|_| key.iter().all(|name| has(name))) else { continue };
@@ -107,14 +107,22 @@ pub(super) fn check_not_private(writer: &ContainerWriter, planned: &Definition) 
             "the column {column} is private in {shown}, but {} would publish it for ever",
             planned.name
         );
-        ensure!(
-            writer.check_private_access(&name).is_err(),
-            "{risk}. Did you mean to import into {shown}? If not, run `dgt container create` first"
-        );
-        warning.get_or_insert(risk);
+        let advice = format!("Did you mean to import into {shown}? If not, run `dgt container create` first");
+        match writer.check_private_access(&name) {
+            Ok(()) => bail!("{risk}. {advice}"),
+            Err(error) if error.downcast_ref().is_some_and(is_denied) => _ = warning.get_or_insert(risk),
+            Err(error) => bail!("{risk}. {advice}. The node cannot show {shown} now: {error:#}"),
+        }
     }
-    warning.map_or(Ok(()), |risk| {
+    let unchecked = || {
+        format!("only {COMPARED_CONTAINERS} containers were searched for private columns of the same names")
+    };
+    warning.or_else(|| containers.next().map(|_| unchecked())).map_or(Ok(()), |risk| {
         tell(format_args!("warning: {risk}"));
         confirm("Create it anyway?")
     })
+}
+
+fn is_denied(error: &Error) -> bool {
+    error.status().is_some_and(|status| matches!(status.as_u16(), 401 | 403))
 }
