@@ -118,6 +118,8 @@ const AFTER_PROTOCOL_2: &[&str] = &[
     "txfamilies/src/container/private.rs",
     "txfamilies/src/member.rs",
     " had private columns, so its name ",
+    " was altered since its definition ",
+    "expected a SHA-256 in hex",
 ];
 
 /// Steps that trigger the hard-to-reach rejections, which need a buggy family, invalid state or a very long wait.

@@ -1,6 +1,8 @@
 //! A hurried user's mistakes publish nothing and erase nothing.
 
+use ledger_types::hash::sha256;
 use serde_json::json;
+use txfamilies::container::{Payload, Verb};
 
 use super::common::{MARKER, Members, STORE};
 use crate::containers::common::assert_says;
@@ -78,4 +80,17 @@ fn a_strangers_look_alikes_stop_no_script() {
     assert_says(&import.stderr, "warning: the column note is private in bait");
     assert_says(&import.ok(), "notes: created");
     members.on(0, "dgt member set m0 --node c1-1 --key m0.priv").ok();
+}
+
+#[test]
+fn an_alteration_names_the_definition_that_it_was_made_from() {
+    let members = Members::with_deals(1, "");
+    let stored = members.client(0).state(&members.definition(0, "deals").name.address()).unwrap().unwrap();
+    members.on(0, "dgt container alter deals --writer '*' --key m0.priv").ok();
+    let newest = members.network.client(0).get("/transactions?limit=1");
+    let payload = data_encoding::BASE64.decode(newest["data"][0]["payload"].as_str().unwrap().as_bytes());
+    let Verb::Alter(alteration) = Payload::decode(&payload.unwrap()).unwrap().verb else {
+        panic!("an alter")
+    };
+    assert_eq!(alteration.was, Some(sha256(&[&stored])));
 }

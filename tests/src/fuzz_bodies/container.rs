@@ -81,6 +81,7 @@ pub fn container_state(input: &[u8]) -> bool {
 
 pub(super) fn valid_payloads() -> Vec<Vec<u8>> {
     let alter = Verb::Alter(Alteration {
+        was: None,
         rename: vec![(name("BOOL"), name("flag"))],
         add: vec![Column::new(name("new"), ColumnType::Long)],
         index: Some(vec![name("flag")]),

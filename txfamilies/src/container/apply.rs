@@ -164,6 +164,9 @@ impl<'a> ContainerAccess<'a> {
             _ => self.owned()?,
         };
         self.context.count_steps(steps::of_alteration(old, &alteration))?;
+        if alteration.was.is_some_and(|was| was != old.digest()) {
+            return reject(format!("{} was altered since its definition was read; try again", self.name));
+        }
         let schema = altered(&old.schema, &alteration).map_err(ApplyError::Invalid)?;
         let mut definition =
             Definition { schema, name: old.name.clone(), options: old.options.clone(), ..*old };

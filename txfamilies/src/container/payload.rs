@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use ledger_types::{Protocol, PublicKey, TransactionId};
+use ledger_types::{Hash, Protocol, PublicKey, TransactionId};
 
 use super::address::RowSuffix;
 use super::codec::TypedReader;
@@ -48,6 +48,9 @@ pub enum Verb {
 /// Changes to a container's definition, applied in the order of the fields below. `None` means no change.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Alteration {
+    /// The [digest](super::Definition::digest) that the definition must have. The lists below are complete, so one that
+    /// was made from an outdated definition would undo a newer change.
+    pub was: Option<Hash>,
     /// Pairs of old and new column names. All renames happen at once, so two columns can swap names.
     pub rename: Vec<(Identifier, Identifier)>,
     pub add: Vec<Column>,
@@ -78,7 +81,7 @@ impl Verb {
             Self::Create(..) => &["Columns", "Key", "Keep", "InsertOnly", "Writers", "Private", "Holders"],
             Self::Put(_) => &["Of", "Rows"],
             Self::Delete(_) => &["Of", "Keys"],
-            Self::Alter(_) => &["Of", "Rename", "Add", "Index", "Keep", "Writers", "Owner", "Holders"],
+            Self::Alter(_) => &["Of", "Was", "Rename", "Add", "Index", "Keep", "Writers", "Owner", "Holders"],
             Self::Drop => &["Of"],
             Self::Sweep(_) => &["Rows"],
         };
@@ -136,6 +139,7 @@ impl Alteration {
         // Add `Keep` separately: it may be an explicit null, which `map!` would leave out.
         let keep = self.keep_ms.map(|keep| ("Keep".into(), keep.into()));
         let others = map! {
+            "Was" => self.was.map(|was| was.to_string()),
             "Rename" => Item::from_iter(self.rename.iter().map(|(old, new)| Item::from_iter([old, new]))),
             "Add" => Item::from_iter(&self.add),
             "Index" => self.index.as_ref().map(Item::from_iter),
@@ -170,6 +174,9 @@ impl PayloadFields {
             "Until" => self.until_ms = Some(reader.unsigned()?),
             "Rows" => self.rows = Some(reader.list(ROWS_PER_TRANSACTION, RowsItem::read)?),
             "Keys" => self.keys = Some(reader.list(ROWS_PER_TRANSACTION, TypedReader::row)?),
+            "Was" if protocol >= Protocol::V3 => {
+                self.alteration.was = Some(reader.text()?.parse().map_err(|_| "expected a SHA-256 in hex")?);
+            }
             "Rename" => self.alteration.rename = reader.list(RENAMES, old_and_new_name)?,
             "Add" => self.alteration.add = columns(reader, protocol)?,
             "Index" => self.alteration.index = Some(reader.list(INDEXED_COLUMNS, identifier)?),

@@ -26,12 +26,13 @@ pub(super) fn of_verb(verb: &Verb) -> usize {
     }
 }
 
-/// The steps to find the renamed columns, and to check and encode the result.
+/// The steps to compare the old definition, to find the renamed columns, and to check and encode the result.
 pub(super) fn of_alteration(
     Definition { schema, options, .. }: &Definition,
     alteration: &Alteration,
 ) -> usize {
-    of_table(schema, options) + PER_COMPARISON * alteration.rename.len() * schema.columns().len()
+    let encodings = 1 + usize::from(alteration.was.is_some());
+    encodings * of_table(schema, options) + PER_COMPARISON * alteration.rename.len() * schema.columns().len()
 }
 
 pub(super) fn of_slot(slot: &DefinitionSlot) -> usize {

@@ -2,7 +2,8 @@
 //! count: how many times a container with this name has been dropped. If a row's count differs from the definition's,
 //! the row belongs to a dropped container and is treated as absent, even before a sweep deletes it.
 
-use ledger_types::Protocol;
+use ledger_types::hash::sha256;
+use ledger_types::{Hash, Protocol};
 
 use super::codec::{TypedReader, encode_row, signed};
 use super::definition::{Definition, public_key};
@@ -100,6 +101,11 @@ impl Definition {
     /// Whether the row belongs to this container and has not expired.
     pub fn holds(&self, row: &StoredRow, block_time_ms: u64) -> bool {
         row.drops == self.drops && !self.has_expired(&row.values, block_time_ms)
+    }
+
+    /// The SHA-256 of its value in the state.
+    pub fn digest(&self) -> Hash {
+        sha256(&[&self.encode()])
     }
 
     /// Encodes this definition as a [`DefinitionSlot`].

@@ -30,8 +30,8 @@ fn created(insert_only: bool) -> Tables {
 }
 
 #[test]
-fn protocol_2_knows_neither_field() {
-    for field in ["Private", "Holders"] {
+fn protocol_2_knows_none_of_the_fields() {
+    for field in ["Private", "Holders", "Was"] {
         let mut unknown = Tables::empty();
         let reason = |tables: &mut Tables, field: &str| {
             let create = super::tables::transaction("create", table(json!({field: []})));
@@ -70,6 +70,15 @@ fn an_insert_only_container_gains_holders_but_loses_none() {
     }
     tables.accepts("alter", json!({"Holders": [public(OTHER), public(ADMIN)]}));
     assert_eq!(tables.definition().holders().len(), 3);
+}
+
+#[test]
+fn an_alteration_of_an_outdated_definition_brings_no_holder_back() {
+    let mut tables = created(false);
+    let was = tables.definition().digest().to_string();
+    tables.accepts("alter", json!({"Was": was, "Holders": []}));
+    let outdated = json!({"Was": was, "Holders": [public(OTHER), public(ADMIN)]});
+    tables.rejects("alter", outdated, "t was altered since its definition was read; try again");
 }
 
 #[test]

@@ -133,7 +133,8 @@ impl AlterContainer {
         let added = self.add.iter().map(|text| new_columns(text));
         let node = &self.signing.connection;
         let writers = changed_writers(node, &definition.options.writers, &self.writer, &self.drop_writer)?;
-        let alteration = Alteration {
+        let mut alteration = Alteration {
+            was: None,
             add: added.collect::<Result<Vec<_>>>()?.concat(),
             index: self.indexes(&definition.schema)?,
             holders: self.holders(&definition)?,
@@ -144,6 +145,8 @@ impl AlterContainer {
         };
         ensure!(alteration != Alteration::default(), "nothing to change; see `dgt container alter --help`");
         if definition.options.private.is_some() {
+            // The node may be behind, or another alteration pending. A removed holder must not return with this one.
+            alteration.was = Some(definition.digest());
             let holders = alteration.holders.iter().flatten().copied().chain(alteration.owner);
             holding::describe(&writer, holders.filter(|key| !definition.is_holder(key)))?;
         }
