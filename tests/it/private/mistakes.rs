@@ -21,6 +21,8 @@ fn commands_refuse_what_cannot_be_undone() {
     for (command, words) in [
         ("container import dealz deals.csv --create --key m0.priv", "the column note is private in deals"),
         ("container import dealz deals.csv --create --key m9.priv", "the column note is private in deals"),
+        ("container import dealz deals.csv --create --dry-run --key m0.priv", "note is private in deals"),
+        ("container alter deals --holder m9.pub --drop-holder m9.pub --key m0.priv", "name the same key"),
         ("container import dealz grid_properties.json --key m0.priv", "the column note is private in deals"),
         ("container import grid_properties.json --key m0.priv", "deals exists and has private columns"),
         ("container put deals id=D-1 contract=00 --key m0.priv", "needs --merge or --replace"),
@@ -42,6 +44,9 @@ fn commands_refuse_what_cannot_be_undone() {
         assert_says(&said, words);
         assert!(!said.contains(&stranger), "a key that is no member's may be a private one: {said}");
     }
+    let no_token =
+        members.on(0, "unset DGT_HOME; dgt container import dealz deals.csv --create --key m0.priv");
+    assert_says(&no_token.failed(1), "the column note is private in deals");
     assert_eq!(members.network.client(0).head(), head);
     assert_eq!(members.marked_files(0), [STORE]);
     members.on(0, "dgt container put deals id=D-1 contract=00 --replace --key m0.priv").ok();
@@ -93,4 +98,13 @@ fn an_alteration_names_the_definition_that_it_was_made_from() {
         panic!("an alter")
     };
     assert_eq!(alteration.was, Some(sha256(&[&stored])));
+}
+
+#[test]
+fn a_put_into_an_insert_only_container_can_be_repeated() {
+    let members = Members::with_deals(1, "--insert-only");
+    let put = |note| members.on(0, &format!("dgt container put deals id=D-1 note={note} --key m0.priv"));
+    assert_says(&put("first").ok(), "COMMITTED");
+    assert_says(&put("first").ok(), "the row exists with these values\nheld by: m0");
+    assert_says(&put("second").failed(1), "a different row with this key exists");
 }

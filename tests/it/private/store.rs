@@ -101,7 +101,7 @@ fn a_node_with_a_damaged_store_keeps_voting() {
         members.network.commit(1, &batch(name));
         let put = members.on(1, "dgt container put deals id=D-2 note=x --key m0.priv --wait 2");
         assert_says(&put.failed(1), STORE);
-        let mistyped = "import dealz <(printf 'id,note\\nD-2,x\\n') --create --key m0.priv --wait 1";
+        let mistyped = "import dealz <(printf 'id,note\\nD-2,x\\n') --create --key m1.priv --wait 1";
         assert_says(&members.on(1, &format!("dgt container {mistyped}")).failed(1), "is private in deals");
         members.network.stop(1);
         assert_eq!(std::fs::read(&file).unwrap(), damaged, "it may have the only copy of a value");

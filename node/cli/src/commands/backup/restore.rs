@@ -71,6 +71,11 @@ impl Restore {
                     private.dump
                 )?;
             }
+        } else if manifest.private.is_some() {
+            writeln!(
+                out,
+                "{PRIVATE_FILE} was loaded. If the set is from another member's node, delete that file before the start."
+            )?;
         }
         notes.iter().try_for_each(|note| writeln!(out, "{note}"))?;
         let Some(genesis) = network else { return Ok(()) };

@@ -166,10 +166,14 @@ impl AlterContainer {
             definition.options.private.as_ref().with_context(|| format!("{name} has no private columns"))?;
         let [added, removed] =
             [&self.holder, &self.drop_holder].map(|texts| holding::keys(texts).map(Vec::from_iter));
-        let removed = removed?;
+        let (added, removed) = (added?, removed?);
+        ensure!(
+            !added.iter().any(|key| removed.contains(key)),
+            "--holder and --drop-holder name the same key"
+        );
         ensure!(self.owner.is_some() || !removed.contains(&definition.owner), "the owner is always a holder");
         let holders =
-            changed(Vec::from_iter(privacy.holders.clone()), &added?, &removed, "is not among the holders")?;
+            changed(Vec::from_iter(privacy.holders.clone()), &added, &removed, "is not among the holders")?;
         Ok(Some(holders.into_iter().collect()))
     }
 

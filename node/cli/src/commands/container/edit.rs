@@ -7,8 +7,9 @@ use std::str::FromStr;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use clap::Args;
+use ledger_types::Address;
 use txfamilies::container::limits::BODY_BYTES;
-use txfamilies::container::{Column, ColumnType, Identifier, Row, TableSchema, Value, Verb};
+use txfamilies::container::{Column, ColumnType, Definition, Identifier, Row, TableSchema, Value, Verb};
 
 use super::copies::CopiesFlag;
 use super::omitted::{Omission, OmissionFlags};
@@ -55,24 +56,38 @@ impl PutRow {
         let omitted = (0..row.len()).filter(|at| row[*at] == Value::Null).collect();
         let mut omission = Omission::new(&whole, self.omission.of(&definition), omitted);
         let mut row = self.omission.schema_to_read(schema).check_row(row)?;
-        if omission.needs_old_rows() {
-            let address = definition.row_address(&schema.key_of(&row));
-            let old = writer.nodes.retry(|node| remote::row(node, &address))?;
-            if let Some(old) = old.filter(|old| definition.holds(old, now_ms)) {
-                let old = [(address, old.values)];
-                match writer.nodes.retry(|node| remote::whole_rows(node, &definition, &old))?.pop().flatten()
-                {
-                    Some(old) => omission.meet(&mut row, &[], &old),
-                    None => omission.meet_unreadable(&[])?,
-                }
-            }
+        let address = definition.row_address(&schema.key_of(&row));
+        // With its new salt, a repeated put would be rejected as a different row.
+        let must_compare = definition.options.insert_only && definition.options.private.is_some();
+        let old = (omission.needs_old_rows() || must_compare).then(|| old_row(&writer, &definition, address));
+        let old = old.transpose()?.flatten();
+        match old.as_ref().filter(|_| omission.needs_old_rows()) {
+            Some(Some(old)) => omission.meet(&mut row, &[], old),
+            Some(None) => omission.meet_unreadable(&[])?,
+            None => {}
         }
         let row = schema.check_row(row)?;
+        if must_compare && old.flatten().as_ref() == Some(&row) {
+            writeln!(out, "{}: the row exists with these values", self.name)?;
+            return self.copies.confirm(out, &writer, &definition, &[address]);
+        }
         omission.confirm_losses()?;
         let put = writer.put(&definition, vec![row])?;
         writer.send_with(out, &put.payload, &put.bodies)?;
         self.copies.confirm(out, &writer, &definition, &put.addresses)
     }
+}
+
+/// `None` if there is no such row, and `Some(None)` if the node cannot read its private values.
+fn old_row(
+    writer: &ContainerWriter,
+    definition: &Definition,
+    address: Address,
+) -> Result<Option<Option<Row>>> {
+    let old = writer.nodes.retry(|node| remote::row(node, &address))?;
+    let Some(old) = old.filter(|old| definition.holds(old, writer.now_ms())) else { return Ok(None) };
+    let old = [(address, old.values)];
+    Ok(writer.nodes.retry(|node| remote::whole_rows(node, definition, &old))?.pop())
 }
 
 fn read_blob(path: &str) -> Result<Value> {

@@ -86,7 +86,7 @@ impl ExportImport {
                 || format!("the container {name} exists with different columns or a different key; {advice}");
             let target = target.with_context(taken)?;
             if !target.exists {
-                check_not_private(writer, &target.definition)?;
+                check_not_private(writer, &target.definition, false)?;
             }
             targets.push((container, target));
             table.notes.iter().for_each(|note| eprintln!("note: {name}: {note}"));

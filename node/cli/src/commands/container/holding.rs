@@ -93,13 +93,21 @@ pub(super) fn check_removal(
 }
 
 /// Guards against a public copy of a container with private columns, as after a mistyped name. Anybody can create a
-/// look-alike, so a script that is denied that container's private values only gets a warning.
-pub(super) fn check_not_private(writer: &ContainerWriter, planned: &Definition) -> Result<()> {
+/// look-alike, so a script only gets a warning if another key has created it and the node denies it the values.
+pub(super) fn check_not_private(
+    writer: &ContainerWriter,
+    planned: &Definition,
+    is_dry_run: bool,
+) -> Result<()> {
     let has = |name: &str| planned.schema.columns().iter().any(|column| column.name.matches(name));
-    let mut warning = None;
-    let mut containers = writer.nodes.client.retrying_for(writer.nodes.patience).containers();
+    let client = writer.nodes.client.retrying_for(writer.nodes.patience);
+    // Not the owner: a stranger can hand its container to any key.
+    let is_own = |id| {
+        client.transaction(&id).is_ok_and(|it| it.header.signer_public_key == writer.public_key().to_string())
+    };
+    let (mut containers, mut warning) = (client.containers(), None);
     for container in containers.by_ref().take(COMPARED_CONTAINERS) {
-        let Container { name, key, private, .. } = container?;
+        let Container { name, id, key, private, .. } = container?;
         let column = private.into_iter().flat_map(|it| it.columns).find(|column| has(&column.name));
         let Some(column) = column.filter(|_| key.iter().all(|name| has(name))) else { continue };
         let (shown, column) = (printable(&name), printable(&column.name));
@@ -108,19 +116,20 @@ pub(super) fn check_not_private(writer: &ContainerWriter, planned: &Definition) 
             planned.name
         );
         let advice = format!("Did you mean to import into {shown}? If not, run `dgt container create` first");
-        match writer.check_private_access(&name) {
-            Ok(()) => bail!("{risk}. {advice}"),
-            Err(error) if error.downcast_ref().is_some_and(is_denied) => _ = warning.get_or_insert(risk),
-            Err(error) => bail!("{risk}. {advice}. The node cannot show {shown} now: {error:#}"),
+        match (!is_own(id)).then(|| writer.check_private_access(&name)) {
+            None | Some(Ok(())) => bail!("{risk}. {advice}"),
+            Some(Err(error)) if error.downcast_ref().is_some_and(is_denied) => {
+                _ = warning.get_or_insert(risk);
+            }
+            Some(Err(error)) => bail!("{risk}. {advice}. The node cannot show {shown} now: {error:#}"),
         }
     }
     let unchecked = || {
         format!("only {COMPARED_CONTAINERS} containers were searched for private columns of the same names")
     };
-    warning.or_else(|| containers.next().map(|_| unchecked())).map_or(Ok(()), |risk| {
-        tell(format_args!("warning: {risk}"));
-        confirm("Create it anyway?")
-    })
+    let Some(risk) = warning.or_else(|| containers.next().map(|_| unchecked())) else { return Ok(()) };
+    tell(format_args!("warning: {risk}"));
+    if is_dry_run { Ok(()) } else { confirm("Create it anyway?") }
 }
 
 fn is_denied(error: &Error) -> bool {

@@ -109,8 +109,8 @@ impl ImportRows {
                 &self.creation.infer(writer, &mut file, &options).context(label.clone())?,
             )?,
         };
-        if !target.exists && !self.dry_run {
-            check_not_private(writer, &target.definition)?;
+        if !target.exists {
+            check_not_private(writer, &target.definition, self.dry_run)?;
         }
         self.copies.check(writer, &target.definition)?;
         let whole = target.definition.whole();
