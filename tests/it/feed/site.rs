@@ -41,7 +41,8 @@ impl Site {
     pub(crate) fn start_node(&mut self) {
         let start =
             Start::as_settled(&self.home, &[]).arg("--api").arg(self.client.url().replace("http://", ""));
-        self.node = Some(start.serve());
+        // Queries run only while a core is idle, and other tests may keep all of them busy.
+        self.node = Some(start.arg("--set=query.timeout_ms=600000").serve());
     }
 
     pub(crate) fn roll_back(&mut self, to: &HeadBlock) {
