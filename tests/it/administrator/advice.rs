@@ -118,6 +118,8 @@ fn roll_back(site: &mut Site) {
     site.each(&site.members.clone(), Machine::stop);
     checks::compare_chains(site);
     let committed = site.witness.committed.len();
-    site.roll_back(&Landmark { height: site.witness.height(), members: site.members.clone() });
+    let newest = Landmark { height: site.witness.height(), members: site.members.clone() };
+    assert!(!site.able_to_roll_back(&newest).is_empty(), "the nodes advise a rollback that none can do");
+    site.roll_back(&newest);
     assert_eq!(site.witness.committed.len(), committed, "no node has a batch that was committed");
 }

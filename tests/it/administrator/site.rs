@@ -186,7 +186,7 @@ impl Site {
     }
 
     pub(super) fn able_to_roll_back(&self, to: &Landmark) -> Nodes {
-        let has_block = |it: &Machine| it.base < Some(to.height) && it.height >= Some(to.height);
+        let has_block = |it: &Machine| it.base <= Some(to.height) && it.height >= Some(to.height);
         to.members.iter().copied().filter(|number| has_block(&self.machines[number])).collect()
     }
 

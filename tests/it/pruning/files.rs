@@ -54,6 +54,23 @@ fn a_pruned_node_is_compared_verified_and_restored_but_not_rebuilt() {
 }
 
 #[test]
+fn a_pruned_node_can_be_rolled_back_to_its_base() {
+    let (mut network, past, base) = prunable();
+    let blocks = on_folder(network.home(0), &format!("export blocks --from {base}")).ok();
+    let block: serde_json::Value = serde_json::from_str(blocks.lines().next().unwrap()).unwrap();
+    let id = block["header_signature"].as_str().unwrap();
+    on_folder(network.home(0), PRUNE_ALL).ok();
+    on_folder(network.home(0), &format!("rollback --to-height {base} --to-block {id}")).ok();
+    on_folder(network.home(0), "verify").ok();
+    network.start_node(0);
+    add_blocks(network.client(0), 2);
+    assert_eq!(network.client(0).head().height, base + 2);
+    past.assert_remembered(network.client(0));
+    network.stop(0);
+    on_folder(network.home(0), "verify").ok();
+}
+
+#[test]
 #[ignore = "needs the LMDB tools"]
 fn the_stock_tools_dump_and_load_a_pruned_node_which_needs_its_id_store() {
     let (mut network, past, base) = prunable();

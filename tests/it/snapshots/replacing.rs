@@ -98,6 +98,37 @@ fn a_node_whose_base_is_rolled_back_installs_the_agreed_block() {
 }
 
 #[test]
+fn a_network_that_has_only_a_snapshot_left_continues_after_a_rollback_to_it() {
+    let mut network = Testnet::start(1, 3);
+    let past = Past::commit(network.client(0));
+    let head = network.wait_same_head();
+    let member = network.home(0).beside("net/dgt_clust/c1/dgt1");
+    let operator = Operator::of(&member, network.client(0));
+    operator.save("snap", network.client(0).url()).ok();
+    network.stop_all();
+    for home in (0..3).map(|node| network.home(node)) {
+        std::fs::remove_dir_all(home.data()).unwrap();
+    }
+    for node in 0..2 {
+        operator.install(network.home(node), "snap").ok();
+    }
+    for home in (0..2).map(|node| network.home(node)) {
+        on_folder(home, &format!("rollback --to-height {} --to-block {}", head.height, head.id)).ok();
+        on_folder(home, "verify").ok();
+    }
+    (0..2).for_each(|node| network.start_node(node));
+    // The third gets its ledger only now, from a node that has no block at all.
+    operator.install(network.home(2), network.client(0).url()).ok();
+    network.start_with(2, &["--trust-vote-store"]);
+    network.commit_until_all_vote("again");
+    past.assert_remembered(network.client(1));
+    network.wait_same_head();
+    network.stop_all();
+    network.check_votes();
+    assert_same_state(network.home(1), network.home(2));
+}
+
+#[test]
 #[ignore = "needs script"]
 fn a_person_is_asked_before_the_ledger_is_discarded() {
     tests::tools::require("script");

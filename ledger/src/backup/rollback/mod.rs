@@ -124,7 +124,10 @@ impl Rollbacks {
             )));
         }
         self.check_base(height)?;
-        let to = self.block.read_block(height)?;
+        let to = match self.block.base_over(height) {
+            Some(base) => base.header().clone(),
+            None => self.block.read_block(height)?.header,
+        };
         if to.id() != block {
             return Err(LedgerError::Rollback(format!(
                 "the block at height {height} is {}, not {block}: is it the same chain?",
@@ -133,7 +136,7 @@ impl Rollbacks {
         }
         check_reopening(&self.block, height)?;
         check_reopening(&self.receipts, height)?;
-        state::check_root(&self.merkle, &to.header)?;
+        state::check_root(&self.merkle, &to)?;
         let after = self.stored.clone().then(*rollback);
         for (file, kind) in [
             (self.consensus.file(), FileKind::Consensus),
@@ -142,9 +145,8 @@ impl Rollbacks {
         ] {
             self.is_done(file, kind, &after)?;
         }
-        let epoch = epochs::after(self.block.newest(), &to.header)?;
-        let mut undone =
-            Undone { to: to.header, epoch, blocks: self.head.height - height, batches: 0, transactions: 0 };
+        let epoch = epochs::after(self.block.newest(), &to)?;
+        let mut undone = Undone { to, epoch, blocks: self.head.height - height, batches: 0, transactions: 0 };
         for height in height + 1..=self.head.height {
             let block = self.block.read_block(height)?;
             undone.batches += block.batches().count() as u64;
@@ -153,10 +155,11 @@ impl Rollbacks {
         Ok(undone)
     }
 
-    /// A node with a base can neither return to it, nor compute a state that it no longer keeps.
+    /// A node with a base cannot compute a state that it no longer keeps. It can return to the base itself: if all nodes
+    /// have installed the same snapshot, there is no other block.
     fn check_base(&self, height: u64) -> Result<(), LedgerError> {
         let Some(base) = self.block.base() else { return Ok(()) };
-        let lowest = state_file::oldest(&self.merkle.read()?)?.max(base.height() + 1);
+        let lowest = state_file::oldest(&self.merkle.read()?)?.max(base.height());
         if height >= lowest {
             return Ok(());
         }
