@@ -124,8 +124,8 @@ impl EngineHandle {
             )),
             Duty::Follows if lacks_origin => Some(
                 "this node still lacks the block to which its network rolled back (`dgt rollback`): it is \
-                 fetching the blocks up to that one, and does not vote until it has them. If no other node has them, as in \
-                 a network of one, give them up: stop it and run `dgt rollback` with its newest block as --to-height \
+                 fetching the blocks up to that one, and does not vote until it has them. If no other node has reached that \
+                 block, as in a network of one, give them up: stop it and run `dgt rollback` with its newest block as --to-height \
                  and --to-block",
             ),
             Duty::Follows => Some(

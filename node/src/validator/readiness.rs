@@ -67,7 +67,9 @@ impl Readiness {
             _ if role.fault.get().is_some() => false,
             Activity::Votes { engine, .. } => {
                 let status = engine.status();
-                status.decided_height < next && next <= status.final_height
+                // A rollback has made all certificates void, but its block is final.
+                let origin = term.committee.origin().filter(|_| has_peers(term)).map(|origin| origin.height);
+                status.decided_height < next && next <= status.final_height.max(origin.unwrap_or(0))
             }
             // A node that has left the committee is refused later blocks on purpose.
             Activity::Follows { source, handover, .. } => {
