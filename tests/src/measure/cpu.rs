@@ -88,8 +88,6 @@ fn name_and_seconds(stat: &str) -> (&str, f64) {
 
 #[cfg(test)]
 mod tests {
-    use std::time::{Duration, Instant};
-
     use super::{CpuTimes, name_and_seconds};
 
     #[test]
@@ -102,10 +100,8 @@ mod tests {
     fn threads_that_have_ended_are_counted() {
         let pid = i32::try_from(std::process::id()).unwrap();
         let before = CpuTimes::of(pid);
-        let busy = || {
-            let start = Instant::now();
-            while start.elapsed() < Duration::from_millis(200) {}
-        };
+        // By its own CPU time, because a busy machine gives it any share of the time that passes.
+        let busy = move || while CpuTimes::of(pid).threads()["busy"] < 0.1 {};
         std::thread::Builder::new().name("busy-1".into()).spawn(busy).unwrap().join().unwrap();
         let used = CpuTimes::of(pid).since(&before);
         assert!(used.total() >= 0.05, "{used:?}");
