@@ -71,9 +71,10 @@ impl Readiness {
                 let origin = term.committee.origin().filter(|_| has_peers(term)).map(|origin| origin.height);
                 status.decided_height < next && next <= status.final_height.max(origin.unwrap_or(0))
             }
-            // A node that has left the committee is refused later blocks on purpose.
-            Activity::Follows { source, handover, .. } => {
-                handover.is_none() && !source.holders_of(next).is_empty()
+            // A node that has left the committee is refused later blocks on purpose. A restrained one may have no link
+            // on which to hear of them, because the validators that it knows have left.
+            Activity::Follows { source, handover, is_restrained, .. } => {
+                handover.is_none() && (*is_restrained || !source.holders_of(next).is_empty())
             }
         };
         let waited_ms = self.unserved.lock().note(is_lacking.then_some(next), clock.now().monotonic_ms);
