@@ -90,10 +90,13 @@ impl Readiness {
     /// Where to put a client's batches, or why they are refused. The other obstacles refuse nothing: a batch can wait
     /// in the pool until they pass, and it may be the vote that ends a stall.
     pub(super) fn target<'a>(&self, term: &'a Term) -> Result<WriteTarget<'a>, Obstacle> {
-        let ValidatorContext { role, links, settings, .. } = &*self.context;
-        if let Some(fault) = role.fault.get() {
-            return Err(ObstacleKind::Fault.because(fault));
-        }
+        let target = self.target_without_fault(term);
+        // Read last: a fault that came meanwhile would look like lost votes, for which the advice is a rollback.
+        self.context.role.fault.get().map_or(target, |fault| Err(ObstacleKind::Fault.because(fault)))
+    }
+
+    fn target_without_fault<'a>(&self, term: &'a Term) -> Result<WriteTarget<'a>, Obstacle> {
+        let ValidatorContext { links, settings, .. } = &*self.context;
         match &term.activity {
             Activity::Votes { engine, .. } => {
                 if let Some(failure) = engine.signer().failure() {
