@@ -458,7 +458,8 @@ fn a_pruned_ledger_refuses_what_needs_the_old_blocks() {
     fs::rename(log_of(folder.path()), &hidden).unwrap();
     let without_log = Ledger::open(&options(folder.path()));
     fs::rename(hidden, log_of(folder.path())).unwrap();
-    for refused in [rebuilt, without_log, roll_back(folder.path(), &base)] {
+    let below = BlockHeader { height: base.height - 1, ..base.clone() };
+    for refused in [rebuilt, without_log, roll_back(folder.path(), &below)] {
         let refusal = refused.err().unwrap().to_string();
         assert!(refusal.contains("`dgt snapshot install --replace`"), "{refusal}");
     }
