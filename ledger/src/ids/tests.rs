@@ -471,3 +471,25 @@ fn a_pruned_ledger_refuses_what_needs_the_old_blocks() {
     assert_eq!(ledger.reader().base(), Some(base.height));
     assert_knows(&ledger, above.height as u32);
 }
+
+#[test]
+fn a_pruned_ledger_opens_after_a_rollback_has_removed_only_some_files() {
+    let folder = chain(150);
+    let base = prune(folder.path(), 70);
+    let rollback = Rollback { height: base.height, block: base.id() };
+    let mut options = options(folder.path());
+    options.genesis.lineage = Lineage::from(NETWORK).then(rollback);
+    let files = Rollbacks::open(folder.path(), 1 << 26, &options.genesis.lineage).unwrap();
+    // A folder in the place of its filter stops the removal at a file that was closed before the pruning.
+    let newest = FileName::newest_in(folder.path(), FileKind::Block);
+    let stuck = FileName { number: newest.number - 1, ..newest };
+    let obstacle = stuck.filter_in(folder.path());
+    fs::create_dir_all(&obstacle).unwrap();
+    let failure = files.run(&rollback, &NoVotes).unwrap_err().to_string();
+    assert!(failure.contains(&stuck.to_string()), "{failure}");
+    fs::remove_dir(obstacle).unwrap();
+
+    let ledger = Ledger::open(&options).unwrap();
+    assert_eq!(ledger.head().id, base.id());
+    assert!(!stuck.path_in(folder.path()).exists());
+}

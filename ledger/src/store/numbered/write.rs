@@ -125,7 +125,9 @@ impl NumberedStore {
     /// Removes the leftover files past the end of the store. Also removes the newest file's stored filter, which exists
     /// if that file was closed and then reopened.
     pub(crate) fn remove_leftovers(&mut self) -> Result<(), StoreError> {
-        while let Some(name) = self.leftovers.pop() {
+        // The highest number goes last: after a crash, `Base::find` reads that file, and the others may have been closed
+        // before the last pruning.
+        for name in self.leftovers.drain(..) {
             name.remove_from(&self.directory).map_err(StoreError::io(name, "removing"))?;
         }
         let filter = self.last().name.filter_in(&self.directory);

@@ -46,7 +46,7 @@ fn a_rollback_across_pairs_can_be_interrupted_after_every_step() {
     }
     let mut steps = [FileKind::Consensus, FileKind::Merkle].map(FileName::first).to_vec();
     for kind in [FileKind::Receipts, FileKind::Block] {
-        steps.extend([3, 6, 5, 4].map(|number| FileName { kind, number }));
+        steps.extend([3, 4, 5, 6].map(|number| FileName { kind, number }));
     }
     for count in 1..=steps.len() {
         let (crashed, _) = stopped_with(5, 1);
