@@ -117,8 +117,17 @@ impl<'a> ContainerAccess<'a> {
         let id = self.transaction.id;
         let owner = self.transaction.signer;
         let created_ms = self.now_ms;
-        let definition =
-            Definition { name, id, created_ms, drops, owner, schema, options, expired_until: None };
+        let definition = Definition {
+            name,
+            id,
+            created_ms,
+            drops,
+            owner,
+            schema,
+            options,
+            expired_until: None,
+            alterations: 0,
+        };
         self.set(self.name.address(), &definition.encode())
     }
 
@@ -184,6 +193,7 @@ impl<'a> ContainerAccess<'a> {
         }
         definition.owner = alteration.owner.unwrap_or(definition.owner);
         definition.alter_privacy(old, &alteration).map_err(ApplyError::Invalid)?;
+        definition.alterations += u64::from(old.options.private.is_some());
         definition.options.writers = alteration.writers.unwrap_or(definition.options.writers);
         self.set(self.name.address(), &definition.encode())
     }

@@ -26,6 +26,9 @@ pub struct Definition {
     /// The expiry cutoff (see `expiry_limit`) that was in force when `keep_ms` was last changed. It prevents expired
     /// rows from reappearing if `keep_ms` is raised or removed.
     pub expired_until: Option<i64>,
+    /// How often a container with private columns was altered; 0 for any other. Without it, undoing a change would
+    /// restore the digest, and anybody could post an alteration again that was rejected as outdated.
+    pub alterations: u64,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -63,7 +63,7 @@ impl DefinitionSlot {
     pub fn decode(bytes: &[u8]) -> Result<Self, String> {
         let (mut name, mut drops, mut id, mut created_ms, mut owner, mut expired_until) = Default::default();
         let mut table = TableFields::default();
-        let mut was_private = false;
+        let (mut was_private, mut alterations) = (false, 0);
         let read = |reader: &mut TypedReader<'_>, key: &str| {
             match key {
                 "Name" => name = Some(identifier(reader)?),
@@ -71,6 +71,7 @@ impl DefinitionSlot {
                 "Id" => id = Some(transaction_id(reader)?),
                 "Created" => created_ms = Some(reader.unsigned()?),
                 "Owner" => owner = Some(public_key(&reader.text()?)?),
+                "Alterations" => alterations = reader.unsigned()?,
                 "ExpiredUntil" => expired_until = Some(reader.integer()?),
                 "WasPrivate" => was_private = reader.bool()?,
                 _ => table.read(reader, key, Protocol::NEWEST)?,
@@ -93,6 +94,7 @@ impl DefinitionSlot {
             schema,
             options,
             expired_until,
+            alterations,
         })))
     }
 }
@@ -117,6 +119,7 @@ impl Definition {
             "Created" => self.created_ms,
             "Owner" => self.owner.to_string(),
             "ExpiredUntil" => self.expired_until.map(signed),
+            "Alterations" => (self.alterations > 0).then_some(self.alterations),
         };
         encode(&merged(own, table_item(&self.schema, &self.options)))
     }

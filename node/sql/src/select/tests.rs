@@ -65,6 +65,7 @@ fn add_container(db: &Connection, number: i64, name: &str, table: &str) {
         schema: TableSchema::new(columns.clone(), &[columns[0].name.clone()]).unwrap(),
         options: TableOptions::default(),
         expired_until: None,
+        alterations: 0,
     };
     db.execute("INSERT INTO _containers VALUES (?, 0, ?, ?)", (name, number, definition.encode())).unwrap();
     let declared: Vec<_> =

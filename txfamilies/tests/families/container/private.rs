@@ -82,6 +82,16 @@ fn an_alteration_of_an_outdated_definition_brings_no_holder_back() {
 }
 
 #[test]
+fn an_outdated_alteration_stays_rejected_after_the_change_is_undone() {
+    let mut tables = created(false);
+    let was = tables.definition().digest().to_string();
+    let adding = json!({"Was": was, "Holders": [public(OTHER), public(ADMIN)]});
+    tables.accepts("alter", adding.clone());
+    tables.accepts("alter", json!({"Holders": [public(OTHER)]}));
+    tables.rejects("alter", adding, "t was altered since its definition was read; try again");
+}
+
+#[test]
 fn a_public_container_gets_no_holders() {
     let mut tables = under_protocol_3();
     tables.accepts("create", table(json!({})));

@@ -57,6 +57,7 @@ impl ImportTarget {
             schema: schema.clone(),
             options: options.clone(),
             expired_until: None,
+            alterations: 0,
         };
         Ok(Some(Self { definition, exists: false }))
     }
