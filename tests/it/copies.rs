@@ -152,6 +152,12 @@ fn a_checkpoint_keeps_followers_off_another_branch() {
         copied if copied == head => Ok(()),
         copied => Err(format!("{copied:?}")),
     });
+    wait("the node is ready beyond its checkpoint", || {
+        match node.client().try_get("/readyz").unwrap().status {
+            200 => Ok(()),
+            _ => Err(status(node.client()).to_string()),
+        }
+    });
 
     let checkpoint = format!("{}:{}", head.height, head.id);
     let archive = |folder: &str, options: &str| {

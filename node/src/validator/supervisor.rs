@@ -117,6 +117,12 @@ impl Supervisor {
         self.terms.borrow().engine().is_some()
     }
 
+    /// A node is not ready in a term that began under a restraint, so it needs a new one even if it gets no seat.
+    fn is_restraint_over(&self) -> bool {
+        matches!(self.terms.borrow().activity, Activity::Follows { is_restrained: true, .. })
+            && self.state.restraint(&self.context).is_none()
+    }
+
     fn step(&mut self) -> Result<()> {
         let agent = self.agent.as_mut().map_or(AgentState::Works, AgentWatch::look);
         if agent == AgentState::Fails {
@@ -132,6 +138,7 @@ impl Supervisor {
         if is_over
             || agent == AgentState::IsBack
             || (!self.has_seat() && self.state.seat(&self.context).is_some())
+            || self.is_restraint_over()
         {
             self.worker = None;
             // Dropping the worker syncs the boundary block. If that sync failed, the next epoch must not start.
@@ -200,6 +207,9 @@ impl Supervisor {
         let Epoch { number, height, topology, .. } = &*self.state.epoch;
         if had_seat && *number == epoch_before {
             tracing::info!(height = self.context.role.ledger.head().height, "the vote key's agent is back");
+            return Ok(());
+        }
+        if !self.has_seat() && *number == epoch_before {
             return Ok(());
         }
         let validators = topology.validators().count();
