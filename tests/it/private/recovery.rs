@@ -18,7 +18,7 @@ fn the_values_of_an_undone_container_do_not_pass_to_its_namesake() {
     let rollback =
         format!("dgt rollback --to-height {} --to-block {} --home $DGT_HOME", before.height, before.id);
     let rolled = members.on(0, &rollback);
-    assert_says(&rolled.stderr, "the private values of undone rows are erased");
+    assert_says(&rolled.stderr, "private values written after this block are erased");
     rolled.ok();
 
     // The store returns only when the namesake has the row, as on a node that starts late.
@@ -33,6 +33,24 @@ fn the_values_of_an_undone_container_do_not_pass_to_its_namesake() {
     members.wait_counts(0, [0, 1, 0]);
     members.on(0, PURGE).ok();
     assert_eq!(members.marked_files(0), [""; 0]);
+}
+
+#[test]
+fn a_rollback_that_undoes_no_block_warns_of_the_values_beyond_the_ledger() {
+    let mut members = Members::with_deals(1, "");
+    let saved = members.network.client(0).head();
+    members.network.stop(0);
+    members.on(0, &format!("cp -a $DGT_HOME/data old; rm old/{STORE}")).ok();
+    members.network.start_node(0);
+    members.network.wait_ready();
+    members.wait_counts(0, [0, 0, 0]);
+    members.put("D-1", MARKER);
+    members.network.stop(0);
+    members.on(0, "cp old/*.lmdb $DGT_HOME/data").ok();
+    let to = format!("--to-height {} --to-block {}", saved.height, saved.id);
+    let planned = members.on(0, &format!("dgt rollback {to} --dry-run --home $DGT_HOME"));
+    assert_says(&planned.stderr, "private values written after this block are erased");
+    assert_says(&planned.ok(), "0 blocks");
 }
 
 #[test]
@@ -54,4 +72,10 @@ fn a_holder_that_installs_a_snapshot_erases_and_fetches_what_it_has_skipped() {
     members.wait_counts(1, [3, 0, 0]);
     members.on(1, PURGE).ok();
     assert_eq!(members.marked_files(1), [""; 0]);
+
+    // This node cannot show who created the container.
+    std::fs::write(members.file("deals.csv"), format!("id,note\nD-5,{MARKER}\n")).unwrap();
+    let mistyped =
+        members.on(1, "unset DGT_HOME; dgt container import dealz deals.csv --create --key m0.priv");
+    assert_says(&mistyped.failed(1), "Did you mean to import into deals?");
 }

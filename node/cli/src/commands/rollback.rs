@@ -63,10 +63,11 @@ impl Rollback {
         let after = files.stored().clone().then(rollback).current();
         let undone = files.check(&rollback)?;
         let committee = undone.epoch.as_ref().map_or(network_file.topology(), |epoch| &epoch.topology);
-        if undone.blocks > 0 && PrivateFile::in_folder(&home.data()).exists() {
+        // Also if no block is undone here: after a restore or a snapshot, the private store is ahead of the ledger.
+        if PrivateFile::in_folder(&home.data()).exists() {
             eprintln!(
-                "warning: the private values of undone rows are erased at the next start. Rows that were deleted or replaced \
-                 since come back without their values, and holders and nodes that were removed since get values again. \
+                "warning: all private values written after this block are erased at the next start. Rows that were deleted or \
+                 replaced since come back without their values, and holders and nodes that were removed since get values again. \
                  `--keep` deletes no backup set from before a rollback, so erased values stay there until you delete those"
             );
         }

@@ -101,13 +101,15 @@ pub(super) fn check_not_private(
 ) -> Result<()> {
     let has = |name: &str| planned.schema.columns().iter().any(|column| column.name.matches(name));
     let client = writer.nodes.client.retrying_for(writer.nodes.patience);
-    // Not the owner: a stranger can hand its container to any key.
-    let is_own = |id| {
-        client.transaction(&id).is_ok_and(|it| it.header.signer_public_key == writer.public_key().to_string())
+    // A stranger can hand its container to any key, so the owner counts only if the node cannot show the creator, as
+    // after pruning.
+    let is_own = |id, owner: String| {
+        let creator = client.transaction(&id).map_or(owner, |it| it.header.signer_public_key);
+        creator == writer.public_key().to_string()
     };
     let (mut containers, mut warning) = (client.containers(), None);
     for container in containers.by_ref().take(COMPARED_CONTAINERS) {
-        let Container { name, id, key, private, .. } = container?;
+        let Container { name, id, key, owner, private, .. } = container?;
         let column = private.into_iter().flat_map(|it| it.columns).find(|column| has(&column.name));
         let Some(column) = column.filter(|_| key.iter().all(|name| has(name))) else { continue };
         let (shown, column) = (printable(&name), printable(&column.name));
@@ -116,7 +118,7 @@ pub(super) fn check_not_private(
             planned.name
         );
         let advice = format!("Did you mean to import into {shown}? If not, run `dgt container create` first");
-        match (!is_own(id)).then(|| writer.check_private_access(&name)) {
+        match (!is_own(id, owner)).then(|| writer.check_private_access(&name)) {
             None | Some(Ok(())) => bail!("{risk}. {advice}"),
             Some(Err(error)) if error.downcast_ref().is_some_and(is_denied) => {
                 _ = warning.get_or_insert(risk);
