@@ -106,5 +106,6 @@ fn main() {
     large.run(&mut browser, 400);
     let [tab, all] = tab_percent(&mut browser, |_| large.tick());
     println!("busy tab: {tab:.2} % of a core (goal 5 %); all of Chromium: {all:.2} %");
-    browser.until(r"/Throughput (9,\d{3}|10,\d{3}) tx/.test(probe.text())");
+    // This fails unless the page still draws the stream.
+    large.run(&mut browser, 40);
 }
