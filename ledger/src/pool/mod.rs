@@ -8,7 +8,9 @@
 mod assembly;
 mod backlog;
 mod families;
+mod holds;
 mod order;
+mod parcels;
 mod queues;
 mod room;
 #[cfg(test)]
@@ -20,6 +22,7 @@ use std::sync::Arc;
 
 use ledger_types::limits::BLOCK_BYTES;
 use ledger_types::processor::Processors;
+use ledger_types::topology::NetKey;
 use ledger_types::{Batch, BatchId, Block, Entry, PublicKey, TransactionId, Verified};
 use parking_lot::Mutex;
 use thiserror::Error;
@@ -32,10 +35,32 @@ pub use assembly::{Assembler, FoundBatches, Gathered, NamedBatch};
 pub use backlog::{Backlog, SignerShare};
 use backlog::{Backlogs, Rejections};
 pub use families::{FailedBatch, FamilyFailure, FamilyFigures, QueuedFamilies};
-use queues::{Needs, PoolQueues};
+use holds::Spread;
+pub use holds::{BULK_BYTES, BulkRelease, BulkSender, LONGEST_HOLD_MS, Stamp};
+pub use parcels::{Addressees, PARCELS_PER_SENDER, Parcels};
+use queues::{Needs, PoolQueues, Pooled};
 pub use room::{BatchSource, PoolFull, PoolQueue, PoolSize};
 pub use turns::LeaderTurn;
 use turns::Turns;
+
+/// Spread bulk is resent like any batch once it has waited this long without a commit, in milliseconds. Its sender may
+/// have lied, or its peers.
+const TRUSTED_MS: u64 = 10_000;
+
+/// A batch that the peers should have, too.
+#[derive(Clone, Debug)]
+pub struct Resend {
+    pub batch: Arc<Verified<Batch>>,
+    /// When it arrived, if it is bulk that has been spread.
+    spread_ms: Option<u64>,
+}
+
+impl Resend {
+    /// Whether a peer needs it whose link has been up since `linked_ms`.
+    pub fn is_owed(&self, linked_ms: u64) -> bool {
+        self.spread_ms.is_none_or(|spread_ms| spread_ms < linked_ms)
+    }
+}
 
 /// Why a list of batches was not admitted.
 #[derive(Debug, Error)]
@@ -85,6 +110,8 @@ struct Inner {
     turns: Turns,
     backlogs: Backlogs,
     rejections: Rejections,
+    /// When the last block was committed.
+    decided_ms: u64,
 }
 
 impl Default for Pool {
@@ -99,8 +126,9 @@ impl Pool {
     }
 
     pub fn with_budget(budget: PoolSize) -> Self {
-        let (turns, backlogs, rejections) = Default::default();
-        Self { inner: Mutex::new(Inner { queues: PoolQueues::new(budget), turns, backlogs, rejections }) }
+        let (turns, backlogs, rejections, decided_ms) = Default::default();
+        let queues = PoolQueues::new(budget);
+        Self { inner: Mutex::new(Inner { queues, turns, backlogs, rejections, decided_ms }) }
     }
 
     /// Admits all batches or none. Skips batches that are already committed or in the pool, so that a batch sent twice
@@ -112,25 +140,41 @@ impl Pool {
         chain: &dyn KnownChain,
         now_ms: u64,
     ) -> Result<(), AdmitError> {
+        self.admit_stamped(batches.into_iter().map(|batch| (batch, None)).collect(), source, chain, now_ms)
+    }
+
+    /// Like [`Self::admit`]. A batch with a stamp is bulk, and is held until [`Self::release`].
+    pub fn admit_stamped(
+        &self,
+        batches: Vec<(Verified<Batch>, Option<Stamp>)>,
+        source: BatchSource,
+        chain: &dyn KnownChain,
+        now_ms: u64,
+    ) -> Result<(), AdmitError> {
         // Look up the dependencies before locking the pool, since a batch may have many.
         let looked_at = chain.height();
-        let needs = batches.iter().map(|batch| needs_of(batch, chain)).collect::<Result<Vec<_>, _>>()?;
+        let needs = batches.iter().map(|(batch, _)| needs_of(batch, chain)).collect::<Result<Vec<_>, _>>()?;
         let open: Vec<TransactionId> = needs.iter().flat_map(|needs| &needs.open).copied().collect();
         self.change(now_ms, |Inner { queues, .. }| {
             let mut seen = HashSet::new();
-            let mut new = Vec::new();
-            for (batch, needs) in batches.into_iter().zip(needs) {
+            let (mut new, mut copies) = (Vec::new(), Vec::new());
+            for ((batch, stamp), needs) in batches.into_iter().zip(needs) {
                 match queues.tickets.get(&batch.id).copied() {
                     Some(ticket) if source == BatchSource::Client => queues.adopt(ticket),
-                    None if seen.insert(batch.id) && !chain.has_batch(&batch.id)? => new.push((batch, needs)),
+                    None if seen.insert(batch.id) && !chain.has_batch(&batch.id)? => {
+                        new.push((batch, needs, stamp));
+                        continue;
+                    }
                     _ => {}
                 }
+                copies.push((batch.id, stamp));
             }
-            let claims = queues.reserve(new.iter().map(|(batch, needs)| (&**batch, needs)), source)?;
+            let claims = queues.reserve(new.iter().map(|(batch, needs, _)| (&**batch, needs)), source)?;
             let height = chain.height();
-            for ((batch, needs), claim) in new.into_iter().zip(claims) {
-                queues.insert(batch, (needs, claim), source, height);
+            for ((batch, needs, stamp), claim) in new.into_iter().zip(claims) {
+                queues.insert(batch, (needs, claim), (source, stamp), height);
             }
+            copies.into_iter().for_each(|(id, stamp)| _ = queues.meet(&id, stamp));
             Ok::<_, AdmitError>(())
         })?;
         // The pool has missed the dependencies that were committed between the look-up and the insertion.
@@ -142,6 +186,51 @@ impl Pool {
             }
         }
         Ok(())
+    }
+
+    /// Whether a client's list is bulk: it is large, or must not overtake a held batch of the same signer. Governance
+    /// never is.
+    pub fn is_bulk(&self, list: &[Verified<Batch>], chain: &dyn KnownChain) -> Result<bool, StoreError> {
+        let is_large = list.iter().map(|batch| batch.encoded_len()).sum::<usize>() >= BULK_BYTES;
+        let follows = |holds: &holds::Holds| list.iter().any(|batch| holds.has_own(&batch.signer));
+        if !is_large && !follows(&self.inner.lock().queues.holds) {
+            return Ok(false);
+        }
+        list.iter().try_fold(true, |is_bulk, batch| Ok(is_bulk && chain.governor(batch)?.is_none()))
+    }
+
+    /// The stamp of a batch while it is held.
+    pub fn hold_of(&self, id: &BatchId) -> Option<Stamp> {
+        match self.inner.lock().queues.get(id)?.spread {
+            Spread::Held(stamp) => Some(stamp),
+            Spread::Unknown | Spread::Since(_) => None,
+        }
+    }
+
+    pub fn has_holds(&self) -> bool {
+        !self.inner.lock().queues.holds.is_empty()
+    }
+
+    /// Ends a sender's holds up to a number. Returns whether there were any.
+    pub fn release(&self, sender: BulkSender, release: BulkRelease, now_ms: u64) -> bool {
+        self.change(now_ms, |Inner { queues, .. }| {
+            let released = queues.holds.release(sender, release, queues.now_ms);
+            queues.end_holds(&released, release.is_spread)
+        })
+    }
+
+    /// Notes that a peer has sent a batch that is in the pool already. Returns whether that has ended its hold.
+    pub fn meet(&self, id: &BatchId, stamp: Option<Stamp>, now_ms: u64) -> bool {
+        self.change(now_ms, |inner| inner.queues.meet(id, stamp))
+    }
+
+    /// Ends the holds that have lasted too long, or whose release may be lost. `is_linked` tells whether the link to a
+    /// peer has been up since a time. Returns whether there were any. Call it several times a second while there are holds.
+    pub fn end_stale_holds(&self, is_linked: impl Fn(&NetKey, u64) -> bool, now_ms: u64) -> bool {
+        self.change(now_ms, |Inner { queues, .. }| {
+            let stale = queues.holds.stale(is_linked, now_ms);
+            queues.end_holds(&stale, false)
+        })
     }
 
     /// Whether the pool may be too full for a list, so that [`Self::foresee`] is worth its cost.
@@ -252,8 +341,19 @@ impl Pool {
     /// Up to `limit` batches that the peers should have, too: built-in ones and calls that can run, and the others if a
     /// client posted them here.
     pub fn to_resend(&self, limit: usize) -> Vec<Arc<Verified<Batch>>> {
-        let Inner { queues, turns, .. } = &mut *self.inner.lock();
-        turns.resend(queues, limit).into_iter().map(|pooled| pooled.batch.clone()).collect()
+        self.resends(limit).into_iter().map(|resend| resend.batch).collect()
+    }
+
+    /// Like [`Self::to_resend`], and tells which peers have each batch already.
+    pub fn resends(&self, limit: usize) -> Vec<Resend> {
+        let Inner { queues, turns, decided_ms, .. } = &mut *self.inner.lock();
+        let is_trusted = |since_ms: u64| queues.now_ms < since_ms.max(*decided_ms).saturating_add(TRUSTED_MS);
+        let resend = |pooled: &Pooled| Resend {
+            batch: pooled.batch.clone(),
+            spread_ms: matches!(pooled.spread, Spread::Since(since_ms) if is_trusted(since_ms))
+                .then_some(pooled.arrived_ms),
+        };
+        turns.resend(queues, limit).into_iter().map(resend).collect()
     }
 
     /// Since when there has been a batch for [`Self::to_resend`].
@@ -367,8 +467,9 @@ impl Pool {
     /// Removes the batches that a committed block contains or rejects, and wakes the batches that were waiting for one
     /// of the block's transactions.
     pub fn remove_decided(&self, block: &Block) {
-        self.change(0, |Inner { queues, turns, rejections, .. }| {
+        self.change(0, |Inner { queues, turns, rejections, decided_ms, .. }| {
             turns.has_advanced = true;
+            *decided_ms = queues.now_ms;
             let rejected = block.rejections().filter_map(|rejection| queues.get(&rejection.batch));
             rejected.for_each(|pooled| rejections.note(pooled, queues.now_ms));
             block.batches().flat_map(|batch| &batch.transactions).for_each(|it| queues.satisfy(&it.id));

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use ledger_types::{Batch, BatchId, PublicKey, TransactionId, Verified, limits};
 
 use super::families::{Demand, Families};
+use super::holds::{BulkSender, Holds, Spread, Stamp};
 use super::room::{BatchSource, PoolFull, PoolQueue, PoolSize, Room, RoomClaim};
 
 /// How long a batch waits after its first failure, in milliseconds. Each further failure quadruples it.
@@ -89,7 +90,7 @@ pub(super) struct Pooled {
     needs: Needs,
     /// `None` for a built-in batch.
     pub(super) demand: Option<Demand>,
-    /// Whether the batch is in its home queue and has not failed. Then those of its circle that depend on it can run.
+    /// Whether the batch is in its home queue, is not held and has not failed. Then those of its circle that depend on it can run.
     is_provider: bool,
     /// Until when the batch may wait outside its side queue.
     grace_ms: Option<u64>,
@@ -109,6 +110,7 @@ pub(super) struct Pooled {
     retry_ms: Option<u64>,
     /// The batch's place in line while it is a candidate.
     place: Option<Ticket>,
+    pub(super) spread: Spread,
 }
 
 impl Pooled {
@@ -118,6 +120,10 @@ impl Pooled {
 
     pub(super) fn is_external(&self) -> bool {
         self.circle().is_some_and(PoolQueue::is_external)
+    }
+
+    fn is_held(&self) -> bool {
+        matches!(self.spread, Spread::Held(_))
     }
 
     fn can_run(&self) -> bool {
@@ -138,6 +144,7 @@ impl Pooled {
     fn is_candidate(&self) -> bool {
         let is_served = |demand: &Demand| demand.unserved.is_none() && demand.queue == self.claim.queue;
         self.retry_ms.is_none()
+            && !self.is_held()
             && match self.missing.is_empty() {
                 true => self.demand.as_ref().is_none_or(is_served),
                 false => self.waited_enough,
@@ -148,6 +155,7 @@ impl Pooled {
     /// batch that may never be decided is left to its origin, or the nodes would return each dropped copy for ever.
     fn is_resent(&self) -> bool {
         match self.source {
+            _ if self.is_held() => false,
             BatchSource::Client => self.missing.is_empty() || self.waited_enough,
             BatchSource::Peer => self.can_run() && !self.is_external(),
         }
@@ -155,6 +163,9 @@ impl Pooled {
 
     /// Why the batch does not go into a block, if that is known.
     fn obstacle(&self) -> Option<String> {
+        if self.is_held() {
+            return Some("The batch is still on its way to the other validators".to_owned());
+        }
         if let Some(dependency) = self.missing.first().filter(|_| !self.waited_enough) {
             return Some(format!("The dependency {dependency} is not committed yet"));
         }
@@ -207,6 +218,7 @@ pub(super) struct PoolQueues {
     /// The batches whose state has changed, and which [`Self::settle`] has yet to look at.
     unsettled: VecDeque<Ticket>,
     dropped: VecDeque<(BatchId, String)>,
+    pub(super) holds: Holds,
 }
 
 impl PoolQueues {
@@ -228,6 +240,7 @@ impl PoolQueues {
             graces: BTreeSet::new(),
             unsettled: VecDeque::new(),
             dropped: VecDeque::new(),
+            holds: Holds::default(),
         }
     }
 
@@ -278,7 +291,7 @@ impl PoolQueues {
         &mut self,
         batch: Verified<Batch>,
         (needs, claim): (Needs, RoomClaim),
-        source: BatchSource,
+        (source, stamp): (BatchSource, Option<Stamp>),
         since_height: u64,
     ) {
         let ticket = self.ticket();
@@ -287,7 +300,9 @@ impl PoolQueues {
         needs.open.iter().for_each(|id| _ = self.dependents.entry(*id).or_default().insert(ticket));
         let demand = self.families.demand(&batch);
         self.families.count(demand.as_ref(), |figures| figures.waiting += 1);
+        let hold = |stamp: Stamp| self.holds.begin(stamp, (ticket, batch.signer), self.now_ms);
         let pooled = Pooled {
+            spread: stamp.map_or(Spread::Unknown, hold),
             batch: Arc::new(batch),
             source,
             claim,
@@ -314,6 +329,9 @@ impl PoolQueues {
         self.leave(ticket);
         let Some(pooled) = self.batches.remove(&ticket) else { return };
         self.bytes -= pooled.batch.encoded_len();
+        if let Spread::Held(stamp) = pooled.spread {
+            self.holds.end(stamp, (ticket, pooled.batch.signer));
+        }
         self.families.count(pooled.demand.as_ref(), |figures| figures.waiting -= 1);
         self.retries.remove(&(pooled.retry_ms.unwrap_or_default(), ticket));
         self.graces.remove(&(pooled.grace_ms.unwrap_or_default(), ticket));
@@ -330,6 +348,29 @@ impl PoolQueues {
     pub(super) fn adopt(&mut self, ticket: Ticket) {
         self.batches.entry(ticket).and_modify(|pooled| pooled.source = BatchSource::Client);
         self.line_up(ticket);
+    }
+
+    /// Notes that another copy of a batch has come. If it came another way, it ends a peer's hold, so that no peer can
+    /// keep back what is not its own.
+    pub(super) fn meet(&mut self, id: &BatchId, stamp: Option<Stamp>) -> bool {
+        let Some((ticket, &mut Pooled { spread: Spread::Held(held), .. })) = self.find(id) else {
+            return false;
+        };
+        held.sender != BulkSender::Own && Some(held) != stamp && self.end_holds(&[ticket], false)
+    }
+
+    /// Lets held batches line up in the given order. Returns whether there were any.
+    pub(super) fn end_holds(&mut self, tickets: &[Ticket], is_spread: bool) -> bool {
+        for ticket in tickets {
+            let Some(pooled) = self.batches.get_mut(ticket) else { continue };
+            let Spread::Held(stamp) = pooled.spread else { continue };
+            pooled.spread = Spread::released(is_spread, self.now_ms);
+            self.holds.end(stamp, (*ticket, pooled.batch.signer));
+            self.unsettled.push_back(*ticket);
+            // The next one may depend on it.
+            self.settle();
+        }
+        !tickets.is_empty()
     }
 
     /// Assigns the batches anew after the families or their processors have changed. A processor cannot make a batch
@@ -532,7 +573,7 @@ impl PoolQueues {
         if queue.is_side() && (!pooled.waited_enough || queue != PoolQueue::Dependencies) {
             self.aside.insert(ticket);
         }
-        let is_provider = pooled.can_run();
+        let is_provider = pooled.can_run() && !pooled.is_held();
         self.provide(ticket, is_provider);
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use ledger::pool::{KnownChain, PoolFull};
+use ledger::pool::{KnownChain, PoolFull, Stamp};
 use ledger::store::StoreError;
 use ledger::{AdmitError, BatchSource, Pool, Reader};
 use ledger_types::{Batch, BatchId, PublicKey, TransactionId, Verified};
@@ -19,6 +19,9 @@ pub(super) const LATE_MS: u64 = 10_000;
 const FULL_MS: u64 = 10_000;
 /// How many of the peers' batches are admitted under one lock of the pool.
 const LOCKED_BATCHES: usize = 16;
+
+/// A batch, with its stamp if it is bulk.
+pub(super) type Stamped = (Verified<Batch>, Option<Stamp>);
 
 pub(crate) struct Admission {
     pub(super) pool: Arc<Pool>,
@@ -79,14 +82,19 @@ impl Admission {
     /// Adds batches to the pool atomically. Low-priority threads must not call this, because holding the pool's lock
     /// there would cause priority inversion.
     #[allow(clippy::disallowed_methods, reason = "this is the pool's only entry point")]
-    pub(super) fn admit(&self, batches: Vec<Verified<Batch>>, source: BatchSource) -> Result<(), AdmitError> {
-        let admitted = self.pool.admit(batches, source, self, self.clock.now().monotonic_ms);
+    pub(super) fn admit(&self, batches: Vec<Stamped>, source: BatchSource) -> Result<(), AdmitError> {
+        let admitted = self.pool.admit_stamped(batches, source, self, self.clock.now().monotonic_ms);
         admitted.inspect_err(|error| self.note(error, source))
     }
 
     /// Admits as many of the peers' batches as there is room for. Returns whether there was room for any.
     pub(super) fn admit_fitting(&self, batches: &[Verified<Batch>]) -> Result<bool, StoreError> {
-        let fits = |batches: &[Verified<Batch>]| match self.admit(batches.to_vec(), BatchSource::Peer) {
+        self.admit_fitting_stamped(&Vec::from_iter(batches.iter().map(|batch| (batch.clone(), None))))
+    }
+
+    /// The same for batches that may be bulk.
+    pub(super) fn admit_fitting_stamped(&self, batches: &[Stamped]) -> Result<bool, StoreError> {
+        let fits = |batches: &[Stamped]| match self.admit(batches.to_vec(), BatchSource::Peer) {
             Ok(()) => Ok(true),
             Err(AdmitError::Store(error)) => Err(error),
             Err(error @ AdmitError::Full(_)) => {

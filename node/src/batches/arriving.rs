@@ -1,14 +1,16 @@
 //! Batches that peers have sent and that are still waiting for signature verification. If a proposal refers to such a
 //! batch, the execution thread verifies it immediately instead of requesting it from a peer.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use ledger::pool::Stamp;
 use ledger_types::topology::NetKey;
 use ledger_types::{Batch, BatchId, Verified};
 use parking_lot::{Condvar, Mutex};
 
+use super::bulk::Acknowledgement;
 use super::signatures::Signatures;
 use crate::quota::Permit;
 
@@ -26,6 +28,9 @@ pub(super) struct Delivery {
     pub(super) _permit: Permit,
     /// The sender's name, if it calls itself a carrier, which does not have to answer for the signatures.
     pub(super) carrier: Option<String>,
+    /// Empty unless the frame is a parcel.
+    pub(super) stamps: HashMap<BatchId, Stamp>,
+    pub(super) _acknowledgement: Option<Arc<Acknowledgement>>,
 }
 
 /// Unverified batches from peers. Their total size is bounded, because each peer has a quota.
@@ -63,7 +68,13 @@ pub(super) struct Begun {
 pub(super) struct VerifiedBatch {
     pub(super) batch: Verified<Batch>,
     _end: End,
-    _delivery: Arc<Delivery>,
+    delivery: Arc<Delivery>,
+}
+
+impl VerifiedBatch {
+    pub(super) fn stamp(&self) -> Option<Stamp> {
+        self.delivery.stamps.get(&self.batch.id).copied()
+    }
 }
 
 /// Removes a batch from the arriving set on drop.
@@ -177,7 +188,7 @@ impl Begun {
             signatures.verify(signatures.of_pool(), batches).into_iter().zip(guards)
         {
             match verdict {
-                Ok(batch) => verified.push(VerifiedBatch { batch, _end: end, _delivery: delivery }),
+                Ok(batch) => verified.push(VerifiedBatch { batch, _end: end, delivery }),
                 // The sender may already have committed the vote for protocol 3.
                 Err(error) if error.is_torsion() => {}
                 Err(error) => {

@@ -1,17 +1,21 @@
 //! Sends batches from this node's clients to all peers, directly or through carriers, and resends batches that stay
 //! pending.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use consensus::{BatchRoute, Recipients};
 use ledger::Pool;
+use ledger::pool::Stamp;
 use ledger_types::limits::BATCHES_PER_LIST;
 use ledger_types::topology::NetKey;
 use ledger_types::{Batch, ValidatorId, Verified, batch_list};
 use parking_lot::{Mutex, RwLock};
 
+use super::bulk::{Acknowledgement, Bulk};
 use super::hop::Hop;
+use crate::clock::Clock;
 use crate::network::{Links, StreamKind};
 
 /// The maximum total size of the batches in one frame, in bytes. A larger batch gets a frame of its own.
@@ -29,11 +33,17 @@ pub(crate) struct Broadcast {
     repeated_ms: Mutex<u64>,
     /// `None` unless the network relays.
     route: RwLock<Option<BatchRoute>>,
+    pub(crate) bulk: Bulk,
 }
 
 impl Broadcast {
-    pub(crate) fn new(links: Links, pool: Arc<Pool>) -> Self {
-        Self { links, pool, repeated_ms: Mutex::default(), route: RwLock::default() }
+    pub(crate) fn new(links: Links, pool: Arc<Pool>, clock: Clock) -> Self {
+        let bulk = Bulk::new(links.clone(), pool.clone(), clock);
+        Self { links, pool, repeated_ms: Mutex::default(), route: RwLock::default(), bulk }
+    }
+
+    pub(super) fn has_peers(&self) -> bool {
+        self.links.has_peers()
     }
 
     pub(super) fn name_of(&self, peer: NetKey) -> String {
@@ -50,22 +60,47 @@ impl Broadcast {
         if !self.links.has_peers() {
             return;
         }
-        let route = self.route.read().clone();
-        let put = |to, frame: &Bytes| self.links.put(to, StreamKind::Batches, frame);
+        let ways = self.ways();
         for frame in frames(batches.iter().map(|batch| &**batch)) {
-            let Some(BatchRoute { cluster, carriers }) = &route else {
-                put(Recipients::Others, &frame);
-                continue;
-            };
-            put(Recipients::Cluster(*cluster), &frame);
-            let marked = Hop::ToCarrier.mark(&frame);
-            for carrier in carriers {
-                match self.links.reaches(*carrier) {
-                    true => put(Recipients::One(*carrier), &marked),
-                    false => put(Recipients::Cluster(carrier.cluster), &frame),
-                }
+            let mut marked = None;
+            for (to, hop) in &ways {
+                let frame = hop.map_or(&frame, |hop| marked.get_or_insert_with(|| hop.mark(&frame)));
+                self.links.put(*to, StreamKind::Batches, frame);
             }
         }
+    }
+
+    /// Sends bulk that was admitted with this node's next stamps.
+    pub(super) fn send_bulk(&self, batches: &[Verified<Batch>]) {
+        let ways = self.ways();
+        for list in lists(batches.iter().map(|batch| &**batch)) {
+            let count = list.len();
+            self.bulk.send((self.bulk.take_stamps(count), count, &batch_list::encode(list)), &ways, None);
+        }
+    }
+
+    /// Who gets the batches of this node's clients.
+    fn ways(&self) -> Vec<(Recipients, Option<Hop>)> {
+        let Some(BatchRoute { cluster, carriers }) = self.route.read().clone() else {
+            return vec![(Recipients::Others, None)];
+        };
+        let through = |carrier: ValidatorId| match self.links.reaches(carrier) {
+            true => (Recipients::One(carrier), Some(Hop::ToCarrier)),
+            false => (Recipients::Cluster(carrier.cluster), None),
+        };
+        std::iter::once((Recipients::Cluster(cluster), None))
+            .chain(carriers.into_iter().map(through))
+            .collect()
+    }
+
+    /// Like [`Self::pass_on`] for a whole parcel: its first stamp, its number of batches and its list.
+    pub(super) fn pass_on_bulk(&self, parcel: (Stamp, usize, &Bytes), acknowledgement: Arc<Acknowledgement>) {
+        let Some(cluster) = self.route.read().as_ref().map(|route| route.cluster) else { return };
+        self.bulk.send(
+            parcel,
+            &[(Recipients::Cluster(cluster), Some(Hop::FromCarrier))],
+            Some(acknowledgement),
+        );
     }
 
     /// Passes another cluster's batches on to this node's own. They are not verified yet: if they waited for that, the
@@ -82,9 +117,7 @@ impl Broadcast {
     pub(crate) fn bypass(&self, leader: ValidatorId) {
         let is_carrier = self.route.read().as_ref().is_some_and(|route| route.carriers.contains(&leader));
         if is_carrier && self.links.reaches(leader) {
-            for frame in frames(self.pool.to_resend(1).iter().map(|batch| &***batch)) {
-                self.links.put(Recipients::Cluster(leader.cluster), StreamKind::Batches, &frame);
-            }
+            self.resend(Recipients::Cluster(leader.cluster), 1);
         }
     }
 
@@ -101,7 +134,25 @@ impl Broadcast {
             return;
         }
         *repeated_ms = now_ms;
-        self.send_pending();
+        self.resend(Recipients::Others, REPEATED);
+    }
+
+    /// Sends each peer one frame of the pending batches that it may lack. A peer is skipped while earlier batches still
+    /// wait for it: a link that is too slow for them would only get slower.
+    fn resend(&self, to: Recipients, limit: usize) {
+        let pending = self.pool.resends(limit);
+        let mut encoded: BTreeMap<Vec<bool>, Option<Bytes>> = BTreeMap::new();
+        for peer in self.links.validators().into_iter().filter(|peer| to.contains(peer.place)) {
+            if self.links.is_sending(&peer.key, StreamKind::Batches) {
+                continue;
+            }
+            let linked_ms = self.bulk.linked_ms(peer.up_for);
+            let choice = pending.iter().map(|resend| resend.is_owed(linked_ms)).collect();
+            let frame = encoded.entry(choice).or_insert_with(|| {
+                frames(pending.iter().filter(|it| it.is_owed(linked_ms)).map(|it| &**it.batch)).next()
+            });
+            frame.iter().for_each(|frame| self.links.put_to(&peer.key, StreamKind::Batches, frame));
+        }
     }
 
     /// Sends the oldest pending batches to all peers.
@@ -113,8 +164,12 @@ impl Broadcast {
     }
 }
 
-/// Splits batches into frames, in order.
 fn frames<'a>(batches: impl Iterator<Item = &'a Batch>) -> impl Iterator<Item = Bytes> {
+    lists(batches).map(batch_list::encode)
+}
+
+/// Splits batches into the lists of frames, in order.
+fn lists<'a>(batches: impl Iterator<Item = &'a Batch>) -> impl Iterator<Item = Vec<&'a Batch>> {
     let mut batches = batches.peekable();
     std::iter::from_fn(move || {
         let mut frame = vec![batches.next()?];
@@ -125,7 +180,7 @@ fn frames<'a>(batches: impl Iterator<Item = &'a Batch>) -> impl Iterator<Item = 
             bytes += batch.encoded_len();
             frame.push(batch);
         }
-        Some(batch_list::encode(frame))
+        Some(frame)
     })
 }
 
@@ -139,6 +194,7 @@ mod tests {
     use ledger_types::{Batch, BatchId, Verified, batch_list};
 
     use super::{Broadcast, FRAME_BYTES, REPEAT_MS, frames};
+    use crate::clock::Clock;
     use crate::network::{Links, StreamKind};
     use crate::testing::{batch, large_batch, ledger, network, validator};
 
@@ -168,19 +224,23 @@ mod tests {
         let ledger = ledger(directory.path(), &network(4));
         let pool = Arc::new(Pool::new());
         let links = Links::to([validator(2)]);
-        let broadcast = Broadcast::new(links.clone(), pool.clone());
+        let broadcast = Broadcast::new(links.clone(), pool.clone(), Clock::start());
         let from_a_peer = vec![batch(1)];
         pool.admit(from_a_peer, BatchSource::Peer, &ledger.reader(), 1_000).unwrap();
         let waiting = |now_ms| {
             broadcast.repeat(now_ms);
             links.waiting(validator(2), StreamKind::Batches)
         };
+        let send = || links.drain(&links.validators()[0].key, StreamKind::Batches);
         assert_eq!(waiting(1_000 + REPEAT_MS - 1), 0, "the batch should not be resent yet");
         assert_eq!(waiting(1_000 + REPEAT_MS), 1);
-        assert_eq!(waiting(1_000 + 2 * REPEAT_MS - 1), 1, "the next resend should not be due yet");
-        assert_eq!(waiting(1_000 + 2 * REPEAT_MS), 2);
+        assert_eq!(waiting(1_000 + 2 * REPEAT_MS), 1, "no resend should queue behind the last one");
+        send();
+        assert_eq!(waiting(1_000 + 3 * REPEAT_MS - 1), 0, "the next resend should not be due yet");
+        assert_eq!(waiting(1_000 + 3 * REPEAT_MS), 1);
+        send();
         pool.remove(&[batch(1).id]);
-        assert_eq!(waiting(1_000 + 9 * REPEAT_MS), 2, "nothing should be resent once the pool is empty");
+        assert_eq!(waiting(1_000 + 9 * REPEAT_MS), 0, "nothing should be resent once the pool is empty");
     }
 
     #[test]
@@ -189,7 +249,7 @@ mod tests {
         let ledger = ledger(directory.path(), &network(4));
         let pool = Arc::new(Pool::new());
         let links = Links::to([validator(2)]);
-        let broadcast = Broadcast::new(links.clone(), pool.clone());
+        let broadcast = Broadcast::new(links.clone(), pool.clone(), Clock::start());
         let given: Vec<_> = (0..14).map(|number| large_batch(number, 90)).collect();
         assert!(given.iter().map(|batch| batch.encoded_len()).sum::<usize>() > 4 * FRAME_BYTES);
         pool.admit(given, BatchSource::Client, &ledger.reader(), 0).unwrap();

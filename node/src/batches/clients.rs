@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use api::{BatchIntake, IntakeError, Pipeline, Stage, Submission};
-use ledger::pool::KnownChain as _;
+use ledger::pool::{BulkSender, KnownChain as _, Stamp};
 use ledger::reader::IdPrefix;
 use ledger::{AdmitError, BatchSource};
 use ledger_types::{Batch, BatchError, BatchId, PublicKey, Verified};
@@ -211,7 +211,7 @@ impl Submitted {
 impl ClientAdmission {
     /// Admits a batch that this node signed itself.
     pub(crate) fn admit_own(&self, batch: Verified<Batch>) -> Result<(), AdmitError> {
-        self.admission.admit(vec![batch.clone()], BatchSource::Client)?;
+        self.admission.admit(vec![(batch.clone(), None)], BatchSource::Client)?;
         self.announce(&[batch]);
         Ok(())
     }
@@ -242,13 +242,13 @@ impl ClientAdmission {
     /// Admits a group of submissions, even if a client has disconnected. Every batch that enters the pool must also
     /// reach the peers and be included in a block.
     fn admit(&self, group: Vec<VerifiedSubmission>) {
-        let mut admitted = Vec::new();
+        let (mut admitted, mut bulk) = (Vec::new(), Vec::new());
         let mut answers = Vec::new();
         for VerifiedSubmission { batches, answer, took, _room } in group {
             self.pipeline.stage(Stage::Verify, took);
-            match self.admission.admit(batches.clone(), BatchSource::Client) {
-                Ok(()) => {
-                    admitted.extend(batches);
+            match self.admit_list(batches, self.broadcast.bulk.next_stamp().after(bulk.len())) {
+                Ok((batches, is_bulk)) => {
+                    if is_bulk { &mut bulk } else { &mut admitted }.extend(batches);
                     answers.push(answer);
                 }
                 // Send errors are ignored, here and below: a client that has disconnected needs no reply.
@@ -258,7 +258,30 @@ impl ClientAdmission {
         if !admitted.is_empty() {
             self.announce(&admitted);
         }
+        if !bulk.is_empty() {
+            self.broadcast.send_bulk(&bulk);
+            // The list may have ended a peer's hold.
+            (self.engine.pool_changed)();
+        }
         answers.into_iter().for_each(|answer| _ = answer.send(Ok(())));
+    }
+
+    /// Returns the batches that the peers need, and whether they are bulk. If so, their stamps begin with `first`.
+    fn admit_list(
+        &self,
+        mut batches: Vec<Verified<Batch>>,
+        first: Stamp,
+    ) -> Result<(Vec<Verified<Batch>>, bool), AdmitError> {
+        let pool = &self.admission.pool;
+        let is_bulk = self.broadcast.has_peers() && pool.is_bulk(&batches, &*self.admission)?;
+        if is_bulk {
+            // A client that grows impatient and posts again must not make the queue longer.
+            batches.retain(|batch| pool.hold_of(&batch.id).is_none_or(|held| held.sender != BulkSender::Own));
+        }
+        let stamped =
+            batches.iter().zip(0..).map(|(it, index)| (it.clone(), is_bulk.then(|| first.after(index))));
+        self.admission.admit(stamped.collect(), BatchSource::Client)?;
+        Ok((batches, is_bulk))
     }
 }
 

@@ -3,7 +3,7 @@
 //! Client batches arrive through [`ClientIntake`], peer batches through [`PeerIntake`]. Low-priority threads verify
 //! their signatures ([`Verifiers`]). The batches then enter the pool through [`Admission`], on one thread for clients
 //! and one for peers. If a proposal refers to a batch, that batch can skip the queue: [`Collector`] looks for it at
-//! every stage.
+//! every stage. [`Broadcast`] sends batches to the peers, and its module `bulk` tells when large lists may be proposed.
 //!
 //! This module does not import the engine, and calls it only through [`EngineHooks`].
 
@@ -11,6 +11,7 @@ mod admission;
 mod arriving;
 mod backpressure;
 mod broadcast;
+mod bulk;
 mod clients;
 mod collector;
 mod governors;

@@ -12,7 +12,7 @@ use ledger::{Ledger, Pool};
 use ledger_types::{Block, BlockId, Rollback, ValidatorId, batch_list};
 use parking_lot::Mutex;
 
-use crate::network::Links;
+use crate::network::{Links, StreamKind};
 use crate::runs::range;
 
 /// Maximum number of queued requests per peer. Further requests are dropped, and the peer retries them.
@@ -73,9 +73,13 @@ impl Answerer {
 
     /// Answers requests until all senders are gone.
     pub(super) fn run(self) {
+        let mut answered = BTreeMap::new();
         while let Ok((peer, question)) = self.queue.recv() {
             if let Some(count) = self.waiting.lock().get_mut(&peer) {
                 *count -= 1;
+            }
+            if self.is_repeated(peer, &question, answered.entry(peer).or_default()) {
+                continue;
             }
             match self.answer(question) {
                 Ok(Some(message)) => self.links.send(Recipients::One(peer), &message),
@@ -86,6 +90,30 @@ impl Answerer {
                 Err(error) => tracing::error!(%peer, %error, "cannot answer a peer's request"),
             }
         }
+    }
+
+    /// Whether the answer to the same question may still wait for a slow link. `answered` has the peer's questions
+    /// since its lane was last found empty.
+    pub(super) fn is_repeated(
+        &self,
+        peer: ValidatorId,
+        question: &Question,
+        answered: &mut Vec<Question>,
+    ) -> bool {
+        if !self
+            .links
+            .reachable()
+            .get(&peer)
+            .is_some_and(|key| self.links.is_sending(key, StreamKind::Blocks))
+        {
+            answered.clear();
+        }
+        if answered.contains(question) {
+            return true;
+        }
+        answered.truncate(WAITING_PER_PEER - 1);
+        answered.insert(0, question.clone());
+        false
     }
 
     /// Builds the response to a request. `None` if this node does not have the requested data.

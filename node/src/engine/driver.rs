@@ -24,6 +24,7 @@ use super::halt::HaltFile;
 use super::handle::Shown;
 use super::meter::BlockTimer;
 use super::pace::FailedView;
+use super::run_pace::RunPace;
 use super::signer::SignerHealth;
 use crate::batches::Broadcast;
 use crate::clock::Clock;
@@ -57,6 +58,7 @@ pub(super) struct Driver {
     pub(super) signer: Arc<SignerHealth>,
     /// `None` if the vote key is in a file, where a signature costs no more than verifying the request did.
     pub(super) guard_pace: Option<GuardPace>,
+    pub(super) run_pace: RunPace,
 }
 
 /// Ends the driver without a fault: the supervisor starts a new engine when the key works again.
@@ -234,7 +236,15 @@ impl Driver {
         Ok(())
     }
 
-    fn send(&self, to: Recipients, message: &Message) {
+    fn send(&mut self, to: Recipients, message: &Message) {
+        if let Some(asked) = RunPace::request(to, message) {
+            let links = &self.links;
+            let is_answering =
+                |peer| links.reachable().get(&peer).is_some_and(|key| links.is_receiving_blocks(key));
+            if !self.run_pace.admits(asked, self.clock.now().monotonic_ms, is_answering) {
+                return;
+            }
+        }
         self.links.send(to, message);
         if let (Recipients::Others, Message::Vote(vote)) = (to, message)
             && vote.statement.kind() == VoteKind::Nullify

@@ -21,6 +21,7 @@ mod pace;
 mod processors;
 mod recovery;
 mod refs;
+mod run_pace;
 mod signer;
 #[cfg(test)]
 mod tests;
@@ -177,6 +178,7 @@ impl Engine {
             fault: fault.clone(),
             halt_file,
             signer: health.clone(),
+            run_pace: run_pace::RunPace::default(),
             guard_pace,
             backlog: backlog.clone(),
         };

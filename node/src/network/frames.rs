@@ -1,10 +1,11 @@
 //! Framing on a stream: a 4-byte big-endian length, then the content. An empty frame is a keep-alive.
 
 use std::io;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 use consensus::message::MESSAGE_BYTES;
+use parking_lot::Mutex;
 use thiserror::Error;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::time::timeout;
@@ -58,7 +59,7 @@ impl StreamError {
 async fn in_time<T>(way: StreamKind, step: impl Future<Output = T>) -> Option<T> {
     match way {
         StreamKind::Consensus => timeout(SILENCE, step).await.ok(),
-        StreamKind::Blocks | StreamKind::Batches => Some(step.await),
+        StreamKind::Blocks | StreamKind::Batches | StreamKind::Bulk => Some(step.await),
     }
 }
 
@@ -69,11 +70,13 @@ pub(super) struct FrameReader<'a, S> {
     meter: &'a RateLimiter,
     /// The part of the current length prefix or frame that has been received so far.
     buffer: BytesMut,
+    /// Gets the time at which the last piece of a long frame was read.
+    pub(super) progress: Option<&'a Mutex<Option<Instant>>>,
 }
 
 impl<'a, S: AsyncRead + Unpin> FrameReader<'a, S> {
     pub(super) fn new(stream: S, way: StreamKind, meter: &'a RateLimiter) -> Self {
-        Self { stream, way, meter, buffer: BytesMut::new() }
+        Self { stream, way, meter, buffer: BytesMut::new(), progress: None }
     }
 
     /// Returns the next non-empty frame, in a buffer of its own. `heard` is called for every frame, including
@@ -106,6 +109,9 @@ impl<'a, S: AsyncRead + Unpin> FrameReader<'a, S> {
             let read = self.stream.read_buf(&mut room);
             if in_time(self.way, read).await.ok_or(StreamError::Silent)?? == 0 {
                 return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
+            }
+            if let Some(progress) = self.progress.filter(|_| length > PIECE) {
+                *progress.lock() = Some(Instant::now());
             }
         }
         Ok(std::mem::take(&mut self.buffer).freeze())

@@ -1,6 +1,7 @@
 //! A bounded queue of frames for one peer.
 
 use std::collections::VecDeque;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -28,10 +29,21 @@ pub(super) struct Lane {
     limit_bytes: usize,
 }
 
+/// What waits to be sent, including the frames that are being written.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Unsent {
+    pub(crate) bytes: usize,
+    /// How long the oldest frame has waited.
+    pub(crate) waited: Duration,
+}
+
 #[derive(Debug, Default)]
 struct Frames {
-    queue: VecDeque<Bytes>,
+    /// Each with the time at which it was queued.
+    queue: VecDeque<(Bytes, Instant)>,
     bytes: usize,
+    /// The size of the frames that were taken last, and when the first was queued. They count until the next are taken.
+    taken: Option<(usize, Instant)>,
     dropped: u64,
 }
 
@@ -39,13 +51,15 @@ impl Frames {
     fn take(&mut self) -> Vec<Bytes> {
         let mut taken = Vec::new();
         let mut bytes = 0;
+        let oldest = self.queue.front().map(|(_, queued)| *queued);
         while bytes < TAKEN_BYTES
-            && let Some(frame) = self.queue.pop_front()
+            && let Some((frame, _)) = self.queue.pop_front()
         {
             bytes += frame.len();
             taken.push(frame);
         }
         self.bytes -= bytes;
+        self.taken = oldest.map(|queued| (bytes, queued));
         taken
     }
 }
@@ -63,10 +77,10 @@ impl Lane {
             return;
         }
         frames.bytes += frame.len();
-        frames.queue.push_back(frame);
+        frames.queue.push_back((frame, Instant::now()));
         // Always keep the newest frame, however large it is.
         while frames.bytes > self.limit_bytes && frames.queue.len() > 1 {
-            let Some(oldest) = frames.queue.pop_front() else { break };
+            let Some((oldest, _)) = frames.queue.pop_front() else { break };
             frames.bytes -= oldest.len();
             frames.dropped += 1;
         }
@@ -90,12 +104,30 @@ impl Lane {
     pub(super) fn clear(&self) {
         let mut frames = self.frames.lock();
         frames.bytes = 0;
+        frames.taken = None;
         frames.queue.clear();
+    }
+
+    pub(super) fn unsent(&self) -> Unsent {
+        let frames = self.frames.lock();
+        let (taken_bytes, taken_since) = frames.taken.unzip();
+        let oldest = taken_since.or_else(|| frames.queue.front().map(|(_, queued)| *queued));
+        let waited = oldest.map(|queued| queued.elapsed()).unwrap_or_default();
+        Unsent { bytes: frames.bytes + taken_bytes.unwrap_or(0), waited }
     }
 
     #[cfg(test)]
     pub(super) fn waiting(&self) -> usize {
         self.frames.lock().queue.len()
+    }
+
+    /// Dequeues all frames, as if they had been sent.
+    #[cfg(test)]
+    pub(super) fn drain(&self) -> Vec<Bytes> {
+        std::iter::repeat_with(|| self.frames.lock().take())
+            .take_while(|it| !it.is_empty())
+            .flatten()
+            .collect()
     }
 
     /// How many frames were dropped because the lane was full.

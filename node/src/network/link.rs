@@ -140,6 +140,7 @@ async fn read_frames<I: Inbox>(
     let Some(end) = shared.links.peer(&peer) else { return StreamError::Silent };
     let track = end.track(way);
     let mut frames = FrameReader::new(stream, way, &track.meter);
+    frames.progress = (way == StreamKind::Blocks).then_some(&end.blocks_read_at);
     loop {
         let frame = match frames.next(|| shared.claims.heard(peer, Instant::now())).await {
             Ok(frame) => frame,
@@ -172,6 +173,9 @@ pub(super) async fn write<I: Inbox>(shared: Arc<LinkContext<I>>, place: StreamId
             }
             Err(error) => return shared.ended(place, error).await,
         }
+    }
+    if way == StreamKind::Bulk {
+        end.set_takes_bulk();
     }
     let track = end.track(way);
     // Version 0.1.0 drops a link if any stream is silent. Later versions are known by their vitals. Sparing them the

@@ -12,6 +12,7 @@ use ledger_types::topology::NetKey;
 use parking_lot::RwLock;
 use tokio::sync::{Notify, oneshot, watch};
 
+use super::lane::Unsent;
 use super::peer::Peer;
 use super::questions::Answerer;
 use super::roster::{Handover, PeerConfig, Roster};
@@ -20,6 +21,9 @@ use super::transport::Transport;
 use super::trouble::LinkProblem;
 use super::vitals::VitalsReport;
 use crate::clock::wall_ms;
+
+/// A frame counts as arriving for this long after its last piece.
+const ARRIVING: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LinkState {
@@ -31,6 +35,16 @@ pub(crate) struct LinkState {
     /// What is wrong with the link, if known.
     pub trouble: Option<LinkProblem>,
     pub(crate) vitals: Option<Vitals>,
+    pub(crate) unsent: Unsent,
+}
+
+/// A validator whose link is up.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LinkedValidator {
+    pub(crate) key: NetKey,
+    pub(crate) place: ValidatorId,
+    pub(crate) up_for: Duration,
+    pub(crate) takes_bulk: bool,
 }
 
 /// The total traffic on all links since startup.
@@ -122,6 +136,17 @@ impl Links {
         entry.map_or(0, |entry| entry.peer.track(way).lane.waiting())
     }
 
+    #[cfg(test)]
+    pub(crate) fn drain(&self, peer: &NetKey, way: StreamKind) -> Vec<Bytes> {
+        self.peer(peer).map(|peer| peer.track(way).lane.drain()).unwrap_or_default()
+    }
+
+    /// Lets a peer of [`Self::to`] accept the stream for bulk, or takes its link down.
+    #[cfg(test)]
+    pub(crate) fn feign(&self, peer: &NetKey, is_up: bool) {
+        self.peer(peer).inspect(|peer| if is_up { peer.set_takes_bulk() } else { peer.set_down() });
+    }
+
     /// Replaces the roster. Links to peers that remain in it are not interrupted.
     pub(crate) fn set_roster(&self, Roster { epoch, peers, believed }: Roster) {
         let table = &mut *self.table.write();
@@ -203,6 +228,24 @@ impl Links {
         up.filter_map(|(key, entry)| Some((entry.config.place?, *key))).collect()
     }
 
+    pub(crate) fn validators(&self) -> Vec<LinkedValidator> {
+        let linked = |(key, LinkEntry { config, peer }): (&NetKey, &LinkEntry)| {
+            let takes_bulk = peer.takes_bulk();
+            Some(LinkedValidator { key: *key, place: config.place?, up_for: peer.up_for()?, takes_bulk })
+        };
+        self.table.read().entries.iter().filter_map(linked).collect()
+    }
+
+    /// Whether frames of a kind still wait to be sent to a peer.
+    pub(crate) fn is_sending(&self, peer: &NetKey, way: StreamKind) -> bool {
+        self.peer(peer).is_some_and(|peer| peer.track(way).lane.unsent().bytes > 0)
+    }
+
+    /// Whether a long answer with blocks or entries is arriving from a peer, or just has.
+    pub(crate) fn is_receiving_blocks(&self, peer: &NetKey) -> bool {
+        self.peer(peer).and_then(|peer| *peer.blocks_read_at.lock()).is_some_and(|at| at.elapsed() < ARRIVING)
+    }
+
     /// Queues a message for the validators in `to`.
     pub(crate) fn send(&self, to: Recipients, message: &Message) {
         if self.has_peers() {
@@ -273,6 +316,7 @@ impl Links {
                 is_up: peer.is_up(),
                 trouble: peer.trouble(),
                 vitals: peer.vitals(),
+                unsent: peer.unsent(),
             })
         };
         let mut states: Vec<LinkState> = self.table.read().entries.values().filter_map(state).collect();

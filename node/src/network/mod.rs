@@ -30,7 +30,7 @@ mod trouble;
 mod vitals;
 
 pub(crate) use link::Inbox;
-pub(crate) use links::{LinkState, Links};
+pub(crate) use links::{LinkState, LinkedValidator, Links};
 pub(crate) use open::{Config, open};
 pub(crate) use questions::Answerer;
 pub(crate) use roster::{Handover, PeerConfig, Roster};

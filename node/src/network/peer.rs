@@ -1,5 +1,7 @@
 //! The shared state of the link to one peer, with a `Track` for each kind of frame.
 
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::{Duration, Instant};
 
 use api::Vitals;
@@ -7,7 +9,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use super::lane::{Lane, Overflow};
+use super::lane::{Lane, Overflow, Unsent};
 use super::questions::Questions;
 use super::streams::StreamKind;
 use super::traffic::{RateLimiter, Traffic};
@@ -18,6 +20,8 @@ use super::vitals::VALID;
 const CONSENSUS_BYTES: usize = 16 << 20;
 const BLOCKS_BYTES: usize = 32 << 20;
 const BATCHES_BYTES: usize = 32 << 20;
+/// As much as the pool's main queue holds. The peers share the frames.
+const BULK_BYTES: usize = ledger_types::limits::POOL_BYTES;
 
 #[derive(Debug)]
 pub(super) struct Peer {
@@ -32,6 +36,11 @@ pub(super) struct Peer {
     consensus: Track,
     blocks: Track,
     batches: Track,
+    bulk: Track,
+    /// Whether the peer has accepted the stream for bulk. Version 0.2.0 refuses it.
+    takes_bulk: AtomicBool,
+    /// When a piece of a long frame last came on the stream for blocks.
+    pub(super) blocks_read_at: Mutex<Option<Instant>>,
 }
 
 /// The send and receive state for one kind of frame.
@@ -50,6 +59,7 @@ impl Track {
             StreamKind::Consensus => (CONSENSUS_BYTES, Overflow::DropOldest),
             StreamKind::Blocks => (BLOCKS_BYTES, Overflow::Refuse),
             StreamKind::Batches => (BATCHES_BYTES, Overflow::Refuse),
+            StreamKind::Bulk => (BULK_BYTES, Overflow::Refuse),
         };
         Self {
             lane: Lane::new(limit_bytes, overflow),
@@ -72,6 +82,9 @@ impl Peer {
             consensus: Track::new(StreamKind::Consensus),
             blocks: Track::new(StreamKind::Blocks),
             batches: Track::new(StreamKind::Batches),
+            bulk: Track::new(StreamKind::Bulk),
+            takes_bulk: AtomicBool::new(false),
+            blocks_read_at: Mutex::default(),
         }
     }
 
@@ -80,11 +93,29 @@ impl Peer {
             StreamKind::Consensus => &self.consensus,
             StreamKind::Blocks => &self.blocks,
             StreamKind::Batches => &self.batches,
+            StreamKind::Bulk => &self.bulk,
         }
     }
 
-    pub(super) fn tracks(&self) -> [&Track; 3] {
-        [&self.consensus, &self.blocks, &self.batches]
+    pub(super) fn tracks(&self) -> [&Track; 4] {
+        [&self.consensus, &self.blocks, &self.batches, &self.bulk]
+    }
+
+    /// What waits in all lanes together.
+    pub(super) fn unsent(&self) -> Unsent {
+        let add = |sum: Unsent, more: Unsent| Unsent {
+            bytes: sum.bytes + more.bytes,
+            waited: sum.waited.max(more.waited),
+        };
+        self.tracks().into_iter().map(|track| track.lane.unsent()).fold(Unsent::default(), add)
+    }
+
+    pub(super) fn takes_bulk(&self) -> bool {
+        self.takes_bulk.load(Relaxed)
+    }
+
+    pub(super) fn set_takes_bulk(&self) {
+        self.takes_bulk.store(true, Relaxed);
     }
 
     pub(super) fn is_up(&self) -> bool {
@@ -111,6 +142,7 @@ impl Peer {
     /// Marks the link as down and drops its queued frames.
     pub(super) fn set_down(&self) {
         self.is_up.send_replace(false);
+        self.takes_bulk.store(false, Relaxed);
         self.vitals.lock().take();
         self.tracks().into_iter().for_each(|track| track.lane.clear());
     }

@@ -25,8 +25,10 @@ pub(crate) enum StreamKind {
     Consensus,
     /// Responses that carry entries or runs of blocks. They can be several megabytes long.
     Blocks,
-    /// Batches that clients submitted to the sending node.
+    /// Batches that clients submitted to the sending node, and notes about bulk.
     Batches,
+    /// Large lists of batches, which small ones overtake. A link works without this stream.
+    Bulk,
 }
 
 impl StreamKind {
@@ -50,10 +52,11 @@ pub(super) enum StreamUse {
 }
 
 /// The protocol name of each kind of stream. Each name ends with the protocol's version number.
-const NAMES: [(StreamUse, &str); 5] = [
+const NAMES: [(StreamUse, &str); 6] = [
     (StreamUse::Frames(StreamKind::Consensus), "/dgt/consensus/1"),
     (StreamUse::Frames(StreamKind::Blocks), "/dgt/blocks/1"),
     (StreamUse::Frames(StreamKind::Batches), "/dgt/batches/1"),
+    (StreamUse::Frames(StreamKind::Bulk), "/dgt/bulk/1"),
     (StreamUse::Vitals, "/dgt/vitals/1"),
     (StreamUse::Questions, "/dgt/private/1"),
 ];
@@ -207,7 +210,7 @@ impl ConnectionHandler for Streams {
             }
             ConnectionEvent::DialUpgradeError(DialUpgradeError {
                 error: StreamUpgradeError::NegotiationFailed,
-                info: StreamUse::Frames(_),
+                info: StreamUse::Frames(StreamKind::Consensus | StreamKind::Blocks | StreamKind::Batches),
             }) => self.tell(StreamOutcome::Refused),
             // Nothing else would notice that a link lacks its stream for blocks or batches.
             ConnectionEvent::DialUpgradeError(DialUpgradeError {

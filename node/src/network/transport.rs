@@ -24,6 +24,10 @@ pub(super) const HANDSHAKE: Duration = Duration::from_secs(3);
 /// limit pins each stream's window at 256 KiB, even if the peer fakes its round-trip time. With a 50 ms round trip, a
 /// stream can carry 5 MB/s.
 const STREAMS: usize = 4_096;
+/// The streams of a link take turns only until their bytes enter the socket. So it takes little that it cannot send yet,
+/// or a vote would wait there behind a whole window of bulk.
+#[cfg(target_os = "linux")]
+const UNSENT_BYTES: u32 = 16 << 10;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Transport {
@@ -83,7 +87,11 @@ fn over_tcp(key: &Keypair, network_id: NetworkId) -> Result<Connections> {
     let mut muxer = yamux::Config::default();
     muxer.set_max_num_streams(STREAMS);
     let transport = tcp::tokio::Transport::new(tcp::Config::new().nodelay(true))
-        .map(|stream, _| PeerSocket::new(stream))
+        .map(|stream, _| {
+            #[cfg(target_os = "linux")]
+            let _ = socket2::SockRef::from(&stream.0).set_tcp_notsent_lowat(UNSENT_BYTES);
+            PeerSocket::new(stream)
+        })
         .upgrade(Version::V1Lazy)
         .authenticate(noise.with_prologue(network_id.0.to_vec()))
         .multiplex(muxer)

@@ -152,8 +152,11 @@ impl PeerInbox {
 impl Inbox for PeerInbox {
     async fn take(&self, from: NetKey, way: StreamKind, frame: Bytes) -> Result<(), String> {
         match (way, FollowerFrame::decode(&frame)) {
-            (StreamKind::Batches, _) if self.links.ended_handover(&from).is_some() => Ok(()),
+            (StreamKind::Batches | StreamKind::Bulk, _) if self.links.ended_handover(&from).is_some() => {
+                Ok(())
+            }
             (StreamKind::Batches, _) => self.batches.take(from, self.side_of(from), frame).await,
+            (StreamKind::Bulk, _) => self.batches.take_bulk(from, self.side_of(from), frame).await,
             (StreamKind::Consensus, Some(frame)) => {
                 self.take_follower_frame(from, frame).await;
                 Ok(())

@@ -56,7 +56,7 @@ impl ValidatorContext {
         let clock = Clock::start();
         Self {
             admission: Arc::new(Admission::new(pool.clone(), role.ledger.reader(), clock)),
-            broadcast: Arc::new(Broadcast::new(links.clone(), pool.clone())),
+            broadcast: Arc::new(Broadcast::new(links.clone(), pool.clone(), clock)),
             home: home.clone(),
             settings: settings.clone(),
             seat: Mutex::default(),

@@ -8,9 +8,9 @@ use futures_util::future::join_all;
 use ledger::BatchSource;
 use ledger_types::{Batch, PublicKey, Verified};
 
+use super::super::EngineHooks;
 use super::super::backpressure::{SIGNER_BYTES, TAKEN_BYTES};
 use super::super::clients::{ClientAdmission, ClientIntake};
-use super::super::{Broadcast, EngineHooks};
 use super::{Bench, occupy, stops};
 use crate::network::{Links, StreamKind};
 use crate::testing::{batch, forged, large_batch, validator};
@@ -23,7 +23,7 @@ fn intake_with(bench: &Bench, links: &Links, engine: EngineHooks) -> ClientIntak
     let to = ClientAdmission {
         admission: bench.admission.clone(),
         engine,
-        broadcast: Arc::new(Broadcast::new(links.clone(), bench.pool.clone())),
+        broadcast: bench.broadcast(links),
         pipeline: Metrics::default().pipeline(),
     };
     ClientIntake::start(bench.verifiers.clone(), to).unwrap()

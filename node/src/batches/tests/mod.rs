@@ -55,7 +55,7 @@ impl Bench {
     }
 
     fn broadcast(&self, links: &Links) -> Arc<Broadcast> {
-        Arc::new(Broadcast::new(links.clone(), self.pool.clone()))
+        Arc::new(Broadcast::new(links.clone(), self.pool.clone(), Clock::start()))
     }
 
     /// Hooks that simulate an engine.

@@ -48,7 +48,11 @@ fn inbox_with(bench: &Bench, handle: EngineHandle, links: Links) -> PeerInbox {
     let batches = PeerIntake::start(
         verifiers,
         bench.admission.clone(),
-        Arc::new(crate::batches::Broadcast::new(Links::none(), bench.pool.clone())),
+        Arc::new(crate::batches::Broadcast::new(
+            Links::none(),
+            bench.pool.clone(),
+            crate::clock::Clock::start(),
+        )),
         term.hooks(),
     )
     .unwrap();

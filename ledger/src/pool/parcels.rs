@@ -1,0 +1,144 @@
+//! Decides how long a node waits for the peers to which it has sent bulk, as its sender or as a carrier.
+
+use std::collections::BTreeMap;
+
+use ledger_types::topology::NetKey;
+
+use super::holds::{BulkRelease, BulkSender, Stamp, limit_ms};
+
+/// Once two thirds have a parcel, the others get as long again as that took, but at most this long, in milliseconds.
+const PATIENCE_MS: u64 = 10_000;
+/// The same if they have acknowledged nothing since the parcel was sent.
+const SILENT_PATIENCE_MS: u64 = 1_000;
+/// If more parcels of one sender are under way, the wait for the first ones ends.
+pub const PARCELS_PER_SENDER: usize = 4_096;
+
+/// The peers that get a parcel.
+#[derive(Clone, Debug, Default)]
+pub struct Addressees {
+    /// Those that will acknowledge it, each with the number of validators that it stands for. A carrier stands for its
+    /// cluster.
+    pub awaited: BTreeMap<NetKey, usize>,
+    /// The validators that count as having it: this node, and peers of a version that does not acknowledge.
+    pub others: usize,
+}
+
+/// The frames of bulk that are under way. A parcel is known by the stamp of its last batch. `T` is kept until the
+/// wait for it ends.
+#[derive(Debug)]
+pub struct Parcels<T> {
+    senders: BTreeMap<BulkSender, ParcelsOfSender<T>>,
+    /// When each peer last acknowledged anything.
+    heard_ms: BTreeMap<NetKey, u64>,
+}
+
+#[derive(Debug)]
+struct ParcelsOfSender<T> {
+    open: BTreeMap<u64, OpenParcel<T>>,
+    /// When the last one was spread.
+    advanced_ms: u64,
+}
+
+#[derive(Debug)]
+struct OpenParcel<T> {
+    sent_ms: u64,
+    missing: BTreeMap<NetKey, usize>,
+    /// How many validators have it, and how many should.
+    holders: usize,
+    all: usize,
+    /// Since when two thirds have it.
+    spread_ms: Option<u64>,
+    kept: T,
+}
+
+impl<T> Default for Parcels<T> {
+    fn default() -> Self {
+        Self { senders: BTreeMap::new(), heard_ms: BTreeMap::new() }
+    }
+}
+
+impl<T> Parcels<T> {
+    /// Begins to wait for a parcel.
+    pub fn send(&mut self, last: Stamp, Addressees { awaited, others }: Addressees, kept: T, now_ms: u64) {
+        let all = others + awaited.values().sum::<usize>();
+        let mut parcel =
+            OpenParcel { sent_ms: now_ms, missing: awaited, holders: 0, all, spread_ms: None, kept };
+        parcel.count(others, now_ms);
+        let new = || ParcelsOfSender { open: BTreeMap::new(), advanced_ms: 0 };
+        self.senders.entry(last.sender).or_insert_with(new).open.insert(last.number, parcel);
+    }
+
+    /// An acknowledgement that is not awaited takes no memory.
+    pub fn acknowledge(&mut self, from: NetKey, last: Stamp, now_ms: u64) {
+        let Some(of) = self.senders.get_mut(&last.sender) else { return };
+        self.heard_ms.insert(from, now_ms);
+        if let Some(parcel) = of.open.get_mut(&last.number)
+            && let Some(validators) = parcel.missing.remove(&from)
+        {
+            parcel.count(validators, now_ms);
+        }
+    }
+
+    /// Takes the parcels whose wait is over, in their senders' order. `is_linked` tells whether the link to a peer has
+    /// been up since a time. If not, the parcel is lost, and the peer is not waited for.
+    pub fn take_done(
+        &mut self,
+        is_linked: impl Fn(&NetKey, u64) -> bool,
+        now_ms: u64,
+    ) -> Vec<(BulkSender, BulkRelease, T)> {
+        let mut done = Vec::new();
+        for (sender, of) in &mut self.senders {
+            while let is_crowded = of.open.len() > PARCELS_PER_SENDER
+                && let Some(mut first) = of.open.first_entry()
+            {
+                let parcel = first.get_mut();
+                parcel.missing.retain(|peer, _| is_linked(peer, parcel.sent_ms));
+                if !is_crowded && now_ms < parcel.due_ms(&self.heard_ms, of.advanced_ms) {
+                    break;
+                }
+                let (last, parcel) = first.remove_entry();
+                let is_spread = parcel.spread_ms.is_some();
+                if is_spread {
+                    of.advanced_ms = now_ms;
+                }
+                done.push((*sender, BulkRelease { last, is_spread }, parcel.kept));
+            }
+        }
+        self.senders.retain(|_, of| !of.open.is_empty());
+        if self.senders.is_empty() {
+            self.heard_ms.clear();
+        }
+        done
+    }
+
+    /// When [`Self::take_done`] has more, unless an acknowledgement comes or a link fails before.
+    pub fn due_ms(&self) -> Option<u64> {
+        let due =
+            |of: &ParcelsOfSender<T>| Some(of.open.values().next()?.due_ms(&self.heard_ms, of.advanced_ms));
+        self.senders.values().filter_map(due).min()
+    }
+
+    /// How many parcels are under way.
+    pub fn count(&self) -> usize {
+        self.senders.values().map(|of| of.open.len()).sum()
+    }
+}
+
+impl<T> OpenParcel<T> {
+    fn count(&mut self, validators: usize, now_ms: u64) {
+        self.holders += validators;
+        if 3 * self.holders >= 2 * self.all {
+            self.spread_ms.get_or_insert(now_ms);
+        }
+    }
+
+    fn due_ms(&self, heard_ms: &BTreeMap<NetKey, u64>, advanced_ms: u64) -> u64 {
+        if self.missing.is_empty() {
+            return 0;
+        }
+        let is_heard = |peer: &NetKey| heard_ms.get(peer).is_some_and(|at_ms| *at_ms >= self.sent_ms);
+        let patience_ms = if self.missing.keys().any(is_heard) { PATIENCE_MS } else { SILENT_PATIENCE_MS };
+        let end_ms = |spread_ms: u64| spread_ms + spread_ms.saturating_sub(self.sent_ms).min(patience_ms);
+        self.spread_ms.map_or(u64::MAX, end_ms).min(limit_ms(self.sent_ms, advanced_ms))
+    }
+}

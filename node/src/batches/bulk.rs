@@ -1,0 +1,184 @@
+//! Sends bulk in parcels, collects their acknowledgements, and releases the bulk once the validators have it.
+//! docs/internals/bulk.md explains the rules.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use bytes::Bytes;
+use consensus::Recipients;
+use ledger::Pool;
+use ledger::pool::{Addressees, BulkSender, Parcels, Stamp};
+use ledger_types::topology::NetKey;
+use parking_lot::Mutex;
+use tokio::sync::Notify;
+use tokio::time::timeout;
+
+use super::hooks::EngineHooks;
+use super::hop::{BulkNote, Hop, Parcel};
+use crate::clock::{Clock, wall_ms};
+use crate::network::{LinkedValidator, Links, StreamKind};
+
+/// How often the links of bulk that is under way are looked at, in milliseconds.
+const LOOK_MS: u64 = 200;
+
+pub(crate) struct Bulk {
+    links: Links,
+    pool: Arc<Pool>,
+    clock: Clock,
+    /// The number of this node's next batch. Only the thread that admits clients' batches uses it.
+    next: AtomicU64,
+    /// A carrier keeps its own acknowledgement here until its cluster has the parcel.
+    parcels: Mutex<Parcels<Option<Arc<Acknowledgement>>>>,
+    changed: Notify,
+}
+
+/// Tells a peer, when it is dropped, that this node has dealt with a parcel. That includes batches for which there was
+/// no room: waiting longer would not bring them here.
+pub(super) struct Acknowledgement {
+    links: Links,
+    to: NetKey,
+    last: Stamp,
+}
+
+impl Drop for Acknowledgement {
+    fn drop(&mut self) {
+        self.links.put_to(&self.to, StreamKind::Batches, &BulkNote::Acknowledgement(self.last).encode());
+    }
+}
+
+impl Bulk {
+    pub(super) fn new(links: Links, pool: Arc<Pool>, clock: Clock) -> Self {
+        // Beginning with the time, the first release after a restart also covers what the last process sent.
+        let next = AtomicU64::new((wall_ms() << 16).max(1));
+        Self { links, pool, clock, next, parcels: Mutex::default(), changed: Notify::new() }
+    }
+
+    /// The stamp of this node's next batch of bulk.
+    pub(super) fn next_stamp(&self) -> Stamp {
+        Stamp { sender: BulkSender::Own, number: self.next.load(Relaxed) }
+    }
+
+    /// Takes the next `count` stamps, and returns the first.
+    pub(super) fn take_stamps(&self, count: usize) -> Stamp {
+        Stamp { sender: BulkSender::Own, number: self.next.fetch_add(count as u64, Relaxed) }
+    }
+
+    /// Sends a list of `count` batches, and begins to wait for it. A peer without the stream for bulk gets an ordinary
+    /// frame, and is not waited for.
+    pub(super) fn send(
+        &self,
+        (first, count, list): (Stamp, usize, &Bytes),
+        ways: &[(Recipients, Option<Hop>)],
+        acknowledgement: Option<Arc<Acknowledgement>>,
+    ) {
+        let linked = self.links.validators();
+        let mut addressees = Addressees { others: 1, ..Addressees::default() };
+        let mut frames = Vec::new();
+        let mut encoded: [[Option<Bytes>; 2]; 3] = Default::default();
+        for (to, hop) in ways {
+            for LinkedValidator { key, place, takes_bulk, .. } in
+                linked.iter().filter(|it| to.contains(it.place))
+            {
+                let stands_for = match hop {
+                    Some(Hop::ToCarrier) => {
+                        linked.iter().filter(|it| it.place.cluster == place.cluster).count()
+                    }
+                    _ => 1,
+                };
+                match takes_bulk {
+                    true => _ = addressees.awaited.insert(*key, stands_for),
+                    false => addressees.others += stands_for,
+                }
+                let encode = || match takes_bulk {
+                    true => Parcel { hop: *hop, first, list: list.clone() }.encode(),
+                    false => hop.map_or_else(|| list.clone(), |hop| hop.mark(list)),
+                };
+                let frame = &mut encoded[hop.map_or(0, |hop| hop as usize)][usize::from(*takes_bulk)];
+                let way = if *takes_bulk { StreamKind::Bulk } else { StreamKind::Batches };
+                frames.push((key, way, frame.get_or_insert_with(encode).clone()));
+            }
+        }
+        // The wait must begin before the first acknowledgement can come.
+        let last = first.after(count.saturating_sub(1));
+        self.parcels.lock().send(last, addressees, acknowledgement, self.now_ms());
+        frames.into_iter().for_each(|(key, way, frame)| self.links.put_to(key, way, &frame));
+        self.changed.notify_one();
+    }
+
+    /// `last` is the stamp as the peer knows it.
+    pub(super) fn acknowledgement(&self, to: NetKey, last: Stamp) -> Arc<Acknowledgement> {
+        Arc::new(Acknowledgement { links: self.links.clone(), to, last })
+    }
+
+    /// Takes a peer's note. Returns whether the pool has new candidates.
+    pub(super) fn take(&self, from: NetKey, note: BulkNote) -> bool {
+        match note {
+            BulkNote::Acknowledgement(last) => {
+                self.parcels.lock().acknowledge(from, last, self.now_ms());
+                self.changed.notify_one();
+                false
+            }
+            BulkNote::Release(release) => self.pool.release(BulkSender::Peer(from), release, self.now_ms()),
+        }
+    }
+
+    /// Call it when a peer's bulk has entered the pool.
+    pub(super) fn watch_holds(&self) {
+        self.changed.notify_one();
+    }
+
+    /// Ends waits and holds when they are due. It sleeps while there are none.
+    pub(crate) async fn run(&self, engine: EngineHooks) {
+        let mut look_ms = 0;
+        loop {
+            let mut has_changed = self.end_waits();
+            let now_ms = self.now_ms();
+            if look_ms <= now_ms {
+                look_ms = now_ms + LOOK_MS;
+                has_changed |=
+                    self.pool.end_stale_holds(|peer, since_ms| self.is_linked(peer, since_ms), now_ms);
+            }
+            if has_changed {
+                (engine.pool_changed)();
+            }
+            let due_ms = self.parcels.lock().due_ms();
+            if due_ms.is_none() && !self.pool.has_holds() {
+                self.changed.notified().await;
+                continue;
+            }
+            let wait_ms = due_ms.unwrap_or(look_ms).min(look_ms).saturating_sub(now_ms);
+            let _ = timeout(Duration::from_millis(wait_ms), self.changed.notified()).await;
+        }
+    }
+
+    /// Returns whether the pool has new candidates.
+    pub(super) fn end_waits(&self) -> bool {
+        let now_ms = self.now_ms();
+        let mut done = self.parcels.lock().take_done(|peer, since_ms| self.is_linked(peer, since_ms), now_ms);
+        // Dropping a carried parcel acknowledges it.
+        done.retain(|(sender, ..)| *sender == BulkSender::Own);
+        let runs = done.chunk_by(|(_, one, _), (_, next, _)| one.is_spread == next.is_spread);
+        runs.filter_map(<[_]>::last).fold(false, |has_changed, (_, release, _)| {
+            // The peers come first: once the hold ends here, the signer's next batch may go as a small one.
+            let note = BulkNote::Release(*release).encode();
+            let told = self.links.validators().into_iter().filter(|peer| peer.takes_bulk);
+            told.for_each(|peer| self.links.put_to(&peer.key, StreamKind::Batches, &note));
+            self.pool.release(BulkSender::Own, *release, now_ms) | has_changed
+        })
+    }
+
+    fn is_linked(&self, peer: &NetKey, since_ms: u64) -> bool {
+        self.links.up_for(peer).is_some_and(|up_for| self.linked_ms(up_for) <= since_ms)
+    }
+
+    /// When a link came up, on the pool's clock. It is rounded down, like the times that it is compared with.
+    pub(super) fn linked_ms(&self, up_for: Duration) -> u64 {
+        self.now_ms().saturating_sub(u64::try_from(up_for.as_millis()).unwrap_or(u64::MAX).saturating_add(1))
+    }
+
+    pub(super) fn now_ms(&self) -> u64 {
+        self.clock.now().monotonic_ms
+    }
+}
