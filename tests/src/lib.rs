@@ -8,8 +8,8 @@
 //!   in Docker, [`kubernetes`] starts a cluster for the chart, and [`released`] provides the binaries of releases.
 //! - Nodes with one feature: [`admin`], [`epochs`], [`governance`], [`login`], [`membership`], [`pruning`], [`replicas`]
 //!   and [`tls`]. [`sites`] reads what `dgt deploy` writes.
-//! - Fault injection: [`control_group`] limits nodes' resources, [`namespaces`] cuts their network, [`faults`] breaks
-//!   their disks, and [`hostile`] attacks them from another process. [`crowd`] submits batches meanwhile.
+//! - Fault injection: [`control_group`] limits nodes' resources, [`namespaces`] cuts their network, [`lab`] slows it,
+//!   [`faults`] breaks their disks, and [`hostile`] attacks them from another process. [`crowd`] submits batches meanwhile.
 //! - Transactions: [`refusals`] has one for each kind of rejection, [`vectors`] reads those of the released protocols,
 //!   and [`notes`] is a small contract. [`zmtp`] frames messages for the component port.
 //! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`tools`] checks
@@ -37,6 +37,7 @@ pub mod fuzz_bodies;
 pub mod governance;
 pub mod hostile;
 pub mod kubernetes;
+pub mod lab;
 pub mod lmdb;
 pub mod load;
 pub mod load_generator;

@@ -10,6 +10,7 @@ use std::ffi::OsString;
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -23,8 +24,8 @@ const PREFIX: &str = "dgt-cut-";
 const TESTS_HOST: u8 = 254;
 /// The ports for peers, clients and the operator. All nodes use the same ones, since each has its own namespace.
 const NETWORK_PORT: u16 = 8101;
-const API_PORT: u16 = 8108;
-const ADMIN_PORT: u16 = 8115;
+pub(crate) const API_PORT: u16 = 8108;
+pub(crate) const ADMIN_PORT: u16 = 8115;
 
 /// Which end of a link drops a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,86 +36,116 @@ pub enum End {
 
 #[derive(Debug)]
 pub struct Namespaces {
-    pid: u32,
-    nodes: usize,
+    /// What the names of these namespaces begin with, and no others.
+    prefix: String,
+    /// The third byte of the addresses.
+    subnet: u8,
+    hosts: usize,
 }
 
 impl Namespaces {
     /// Creates a namespace for every node of a stopped network, and configures the nodes with their addresses
     /// in those namespaces.
     pub fn house(network: &mut Testnet) -> Self {
+        tools::require("nft");
+        Self::house_with(network, 0)
+    }
+
+    /// Also creates namespaces for hosts without a node. They are numbered after the nodes.
+    pub(crate) fn house_with(network: &mut Testnet, extra_hosts: usize) -> Self {
+        static HOUSED: AtomicU32 = AtomicU32::new(0);
         tools::require_root();
         tools::require("ip");
-        tools::require("nft");
         remove_leftovers();
-        let namespaces = Self { pid: std::process::id(), nodes: network.len() };
+        let prefix = format!("{PREFIX}{}-{}-", std::process::id(), HOUSED.fetch_add(1, Ordering::Relaxed));
+        let mut namespaces = Self { prefix, subnet: 0, hosts: network.len() + extra_hosts };
         namespaces.wire();
         for node in 0..network.len() {
             let settings = network.home(node).path().join("etc/dgt.toml");
             std::fs::write(&settings, namespaces.settings(network, node))
                 .unwrap_or_else(|error| panic!("{}: {error}", settings.display()));
-            let enter = ["ip", "netns", "exec", &namespaces.name(node)].map(OsString::from);
-            network.run_under(node, enter.to_vec());
+            network.run_under(node, namespaces.enter(node));
         }
         namespaces
     }
 
-    fn wire(&self) {
+    fn wire(&mut self) {
         let switch = self.switch();
-        let outside = format!("dgt{}", self.pid);
-        let tests_address = format!("{}/24", self.host(TESTS_HOST));
         ip(&["netns", "add", &switch]);
         ip(&["-n", &switch, "link", "add", "br0", "up", "type", "bridge"]);
-        ip(&["link", "add", &outside, "type", "veth", "peer", "name", "tests", "netns", &switch]);
-        ip(&["address", "add", &tests_address, "dev", &outside]);
+        // Only one interface can have a name, so whoever creates it owns the subnet.
+        let outside = |subnet: u8| format!("{PREFIX}{subnet}");
+        let claim = |subnet: &u8| {
+            let name = outside(*subnet);
+            let ran =
+                try_ip(&["link", "add", &name, "type", "veth", "peer", "name", "tests", "netns", &switch]);
+            assert!(ran.code == Some(0) || ran.stderr.contains("File exists"), "{ran:?}");
+            ran.code == Some(0)
+        };
+        self.subnet = (0..=u8::MAX).find(claim).expect("a subnet should be free");
+        let outside = outside(self.subnet);
+        ip(&["address", "add", &format!("{}/24", self.host(TESTS_HOST)), "dev", &outside]);
         ip(&["link", "set", &outside, "up"]);
         ip(&["-n", &switch, "link", "set", "tests", "master", "br0", "up"]);
-        for node in 0..self.nodes {
-            let name = self.name(node);
-            let cable = format!("node{node}");
-            let address = format!("{}/24", self.address(node));
+        for host in 0..self.hosts {
+            let name = self.name(host);
+            let cable = format!("node{host}");
             ip(&["netns", "add", &name]);
             ip(&[
                 "-n", &switch, "link", "add", &cable, "type", "veth", "peer", "name", "eth0", "netns", &name,
             ]);
             ip(&["-n", &switch, "link", "set", &cable, "master", "br0", "up"]);
-            ip(&["-n", &name, "address", "add", &address, "dev", "eth0"]);
-            ip(&["-n", &name, "link", "set", "eth0", "up"]);
-            ip(&["-n", &name, "link", "set", "lo", "up"]);
+            let address = self.address(host);
+            self.ip_batch(
+                host,
+                &format!("address add {address}/24 dev eth0\nlink set eth0 up\nlink set lo up"),
+            );
         }
     }
 
     fn settings(&self, network: &Testnet, own: usize) -> String {
         let peer = |node| format!("{}={}:{NETWORK_PORT}", network.name(node), self.address(node));
-        let peers: Vec<String> = (0..self.nodes).filter(|node| *node != own).map(peer).collect();
+        let peers: Vec<String> = (0..network.len()).filter(|node| *node != own).map(peer).collect();
         let address = self.address(own);
         let peers = peers.join(",");
+        // `Home::configure` finds a table by the line break before it.
         format!(
-            "[api]\naddress = \"{address}:{API_PORT}\"\n\n[admin]\naddress = \"127.0.0.1:{ADMIN_PORT}\"\n\n\
+            "\n[api]\naddress = \"{address}:{API_PORT}\"\n\n[admin]\naddress = \"{address}:{ADMIN_PORT}\"\n\n\
              [network]\naddress = \"{address}:{NETWORK_PORT}\"\npeers = \"{peers}\"\n"
         )
     }
 
     fn switch(&self) -> String {
-        format!("{PREFIX}{}-switch", self.pid)
+        format!("{}switch", self.prefix)
     }
 
-    fn name(&self, node: usize) -> String {
-        format!("{PREFIX}{}-{node}", self.pid)
+    pub(crate) fn name(&self, host: usize) -> String {
+        format!("{}{host}", self.prefix)
     }
 
-    fn address(&self, node: usize) -> Ipv4Addr {
-        self.host(u8::try_from(node + 1).expect("invariant: a test network has at most 255 nodes"))
+    pub(crate) fn address(&self, host: usize) -> Ipv4Addr {
+        self.host(u8::try_from(host + 1).expect("invariant: a test network has at most 255 nodes"))
     }
 
     /// An address in the range that RFC 2544 reserves for benchmarking network devices.
     fn host(&self, host: u8) -> Ipv4Addr {
-        Ipv4Addr::new(
-            198,
-            18,
-            u8::try_from(self.pid % 256).expect("invariant: the remainder fits in u8"),
-            host,
-        )
+        Ipv4Addr::new(198, 18, self.subnet, host)
+    }
+
+    /// A command prefix that runs a program in a host's namespace.
+    pub(crate) fn enter(&self, host: usize) -> Vec<OsString> {
+        ["ip", "netns", "exec", &self.name(host)].map(OsString::from).to_vec()
+    }
+
+    pub(crate) fn ip_on(&self, host: usize, words: &[&str]) -> String {
+        ip(&[&["-n", &self.name(host)], words].concat())
+    }
+
+    /// Runs each line as a command of `ip`, all in one process.
+    pub(crate) fn ip_batch(&self, host: usize, lines: &str) {
+        let file = tempfile::NamedTempFile::new().expect("creating a temporary file");
+        std::fs::write(&file, lines).expect("writing the commands");
+        self.ip_on(host, &["-batch", &file.path().to_string_lossy()]);
     }
 
     /// For each pair of nodes, drops all packets that the first node sends to the second.
@@ -141,7 +172,7 @@ impl Namespaces {
     /// filters.
     pub fn heal(&self) -> u64 {
         let mut dropped = 0;
-        for node in 0..self.nodes {
+        for node in 0..self.hosts {
             let rules = self.nft(node, &["list", "ruleset"]);
             let counts = rules.split("packets ").skip(1).filter_map(|rest| rest.split(' ').next());
             dropped += counts.map(|count| count.parse::<u64>().expect("parsing an nft counter")).sum::<u64>();
@@ -158,7 +189,7 @@ impl Namespaces {
 
 impl Drop for Namespaces {
     fn drop(&mut self) {
-        all_names().iter().filter(|name| owner(name) == Some(self.pid)).for_each(|name| remove(name));
+        all_names().iter().filter(|name| name.starts_with(&self.prefix)).for_each(|name| remove(name));
     }
 }
 

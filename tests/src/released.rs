@@ -2,7 +2,7 @@
 //! history.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::tools;
 
@@ -25,7 +25,12 @@ impl Released {
     /// Returns a wrapper command for [`run_under`](crate::testnet::Testnet::run_under). The wrapper runs the released
     /// `dgt` instead of the current build, with the same arguments.
     pub fn instead(self) -> Vec<OsString> {
-        let script = "shift; exec \"$0\" \"$@\"";
-        ["sh", "-c", script].map(OsString::from).into_iter().chain([self.dgt().into()]).collect()
+        instead(&self.dgt())
     }
+}
+
+/// Like [`Released::instead`], for any `dgt`.
+pub(crate) fn instead(program: &Path) -> Vec<OsString> {
+    let script = "shift; exec \"$0\" \"$@\"";
+    ["sh", "-c", script].map(OsString::from).into_iter().chain([program.into()]).collect()
 }

@@ -20,11 +20,14 @@ pub struct User {
     programs: Vec<PathBuf>,
     /// `None` removes a variable.
     variables: Vec<(OsString, Option<OsString>)>,
+    /// The command under which the shell runs. Empty if it runs directly.
+    wrapper: Vec<OsString>,
 }
 
 impl User {
     pub fn at(home: &Home) -> Self {
-        Self { home: home.clone(), programs: Vec::new(), variables: Vec::new() }.using(binary::dgt())
+        Self { home: home.clone(), programs: Vec::new(), variables: Vec::new(), wrapper: Vec::new() }
+            .using(binary::dgt())
     }
 
     /// Sends the commands to this node, unless they have `--url`.
@@ -61,12 +64,20 @@ impl User {
         self.with_programs(binary::folder_with(program))
     }
 
+    /// Runs the shell under a wrapper command, such as `ip netns exec NAME`.
+    #[must_use]
+    pub fn under(self, wrapper: Vec<OsString>) -> Self {
+        Self { wrapper, ..self }
+    }
+
     /// The shell that would run the script. If that is a single command, the shell's process becomes that command, so
     /// a signal reaches it.
     pub fn command(&self, script: &str) -> Command {
         let inherited = std::env::var_os("PATH").unwrap_or_default();
         let path = self.programs.iter().cloned().chain(std::env::split_paths(&inherited));
-        let mut shell = self.home.at_home("bash");
+        let words = [self.wrapper.as_slice(), &["bash".into()]].concat();
+        let mut shell = self.home.at_home(&words[0]);
+        shell.args(&words[1..]);
         shell.args(["-euo", "pipefail", "-c", script]).env("PATH", std::env::join_paths(path).unwrap());
         shell.env("no_proxy", "*");
         for (name, value) in &self.variables {
