@@ -123,6 +123,13 @@ fn a_validator_that_violates_the_link_protocol_does_not_stop_the_others() {
         let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
         trial.judge(attack, &outcomes, LIAR_BYTES, most_ms);
     }
+    // Bulk waits for acknowledgements, and neither missing nor invented ones may hold it up or take memory.
+    trial.siege.transactions = 80;
+    for attack in [Member::Passive, Member::InventsNotes] {
+        let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
+        trial.judge(attack, &outcomes, LIAR_BYTES, 5 * most_ms);
+    }
+    trial.siege.transactions = 1;
     // No latency limit here: the faulty validator's valid batches have the same priority as any others, so a pool full
     // of them delays honest clients.
     let attack = Member::SendsBatches;

@@ -1,12 +1,13 @@
 //! Keeps bulk out of blocks until its sender says that the validators have it. Otherwise a proposal would overtake its
 //! batches on a slow link, and every voter would request them again. docs/internals/bulk.md explains the rules.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use ledger_types::PublicKey;
 use ledger_types::topology::NetKey;
+use ledger_types::{PublicKey, TransactionId};
 
 use super::queues::Ticket;
+use super::room::{PoolQueue, PoolSize, RoomClaim};
 
 /// A list of at least this many bytes is bulk.
 pub const BULK_BYTES: usize = 32 << 10;
@@ -42,7 +43,7 @@ impl Stamp {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct BulkRelease {
     pub last: u64,
-    /// Whether two thirds of the validators have acknowledged it. If not, the sender has given up waiting.
+    /// Whether two thirds of the validators have it. If not, they had no room, or the sender has given up waiting.
     pub is_spread: bool,
 }
 
@@ -65,45 +66,47 @@ impl Spread {
 #[derive(Default)]
 pub(super) struct Holds {
     senders: BTreeMap<BulkSender, HeldOfSender>,
-    /// How many of this node's own held batches each signer has.
-    own: HashMap<PublicKey, usize>,
+    /// The last batch of each signer that a client posted here in a large list, while it is in the pool. The slowest
+    /// peers may still be receiving it after its release.
+    pub(super) large: HashMap<PublicKey, Ticket>,
+    /// The transactions of held batches that could run.
+    pub(super) transactions: HashSet<TransactionId>,
 }
 
 #[derive(Default)]
 struct HeldOfSender {
-    /// When each batch arrived, by its number.
-    held: BTreeMap<(u64, Ticket), u64>,
+    /// The room of each batch, and when it arrived.
+    held: BTreeMap<Place, (RoomClaim, u64)>,
+    by_signer: BTreeSet<(PublicKey, Place)>,
     /// It may overtake the batches that it is about.
     release: BulkRelease,
     /// When the last release of spread bulk came.
     advanced_ms: u64,
 }
 
+/// A batch's number. A faulty sender may use one twice.
+type Place = (u64, Ticket);
+
 impl Holds {
-    /// Holds a batch that enters the pool, unless it is released already.
-    pub(super) fn begin(
-        &mut self,
-        stamp: Stamp,
-        (ticket, signer): (Ticket, PublicKey),
-        now_ms: u64,
-    ) -> Spread {
+    /// Holds a batch that enters the pool, unless it is governance or released already.
+    pub(super) fn begin(&mut self, stamp: Stamp, ticket: Ticket, claim: RoomClaim, now_ms: u64) -> Spread {
         let of = self.senders.entry(stamp.sender).or_default();
+        if claim.queue == PoolQueue::Governance {
+            return Spread::Unknown;
+        }
         if stamp.number <= of.release.last {
             return Spread::released(of.release.is_spread, now_ms);
         }
-        of.held.insert((stamp.number, ticket), now_ms);
-        if stamp.sender == BulkSender::Own {
-            *self.own.entry(signer).or_default() += 1;
-        }
+        of.held.insert((stamp.number, ticket), (claim, now_ms));
+        of.by_signer.insert((claim.signer, (stamp.number, ticket)));
         Spread::Held(stamp)
     }
 
-    pub(super) fn end(&mut self, stamp: Stamp, (ticket, signer): (Ticket, PublicKey)) {
-        self.senders.entry(stamp.sender).and_modify(|of| _ = of.held.remove(&(stamp.number, ticket)));
-        if stamp.sender == BulkSender::Own
-            && let Some(count @ 2..) = self.own.remove(&signer)
+    pub(super) fn end(&mut self, stamp: Stamp, ticket: Ticket) {
+        if let Some(of) = self.senders.get_mut(&stamp.sender)
+            && let Some((claim, _)) = of.held.remove(&(stamp.number, ticket))
         {
-            self.own.insert(signer, count - 1);
+            of.by_signer.remove(&(claim.signer, (stamp.number, ticket)));
         }
     }
 
@@ -115,20 +118,35 @@ impl Holds {
         if release.is_spread {
             of.advanced_ms = now_ms;
         }
-        of.up_to(release.last).collect()
+        of.held.range(..=(release.last, Ticket::MAX)).map(|((_, ticket), _)| *ticket).collect()
     }
 
-    /// The batches whose release cannot be expected any more, and those before them, in their senders' order.
-    pub(super) fn stale(&mut self, is_linked: impl Fn(&NetKey, u64) -> bool, now_ms: u64) -> Vec<Ticket> {
+    /// A signer's held batches up to a stamp, in order.
+    pub(super) fn of_signer(&self, signer: PublicKey, last: Stamp) -> impl Iterator<Item = Ticket> {
+        let places = (signer, (0, 0))..=(signer, (last.number, Ticket::MAX));
+        let held = self.senders.get(&last.sender).map(|of| of.by_signer.range(places));
+        held.into_iter().flatten().map(|(_, (_, ticket))| *ticket)
+    }
+
+    /// The batches whose release cannot be expected any more, and their signers' earlier ones, in their senders' order.
+    /// No block takes held batches away, so if the peers' take more room than `most`, those of one peer go, too.
+    pub(super) fn stale(
+        &mut self,
+        is_linked: impl Fn(&NetKey, u64) -> bool,
+        most: PoolSize,
+        now_ms: u64,
+    ) -> Vec<Ticket> {
+        let of_peers = self.senders.iter().filter(|(sender, _)| **sender != BulkSender::Own);
+        let sizes: Vec<(PoolSize, BulkSender)> = of_peers.map(|(sender, of)| (of.size(), *sender)).collect();
+        let all = sizes.iter().fold(PoolSize::default(), |all, (size, _)| all.plus(*size));
+        let share = |size: &PoolSize| (size.batches * most.bytes).max(size.bytes * most.batches);
+        let largest = sizes.iter().max_by_key(|(size, _)| share(size)).filter(|_| !all.is_below(most));
         let mut stale = Vec::new();
         self.senders.retain(|sender, of| {
-            let is_lost =
-                |since_ms: u64| matches!(sender, BulkSender::Peer(peer) if !is_linked(peer, since_ms));
-            let is_over = |since_ms: u64| is_lost(since_ms) || limit_ms(since_ms, of.advanced_ms) <= now_ms;
-            if let Some(((last, _), _)) = of.held.iter().rfind(|(_, since_ms)| is_over(**since_ms)) {
-                stale.extend(of.up_to(*last));
-            }
-            !is_lost(now_ms)
+            let oldest_ms = of.held.values().map(|(_, since_ms)| *since_ms).min().unwrap_or(now_ms);
+            let is_lost = matches!(sender, BulkSender::Peer(peer) if !is_linked(peer, oldest_ms));
+            stale.extend(of.stale(is_lost || largest.is_some_and(|(_, it)| it == sender), now_ms));
+            !is_lost
         });
         stale
     }
@@ -137,15 +155,27 @@ impl Holds {
         self.senders.values().all(|of| of.held.is_empty())
     }
 
-    /// Whether a batch of this signer that a client posted here is held.
-    pub(super) fn has_own(&self, signer: &PublicKey) -> bool {
-        self.own.contains_key(signer)
+    /// Whether a small batch of this signer could overtake bulk that a client has posted here.
+    pub(super) fn is_spreading(&self, signer: PublicKey) -> bool {
+        self.large.contains_key(&signer)
+            || self.of_signer(signer, Stamp { sender: BulkSender::Own, number: u64::MAX }).next().is_some()
     }
 }
 
 impl HeldOfSender {
-    fn up_to(&self, last: u64) -> impl Iterator<Item = Ticket> {
-        self.held.range(..=(last, Ticket::MAX)).map(|((_, ticket), _)| *ticket)
+    fn size(&self) -> PoolSize {
+        self.held.values().fold(PoolSize::default(), |size, (claim, _)| size.plus(claim.size()))
+    }
+
+    fn stale(&self, are_all: bool, now_ms: u64) -> impl Iterator<Item = Ticket> + use<> {
+        let mut signers = HashSet::new();
+        let newest_first = self.held.iter().rev().filter(|(_, (claim, since_ms))| {
+            if are_all || limit_ms(*since_ms, self.advanced_ms) <= now_ms {
+                signers.insert(claim.signer);
+            }
+            signers.contains(&claim.signer)
+        });
+        newest_first.map(|((_, ticket), _)| *ticket).collect::<Vec<_>>().into_iter().rev()
     }
 }
 

@@ -35,16 +35,16 @@ pub use assembly::{Assembler, FoundBatches, Gathered, NamedBatch};
 pub use backlog::{Backlog, SignerShare};
 use backlog::{Backlogs, Rejections};
 pub use families::{FailedBatch, FamilyFailure, FamilyFigures, QueuedFamilies};
-use holds::Spread;
 pub use holds::{BULK_BYTES, BulkRelease, BulkSender, LONGEST_HOLD_MS, Stamp};
+use holds::{Holds, Spread};
 pub use parcels::{Addressees, PARCELS_PER_SENDER, Parcels};
 use queues::{Needs, PoolQueues, Pooled};
 pub use room::{BatchSource, PoolFull, PoolQueue, PoolSize};
 pub use turns::LeaderTurn;
 use turns::Turns;
 
-/// Spread bulk is resent like any batch once it has waited this long without a commit, in milliseconds. Its sender may
-/// have lied, or its peers.
+/// Spread bulk is resent like any batch once it has waited this long, in milliseconds. Its sender may have lied, or its
+/// peers.
 const TRUSTED_MS: u64 = 10_000;
 
 /// A batch that the peers should have, too.
@@ -171,7 +171,11 @@ impl Pool {
             }
             let claims = queues.reserve(new.iter().map(|(batch, needs, _)| (&**batch, needs)), source)?;
             let height = chain.height();
+            let is_own_large = source == BatchSource::Client && is_large(new.iter().map(|(batch, ..)| batch));
             for ((batch, needs, stamp), claim) in new.into_iter().zip(claims) {
+                if is_own_large && stamp.is_some() {
+                    queues.holds.large.insert(batch.signer, queues.next_ticket);
+                }
                 queues.insert(batch, (needs, claim), (source, stamp), height);
             }
             copies.into_iter().for_each(|(id, stamp)| _ = queues.meet(&id, stamp));
@@ -188,15 +192,14 @@ impl Pool {
         Ok(())
     }
 
-    /// Whether a client's list is bulk: it is large, or must not overtake a held batch of the same signer. Governance
+    /// Whether a client's list is bulk: it is large, or must not overtake bulk of the same signer. A list of governance
     /// never is.
     pub fn is_bulk(&self, list: &[Verified<Batch>], chain: &dyn KnownChain) -> Result<bool, StoreError> {
-        let is_large = list.iter().map(|batch| batch.encoded_len()).sum::<usize>() >= BULK_BYTES;
-        let follows = |holds: &holds::Holds| list.iter().any(|batch| holds.has_own(&batch.signer));
-        if !is_large && !follows(&self.inner.lock().queues.holds) {
+        let follows = |holds: &Holds| list.iter().any(|batch| holds.is_spreading(batch.signer));
+        if !is_large(list.iter()) && !follows(&self.inner.lock().queues.holds) {
             return Ok(false);
         }
-        list.iter().try_fold(true, |is_bulk, batch| Ok(is_bulk && chain.governor(batch)?.is_none()))
+        list.iter().try_fold(false, |is_bulk, batch| Ok(is_bulk || chain.governor(batch)?.is_none()))
     }
 
     /// The stamp of a batch while it is held.
@@ -228,7 +231,7 @@ impl Pool {
     /// peer has been up since a time. Returns whether there were any. Call it several times a second while there are holds.
     pub fn end_stale_holds(&self, is_linked: impl Fn(&NetKey, u64) -> bool, now_ms: u64) -> bool {
         self.change(now_ms, |Inner { queues, .. }| {
-            let stale = queues.holds.stale(is_linked, now_ms);
+            let stale = queues.holds.stale(is_linked, queues.room.for_holds(), now_ms);
             queues.end_holds(&stale, false)
         })
     }
@@ -341,19 +344,28 @@ impl Pool {
     /// Up to `limit` batches that the peers should have, too: built-in ones and calls that can run, and the others if a
     /// client posted them here.
     pub fn to_resend(&self, limit: usize) -> Vec<Arc<Verified<Batch>>> {
-        self.resends(limit).into_iter().map(|resend| resend.batch).collect()
+        let Inner { queues, turns, .. } = &mut *self.inner.lock();
+        turns.resend(queues, limit).into_iter().map(|pooled| pooled.batch.clone()).collect()
     }
 
-    /// Like [`Self::to_resend`], and tells which peers have each batch already.
+    /// Like [`Self::to_resend`], with up to `limit` batches that all peers need, and as many that only some do.
     pub fn resends(&self, limit: usize) -> Vec<Resend> {
         let Inner { queues, turns, decided_ms, .. } = &mut *self.inner.lock();
-        let is_trusted = |since_ms: u64| queues.now_ms < since_ms.max(*decided_ms).saturating_add(TRUSTED_MS);
-        let resend = |pooled: &Pooled| Resend {
-            batch: pooled.batch.clone(),
-            spread_ms: matches!(pooled.spread, Spread::Since(since_ms) if is_trusted(since_ms))
-                .then_some(pooled.arrived_ms),
+        let spread_ms = |pooled: &Pooled| {
+            let Spread::Since(since_ms) = pooled.spread else { return None };
+            // Its sender may never lead, so the blocks of others are no comfort there.
+            let since_ms =
+                if pooled.source == BatchSource::Peer { since_ms.max(*decided_ms) } else { since_ms };
+            (queues.now_ms < since_ms.saturating_add(TRUSTED_MS)).then_some(pooled.arrived_ms)
         };
-        turns.resend(queues, limit).into_iter().map(resend).collect()
+        let mut counts = [0; 2];
+        let resends = turns.resend(queues, usize::MAX).into_iter().filter_map(|pooled| {
+            let spread_ms = spread_ms(pooled);
+            let count = &mut counts[usize::from(spread_ms.is_some())];
+            *count += 1;
+            (*count <= limit).then(|| Resend { batch: pooled.batch.clone(), spread_ms })
+        });
+        resends.collect()
     }
 
     /// Since when there has been a batch for [`Self::to_resend`].
@@ -498,4 +510,8 @@ impl Pool {
 
 fn needs_of(batch: &Batch, chain: &dyn KnownChain) -> Result<Needs, StoreError> {
     Needs::of(batch, chain.governor(batch)?, |id| chain.has_transaction(id))
+}
+
+fn is_large<'a>(list: impl Iterator<Item = &'a Verified<Batch>>) -> bool {
+    list.map(|batch| batch.encoded_len()).sum::<usize>() >= BULK_BYTES
 }

@@ -43,11 +43,12 @@ struct ParcelsOfSender<T> {
 struct OpenParcel<T> {
     sent_ms: u64,
     missing: BTreeMap<NetKey, usize>,
-    /// How many validators have it, and how many should.
-    holders: usize,
+    /// How many validators it is for, how many have dealt with it, and how many of those have all of it.
     all: usize,
-    /// Since when two thirds have it.
-    spread_ms: Option<u64>,
+    answered: usize,
+    holders: usize,
+    /// Since when two thirds have dealt with it.
+    answered_ms: Option<u64>,
     kept: T,
 }
 
@@ -61,21 +62,33 @@ impl<T> Parcels<T> {
     /// Begins to wait for a parcel.
     pub fn send(&mut self, last: Stamp, Addressees { awaited, others }: Addressees, kept: T, now_ms: u64) {
         let all = others + awaited.values().sum::<usize>();
-        let mut parcel =
-            OpenParcel { sent_ms: now_ms, missing: awaited, holders: 0, all, spread_ms: None, kept };
-        parcel.count(others, now_ms);
+        let mut parcel = OpenParcel {
+            sent_ms: now_ms,
+            missing: awaited,
+            all,
+            answered: 0,
+            holders: 0,
+            answered_ms: None,
+            kept,
+        };
+        parcel.count(others, true, now_ms);
         let new = || ParcelsOfSender { open: BTreeMap::new(), advanced_ms: 0 };
         self.senders.entry(last.sender).or_insert_with(new).open.insert(last.number, parcel);
     }
 
     /// An acknowledgement that is not awaited takes no memory.
     pub fn acknowledge(&mut self, from: NetKey, last: Stamp, now_ms: u64) {
+        self.answer(from, last, true, now_ms);
+    }
+
+    /// The same for a peer that may not have kept all of the parcel. Waiting for it would not help.
+    pub fn answer(&mut self, from: NetKey, last: Stamp, has_all: bool, now_ms: u64) {
         let Some(of) = self.senders.get_mut(&last.sender) else { return };
         self.heard_ms.insert(from, now_ms);
         if let Some(parcel) = of.open.get_mut(&last.number)
             && let Some(validators) = parcel.missing.remove(&from)
         {
-            parcel.count(validators, now_ms);
+            parcel.count(validators, has_all, now_ms);
         }
     }
 
@@ -97,7 +110,7 @@ impl<T> Parcels<T> {
                     break;
                 }
                 let (last, parcel) = first.remove_entry();
-                let is_spread = parcel.spread_ms.is_some();
+                let is_spread = 3 * parcel.holders >= 2 * parcel.all;
                 if is_spread {
                     of.advanced_ms = now_ms;
                 }
@@ -125,10 +138,11 @@ impl<T> Parcels<T> {
 }
 
 impl<T> OpenParcel<T> {
-    fn count(&mut self, validators: usize, now_ms: u64) {
-        self.holders += validators;
-        if 3 * self.holders >= 2 * self.all {
-            self.spread_ms.get_or_insert(now_ms);
+    fn count(&mut self, validators: usize, have_all: bool, now_ms: u64) {
+        self.answered += validators;
+        self.holders += if have_all { validators } else { 0 };
+        if 3 * self.answered >= 2 * self.all {
+            self.answered_ms.get_or_insert(now_ms);
         }
     }
 
@@ -138,7 +152,7 @@ impl<T> OpenParcel<T> {
         }
         let is_heard = |peer: &NetKey| heard_ms.get(peer).is_some_and(|at_ms| *at_ms >= self.sent_ms);
         let patience_ms = if self.missing.keys().any(is_heard) { PATIENCE_MS } else { SILENT_PATIENCE_MS };
-        let end_ms = |spread_ms: u64| spread_ms + spread_ms.saturating_sub(self.sent_ms).min(patience_ms);
-        self.spread_ms.map_or(u64::MAX, end_ms).min(limit_ms(self.sent_ms, advanced_ms))
+        let end_ms = |at_ms: u64| at_ms + at_ms.saturating_sub(self.sent_ms).min(patience_ms);
+        self.answered_ms.map_or(u64::MAX, end_ms).min(limit_ms(self.sent_ms, advanced_ms))
     }
 }

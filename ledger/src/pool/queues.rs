@@ -271,7 +271,11 @@ impl PoolQueues {
         for (batch, needs) in batches {
             let circle = self.families.demand(batch).map(|demand| demand.queue);
             let mut wanted = needs.open.iter().map(|id| (circle, *id));
-            let can_run = wanted.all(|it| self.provided.contains_key(&it) || earlier.contains(&it));
+            let can_run = wanted.all(|it| {
+                self.provided.contains_key(&it)
+                    || earlier.contains(&it)
+                    || self.holds.transactions.contains(&it.1)
+            });
             if can_run && has_open {
                 earlier.extend(batch.transactions.iter().map(|transaction| (circle, transaction.id)));
             }
@@ -300,9 +304,13 @@ impl PoolQueues {
         needs.open.iter().for_each(|id| _ = self.dependents.entry(*id).or_default().insert(ticket));
         let demand = self.families.demand(&batch);
         self.families.count(demand.as_ref(), |figures| figures.waiting += 1);
-        let hold = |stamp: Stamp| self.holds.begin(stamp, (ticket, batch.signer), self.now_ms);
+        let hold = |stamp: Stamp| self.holds.begin(stamp, ticket, claim, self.now_ms);
+        let spread = stamp.map_or(Spread::Unknown, hold);
+        if matches!(spread, Spread::Held(_)) && claim.queue != PoolQueue::Dependencies {
+            self.holds.transactions.extend(batch.transactions.iter().map(|transaction| transaction.id));
+        }
         let pooled = Pooled {
-            spread: stamp.map_or(Spread::Unknown, hold),
+            spread,
             batch: Arc::new(batch),
             source,
             claim,
@@ -320,6 +328,8 @@ impl PoolQueues {
             retry_ms: None,
             place: None,
         };
+        // It may depend on a batch of its list that waits for a release.
+        self.unsettled.extend((!pooled.can_run()).then_some(ticket));
         self.batches.insert(ticket, pooled);
         self.enter(ticket);
     }
@@ -330,7 +340,10 @@ impl PoolQueues {
         let Some(pooled) = self.batches.remove(&ticket) else { return };
         self.bytes -= pooled.batch.encoded_len();
         if let Spread::Held(stamp) = pooled.spread {
-            self.holds.end(stamp, (ticket, pooled.batch.signer));
+            self.forget_hold(stamp, ticket, &pooled.batch);
+        }
+        if self.holds.large.get(&pooled.batch.signer) == Some(&ticket) {
+            self.holds.large.remove(&pooled.batch.signer);
         }
         self.families.count(pooled.demand.as_ref(), |figures| figures.waiting -= 1);
         self.retries.remove(&(pooled.retry_ms.unwrap_or_default(), ticket));
@@ -353,10 +366,11 @@ impl PoolQueues {
     /// Notes that another copy of a batch has come. If it came another way, it ends a peer's hold, so that no peer can
     /// keep back what is not its own.
     pub(super) fn meet(&mut self, id: &BatchId, stamp: Option<Stamp>) -> bool {
-        let Some((ticket, &mut Pooled { spread: Spread::Held(held), .. })) = self.find(id) else {
-            return false;
-        };
-        held.sender != BulkSender::Own && Some(held) != stamp && self.end_holds(&[ticket], false)
+        let Some(&Pooled { spread: Spread::Held(held), claim, .. }) = self.get(id) else { return false };
+        held.sender != BulkSender::Own && Some(held) != stamp && {
+            let up_to_it: Vec<Ticket> = self.holds.of_signer(claim.signer, held).collect();
+            self.end_holds(&up_to_it, false)
+        }
     }
 
     /// Lets held batches line up in the given order. Returns whether there were any.
@@ -365,12 +379,21 @@ impl PoolQueues {
             let Some(pooled) = self.batches.get_mut(ticket) else { continue };
             let Spread::Held(stamp) = pooled.spread else { continue };
             pooled.spread = Spread::released(is_spread, self.now_ms);
-            self.holds.end(stamp, (*ticket, pooled.batch.signer));
+            let batch = pooled.batch.clone();
             self.unsettled.push_back(*ticket);
             // The next one may depend on it.
             self.settle();
+            self.forget_hold(stamp, *ticket, &batch);
         }
         !tickets.is_empty()
+    }
+
+    fn forget_hold(&mut self, stamp: Stamp, ticket: Ticket, batch: &Batch) {
+        self.holds.end(stamp, ticket);
+        for transaction in batch.transactions.iter().filter(|it| self.holds.transactions.remove(&it.id)) {
+            let waiting = self.dependents.get(&transaction.id).into_iter().flatten();
+            self.unsettled.extend(waiting.filter(|it| self.batches.get(it).is_some_and(|it| !it.can_run())));
+        }
     }
 
     /// Assigns the batches anew after the families or their processors have changed. A processor cannot make a batch
@@ -506,7 +529,10 @@ impl PoolQueues {
         let now_ms = self.now_ms;
         let Some(pooled) = self.batches.get_mut(&ticket) else { return };
         let claim = RoomClaim { queue: pooled.proper_queue(), ..pooled.claim };
-        if claim.queue == pooled.claim.queue {
+        // A chain of bulk keeps its room while it waits for its own beginning.
+        let awaits_release = claim.queue == PoolQueue::Dependencies
+            && pooled.missing.iter().all(|id| self.holds.transactions.contains(id));
+        if claim.queue == pooled.claim.queue || awaits_release {
             return self.enter(ticket);
         }
         match self.room.take(claim, pooled.source) {

@@ -107,7 +107,7 @@ impl PoolSize {
         Self { batches: self.batches * count / 4, bytes: self.bytes * count / 4 }
     }
 
-    fn is_below(self, limit: Self) -> bool {
+    pub(super) fn is_below(self, limit: Self) -> bool {
         self.batches < limit.batches && self.bytes < limit.bytes
     }
 }
@@ -204,6 +204,11 @@ impl Room {
     /// What each signer holds in each queue.
     pub(super) fn shares(&self) -> impl Iterator<Item = (PoolQueue, PublicKey, PoolSize)> {
         self.signers.iter().map(|((queue, signer), size)| (*queue, *signer, *size))
+    }
+
+    /// The room that the peers' held bulk may take. Their other batches keep a quarter of a budget.
+    pub(super) fn for_holds(&self) -> PoolSize {
+        self.budget.quarters(2)
     }
 
     /// Whether the pool holds so much that it may refuse a list.

@@ -30,7 +30,7 @@ pub(super) struct Delivery {
     pub(super) carrier: Option<String>,
     /// Empty unless the frame is a parcel.
     pub(super) stamps: HashMap<BatchId, Stamp>,
-    pub(super) _acknowledgement: Option<Arc<Acknowledgement>>,
+    pub(super) acknowledgement: Option<Arc<Acknowledgement>>,
 }
 
 /// Unverified batches from peers. Their total size is bounded, because each peer has a quota.
@@ -74,6 +74,10 @@ pub(super) struct VerifiedBatch {
 impl VerifiedBatch {
     pub(super) fn stamp(&self) -> Option<Stamp> {
         self.delivery.stamps.get(&self.batch.id).copied()
+    }
+
+    pub(super) fn acknowledgement(&self) -> Option<&Acknowledgement> {
+        self.delivery.acknowledgement.as_deref()
     }
 }
 

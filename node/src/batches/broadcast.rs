@@ -1,6 +1,7 @@
 //! Sends batches from this node's clients to all peers, directly or through carriers, and resends batches that stay
 //! pending.
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ use parking_lot::{Mutex, RwLock};
 use super::bulk::{Acknowledgement, Bulk};
 use super::hop::Hop;
 use crate::clock::Clock;
-use crate::network::{Links, StreamKind};
+use crate::network::{LinkedValidator, Links, StreamKind};
 
 /// The maximum total size of the batches in one frame, in bytes. A larger batch gets a frame of its own.
 const FRAME_BYTES: usize = 1 << 20;
@@ -72,7 +73,7 @@ impl Broadcast {
 
     /// Sends bulk that was admitted with this node's next stamps.
     pub(super) fn send_bulk(&self, batches: &[Verified<Batch>]) {
-        let ways = self.ways();
+        let ways = LazyCell::new(|| self.ways());
         for list in lists(batches.iter().map(|batch| &**batch)) {
             let count = list.len();
             self.bulk.send((self.bulk.take_stamps(count), count, &batch_list::encode(list)), &ways, None);
@@ -117,7 +118,7 @@ impl Broadcast {
     pub(crate) fn bypass(&self, leader: ValidatorId) {
         let is_carrier = self.route.read().as_ref().is_some_and(|route| route.carriers.contains(&leader));
         if is_carrier && self.links.reaches(leader) {
-            self.resend(Recipients::Cluster(leader.cluster), 1);
+            self.resend(|peer| peer.place.cluster == leader.cluster, 1);
         }
     }
 
@@ -134,22 +135,20 @@ impl Broadcast {
             return;
         }
         *repeated_ms = now_ms;
-        self.resend(Recipients::Others, REPEATED);
+        // A link that is too slow for the earlier batches would only get slower.
+        self.resend(|peer| !self.links.is_sending(&peer.key, StreamKind::Batches), REPEATED);
     }
 
-    /// Sends each peer one frame of the pending batches that it may lack. A peer is skipped while earlier batches still
-    /// wait for it: a link that is too slow for them would only get slower.
-    fn resend(&self, to: Recipients, limit: usize) {
+    /// Sends each peer one frame of the pending batches that it may lack.
+    fn resend(&self, to: impl Fn(&LinkedValidator) -> bool, limit: usize) {
         let pending = self.pool.resends(limit);
         let mut encoded: BTreeMap<Vec<bool>, Option<Bytes>> = BTreeMap::new();
-        for peer in self.links.validators().into_iter().filter(|peer| to.contains(peer.place)) {
-            if self.links.is_sending(&peer.key, StreamKind::Batches) {
-                continue;
-            }
+        for peer in self.links.validators().into_iter().filter(to) {
             let linked_ms = self.bulk.linked_ms(peer.up_for);
             let choice = pending.iter().map(|resend| resend.is_owed(linked_ms)).collect();
             let frame = encoded.entry(choice).or_insert_with(|| {
-                frames(pending.iter().filter(|it| it.is_owed(linked_ms)).map(|it| &**it.batch)).next()
+                frames(pending.iter().filter(|it| it.is_owed(linked_ms)).take(limit).map(|it| &**it.batch))
+                    .next()
             });
             frame.iter().for_each(|frame| self.links.put_to(&peer.key, StreamKind::Batches, frame));
         }

@@ -2,8 +2,8 @@
 //! docs/internals/bulk.md explains the rules.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -34,17 +34,25 @@ pub(crate) struct Bulk {
     changed: Notify,
 }
 
-/// Tells a peer, when it is dropped, that this node has dealt with a parcel. That includes batches for which there was
-/// no room: waiting longer would not bring them here.
+/// Tells a peer, when it is dropped, that this node has dealt with a parcel.
 pub(super) struct Acknowledgement {
     links: Links,
     to: NetKey,
     last: Stamp,
+    has_all: AtomicBool,
+}
+
+impl Acknowledgement {
+    /// Notes that a batch was dropped here, or has not reached the carrier's cluster. Then it must be resent.
+    pub(super) fn lack(&self) {
+        self.has_all.store(false, Relaxed);
+    }
 }
 
 impl Drop for Acknowledgement {
     fn drop(&mut self) {
-        self.links.put_to(&self.to, StreamKind::Batches, &BulkNote::Acknowledgement(self.last).encode());
+        let note = BulkNote::Acknowledgement { last: self.last, has_all: self.has_all.load(Relaxed) };
+        self.links.put_to(&self.to, StreamKind::Batches, &note.encode());
     }
 }
 
@@ -109,14 +117,14 @@ impl Bulk {
 
     /// `last` is the stamp as the peer knows it.
     pub(super) fn acknowledgement(&self, to: NetKey, last: Stamp) -> Arc<Acknowledgement> {
-        Arc::new(Acknowledgement { links: self.links.clone(), to, last })
+        Arc::new(Acknowledgement { links: self.links.clone(), to, last, has_all: AtomicBool::new(true) })
     }
 
     /// Takes a peer's note. Returns whether the pool has new candidates.
     pub(super) fn take(&self, from: NetKey, note: BulkNote) -> bool {
         match note {
-            BulkNote::Acknowledgement(last) => {
-                self.parcels.lock().acknowledge(from, last, self.now_ms());
+            BulkNote::Acknowledgement { last, has_all } => {
+                self.parcels.lock().answer(from, last, has_all, self.now_ms());
                 self.changed.notify_one();
                 false
             }
@@ -157,6 +165,8 @@ impl Bulk {
     pub(super) fn end_waits(&self) -> bool {
         let now_ms = self.now_ms();
         let mut done = self.parcels.lock().take_done(|peer, since_ms| self.is_linked(peer, since_ms), now_ms);
+        let lacking = done.iter().filter(|(_, release, _)| !release.is_spread);
+        lacking.filter_map(|(.., kept)| kept.as_deref()).for_each(Acknowledgement::lack);
         // Dropping a carried parcel acknowledges it.
         done.retain(|(sender, ..)| *sender == BulkSender::Own);
         let runs = done.chunk_by(|(_, one, _), (_, next, _)| one.is_spread == next.is_spread);

@@ -2,13 +2,14 @@
 //! to the peers. Batches queued at the same stage are processed together, which amortizes the overhead for small
 //! batches.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use api::{BatchIntake, IntakeError, Pipeline, Stage, Submission};
-use ledger::pool::{BulkSender, KnownChain as _, Stamp};
+use ledger::pool::{KnownChain as _, Stamp};
 use ledger::reader::IdPrefix;
 use ledger::{AdmitError, BatchSource};
 use ledger_types::{Batch, BatchError, BatchId, PublicKey, Verified};
@@ -212,13 +213,14 @@ impl ClientAdmission {
     /// Admits a batch that this node signed itself.
     pub(crate) fn admit_own(&self, batch: Verified<Batch>) -> Result<(), AdmitError> {
         self.admission.admit(vec![(batch.clone(), None)], BatchSource::Client)?;
-        self.announce(&[batch]);
+        self.announce(&[batch], &[]);
         Ok(())
     }
 
-    fn announce(&self, admitted: &[Verified<Batch>]) {
+    fn announce(&self, small: &[Verified<Batch>], bulk: &[Verified<Batch>]) {
         // Broadcast first, so that peers have the batches before this node proposes them.
-        self.broadcast.send(admitted);
+        self.broadcast.send(small);
+        self.broadcast.send_bulk(bulk);
         (self.engine.pool_changed)();
     }
 
@@ -255,13 +257,8 @@ impl ClientAdmission {
                 Err(error) => _ = answer.send(Err(refusal(error))),
             }
         }
-        if !admitted.is_empty() {
-            self.announce(&admitted);
-        }
-        if !bulk.is_empty() {
-            self.broadcast.send_bulk(&bulk);
-            // The list may have ended a peer's hold.
-            (self.engine.pool_changed)();
+        if !answers.is_empty() {
+            self.announce(&admitted, &bulk);
         }
         answers.into_iter().for_each(|answer| _ = answer.send(Ok(())));
     }
@@ -269,19 +266,24 @@ impl ClientAdmission {
     /// Returns the batches that the peers need, and whether they are bulk. If so, their stamps begin with `first`.
     fn admit_list(
         &self,
-        mut batches: Vec<Verified<Batch>>,
+        batches: Vec<Verified<Batch>>,
         first: Stamp,
     ) -> Result<(Vec<Verified<Batch>>, bool), AdmitError> {
-        let pool = &self.admission.pool;
-        let is_bulk = self.broadcast.has_peers() && pool.is_bulk(&batches, &*self.admission)?;
-        if is_bulk {
-            // A client that grows impatient and posts again must not make the queue longer.
-            batches.retain(|batch| pool.hold_of(&batch.id).is_none_or(|held| held.sender != BulkSender::Own));
+        let admission = &*self.admission;
+        let is_bulk = self.broadcast.has_peers() && admission.pool.is_bulk(&batches, admission)?;
+        let (mut stamped, mut sent, mut seen) = (Vec::new(), Vec::new(), HashSet::new());
+        for batch in batches {
+            // Posting bulk again takes no room in the pool, so it must not make the links' queues longer.
+            let is_sent = !is_bulk
+                || seen.insert(batch.id)
+                    && !admission.pool.contains(&batch.id)
+                    && !admission.has_batch(&batch.id)?;
+            let stamp = (is_bulk && is_sent).then(|| first.after(sent.len()));
+            sent.extend(is_sent.then(|| batch.clone()));
+            stamped.push((batch, stamp));
         }
-        let stamped =
-            batches.iter().zip(0..).map(|(it, index)| (it.clone(), is_bulk.then(|| first.after(index))));
-        self.admission.admit(stamped.collect(), BatchSource::Client)?;
-        Ok((batches, is_bulk))
+        admission.admit(stamped, BatchSource::Client)?;
+        Ok((sent, is_bulk))
     }
 }
 

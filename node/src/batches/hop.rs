@@ -82,7 +82,7 @@ impl Parcel {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum BulkNote {
     /// The parcel that ends with this stamp has been dealt with. The stamp is as the note's receiver knows it.
-    Acknowledgement(Stamp),
+    Acknowledgement { last: Stamp, has_all: bool },
     /// About the own bulk of the node that writes the note.
     Release(BulkRelease),
 }
@@ -92,7 +92,9 @@ impl BulkNote {
         let mut frame = Encoder::new();
         frame.raw(&NO_ID);
         match self {
-            Self::Acknowledgement(last) => write_stamp(frame.u8(ACKNOWLEDGEMENT), last),
+            Self::Acknowledgement { last, has_all } => {
+                write_stamp(frame.u8(ACKNOWLEDGEMENT), last).u8(has_all.into())
+            }
             Self::Release(BulkRelease { last, is_spread }) => {
                 frame.u8(RELEASE).u64(last).u8(is_spread.into())
             }
@@ -107,7 +109,9 @@ impl BulkNote {
         };
         let mut input = Decoder::new(frame.slice(NO_ID.len() + 1..));
         let note = match tag {
-            ACKNOWLEDGEMENT => Self::Acknowledgement(read_stamp(&mut input)?),
+            ACKNOWLEDGEMENT => {
+                Self::Acknowledgement { last: read_stamp(&mut input)?, has_all: flag(&mut input, "whole")? }
+            }
             _ => Self::Release(BulkRelease {
                 last: input.u64("number")?,
                 is_spread: flag(&mut input, "spread")?,

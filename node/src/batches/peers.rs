@@ -134,17 +134,22 @@ impl Queue<PeerBatches> {
         let PeerBatches { admission, broadcast, .. } = &self.to;
         let Incoming { from, side, hop, first, list } = frame;
         let is_carried = (hop, side) == (Some(Hop::FromCarrier), Some(Side::Near));
-        if is_carried && admission.arriving.distrusts(from) {
+        let is_distrusted = is_carried && admission.arriving.distrusts(from);
+        if is_distrusted && first.is_none() {
             return Ok(());
         }
         let mut batches = decode(list.clone())?;
         let count = batches.len();
         let acknowledgement =
             first.map(|first| broadcast.bulk.acknowledgement(from, first.after(count.saturating_sub(1))));
-        let first = first.map(|first| match first.sender {
-            BulkSender::Own => Stamp { sender: BulkSender::Peer(from), ..first },
-            BulkSender::Peer(_) => first,
-        });
+        let lack = || acknowledgement.iter().for_each(|it| it.lack());
+        if is_distrusted {
+            lack();
+            return Ok(());
+        }
+        // Only a carrier may name another sender.
+        let first =
+            first.map(|it| if is_carried { it } else { Stamp { sender: BulkSender::Peer(from), ..it } });
         let stamps =
             batches.iter().zip(0..).filter_map(|(batch, index)| Some((batch.id, first?.after(index))));
         let stamps: HashMap<BatchId, Stamp> = stamps.collect();
@@ -153,7 +158,8 @@ impl Queue<PeerBatches> {
         // full.
         if admission.pool.is_crowded() {
             // If a proposal names a batch that is dropped here, it is fetched from the proposer.
-            batches.retain(|batch| admission.foresee(std::slice::from_ref(batch), BatchSource::Peer).is_ok());
+            let foresee = |batch: &Batch| admission.foresee(std::slice::from_ref(batch), BatchSource::Peer);
+            batches.retain(|batch| foresee(batch).inspect_err(|_| lack()).is_ok());
         }
         admission.signatures.follow_head().unwrap_or_else(|error| unreadable(&error));
         if (hop, side) == (Some(Hop::ToCarrier), Some(Side::Far)) {
@@ -162,12 +168,12 @@ impl Queue<PeerBatches> {
                 None => broadcast.pass_on(new),
                 Some(_) if new.is_empty() => {}
                 Some((first, acknowledgement)) => {
-                    broadcast.pass_on_bulk((first, count, &list), acknowledgement)
+                    broadcast.pass_on_bulk((first, count, &list), acknowledgement);
                 }
             }
         }
         let carrier = is_carried.then(|| broadcast.name_of(from));
-        let delivery = Delivery { _permit: permit, carrier, stamps, _acknowledgement: acknowledgement };
+        let delivery = Delivery { _permit: permit, carrier, stamps, acknowledgement };
         self.put(admission.arriving.hold(from, batches, &Arc::new(delivery)));
         Ok(())
     }
@@ -229,7 +235,12 @@ fn admit_all(
         if admission.admit_fitting_stamped(&wanted).inspect_err(unreadable).unwrap_or(true) {
             (engine.pool_changed)();
         }
-        if wanted.iter().any(|(_, stamp)| stamp.is_some()) {
+        for (id, acknowledgement) in
+            group.iter().flatten().filter_map(|it| Some((it.batch.id, it.acknowledgement()?)))
+        {
+            if !admission.pool.contains(&id) {
+                acknowledgement.lack();
+            }
             broadcast.bulk.watch_holds();
         }
     }

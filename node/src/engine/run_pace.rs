@@ -30,10 +30,10 @@ impl RunPace {
         now_ms: u64,
         is_answering: impl Fn(ValidatorId) -> bool,
     ) -> bool {
-        if from_height != self.from_height {
+        if from_height != self.from_height || self.asked_ms + LONGEST_MS <= now_ms {
             *self = Self { from_height, ..Self::default() };
         }
-        if now_ms < self.asked_ms + LONGEST_MS && self.asked.iter().copied().any(is_answering) {
+        if self.asked.iter().copied().any(is_answering) {
             return false;
         }
         if !self.asked.contains(&peer) {
@@ -60,6 +60,7 @@ mod tests {
         assert!(!asks(3, 7, 800, 1));
         assert!(!asks(1, 7, 399 + LONGEST_MS, 2));
         assert!(asks(3, 7, 400 + LONGEST_MS, 2));
-        assert!(asks(1, 8, 401 + LONGEST_MS, 3), "the next run is asked for at once");
+        assert!(asks(1, 7, 800 + LONGEST_MS, 2), "a slow peer costs that time only once");
+        assert!(asks(1, 8, 801 + LONGEST_MS, 3), "the next run is asked for at once");
     }
 }

@@ -108,7 +108,7 @@ fn over_quic(key: &Keypair) -> Result<Connections> {
     const STREAMS: u32 = 16;
     /// Limits on unread bytes, per stream and per connection.
     const STREAM_BYTES: u32 = 1 << 20;
-    const CONNECTION_BYTES: u32 = 4 << 20;
+    const CONNECTION_BYTES: u32 = 6 << 20;
 
     let mut config = libp2p::quic::Config::new(key);
     config.handshake_timeout = HANDSHAKE;

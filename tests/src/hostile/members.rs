@@ -55,8 +55,10 @@ const SECOND: u32 = 3;
 /// The attacks of a faulty validator. Each is repeated continuously.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Member {
-    /// Sends only heartbeats and keep-alives. This is the harmless control case.
+    /// Sends only heartbeats and keep-alives. This is the harmless control case. It never acknowledges bulk.
     Passive,
+    /// Sends acknowledgements and releases of bulk that does not exist, as fast as possible.
+    InventsNotes,
     /// Opens streams, and on each one either leaves the negotiation incomplete, proposes an unknown protocol, or
     /// proposes a protocol that is already in use.
     OpensStreams,
@@ -111,6 +113,7 @@ impl Attacker {
             self.number += 1;
             let _ended = match member {
                 Member::Passive => self.stay_passive().await,
+                Member::InventsNotes => self.invent_notes().await,
                 Member::OpensStreams => self.open_streams().await,
                 Member::BreaksFrames => timeout(PATIENCE, self.break_frames()).await.unwrap_or(Ok(())),
                 Member::SaysUseless => self.say_useless(Ears::Open).await,
@@ -141,6 +144,25 @@ impl Attacker {
                 }
             }
         }
+    }
+
+    async fn invent_notes(&self) -> io::Result<()> {
+        let (_link, mut ways) = self.liar.link(self.door, Ears::Open).await?;
+        for number in 0_u64.. {
+            let mut note = Encoder::new();
+            note.raw(&[0; 64]);
+            match number % 3 {
+                0 => note.u8(3).u8(0).u64(number).u8(1),
+                1 => note.u8(3).u8(1).raw(&number.to_be_bytes().repeat(4)).u64(number).u8(1),
+                _ => note.u8(4).u64(number).u8(1),
+            };
+            say(&mut ways.batches, note.as_bytes()).await?;
+            if number % 1_000 == 0 {
+                say(&mut ways.consensus, &self.liar.heartbeat()).await?;
+            }
+            self.acts.add();
+        }
+        Ok(())
     }
 
     async fn open_streams(&self) -> io::Result<()> {

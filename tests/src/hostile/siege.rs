@@ -29,6 +29,8 @@ pub struct Siege {
     peace: Latency,
     memory: BTreeMap<usize, Held>,
     batches: u64,
+    /// The size of the batches that are committed during an attack.
+    pub transactions: u32,
 }
 
 /// Latencies from batch submission to commit.
@@ -129,7 +131,7 @@ impl Siege {
         let honest = network.running();
         let peace = Latency::default();
         let memory = BTreeMap::new();
-        let mut siege = Self { network, honest, runtime, peace, memory, batches: 0 };
+        let mut siege = Self { network, honest, runtime, peace, memory, batches: 0, transactions: 1 };
         let company = siege.runtime.spawn(company);
         // Warm up first, so that resources allocated on first use are not mistaken for growth later.
         siege.commit_for(Duration::from_secs(1));
@@ -178,7 +180,8 @@ impl Siege {
         let mut latency = Latency::default();
         while goes_on(begin.elapsed()) || latency.millis.is_empty() {
             self.batches += 1;
-            let batch = sign_batch(&alice, &[set(&format!("siege-{}", self.batches), 1)]);
+            let sets = (0..self.transactions).map(|index| set(&format!("siege-{}-{index}", self.batches), 1));
+            let batch = sign_batch(&alice, &sets.collect::<Vec<_>>());
             let to = usize::try_from(self.batches).expect("the batch count should fit in usize")
                 % self.honest.len();
             let client = self.network.client(self.honest[to]);

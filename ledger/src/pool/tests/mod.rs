@@ -1,5 +1,6 @@
 mod contracts;
 mod external;
+mod holds;
 mod quiet;
 
 use std::collections::HashMap;

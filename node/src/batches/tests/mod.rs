@@ -1,6 +1,7 @@
 //! Tests of the admission pipeline, with a real ledger but no engine.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "tests")]
 
+mod bulk;
 mod carriers;
 mod clients;
 mod collector;

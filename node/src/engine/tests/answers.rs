@@ -10,7 +10,7 @@ use ledger_types::{Batch, Block, Verified};
 
 use super::super::answers::{Answerer, Question};
 use super::Bench;
-use crate::network::Links;
+use crate::network::{Links, StreamKind};
 use crate::runs::range::Bodies;
 use crate::testing::{batch, commit, committee, finalize, large_batch, validator};
 
@@ -34,6 +34,21 @@ fn chain(batches: impl IntoIterator<Item = Verified<Batch>>, finalized: &[u64]) 
 
 fn heights(run: &BlockRange) -> Vec<u64> {
     run.headers.iter().map(|header| header.height).collect()
+}
+
+#[test]
+fn a_question_is_not_answered_again_while_the_answer_waits_for_the_link() {
+    let (bench, links) = (Bench::new(1), Links::to([validator(2)]));
+    let (_, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), links.clone(), None);
+    let mut answered = Vec::new();
+    let mut is_repeated =
+        |from_height| answerer.is_repeated(validator(2), &Question::Run { from_height }, &mut answered);
+    let peer = links.validators()[0].key;
+    assert!(!is_repeated(1));
+    links.put_to(&peer, StreamKind::Blocks, &Bytes::from_static(b"run"));
+    assert!(!is_repeated(2) && is_repeated(1) && is_repeated(2));
+    links.drain(&peer, StreamKind::Blocks);
+    assert!(!is_repeated(1));
 }
 
 #[test]

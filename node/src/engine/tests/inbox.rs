@@ -188,3 +188,23 @@ async fn batches_of_a_removed_validator_are_read_only_during_its_handover() {
         assert_eq!(inbox.take(net_key(5), StreamKind::Batches, "junk".into()).await.is_err(), is_read);
     }
 }
+
+#[tokio::test]
+async fn a_run_that_waits_for_a_slow_link_is_not_queued_again() {
+    let bench = Bench::new(4);
+    for number in [1, 2] {
+        crate::testing::commit(&bench.ledger, &bench.network, batch(number));
+    }
+    let committee = crate::testing::committee(&bench.ledger, &bench.network);
+    crate::testing::finalize(&bench.ledger, &committee, &[2]);
+    let links = Links::to([validator(2)]);
+    let peer = links.reachable()[&validator(2)];
+    let inbox = inbox_with(&bench, bench.handle(4, true), links.clone());
+    for (heights, runs) in [([1_u64, 1, 2], 2), ([2, 2, 2], 1)] {
+        for height in heights {
+            let fetch = [&[3][..], &height.to_be_bytes()].concat();
+            inbox.take(peer, StreamKind::Consensus, fetch.into()).await.unwrap();
+        }
+        assert_eq!(links.drain(&peer, StreamKind::Blocks).len(), runs);
+    }
+}

@@ -158,7 +158,7 @@ fn start(directory: &Path, network: &Genesis) -> anyhow::Result<Engine> {
         timing: Timing::LAN,
         clock,
         links: links.clone(),
-        broadcast: Arc::new(Broadcast::new(links, pool)),
+        broadcast: Arc::new(Broadcast::new(links, pool, clock)),
         admission,
         processors: Arc::default(),
         vote_generation: directory.join("vote-generation"),
