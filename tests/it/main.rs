@@ -49,6 +49,7 @@ mod house;
 mod hsm;
 mod idle;
 mod kubernetes;
+mod links;
 mod load;
 mod login;
 mod lost_batches;

@@ -26,6 +26,8 @@ const TESTS_HOST: u8 = 254;
 const NETWORK_PORT: u16 = 8101;
 pub(crate) const API_PORT: u16 = 8108;
 pub(crate) const ADMIN_PORT: u16 = 8115;
+/// The port for transaction processors, on nodes that have one.
+const COMPONENT_PORT: u16 = 4004;
 
 /// Which end of a link drops a packet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,8 +64,12 @@ impl Namespaces {
         namespaces.wire();
         for node in 0..network.len() {
             let settings = network.home(node).path().join("etc/dgt.toml");
-            std::fs::write(&settings, namespaces.settings(network, node))
-                .unwrap_or_else(|error| panic!("{}: {error}", settings.display()));
+            let mut text = namespaces.settings(network, node);
+            if std::fs::read_to_string(&settings).is_ok_and(|old| old.contains("[component]")) {
+                text +=
+                    &format!("\n[component]\naddress = \"{}:{COMPONENT_PORT}\"\n", namespaces.address(node));
+            }
+            std::fs::write(&settings, text).unwrap_or_else(|error| panic!("{}: {error}", settings.display()));
             network.run_under(node, namespaces.enter(node));
         }
         namespaces

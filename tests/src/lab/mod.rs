@@ -4,6 +4,7 @@
 //! port. The test process reaches all hosts through the switch instead, at full speed and uncounted.
 
 mod forwarder;
+mod import;
 
 use std::ffi::OsString;
 use std::fmt::{self, Display, Formatter};
@@ -17,6 +18,8 @@ use crate::released;
 use crate::testnet::Testnet;
 use crate::user::User;
 use forwarder::Forwarder;
+
+pub use import::{Content, Import, Imported, Writes};
 
 /// What every uplink is like. Only sending is limited.
 #[derive(Clone, Copy, Debug, PartialEq)]

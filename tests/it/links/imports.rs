@@ -1,0 +1,65 @@
+//! An import crosses each link once, and other clients' writes commit meanwhile. Only bytes are bounded, since times
+//! depend on the machine.
+
+use tests::lab::{Import, Imported, Links};
+
+/// Runs an import, of which the nodes together must send at least `needed` copies and may send `allowed`.
+fn check(import: &Import, needed: f64, allowed: f64) -> Imported {
+    let imported = import.run();
+    eprintln!("{imported:.1?}");
+    assert!((needed..=allowed).contains(&imported.all_copies()), "{imported:.1?}");
+    assert_eq!(imported.failed_writes(), 0, "{imported:.1?}");
+    imported
+}
+
+#[test]
+#[ignore = "needs iproute2 and root"]
+fn an_import_reaches_each_peer_once_while_other_writes_commit() {
+    check(&Import::of(1.5, Links { mbit: 8.0, ..Links::SLOW }), 3.0, 4.5);
+}
+
+mod long {
+    use tests::measure::Shape;
+    use tests::released::PREVIOUS;
+
+    use super::*;
+
+    /// A client's first write begins with the import, so a second one shows that the first did not wait for its end.
+    fn assert_writes_went_on(imported: &Imported) {
+        assert!(imported.beside.ms.len() > 1 && imported.at_importer.ms.len() > 1, "{imported:.1?}");
+    }
+
+    fn with_release_at(node: usize) -> Import {
+        Import { other: Some((node, PREVIOUS.dgt())), ..Import::of(10.0, Links::SLOW) }
+    }
+
+    #[test]
+    #[ignore = "needs iproute2, root and the previous release"]
+    fn a_released_node_receives_an_import() {
+        // It resends what waits in its pool, and requests what a proposal has overtaken.
+        assert_writes_went_on(&check(&with_release_at(3), 3.0, 9.0));
+    }
+
+    #[test]
+    #[ignore = "needs iproute2, root and the previous release"]
+    fn a_released_node_imports() {
+        // It announces no bulk, so nothing is held, and there is no bound.
+        check(&with_release_at(0), 3.0, f64::INFINITY);
+    }
+
+    #[test]
+    #[ignore = "needs iproute2 and root"]
+    fn lost_packets_cost_no_further_copies() {
+        let links = Links { loss_percent: 0.5, ..Links::SLOW };
+        assert_writes_went_on(&check(&Import::of(10.0, links), 3.0, 4.5));
+    }
+
+    #[test]
+    #[ignore = "needs iproute2 and root"]
+    fn a_relayed_import_enters_the_other_cluster_once() {
+        let links = Links { mbit: 5.0, is_per_cluster: true, ..Links::SLOW };
+        let import =
+            Import { shape: Shape { clusters: 2, nodes: 4 }, is_relayed: true, ..Import::of(10.0, links) };
+        assert_writes_went_on(&check(&import, 1.0, 1.5));
+    }
+}

@@ -1,0 +1,6 @@
+//! Real nodes behind slow links.
+
+mod imports;
+mod laboratory;
+mod transfers;
+mod transfers;
