@@ -5,7 +5,10 @@ use std::ops::Range;
 use std::time::Instant;
 
 use simulator::sim::traffic::{Plan, measure};
-use simulator::sim::{Family, Load, Model, Scenario, Signatures, Step, Summary, Verbosity, play, run};
+use simulator::sim::{
+    Delay, Family, Import, LimitedNode, Limits, Load, Manner, Model, Outcome, Scenario, Share, Signatures,
+    Step, Summary, Verbosity, play, run,
+};
 use tests::measure::number_from_env;
 use tests::random::Random;
 
@@ -114,6 +117,31 @@ const WITH_CHANGES: &[&str] = &[
     "sent: SECTION",
     "start: newcomer trusted",
 ];
+const WITH_LIMITED_LINKS: &[&str] = &[
+    "bulk: left out of a resend",
+    "bulk: no room for a client's list",
+    "bulk: no room for a peer's batch",
+    "bulk: parcel carried",
+    "bulk: posted again",
+    "bulk: released without two thirds",
+    "bulk: sent to an old version",
+    "bulk: small batch follows",
+    "bulk: voted for a held batch",
+    "epochs begun",
+    "fault: acknowledged in advance",
+    "fault: acknowledgement withheld",
+    "fault: acknowledgements made up",
+    "fault: link broken",
+    "fault: nothing carried",
+    "fault: release kept back",
+    "fault: released at once",
+    "hold: ended by a copy",
+    "hold: lasted the longest time",
+    "hold: released",
+    "hold: stale",
+    "link: answer not repeated",
+    "link: lane full",
+];
 
 /// The fixed seeds: the same in every run.
 fn fixed_seeds() -> Range<u64> {
@@ -146,6 +174,17 @@ fn no_seed_with_changes_of_the_committee_violates_the_protocol() {
     assert_reach(&summary, &[WITH_CHANGES, &Step::ALL.map(Step::counter)].concat());
 }
 
+fn limited(changes: bool) -> Family {
+    Family { links: Share::Always, changes, ..Family::default() }
+}
+
+#[test]
+fn no_seed_of_a_sample_with_limited_links_violates_the_protocol() {
+    for changes in [false, true] {
+        play_all(0..SEEDS / 40, &limited(changes));
+    }
+}
+
 /// Every run tries new seeds. The gate derives them from the commit, so that a failure can be repeated.
 #[test]
 #[ignore = "slow"]
@@ -156,6 +195,9 @@ fn no_new_seed_violates_the_protocol() {
     };
     play_all(first..first + SEEDS / 5, &Family::default());
     play_all(first + SEEDS / 5..first + SEEDS, &Family { changes: true, ..Family::default() });
+    for changes in [false, true] {
+        play_all(first..first + SEEDS / 20, &limited(changes));
+    }
 }
 
 /// Checks coverage: each of the two fault models is used by at least a fifth of the seeds, and every event in `wanted`
@@ -173,7 +215,7 @@ fn assert_reach(summary: &Summary, wanted: &[&str]) {
 #[test]
 fn each_seed_gives_one_reproducible_and_distinct_run() {
     let trace = |seed| {
-        let family = Family { changes: seed >= 10, ..Family::default() };
+        let family = Family { changes: seed >= 10, links: Share::Drawn, ..Family::default() };
         let outcome = run(&Scenario::draw(seed, &family), Verbosity::Figures);
         (outcome.trace, outcome.counters)
     };
@@ -291,8 +333,97 @@ fn a_cluster_whose_arbitrators_relay_nothing_costs_no_view() {
     }
 }
 
+/// The first node imports 10 MB, with a small batch behind each list, while others write. The uplinks have 20 Mbit/s, and
+/// the nodes are 20 ms apart.
+fn import(shape: &[usize], manners: &[Manner]) -> Outcome {
+    let family =
+        Family { shape: Some(shape.to_vec()), signatures: Some(Signatures::Simulated), ..Family::calm() };
+    let mut scenario = Scenario::draw(0, &family);
+    let delay = Delay { least_ms: 10, usual_ms: 10, slow_permille: 0, most_ms: 0 };
+    (scenario.network.calm, scenario.network.bad) = (delay, delay);
+    scenario.timing = consensus::Timing { relays: shape.len() > 1, ..consensus::Timing::LAN };
+    (scenario.slowness.execution_ms, scenario.heal_ms) = (5, 10_000);
+    scenario.load = Load { batches: 40, every_ms: 500, reach_permille: 0, is_gossiped: true };
+    let node =
+        |node| LimitedNode { kbit: 20_000, manner: manners.get(node).copied().unwrap_or(Manner::Honest) };
+    let nodes = (0..scenario.size()).map(node).collect();
+    let (begin_ms, every_ms, is_chained) = (2_000, 20, false);
+    let import = Import {
+        node: 0,
+        again: None,
+        begin_ms,
+        every_ms,
+        rounds: 10,
+        large: 4,
+        kib: 250,
+        small: 1,
+        is_chained,
+    };
+    scenario.limits = Some(Limits { nodes, room_kib: 64 << 10, imports: vec![import] });
+    let outcome = run(&scenario.to_text().parse().unwrap(), Verbosity::Figures);
+    assert!(outcome.violation.is_none(), "{:?} in {}", outcome.violation, scenario.to_text());
+    println!(
+        "{shape:?} {manners:?}: {:.2} copies, {} NULLIFY, committed after {} ms",
+        copies(&outcome, "link: bytes sent"),
+        nullifies(&outcome),
+        outcome.imported_ms - begin_ms
+    );
+    outcome
+}
+
+fn count(outcome: &Outcome, name: &str) -> u64 {
+    outcome.counters.get(name).copied().unwrap_or(0)
+}
+
+fn copies(outcome: &Outcome, bytes: &str) -> f64 {
+    count(outcome, bytes) as f64 / count(outcome, "bulk: bytes imported") as f64
+}
+
+fn nullifies(outcome: &Outcome) -> u64 {
+    count(outcome, "sent: NULLIFY") + count(outcome, "sent: NULLIFY of a range")
+}
+
+#[test]
+fn an_import_crosses_slow_links_three_times_and_costs_no_view() {
+    let spread = import(&[4], &[]);
+    assert!((3.0..3.2).contains(&copies(&spread, "link: bytes sent")));
+    assert_eq!((nullifies(&spread), count(&spread, "bulk: committed out of order")), (0, 0));
+    let old = import(&[4], &[Manner::Old; 4]);
+    assert!(copies(&old, "link: bytes sent") > 6.0 && nullifies(&old) > 0);
+    assert!(old.imported_ms > spread.imported_ms);
+}
+
+#[test]
+fn one_peer_that_withholds_or_invents_acknowledgements_does_an_import_little_harm() {
+    for manner in [Manner::Withholds, Manner::Invents, Manner::Floods] {
+        let outcome = import(&[4], &[Manner::Honest, Manner::Honest, manner]);
+        assert!(copies(&outcome, "link: bytes sent") < 3.5, "{manner:?}");
+        assert_eq!(
+            (nullifies(&outcome), count(&outcome, "bulk: committed out of order")),
+            (0, 0),
+            "{manner:?}"
+        );
+    }
+}
+
+#[test]
+fn carriers_bring_an_import_to_the_other_cluster_once() {
+    let outcome = import(&[4, 4], &[]);
+    assert!((7.0..7.5).contains(&copies(&outcome, "link: bytes sent")));
+    assert!((1.0..1.2).contains(&copies(&outcome, "link: bytes between clusters")));
+    assert_eq!((nullifies(&outcome), count(&outcome, "bulk: committed out of order")), (0, 0));
+}
+
 mod long {
     use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn no_seed_with_limited_links_violates_the_protocol() {
+        let mut summary = play_all(fixed_seeds(), &limited(false));
+        summary.merge(play_all(fixed_seeds(), &limited(true)));
+        assert_reach(&summary, WITH_LIMITED_LINKS);
+    }
 
     #[test]
     #[ignore = "slow"]

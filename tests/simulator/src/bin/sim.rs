@@ -125,7 +125,8 @@ struct FamilyArgs {
     /// processors, contracts, relays or all
     #[arg(long, value_delimiter = ',')]
     without: Vec<String>,
-    /// Faults to include in every scenario; takes the same names as `--without`
+    /// Faults to include in every scenario; takes the same names as `--without`, and `links` for limited links and
+    /// imports, which are not part of `all`
     #[arg(long = "with", value_delimiter = ',')]
     always: Vec<String>,
 }
@@ -171,6 +172,10 @@ impl FamilyArgs {
             !family.changes || family.model != Some(Model::Beyond),
             "committee changes require a model that stays within the fault bounds"
         );
+        ensure!(
+            family.links != Share::Always || ![family.drills, family.processors].contains(&Share::Always),
+            "limited links do not combine with drills or processors"
+        );
         Ok(family)
     }
 }
@@ -190,10 +195,11 @@ fn set(family: &mut Family, name: &str, share: Share) -> Result<()> {
         ("processors", &mut family.processors),
         ("contracts", &mut family.contracts),
         ("relays", &mut family.relays),
+        ("links", &mut family.links),
     ];
     let mut is_known = false;
     for (known, field) in all {
-        if known == name || name == "all" {
+        if known == name || name == "all" && known != "links" {
             (*field, is_known) = (share, true);
         }
     }

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::clients::{CONTRACTS, ClientBatch};
 use super::execution::{self, FIRST_CHANGE, FIRST_EXTERNAL};
+use super::imports::ImportedBatch;
 use super::processors::{FAMILIES, VERSION};
 
 /// The batches of a flood have numbers from here to twice as much.
@@ -61,6 +62,10 @@ impl Flaw {
         matches!(self, Self::Slow | Self::VerySlow)
     }
 
+    pub(super) fn is_large(self) -> bool {
+        matches!(self, Self::Large | Self::LargeAndInvalid | Self::LargeAndWaiting)
+    }
+
     fn of(batch: u64) -> Option<Self> {
         Self::ALL.get((batch % 8) as usize).copied().filter(|_| batch / FIRST_OF_FLOOD == 1)
     }
@@ -104,6 +109,24 @@ pub(super) fn is_waiting(batch: u64) -> bool {
     matches!(Flaw::of(batch), Some(Flaw::Waiting | Flaw::LargeAndWaiting))
 }
 
+/// The batch that an imported one depends on.
+pub(super) fn dependency(batch: u64) -> Option<u64> {
+    ImportedBatch::of(batch).filter(|it| it.is_chained)?.previous
+}
+
+/// What a batch takes on a link.
+pub(super) fn bytes(batch: u64) -> usize {
+    static EMPTY_BYTES: LazyLock<usize> = LazyLock::new(|| real(1).encoded_len());
+    *EMPTY_BYTES + payload_bytes(batch)
+}
+
+fn payload_bytes(batch: u64) -> usize {
+    match Flaw::of(batch).is_some_and(Flaw::is_large) {
+        true => LARGE_BYTES,
+        false => ImportedBatch::of(batch).map_or(0, |it| it.payload_bytes),
+    }
+}
+
 pub(super) fn is_change(batch: u64) -> bool {
     batch / FIRST_CHANGE == 1
 }
@@ -135,14 +158,14 @@ pub(super) fn real(batch: u64) -> Batch {
     let flaw = Flaw::of(batch);
     let mut transaction = BLANK.clone();
     transaction.id = TransactionId(id(batch).0);
-    if matches!(flaw, Some(Flaw::Large | Flaw::LargeAndInvalid | Flaw::LargeAndWaiting)) {
-        transaction.payload = LARGE.clone();
-    }
+    transaction.payload = LARGE.slice(..payload_bytes(batch));
+    transaction.header.dependencies.extend(dependency(batch).map(|batch| id(batch).to_string()));
     if is_waiting(batch) {
         transaction.header.dependencies.push(id(batch - 8).to_string());
     }
     let signer = PublicKey::Ed25519([flaw.map_or(batch % CLIENTS, |_| CLIENTS) as u8; 32]);
     let signer = ClientBatch::of(batch).map_or(signer, ClientBatch::signer);
+    let signer = ImportedBatch::of(batch).map_or(signer, ImportedBatch::signer);
     let mut transactions = vec![transaction; callees(batch).count().max(1)];
     for (transaction, callee) in transactions.iter_mut().zip(callees(batch)) {
         transaction.header.family_name = callee.to_owned();

@@ -19,6 +19,7 @@ use super::queue::{Event, Queue};
 use super::record::{Recorder, Verbosity};
 use super::roster::Roster;
 use super::scenario::{Drill, Model, Scenario};
+use super::wires::Wires;
 use crate::random::Random;
 
 /// The first commit that includes a batch submitted after the faults ended.
@@ -64,6 +65,7 @@ pub(super) struct Common {
     pub(super) now_ms: u64,
     pub(super) queue: Queue,
     pub(super) network: Network,
+    pub(super) wires: Wires,
     pub(super) oracle: Oracle,
     pub(super) recorder: Recorder,
     /// The nodes that are faulty now, one bit per node.
@@ -77,6 +79,7 @@ pub(super) struct Common {
     pub(super) skipped_ms: u64,
     pub(super) waits: Waits,
     pub(super) probe: Option<Probe>,
+    pub(super) imported_ms: u64,
 }
 
 impl Common {
@@ -96,6 +99,7 @@ impl Common {
             running: 0,
             waits_from: 0,
             network: Network::new(scenario.network.clone(), scenario.heal_ms, random.fork()),
+            wires: Wires::new(scenario.limits.as_ref(), scenario.seed),
             recorder: Recorder::new(scenario.seed, verbosity),
             scenario,
             verifier,
@@ -111,6 +115,7 @@ impl Common {
             skipped_ms: 0,
             waits: Waits::default(),
             probe: None,
+            imported_ms: 0,
         };
         common.begin_epoch(&header, &header);
         common
@@ -230,7 +235,7 @@ impl Common {
         self.arrivals(from, to)[0].is_some()
     }
 
-    fn arrivals(&mut self, from: usize, to: usize) -> [Option<u64>; 2] {
+    pub(super) fn arrivals(&mut self, from: usize, to: usize) -> [Option<u64>; 2] {
         match self.network.fate(self.now_ms, from, to) {
             Fate::Arrives(at_ms) => {
                 if at_ms > self.now_ms + 1_000 {

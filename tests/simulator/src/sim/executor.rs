@@ -50,8 +50,8 @@ pub(super) struct ExecutorState {
     began_ms: u64,
     /// How long the running task waits for processors.
     waits_ms: u64,
-    /// Whether a processor has failed in the running build, which changes the pool's candidates.
-    has_failure: bool,
+    /// Whether the running task has changed the pool's candidates, as the failure of a processor does.
+    has_pool_changed: bool,
     pub(super) failed_view: u64,
     /// The last view in which this node built a block, and how long its batches took.
     built: (u64, Vec<(BatchId, u64)>),
@@ -123,7 +123,7 @@ impl Shell {
         if let Input::ProposalFailed { block, scrutiny: Scrutiny::Check } = &answer {
             self.sightings.on_failure(block, &mut common.recorder);
         }
-        if std::mem::take(&mut self.executor.has_failure) {
+        if std::mem::take(&mut self.executor.has_pool_changed) {
             self.tell_pending(common);
         }
         self.handle(common, answer);
@@ -201,7 +201,7 @@ impl Shell {
                 self.validators(common),
                 now_ms,
             );
-            self.executor.has_failure = true;
+            self.executor.has_pool_changed = true;
         }
         let nothing = || Input::NothingToPropose { view };
         let Some(block) = block else {
@@ -248,7 +248,15 @@ impl Shell {
         let failed = Input::ProposalFailed { block, scrutiny };
         let is_certified = scrutiny == Scrutiny::Replay;
         let now_ms = common.clocks(self.node).monotonic_ms;
-        let body = match self.pool.assemble(header, refs, (entries, is_certified), now_ms) {
+        let assembled = self.pool.assemble(header, refs, (entries, is_certified), now_ms);
+        if common.is_limited() {
+            let listed = execution::read_refs(refs).unwrap_or_default();
+            let missing = if let Assembled::Missing(missing) = &assembled { &missing[..] } else { &[] };
+            common.oracle.on_assembly(self.node, &self.pool.pending, (block, &listed), missing);
+            // Elsewhere the next client's batch tells the core. Here the clients pause.
+            self.executor.has_pool_changed = !entries.is_empty();
+        }
+        let body = match assembled {
             Assembled::Whole(body) => body,
             Assembled::TooLarge => return Some(failed),
             Assembled::Missing(missing) => {

@@ -4,6 +4,7 @@ mod changes;
 mod clocks;
 mod contracts;
 mod drills;
+mod limits;
 mod mishaps;
 mod processors;
 mod rosters;
@@ -42,8 +43,8 @@ impl Share {
     }
 }
 
-/// Restricts which random scenarios are generated. The default allows all of them.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// Restricts which random scenarios are generated. The default allows all of them, except limited links.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Family {
     /// Fixed cluster sizes. They must be compatible with the fault model.
     pub shape: Option<Vec<usize>>,
@@ -77,6 +78,8 @@ pub struct Family {
     pub contracts: Share,
     /// Routing through arbitrators, some of them bad. `Always` leaves out networks of one cluster.
     pub relays: Share,
+    /// Limited links and imports. A seed that draws them has another scenario altogether, without drills and processors.
+    pub links: Share,
     pub signatures: Option<Signatures>,
     /// Whether to draw short scenarios with committee changes instead of long ones with a fixed committee.
     pub changes: bool,
@@ -86,24 +89,38 @@ impl Family {
     /// A scenario family with no injected faults and no faulty validators.
     #[must_use]
     pub fn calm() -> Self {
-        let never = Share::Never;
+        Self { model: Some(Model::Honest), ..Self::with_faults(Share::Never) }
+    }
+
+    fn with_faults(share: Share) -> Self {
         Self {
-            model: Some(Model::Honest),
-            losses: never,
-            partitions: never,
-            crashes: never,
-            disks: never,
-            clocks: never,
-            restores: never,
-            rollbacks: never,
-            drills: never,
-            floods: never,
-            overloads: never,
-            processors: never,
-            contracts: never,
-            relays: never,
-            ..Self::default()
+            shape: None,
+            model: None,
+            liars: None,
+            castings: None,
+            losses: share,
+            partitions: share,
+            crashes: share,
+            disks: share,
+            clocks: share,
+            restores: share,
+            rollbacks: share,
+            drills: share,
+            floods: share,
+            overloads: share,
+            processors: share,
+            contracts: share,
+            relays: share,
+            links: Share::Never,
+            signatures: None,
+            changes: false,
         }
+    }
+}
+
+impl Default for Family {
+    fn default() -> Self {
+        Self::with_faults(Share::Drawn)
     }
 }
 
@@ -136,6 +153,14 @@ const SHAPES: [(u64, &[usize]); 21] = [
 impl Scenario {
     /// Derives all parts of a scenario from a seed, within the limits of the family.
     pub fn draw(seed: u64, family: &Family) -> Self {
+        let random = &mut Random::new(mixing::mix(seed, 0x6c69_6e6b));
+        match family.links.draw(random, 6) {
+            true => Self::draw_with_limits(seed, family, random),
+            false => Self::draw_unlimited(seed, family),
+        }
+    }
+
+    fn draw_unlimited(seed: u64, family: &Family) -> Self {
         let needs_clusters = family.relays == Share::Always && family.shape.is_none();
         let seeds = std::iter::successors(Some(seed), |seed| Some(mixing::mix(*seed, 0xc105)));
         let mut drawn = seeds.map(|seed| Self::draw_direct(seed, family));
@@ -171,7 +196,10 @@ impl Scenario {
             slowness: draw_slowness(family, random),
             mishaps: Vec::new(),
             load: draw_load(random),
-            heal_ms: draw_duration(size, random),
+            heal_ms: match (draw_duration(size, random), family.links) {
+                (lasts_ms, Share::Always) => 1_000 + lasts_ms / 5,
+                (lasts_ms, _) => lasts_ms,
+            },
             least_blocks: LEAST_BLOCKS + random.below(0..10),
             drill: None,
             membership: Membership::default(),
@@ -181,6 +209,7 @@ impl Scenario {
             arbitrators: None,
             clients: Vec::new(),
             redefined_ms: None,
+            limits: None,
             signatures: family.signatures.unwrap_or(signatures),
             shape,
         };

@@ -15,6 +15,7 @@ use super::queue::Event;
 use super::roster::has;
 use super::scenario::{Mishap, Trouble};
 use super::shell::{Failure, Process, Shell};
+use super::spreading::Spreader;
 
 /// How long the operator takes to notice that a node is running as an observer.
 const OPERATOR_MS: u64 = 1_500;
@@ -147,6 +148,7 @@ impl Shell {
         (self.process, self.is_joining) = (Process::Down, false);
         self.early.clear();
         common.running &= !(1 << self.node);
+        common.relink();
     }
 
     pub(super) fn stop_core(&mut self) {
@@ -196,11 +198,14 @@ impl Shell {
             common.oracle.on_start(self.node, &self.disk, std::mem::take(&mut self.is_restored));
         }
         if !is_warm {
-            self.pool = Pool::new(&self.disk.chain);
+            self.pool = Pool::new(&self.disk.chain, &common.scenario);
+            self.spreader = Spreader::new(common.clocks(self.node).wall_ms);
+            common.oracle.on_empty_pool(self.node);
             self.tell_families(common);
         }
         self.epoch = self.disk.epoch();
         common.running |= 1 << self.node;
+        common.relink();
         self.restore_core(common, start, records);
         if self.crashes_after(common, left, Step::CoreRestored) {
             return;
@@ -216,6 +221,9 @@ impl Shell {
             self.handle(common, Input::Reachable(peers));
             self.tell_pending(common);
             self.receive_early(common);
+            if common.is_limited() {
+                self.send_pending(common);
+            }
         }
     }
 

@@ -4,13 +4,18 @@ use bytes::Bytes;
 use consensus::message::MESSAGE_BYTES;
 use consensus::{Frame, Input, Message, Recipients, Route};
 use ledger_types::ValidatorId;
+use ledger_types::certificate::Statement;
 
 use super::arbitrators::is_relayed;
 use super::common::Common;
+use super::limits::Manner;
 use super::membership::Moment;
 use super::names;
+use super::oracle::Debt;
 use super::roster::has;
 use super::shell::Shell;
+use super::uplink::Lane;
+use super::wires::weigh;
 
 /// How long a node buffers a frame that arrives early for the next epoch.
 const EARLY_MS: u64 = 500;
@@ -32,7 +37,18 @@ impl Shell {
                 && to.contains(common.places[peer])
                 && let Some(delay_ms) = neglect.map_or(Some(0), |neglect| neglect.delay_ms(&mut self.random))
             {
-                common.transmit_after(delay_ms, self.node, peer, &bytes);
+                self.transmit(common, peer, (message, &bytes), delay_ms);
+            }
+        }
+        if let Message::Vote(vote) = message
+            && common.is_limited()
+        {
+            match vote.statement {
+                Statement::Notarize(it) if vote.signer == self.place => {
+                    common.oracle.on_notarize(self.node, &it.block, &mut common.recorder);
+                }
+                Statement::Nullify { view, .. } if to == Recipients::Others => self.bypass(common, view),
+                _ => {}
             }
         }
         if matches!(message, Message::Propose(propose) if propose.header.is_boundary()) {
@@ -43,7 +59,23 @@ impl Shell {
     /// Sends a reply to a node, which need not be a validator of this epoch.
     pub(super) fn reply(&self, common: &mut Common, to: usize, message: &Message) {
         let bytes = self.frame(common, Recipients::One(common.places[to]), message);
-        common.transmit(self.node, to, &bytes);
+        self.transmit(common, to, (message, &bytes), 0);
+    }
+
+    fn transmit(&self, common: &mut Common, to: usize, (message, bytes): (&Message, &Bytes), delay_ms: u64) {
+        if !common.is_limited() {
+            return common.transmit_after(delay_ms, self.node, to, bytes);
+        }
+        let (lane, batch_bytes) = weigh(message);
+        if lane == Lane::Answers && common.wires.up_ms(self.node, to).is_some() {
+            common.oracle.owe(self.node, 1 << to, Debt::Answer(bytes.clone()));
+            if common.scenario.manner(self.node) != Manner::Old
+                && common.wires.is_answering(self.node, to, bytes)
+            {
+                return common.recorder.count("link: answer not repeated");
+            }
+        }
+        common.put_message((self.node, to), (lane, batch_bytes), bytes, delay_ms);
     }
 
     pub(super) fn peer_at(&self, common: &mut Common, place: ValidatorId) -> Option<usize> {

@@ -5,8 +5,8 @@
 //! checks every message and every committed block. [`shrink`] finds a short scenario with the same violation.
 //!
 //! The simulation runs production code for the cores, the message codec, verification, records, startup from a vote
-//! store, the pool, and the choice and assembly of a block's batches. The network, disks, clocks, execution, processors
-//! and clients are simulated.
+//! store, the pool, the rules for bulk, and the choice and assembly of a block's batches. The network, disks, clocks,
+//! execution, processors and clients are simulated.
 
 mod arbitrators;
 mod batches;
@@ -20,8 +20,10 @@ pub mod execution;
 mod executor;
 mod family;
 mod follower;
+mod imports;
 mod liar;
 mod lifecycle;
+mod limits;
 mod links;
 mod membership;
 pub mod mixing;
@@ -40,9 +42,12 @@ mod shell;
 mod shrink;
 mod sightings;
 mod smaller;
+mod spreading;
 mod summary;
 mod text;
 pub mod traffic;
+mod uplink;
+mod wires;
 mod words;
 mod world;
 
@@ -52,6 +57,8 @@ pub use clients::{Callee, Client, Wait};
 pub use clock::ClockPlan;
 pub use crypto::Signatures;
 pub use family::{Family, Share};
+pub use imports::Import;
+pub use limits::{LimitedNode, Limits, Manner};
 pub use membership::{BoundaryFault, Harm, Membership, Moment, PlannedChange, Step};
 pub use network::{Cut, Delay, NetworkPlan};
 pub use outcome::{LEAST_BLOCKS, Outcome, Violation};

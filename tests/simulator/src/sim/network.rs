@@ -98,6 +98,19 @@ impl Network {
         self.plan.cuts.push(cut);
     }
 
+    /// Identifies the set of the cuts that are in force.
+    pub(super) fn cuts_at(&self, now_ms: u64) -> u64 {
+        let is_bad = (self.plan.begin_ms..self.heal_ms).contains(&now_ms);
+        let cuts =
+            (0..).zip(&self.plan.cuts).filter(|(_, it)| is_bad && (it.begin_ms..it.end_ms).contains(&now_ms));
+        cuts.fold(0, |set, (index, _)| set ^ 1u64.rotate_left(index))
+    }
+
+    /// Whether a cut is between two nodes, in either direction.
+    pub(super) fn parts(&self, now_ms: u64, one: usize, other: usize) -> bool {
+        self.cuts_at(now_ms) != 0 && (self.is_cut(now_ms, one, other) || self.is_cut(now_ms, other, one))
+    }
+
     fn is_cut(&self, now_ms: u64, from: usize, to: usize) -> bool {
         let separates = |cut: &Cut| {
             (cut.begin_ms..cut.end_ms).contains(&now_ms) && cut.from >> from & 1 == 1 && cut.to >> to & 1 == 1

@@ -47,6 +47,8 @@ pub struct Outcome {
     pub waits: Vec<Wait>,
     /// How often a flood was served before the call that the oracle posted to the same queue.
     pub turns_of_flood: Option<u64>,
+    /// When a node last committed a batch of an import.
+    pub imported_ms: u64,
     pub counters: Counters,
     pub acts: Acts,
     /// One line per event, if requested.

@@ -16,6 +16,7 @@ use super::batches;
 use super::common::Era;
 use super::disk::Committed;
 use super::execution::{self, BLOCK_BATCHES, Order};
+use super::scenario::Scenario;
 
 /// Few batches, so that a flood fills the pool within seconds.
 const BUDGET: PoolSize = PoolSize { batches: 256, ..PoolSize::BUDGET };
@@ -32,6 +33,7 @@ pub(super) enum Assembled {
 /// What a node keeps in memory outside its core.
 pub(super) struct Pool {
     pub(super) pending: ledger::Pool,
+    pub(super) budget: PoolSize,
     assembler: Assembler,
     /// The batches that committed blocks contain or reject.
     committed: BTreeSet<u64>,
@@ -61,20 +63,31 @@ impl KnownChain for Pool {
 
 impl Pool {
     /// Restores the pool from the block store, as a restart does.
-    pub(super) fn new(chain: &[Arc<Committed>]) -> Self {
+    pub(super) fn new(chain: &[Arc<Committed>], scenario: &Scenario) -> Self {
+        let bytes = scenario.limits.as_ref().map_or(BUDGET.bytes, |limits| limits.room_kib << 10);
+        let budget = PoolSize { bytes, ..BUDGET };
         let batches = chain.iter().flat_map(|block| execution::batches(&block.body).unwrap_or_default());
         let head = chain.last().expect("the chain should contain at least block 0");
         Self {
-            pending: ledger::Pool::with_budget(BUDGET),
+            pending: ledger::Pool::with_budget(budget),
+            budget,
             assembler: Assembler::default(),
             committed: batches.collect(),
             executed: BTreeMap::from([(head.id, Arc::clone(head))]),
         }
     }
 
+    pub(super) fn has_committed(&self, batch: u64) -> bool {
+        self.committed.contains(&batch)
+    }
+
+    pub(super) fn knows(&self, batch: u64) -> bool {
+        self.has_committed(batch) || self.pending.contains(&batches::id(batch))
+    }
+
     /// Offers a batch. Returns whether it is new, or `None` if the pool has no room for it.
     pub(super) fn add(&self, batch: u64, source: BatchSource, monotonic_ms: u64) -> Option<bool> {
-        let is_new = !self.committed.contains(&batch) && !self.pending.contains(&batches::id(batch));
+        let is_new = !self.knows(batch);
         if is_new {
             let batch = Verified::of_final_block(batches::real(batch));
             self.pending.admit(vec![batch], source, self, monotonic_ms).ok()?;
@@ -131,7 +144,11 @@ impl Pool {
                 if batches.len() >= most || !filling.takes(&candidate.batch, portion, elapsed_ms) {
                     break;
                 }
-                if batches::is_waiting(batch) && !candidate.waited_enough {
+                let is_missing =
+                    |it| !(self.has_committed(it) || taken.contains(&it) || batches.contains(&it));
+                if batches::is_waiting(batch) && !candidate.waited_enough
+                    || batches::dependency(batch).is_some_and(is_missing)
+                {
                     self.pending.defer(&[candidate.batch.id]);
                     continue;
                 }

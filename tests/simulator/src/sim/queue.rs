@@ -6,6 +6,7 @@ use std::collections::BinaryHeap;
 use bytes::Bytes;
 
 use super::membership::Harm;
+use super::wires::Cargo;
 
 #[derive(Clone, Debug)]
 pub(super) enum Event {
@@ -23,6 +24,14 @@ pub(super) enum Event {
     Processors,
     /// A batch arrives from a client or from a peer's pool.
     Batch { to: usize, batch: u64, is_forwarded: bool },
+    /// One of the imports posts a list.
+    Import { import: usize, post: u64 },
+    /// A node's uplink can send its next piece.
+    Uplink { node: usize },
+    /// Batches or a note arrive, unless their link has gone down since it had this many `breaks`.
+    Cargo { from: usize, to: usize, breaks: u64, cargo: Cargo },
+    /// A node looks at its parcels and holds.
+    Look { node: usize },
     /// A node's execution thread completes the task at the front of its queue.
     Execute { node: usize, life: u64 },
     /// A node's vote store completes a sync.

@@ -8,6 +8,7 @@ use super::batches::Flaw;
 use super::clients::Client;
 use super::clock::ClockPlan;
 use super::crypto::Signatures;
+use super::limits::Limits;
 use super::membership::Membership;
 use super::network::NetworkPlan;
 use super::processors::External;
@@ -240,6 +241,9 @@ pub struct Scenario {
     /// When the members change the definitions of all external families and contracts.
     #[serde(default)]
     pub redefined_ms: Option<u64>,
+    /// Without them, links are infinitely fast and there is no bulk.
+    #[serde(default)]
+    pub limits: Option<Limits>,
 }
 
 impl Scenario {

@@ -17,12 +17,14 @@ use super::crypto::Signed;
 use super::disk::Disk;
 use super::execution::{self, Order};
 use super::executor::{ExecutorState, Task};
+use super::imports::ImportedBatch;
 
 use super::pool::Pool;
 use super::processors::NodeProcessors;
 use super::queue::Event;
 use super::scenario::Model;
 use super::sightings::Sightings;
+use super::spreading::Spreader;
 use crate::random::Random;
 
 /// Why the next sync of a vote store fails.
@@ -62,6 +64,7 @@ pub(super) struct Shell {
     pub(super) place: ValidatorId,
     pub(super) disk: Disk,
     pub(super) pool: Pool,
+    pub(super) spreader: Spreader,
     /// `None` while the node is down or has no seat.
     pub(super) core: Option<Core>,
     /// Incremented at every start and stop, so that events scheduled before a restart are ignored after it.
@@ -101,7 +104,8 @@ impl Shell {
         Self {
             node,
             place: common.places[node],
-            pool: Pool::new(&disk.chain),
+            pool: Pool::new(&disk.chain, &common.scenario),
+            spreader: Spreader::default(),
             disk,
             core: None,
             process: Process::Down,
@@ -285,6 +289,7 @@ impl Shell {
                 }
             }
             batches.iter().for_each(|batch| common.waits.end(*batch, common.now_ms));
+            self.note_imported(common, &batches);
             if let Some(mut probe) = common.probe.filter(|_| counts) {
                 let is_faulty =
                     |node: usize| common.lying >> node & 1 == 1 && common.places[node] == header.proposer;
@@ -302,12 +307,24 @@ impl Shell {
             .recorder
             .tell(|| format!("{} commits block {} of view {}", self.place, header.height, header.view));
         self.disk.chain.push(block);
+        self.spreader.committed_ms = common.now_ms;
         if header.next_epoch() > common.epoch() {
             common.end_epoch(header, certificate);
         }
         if !std::mem::replace(&mut self.is_chain_due, true) {
             let delay_ms = self.random.below(1..common.scenario.slowness.chain_sync_ms.max(1) + 1);
             common.plan_in(delay_ms, Event::SyncChain { node: self.node, life: self.life });
+        }
+    }
+
+    fn note_imported(&self, common: &mut Common, committed: &[u64]) {
+        for (at, batch) in committed.iter().enumerate() {
+            let Some(ImportedBatch { previous, .. }) = ImportedBatch::of(*batch) else { continue };
+            common.imported_ms = common.now_ms;
+            // Faults excuse that, so it is no violation.
+            if previous.is_some_and(|it| !self.pool.has_committed(it) || committed[at..].contains(&it)) {
+                common.recorder.count("bulk: committed out of order");
+            }
         }
     }
 

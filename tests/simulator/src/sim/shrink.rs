@@ -4,6 +4,8 @@
 use std::fmt;
 use std::ops::Range;
 
+use super::imports::Import;
+use super::limits::Manner;
 use super::outcome::Violation;
 use super::record::{Verbosity, stamp};
 use super::scenario::{Load, Scenario};
@@ -19,7 +21,7 @@ const OTHER_SEEDS: u64 = 3;
 type List = (fn(&Scenario) -> usize, fn(&mut Scenario, Range<usize>));
 
 /// The lists to shorten. The lists that most affect the network's size come first, because small networks run faster.
-const LISTS: [List; 10] = [
+const LISTS: [List; 12] = [
     (|it| it.membership.changes.len(), |it, range| it.membership.changes.truncate(range.start.max(1))),
     (|it| it.membership.faults.len(), |it, range| drop(it.membership.faults.drain(range))),
     (|it| it.shape.len(), Scenario::remove_clusters),
@@ -31,6 +33,14 @@ const LISTS: [List; 10] = [
         |it, range| it.external.iter_mut().for_each(|external| drop(external.faults.drain(range.clone()))),
     ),
     (|it| it.clients.len(), |it, range| drop(it.clients.drain(range))),
+    (
+        |it| it.imports().len(),
+        |it, range| it.limits.iter_mut().for_each(|limits| drop(limits.imports.drain(range.clone()))),
+    ),
+    (Scenario::size, |it, range| {
+        let nodes = it.limits.iter_mut().flat_map(|limits| &mut limits.nodes[range.clone()]);
+        nodes.for_each(|node| node.manner = Manner::Honest);
+    }),
     (|it| it.cast.len(), |it, range| drop(it.cast.drain(range))),
     (Scenario::size, |it, range| it.clocks[range].fill_with(Default::default)),
 ];
@@ -42,7 +52,7 @@ const NUMBERS: [Number; 2] =
     [(|it| it.heal_ms, Scenario::heal_by), (|it| it.load.batches, |it, batches| it.load.batches = batches)];
 
 /// Each function replaces one part of a scenario with its simplest form.
-const SIMPLER: [fn(&mut Scenario); 8] = [
+const SIMPLER: [fn(&mut Scenario); 13] = [
     |it| it.network.loss_permille = 0,
     |it| it.network.duplicate_permille = 0,
     |it| it.network.bad = it.network.calm,
@@ -51,7 +61,16 @@ const SIMPLER: [fn(&mut Scenario); 8] = [
     |it| (it.external, it.timing.processor_ms) = (None, 0),
     |it| it.message_us = 0,
     |it| it.load = Load { reach_permille: 1_000, is_gossiped: true, ..it.load },
+    |it| it.limits = None,
+    |it| imports(it).for_each(|import| import.again = None),
+    |it| imports(it).for_each(|import| import.is_chained = false),
+    |it| imports(it).for_each(|import| import.small = 0),
+    |it| imports(it).for_each(|import| import.rounds = import.rounds.div_ceil(2)),
 ];
+
+fn imports(scenario: &mut Scenario) -> impl Iterator<Item = &mut Import> {
+    scenario.limits.iter_mut().flat_map(|limits| &mut limits.imports)
+}
 
 /// The smallest failing scenario found within the allowed number of runs.
 #[derive(Clone, Debug)]

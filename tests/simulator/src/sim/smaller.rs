@@ -55,6 +55,14 @@ impl Scenario {
         for client in &mut self.clients {
             client.nodes = without_bit(client.nodes, node);
         }
+        if let Some(limits) = &mut self.limits {
+            limits.nodes.remove(node);
+            limits.imports.retain(|import| import.node != node);
+            for import in &mut limits.imports {
+                import.node -= usize::from(import.node > node);
+                import.again = import.again.filter(|it| *it != node).map(|it| it - usize::from(it > node));
+            }
+        }
         if let Some(bad) = &mut self.arbitrators {
             bad.nodes = without_bit(bad.nodes, node);
         }

@@ -41,6 +41,9 @@ impl Summary {
         if scenario.has_changes() {
             self.sum("seeds with a boundary", outcome.has_boundary().into());
         }
+        if scenario.limits.is_some() {
+            self.sum("seeds with limited links", 1);
+        }
         self.sum("events", outcome.events);
         self.sum("virtual ms", outcome.virtual_ms);
         self.sum("blocks", outcome.blocks);
@@ -144,8 +147,9 @@ fn quantile(values: &BTreeMap<u64, u64>, permille: u64) -> u64 {
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let flag = if self.sums.contains_key("seeds with a boundary") { " --changes" } else { "" };
+        let links = if self.get("seeds with limited links") > 0 { " --with links" } else { "" };
         for (seed, text) in &self.violations {
-            writeln!(f, "VIOLATION in seed {seed} at {text}\n  replay: sim replay {seed}{flag}")?;
+            writeln!(f, "VIOLATION in seed {seed} at {text}\n  replay: sim replay {seed}{flag}{links}")?;
         }
         writeln!(f, "violations: {}", self.violations.len())?;
         writeln!(

@@ -26,6 +26,7 @@ impl Scenario {
             ));
         }
         self.check_committees()?;
+        self.check_limits()?;
         let has_forger = self.cast.iter().any(|role| role.casting == Casting::RecordForger);
         if (self.external.is_some() || has_forger) && self.timing.processor_ms == 0 {
             return Err("external families and forged records need `processor_ms`".into());
@@ -85,12 +86,13 @@ impl FromStr for Scenario {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Family, Model, Role, Scenario};
+    use super::super::{Family, Model, Role, Scenario, Share};
 
     #[test]
     fn every_drawn_scenario_can_be_read_from_its_text() {
         for seed in 0..4_000 {
-            let scenario = Scenario::draw(seed, &Family { changes: seed >= 2_000, ..Family::default() });
+            let family = Family { changes: seed >= 2_000, links: Share::Drawn, ..Family::default() };
+            let scenario = Scenario::draw(seed, &family);
             assert_eq!(scenario.to_text().parse(), Ok(scenario), "seed {seed}");
         }
     }

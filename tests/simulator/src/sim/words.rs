@@ -4,6 +4,8 @@ use std::fmt;
 
 use super::clients::Client;
 use super::clock::ClockPlan;
+use super::imports::Import;
+use super::limits::{Limits, Manner};
 use super::membership::{BoundaryFault, Harm, PlannedChange};
 use super::network::Delay;
 use super::processors::ProcessorFault;
@@ -104,6 +106,7 @@ impl Scenario {
         for mishap in &self.mishaps {
             events.push((mishap.at_ms, format!("{} {}", names[mishap.node], happens(mishap))));
         }
+        events.extend(self.limits.iter().flat_map(|limits| limits_events(limits, &names)));
         events.extend(self.membership_events(named));
         events
     }
@@ -140,6 +143,25 @@ impl Scenario {
         }
         events
     }
+}
+
+fn limits_events(Limits { nodes, room_kib, imports }: &Limits, names: &[String]) -> Vec<(u64, String)> {
+    let rates = Vec::from_iter(nodes.iter().map(|node| node.kbit));
+    let mut events = vec![(0, format!("the uplinks have {rates:?} kbit/s, and the pools {room_kib} KiB"))];
+    for (name, node) in names.iter().zip(nodes).filter(|(_, node)| node.manner != Manner::Honest) {
+        events.push((0, format!("{name} has the manner {:?} with bulk", node.manner)));
+    }
+    for Import { node, again, begin_ms, every_ms, rounds, large, kib, small, is_chained } in imports {
+        let to =
+            names[*node].clone() + &again.map_or(String::new(), |again| format!(" and {}", names[again]));
+        let what = format!("a list of {large} batches of {kib} KiB and then {small} small ones");
+        let chained = if *is_chained { "; each depends on the last" } else { "" };
+        events.push((
+            *begin_ms,
+            format!("a client posts {what} to {to}, {rounds} times, {every_ms} ms apart{chained}"),
+        ));
+    }
+    events
 }
 
 fn share(permille: u64) -> String {

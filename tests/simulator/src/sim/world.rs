@@ -3,6 +3,7 @@
 mod changes;
 mod clients;
 mod external;
+mod imports;
 
 use bytes::Bytes;
 use consensus::Duty;
@@ -19,6 +20,7 @@ use super::roster::has;
 use super::scenario::{Drill, Scenario};
 use super::shell::Shell;
 use crate::random::Random;
+use imports::running;
 
 /// After the faults end, a new block must be committed within this many views.
 const VIEWS_TO_PROGRESS: u64 = 20;
@@ -92,12 +94,14 @@ impl World {
     pub(super) fn run(mut self) -> Outcome {
         self.plan_external();
         self.plan_clients();
+        self.plan_imports();
         let mut violation = None;
         while let Some((at_ms, event)) = self.common.queue.next() {
             self.common.now_ms = at_ms;
             self.common.recorder.now_ms = at_ms;
             self.events += 1;
             self.trace(&event);
+            self.common.relink();
             self.dispatch(event);
             if self.events > MOST_EVENTS {
                 self.common.oracle.violate("message storm: too many events".to_owned());
@@ -139,6 +143,10 @@ impl World {
             Event::External { index } => [19, *index, 0],
             Event::Processors => [20, 0, 0],
             Event::Round { client, round } => [21, number(*client), *round],
+            Event::Import { import, post } => [22, number(*import), *post],
+            Event::Uplink { node } => [23, number(*node), 0],
+            Event::Cargo { from, to, breaks, .. } => [24, number(from * 64 + to), *breaks],
+            Event::Look { node } => [25, number(*node), 0],
         };
         self.common.recorder.trace(numbers);
     }
@@ -153,6 +161,21 @@ impl World {
             Event::Round { client, round } => self.post_round(client, round),
             Event::Processors => self.on_processors(),
             Event::Batch { to, batch, is_forwarded } => self.on_batch(to, batch, is_forwarded),
+            Event::Import { import, post } => self.post_import(import, post),
+            Event::Uplink { node } => common.on_uplink(node),
+            Event::Cargo { from, to, breaks, cargo } => {
+                if let Some(shell) = running(&mut self.actors, common.running, to)
+                    && common.wires.breaks(from, to) == breaks
+                    && shell.accepts(common, from)
+                {
+                    shell.on_cargo(common, from, cargo);
+                }
+            }
+            Event::Look { node } => {
+                if let Some(shell) = running(&mut self.actors, common.running, node) {
+                    shell.on_look(common);
+                }
+            }
             Event::Execute { node, life } => {
                 if let Some(shell) = living(&mut self.actors, node, life) {
                     shell.on_executed(common);
@@ -227,7 +250,9 @@ impl World {
 
     fn flood(&mut self, index: u64) {
         let Some(flood) = self.common.scenario.flood.clone() else { return };
-        flood.flaws.iter().for_each(|flaw| self.reach(flaw.batch(index)));
+        if !self.awaits_only_imports() {
+            flood.flaws.iter().for_each(|flaw| self.reach(flaw.batch(index)));
+        }
         self.common.plan_in(flood.every_ms.max(1), Event::Flood { index: index + 1 });
     }
 
@@ -301,6 +326,9 @@ impl World {
         if !is_healed && self.next_batch > load.batches {
             return;
         }
+        if self.awaits_only_imports() {
+            return self.common.plan_in(RESUBMIT_MS, Event::Submit);
+        }
         let batch = self.next_batch;
         self.next_batch += 1;
         self.reach(batch);
@@ -329,6 +357,7 @@ impl World {
         self.check_liveness();
         self.rescue_stranded();
         self.resend();
+        self.tend_links();
         self.tend_external();
         self.probe();
         for actor in &mut self.actors {
@@ -376,6 +405,9 @@ impl World {
         // correctly propose nothing, which would fail the liveness check.
         let is_gossiped = self.common.scenario.load.is_gossiped || self.common.late_batch.is_some();
         if !is_forwarded && is_gossiped {
+            if self.common.is_limited() {
+                return shell.broadcast(&mut self.common, &[batch]);
+            }
             for peer in (0..self.actors.len()).filter(|peer| *peer != to) {
                 self.common.forward(to, peer, batch);
             }
@@ -428,6 +460,11 @@ impl World {
             let epilogue_ms = if common.scenario.has_changes() { RESUBMIT_MS } else { EPILOGUE_MS };
             return common.now_ms > common.scenario.heal_ms + epilogue_ms;
         }
+        self.has_progressed() && self.is_imported()
+    }
+
+    fn has_progressed(&self) -> bool {
+        let common = &self.common;
         common.progress.is_some_and(|progress| {
             !self.is_change_due()
                 && self.is_probe_over()
@@ -460,6 +497,7 @@ impl World {
             progress_ms: common.progress.map(|it| it.at_ms.saturating_sub(common.scenario.heal_ms)),
             waits: common.waits.finish(common.now_ms),
             turns_of_flood: common.probe.map(|probe| probe.turns),
+            imported_ms: common.imported_ms,
             counters: std::mem::take(&mut common.recorder.counters),
             acts: std::mem::take(&mut common.recorder.acts),
             story: common.recorder.story.take().unwrap_or_default(),

@@ -77,6 +77,7 @@ impl Scenario {
             arbitrators: None,
             clients: Vec::new(),
             redefined_ms: None,
+            limits: None,
         };
         Draft { scenario, family, may_stall: random.once_in(5), random }.complete()
     }

@@ -2,6 +2,7 @@
 //! arithmetic, its own message decoder and its own record of everything that honest nodes sent.
 
 mod arithmetic;
+mod bulk;
 mod chain;
 mod epochs;
 mod tally;
@@ -13,6 +14,8 @@ use std::collections::BTreeSet;
 use ledger_types::{BlockId, ValidatorId};
 
 pub(crate) use arithmetic::{Arithmetic, tolerated};
+use bulk::BulkOfNode;
+pub(super) use bulk::{Debt, HoldEnd, LOOK_MS};
 pub(super) use tally::{Tally, Terms};
 pub(super) use wire::open_frame;
 
@@ -30,6 +33,7 @@ pub(super) struct Oracle {
     /// For each node, the heights of the blocks that it committed without a body in its vote store. These bodies
     /// arrived in a RUN message, and the node requests them again after a power loss.
     fetched: Vec<BTreeSet<usize>>,
+    bulk: Vec<BulkOfNode>,
     violation: Option<String>,
     /// The number of commits that contradict the chain. They can occur only if the fault bounds are exceeded.
     forks: u64,
@@ -46,6 +50,7 @@ impl Oracle {
             chain: vec![genesis],
             heads: vec![0; places.len()],
             fetched: vec![BTreeSet::new(); places.len()],
+            bulk: places.iter().map(|_| BulkOfNode::default()).collect(),
             violation: None,
             forks: 0,
         }

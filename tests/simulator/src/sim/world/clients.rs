@@ -37,7 +37,7 @@ impl World {
 
     /// Clients post calls and external batches only once, so the nodes must resend them. Called once a second.
     pub(super) fn resend(&mut self) {
-        if !self.common.scenario.has_side_queues() {
+        if !self.common.scenario.has_side_queues() || self.common.is_limited() {
             return;
         }
         let running = self.common.running;
