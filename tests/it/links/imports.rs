@@ -1,4 +1,4 @@
-//! An import crosses each link once, and other clients' writes commit meanwhile. Only bytes are bounded, since times
+//! An import crosses each link once, and other clients' writes commit meanwhile. No test bounds a time, since times
 //! depend on the machine.
 
 use tests::lab::{Import, Imported, Links};
@@ -24,9 +24,8 @@ mod long {
 
     use super::*;
 
-    /// A client's first write begins with the import, so a second one shows that the first did not wait for its end.
-    fn assert_writes_went_on(imported: &Imported) {
-        assert!(imported.beside.ms.len() > 1 && imported.at_importer.ms.len() > 1, "{imported:.1?}");
+    fn assert_few_views_lost(imported: &Imported) {
+        assert!(imported.views_without_block <= 2, "{imported:.1?}");
     }
 
     fn with_release_at(node: usize) -> Import {
@@ -37,7 +36,7 @@ mod long {
     #[ignore = "needs iproute2, root and the previous release"]
     fn a_released_node_receives_an_import() {
         // It resends what waits in its pool, and requests what a proposal has overtaken.
-        assert_writes_went_on(&check(&with_release_at(3), 3.0, 9.0));
+        assert_few_views_lost(&check(&with_release_at(3), 3.0, 6.0));
     }
 
     #[test]
@@ -51,7 +50,7 @@ mod long {
     #[ignore = "needs iproute2 and root"]
     fn lost_packets_cost_no_further_copies() {
         let links = Links { loss_percent: 0.5, ..Links::SLOW };
-        assert_writes_went_on(&check(&Import::of(10.0, links), 3.0, 4.5));
+        assert_few_views_lost(&check(&Import::of(10.0, links), 3.0, 4.5));
     }
 
     #[test]
@@ -60,6 +59,6 @@ mod long {
         let links = Links { mbit: 5.0, is_per_cluster: true, ..Links::SLOW };
         let import =
             Import { shape: Shape { clusters: 2, nodes: 4 }, is_relayed: true, ..Import::of(10.0, links) };
-        assert_writes_went_on(&check(&import, 1.0, 1.5));
+        assert_few_views_lost(&check(&import, 1.0, 1.5));
     }
 }

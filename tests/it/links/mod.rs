@@ -3,4 +3,3 @@
 mod imports;
 mod laboratory;
 mod transfers;
-mod transfers;
