@@ -11,6 +11,7 @@ use tests::load_generator::CurveName;
 use tests::measure::{Calibration, Figures, Output, Shape, Summary, number_from_env};
 
 use super::scale::Scale;
+use super::shaping::Shaping;
 
 /// The default number of runs of each build. `DGT_BENCH_RUNS` overrides it.
 const RUNS: u32 = 5;
@@ -49,12 +50,15 @@ pub(crate) enum Compare {
         /// Append the figures to this file, as lines of JSON
         #[arg(long, value_name = "FILE")]
         json: Option<PathBuf>,
+        #[command(flatten)]
+        shaping: Shaping,
     },
 }
 
 impl Compare {
     pub(crate) fn run(&self) {
-        let Self::Compare { base, with, shape, curve, batch_size, rate, is_scale, scale, json } = self;
+        let Self::Compare { base, with, shape, curve, batch_size, rate, is_scale, scale, json, shaping } =
+            self;
         let curve = Curve::from(*curve);
         let mut output = Output::new("compare", json.as_deref());
         let calibration = Calibration::measure();
@@ -67,11 +71,9 @@ impl Compare {
             words += &format!(" --rate {rate}");
         }
         if *is_scale {
-            words = format!(
-                "{shape} --only scale --delta0-ms {} --between-ms {}",
-                scale.delta0_ms, scale.between_ms
-            );
+            words = format!("{shape} --only scale --delta0-ms {}", scale.delta0_ms);
         }
+        words += &shaping.words();
         let mut of_base = Vec::new();
         let mut of_with = Vec::new();
         for _ in 0..number_from_env("DGT_BENCH_RUNS", RUNS) {

@@ -2,6 +2,7 @@
 
 use ledger_types::signature::Curve;
 use tests::binary::run;
+use tests::lab::Links;
 use tests::measure::{Output, Shape, Stand, number_from_env};
 use tests::testnet::Testnet;
 use tests::wasm;
@@ -12,7 +13,7 @@ use super::{Full, Kind, runs};
 const ACCOUNTS: u32 = 20_000;
 
 pub(super) fn measure(full: &Full, shape: Shape, output: &mut Output) {
-    let mut stand = prepare(shape);
+    let mut stand = prepare(shape, full.shaping.links());
     for &curve in &full.curves {
         for &batch_size in &full.batch_sizes {
             let kind = Kind { shape, curve, batch_size };
@@ -31,8 +32,9 @@ pub(super) fn measure(full: &Full, shape: Shape, output: &mut Output) {
     }
 }
 
-fn prepare(shape: Shape) -> Stand {
-    let network = Testnet::start(shape.clusters, shape.nodes);
+fn prepare(shape: Shape, links: Option<Links>) -> Stand {
+    let mut stand = Stand::start(Testnet::create(shape.clusters, shape.nodes), links);
+    let network = &*stand.network();
     let folder = tempfile::tempdir().expect("creating a folder for the project");
     let dgt = |words: &[&str]| {
         let mut command = network.home(0).command();
@@ -42,7 +44,6 @@ fn prepare(shape: Shape) -> Stand {
     run(&mut dgt(&["contract", "new", "token"])).ok();
     let admin = network.path().join("keys/admin.priv");
     run(dgt(&["contract", "deploy", "token", "--url", network.client(0).url(), "--key"]).arg(admin)).ok();
-    let mut stand = Stand::on(network);
     stand.fill(number_from_env("DGT_BENCH_ACCOUNTS", ACCOUNTS));
     stand.lay_aside();
     stand

@@ -9,15 +9,20 @@
 
 mod compare;
 mod contracts;
+mod import;
 mod processors;
 mod scale;
+mod shaping;
 
 use std::path::PathBuf;
 
 use clap::{Parser, ValueEnum};
 use compare::Compare;
+use import::Importing;
 use ledger_types::signature::Curve;
 use scale::Scale;
+use shaping::Shaping;
+use tests::lab::Links;
 use tests::load_generator::CurveName;
 use tests::measure::{
     Calibration, Figures, Output, Shape, Stand, Summary, at_most, ceiling, number_from_env, words,
@@ -74,6 +79,10 @@ struct Full {
     /// Append each set of figures to this file as one line of JSON
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,
+    #[command(flatten)]
+    shaping: Shaping,
+    #[command(flatten)]
+    importing: Importing,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -94,6 +103,8 @@ enum Part {
     Contracts,
     /// Time and CPU for single transactions, and the CPU of idle nodes; meant for large networks
     Scale,
+    /// An import behind slow links, and other clients' single writes beside it
+    Import,
 }
 
 fn main() {
@@ -115,22 +126,30 @@ struct Kind {
 impl Full {
     fn run(&self) {
         let mut output = Output::new("consortium", self.json.as_deref());
+        let links = self.shaping.links();
+        // The part `import` has other defaults, and names its links itself.
+        if let Some(links) = links.filter(|_| self.parts != [Part::Import]) {
+            output.note("links", links.to_string());
+        }
         for shape in &self.shapes {
             println!("{shape}");
             if self.has(Part::Processors) {
-                processors::measure(*shape, &self.batch_sizes, runs(), &mut output);
+                processors::measure(*shape, links, &self.batch_sizes, runs(), &mut output);
             }
             if self.has(Part::Contracts) {
                 contracts::measure(self, *shape, &mut output);
             }
             if self.has(Part::Scale) {
-                self.scale.measure(*shape, runs(), &mut output);
+                self.scale.measure(*shape, links, runs(), &mut output);
             }
-            if self.parts.iter().all(|part| matches!(part, Part::Processors | Part::Contracts | Part::Scale))
-            {
+            if self.has(Part::Import) {
+                self.importing.measure(*shape, self.shaping.or(Links::SLOW), runs(), &mut output);
+            }
+            let own_network = [Part::Processors, Part::Contracts, Part::Scale, Part::Import];
+            if self.parts.iter().all(|part| own_network.contains(part)) {
                 continue;
             }
-            let mut stand = prepare(*shape, None);
+            let mut stand = prepare(*shape, links, None);
             for curve in &self.curves {
                 for batch_size in &self.batch_sizes {
                     let kind = Kind { shape: *shape, curve: *curve, batch_size: *batch_size };
@@ -184,7 +203,7 @@ impl Full {
         let kind = Kind { shape, curve: CurveName::Ed25519, batch_size: 100 };
         let ceiling = self.ceiling(kind, output);
         println!("{shape}, the newest {KEPT} states kept");
-        let mut stand = prepare(shape, Some(KEPT));
+        let mut stand = prepare(shape, self.shaping.links(), Some(KEPT));
         kind.show_as("pruned", &kind.window(1), &mut stand, output, runs(), ceiling);
     }
 }
@@ -269,8 +288,8 @@ fn show_calibration(output: &mut Output) -> Calibration {
     calibration
 }
 
-fn prepare(shape: Shape, keep_versions: Option<u64>) -> Stand {
-    let mut stand = Stand::new(shape, keep_versions);
+fn prepare(shape: Shape, links: Option<Links>, keep_versions: Option<u64>) -> Stand {
+    let mut stand = Stand::behind(links, shape, keep_versions);
     stand.fill(number_from_env("DGT_BENCH_ACCOUNTS", ACCOUNTS));
     stand.lay_aside();
     stand

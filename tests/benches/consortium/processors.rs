@@ -1,5 +1,6 @@
 //! Measures the peak throughput of an external family, with a processor beside each node.
 
+use tests::lab::Links;
 use tests::measure::{Figures, Output, Shape, Stand};
 use tests::membership::ADMIN;
 use tests::processors::{Processor, Sdk, TALLY, address};
@@ -14,8 +15,14 @@ const AT_MOST: f64 = 5_000.0;
 /// Long enough for a batch of 100 while the Python processors of all nodes share two cores.
 const PROCESSOR_MS: u32 = 2_000;
 
-pub(super) fn measure(shape: Shape, batch_sizes: &[u32], runs: u32, output: &mut Output) {
-    let mut stand = prepare(shape);
+pub(super) fn measure(
+    shape: Shape,
+    links: Option<Links>,
+    batch_sizes: &[u32],
+    runs: u32,
+    output: &mut Output,
+) {
+    let mut stand = prepare(shape, links);
     for sdk in [Sdk::Python, Sdk::Rust] {
         for batch_size in batch_sizes {
             let window = (IN_FLIGHT / batch_size).max(1);
@@ -42,12 +49,12 @@ pub(super) fn measure(shape: Shape, batch_sizes: &[u32], runs: u32, output: &mut
     }
 }
 
-fn prepare(shape: Shape) -> Stand {
-    let network = Testnet::start_with_components(shape.clusters, shape.nodes);
+fn prepare(shape: Shape, links: Option<Links>) -> Stand {
+    let mut stand = Stand::start(Testnet::create_with_components(shape.clusters, shape.nodes), links);
+    let network = stand.network();
     let namespace = &address(TALLY, "").to_string()[..6];
     network.user().ok(&format!("dgt processor enable {TALLY} --versions 1.0 --writes {namespace} {ADMIN}"));
     network.user().ok(&format!("dgt proposal create dgt.consensus.processor_ms={PROCESSOR_MS} {ADMIN}"));
-    let mut stand = Stand::on(network);
     stand.fill(NAMES);
     stand.lay_aside();
     stand

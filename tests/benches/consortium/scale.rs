@@ -1,5 +1,4 @@
 //! Measures what a block and an idle second cost each node of a large network.
-#![allow(clippy::disallowed_methods, reason = "the list in node/clippy.toml is for the node's own code")]
 
 use std::fs::{read_to_string, write};
 use std::thread::sleep;
@@ -8,13 +7,10 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use ledger_types::signature::Curve;
 use tests::client::Outcome;
+use tests::lab::{Lab, Links};
 use tests::load::{key, set};
 use tests::measure::{CpuTimes, Figures, Gauge, Output, Shape, Spread, number_from_env};
 use tests::testnet::Testnet;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
-use tokio::net::{TcpListener, TcpStream};
-use tokio::runtime::Runtime;
 use txfamilies::sign_batch;
 
 /// The default length of each measurement. `DGT_BENCH_SECONDS` overrides it.
@@ -27,23 +23,20 @@ pub(crate) struct Scale {
     /// For the part `scale`: the network's `delta0_ms`
     #[arg(long, default_value_t = 50)]
     pub(crate) delta0_ms: u64,
-    /// For the part `scale`: the delay between clusters, in each direction
-    #[arg(long, default_value_t = 0)]
-    pub(crate) between_ms: u64,
 }
 
 impl Scale {
-    pub(super) fn measure(self, shape: Shape, runs: u32, output: &mut Output) {
-        let runs: Vec<Figures> = (0..runs).map(|_| self.run(shape)).collect();
+    pub(super) fn measure(self, shape: Shape, links: Option<Links>, runs: u32, output: &mut Output) {
+        let runs: Vec<Figures> = (0..runs).map(|_| self.run(shape, links)).collect();
         let setting = [("what", "scale".to_owned()), ("shape", shape.to_string())];
         output.show(&format!("{shape} single transactions, one after the other, {self:?}"), &setting, &runs);
     }
 
-    fn run(self, shape: Shape) -> Figures {
+    fn run(self, shape: Shape, links: Option<Links>) -> Figures {
         let span = Duration::from_secs(number_from_env("DGT_BENCH_SECONDS", SECONDS).into());
-        let runtime = Runtime::new().expect("creating the Tokio runtime");
         let mut network = Testnet::create(shape.clusters, shape.nodes);
-        self.configure(&network, &runtime);
+        self.set_delta(&network);
+        let _lab = links.map(|links| Lab::house(&mut network, links, 0));
         let began = Instant::now();
         network.start_all();
         network.wait_ready();
@@ -76,70 +69,13 @@ impl Scale {
         ])
     }
 
-    /// Sets the delta, and leads the links between clusters through proxies.
-    fn configure(self, network: &Testnet, runtime: &Runtime) {
-        let edit = |index: usize, file: &str, change: &dyn Fn(String) -> String| {
-            let path = network.home(index).path().join("etc").join(file);
-            write(&path, change(read_to_string(&path).expect("reading a setting")))
-                .expect("writing a setting");
-        };
+    fn set_delta(self, network: &Testnet) {
         for index in 0..network.len() {
-            edit(index, "network.toml", &|text| {
-                text.replace("delta0_ms = 50", &format!("delta0_ms = {}", self.delta0_ms))
-            });
-            if self.between_ms == 0 {
-                continue;
-            }
-            let name = network.name(index);
-            let cluster = format!("{}-", name.split('-').next().expect("a place has a cluster"));
-            let far = |peer: &str| match peer.split_once('=').filter(|_| !peer.starts_with(&cluster)) {
-                Some((name, address)) => {
-                    format!("{name}={}", runtime.block_on(self.proxy(address.to_owned())))
-                }
-                None => peer.to_owned(),
-            };
-            edit(index, "dgt.toml", &|text| {
-                let (_, rest) = text.split_once("\npeers = \"").expect("a list of peers");
-                let (peers, _) = rest.split_once('"').expect("a closing quote");
-                text.replace(peers, &peers.split(',').map(far).collect::<Vec<_>>().join(","))
-            });
+            let path = network.home(index).path().join("etc/network.toml");
+            let text = read_to_string(&path).expect("reading network.toml");
+            write(&path, text.replace("delta0_ms = 50", &format!("delta0_ms = {}", self.delta0_ms)))
+                .expect("writing network.toml");
         }
-    }
-
-    /// Starts a proxy that delays both directions, and returns its address.
-    async fn proxy(self, to: String) -> String {
-        let listener = TcpListener::bind("127.0.0.1:0").await.expect("binding a port");
-        let address = listener.local_addr().expect("a bound port has an address").to_string();
-        tokio::spawn(async move {
-            while let Ok((near, _)) = listener.accept().await {
-                let Ok(far) = TcpStream::connect(&to).await else { continue };
-                let [(from_near, to_near), (from_far, to_far)] = [near, far].map(|stream| {
-                    stream.set_nodelay(true).expect("setting a socket's option");
-                    stream.into_split()
-                });
-                tokio::spawn(self.delay(from_near, to_far));
-                tokio::spawn(self.delay(from_far, to_near));
-            }
-        });
-        address
-    }
-
-    async fn delay(self, mut from: OwnedReadHalf, mut to: OwnedWriteHalf) {
-        let (sender, mut line) = tokio::sync::mpsc::unbounded_channel();
-        let read = async move {
-            let mut buffer = vec![0; 1 << 16];
-            while let Ok(count @ 1..) = from.read(&mut buffer).await {
-                let due = tokio::time::Instant::now() + Duration::from_millis(self.between_ms);
-                let _ = sender.send((due, buffer[..count].to_vec()));
-            }
-        };
-        let write = async move {
-            while let Some((due, bytes)) = line.recv().await {
-                tokio::time::sleep_until(due).await;
-                let _ = to.write_all(&bytes).await;
-            }
-        };
-        tokio::join!(read, write);
     }
 }
 

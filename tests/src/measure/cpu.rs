@@ -11,6 +11,8 @@ pub struct CpuTimes {
     /// The total CPU time, including that of threads that have already exited.
     total: f64,
     threads: BTreeMap<String, f64>,
+    /// The name and the time of each single thread, by its id.
+    singles: BTreeMap<i32, (String, f64)>,
 }
 
 impl CpuTimes {
@@ -21,11 +23,12 @@ impl CpuTimes {
     pub fn of(pid: i32) -> Self {
         let process = Process::new(pid).expect("finding the process");
         let total = name_and_seconds(&process.stat().expect("reading the process's stat file")).1;
-        let mut times = Self { total, threads: BTreeMap::new() };
+        let mut times = Self { total, ..Self::default() };
         // A thread may exit while they are listed.
         for stat in process.tasks().expect("listing the process's threads").flat_map(|task| task?.stat()) {
             let (name, seconds) = name_and_seconds(&stat);
             *times.threads.entry(name.to_owned()).or_default() += seconds;
+            times.singles.insert(stat.pid, (name.to_owned(), seconds));
         }
         times
     }
@@ -35,6 +38,7 @@ impl CpuTimes {
         let mut all = Self::default();
         for times in pids.iter().map(|pid| Self::of(*pid)) {
             all.total += times.total;
+            all.singles.extend(times.singles);
             times
                 .threads
                 .into_iter()
@@ -51,6 +55,9 @@ impl CpuTimes {
             // The total for a name can decrease if threads with that name have exited.
             *seconds = (*seconds - before.threads.get(name).copied().unwrap_or(0.0)).max(0.0);
         }
+        for (id, (_, seconds)) in &mut self.singles {
+            *seconds -= before.singles.get(id).map_or(0.0, |(_, seconds)| *seconds);
+        }
         self
     }
 
@@ -62,6 +69,16 @@ impl CpuTimes {
     /// The CPU seconds of the live threads, by name.
     pub fn threads(&self) -> &BTreeMap<String, f64> {
         &self.threads
+    }
+
+    /// For each name, the CPU seconds of the busiest thread that has it. [`Self::threads`] adds them all up.
+    pub fn busiest(&self) -> BTreeMap<&str, f64> {
+        let mut busiest = BTreeMap::new();
+        for (name, seconds) in self.singles.values() {
+            let most = busiest.entry(name.as_str()).or_insert(0.0);
+            *most = seconds.max(*most);
+        }
+        busiest
     }
 
     /// Formats each thread's CPU time in microseconds per transaction.
@@ -87,6 +104,16 @@ mod tests {
         let line = "42 (a ) b-17) S 1 42 42 0 -1 4194560 1 0 0 0 150 50 7 7 20 0 1 0 100 0 0";
         let stat = procfs::FromRead::from_read((line.to_owned() + &" 0".repeat(13)).as_bytes()).unwrap();
         assert_eq!(name_and_seconds(&stat), ("a ) b", 2.0));
+    }
+
+    #[test]
+    fn the_busiest_thread_of_a_name_is_one_thread() {
+        let times = |seconds: [f64; 3]| {
+            let names = ["verify", "verify", "execute"].map(str::to_owned);
+            CpuTimes { singles: (1..).zip(names.into_iter().zip(seconds)).collect(), ..CpuTimes::default() }
+        };
+        let used = times([9.0, 4.0, 2.0]).since(&times([8.0, 1.0, 0.0]));
+        assert_eq!(used.busiest(), [("execute", 2.0), ("verify", 3.0)].into());
     }
 
     #[test]

@@ -26,8 +26,8 @@ pub fn number_from_env<T: FromStr>(name: &str, default: T) -> T {
 #[derive(Debug)]
 pub struct Output {
     file: Option<(PathBuf, File)>,
-    /// The name of the benchmark, which is included in every JSON line.
-    bench: &'static str,
+    /// What is included in every JSON line, such as the name of the benchmark.
+    common: Vec<(&'static str, String)>,
 }
 
 impl Output {
@@ -38,7 +38,13 @@ impl Output {
             let file = File::options().append(true).create(true).open(path);
             (path.to_owned(), file.unwrap_or_else(|error| panic!("{}: {error}", path.display())))
         };
-        Self { bench, file: path.map(open) }
+        Self { common: vec![("bench", bench.to_owned())], file: path.map(open) }
+    }
+
+    /// Prints a setting that holds for all summaries, and includes it in their lines.
+    pub fn note(&mut self, name: &'static str, value: String) {
+        println!("{name}: {value}");
+        self.common.push((name, value));
     }
 
     /// Prints the summary of several runs of the same kind, and appends it to the output file if there is one.
@@ -46,8 +52,8 @@ impl Output {
     /// # Panics
     /// If the file cannot be written.
     pub fn show(&mut self, title: &str, setting: &[(&str, String)], runs: &[Figures]) -> Summary {
-        let named = [("bench", self.bench.to_owned()), ("title", title.to_owned())];
-        let summary = Summary::of(&[&named, setting].concat(), runs);
+        let named = [("title", title.to_owned())];
+        let summary = Summary::of(&[self.common.as_slice(), &named, setting].concat(), runs);
         println!("  {title}\n{summary}");
         if let Some((path, file)) = &mut self.file {
             let line = serde_json::to_string(&summary).expect("invariant: a summary always serializes");

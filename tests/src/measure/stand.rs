@@ -8,6 +8,7 @@ use std::fmt::{self, Display, Formatter};
 use std::fs::{copy, create_dir, read_dir, read_to_string, remove_dir_all, write};
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
+use std::sync::Arc;
 use std::time::Instant;
 
 use clap::Parser as _;
@@ -15,6 +16,7 @@ use rustix::fs::sync;
 use tokio::runtime::Runtime;
 
 use super::{Figures, Gauge, Usage, number_from_env};
+use crate::lab::{Lab, Links};
 use crate::load_generator::{Ended, Options, Report, make_accounts, run_watched};
 use crate::testnet::Testnet;
 
@@ -64,6 +66,8 @@ impl FromStr for Shape {
 /// A running network to measure. Keeps count of the accounts that were created on it.
 pub struct Stand {
     network: Testnet,
+    /// `None` on loopback.
+    lab: Option<Arc<Lab>>,
     accounts: u32,
     runs: u64,
     /// The number of transactions on the chain.
@@ -73,18 +77,24 @@ pub struct Stand {
 impl Stand {
     /// Creates and starts a network without accounts. `keep_versions` limits how many versions of the state it keeps.
     pub fn new(shape: Shape, keep_versions: Option<u64>) -> Self {
-        let mut network = Testnet::create(shape.clusters, shape.nodes);
+        Self::behind(None, shape, keep_versions)
+    }
+
+    /// Like [`Self::new`], behind slow links if there are any.
+    pub fn behind(links: Option<Links>, shape: Shape, keep_versions: Option<u64>) -> Self {
+        let network = Testnet::create(shape.clusters, shape.nodes);
         if let Some(versions) = keep_versions {
             keep(&network, versions);
         }
-        network.start_all();
-        network.wait_ready();
-        Self::on(network)
+        Self::start(network, links)
     }
 
-    /// Takes a running network that has no accounts.
-    pub fn on(network: Testnet) -> Self {
-        Self { network, accounts: 0, runs: 0, transactions: 0 }
+    /// Starts a network that has never run.
+    pub fn start(mut network: Testnet, links: Option<Links>) -> Self {
+        let lab = links.map(|links| Arc::new(Lab::house(&mut network, links, 0)));
+        network.start_all();
+        network.wait_ready();
+        Self { network, lab, accounts: 0, runs: 0, transactions: 0 }
     }
 
     pub fn network(&mut self) -> &mut Testnet {
@@ -165,11 +175,12 @@ impl Stand {
         }
         let gauge = Gauge::on(&self.network);
         let look = {
-            let gauge = gauge.clone();
-            move || gauge.look()
+            let (gauge, lab) = (gauge.clone(), self.lab.clone());
+            move || (lab.as_ref().map(|lab| lab.sent()), gauge.look())
         };
         let ran = runtime().block_on(run_watched(options, look));
-        let (report, [before, after]) = ran.unwrap_or_else(|error| panic!("{words}: {error:#}"));
+        let (report, [(sent_before, before), (sent, after)]) =
+            ran.unwrap_or_else(|error| panic!("{words}: {error:#}"));
         self.transactions += report.whole_run.committed;
         let unclear = (report.whole_run.rejected, report.whole_run.undecided, report.whole_run.foreign);
         assert_eq!(unclear, (0, 0, 0), "{report}");
@@ -185,6 +196,11 @@ impl Stand {
         figures.add("files_bytes_per_tx_of_chain", chain);
         figures.add("files_to_posted", chain / report.measured.posted_bytes_per_transaction);
         figures.add("peak_memory_mib", gauge.peak_memory() / f64::from(1 << 20));
+        if let Some((before, after)) = sent_before.zip(sent) {
+            let sent = || after.iter().zip(&before).map(|(after, before)| (after - before) as f64);
+            figures.add("uplink_bytes_per_tx", sent().sum::<f64>() / report.measured.committed.max(1) as f64);
+            figures.add("busiest_node_mbit", sent().fold(0.0, f64::max) * 8e-6 / report.measured.seconds);
+        }
         figures
     }
 }
@@ -233,6 +249,11 @@ fn figures(report: &Report, used: &Usage, nodes: usize) -> Figures {
     }
     for (thread, seconds) in used.cpu.threads() {
         figures.add(format!("cpu_us_per_tx/{thread}"), cpu_us(*seconds));
+    }
+    let busiest = used.cpu.busiest();
+    figures.add("busiest_thread_us_per_tx", cpu_us(busiest.values().copied().fold(0.0, f64::max)));
+    for (thread, seconds) in busiest {
+        figures.add(format!("busiest_thread_us_per_tx/{thread}"), cpu_us(seconds));
     }
     figures
 }

@@ -5,9 +5,14 @@ use crate::binary::{self};
 use crate::processors::wait_registered;
 
 impl Testnet {
+    /// Like [`Self::create`], with a component port on each node.
+    pub fn create_with_components(clusters: u16, nodes: u16) -> Self {
+        Self::create_as(binary::dgt(), clusters, nodes, true)
+    }
+
     /// Like [`Self::start`], with a component port on each node.
     pub fn start_with_components(clusters: u16, nodes: u16) -> Self {
-        let mut network = Self::create_as(binary::dgt(), clusters, nodes, true);
+        let mut network = Self::create_with_components(clusters, nodes);
         network.start_all();
         network.wait_ready();
         network
