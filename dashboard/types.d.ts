@@ -21,8 +21,11 @@ interface Visit {
   with(changes: Query): string;
 }
 type Page = (visit: Visit) => Content;
+/** Fetches and draws a part of a page. */
+type Loader = (visit: Visit) => Promise<Content>;
 
 type NodeStatus = Rest.Node['node'];
+type PeerLink = NodeStatus['links'][0];
 type Validator = Rest.Validator & { cluster: string };
 /** A live stream outage: why reading the status failed too, when the last one arrived, and the retry delay. */
 type Outage = { error?: Error & { isRefusal: boolean }; heardAt: number | undefined; retrySeconds: number };

@@ -27,7 +27,7 @@ export const signers = ({ needed, members }) => [
 /** @type {Page} */
 export const account = visit => [heading(labels.account), loading(visit, content)];
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function content(visit) {
   const [path, address] = [`dec/accounts/${encodeURIComponent(visit.item)}`, accountAddress(visit.item)];
   /** @type {Rest.AccountAnswer} */

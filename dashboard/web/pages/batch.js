@@ -17,7 +17,7 @@ const TONES = { COMMITTED: 'plain', INVALID: 'bad', PENDING: 'warn', UNKNOWN: 'p
 /** @type {Page} */
 export const batch = visit => [heading(labels.batch), loading(visit, content)];
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function content(visit) {
   const { get, item } = visit;
   /** @type {Rest.BatchStatuses} */

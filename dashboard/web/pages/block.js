@@ -20,7 +20,7 @@ export function block(visit) {
   return [heading(title), loading(visit, content)];
 }
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function content(visit) {
   const block = await findBlock(visit, visit.item);
   const {

@@ -10,7 +10,7 @@ import { fill, number } from '../words/format.js';
 /** @type {Page} */
 export const blocks = visit => [heading(labels.blocks, momentForm(visit, words.jump)), loading(visit, content)];
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function content(visit) {
   const [head, first] = await Promise.all([findBlock(visit), findBlock(visit, visit.query.at)]);
   const [newest, height, page] = [head.block_num, first.block_num, ROWS].map(BigInt);

@@ -25,7 +25,7 @@ export const container = visit => [
   loading(visit, content),
 ];
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function content(visit) {
   const { at, start, first, reverse } = visit.query;
   const block = await findBlock(visit, at);

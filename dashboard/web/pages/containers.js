@@ -17,7 +17,7 @@ export const containers = visit => [
   loading(visit, content),
 ];
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function content(visit) {
   const { at, start } = visit.query;
   const block = await findBlock(visit, at);

@@ -8,7 +8,7 @@ import { fill, number } from '../words/format.js';
 /** @type {Page} */
 export const contracts = visit => [heading(labels.contracts), loading(visit, content)];
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function content({ get }) {
   /** @type {Rest.Families} */
   const { data } = await get('tx_families');

@@ -16,7 +16,7 @@ import { accountState, signers } from './account.js';
 /** @type {Page} */
 export const money = visit => [heading(labels.money), loading(visit, content)];
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function content(visit) {
   if (!(await valueAt(visit, COIN_ADDRESS)).data) return card('', note(words.noCoin), dgt('dec emission coin.toml'));
   /** @type {Rest.CoinAnswer} */
@@ -44,7 +44,7 @@ async function content(visit) {
   ];
 }
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function accounts(visit) {
   /** @type {Rest.AccountList} */
   const { data, paging } = await visit.get('dec/accounts', { start: visit.query.start, limit: ROWS });
@@ -63,7 +63,7 @@ async function accounts(visit) {
   );
 }
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function transactions(visit) {
   const { data, paging } = await visit.get('transactions', { family: 'dec', limit: 10 });
   const start = paging.next_position;

@@ -17,7 +17,7 @@ import { number, parseHeight } from '../words/format.js';
 /** @type {Page} */
 export const search = visit => [heading(labels.search, text(visit.item, 70)), loading(visit, content)];
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function content(visit) {
   const wanted = visit.item.toLowerCase();
   const hex = /^[0-9a-f]+$/.test(wanted) ? wanted : '';

@@ -17,7 +17,7 @@ import { checkBar } from './check-bar.js';
 /** @type {Page} */
 export const transaction = visit => [heading(labels.transaction), loading(visit, content)];
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function content(visit) {
   const { get, item } = visit;
   /** @type {Rest.TransactionAnswer} */

@@ -30,7 +30,7 @@ const WRITERS = 2;
 /** @type {Page} */
 export const value = visit => [heading(labels.value, momentForm(visit, words.asOf)), loading(visit, content)];
 
-/** @type {(visit: Visit) => Promise<Content>} */
+/** @type {Loader} */
 async function content(visit) {
   const {
     item: address,
