@@ -31,6 +31,8 @@ const EXPIRED: [&str; 3] = [
     "The command was signed more than",
     "the transaction was valid only until",
 ];
+/// The words of the reason why a batch is pending while a node holds it as bulk.
+const HELD: &str = "on its way to the other validators";
 
 /// Submits the batches in a file and prints the status and id of each.
 pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wait: Duration) -> Result<()> {
@@ -98,10 +100,13 @@ impl Sent {
     }
 
     /// Waits until the next request cannot overtake the last one: a node keeps the order only within one request.
-    /// Batches that wait for a dependency do not count, since the next request may bring it.
+    /// Batches that wait for a dependency do not count, since the next request may bring it. Held ones do: they
+    /// need only time.
     fn keep_order(&mut self, patience: Duration) -> Result<()> {
         let Some(last) = self.posts.last_mut().map(slice::from_mut) else { return Ok(()) };
-        let is_ahead = |status: &BatchStatus| in_flight::is_settled_by(status) || status.reason.is_some();
+        let is_ahead = |status: &BatchStatus| {
+            in_flight::is_settled_by(status) || status.reason.as_ref().is_some_and(|it| !it.contains(HELD))
+        };
         let statuses = self
             .connection
             .ask(|node| node.wait_for(last, patience, is_ahead).map_err(in_flight::last_failure))?;
