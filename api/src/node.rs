@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use dgt_api_types::{
     Abstention, Backlog, CatchingUp, FollowedSource, LastFailure, NodeRole, Obstacle, Offender,
-    RegisteredVersion, SignerShare, Transition, VotingState,
+    RegisteredVersion, Saturation, SignerShare, Transition, U64, VotingState,
 };
 use ledger::Epochs;
 use ledger::reader::{FileUse, ReadError};
@@ -192,6 +192,20 @@ pub struct Link {
     pub heartbeat: Option<PeerReport>,
     /// `None` while the link is down, or if the validator does not report them.
     pub vitals: Option<Vitals>,
+    /// What waits to be sent to the validator.
+    pub unsent_bytes: u64,
+    /// How long the oldest of those frames has waited.
+    pub waited_ms: u64,
+}
+
+impl Link {
+    /// A shorter wait is an ordinary burst. The alert `DgtLinkSaturated` has the same threshold.
+    const SATURATED_MS: u64 = 1_000;
+
+    pub(crate) fn saturation(&self) -> Option<Saturation> {
+        (self.waited_ms >= Self::SATURATED_MS)
+            .then_some(Saturation { unsent_bytes: U64(self.unsent_bytes), waited_ms: self.waited_ms })
+    }
 }
 
 /// What a node says about its process and its machine. Consensus does not depend on it.

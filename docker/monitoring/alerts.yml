@@ -120,6 +120,15 @@ groups:
           summary: "{{ $labels.instance }} has no link to {{ or $labels.name $labels.validator }}"
           description: "`dgt peer list` shows the reason."
 
+      # The median, so that the alert outlasts the moments in which the queue runs empty.
+      - alert: DgtLinkSaturated
+        expr: quantile_over_time(0.5, dgt_link_wait_seconds[5m]) >= 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The link from {{ $labels.instance }} to {{ or $labels.name $labels.validator }} is saturated: frames wait {{ $value | humanizeDuration }}"
+          description: "The link is too slow for the load, or the peer is too busy; see Saturated links in docs/operate/troubleshooting.md."
+
       - alert: DgtVotesMissed
         expr: rate(dgt_votes_missed_total[10m]) / on (instance) group_left sum by (instance) (rate(dgt_views_ended_total[10m])) > 0.1
         for: 10m

@@ -184,6 +184,29 @@ tests:
               summary: "The clocks of a and c1-2 differ by 700ms"
               description: "Proposals from a node with a wrong clock get no votes from peers. Check NTP on both machines."
 
+  - name: Only a lasting saturation is reported
+    interval: 1m
+    input_series:
+      # Its queue runs empty now and then.
+      - series: dgt_link_wait_seconds{instance="a", validator="c1-2", name="beta"}
+        values: "3x5 0 3x5 0 3x5"
+      # An import of eight minutes.
+      - series: dgt_link_wait_seconds{instance="a", validator="c1-3", name="gamma"}
+        values: "20x7 0x12"
+      - series: dgt_link_wait_seconds{instance="a", validator="c1-4", name="delta"}
+        values: "0.9x20"
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: DgtLinkSaturated
+        exp_alerts: []
+      - eval_time: 13m
+        alertname: DgtLinkSaturated
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a, validator: c1-2, name: beta}
+            exp_annotations:
+              summary: "The link from a to beta is saturated: frames wait 3s"
+              description: "The link is too slow for the load, or the peer is too busy; see Saturated links in docs/operate/troubleshooting.md."
+
   - name: Certificates
     interval: 1m
     input_series:

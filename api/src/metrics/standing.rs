@@ -201,9 +201,13 @@ fn register_links(registry: &mut Registry, links: &[Link], topology: &Topology) 
     let voting = Family::<ValidatorLabels, Gauge>::default();
     let final_heights = Family::<ValidatorLabels, Gauge>::default();
     let clock_offsets = Family::<ValidatorLabels, Gauge<f64, AtomicU64>>::default();
+    let unsent = Family::<ValidatorLabels, Gauge>::default();
+    let waits = Family::<ValidatorLabels, Gauge<f64, AtomicU64>>::default();
     for link in links {
         let labels = ValidatorLabels::of(topology, link.validator);
         up.get_or_create(&labels).set(link.is_up.into());
+        unsent.get_or_create(&labels).set(saturated(link.unsent_bytes));
+        waits.get_or_create(&labels).set(seconds(link.waited_ms));
         if let Some(is_voting) = link.is_voting {
             voting.get_or_create(&labels).set(is_voting.into());
         }
@@ -215,6 +219,9 @@ fn register_links(registry: &mut Registry, links: &[Link], topology: &Topology) 
         }
     }
     registry.register("link_up", "Whether the link to a validator is up", up);
+    registry.register_with_unit("link_unsent", "What waits to be sent to a validator", Unit::Bytes, unsent);
+    let about = "Waiting time of the oldest frame for a validator; from 1 s on, the link is saturated";
+    registry.register_with_unit("link_wait", about, Unit::Seconds, waits);
     registry.register("peer_votes", "Whether a linked validator can vote now", voting);
     let about = "Last reported height of a validator's newest final block";
     registry.register("peer_final_height", about, final_heights);

@@ -123,6 +123,7 @@ fn peer_link(link: &Link, topology: &Topology) -> PeerLink {
         is_up: link.is_up,
         is_voting: link.is_voting,
         name: name_of(topology, link.validator),
+        saturation: link.saturation(),
         trouble: link.trouble.clone(),
         uptime_seconds: vitals.map(|it| it.uptime_seconds),
         validator: link.validator.to_string(),

@@ -74,6 +74,8 @@ async fn the_address_on_the_ledger_precedes_that_of_a_link() {
         trouble: None,
         heartbeat: None,
         vitals: None,
+        unsent_bytes: 0,
+        waited_ms: 0,
     };
     node.engine.status.lock().links =
         vec![link(1, "tcp://link.example:2"), link(2, "tcp://[::1]:3"), link(3, "")];

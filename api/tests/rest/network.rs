@@ -49,6 +49,8 @@ async fn linked_node() -> Node {
             abstention: None,
             lacks_quorum: false,
         }),
+        unsent_bytes: 0,
+        waited_ms: 0,
     };
     {
         let mut status = node.engine.status.lock();
@@ -121,6 +123,26 @@ async fn the_status_has_the_links_the_leader_and_the_lag() {
         !metrics.contains("dgt_peer_final_height{validator=\"c1-2\",name=\"n2\"}"),
         "the stale height should not be exported"
     );
+}
+
+#[tokio::test]
+async fn a_link_is_saturated_once_a_frame_has_waited_a_second() {
+    let node = linked_node().await;
+    for (waited_ms, seconds, saturation) in
+        [(999, "0.999", None), (1_000, "1.0", Some(json!({"unsent_bytes": "70000", "waited_ms": 1_000})))]
+    {
+        {
+            let link = &mut node.engine.status.lock().links[0];
+            (link.unsent_bytes, link.waited_ms) = (70_000, waited_ms);
+        }
+        let status = node.get("/status").await.json();
+        assert_eq!(status["data"]["node"]["links"][0].get("saturation"), saturation.as_ref());
+        let metrics = node.get("/metrics").await.body;
+        for (metric, value) in [("unsent_bytes", "70000"), ("wait_seconds", seconds)] {
+            let line = format!("dgt_link_{metric}{{validator=\"c1-2\",name=\"n2\"}} {value}");
+            assert!(metrics.lines().any(|found| found == line), "{line} is not in\n{metrics}");
+        }
+    }
 }
 
 #[tokio::test]

@@ -137,6 +137,9 @@ pub struct PeerLink {
     pub is_up: bool,
     pub is_voting: Option<bool>,
     pub name: Option<String>,
+    /// Left out unless the link is saturated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub saturation: Option<Saturation>,
     pub trouble: Option<String>,
     pub uptime_seconds: Option<u32>,
     pub validator: String,
@@ -144,6 +147,17 @@ pub struct PeerLink {
     /// Left out unless `is_voting` is false.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why_not_voting: Option<Abstention>,
+}
+
+/// Something has waited for a second or longer to be sent on a link: the link is too slow for the load, or the peer is
+/// too busy to read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct Saturation {
+    /// All that waits to be sent.
+    pub unsent_bytes: U64,
+    /// How long the oldest frame has waited.
+    pub waited_ms: u64,
 }
 
 /// The progress of a node that lags.

@@ -20,14 +20,14 @@ const toneOf = node => TONES[node.network_state ?? ''] ?? 'plain';
 /** @type {(node: NodeStatus) => Content} */
 export const stateBadge = node => badge(toneOf(node), node.network_state ?? words.replica);
 
-/** @type {(link: NodeStatus['links'][0]) => boolean} */
+/** @type {(link: PeerLink) => boolean} */
 export const hasWrongClock = link => Math.abs(link.clock_offset_ms ?? 0) > CLOCK_TOLERANCE_MS;
 
-/** @type {(node: NodeStatus, link: NodeStatus['links'][0]) => number} */
+/** @type {(node: NodeStatus, link: PeerLink) => number} */
 export const blocksBehind = (node, link) =>
   Math.max(0, Number(BigInt(node.final_height) - BigInt(link.final_height ?? node.final_height)));
 
-/** @type {(node: NodeStatus, link: NodeStatus['links'][0]) => boolean} */
+/** @type {(node: NodeStatus, link: PeerLink) => boolean} */
 export const isLagging = (node, link) =>
   link.why_not_voting === 'behind' || (link.is_up && blocksBehind(node, link) > LAG_TOLERANCE_BLOCKS);
 
@@ -91,6 +91,8 @@ function problems(node) {
   /** @type {(tone: Tone, texts: string[], who: { name: string | null, validator: string }[]) => Content} */
   const about = (tone, [title, fix], who) =>
     who.length > 0 && notice(tone, fill(title, who.map(it => visible(it.name ?? it.validator)).join(', ')), fix);
+  /** @type {(texts: string[], isIt: (link: PeerLink) => unknown) => Content} */
+  const warn = (texts, isIt) => about('warn', texts, links.filter(isIt));
   const remaining = catching_up?.remaining_seconds;
   return [
     fault
@@ -117,27 +119,12 @@ function problems(node) {
     base && notice('plain', words.base[0], fill(words.base[1], BigInt(base))),
     unservedNotice(node),
     about('bad', words.offenders, offenders),
-    about(
-      'warn',
-      words.unlinked,
-      links.filter(link => !link.is_up),
-    ),
-    about(
-      'warn',
-      words.mute,
-      links.filter(link => link.is_voting === false && link.why_not_voting !== 'outvoted'),
-    ),
-    about(
-      'warn',
-      words.outvoted,
-      links.filter(link => link.why_not_voting === 'outvoted'),
-    ),
-    about(
-      'warn',
-      words.lagging,
-      links.filter(link => isLagging(node, link)),
-    ),
-    about('warn', words.clocks, links.filter(hasWrongClock)),
+    warn(words.unlinked, link => !link.is_up),
+    warn(words.saturated, link => link.saturation),
+    warn(words.mute, link => link.is_voting === false && link.why_not_voting !== 'outvoted'),
+    warn(words.outvoted, link => link.why_not_voting === 'outvoted'),
+    warn(words.lagging, link => isLagging(node, link)),
+    warn(words.clocks, hasWrongClock),
     following?.sources.map(it => it.trouble && notice('warn', fill(words.source, it.source), text(it.trouble, 500))),
   ];
 }

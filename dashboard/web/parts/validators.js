@@ -87,13 +87,14 @@ function roleOf(node, { name, validator }) {
   return node.leader === validator ? el('b', {}, words.leads) : words.votes;
 }
 
-/** @type {(link: NodeStatus['links'][0]) => Content} */
-const linkState = ({ is_up, trouble }) => [
-  is_up ? badge('good', words.up) : badge('bad', words.down),
+/** @type {(link: PeerLink) => Content} */
+const linkState = ({ is_up, saturation: it, trouble }) => [
+  it ? badge('warn', words.isSaturated) : is_up ? badge('good', words.up) : badge('bad', words.down),
+  it && el('small.trouble', {}, fill(words.unsent, byteSize(Number(it.unsent_bytes)), duration(it.waited_ms))),
   trouble && el('small.trouble', {}, visible(trouble)),
 ];
 
-/** @type {(node: NodeStatus, link: NodeStatus['links'][0]) => Content} */
+/** @type {(node: NodeStatus, link: PeerLink) => Content} */
 function behind(node, link) {
   const blocks = number(blocksBehind(node, link));
   return isLagging(node, link) ? badge('warn', blocks) : blocks;

@@ -6,7 +6,9 @@ use std::time::Duration;
 
 use anyhow::Result;
 use dgt_client::Client;
-use dgt_client::api::{Abstention, LastFailure, Network, NodeState, PeerLink, ProcessorFamily, Status};
+use dgt_client::api::{
+    Abstention, LastFailure, Network, NodeState, PeerLink, ProcessorFamily, Saturation, Status,
+};
 use serde_json::Value;
 
 use crate::client::{Connection, typed};
@@ -122,6 +124,14 @@ pub(super) fn why_not_voting(abstention: Option<Abstention>) -> &'static str {
     }
 }
 
+pub(super) fn saturated(Saturation { unsent_bytes, waited_ms }: Saturation) -> String {
+    format!(
+        "saturated: {} KiB have waited for up to {} s",
+        unsent_bytes.0.div_ceil(1 << 10),
+        waited_ms / 1000
+    )
+}
+
 /// The name of each validator, by validator id.
 fn names(network: Network) -> BTreeMap<String, String> {
     let validators = network.children.into_values().flat_map(|cluster| cluster.children.into_values());
@@ -138,11 +148,12 @@ fn add_name(place: &mut String, names: &BTreeMap<String, String>) {
 fn row(link: &PeerLink) -> Row {
     let state = if link.is_up { "up" } else { "down" };
     let why = match link.is_voting {
-        Some(false) => &format!("it does not vote: {}", why_not_voting(link.why_not_voting)),
-        Some(true) | None => link.trouble.as_deref().unwrap_or_default(),
+        Some(false) => Some(format!("it does not vote: {}", why_not_voting(link.why_not_voting))),
+        Some(true) | None => link.trouble.clone(),
     };
+    let why = Vec::from_iter(why.into_iter().chain(link.saturation.map(saturated))).join("; ");
     let version = link.version.as_deref().unwrap_or("unknown");
-    [link.validator.as_str(), &link.endpoint, version, state, why].iter().map(Cell::shown).collect()
+    [link.validator.as_str(), &link.endpoint, version, state, &why].iter().map(Cell::shown).collect()
 }
 
 /// The state of a node whose component port is open, with families that differ from an idle one in the given fields.

@@ -89,6 +89,8 @@ impl ValidatorStatus {
             why_not_voting: voters.and_then(|voters| voters.abstention(link.peer)),
             trouble: link.trouble.map(|trouble| trouble.to_string()),
             vitals: link.vitals,
+            unsent_bytes: link.unsent.bytes as u64,
+            waited_ms: link.unsent.waited.as_millis().try_into().unwrap_or(u64::MAX),
         };
         self.context.links.states().into_iter().map(link).collect()
     }

@@ -4,12 +4,15 @@
 use std::time::{Duration, Instant};
 
 use serde_json::json;
+use tests::client::Client;
 use tests::money::{Payer, batches, emission, pay, payout};
 use tests::random::Random;
 use tests::testnet::Testnet;
+use tests::wait::until;
 use tests::workspace;
 
 use crate::dashboard::browser::Browser;
+use crate::dashboard::proxy::{Proxy, Reply};
 
 const NAMES: [&str; 4] = ["north", "east", "south", "west"];
 
@@ -62,4 +65,22 @@ fn the_first_screen_has_the_state_the_validators_and_the_chart() {
     network.stop(3);
     browser.see("west (place c1-4) unknown unknown unknown c1");
     browser.screenshots("first-screen-down");
+    see_a_saturation_come_and_go(&mut browser, network.client(0));
+}
+
+/// A proxy adds it to the node's status. The topic `monitoring` saturates a real link.
+fn see_a_saturation_come_and_go(browser: &mut Browser, client: &Client) {
+    let proxy = Proxy::to(client.url());
+    browser.open(&proxy.url);
+    proxy.answer("/live", Reply::Events);
+    browser.chromium.call("Page.reload", &json!({}));
+    until("the page's stream", || proxy.streams.lock().len(), |count| *count > 0);
+    let mut status = client.status();
+    status["links"][0]["saturation"] = json!({"unsent_bytes": "2621440", "waited_ms": 3_200});
+    proxy.send("status", &json!({"node": status}));
+    browser.see("Saturated link to east.");
+    browser.see("saturated 2.5 MiB unsent for up to 3.2 sec");
+    browser.screenshots("first-screen-saturated");
+    proxy.send("status", &json!({"node": client.status()}));
+    browser.until("/No link to west/.test(probe.text()) && !/saturated/i.test(probe.text())");
 }

@@ -2,6 +2,7 @@
 //! have the correct values.
 
 mod promql;
+mod saturation;
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;

@@ -90,6 +90,9 @@ fn without_clocks(mut status: NodeStatus) -> NodeStatus {
     for vitals in status.links.iter_mut().filter_map(|link| link.vitals.as_mut()) {
         (vitals.uptime_seconds, vitals.disk_free_bytes) = (0, None);
     }
+    for link in status.links.iter_mut().filter(|link| link.saturation().is_none()) {
+        (link.unsent_bytes, link.waited_ms) = (0, 0);
+    }
     NodeStatus { time_ms: 0, pool_oldest_ms: None, ..status }
 }
 

@@ -15,7 +15,7 @@ use txfamilies::topology::Membership;
 use super::machine::{CLOCK_FIX, CLOCK_MS, chain_ahead};
 use super::report::Finding;
 use crate::client::Connection;
-use crate::node_status::why_not_voting;
+use crate::node_status::{saturated, why_not_voting};
 use crate::setting_slips::{WITHOUT_EFFECT, without_effect};
 use dgt::clock::wall_ms;
 use dgt::home::names::with_place;
@@ -190,6 +190,11 @@ fn links(links: &[PeerLink]) -> Vec<Finding> {
             let what =
                 format!("{} can connect to this node, but not the reverse: {trouble}", validator(link));
             findings.push(Finding::warning(what, "correct network.peers"));
+        }
+        if let Some(saturation) = link.saturation {
+            let what = format!("the link to {} is {}", validator(link), saturated(saturation));
+            let fix = "wait if an import is running; otherwise see docs/operate/troubleshooting.md, Saturated links";
+            findings.push(Finding::warning(what, fix));
         }
     }
     let told = |link: &PeerLink| Some((validator(link), link.clock_offset_ms?));
