@@ -4,12 +4,14 @@ use std::borrow::Cow;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::str::FromStr;
+use std::time::Duration;
 
 use axum::body::{Body, HttpBody as _};
 use axum::extract::Request;
 use axum::http::HeaderMap;
 use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use bytes::{Bytes, BytesMut};
+use dgt_api_types::transfer::extended;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, timeout_at};
 
@@ -30,7 +32,7 @@ pub(crate) fn has_content_type(headers: &HeaderMap, wanted: &str) -> bool {
 }
 
 /// # Errors
-/// `BodyTooLarge` if the body is too large, `BodyIncomplete` if it does not arrive in time, `Busy` if no memory becomes
+/// `BodyTooLarge` if the body is too large, `BodyIncomplete` if it arrives too slowly, `Busy` if no memory becomes
 /// free before the timeout.
 pub(crate) async fn read(shared: &ApiContext, headers: &HeaderMap, body: Body) -> ApiResult<HeldBody> {
     read_up_to(shared, headers, body, usize::MAX).await
@@ -48,11 +50,11 @@ pub(crate) async fn read_up_to(
     if declared.is_some_and(|bytes| bytes > limit) {
         return Err(ApiError::limit(ErrorKind::BodyTooLarge, limit));
     }
-    let deadline = Instant::now() + shared.limits.body_timeout;
+    let patience = shared.limits.body_timeout;
+    let deadline = Instant::now() + patience;
     let memory = timeout_at(deadline, shared.reserve_body(declared.unwrap_or(limit))).await;
     let memory = memory.map_err(|_elapsed| ErrorKind::Busy)??;
-    let bytes = timeout_at(deadline, collect(body, declared.unwrap_or(0), limit)).await;
-    let bytes = bytes.map_err(|_elapsed| ErrorKind::BodyIncomplete)??;
+    let bytes = collect(body, declared.unwrap_or(0), limit, (deadline, patience)).await?;
     Ok(HeldBody { bytes, _memory: memory })
 }
 
@@ -79,30 +81,64 @@ pub(crate) async fn read_ids<T: FromStr>(
     Ok((Call::of(&parts), parse_ids(texts.iter().map(AsRef::as_ref), &shared.limits)?))
 }
 
-async fn collect(mut body: Body, expected: usize, limit: usize) -> ApiResult<Bytes> {
+async fn collect(
+    mut body: Body,
+    expected: usize,
+    limit: usize,
+    (mut deadline, patience): (Instant, Duration),
+) -> ApiResult<Bytes> {
     let mut bytes = BytesMut::with_capacity(expected);
-    while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await {
+    while let Some(frame) = timeout_at(deadline, poll_fn(|context| Pin::new(&mut body).poll_frame(context)))
+        .await
+        .map_err(|_elapsed| ErrorKind::BodyIncomplete)?
+    {
         let frame = frame.map_err(|_disconnected| ErrorKind::BodyIncomplete)?;
         let Ok(chunk) = frame.into_data() else { continue };
         if chunk.len() > limit - bytes.len() {
             return Err(ApiError::limit(ErrorKind::BodyTooLarge, limit));
         }
         bytes.extend_from_slice(&chunk);
+        deadline = extended(deadline.into(), chunk.len(), patience, Instant::now().into()).into();
     }
     Ok(bytes.freeze())
 }
 
 #[cfg(test)]
 mod tests {
-    use axum::body::Body;
+    use std::convert::Infallible;
 
-    use super::collect;
+    use axum::body::Body;
+    use futures_util::{StreamExt as _, stream};
+
+    use super::{Duration, Instant, collect};
     use crate::error::ErrorKind;
 
     #[tokio::test]
+    async fn a_body_has_time_while_it_arrives_at_the_least_rate() {
+        let patience = Duration::from_millis(500);
+        let collected = async |piece_bytes: usize| {
+            let pieces = stream::iter(0..20).then(move |_| async move {
+                tokio::time::sleep(patience / 10).await;
+                Ok::<_, Infallible>(vec![0; piece_bytes])
+            });
+            let collected =
+                collect(Body::from_stream(pieces), 0, usize::MAX, (Instant::now() + patience, patience));
+            collected.await.map(|bytes| bytes.len()).map_err(|error| error.kind)
+        };
+        assert_eq!(
+            tokio::join!(collected(50_000), collected(10)),
+            (Ok(1_000_000), Err(ErrorKind::BodyIncomplete))
+        );
+    }
+
+    #[tokio::test]
     async fn a_body_may_be_as_large_as_the_limit_but_not_larger() {
-        assert_eq!(collect(Body::from("12345"), 0, 5).await.unwrap(), "12345");
-        assert_eq!(collect(Body::from("123456"), 0, 5).await.unwrap_err().kind, ErrorKind::BodyTooLarge);
-        assert_eq!(collect(Body::empty(), 0, 0).await.unwrap(), "");
+        let time = (Instant::now() + Duration::from_secs(60), Duration::ZERO);
+        assert_eq!(collect(Body::from("12345"), 0, 5, time).await.unwrap(), "12345");
+        assert_eq!(
+            collect(Body::from("123456"), 0, 5, time).await.unwrap_err().kind,
+            ErrorKind::BodyTooLarge
+        );
+        assert_eq!(collect(Body::empty(), 0, 0, time).await.unwrap(), "");
     }
 }

@@ -16,7 +16,7 @@ pub struct ApiLimits {
     /// The memory budget for large responses that clients have not read yet. When it is used up, any request that
     /// produces a large response is refused.
     pub answers_bytes: usize,
-    /// How long a request body may take to arrive.
+    /// How far a request body may fall behind a rate of 32 KiB/s.
     pub body_timeout: Duration,
     /// The maximum number of batches in a submitted list.
     pub batches_per_list: usize,

@@ -6,8 +6,9 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use dgt_api_types::transfer::extended;
 use futures_util::task::AtomicWaker;
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -141,6 +142,18 @@ impl ClientSocket {
         Self { stream, reading, writing, lingering: None, closing, _slot: slot }
     }
 
+    fn after_write(
+        &mut self,
+        context: &mut Context<'_>,
+        outcome: Poll<io::Result<usize>>,
+    ) -> Poll<io::Result<usize>> {
+        // A client also sends nothing while it reads a long response.
+        if let (Awaited::Body, Poll::Ready(Ok(bytes))) = (self.reading.awaited, &outcome) {
+            self.reading.patience.extend(*bytes);
+        }
+        self.writing.limit(context, outcome)
+    }
+
     /// Discards further input until the client closes the connection or a timer expires.
     fn poll_linger(&mut self, context: &mut Context<'_>) -> Poll<()> {
         let begin = || (Patience::new(LINGER), Patience::new(SILENCE));
@@ -230,6 +243,13 @@ impl Patience {
         Self { timeout, timer: None }
     }
 
+    fn extend(&mut self, bytes: usize) {
+        if let Some(timer) = &mut self.timer {
+            let deadline = extended(timer.deadline().into(), bytes, self.timeout, Instant::now());
+            timer.as_mut().reset(deadline.into());
+        }
+    }
+
     /// Returns the operation's outcome, or an error if it has been pending for too long.
     fn limit<T>(&mut self, context: &mut Context<'_>, outcome: Poll<io::Result<T>>) -> Poll<io::Result<T>> {
         if outcome.is_ready() {
@@ -262,7 +282,7 @@ impl AsyncWrite for ClientSocket {
     ) -> Poll<io::Result<usize>> {
         self.reading.turns.unless_cut()?;
         let outcome = Pin::new(&mut self.stream).poll_write(context, bytes);
-        self.writing.limit(context, outcome)
+        self.after_write(context, outcome)
     }
 
     fn poll_write_vectored(
@@ -272,7 +292,7 @@ impl AsyncWrite for ClientSocket {
     ) -> Poll<io::Result<usize>> {
         self.reading.turns.unless_cut()?;
         let outcome = Pin::new(&mut self.stream).poll_write_vectored(context, slices);
-        self.writing.limit(context, outcome)
+        self.after_write(context, outcome)
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -295,5 +315,44 @@ impl AsyncWrite for ClientSocket {
             ready!(self.poll_linger(context));
         }
         Poll::Ready(Ok(()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+    use tokio::net::TcpListener;
+    use tokio::sync::Semaphore;
+
+    use super::*;
+
+    /// Whether the client may stay silent during a response that takes twice as long as the limit.
+    async fn outlasts_its_limit(piece_bytes: usize) -> bool {
+        let limit = Duration::from_millis(500);
+        let limits = ApiLimits { body_timeout: limit, wait_max: Duration::ZERO, ..ApiLimits::default() };
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let mut client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        tokio::spawn(async move { tokio::io::copy(&mut client, &mut tokio::io::sink()).await });
+        let (turns, slot) =
+            (RequestCounter::default(), Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap());
+        let _request = turns.begin();
+        let socket =
+            ClientSocket::new(listener.accept().await.unwrap().0, turns, &limits, Closing::new().1, slot);
+        let (mut reader, mut writer) = tokio::io::split(socket);
+        let respond = async {
+            for _ in 0..20 {
+                writer.write_all(&vec![0; piece_bytes]).await.unwrap();
+                sleep(limit / 10).await;
+            }
+        };
+        tokio::select! {
+            () = respond => true,
+            _ = reader.read_u8() => false,
+        }
+    }
+
+    #[tokio::test]
+    async fn a_response_has_time_while_it_is_read_at_the_least_rate() {
+        assert_eq!(tokio::join!(outlasts_its_limit(50_000), outlasts_its_limit(10)), (true, false));
     }
 }

@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use api::service::ClientService;
@@ -17,6 +18,8 @@ use crate::tls::PortsTls;
 
 /// Maximum number of concurrent connections to the admin port.
 const ADMIN_CONNECTIONS: usize = 32;
+/// How long an operator's command may wait for its answer. A backup is cancelled when its connection is closed.
+const ADMIN_WAIT: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// The listen backlog.
 const ACCEPT_QUEUE: i32 = 4_096;
 
@@ -72,7 +75,8 @@ impl Servers {
         });
         let router = api::audited(router, AuditedPort::Rest, audit.clone());
         let admin_router = api::audited(admin_router, AuditedPort::Admin, audit);
-        let admin_limits = ApiLimits { connections: ADMIN_CONNECTIONS, ..ApiLimits::default() };
+        let admin_limits =
+            ApiLimits { connections: ADMIN_CONNECTIONS, wait_max: ADMIN_WAIT, ..ApiLimits::default() };
         let [api_tls, admin_tls] = [tls.api, tls.admin].map(|port| port.map(|port| port.served));
         let serving = async {
             tokio::try_join!(

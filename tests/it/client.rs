@@ -1,5 +1,6 @@
 //! The library `dgt-client` and its examples, against real nodes.
 
+use std::io::Write as _;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use dgt_client::{Client, Error, Request, Subscription};
 use ledger_types::proto::client as proto;
 use ledger_types::{BatchId, BlockId, NetworkId};
 use serde_json::json;
-use tests::front::{response, response_with, serve};
+use tests::front::{response, response_with, serve, serve_at};
 use tests::load::{alice, fresh, inc, set};
 use tests::node::Home;
 use tests::testnet::{Testnet, free_ports};
@@ -273,6 +274,36 @@ fn writes_reads_and_subscriptions_go_on_at_another_node() {
     assert_eq!(reader.url(), network.client(1).url());
     let head = reader.head().unwrap().block_num.0;
     assert_eq!(heights(&mut events, head), Vec::from_iter(2..=head));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_request_has_time_while_its_bytes_move_at_the_least_rate() {
+    const LIMIT: Duration = Duration::from_secs(1);
+    // The path is the size of each of the answer's twenty pieces. A body is answered only after twice the limit.
+    let url = serve_at("127.0.0.1:0", |request, mut client| {
+        let piece = vec![0; request.target()[1..].parse().unwrap()];
+        std::thread::sleep(if request.body.is_empty() { Duration::ZERO } else { 2 * LIMIT });
+        write!(client, "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n", 20 * piece.len())?;
+        (0..20).try_for_each(|_| client.write_all(&piece).map(|()| std::thread::sleep(LIMIT / 10)))
+    });
+    let [paced, fixed] = [dgt_client::Builder::stall_timeout, dgt_client::Builder::timeout]
+        .map(|limit| limit(Client::builder(&url), LIMIT).build().unwrap());
+    let post = |bytes| Request::new(dgt_client::Method::POST, "/0").body(vec![0; bytes]);
+    std::thread::scope(|scope| {
+        for (client, request, is_in_time) in [
+            (&paced, Request::get("/32768"), true),
+            (&paced, Request::get("/100"), false),
+            (&fixed, Request::get("/32768"), false),
+            (&paced, post(1 << 20), true),
+            (&paced, post(100), false),
+        ] {
+            scope.spawn(move || {
+                let answer = client.send(&request).map(drop);
+                assert_eq!(answer.is_ok(), is_in_time, "{request:?}: {answer:?}");
+            });
+        }
+    });
 }
 
 mod long {

@@ -55,6 +55,7 @@ impl Client {
     pub fn builder(url: &str) -> Builder {
         let rules = Rules {
             timeout: Duration::from_secs(30),
+            is_paced: true,
             connect_timeout: None,
             silence: None,
             response_bytes: 64 << 20,
@@ -205,9 +206,17 @@ impl Builder {
         Self { on_retry: Some(Arc::new(hook)), ..self }
     }
 
-    /// Limits a whole request, not counting the time that it asks the node to wait. The default is 30 s.
+    /// Limits a whole request, not counting the time that it asks the node to wait. It replaces the
+    /// [`stall_timeout`](Self::stall_timeout), so a large request may never get through a slow link.
     pub fn timeout(mut self, limit: Duration) -> Self {
-        self.rules.timeout = limit;
+        (self.rules.timeout, self.rules.is_paced) = (limit, false);
+        self
+    }
+
+    /// Like [`timeout`](Self::timeout), but each 32 KiB of the request add a second. So do those of the response, up to
+    /// `limit` from their arrival. The default is 30 s.
+    pub fn stall_timeout(mut self, limit: Duration) -> Self {
+        (self.rules.timeout, self.rules.is_paced) = (limit, true);
         self
     }
 

@@ -2,9 +2,10 @@
 
 use std::fmt;
 use std::str::FromStr;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use dgt_api_types::ErrorKind;
+use dgt_api_types::transfer::time_for;
 use ureq::config::RedirectAuthHeaders;
 use ureq::http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
 use ureq::http::{self, Method};
@@ -13,6 +14,7 @@ use ureq::{Agent, AsSendBody, Body};
 use crate::credentials::Credentials;
 use crate::error::{Error, Result, TransportError};
 use crate::request::{Request, Response, TimeLimit};
+use crate::transport::paced::{self, Pace};
 use crate::transport::{self, Proxies, pinned};
 use crate::url::{base, check, has_token, is_own_machine, parsed, without_password};
 
@@ -31,6 +33,8 @@ fn finite(limit: Option<Duration>) -> Option<Duration> {
 #[derive(Clone)]
 pub(crate) struct Rules {
     pub(crate) timeout: Duration,
+    /// Whether the timeout is a stall timeout.
+    pub(crate) is_paced: bool,
     pub(crate) connect_timeout: Option<Duration>,
     pub(crate) silence: Option<Duration>,
     pub(crate) response_bytes: u64,
@@ -39,6 +43,26 @@ pub(crate) struct Rules {
     pub(crate) verifies_certificate: bool,
     pub(crate) token: Option<String>,
     pub(crate) credentials: Credentials,
+}
+
+impl Rules {
+    /// The limit on the whole request, and the one that its answer extends.
+    fn time_of(&self, request: &Request) -> (Option<Duration>, Option<Pace>) {
+        let (wait, most) = match request.time {
+            TimeLimit::After(wait) => (wait, None),
+            TimeLimit::AtMost(most) => (Duration::ZERO, Some(most)),
+            TimeLimit::Exactly(limit) => return (limit, None),
+        };
+        let time = self.timeout.saturating_add(wait);
+        if !self.is_paced {
+            return (most.or(Some(time)), None);
+        }
+        // The body earns its time in advance. Buffers take it at once, and a replica answers only after passing it on.
+        let time = time.saturating_add(time_for(request.body.len() as u64));
+        let pace =
+            finite(Some(time)).map(|time| Pace { deadline: Instant::now() + time, patience: self.timeout });
+        (most.or(Some(time.saturating_add(time_for(self.response_bytes)))), pace)
+    }
 }
 
 #[derive(Clone)]
@@ -79,10 +103,8 @@ impl Node {
         if rules.token.is_some() || url != whole {
             rules.credentials = Credentials::default();
         }
-        let mut config = transport::config(&whole)
-            .timeout_resolve(finite(rules.silence))
-            .timeout_connect(finite(rules.connect_timeout.or(Some(rules.timeout))))
-            .timeout_per_write(finite(rules.silence));
+        let mut config =
+            transport::config(&whole).timeout_connect(finite(rules.connect_timeout.or(Some(rules.timeout))));
         if has_token {
             config = config.redirect_auth_headers(RedirectAuthHeaders::Never);
         }
@@ -144,14 +166,15 @@ impl Node {
             head = head.header(AUTHORIZATION, format!("Bearer {token}"));
         }
         let is_read = request.method == Method::GET;
-        let time = match request.time {
-            TimeLimit::After(wait) => Some(self.rules.timeout.saturating_add(wait)),
-            TimeLimit::Exactly(limit) => limit,
-        };
+        let (time, pace) = self.rules.time_of(request);
+        let step = finite(self.rules.silence.or(pace.map(|pace| pace.patience)));
+        paced::set(pace);
         let mut configured = self
             .agent
             .configure_request(head.body(body)?)
             .timeout_global(finite(time))
+            .timeout_resolve(step)
+            .timeout_per_write(step)
             .timeout_per_read(finite(silence))
             .max_redirects(if is_read && self.rules.follows_redirects { REDIRECTS } else { 0 });
         if token.is_some() {

@@ -38,11 +38,13 @@ impl fmt::Debug for Request {
     }
 }
 
-/// How long a request may take as a whole.
+/// How long a request may take.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum TimeLimit {
     /// The client's timeout, after the node has waited this long.
     After(Duration),
+    /// The client's timeout, and this limit on the whole request.
+    AtMost(Duration),
     Exactly(Option<Duration>),
 }
 

@@ -9,7 +9,7 @@ use ureq::http::StatusCode;
 
 use crate::client::Client;
 use crate::error::Result;
-use crate::request::Request;
+use crate::request::{Request, TimeLimit};
 
 /// Consecutive final blocks with their receipts, in the encoding that a node reads. Nothing here is verified.
 pub struct Run {
@@ -23,11 +23,11 @@ pub struct Run {
 
 impl Client {
     /// Requests the run that starts at `height`, once, from the node in use. The node waits up to `wait` for that
-    /// block. `limit` is the timeout of the whole request.
+    /// block, which counts towards the client's timeout. `limit` is for the whole request.
     #[doc(hidden)]
     pub fn run(&self, height: u64, wait: Duration, limit: Duration) -> Result<Run> {
-        let request =
-            Request::get(format!("/runs/{height}")).query("wait", wait.as_secs()).timeout(Some(limit));
+        let mut request = Request::get(format!("/runs/{height}")).query("wait", wait.as_secs());
+        request.time = TimeLimit::AtMost(limit);
         let opened = self.node().open(&request, None)?;
         let head = opened.header(run_headers::HEIGHT).zip(opened.header(run_headers::HEAD));
         let behind = opened.header(run_headers::BEHIND_MS).map(Duration::from_millis);

@@ -2,6 +2,7 @@
 
 mod exempt;
 mod forward;
+pub(crate) mod paced;
 pub(crate) mod pinned;
 mod proxy;
 
@@ -17,6 +18,7 @@ use ureq::unversioned::transport::{Connector as _, RustlsConnector, TcpConnector
 use ureq::{Agent, Body, SendBody};
 
 use crate::url::{authorization, masked, parsed};
+use paced::PacedConnector;
 use pinned::{PinnedConnector, Pins};
 pub(crate) use proxy::Proxies;
 
@@ -34,7 +36,8 @@ static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
 /// mislead it. It checks all ports without a pin as `config` says.
 pub(crate) fn agent(config: Config, proxies: Proxies, pins: Option<Arc<dyn Pins>>) -> Agent {
     let plain = proxies.clone().chain(TcpConnector::default());
-    Agent::with_parts(config, plain.chain(PinnedConnector(pins)).chain(RustlsConnector::default()), proxies)
+    let secured = plain.chain(PinnedConnector(pins)).chain(RustlsConnector::default());
+    Agent::with_parts(config, secured.chain(PacedConnector), proxies)
 }
 
 /// The configuration for requests to the node at `url`, whose credentials it adds. HTTP error statuses are returned as

@@ -152,6 +152,30 @@ def test_answers_are_bounded_and_checked(proxy, closed_url):
             dgt.Client(proxy.url, timeout=timeout).state(address)
 
 
+def test_a_request_has_time_while_its_bytes_move(proxy, key, name):
+    def steady(request):
+        request.reply(200)
+        for _ in range(15):
+            request.wfile.write(b" " * 32_768)
+            time.sleep(0.1)
+        request.wfile.write(b"7")
+
+    def late(request):
+        time.sleep(1.5)
+        request.forward()
+
+    client = dgt.Client(proxy.url, timeout=1)
+    proxy.faults |= {"/steady": iter([steady]), "/batches": iter([late])}
+    assert client.get("/steady") == 7
+    payload, address = cbor2.dumps({"Verb": "set", "Name": name, "Value": 1}), intkey_address(name)
+    large = dgt.Transaction.sign(key, "intkey", "1.0", payload, inputs=[address] * 1000, outputs=[address] * 1000)
+    batch = dgt.Batch.sign(key, [large])
+    pending = b'{"data": [{"id": "%s", "status": "PENDING"}]}' % batch.id.encode()
+    proxy.faults["/batch_statuses"] = repeat(lambda it: it.reply(200, body=pending), 2)
+    client.submit(batch)
+    assert [it.command for it in proxy.requests].count("POST") == 1
+
+
 def test_a_password_is_sent_and_never_shown(proxy, closed_url):
     dgt.Client(proxy.url.replace("//", "//joe:open%20sesame@")).network_id()
     assert proxy.requests[0].headers["Authorization"] == "Basic am9lOm9wZW4gc2VzYW1l"

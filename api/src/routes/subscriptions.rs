@@ -178,7 +178,9 @@ impl Subscriber {
     }
 
     async fn send(&mut self, message: Message) -> Result<(), Gone> {
-        match timeout(self.shared.limits.write_timeout, self.socket.send(message)).await {
+        let bytes = if let Message::Text(text) = &message { text.len() } else { 0 };
+        let patience = self.shared.limits.write_timeout + dgt_api_types::transfer::time_for(bytes as u64);
+        match timeout(patience, self.socket.send(message)).await {
             Ok(Ok(())) => Ok(()),
             Ok(Err(_)) | Err(_) => Err(Gone),
         }

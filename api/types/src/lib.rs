@@ -24,6 +24,8 @@ mod snapshot;
 mod status;
 mod streams;
 mod time;
+#[doc(hidden)]
+pub mod transfer;
 
 pub use activity::{Interval, LiveBlocks, Percentiles, Speed, TimedVertex, View, ViewOutcome};
 pub use admin::{
@@ -63,7 +65,7 @@ pub use simulation::{SimulatedRejection, Simulation, SimulationRequest};
 pub use snapshot::Snapshot;
 pub use status::{
     Abstention, CatchingUp, FollowedSource, Following, Health, NetworkState, NodeRole, NodeState, Offender,
-    Peer, PeerLink, Status, Transition, TransitionStage, VotingState,
+    Peer, PeerLink, Saturation, Status, Transition, TransitionStage, VotingState,
 };
 pub use streams::{BlockCommit, DeltaChange, StateDelta, SubscriptionMessage, SubscriptionRequest};
 pub use time::{chain_time_ms, time_ahead_ms};

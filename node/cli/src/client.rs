@@ -23,7 +23,7 @@ use dgt::home::Home;
 const DEFAULT_URL: &str = Port::Rest.default_url();
 /// Lifts the limit of [`Client::now_ms`].
 const TRUST_VARIABLE: &str = "DGT_TRUST_CHAIN_TIME";
-/// The request timeout. If a request asks the node to wait, the waiting time is added to this timeout.
+/// The request timeout. The time that a request asks the node to wait is added to it, and the time that its bytes earn.
 pub(super) const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The chain's time as the node first told it. A node that was asked again could make one of two signed times later.
@@ -133,7 +133,7 @@ impl Connection {
 
     pub(super) fn builder(&self) -> Result<Builder> {
         let credentials = self.credentials.clone().unwrap_or_else(credentials::all);
-        Ok(Client::builder(&self.url()?).timeout(PATIENCE).credentials(credentials))
+        Ok(Client::builder(&self.url()?).stall_timeout(PATIENCE).credentials(credentials))
     }
 
     pub(super) fn client(&self) -> Result<Client> {

@@ -117,7 +117,7 @@ pub const KEYS: &[SettingKey] = &[
     ),
     SettingKey::number(
         "api.limits.body_timeout_ms",
-        "How long a request body may take to arrive.",
+        "How long a request body may pause, or how far it may fall behind a rate of 32 KiB/s.",
         1..=HOUR_MS,
         |it| Field::Millis(&mut it.limits.body_timeout),
     ),

@@ -106,12 +106,15 @@ class Client:
         path, content = post_of(batch)
         attempts = 0
         refusal: NodeError | None = None
+        # The nodes that have the batch. Posting it again would only fill a slow link.
+        takers: set[Node] = set()
 
         def attempt(node: Node, deadline: Deadline) -> None:
             nonlocal attempts, refusal
             attempts += 1
             try:
-                node.ask(deadline, path, {}, ("application/octet-stream", content))
+                if node not in takers:
+                    node.ask(deadline, path, {}, ("application/octet-stream", content))
             except NodeError as error:
                 # After an earlier post, or from a proxy, a refusal does not show that no node has the batch.
                 if attempts == 1 and error.code is not None:
@@ -122,10 +125,16 @@ class Client:
                 with suppress(Passing, Error):
                     return self._decision(node, deadline, batch.id, wait=0)
                 raise
-            return self._decision(node, deadline, batch.id)
+            takers.discard(node)
+            try:
+                return self._decision(node, deadline, batch.id)
+            except Passing as failure:
+                if str(failure).startswith("PENDING"):
+                    takers.add(node)
+                raise
 
         try:
-            self._nodes.run(attempt)
+            self._nodes.run(attempt, sent=len(content))
         except Error as error:
             if isinstance(error, Rejected) or error is refusal:
                 raise

@@ -22,12 +22,16 @@ class Failover:
         self._current = 0
         self._networks: dict[Node, str] = {}
 
-    def run(self, attempt: Callable[[Node, Deadline], T], behind: Collection[int] = (), is_slow: bool = False) -> T:
+    def run(
+        self, attempt: Callable[[Node, Deadline], T], behind: Collection[int] = (), is_slow: bool = False, sent: int = 0
+    ) -> T:
         """Repeats `attempt` while it raises `Passing`, or an error whose code says that its node is `behind`.
 
         An attempt gets a share of the time, so that a silent node leaves some for the others, unless it `is_slow`.
+        The time for `sent` bytes is added once.
         """
         deadline = Deadline(self.timeout)
+        deadline.count_sent(sent)
         share = self.timeout if is_slow else self.timeout / min(len(self.nodes), 3)
         # When each node may be asked next. Among equals, the first in this order is chosen.
         ready = dict.fromkeys([*self.nodes[self._current :], *self.nodes[: self._current]], 0.0)

@@ -21,6 +21,8 @@ from ._proxy import basic, proxy_for
 _LARGEST_ANSWER = 256 << 20
 _LARGEST_ERROR = 64 << 10
 _CONNECT_SECONDS = 5.0
+# In bytes per second. A transfer that keeps to it never runs out of time.
+_LEAST_RATE = 32 << 10
 _PASSING_STATUSES = (408, 429, 500, 502, 503, 504)
 _TOKEN = re.compile(r"[A-Za-z0-9._~+/=-]+")
 _TOKEN_IN_URL = re.compile(r"(dgt_[0-9a-f]{64}|eyJ[\w-]+\.[\w-]+\.[\w-]+)[:@]")
@@ -43,8 +45,17 @@ class Deadline:
         self.reset(seconds)
 
     def reset(self, seconds: float) -> None:
-        self._end = time.monotonic() + seconds
+        self._end, self._seconds = time.monotonic() + seconds, seconds
         self.received = 0
+
+    def count_sent(self, count: int) -> None:
+        """Adds the time in advance: buffers take a body at once, and a replica answers only after passing it on."""
+        self._end += count / _LEAST_RATE
+
+    def count_received(self, count: int) -> None:
+        """Adds time, but a fast beginning does not pay for a long silence."""
+        self.received += count
+        self._end += min(count / _LEAST_RATE, max(self._seconds - self.left(), 0.0))
 
     def left(self) -> float:
         # To a socket, a timeout of 0 means something else.
@@ -71,7 +82,7 @@ class _TimedSocket(io.RawIOBase):
             raise TimeoutError("timed out")
         self._socket.settimeout(self._deadline.left())
         count = self._socket.recv_into(buffer)
-        self._deadline.received += count
+        self._deadline.count_received(count)
         if self._deadline.received > _LARGEST_ANSWER:
             raise BadAnswer(f"the node's answer is larger than {_LARGEST_ANSWER >> 20} MiB")
         return count
@@ -152,6 +163,7 @@ class Node:
         try:
             self._connect(connection)
             connected = cast(socket.socket, connection.sock)
+            deadline.count_sent(len(body or b""))
             connected.settimeout(deadline.left())
             try:
                 connection.request("GET" if body is None else "POST", target, body, headers)
