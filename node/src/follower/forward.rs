@@ -120,7 +120,7 @@ impl Forwarder {
         });
         posting.map_err(failed)?;
         answered.await.map_err(failed)??;
-        ids.into_iter().try_for_each(|id| self.pending.add(id, since_height)).map_err(failed)
+        ids.into_iter().try_for_each(|id| self.pending.add(id, since_height, size.into())).map_err(failed)
     }
 }
 

@@ -1,7 +1,7 @@
 //! A source that fetches runs from the validators over peer links. It is used by nodes that are not in the committee
 //! (SPEC 3.16 E8).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
@@ -15,12 +15,15 @@ use parking_lot::{Condvar, Mutex};
 
 use crate::network::{Links, StreamKind};
 
-/// How long a validator may take to answer.
-const ANSWER: Duration = Duration::from_secs(10);
+/// How long a validator may send nothing of its answer.
+const SILENCE: Duration = Duration::from_secs(10);
+/// The next validator is asked after this long, or twice the time of the last run, even while an answer is arriving. A
+/// faulty one could send slowly on purpose.
+const LONGEST: Duration = Duration::from_secs(60);
 /// How often a waiting request checks that its link is still up.
 const LINK_CHECK: Duration = Duration::from_millis(100);
-/// How long a validator stays at the back of the queue after it fails to answer.
-const PENALTY: Duration = Duration::from_secs(60);
+/// A validator stays at the back of the queue for this many times as long as it has kept a request waiting.
+const PENALTY: u32 = 6;
 
 /// Unsigned frames on the consensus stream. Their first byte is a tag. A consensus message begins with a version byte
 /// instead, and every tag is greater than any version, so the two cannot be confused.
@@ -79,6 +82,11 @@ pub(crate) struct LinkedSource {
 #[derive(Default)]
 struct LinkedState {
     awaited: Option<NetKey>,
+    from_height: u64,
+    /// The validators that owe the run from that height. A late run is as good as any, so a slow link loses nothing.
+    asked: BTreeSet<NetKey>,
+    /// How long the last run took.
+    took: Duration,
     answer: Option<LinkAnswer>,
     /// For each validator, the time at which it was last asked, plus any penalty delay. The validator with the earliest
     /// time is asked next.
@@ -92,10 +100,17 @@ impl LinkedSource {
         Self { links, state: Mutex::default(), answered: Condvar::new() }
     }
 
-    /// Passes an answer to the waiting request. Unsolicited answers are ignored.
+    /// Keeps an answer for the request. Unsolicited answers are ignored.
     pub(crate) fn deliver(&self, from: NetKey, answer: LinkAnswer) {
         let mut state = self.state.lock();
-        if state.awaited.take_if(|awaited| *awaited == from).is_some() {
+        let is_wanted = match &answer {
+            LinkAnswer::Run(run) => {
+                let is_stale = run.headers.first().is_some_and(|first| first.height < state.from_height);
+                !is_stale && state.asked.remove(&from)
+            }
+            LinkAnswer::NoRun { .. } => state.awaited == Some(from) && state.asked.remove(&from),
+        };
+        if is_wanted && !matches!(state.answer, Some(LinkAnswer::Run(_))) {
             state.answer = Some(answer);
             self.answered.notify_one();
         }
@@ -113,24 +128,76 @@ impl LinkedSource {
     /// Requests a run from the next validator in turn. Returns `None` if no link is up, or if the link goes down before
     /// the answer arrives.
     pub(super) fn ask(&self, from_height: u64) -> Result<Option<LinkAnswer>> {
+        self.ask_within(from_height, SILENCE, LONGEST, |key| self.links.is_receiving_blocks(key))
+    }
+
+    fn ask_within(
+        &self,
+        from_height: u64,
+        silence: Duration,
+        longest: Duration,
+        is_arriving: impl Fn(&NetKey) -> bool,
+    ) -> Result<Option<LinkAnswer>> {
         let mut state = self.state.lock();
-        let next = self.links.reachable().into_iter().min_by_key(|(id, _)| state.turns.get(id).copied());
-        let Some((id, key)) = next else { return Ok(None) };
-        let began = Instant::now();
-        state.turns.insert(id, began);
-        state.awaited = Some(key);
-        state.answer = None;
-        FollowerFrame::Fetch { from_height }.send(&self.links, &key);
-        while state.answer.is_none() && self.links.is_up(&key) {
-            if began.elapsed() > ANSWER {
-                state.turns.insert(id, began + PENALTY);
-                bail!("{} did not answer", self.links.name(&key));
-            }
-            self.answered.wait_for(&mut state, LINK_CHECK);
+        if state.from_height != from_height {
+            (state.from_height, state.asked, state.answer) = (from_height, BTreeSet::new(), None);
         }
-        if let Some(LinkAnswer::NoRun { head_height }) = state.answer {
-            state.heights.insert(id, head_height);
+        if let Some(late @ LinkAnswer::Run(_)) = state.answer.take() {
+            return Ok(Some(late));
+        }
+        let turn = |(id, key): &(ValidatorId, NetKey)| (is_arriving(key), state.turns.get(id).copied());
+        let Some((id, key)) = self.links.reachable().into_iter().min_by_key(turn) else { return Ok(None) };
+        let began = Instant::now();
+        state.awaited = Some(key);
+        if state.asked.insert(key) || !is_arriving(&key) {
+            FollowerFrame::Fetch { from_height }.send(&self.links, &key);
+        }
+        let (mut heard, longest) = (began, longest.max(2 * state.took));
+        let is_late = |heard: Instant| heard.elapsed() > silence || began.elapsed() > longest;
+        while state.answer.is_none() && self.links.is_up(&key) && !is_late(heard) {
+            self.answered.wait_for(&mut state, LINK_CHECK);
+            heard = if is_arriving(&key) { Instant::now() } else { heard };
+        }
+        let took = began.elapsed();
+        state.turns.insert(id, if took > silence { began + PENALTY * took } else { began });
+        match state.answer {
+            Some(LinkAnswer::Run(_)) => state.took = took,
+            Some(LinkAnswer::NoRun { head_height }) => _ = state.heights.insert(id, head_height),
+            None if self.links.is_up(&key) => bail!("{} did not answer", self.links.name(&key)),
+            None => {}
         }
         Ok(state.answer.take())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::testing::validator;
+
+    const SHORT: Duration = Duration::from_millis(1);
+    const PEERS: [NetKey; 2] = [NetKey([0; 32]), NetKey([1; 32])];
+
+    fn run() -> LinkAnswer {
+        LinkAnswer::Run(Box::new(BlockRange { headers: Vec::new(), bodies: Vec::new(), certificate: None }))
+    }
+
+    #[test]
+    fn a_run_that_keeps_arriving_is_awaited_and_is_taken_even_if_it_is_late() {
+        let source = LinkedSource::new(Links::to([validator(1), validator(2)]));
+        let requests = || PEERS.map(|key| source.links.drain(&key, StreamKind::Consensus).len());
+        let began = Instant::now();
+        assert!(source.ask_within(7, LINK_CHECK, 3 * LINK_CHECK, |_| true).is_err());
+        assert!(began.elapsed() >= 3 * LINK_CHECK);
+        assert_eq!(requests(), [1, 0]);
+        for _ in 0..2 {
+            assert!(source.ask_within(7, SHORT, LONGEST, |key| *key == PEERS[0]).is_err());
+        }
+        assert_eq!(requests(), [0, 2], "a validator that is still sending is not asked again");
+
+        source.deliver(PEERS[0], run());
+        assert!(matches!(source.ask(7), Ok(Some(LinkAnswer::Run(_)))));
+        source.deliver(PEERS[1], run());
+        assert!(source.ask_within(8, SHORT, SHORT, |_| false).is_err(), "a second copy is not the next run");
     }
 }

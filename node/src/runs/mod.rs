@@ -19,6 +19,7 @@ mod server;
 mod source;
 #[cfg(test)]
 mod tests;
+mod time_limit;
 mod verify;
 
 pub use archive::Archive;

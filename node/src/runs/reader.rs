@@ -13,6 +13,7 @@ use super::format::EncodedRun;
 use super::linked::{LinkAnswer, LinkedSource};
 use super::remote::{BlockGone, LockedOut, RemoteNode, RunAnswer};
 use super::source::ChainSource;
+use super::time_limit::{Standby, TimeLimit};
 use super::verify::{Cursor, RunVerifier, VerifiedRun};
 use crate::reason::reason;
 
@@ -61,6 +62,7 @@ enum SourceHealth {
 struct TrackedSource {
     open: OpenSource,
     health: SourceHealth,
+    standby: Standby,
     next_request: Instant,
     /// The height up to which the source claims to have the checkpoint's chain. There is no limit once it has shown
     /// the checkpoint itself.
@@ -80,13 +82,13 @@ impl OpenSource {
     }
 
     /// If the source lacks the block above `height`, the parent that it claims for its next one.
-    fn end_of_gap(&mut self, lineage: &Lineage, height: u64) -> Option<Cursor> {
+    fn end_of_gap(&mut self, lineage: &Lineage, height: u64, limit: Option<Duration>) -> Option<Cursor> {
         let first = match self {
             Self::Node(node) => node.base().ok()?.checked_add(1)?,
             Self::Folder(folder) => folder.first_above(lineage, height).ok()??,
             Self::Links(_) => return None,
         };
-        let run = (first > height + 1).then(|| self.peek(lineage, first, Some(TURN)))?.ok()??;
+        let run = (first > height + 1).then(|| self.peek(lineage, first, limit))?.ok()??;
         Some(Cursor { height: first - 1, block: run.claimed_header(first).ok()??.parent })
     }
 
@@ -112,6 +114,7 @@ pub struct RunReader {
     sources: Vec<TrackedSource>,
     current: usize,
     turn_began: Instant,
+    time_limit: TimeLimit,
 }
 
 impl RunReader {
@@ -139,10 +142,23 @@ impl RunReader {
             ChainSource::Folder(path) => OpenSource::Folder(RunFolder::new(path.clone())),
         };
         let now = Instant::now();
-        let track =
-            |open| TrackedSource { open, health: SourceHealth::Untried, next_request: now, vetted_height: 0 };
+        let track = |open| TrackedSource {
+            open,
+            health: SourceHealth::Untried,
+            standby: Standby::default(),
+            next_request: now,
+            vetted_height: 0,
+        };
         let sources = sources.iter().map(open).chain(links.map(OpenSource::Links)).map(track).collect();
-        Ok(Self { verifier, cursor, checkpoint: None, sources, current: 0, turn_began: now })
+        Ok(Self {
+            verifier,
+            cursor,
+            checkpoint: None,
+            sources,
+            current: 0,
+            turn_began: now,
+            time_limit: TimeLimit::new(),
+        })
     }
 
     /// Makes the reader accept only a chain that contains this block.
@@ -178,7 +194,16 @@ impl RunReader {
         let began = Instant::now();
         let vetted = self.vet();
         let is_vetted = vetted.is_ok();
+        let asked = Instant::now();
         let result = vetted.and_then(|()| self.ask(wait)).and_then(|delivery| self.check(delivery));
+        match &result {
+            Ok(Delivery { run: Some(run), .. }) => {
+                self.sources[source].standby.note_run(run.bytes(), asked.elapsed().saturating_sub(wait));
+                self.time_limit.note_run(asked.elapsed());
+            }
+            Ok(delivery) => self.sources[source].standby.note_no_run(delivery.behind),
+            Err(_) => self.time_limit.note_failure(began.elapsed()),
+        }
         let lacks = SourceHealth::Lacks(self.cursor.height + 1);
         self.sources[source].health = match (&result, &self.sources[source].open) {
             (Ok(_), _) => SourceHealth::Working,
@@ -217,7 +242,7 @@ impl RunReader {
     /// Fails unless the current source claims to have the checkpoint's chain. The claim keeps the reader from copying
     /// the beginning of another branch, from which there would be no way back.
     fn vet(&mut self) -> Result<()> {
-        let limit = self.has_other_node(self.current).then_some(TURN);
+        let limit = self.limit();
         let is_below = self.lacked_checkpoint().is_some();
         let TrackedSource { open, vetted_height, .. } = &mut self.sources[self.current];
         let is_due = *vetted_height <= self.cursor.height
@@ -234,7 +259,7 @@ impl RunReader {
             Ok(Some(found)) => check_id(found, checkpoint)?,
             Ok(None) => {
                 if is_below {
-                    self.trace_back(checkpoint);
+                    self.trace_back(checkpoint, limit);
                 }
                 let is_vetted = self.sources[self.current].vetted_height > self.cursor.height;
                 ensure!(is_vetted, "it lacks the checkpoint, block {}", checkpoint.height);
@@ -247,27 +272,24 @@ impl RunReader {
 
     /// Vets sources that end below the checkpoint. One that has the checkpoint, but not the next block, names the block
     /// on which its own build. That block then serves as a checkpoint for the others, and so on.
-    fn trace_back(&mut self, checkpoint: Cursor) {
+    fn trace_back(&mut self, checkpoint: Cursor, limit: Option<Duration>) {
         let lineage = self.verifier.committee().lineage();
         let mut unvetted = Vec::from_iter(&mut self.sources);
         let mut marks = vec![checkpoint];
         while let Some(mark) = marks.pop() {
             let has_mark = |source: &mut &mut TrackedSource| {
-                source
-                    .open
-                    .claimed_id(lineage, mark.height, Some(TURN))
-                    .is_ok_and(|id| id == Some(mark.block))
+                source.open.claimed_id(lineage, mark.height, limit).is_ok_and(|id| id == Some(mark.block))
             };
             for source in unvetted.extract_if(.., has_mark) {
                 source.vetted_height = source.vetted_height.max(mark.height);
-                marks.extend(source.open.end_of_gap(lineage, self.cursor.height));
+                marks.extend(source.open.end_of_gap(lineage, self.cursor.height, limit));
             }
         }
     }
 
     fn ask(&mut self, wait: Duration) -> Result<Delivery> {
         let has_node = self.sources.iter().any(|source| matches!(source.open, OpenSource::Node(_)));
-        let limit = self.has_other_node(self.current).then_some(TURN);
+        let limit = self.limit();
         let lacked = self.lacked_checkpoint();
         let TrackedSource { open, health, .. } = &mut self.sources[self.current];
         match open {
@@ -302,11 +324,17 @@ impl RunReader {
         }
     }
 
-    /// Whether some other node can take over from the source at `index`. Nodes that have failed do not count. Neither
+    /// The limit on a whole request to the current source. A single source can hold up only itself.
+    fn limit(&self) -> Option<Duration> {
+        let others = self.other_nodes(self.current).map(|other| other.standby);
+        (self.sources.len() > 1).then(|| self.time_limit.beside(others))
+    }
+
+    /// The other nodes that can take over from the source at `index`. Nodes that have failed do not count. Neither
     /// do folders, since they may stay empty.
-    fn has_other_node(&self, index: usize) -> bool {
-        let mut others = self.sources[..index].iter().chain(&self.sources[index + 1..]);
-        others.any(|it| {
+    fn other_nodes(&self, index: usize) -> impl Iterator<Item = &TrackedSource> {
+        let others = self.sources[..index].iter().chain(&self.sources[index + 1..]);
+        others.filter(|it| {
             let is_node = match &it.open {
                 OpenSource::Node(_) => true,
                 OpenSource::Links(links) => links.has_link(),
@@ -319,7 +347,9 @@ impl RunReader {
     fn pass_turn(&mut self) {
         let count = self.sources.len();
         let is_resting = |index: usize| match self.sources[index].health {
-            SourceHealth::FailedAt(at) => at.elapsed() < REST && self.has_other_node(index),
+            SourceHealth::FailedAt(at) => {
+                at.elapsed() < REST && self.other_nodes(index).any(|other| !other.standby.is_behind)
+            }
             _ => false,
         };
         let mut in_order = (1..=count).map(|step| (self.current + step) % count);

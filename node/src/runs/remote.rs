@@ -12,10 +12,8 @@ use super::format::EncodedRun;
 use super::verify::Cursor;
 
 const CONNECT: Duration = Duration::from_secs(3);
-/// How long to wait for a source that has stopped responding.
-const SILENCE: Duration = Duration::from_secs(10);
-/// How long a whole request may take: enough for a run of 16 MiB at 1 Mbit/s.
-const REQUEST: Duration = Duration::from_secs(150);
+/// How long to wait for a source that has stopped responding, or that only trickles.
+const STALL: Duration = Duration::from_secs(10);
 /// Size limit of an answer other than a run.
 const ANSWER_BYTES: u64 = 1 << 20;
 /// How much of a source's error is kept.
@@ -68,16 +66,15 @@ impl RemoteNode {
             .credentials(credentials.clone())
             .no_redirects()
             .connect_timeout(CONNECT)
-            .silence_timeout(SILENCE)
-            .timeout(REQUEST)
+            .stall_timeout(STALL)
             .response_bytes(answer_bytes);
         Self(client.build().map_err(|error| error.to_string()))
     }
 
-    /// Requests the run that starts at `height`. The source waits up to `wait` for that block. If `limit` is set, it
-    /// replaces the default timeout for the whole request.
+    /// Requests the run that starts at `height`. The source waits up to `wait` for that block. `limit` is for the
+    /// whole request.
     pub(super) fn run(&self, height: u64, wait: Duration, limit: Option<Duration>) -> Result<RunAnswer> {
-        let answer = match self.ask(|client| client.run(height, wait, limit.unwrap_or(REQUEST))) {
+        let answer = match self.ask(|client| client.run(height, wait, limit.unwrap_or(Duration::MAX))) {
             Err(SourceFailure { status: Some(StatusCode::NOT_FOUND), .. }) => {
                 bail!("it has no /runs: it is an older dgt, or not a node's REST interface")
             }

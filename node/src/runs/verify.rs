@@ -86,6 +86,13 @@ impl VerifiedRun {
         Ok(self)
     }
 
+    /// About how many bytes it took to fetch.
+    pub(super) fn bytes(&self) -> usize {
+        let batches =
+            || self.blocks.iter().flat_map(Block::batches).map(ledger_types::Batch::encoded_len).sum();
+        self.encoded.as_ref().map_or_else(batches, EncodedRun::len)
+    }
+
     pub(super) fn end(&self) -> Cursor {
         Cursor { height: self.last().height, block: self.last().id() }
     }

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use bytes::Bytes;
 use dgt_client::Credentials;
+use dgt_client::api::transfer::time_for;
 use ledger::ids::IdChunk;
 use ledger::snapshot::StateChunk;
 use ledger::store::{RESERVE_BYTES, free_bytes};
@@ -32,10 +33,9 @@ const PAUSES: (Duration, Duration) = (Duration::from_millis(50), Duration::from_
 
 /// A download leaves this much of the disk to a node that may be running on it.
 const FREE_BYTES: u64 = 4 * RESERVE_BYTES;
-/// Only one source may have the state chunks of an offer. After this time, and a second for every [`SLOWEST`] bytes,
+/// Only one source may have the state chunks of an offer. After this time, and that of its bytes at the least rate,
 /// the other sources get to make theirs.
 const GRACE: Duration = Duration::from_secs(300);
-const SLOWEST: u64 = 100_000;
 
 pub struct Request {
     pub sources: Vec<ChainSource>,
@@ -216,7 +216,7 @@ impl Download<'_, '_> {
         self.folder.write_proof(&offer.proof)?;
         let (mut bytes, began) = (0, Instant::now());
         for (done, chunk) in (0..).zip(&offer.chunks) {
-            if self.turns.has_choice() && began.elapsed() > GRACE + Duration::from_secs(bytes / SLOWEST) {
+            if self.turns.has_choice() && began.elapsed() > GRACE + time_for(bytes) {
                 let error = anyhow!("its snapshot arrives too slowly");
                 self.turns.blame(offerer, &error.context(Part::State(chunk.path)));
                 return Ok(None);

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep_until};
 
-use crate::network::Links;
+use crate::network::{Links, StreamKind};
 use crate::role::RoleContext;
 use crate::runs::{FollowerFrame, range};
 use crate::votes::finalization;
@@ -29,24 +29,35 @@ pub(super) struct HistoryServer {
     links: Links,
     /// The earliest time at which each peer may be sent another boundary finalization.
     boundary_at: Mutex<BTreeMap<NetKey, Instant>>,
+    /// The height at which each peer's last run began.
+    sent_from: Mutex<BTreeMap<NetKey, u64>>,
 }
 
 impl HistoryServer {
     pub(super) fn new(role: RoleContext, links: Links) -> Self {
-        Self { role, links, boundary_at: Mutex::default() }
+        Self { role, links, boundary_at: Mutex::default(), sent_from: Mutex::default() }
     }
 
     /// Sends a run to a peer, then pauses. The peer's stream is not read during this call, which limits the rate of the
     /// peer's requests.
     pub(super) async fn send_run(&self, peer: NetKey, from_height: u64) {
         let began = Instant::now();
+        // The peer has lost patience with a slow link. A second copy would only delay the next run.
+        if self.sent_from.lock().get(&peer) == Some(&from_height)
+            && self.links.is_sending(&peer, StreamKind::Blocks)
+        {
+            return sleep_until(began + PACE).await;
+        }
         let run = match self.links.ended_handover(&peer) {
             Some(handover) if from_height > handover.height => None,
             _ => self.read(move |role| range::read(&role.ledger, role.lineage.origin(), from_height)).await,
         };
         let bytes: usize = run.iter().flat_map(|run| &run.bodies).map(Bytes::len).sum();
         match run {
-            Some(run) => self.links.send_to(&peer, &Message::Run(Box::new(run))),
+            Some(run) => {
+                self.sent_from.lock().insert(peer, from_height);
+                self.links.send_to(&peer, &Message::Run(Box::new(run)));
+            }
             None => {
                 FollowerFrame::NoRun { head_height: self.role.ledger.head().height }.send(&self.links, &peer);
                 if let Some(proof) = self.read(move |role| pruned_boundary(role, from_height)).await {
