@@ -31,6 +31,8 @@ const PATIENCE: Duration = Duration::from_secs(2);
 /// took so long for one answer without a body, it is left out for a while.
 const SLOW: Duration = Duration::from_secs(1);
 const LEFT_OUT: Duration = Duration::from_secs(20);
+/// A smaller answer is slow for another reason than its size.
+const SMALL_BYTES: usize = 64 << 10;
 
 /// The rows of one container that are due.
 struct Wanted {
@@ -44,6 +46,22 @@ struct Delivery {
     stored: BTreeSet<Address>,
     /// For how many of the rows the answer had room.
     answered: usize,
+    /// The size of the stored bodies, and how long they took to arrive.
+    bytes: usize,
+    took: Duration,
+}
+
+impl Delivery {
+    /// How many rows to ask the same node for next. On a slow link, a full answer would always be late, so every holder
+    /// would send the same bodies, and reports would wait behind them.
+    fn share(&self, before: usize) -> usize {
+        if self.bytes == 0 {
+            return ROWS;
+        }
+        let in_time = self.answered * SLOW.as_millis() as usize / (self.took.as_millis() as usize).max(1);
+        let share = in_time.max(self.answered * SMALL_BYTES / self.bytes).clamp(1, ROWS);
+        if self.took > SLOW { share } else { share.max(before) }
+    }
 }
 
 pub(super) struct Fetcher {
@@ -53,12 +71,21 @@ pub(super) struct Fetcher {
     left_out: BTreeMap<NetKey, Instant>,
     /// The time that each node has taken in this pass.
     spent: BTreeMap<NetKey, Duration>,
+    /// The most rows that a node is asked for at once.
+    shares: BTreeMap<NetKey, usize>,
     attempts: usize,
 }
 
 impl Fetcher {
     pub(super) fn new(holder: Arc<Holder>) -> Self {
-        Self { holder, late: BTreeMap::new(), left_out: BTreeMap::new(), spent: BTreeMap::new(), attempts: 0 }
+        Self {
+            holder,
+            late: BTreeMap::new(),
+            left_out: BTreeMap::new(),
+            spent: BTreeMap::new(),
+            shares: BTreeMap::new(),
+            attempts: 0,
+        }
     }
 
     pub(super) async fn run(mut self) {
@@ -92,7 +119,10 @@ impl Fetcher {
     async fn attempt(&mut self, Wanted { id, mut nodes, mut question }: Wanted) -> Vec<(RowVersion, Miss)> {
         self.late.retain(|node, answer| match answer.try_recv() {
             Err(TryRecvError::Empty) => true,
-            Ok(delivery) if !delivery.stored.is_empty() => false,
+            Ok(delivery) if !delivery.stored.is_empty() => {
+                self.shares.insert(*node, delivery.share(ROWS));
+                false
+            }
             _ => {
                 self.left_out.insert(*node, Instant::now());
                 false
@@ -112,7 +142,7 @@ impl Fetcher {
                 others = Miss::Skipped;
                 continue;
             }
-            let Delivery { stored, answered } = self.ask(node, id, question.clone()).await;
+            let Delivery { stored, answered, .. } = self.ask(node, id, question.clone()).await;
             if !stored.is_empty() {
                 cut_off.extend(question.rows.iter().skip(answered).map(|row| row.address));
             }
@@ -122,14 +152,17 @@ impl Fetcher {
         question.rows.iter().map(|row| (*row, miss(row))).collect()
     }
 
-    async fn ask(&mut self, node: NetKey, id: TransactionId, question: Question) -> Delivery {
+    async fn ask(&mut self, node: NetKey, id: TransactionId, mut question: Question) -> Delivery {
+        let share = self.shares.get(&node).copied().unwrap_or(ROWS);
+        question.rows.truncate(share);
         let (holder, began) = (self.holder.clone(), Instant::now());
         let (sender, mut delivery) = oneshot::channel();
         let fetch = async move {
             let answer = holder.links.ask(&node, question.encode().into()).await.map(Answer::of_peer);
             let Some(Answer::Bodies(bodies)) = answer else { return };
+            let took = began.elapsed();
             let stored = holder.blocking(move |holder| store(holder, node, id, &question.rows, bodies)).await;
-            let _ = sender.send(stored.unwrap_or_default());
+            let _ = sender.send(Delivery { took, ..stored.unwrap_or_default() });
         };
         thread::spawn_task("fetch", fetch, |reason| tracing::error!("{reason}"));
         let answered = timeout(PATIENCE, &mut delivery).await;
@@ -139,6 +172,7 @@ impl Fetcher {
             return Delivery::default();
         };
         let delivery = answered.unwrap_or_default();
+        self.shares.insert(node, delivery.share(share));
         if delivery.stored.is_empty() && began.elapsed() > SLOW {
             self.left_out.insert(node, Instant::now());
         }
@@ -211,5 +245,29 @@ fn store(
         let ((), position) = stored.map_err(|error| holder.failed(&error))?;
         holder.progress.send_modify(|progress| progress.counts = position.counts);
     }
-    Ok(Delivery { stored: right.iter().map(|(row, _)| row.address).collect(), answered })
+    let stored = right.iter().map(|(row, _)| row.address).collect();
+    Ok(Delivery {
+        stored,
+        answered,
+        bytes: right.iter().map(|(_, body)| body.len()).sum(),
+        took: Duration::ZERO,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Delivery, Duration, ROWS};
+
+    #[test]
+    fn a_node_is_asked_for_as_many_rows_as_it_sends_in_a_second() {
+        let share = |answered, bytes, ms, before| {
+            Delivery { answered, bytes, took: Duration::from_millis(ms), ..Delivery::default() }.share(before)
+        };
+        assert_eq!(share(400, 4 << 20, 16_000, ROWS), 25);
+        assert_eq!(share(1, 4 << 20, 16_000, ROWS), 1);
+        assert_eq!(share(25, 256 << 10, 100, 25), 250, "the link has become faster");
+        assert_eq!(share(1, 10 << 10, 500, 250), 250, "only one row was missing");
+        assert_eq!(share(100, 6 << 10, 1_900, 100), ROWS, "fewer rows would not come sooner");
+        assert_eq!(share(25, 0, 100, 25), ROWS, "it may have the rows behind these");
+    }
 }
