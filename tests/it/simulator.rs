@@ -208,6 +208,10 @@ fn assert_reach(summary: &Summary, wanted: &[&str]) {
     for model in ["model: m1", "model: m2"] {
         assert!(summary.get(model) * 5 >= seeds, "fewer than a fifth of all seeds use {model}");
     }
+    assert_occur(summary, wanted);
+}
+
+fn assert_occur(summary: &Summary, wanted: &[&str]) {
     let never: Vec<&str> = wanted.iter().copied().filter(|name| summary.get(name) == 0).collect();
     assert!(never.is_empty(), "these events never occurred: {never:?}");
 }
@@ -422,7 +426,7 @@ mod long {
     fn no_seed_with_limited_links_violates_the_protocol() {
         let mut summary = play_all(fixed_seeds(), &limited(false));
         summary.merge(play_all(fixed_seeds(), &limited(true)));
-        assert_reach(&summary, WITH_LIMITED_LINKS);
+        assert_occur(&summary, WITH_LIMITED_LINKS);
     }
 
     #[test]

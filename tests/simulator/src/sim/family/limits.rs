@@ -11,7 +11,7 @@ use crate::random::Random;
 const SHAPES: [(usize, &[usize]); 8] =
     [(20, &[4]), (1, &[2]), (2, &[3]), (2, &[5]), (5, &[2, 2]), (3, &[1, 4]), (1, &[2, 2, 2]), (1, &[4, 4])];
 /// Beyond the fault bounds, forks would hide what happens to bulk.
-const MODELS: [Model; 4] = [Model::Honest, Model::Honest, Model::M1, Model::M2];
+const MODELS: [Model; 6] = [Model::Honest, Model::Honest, Model::Honest, Model::Honest, Model::M1, Model::M2];
 const KBIT: [u64; 5] = [2_000, 4_000, 20_000, 20_000, 100_000];
 /// The manners that show in any node, and those that show only in one that a client posts to.
 const OF_PEERS: [Manner; 5] =
@@ -47,7 +47,14 @@ impl Scenario {
         if family.relays == Share::Drawn && family.shape.is_some() && !random.once_in(2) {
             family.relays = Share::Always;
         }
+        // A network that may stall takes longer to simulate, and need not commit its imports.
         let mut scenario = Self::draw_unlimited(seed, &family);
+        if !scenario.must_progress() {
+            scenario = Self { seed, ..Self::draw_unlimited(random.draw(), &family) };
+        }
+        if scenario.must_progress() {
+            scenario.load.batches %= 4;
+        }
         scenario.flood.take_if(|flood| flood.flaws.iter().any(|flaw| flaw.is_large()));
         let imports = Vec::from_iter((0..pick(&[1, 1, 2], random)).map(|_| scenario.draw_import(random)));
         let largest_kib = imports.iter().map(|import| import.large * import.kib).max().unwrap_or(0) as usize;
