@@ -80,7 +80,7 @@ mod long {
     /// Runs a transfer of `bytes` while a client writes to the first two nodes in turn. Every write must commit.
     fn beside_writes(
         name: &str,
-        nodes: [Client; 2],
+        nodes: &[Client; 2],
         lab: &Lab,
         bytes: usize,
         transfer: impl FnOnce(),
@@ -89,7 +89,6 @@ mod long {
         let (lost_before, sent_before, began) = (lost(), lab.sent(), Instant::now());
         let (seconds, writes) = std::thread::scope(|scope| {
             let (running, end) = channel::<()>();
-            let nodes = &nodes;
             let writer = scope.spawn(move || {
                 let mut ms = Vec::new();
                 while end.recv_timeout(PAUSE) == Err(RecvTimeoutError::Timeout) {
@@ -131,7 +130,7 @@ mod long {
         let mut network = filled(3, FULL_BYTES);
         let lab = house(&mut network, 2.0);
         start(&mut network, 3);
-        let cost = beside_writes("validator", writers(&network), &lab, FULL_BYTES, || {
+        let cost = beside_writes("validator", &writers(&network), &lab, FULL_BYTES, || {
             network.start_node(3);
             let goal = network.client(0).head().height;
             await_that(network.client(3), |node| node.head().height >= goal);
@@ -164,7 +163,7 @@ mod long {
         ];
         let goal = network.client(0).head().height;
         let mut node = None;
-        let cost = beside_writes("node without a seat", writers(&network), &lab, FULL_BYTES, || {
+        let cost = beside_writes("node without a seat", &writers(&network), &lab, FULL_BYTES, || {
             let node = node.insert(lab.start(EXTRA, &home).set(&[&settings[0], &settings[1]]).serve());
             await_that(node.client(), |node| node.head().height >= goal);
         });
@@ -181,7 +180,7 @@ mod long {
         let (file, block) = (network_file(network.home(0)), network.client(0).head().id);
         let install =
             format!("dgt snapshot install {} --network {file:?} --block {block} --home new", lab.api_url(0));
-        let cost = beside_writes("snapshot", writers(&network), &lab, FULL_BYTES, || {
+        let cost = beside_writes("snapshot", &writers(&network), &lab, FULL_BYTES, || {
             lab.on(EXTRA, network.user()).ok(&install);
         });
         assert_within(&cost, 2.5, 0.1);
@@ -203,7 +202,7 @@ mod long {
         start(&mut network, 4);
         let (urls, goal) =
             (Vec::from_iter((0..sources).map(|node| lab.api_url(node))), network.client(0).head().height);
-        beside_writes(&format!("replica of {sources}"), writers(&network), &lab, 2 * FULL_BYTES, || {
+        beside_writes(&format!("replica of {sources}"), &writers(&network), &lab, 2 * FULL_BYTES, || {
             await_that(replica(&lab, &network, &urls).serve().client(), |node| node.head().height >= goal);
         })
     }
@@ -255,7 +254,7 @@ mod long {
         let lab = house(&mut network, 2.0);
         enrol(&network);
         start(&mut network, 3);
-        let cost = beside_writes("private values", writers(&network), &lab, BYTES, || {
+        let cost = beside_writes("private values", &writers(&network), &lab, BYTES, || {
             network.start_node(3);
             await_that(network.client(3), |node| {
                 node.status()["private"]["counts"]["ok"] == BYTES / ROW_BYTES
@@ -283,7 +282,7 @@ mod long {
         start(&mut network, 4);
         let user = lab.on(EXTRA, user).with("DGT_TOKEN", token.trim()).with("SSL_CERT_FILE", "admin.pem");
         let url = lab.admin_url(0).replace("http:", "https:");
-        let cost = beside_writes("backup", writers(&network), &lab, 6 * 2_200_000, || {
+        let cost = beside_writes("backup", &writers(&network), &lab, 6 * 2_200_000, || {
             user.ok(&format!("dgt backup create nightly --fetch sets --url {url}"));
         });
         assert_within(&cost, 1.8, 0.1);
@@ -300,7 +299,7 @@ mod long {
         let list = Vec::from_iter((0..9).map(|number| filling(&format!("list-{number}"))));
         let bytes = list.iter().map(proto::Batch::encoded_len).sum();
         let client = dgt_client::Client::builder(replica.client().url()).no_proxy().build().unwrap();
-        let cost = beside_writes("list", writers(&network), &lab, bytes, || {
+        let cost = beside_writes("list", &writers(&network), &lab, bytes, || {
             let mut posts = [client.post(list, &[]).unwrap()];
             let is_committed =
                 |it: &dgt_client::api::BatchStatus| it.status == dgt_client::api::BatchState::Committed;
