@@ -50,11 +50,11 @@ pub(crate) async fn read_up_to(
     if declared.is_some_and(|bytes| bytes > limit) {
         return Err(ApiError::limit(ErrorKind::BodyTooLarge, limit));
     }
-    let patience = shared.limits.body_timeout;
-    let deadline = Instant::now() + patience;
+    let deadline = Instant::now() + shared.limits.body_timeout;
+    let patience = || if shared.lacks_body_memory() { Duration::ZERO } else { shared.limits.body_timeout };
     let memory = timeout_at(deadline, shared.reserve_body(declared.unwrap_or(limit))).await;
     let memory = memory.map_err(|_elapsed| ErrorKind::Busy)??;
-    let bytes = collect(body, declared.unwrap_or(0), limit, (deadline, patience)).await?;
+    let bytes = collect(body, declared.unwrap_or(0), limit, (deadline, &patience)).await?;
     Ok(HeldBody { bytes, _memory: memory })
 }
 
@@ -85,7 +85,7 @@ async fn collect(
     mut body: Body,
     expected: usize,
     limit: usize,
-    (mut deadline, patience): (Instant, Duration),
+    (mut deadline, patience): (Instant, impl Fn() -> Duration),
 ) -> ApiResult<Bytes> {
     let mut bytes = BytesMut::with_capacity(expected);
     while let Some(frame) = timeout_at(deadline, poll_fn(|context| Pin::new(&mut body).poll_frame(context)))
@@ -98,7 +98,7 @@ async fn collect(
             return Err(ApiError::limit(ErrorKind::BodyTooLarge, limit));
         }
         bytes.extend_from_slice(&chunk);
-        deadline = extended(deadline.into(), chunk.len(), patience, Instant::now().into()).into();
+        deadline = extended(deadline.into(), chunk.len(), patience(), Instant::now().into()).into();
     }
     Ok(bytes.freeze())
 }
@@ -133,7 +133,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_body_may_be_as_large_as_the_limit_but_not_larger() {
-        let time = (Instant::now() + Duration::from_secs(60), Duration::ZERO);
+        let time = (Instant::now() + Duration::from_secs(60), || Duration::ZERO);
         assert_eq!(collect(Body::from("12345"), 0, 5, time).await.unwrap(), "12345");
         assert_eq!(
             collect(Body::from("123456"), 0, 5, time).await.unwrap_err().kind,

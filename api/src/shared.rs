@@ -109,6 +109,16 @@ impl ApiContext {
         permit.map_err(|_closed| ErrorKind::Busy.into())
     }
 
+    /// Whether the budget for bodies is used up. A slow upload then gets no more time, since others wait for its memory.
+    pub(crate) fn lacks_body_memory(&self) -> bool {
+        self.bodies.available_permits() == 0
+    }
+
+    /// The same for messages to subscribers.
+    pub(crate) fn lacks_message_memory(&self) -> bool {
+        self.messages.available_permits() == 0
+    }
+
     /// Reserves memory for a response, or returns `None` if not enough is free. A response larger than the memory
     /// budget reserves the whole budget.
     pub(crate) fn reserve_answer(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {

@@ -179,10 +179,15 @@ impl Subscriber {
 
     async fn send(&mut self, message: Message) -> Result<(), Gone> {
         let bytes = if let Message::Text(text) = &message { text.len() } else { 0 };
-        let patience = self.shared.limits.write_timeout + dgt_api_types::transfer::time_for(bytes as u64);
-        match timeout(patience, self.socket.send(message)).await {
-            Ok(Ok(())) => Ok(()),
-            Ok(Err(_)) | Err(_) => Err(Gone),
+        let end = std::time::Instant::now() + dgt_api_types::transfer::time_for(bytes as u64);
+        let mut sending = std::pin::pin!(self.socket.send(message));
+        loop {
+            let is_last = end <= std::time::Instant::now();
+            match timeout(self.shared.limits.write_timeout, &mut sending).await {
+                Ok(sent) => return sent.map_err(|_| Gone),
+                Err(_) if is_last || self.shared.lacks_message_memory() => return Err(Gone),
+                Err(_) => {}
+            }
         }
     }
 }

@@ -7,7 +7,7 @@ use ledger_types::topology::NetKey;
 use ledger_types::{PublicKey, TransactionId};
 
 use super::queues::Ticket;
-use super::room::{PoolQueue, PoolSize, RoomClaim};
+use super::room::{PoolSize, RoomClaim};
 
 /// A list of at least this many bytes is bulk.
 pub const BULK_BYTES: usize = 32 << 10;
@@ -88,12 +88,9 @@ struct HeldOfSender {
 type Place = (u64, Ticket);
 
 impl Holds {
-    /// Holds a batch that enters the pool, unless it is governance or released already.
+    /// Holds a batch that enters the pool, unless it is released already.
     pub(super) fn begin(&mut self, stamp: Stamp, ticket: Ticket, claim: RoomClaim, now_ms: u64) -> Spread {
         let of = self.senders.entry(stamp.sender).or_default();
-        if claim.queue == PoolQueue::Governance {
-            return Spread::Unknown;
-        }
         if stamp.number <= of.release.last {
             return Spread::released(of.release.is_spread, now_ms);
         }

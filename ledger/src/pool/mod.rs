@@ -158,10 +158,11 @@ impl Pool {
         self.change(now_ms, |Inner { queues, .. }| {
             let mut seen = HashSet::new();
             let (mut new, mut copies) = (Vec::new(), Vec::new());
-            for ((batch, stamp), needs) in batches.into_iter().zip(needs) {
+            for ((batch, stamp), mut needs) in batches.into_iter().zip(needs) {
                 match queues.tickets.get(&batch.id).copied() {
                     Some(ticket) if source == BatchSource::Client => queues.adopt(ticket),
                     None if seen.insert(batch.id) && !chain.has_batch(&batch.id)? => {
+                        needs.is_bulk = stamp.is_some();
                         new.push((batch, needs, stamp));
                         continue;
                     }

@@ -44,6 +44,8 @@ pub(super) struct Needs {
     pub(super) open: BTreeSet<TransactionId>,
     /// Whether a dependency is no transaction id, so that it can never be committed.
     is_hopeless: bool,
+    /// Whether it may be held. Only then does it count on held batches for its room.
+    pub(super) is_bulk: bool,
 }
 
 impl Needs {
@@ -79,6 +81,7 @@ impl Needs {
                 .min(batch.encoded_len() + strings * STRING_BYTES + open.len() * WATCH_BYTES),
             open,
             is_hopeless,
+            is_bulk: true,
         })
     }
 }
@@ -274,7 +277,7 @@ impl PoolQueues {
             let can_run = wanted.all(|it| {
                 self.provided.contains_key(&it)
                     || earlier.contains(&it)
-                    || self.holds.transactions.contains(&it.1)
+                    || needs.is_bulk && self.holds.transactions.contains(&it.1)
             });
             if can_run && has_open {
                 earlier.extend(batch.transactions.iter().map(|transaction| (circle, transaction.id)));
@@ -305,7 +308,7 @@ impl PoolQueues {
         let demand = self.families.demand(&batch);
         self.families.count(demand.as_ref(), |figures| figures.waiting += 1);
         let hold = |stamp: Stamp| self.holds.begin(stamp, ticket, claim, self.now_ms);
-        let spread = stamp.map_or(Spread::Unknown, hold);
+        let spread = stamp.filter(|_| needs.home != PoolQueue::Governance).map_or(Spread::Unknown, hold);
         if matches!(spread, Spread::Held(_)) && claim.queue != PoolQueue::Dependencies {
             self.holds.transactions.extend(batch.transactions.iter().map(|transaction| transaction.id));
         }
@@ -328,7 +331,7 @@ impl PoolQueues {
             retry_ms: None,
             place: None,
         };
-        // It may depend on a batch of its list that waits for a release.
+        // Its release may have come already, while that of its dependency has not.
         self.unsettled.extend((!pooled.can_run()).then_some(ticket));
         self.batches.insert(ticket, pooled);
         self.enter(ticket);
@@ -531,6 +534,7 @@ impl PoolQueues {
         let claim = RoomClaim { queue: pooled.proper_queue(), ..pooled.claim };
         // A chain of bulk keeps its room while it waits for its own beginning.
         let awaits_release = claim.queue == PoolQueue::Dependencies
+            && pooled.is_held()
             && pooled.missing.iter().all(|id| self.holds.transactions.contains(id));
         if claim.queue == pooled.claim.queue || awaits_release {
             return self.enter(ticket);

@@ -145,7 +145,8 @@ impl LinkedSource {
         if let Some(late @ LinkAnswer::Run(_)) = state.answer.take() {
             return Ok(Some(late));
         }
-        let turn = |(id, key): &(ValidatorId, NetKey)| (is_arriving(key), state.turns.get(id).copied());
+        let is_busy = |key: &NetKey| state.asked.contains(key) && is_arriving(key);
+        let turn = |(id, key): &(ValidatorId, NetKey)| (is_busy(key), state.turns.get(id).copied());
         let Some((id, key)) = self.links.reachable().into_iter().min_by_key(turn) else { return Ok(None) };
         let began = Instant::now();
         state.awaited = Some(key);

@@ -56,7 +56,7 @@ enum SourceHealth {
     Working,
     /// It has later blocks, but not the one at this height. It does not rest, since it may be needed for the next.
     Lacks(u64),
-    FailedAt(Instant),
+    FailedUntil(Instant),
 }
 
 struct TrackedSource {
@@ -213,7 +213,8 @@ impl RunReader {
             {
                 lacks
             }
-            (Err(_), _) => SourceHealth::FailedAt(Instant::now()),
+            // A source that trickles must not take most of the time.
+            (Err(_), _) => SourceHealth::FailedUntil(Instant::now() + REST.max(3 * began.elapsed())),
         };
         let is_locked_out = result.as_ref().is_err_and(anyhow::Error::is::<LockedOut>);
         let result = result.map_err(|error| reason(&error));
@@ -347,8 +348,8 @@ impl RunReader {
     fn pass_turn(&mut self) {
         let count = self.sources.len();
         let is_resting = |index: usize| match self.sources[index].health {
-            SourceHealth::FailedAt(at) => {
-                at.elapsed() < REST && self.other_nodes(index).any(|other| !other.standby.is_behind)
+            SourceHealth::FailedUntil(end) => {
+                Instant::now() < end && self.other_nodes(index).any(|other| !other.standby.is_behind)
             }
             _ => false,
         };

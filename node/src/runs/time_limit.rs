@@ -9,6 +9,8 @@ use ledger_types::limits::BLOCK_BYTES;
 const SHORTEST: Duration = Duration::from_secs(10);
 /// The time that a request gets at first while the other sources are of no use. They may recover.
 const LAST_RESORT: Duration = Duration::from_secs(150);
+/// Failures raise it up to this, in which a run of 75 MiB arrives at the least rate.
+const LONGEST: Duration = Duration::from_secs(2_400);
 /// The time that a smaller run takes says little about the link's rate.
 const MEASURED_BYTES: usize = 1 << 20;
 
@@ -56,7 +58,7 @@ impl TimeLimit {
 
     pub(super) fn note_failure(&mut self, took: Duration) {
         if took >= self.last_resort {
-            self.last_resort *= 2;
+            self.last_resort = LONGEST.min(2 * self.last_resort);
         }
     }
 }

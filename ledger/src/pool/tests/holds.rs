@@ -130,7 +130,7 @@ fn a_chain_of_bulk_keeps_its_room_until_its_beginning_is_gone() {
     site.hold(&second, stamp(PEER, 2), 0).unwrap();
     site.post(&[&third, &after(4, &third)], 0);
     let rooms = || [PoolQueue::Main, PoolQueue::Dependencies].map(|queue| site.pool.held(queue).batches);
-    assert_eq!(rooms(), [3, 1]);
+    assert_eq!(rooms(), [2, 2], "what is not held should not wait in the main queue");
     site.pool.remove(&[first.id]);
     site.pool.release(PEER, spread(2), 0);
     assert_eq!(rooms(), [0, 3]);
