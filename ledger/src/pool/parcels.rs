@@ -7,7 +7,8 @@ use ledger_types::topology::NetKey;
 use super::holds::{BulkRelease, BulkSender, Stamp, limit_ms};
 
 /// Once two thirds have a parcel, the others get as long again as that took, but at most this long, in milliseconds.
-const PATIENCE_MS: u64 = 10_000;
+/// TCP shares a slow uplink unevenly, so one peer can be far behind. Those that wait for the release give up after 30 s.
+const PATIENCE_MS: u64 = 25_000;
 /// The same if they have acknowledged nothing since the parcel was sent.
 const SILENT_PATIENCE_MS: u64 = 1_000;
 /// If more parcels of one sender are under way, the wait for the first ones ends.

@@ -5,12 +5,17 @@ use consensus::message::Wanted;
 use consensus::{Message, Recipients};
 use ledger_types::ValidatorId;
 
-/// The next peer is asked after this long in any case, in milliseconds. A faulty one could send slowly on purpose.
-const LONGEST_MS: u64 = 5_000;
+/// The next peer is asked after twice the time of the last run in any case, within these limits, in milliseconds. A
+/// faulty one could send slowly on purpose.
+const LEAST_MS: u64 = 5_000;
+const MOST_MS: u64 = 60_000;
 
 #[derive(Default)]
 pub(super) struct RunPace {
     from_height: u64,
+    /// When the first peer was asked for it, and how long the run before it took.
+    began_ms: u64,
+    took_ms: u64,
     /// The peers that were asked for the run from that height, and when the last one was.
     asked: Vec<ValidatorId>,
     asked_ms: u64,
@@ -30,8 +35,14 @@ impl RunPace {
         now_ms: u64,
         is_answering: impl Fn(ValidatorId) -> bool,
     ) -> bool {
-        if from_height != self.from_height || self.asked_ms + LONGEST_MS <= now_ms {
-            *self = Self { from_height, ..Self::default() };
+        if from_height != self.from_height {
+            // After a longer time, this is another catch-up.
+            let is_next = self.from_height > 0 && now_ms <= self.asked_ms + 2 * MOST_MS;
+            let took_ms = if is_next { now_ms - self.began_ms } else { 0 };
+            *self = Self { from_height, began_ms: now_ms, took_ms, ..Self::default() };
+        }
+        if self.asked_ms + (2 * self.took_ms).clamp(LEAST_MS, MOST_MS) <= now_ms {
+            self.asked.clear();
         }
         if self.asked.iter().copied().any(is_answering) {
             return false;
@@ -46,7 +57,7 @@ impl RunPace {
 
 #[cfg(test)]
 mod tests {
-    use super::{LONGEST_MS, RunPace};
+    use super::{LEAST_MS, RunPace};
     use crate::testing::validator;
 
     #[test]
@@ -58,9 +69,11 @@ mod tests {
         assert!(asks(1, 7, 0, 3));
         assert!(asks(2, 7, 400, 3), "a peer that was not asked holds nothing up");
         assert!(!asks(3, 7, 800, 1));
-        assert!(!asks(1, 7, 399 + LONGEST_MS, 2));
-        assert!(asks(3, 7, 400 + LONGEST_MS, 2));
-        assert!(asks(1, 7, 800 + LONGEST_MS, 2), "a slow peer costs that time only once");
-        assert!(asks(1, 8, 801 + LONGEST_MS, 3), "the next run is asked for at once");
+        assert!(!asks(1, 7, 399 + LEAST_MS, 2));
+        assert!(asks(3, 7, 400 + LEAST_MS, 2));
+        assert!(asks(1, 7, 800 + LEAST_MS, 2), "a slow peer costs that time only once");
+        assert!(asks(1, 8, 801 + LEAST_MS, 3), "the next run is asked for at once");
+        assert!(!asks(2, 8, 3 * LEAST_MS, 1), "it should get twice as long as the last one took");
+        assert!(asks(2, 8, 4 * LEAST_MS, 1));
     }
 }

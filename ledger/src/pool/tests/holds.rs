@@ -213,7 +213,7 @@ fn peers_without_room_end_the_wait_but_leave_the_parcel_to_be_resent() {
 #[test]
 fn the_last_third_gets_as_long_again_and_less_if_it_is_silent() {
     for (took_ms, is_silent, due_ms) in
-        [(300, true, 600), (4_000, true, 5_000), (4_000, false, 8_000), (15_000, false, 25_000)]
+        [(300, true, 600), (4_000, true, 5_000), (4_000, false, 8_000), (20_000, false, 30_000)]
     {
         let mut parcels = two_parcels();
         acknowledge(&mut parcels, &[1, 2], 1, took_ms);
