@@ -116,18 +116,22 @@ mod tests {
     #[tokio::test]
     async fn a_body_has_time_while_it_arrives_at_the_least_rate() {
         let patience = Duration::from_millis(500);
-        let collected = async |piece_bytes: usize| {
+        let collected = async |piece_bytes: usize, earned: Duration| {
             let pieces = stream::iter(0..20).then(move |_| async move {
                 tokio::time::sleep(patience / 10).await;
                 Ok::<_, Infallible>(vec![0; piece_bytes])
             });
             let collected =
-                collect(Body::from_stream(pieces), 0, usize::MAX, (Instant::now() + patience, patience));
+                collect(Body::from_stream(pieces), 0, usize::MAX, (Instant::now() + patience, || earned));
             collected.await.map(|bytes| bytes.len()).map_err(|error| error.kind)
         };
         assert_eq!(
-            tokio::join!(collected(50_000), collected(10)),
-            (Ok(1_000_000), Err(ErrorKind::BodyIncomplete))
+            tokio::join!(
+                collected(50_000, patience),
+                collected(10, patience),
+                collected(50_000, Duration::ZERO)
+            ),
+            (Ok(1_000_000), Err(ErrorKind::BodyIncomplete), Err(ErrorKind::BodyIncomplete))
         );
     }
 
