@@ -560,7 +560,7 @@ fn another_user_learns_who_owns_the_folder() {
     let (home, _) = stopped::node();
     // The other user must be able to reach the node's folder and the program.
     home.path().ancestors().skip(1).take(2).for_each(|folder| set_mode(folder, 0o755));
-    std::fs::copy(binary::dgt(), home.scratch("dgt")).unwrap();
+    binary::copy_to(&home.scratch("dgt"));
     let doctor = |wrapper| {
         examine_by(&home, &format!("setpriv --reuid=65534 --regid=65534 --clear-groups {wrapper} ./dgt"))
     };

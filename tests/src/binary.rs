@@ -16,6 +16,12 @@ pub fn dgt() -> &'static Path {
     DGT.get_or_init(|| std::env::var_os("DGT_BINARY").map_or_else(built, PathBuf::from))
 }
 
+/// Copies `dgt`, in another process. A child that this one forks meanwhile would inherit the open file, and the copy
+/// could then not be started.
+pub fn copy_to(path: &Path) {
+    run(Command::new("cp").arg(dgt()).arg(path)).ok();
+}
+
 /// A folder in which `program` has the name `dgt`.
 pub(crate) fn folder_with(program: &Path) -> PathBuf {
     if program.ends_with("dgt") {

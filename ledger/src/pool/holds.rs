@@ -6,8 +6,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use ledger_types::topology::NetKey;
 use ledger_types::{PublicKey, TransactionId};
 
-use super::queues::Ticket;
-use super::room::{PoolSize, RoomClaim};
+use super::room::{PoolSize, RoomClaim, Ticket};
 
 /// A list of at least this many bytes is bulk.
 pub const BULK_BYTES: usize = 32 << 10;

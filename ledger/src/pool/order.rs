@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, HashMap};
 
 use ledger_types::PublicKey;
 
-use super::queues::{PoolQueues, Pooled, Ticket};
-use super::room::{BatchSource, PoolQueue};
+use super::queues::{PoolQueues, Pooled};
+use super::room::{BatchSource, PoolQueue, Ticket};
 
 /// Candidates keep their order of arrival until one has waited this long, in milliseconds. Then they take turns.
 const BACKLOG_MS: u64 = 1_000;

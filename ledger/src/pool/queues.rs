@@ -7,7 +7,7 @@ use ledger_types::{Batch, BatchId, PublicKey, TransactionId, Verified, limits};
 
 use super::families::{Demand, Families};
 use super::holds::{BulkSender, Holds, Spread, Stamp};
-use super::room::{BatchSource, PoolFull, PoolQueue, PoolSize, Room, RoomClaim};
+use super::room::{BatchSource, PoolFull, PoolQueue, PoolSize, Room, RoomClaim, Ticket};
 
 /// How long a batch waits after its first failure, in milliseconds. Each further failure quadruples it.
 const RETRY_MS: u64 = 1_000;
@@ -23,9 +23,6 @@ const LARGEST_CLAIM_BYTES: usize = limits::BLOCK_BYTES / 2 * 3;
 /// How long a batch keeps its old room if it has to move and its side queue is full, in milliseconds. A
 /// client's pipeline may be longer than its share there, and all of it waits while its first batch is left behind.
 const GRACE_MS: u64 = 60_000;
-
-/// Numbers batches in order of arrival.
-pub(super) type Ticket = u64;
 
 /// A transaction, and the circle of batches that may run right behind it. Only the order within a queue is certain, so
 /// a dependency in another circle must be committed first.

@@ -8,6 +8,9 @@ use std::collections::{BTreeMap, HashMap};
 use ledger_types::{PublicKey, limits};
 use thiserror::Error;
 
+/// Numbers batches in order of arrival.
+pub(super) type Ticket = u64;
+
 /// How a batch reached this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BatchSource {

@@ -26,6 +26,8 @@ const FRAME_BYTES: usize = 1 << 20;
 const REPEAT_MS: u64 = 2_000;
 /// Maximum number of batches per resend. A single batch is enough to tell a peer that a new block is needed.
 const REPEATED: usize = 100;
+/// The size of a resend, unless one batch is larger. Every holder sends it to every peer, ahead of new small batches.
+const REPEATED_BYTES: usize = 128 << 10;
 
 pub(crate) struct Broadcast {
     links: Links,
@@ -74,7 +76,7 @@ impl Broadcast {
     /// Sends bulk that was admitted with this node's next stamps.
     pub(super) fn send_bulk(&self, batches: &[Verified<Batch>]) {
         let ways = LazyCell::new(|| self.ways());
-        for list in lists(batches.iter().map(|batch| &**batch)) {
+        for list in lists(batches.iter().map(|batch| &**batch), FRAME_BYTES) {
             let count = list.len();
             self.bulk.send((self.bulk.take_stamps(count), count, &batch_list::encode(list)), &ways, None);
         }
@@ -147,8 +149,8 @@ impl Broadcast {
             let linked_ms = self.bulk.linked_ms(peer.up_for);
             let choice = pending.iter().map(|resend| resend.is_owed(linked_ms)).collect();
             let frame = encoded.entry(choice).or_insert_with(|| {
-                frames(pending.iter().filter(|it| it.is_owed(linked_ms)).take(limit).map(|it| &**it.batch))
-                    .next()
+                let owed = pending.iter().filter(|it| it.is_owed(linked_ms)).take(limit);
+                lists(owed.map(|it| &**it.batch), REPEATED_BYTES).next().map(batch_list::encode)
             });
             frame.iter().for_each(|frame| self.links.put_to(&peer.key, StreamKind::Batches, frame));
         }
@@ -164,17 +166,20 @@ impl Broadcast {
 }
 
 fn frames<'a>(batches: impl Iterator<Item = &'a Batch>) -> impl Iterator<Item = Bytes> {
-    lists(batches).map(batch_list::encode)
+    lists(batches, FRAME_BYTES).map(batch_list::encode)
 }
 
 /// Splits batches into the lists of frames, in order.
-fn lists<'a>(batches: impl Iterator<Item = &'a Batch>) -> impl Iterator<Item = Vec<&'a Batch>> {
+fn lists<'a>(
+    batches: impl Iterator<Item = &'a Batch>,
+    most_bytes: usize,
+) -> impl Iterator<Item = Vec<&'a Batch>> {
     let mut batches = batches.peekable();
     std::iter::from_fn(move || {
         let mut frame = vec![batches.next()?];
         let mut bytes = frame[0].encoded_len();
         while frame.len() < BATCHES_PER_LIST
-            && let Some(batch) = batches.next_if(|batch| bytes + batch.encoded_len() <= FRAME_BYTES)
+            && let Some(batch) = batches.next_if(|batch| bytes + batch.encoded_len() <= most_bytes)
         {
             bytes += batch.encoded_len();
             frame.push(batch);

@@ -393,6 +393,8 @@ impl<I: Inbox> ConnectionManager<I> {
                     tracing::warn!(peer = %self.shared.links.name(&peer), %error, "protocol violation: peer banned for a while");
                     self.ban(peer);
                     self.note(peer, LinkProblem::Banned(error.to_string()));
+                } else if is_open && error.is_silence() {
+                    tracing::info!(peer = %self.shared.links.name(&peer), %error, "the peer hangs, or the path to it is cut or overloaded");
                 } else if is_open {
                     tracing::debug!(peer = %self.shared.links.name(&peer), %error, "a stream ended");
                 }

@@ -103,7 +103,7 @@ impl Nobody {
 
     fn new(home: &Home) -> Self {
         let program = home.scratch("dgt");
-        std::fs::copy(binary::dgt(), &program).unwrap();
+        binary::copy_to(&program);
         let folder = program.parent().unwrap().to_owned();
         std::fs::set_permissions(&folder, Permissions::from_mode(0o755)).unwrap();
         let nobody = Self { program };
