@@ -16,6 +16,9 @@ use super::traffic::{RateLimiter, Traffic};
 
 /// How long a peer may stay silent on the consensus stream, or stop reading it, before the link is dropped.
 pub(super) const SILENCE: Duration = Duration::from_secs(5);
+/// Silence is excused if another stream has brought something within this time. A peer that has died is still noticed
+/// after [`SILENCE`], because its heartbeats came until shortly before.
+const BUSY: Duration = Duration::from_secs(3);
 /// How often a keep-alive is sent when there is nothing else to send.
 const LIFE: Duration = Duration::from_millis(1_500);
 /// The same on the consensus stream. A validator's heartbeats come more often, so it needs none.
@@ -63,6 +66,16 @@ async fn in_time<T>(way: StreamKind, step: impl Future<Output = T>) -> Option<T>
     }
 }
 
+/// When a stream last brought a piece of a long frame.
+#[derive(Debug, Default)]
+pub(super) struct LastPiece(Mutex<Option<Instant>>);
+
+impl LastPiece {
+    pub(super) fn is_within(&self, time: Duration) -> bool {
+        self.0.lock().is_some_and(|at| at.elapsed() < time)
+    }
+}
+
 /// Reads frames from a stream, subject to its rate limit.
 pub(super) struct FrameReader<'a, S> {
     stream: S,
@@ -70,13 +83,15 @@ pub(super) struct FrameReader<'a, S> {
     meter: &'a RateLimiter,
     /// The part of the current length prefix or frame that has been received so far.
     buffer: BytesMut,
-    /// Gets the time at which the last piece of a long frame was read.
-    pub(super) progress: Option<&'a Mutex<Option<Instant>>>,
+    pub(super) progress: Option<&'a LastPiece>,
+    /// The link's other streams. Their frames can keep a very slow link busy for longer than [`SILENCE`]. Dropping it
+    /// would lose them, and they would begin again on the next one.
+    pub(super) others: Vec<&'a LastPiece>,
 }
 
 impl<'a, S: AsyncRead + Unpin> FrameReader<'a, S> {
     pub(super) fn new(stream: S, way: StreamKind, meter: &'a RateLimiter) -> Self {
-        Self { stream, way, meter, buffer: BytesMut::new(), progress: None }
+        Self { stream, way, meter, buffer: BytesMut::new(), progress: None, others: Vec::new() }
     }
 
     /// Returns the next non-empty frame, in a buffer of its own. `heard` is called for every frame, including
@@ -107,11 +122,15 @@ impl<'a, S: AsyncRead + Unpin> FrameReader<'a, S> {
             self.buffer.reserve(missing.min(CHUNK));
             let mut room = (&mut self.buffer).limit(missing.min(PIECE));
             let read = self.stream.read_buf(&mut room);
-            if in_time(self.way, read).await.ok_or(StreamError::Silent)?? == 0 {
+            let read = in_time(self.way, read).await;
+            if read.is_none() && self.others.iter().any(|other| other.is_within(BUSY)) {
+                continue;
+            }
+            if read.ok_or(StreamError::Silent)?? == 0 {
                 return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
             }
             if let Some(progress) = self.progress.filter(|_| length > PIECE) {
-                *progress.lock() = Some(Instant::now());
+                *progress.0.lock() = Some(Instant::now());
             }
         }
         Ok(std::mem::take(&mut self.buffer).freeze())
@@ -183,7 +202,7 @@ mod tests {
     use super::super::lane::{Lane, Overflow};
     use super::super::streams::StreamKind;
     use super::super::traffic::{RateLimiter, Traffic};
-    use super::{Bytes, FrameReader, MESSAGE_BYTES, StreamError, send_all};
+    use super::{Bytes, FrameReader, LastPiece, MESSAGE_BYTES, Mutex, SILENCE, StreamError, send_all};
 
     #[tokio::test]
     async fn frames_are_read_as_they_were_sent() {
@@ -204,6 +223,19 @@ mod tests {
             () = reading => {}
             error = send_all(&lane, &traffic, StreamKind::Blocks, near, || true) => unreachable!("{error}"),
         }
+    }
+
+    #[tokio::test]
+    async fn silence_is_excused_only_while_another_stream_brings_bytes() {
+        let meter = RateLimiter::new(StreamKind::Consensus);
+        let is_dropped = async |last_piece: Instant| {
+            let ((_near, far), other) = (tokio::io::duplex(1), LastPiece(Mutex::new(Some(last_piece))));
+            let mut reader = FrameReader::new(far, StreamKind::Consensus, &meter);
+            reader.others.push(&other);
+            tokio::time::timeout(SILENCE + SILENCE / 10, reader.next(|| {})).await.is_ok()
+        };
+        let now = Instant::now();
+        assert_eq!(tokio::join!(is_dropped(now), is_dropped(now + SILENCE)), (true, false));
     }
 
     #[tokio::test]

@@ -140,7 +140,10 @@ async fn read_frames<I: Inbox>(
     let Some(end) = shared.links.peer(&peer) else { return StreamError::Silent };
     let track = end.track(way);
     let mut frames = FrameReader::new(stream, way, &track.meter);
-    frames.progress = (way == StreamKind::Blocks).then_some(&end.blocks_read_at);
+    match way {
+        StreamKind::Consensus => frames.others = end.tracks().map(|track| &track.last_piece).into(),
+        _ => frames.progress = Some(&track.last_piece),
+    }
     loop {
         let frame = match frames.next(|| shared.claims.heard(peer, Instant::now())).await {
             Ok(frame) => frame,

@@ -243,7 +243,7 @@ impl Links {
 
     /// Whether a long answer with blocks or entries is arriving from a peer, or just has.
     pub(crate) fn is_receiving_blocks(&self, peer: &NetKey) -> bool {
-        self.peer(peer).and_then(|peer| *peer.blocks_read_at.lock()).is_some_and(|at| at.elapsed() < ARRIVING)
+        self.peer(peer).is_some_and(|peer| peer.track(StreamKind::Blocks).last_piece.is_within(ARRIVING))
     }
 
     /// Queues a message for the validators in `to`.

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use super::frames::LastPiece;
 use super::lane::{Lane, Overflow, Unsent};
 use super::questions::Questions;
 use super::streams::StreamKind;
@@ -39,8 +40,6 @@ pub(super) struct Peer {
     bulk: Track,
     /// Whether the peer has accepted the stream for bulk. Version 0.2.0 refuses it.
     takes_bulk: AtomicBool,
-    /// When a piece of a long frame last came on the stream for blocks.
-    pub(super) blocks_read_at: Mutex<Option<Instant>>,
 }
 
 /// The send and receive state for one kind of frame.
@@ -49,6 +48,7 @@ pub(super) struct Track {
     pub(super) lane: Lane,
     pub(super) sent: Traffic,
     pub(super) received: Traffic,
+    pub(super) last_piece: LastPiece,
     /// Limits how fast the peer may send.
     pub(super) meter: RateLimiter,
 }
@@ -65,6 +65,7 @@ impl Track {
             lane: Lane::new(limit_bytes, overflow),
             sent: Traffic::default(),
             received: Traffic::default(),
+            last_piece: LastPiece::default(),
             meter: RateLimiter::new(way),
         }
     }
@@ -84,7 +85,6 @@ impl Peer {
             batches: Track::new(StreamKind::Batches),
             bulk: Track::new(StreamKind::Bulk),
             takes_bulk: AtomicBool::new(false),
-            blocks_read_at: Mutex::default(),
         }
     }
 
