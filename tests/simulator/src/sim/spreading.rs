@@ -23,6 +23,7 @@ const FRAME_BYTES: usize = 1 << 20;
 /// How long a batch is pending before it is resent, and the time between resends.
 const REPEAT_MS: u64 = 2_000;
 const REPEATED: usize = 100;
+const REPEATED_BYTES: usize = 128 << 10;
 /// A node resends only after this long without a commit.
 const QUIET_MS: u64 = 200;
 /// How many acknowledgements [`Manner::Floods`] makes up for each parcel.
@@ -62,11 +63,15 @@ fn key_of(node: usize) -> NetKey {
 
 /// Splits batches into the lists of frames.
 fn lists(batches: impl Iterator<Item = u64>) -> impl Iterator<Item = Rc<[u64]>> {
+    lists_up_to(FRAME_BYTES, batches)
+}
+
+fn lists_up_to(most_bytes: usize, batches: impl Iterator<Item = u64>) -> impl Iterator<Item = Rc<[u64]>> {
     let mut batches = batches.peekable();
     std::iter::from_fn(move || {
         let mut list = vec![batches.next()?];
         let mut bytes = batches::bytes(list[0]);
-        while let Some(batch) = batches.next_if(|batch| bytes + batches::bytes(*batch) <= FRAME_BYTES) {
+        while let Some(batch) = batches.next_if(|batch| bytes + batches::bytes(*batch) <= most_bytes) {
             bytes += batches::bytes(batch);
             list.push(batch);
         }
@@ -268,7 +273,9 @@ impl Shell {
             }
             let owed =
                 pending.iter().filter(is_owed).take(limit).map(|resend| batches::number(&resend.batch.id.0));
-            if let Some(batches) = lists(owed).next() {
+            let is_old = common.scenario.manner(self.node) == Manner::Old;
+            if let Some(batches) = lists_up_to(if is_old { FRAME_BYTES } else { REPEATED_BYTES }, owed).next()
+            {
                 common.put_cargo(self.node, peer, Cargo::List { hop: Hop::Direct, first: None, batches });
             }
         }

@@ -13,6 +13,8 @@ const SHAPES: [(usize, &[usize]); 8] =
 /// Beyond the fault bounds, forks would hide what happens to bulk.
 const MODELS: [Model; 6] = [Model::Honest, Model::Honest, Model::Honest, Model::Honest, Model::M1, Model::M2];
 const KBIT: [u64; 5] = [2_000, 4_000, 20_000, 20_000, 100_000];
+/// Version 0.2.0 resends 1 MiB to each peer every 2 s. On a slower link, its queues grow until nothing arrives in time.
+const OLD_KBIT_PER_PEER: u64 = 5_000;
 /// The manners that show in any node, and those that show only in one that a client posts to.
 const OF_PEERS: [Manner; 5] =
     [Manner::Old, Manner::Withholds, Manner::Invents, Manner::Floods, Manner::CarriesNothing];
@@ -91,6 +93,10 @@ impl Scenario {
             if random.once_in(4) {
                 nodes[import.node].manner = pick(&OF_SENDERS, random);
             }
+        }
+        let least_kbit = OLD_KBIT_PER_PEER * (self.size() as u64 - 1);
+        for node in nodes.iter_mut().filter(|node| node.manner == Manner::Old) {
+            node.kbit = node.kbit.max(least_kbit);
         }
         nodes
     }

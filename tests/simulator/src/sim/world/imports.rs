@@ -64,8 +64,9 @@ impl World {
         }
         for (import, plan) in scenario.imports().to_vec().into_iter().enumerate() {
             let is_posted = plan.begin_ms + plan.posts() * plan.every_ms < self.common.now_ms;
-            let lost =
-                plan.batches(import).filter(|batch| !self.live().any(|shell| shell.pool.knows(*batch)));
+            // Only the first gap: the batches of a later one may wait for it, and a full queue would refuse the list.
+            let is_lost = |batch: &u64| !self.live().any(|shell| shell.pool.knows(*batch));
+            let lost = plan.batches(import).skip_while(|batch| !is_lost(batch)).take_while(is_lost);
             let lost = Vec::from_iter(lost.take((plan.large + plan.small) as usize));
             if is_posted && !lost.is_empty() && !nodes.is_empty() {
                 self.common.recorder.count("bulk: posted again");
