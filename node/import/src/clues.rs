@@ -7,7 +7,7 @@ use txfamilies::container::{ColumnType, Identifier, timestamp};
 
 use crate::layout::FileLayout;
 use crate::notation::{Notation, number_value};
-use crate::number::{DecimalSign, WrittenNumber};
+use crate::number::{WrittenNumber, currency_in, narrowed};
 use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecord};
 use crate::source::quoted;
@@ -46,8 +46,8 @@ pub(crate) struct Clues {
     is_between_semicolons: bool,
     /// The dates that a spreadsheet has recognized and may have swapped, or `None` if that cannot have happened.
     swappable: Option<CellTally>,
-    /// The first two currencies, each with its first cell.
-    currencies: Vec<(&'static str, String)>,
+    /// The first two currencies or other units, each with its first cell.
+    units: Vec<(String, String)>,
 }
 
 impl Clues {
@@ -108,11 +108,13 @@ impl Clues {
         kind: Option<ColumnType>,
     ) {
         let Some(number) = readings.iter().flatten().next() else { return };
-        if let Some(currency) = number.currency
-            && self.currencies.len() < 2
-            && self.currencies.iter().all(|(known, _)| *known != currency)
+        if let Some(unit) = &number.unit
+            && self.units.len() < 2
+            && self.units.iter().all(|(known, _)| known != unit)
         {
-            self.currencies.push((currency, format!("{} in {place}", quoted(text))));
+            // In a sheet, the unit is not part of the text.
+            let cell = if narrowed(text).contains(unit) { text } else { &format!("{text} {unit}") };
+            self.units.push((unit.clone(), format!("{} in {place}", quoted(cell))));
         }
         // A cell that is invalid in both notations must not affect how the valid cells are read.
         let is_invalid = |kind| readings.iter().flatten().all(|number| number_value(kind, number).is_err());
@@ -137,7 +139,7 @@ impl Clues {
     }
 
     pub(crate) fn has_currency(&self) -> bool {
-        !self.currencies.is_empty()
+        self.units.iter().any(|(unit, _)| currency_in(unit).is_some())
     }
 
     /// Decides the notation of the column `name`, and explains the decision in `notes`. `file` has the clues of all
@@ -148,12 +150,15 @@ impl Clues {
         file: &[&Self],
         notes: &mut Vec<String>,
     ) -> Result<Notation, String> {
-        match &self.currencies[..] {
+        let (noun, nouns) = if self.has_currency() { ("currency", "currencies") } else { ("unit", "units") };
+        match &self.units[..] {
             [] => {}
-            [(currency, _)] => notes.push(format!("column {name}: the currency {currency} is not stored")),
+            [(unit, _)] => {
+                notes.push(format!("column {name}: the {noun} {} is not stored", unit.escape_debug()));
+            }
             [(_, one), (_, other), ..] => {
                 return Err(format!(
-                    "column {name}: {one} and {other} have different currencies; give the currency its own column, \
+                    "column {name}: {one} and {other} have different {nouns}; give the {noun} its own column, \
                      or keep them as text (with --create: --type {name}=STRING)"
                 ));
             }
@@ -276,6 +281,5 @@ impl IgnoredNumbers {
 /// A typed number has the same value in both notations.
 pub(crate) fn number_readings(cell: &CsvCell, options: &CsvOptions) -> NumberReadings {
     let text = cell.text.trim();
-    Notation::BOTH
-        .map(|it| if cell.is_number() { DecimalSign::Point.read(text) } else { it.number(text, options) })
+    Notation::BOTH.map(|it| if cell.is_number() { cell.number() } else { it.number(text, options) })
 }

@@ -17,7 +17,7 @@ use crate::profile::{ColumnProfile, is_serial};
 use crate::source::{ImportError, quoted};
 use crate::table::ROW_NO;
 use crate::time::looks_like_time;
-use crate::totals::{TotalLines, total_label};
+use crate::totals::total_label;
 
 /// What the user or the network has decided about a new container. Columns are given by heading or by name.
 #[derive(Clone, Debug, Default)]
@@ -64,7 +64,6 @@ impl InferredSchema {
         let (mut rows, mut first_flaw) = (0, None);
         // A first row of words may be the real header.
         let mut wordy = None;
-        let minds_totals = !file.has_keys() && options.totals != Some(TotalLines::Keep);
         for record in layout.records(file)? {
             let record = record?;
             if let Some(flaw) = &record.flaw {
@@ -76,19 +75,22 @@ impl InferredSchema {
                 wordy = Some(record.line);
             }
             ignored.add(&layout, &record, options);
-            let label = total_label(&record).filter(|_| minds_totals);
+            let label = total_label(&record).filter(|_| layout.minds_totals);
+            let is_total = layout.is_total(&record);
             let mut key = "";
             for (at, cell, text) in layout.cells(&record, options, |_| false).filter(|it| !it.1.is_invalid())
             {
-                let (column, text) = (&mut columns[at], text.trim());
-                if !text.is_empty() && label != Some(text) {
-                    let place = format_args!("line {}", record.line);
-                    column.profile.add(text, place, &number_readings(cell, &column.options));
+                let name = cell.label().filter(|it| it.is_name).map(|it| it.shown.as_str());
+                let (column, text) = (&mut columns[at], name.unwrap_or(text).trim());
+                if !text.is_empty() && label != Some(text) && !is_total {
+                    let readings =
+                        if name.is_some() { [None, None] } else { number_readings(cell, &column.options) };
+                    column.profile.add(text, format_args!("line {}", record.line), &readings);
                 }
                 key = if candidate.as_ref().is_some_and(|it| it.at == at) { text } else { key };
             }
             if let Some(candidate) =
-                candidate.as_mut().filter(|_| label.is_none() || options.totals.is_none())
+                candidate.as_mut().filter(|_| (label.is_none() && !is_total) || options.totals.is_none())
             {
                 candidate.add(key, record.line)?;
             }

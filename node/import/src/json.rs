@@ -95,7 +95,7 @@ fn cell(json: &str) -> serde_json::Result<CsvCell> {
         b"true" | b"false" => CsvCell::plain(json),
         [b'"', ..] => {
             let text: String = serde_json::from_str(json)?;
-            CsvCell { is_quoted: text.is_empty(), text, kind: CellKind::Text }
+            CsvCell { is_quoted: text.is_empty(), text, ..CsvCell::default() }
         }
         [b'[', ..] if json[1..].trim_start().starts_with('{') => nested(
             "a list of objects; if these are the rows, extract them with `jq .KEY`, else add --ignore KEY",

@@ -3,11 +3,16 @@
 use txfamilies::container::Identifier;
 
 use crate::file::TableFile;
+use crate::footnotes;
 use crate::header::{CsvHeader, HeaderEcho, LaterHeader};
 use crate::names::{CellUse, checked_uses};
 use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecord};
 use crate::source::{ImportError, quoted};
+use crate::totals::TotalLines;
+
+const FOOTNOTE: &str =
+    "this is a note below the table; add --totals skip, or --totals keep to read it as a row";
 
 pub(crate) struct FileLayout {
     pub(crate) header: CsvHeader,
@@ -17,6 +22,8 @@ pub(crate) struct FileLayout {
     is_padded: bool,
     /// `None` if the format has no header that could come again.
     echo: Option<HeaderEcho>,
+    /// Whether totals and footnotes are told from rows.
+    pub(crate) minds_totals: bool,
 }
 
 impl FileLayout {
@@ -34,12 +41,24 @@ impl FileLayout {
             && uses.len() > 1
             && header.headings[1..uses.len()].iter().all(|heading| heading.starts_with(' '));
         let echo = (!file.has_keys()).then(|| HeaderEcho::new(&header, columns));
-        Ok(Self { header, uses, is_padded, echo })
+        let minds_totals = !file.has_keys() && options.totals != Some(TotalLines::Keep);
+        Ok(Self { header, uses, is_padded, echo, minds_totals })
     }
 
     /// The separator between the cells, if there are several.
     pub(crate) fn separator(&self) -> Option<u8> {
         (self.uses.len() > 1).then_some(self.header.separator)
+    }
+
+    pub(crate) fn is_sheet(&self) -> bool {
+        self.header.separator == 0
+    }
+
+    /// Whether the sheet says that the record is a total. A sum in a column that is not imported may stand beside a row.
+    pub(crate) fn is_total(&self, record: &CsvRecord) -> bool {
+        let is_imported_total =
+            |(cell, found): (&CsvCell, _)| cell.is_total && matches!(found, &CellUse::Column(_));
+        self.minds_totals && record.cells.iter().zip(&self.uses).any(is_imported_total)
     }
 
     /// Returns the records that follow the header. One that cannot be a row has a `flaw`.
@@ -57,6 +76,7 @@ impl FileLayout {
         let mut other_header = None;
         let mut mark = move |mut record: CsvRecord| {
             let flaw = match (self.echo.as_ref().and_then(|echo| echo.recognize(&record)), other_header) {
+                _ if record.is_footnote => Some(FOOTNOTE.to_owned()),
                 (Some(LaterHeader::Same), _) => {
                     other_header = None;
                     Some(self.repeated_header().to_owned())
@@ -71,7 +91,10 @@ impl FileLayout {
             CsvRecord { flaw, ..record }
         };
         let records = self.header.records(file)?.filter(move |record| !record.as_ref().is_ok_and(is_blank));
-        Ok(records.map(move |record| record.map(&mut mark)))
+        let width = Some(self.uses.len()).filter(|width| self.minds_totals && *width > 1);
+        let end =
+            |it: &CsvRecord| it.line + if self.is_sheet() { 0 } else { it.text.matches('\n').count() as u64 };
+        Ok(footnotes::marked(records, width, end).map(move |record| record.map(&mut mark)))
     }
 
     fn repeated_header(&self) -> &'static str {

@@ -12,6 +12,7 @@ mod clues;
 mod dos;
 mod encoding;
 mod file;
+mod footnotes;
 mod griddb;
 mod header;
 mod infer;

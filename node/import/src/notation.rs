@@ -95,6 +95,19 @@ pub(crate) fn number_value(kind: ColumnType, number: &WrittenNumber) -> Result<V
     kind.parse(&number.exact().filter(|_| !is_float(kind)).unwrap_or_else(|| number.plain()))
 }
 
+/// Adds the way out to the refusal of a sheet's number, if it has too many decimals. The sheet may not show them.
+pub(crate) fn advise_rounding(reason: String, kind: ColumnType, number: &WrittenNumber) -> String {
+    match kind {
+        ColumnType::Decimal(decimal)
+            if number.fraction.trim_end_matches('0').len() > decimal.scale().into() =>
+        {
+            let round = format!("round it in the sheet with ROUND(..., {})", decimal.scale());
+            format!("{reason}; {round}, or import it into a column with more decimals")
+        }
+        _ => reason,
+    }
+}
+
 pub(crate) fn is_float(kind: ColumnType) -> bool {
     matches!(kind, ColumnType::Float | ColumnType::Double)
 }

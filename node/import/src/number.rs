@@ -28,7 +28,8 @@ pub(crate) struct WrittenNumber {
     pub(crate) fraction: String,
     pub(crate) exponent: Option<i32>,
     pub(crate) is_grouped: bool,
-    pub(crate) currency: Option<&'static str>,
+    /// The currency or, in a sheet, any unit.
+    pub(crate) unit: Option<String>,
 }
 
 impl DecimalSign {
@@ -44,7 +45,7 @@ impl DecimalSign {
                 fraction: fraction.to_owned(),
                 exponent: None,
                 is_grouped: false,
-                currency: None,
+                unit: None,
             });
         }
         let text = narrowed(text);
@@ -71,7 +72,7 @@ impl DecimalSign {
             fraction: fraction.to_owned(),
             exponent,
             is_grouped,
-            currency,
+            unit: currency.map(str::to_owned),
         })
     }
 }
@@ -140,6 +141,14 @@ fn surroundings(before: &str, after: &str) -> Option<(bool, Option<&'static str>
             _ => return None,
         };
     Some((is_negative, currency))
+}
+
+/// The currency among the words of a unit such as `Mio. EUR` or `k€`.
+pub(crate) fn currency_in(unit: &str) -> Option<&'static str> {
+    let known = || CURRENCIES.split(' ');
+    let mut words = unit.split(|it: char| !it.is_alphabetic() && !"$.".contains(it));
+    let word = words.find_map(|word| known().find(|name| *name == word));
+    word.or_else(|| known().find(|name| !name.contains(char::is_alphabetic) && unit.contains(name)))
 }
 
 /// Whether the digits are in groups of three or, as in India, of two before the last three.

@@ -106,8 +106,8 @@ impl ColumnProfile {
             self.clues.add_number(text, place, readings, None);
             self.extents.iter_mut().zip(readings).for_each(|(extent, number)| extent.add(number.as_ref()));
             let digits = text.strip_prefix('+').unwrap_or(text).replace(' ', "");
-            self.fewest_digits =
-                self.fewest_digits.filter(|_| is_digits(&digits)).map(|it| it.min(digits.len()));
+            let is_bare = is_digits(&digits) && !self.clues.has_currency();
+            self.fewest_digits = self.fewest_digits.filter(|_| is_bare).map(|it| it.min(digits.len()));
             self.has_only_addresses = self.has_only_addresses && text.parse::<std::net::Ipv4Addr>().is_ok();
             self.has_only_compact_dates = self.has_only_compact_dates && is_compact_date(text);
         }

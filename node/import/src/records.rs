@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use txfamilies::container::ColumnType;
 
 use crate::encoding::TextEncoding;
+use crate::number::{DecimalSign, WrittenNumber};
 use crate::source::ImportError;
 
 /// The size limit of a record. It is several times the size of the largest valid row written as text.
@@ -28,6 +29,9 @@ pub(crate) struct CsvCell {
     pub(crate) text: String,
     pub(crate) is_quoted: bool,
     pub(crate) kind: CellKind,
+    /// Whether the sheet says that it sums up other rows.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_total: bool,
 }
 
 /// What a sheet or JSON says about a cell. Times and booleans need no kind, because their text is unambiguous.
@@ -37,12 +41,24 @@ pub(crate) enum CellKind {
     Text,
     /// The text is in Rust's syntax, whatever the notation of the column.
     Number,
+    /// A `Number` that the sheet shows with words.
+    Labelled(Box<NumberLabel>),
     /// A number with more digits than a spreadsheet keeps.
     Approximate,
     /// The cell has no value, for this reason.
     Invalid(String),
     /// The JSON object lacks the key.
     Absent,
+}
+
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(crate) struct NumberLabel {
+    /// The number with its words, such as `€5.00`.
+    pub(crate) shown: String,
+    /// The currency or unit.
+    pub(crate) unit: Option<String>,
+    /// Whether people would take it for text, like `Week 5` or `yes`.
+    pub(crate) is_name: bool,
 }
 
 impl CsvCell {
@@ -59,7 +75,27 @@ impl CsvCell {
     }
 
     pub(crate) fn is_number(&self) -> bool {
-        matches!(self.kind, CellKind::Number | CellKind::Approximate)
+        matches!(self.kind, CellKind::Number | CellKind::Labelled(_) | CellKind::Approximate)
+    }
+
+    /// The value of a cell that [is a number](Self::is_number).
+    pub(crate) fn number(&self) -> Option<WrittenNumber> {
+        let mut number = DecimalSign::Point.read(self.text.trim())?;
+        number.unit = self.label().and_then(|label| label.unit.clone());
+        Some(number)
+    }
+
+    pub(crate) fn label(&self) -> Option<&NumberLabel> {
+        match &self.kind {
+            CellKind::Labelled(label) => Some(label),
+            _ => None,
+        }
+    }
+
+    /// The bytes of its texts.
+    pub(crate) fn size(&self) -> usize {
+        self.text.len()
+            + self.label().map_or(0, |it| it.shown.len() + it.unit.as_ref().map_or(0, String::len))
     }
 
     pub(crate) fn is_invalid(&self) -> bool {
@@ -89,6 +125,8 @@ pub(crate) struct CsvRecord {
     pub(crate) cells: Vec<CsvCell>,
     /// If the record is malformed, the reason.
     pub(crate) flaw: Option<String>,
+    /// Whether it is a remark below the table.
+    pub(crate) is_footnote: bool,
 }
 
 /// An iterator over the records of a file. It skips empty lines. Lines may end with LF, CR LF or CR.
@@ -218,6 +256,12 @@ impl PartialRecord {
             true => self.has_text_after_quote.then(|| "a cell continues after its closing quote".to_owned()),
             false => Some(format!("the text is not valid {encoding}")),
         };
-        CsvRecord { line, text: String::from_utf8_lossy(&self.text).into_owned(), cells: self.cells, flaw }
+        CsvRecord {
+            line,
+            text: String::from_utf8_lossy(&self.text).into_owned(),
+            cells: self.cells,
+            flaw,
+            is_footnote: false,
+        }
     }
 }

@@ -42,14 +42,20 @@ impl RecordSpool {
         self.file.rewind()?;
         let width = self.width.max(self.keys.len());
         let cells = self.keys.iter().map(|key| CsvCell::plain(key)).collect();
-        let header = CsvRecord { line: 0, text: String::new(), cells, flaw: None };
+        let header = CsvRecord { line: 0, text: String::new(), cells, flaw: None, is_footnote: false };
         let kind = if self.keys.is_empty() { CellKind::Text } else { CellKind::Absent };
         let rows = BufReader::new(self.file.get_ref()).lines().map(move |stored| {
             let (line, text, sparse, flaw): (_, Option<String>, SparseCells, _) =
                 serde_json::from_str(&stored?).map_err(io::Error::from)?;
             let mut cells = vec![CsvCell { kind: kind.clone(), ..CsvCell::default() }; width];
             sparse.into_iter().for_each(|(at, cell)| cells[at] = cell);
-            Ok(CsvRecord { line, text: text.unwrap_or_else(|| csv_line(&cells)), cells, flaw })
+            Ok(CsvRecord {
+                line,
+                text: text.unwrap_or_else(|| csv_line(&cells)),
+                cells,
+                flaw,
+                is_footnote: false,
+            })
         });
         Ok((!self.keys.is_empty()).then_some(Ok(header)).into_iter().chain(rows))
     }
@@ -58,9 +64,10 @@ impl RecordSpool {
 fn csv_line(cells: &[CsvCell]) -> String {
     let mut line = String::new();
     for cell in cells {
-        match cell.is_quoted || cell.text.contains([',', '"', '\r', '\n']) {
-            true => line.extend(["\"", &cell.text.replace('"', "\"\""), "\""]),
-            false => line.push_str(&cell.text),
+        let text = cell.label().map_or(&cell.text, |label| &label.shown);
+        match cell.is_quoted || text.contains([',', '"', '\r', '\n']) {
+            true => line.extend(["\"", &text.replace('"', "\"\""), "\""]),
+            false => line.push_str(text),
         }
         line.push(',');
     }

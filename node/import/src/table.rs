@@ -10,8 +10,8 @@ use crate::file::TableFile;
 use crate::header::{CsvHeader, filled, is_remark};
 use crate::layout::FileLayout;
 use crate::names::{CellUse, is_heading};
-use crate::notation::{Notation, is_integer, is_numeric, number_value};
-use crate::number::{DecimalSign, has_leading_zero};
+use crate::notation::{Notation, advise_rounding, boolean_word, is_integer, is_numeric, number_value};
+use crate::number::has_leading_zero;
 use crate::options::CsvOptions;
 use crate::records::{CellKind, CsvCell, CsvRecord};
 use crate::source::{ImportError, SourceRow, key_times, quoted};
@@ -143,7 +143,8 @@ impl<'a> CsvTable<'a> {
         file: &'r mut TableFile<'_>,
     ) -> Result<impl Iterator<Item = Result<CsvRecord, ImportError>> + use<'r, 'a>, ImportError> {
         let skips = self.options.totals == Some(TotalLines::Skip);
-        let is_skipped = move |record: &CsvRecord| skips && self.totals.contains(&record.line);
+        let is_skipped =
+            move |record: &CsvRecord| skips && (record.is_footnote || self.totals.contains(&record.line));
         Ok(self.layout.records(file)?.filter(move |record| !record.as_ref().is_ok_and(is_skipped)))
     }
 
@@ -203,11 +204,15 @@ impl<'a> CsvTable<'a> {
         let mut clues: Vec<_> = columns.iter().map(new_clues).collect();
         let mut ignored = IgnoredNumbers::new(&self.layout);
         let mut totals = TotalWatch::default();
-        let minds_totals = !file.has_keys() && self.options.totals != Some(TotalLines::Keep);
+        let mut footnote = None;
         let (mut multiline, mut gap, mut zeros) = (None, None, CellTally::default());
         let mut next_line = self.layout.header.record.as_ref().map_or(1, |header| header.line + 1);
         for record in self.layout.records(file)? {
             let record = record?;
+            if record.is_footnote {
+                footnote = footnote.or(Some(record.line));
+                continue;
+            }
             multiline = multiline.or(record.text.contains(['\r', '\n']).then_some(record.line));
             gap = gap.or((record.line > next_line && multiline.is_none()).then_some(next_line));
             next_line = record.line + 1;
@@ -227,8 +232,8 @@ impl<'a> CsvTable<'a> {
                 }
             }
             ignored.add(&self.layout, &record, self.options);
-            if minds_totals {
-                totals.add(&record, &numbers);
+            if self.layout.minds_totals {
+                totals.add(&record, &numbers, self.layout.is_total(&record));
             }
         }
         let all: Vec<_> = clues.iter().chain(ignored.clues()).collect();
@@ -252,6 +257,9 @@ impl<'a> CsvTable<'a> {
                 }
             ));
         }
+        let footnote = footnote.filter(|_| skips);
+        self.notes
+            .extend(footnote.map(|line| format!("skipping the notes below the table, from line {line} on")));
         Ok(())
     }
 
@@ -338,10 +346,17 @@ impl<'a> CsvTable<'a> {
         cell.check(kind)?;
         if cell.is_number()
             && is_numeric(kind)
-            && let Some(number) = DecimalSign::Point.read(text)
+            && let Some(number) = cell.number()
         {
-            return number_value(kind, &number);
+            let value = number_value(kind, &number);
+            return value.map_err(|reason| {
+                if self.layout.is_sheet() { advise_rounding(reason, kind, &number) } else { reason }
+            });
         }
+        let is_wanted = |shown: &&str| {
+            kind == ColumnType::String || (kind == ColumnType::Bool && boolean_word(shown).is_some())
+        };
+        let text = cell.label().map(|label| label.shown.as_str()).filter(is_wanted).unwrap_or(text);
         if self.options.times_in_order
             && kind == ColumnType::Timestamp
             && let Ok(instants) = self.instants(at, text)

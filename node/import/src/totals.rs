@@ -50,7 +50,7 @@ pub(crate) struct TotalWatch {
     /// For each column and both notations, the sum of all rows and of those since the last total.
     sums: Vec<[[f64; 2]; 2]>,
     rows: u64,
-    /// The lines that have a label and a sum.
+    /// The lines that have a label and a sum, or that the file calls totals.
     proven: BTreeSet<u64>,
     /// The lines that have a plain label, but no sum.
     doubtful: CellTally,
@@ -61,8 +61,9 @@ pub(crate) struct TotalWatch {
 }
 
 impl TotalWatch {
-    /// `numbers` are the record's numbers outside the key, each with the position of its column.
-    pub(crate) fn add(&mut self, record: &CsvRecord, numbers: &[(usize, NumberReadings)]) {
+    /// `numbers` are the record's numbers outside the key, each with the position of its column. `is_declared` tells
+    /// whether the file itself calls the record a total.
+    pub(crate) fn add(&mut self, record: &CsvRecord, numbers: &[(usize, NumberReadings)], is_declared: bool) {
         self.sums.resize(
             numbers.iter().fold(self.sums.len(), |most, (at, _)| most.max(at + 1)),
             Default::default(),
@@ -77,10 +78,11 @@ impl TotalWatch {
             self.sums[*at].iter().zip(values).any(|(sums, value)| sums.iter().any(|sum| equals(sum, *value)))
         };
         let label = total_label(record);
-        let is_proven = label.is_some() && numbers.iter().any(is_sum);
+        let is_proven = is_declared || (label.is_some() && numbers.iter().any(is_sum));
         let has_gap = filled(record).count() < record.cells.len();
         if !numbers.is_empty() {
-            let is_total = label.is_none() && has_gap && self.rows > 1 && numbers.iter().all(is_sum);
+            let is_total =
+                !is_proven && label.is_none() && has_gap && self.rows > 1 && numbers.iter().all(is_sum);
             self.last_sum = is_total.then(|| (record.line, filled(record).count() == numbers.len()));
         }
         let doubtful = label.filter(|label| !is_proven && is_only_total(label));

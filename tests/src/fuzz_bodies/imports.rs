@@ -108,7 +108,9 @@ pub fn xlsx_sheet(input: &[u8]) -> bool {
 
 pub(super) fn valid_xlsx_sheets() -> Vec<Vec<u8>> {
     let sheet = r#"<worksheet><sheetData><row r="1"><c t="str"><v>long</v></c><c t="str"><v>string</v></c></row>
-<row r="2" hidden="0"><c r="A2"><f>1+1</f><v>2</v></c><c r="B2" s="1"><v>45352</v></c></row>
+<row r="2" hidden="0"><c r="A2"><f>SUM(B1:B1)</f><v>2</v></c><c r="B2" s="1"><v>45352</v></c></row>
 <row><c><v>3</v></c></row></sheetData><mergeCells><mergeCell ref="B2:B3"/></mergeCells></worksheet>"#;
-    ["yyyy-mm-dd", "[h]:mm", "0.00%", r"\A000-0"].map(|format| format!("{format}\n{sheet}").into()).into()
+    let formats =
+        ["yyyy-mm-dd", "[h]:mm", "0.00%", r"\A000-0", "[>9][$€-407]#,##0.0,;[Red](# ?/8);General;_(@"];
+    formats.map(|format| format!("{format}\n{sheet}").into()).into()
 }

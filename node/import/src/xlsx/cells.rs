@@ -1,10 +1,14 @@
-//! What a cell of a sheet means. Times, codes and amounts are all stored as floats, and differ only in their format.
+//! What a cell of a sheet means, given its value and its format.
 
-use calamine::{DataRef, ExcelDateTime};
+use std::collections::{BTreeSet, HashMap};
+
+use calamine::{DataRef, Style};
 use jiff::SignedDuration;
 use jiff::civil::date;
 
-use crate::records::{CellKind, CsvCell};
+use super::format::{Appearance, CellFormat, SectionForm, TimeForm, built_in, filled};
+use crate::records::{CellKind, CsvCell, NumberLabel};
+use crate::source::quoted;
 
 /// The number format of text that counts as quoted. It looks like the ordinary format for text, `@`, but lets an empty
 /// cell stand for the empty string.
@@ -13,65 +17,60 @@ pub(super) const QUOTED: &str = "\"\"@";
 pub(super) const DIGITS: usize = 15;
 pub(super) const DAY_MS: i64 = 86_400_000;
 
-/// The parts of a number format that matter for a cell's meaning.
-#[derive(Default)]
-pub(super) struct NumberPattern {
-    is_quoted: bool,
-    pub(super) is_percentage: bool,
-    /// How many decimals are always shown.
-    decimals: usize,
-    /// For a format such as `000` or `"A-"0000`: its characters, with `None` for each digit.
-    code: Option<Vec<Option<char>>>,
+/// A time of day that adds up past midnight has a count of days, too. No real date lies in a spreadsheet's first year.
+const FIRST_YEAR: i64 = 366;
+
+/// The number formats of a workbook.
+pub(super) struct CellStyles {
+    /// For each style, the position of its format. Many styles differ only in font or colour.
+    positions: Vec<usize>,
+    /// Each format, and whether it is [`QUOTED`]. The first is for the cells without a style.
+    formats: Vec<(CellFormat, bool)>,
+    is_1904: bool,
 }
 
-impl NumberPattern {
-    pub(super) fn new(format: &str) -> Self {
-        // The signs that have a meaning, and the format with its literal text.
-        let (mut signs, mut shown) = (String::new(), Vec::new());
-        let mut rest = format.chars();
-        while let Some(next) = rest.next() {
-            match next {
-                ';' => break,
-                '"' => shown.extend(rest.by_ref().take_while(|it| *it != '"').map(Some)),
-                '[' => _ = rest.find(|it| *it == ']'),
-                '\\' => shown.extend(rest.next().map(Some)),
-                '_' | '*' => _ = rest.next(),
-                '-' | ' ' | '(' | ')' | '+' => shown.push(Some(next)),
-                _ => {
-                    signs.push(next);
-                    shown.extend((next == '0').then_some(None));
-                }
-            }
+impl CellStyles {
+    /// `redefined` has the ids of the built-in formats for which the workbook gives a code.
+    pub(super) fn new(styles: &[Style], redefined: &BTreeSet<u32>, is_1904: bool) -> Self {
+        let (mut formats, mut known) = (vec![Default::default()], HashMap::new());
+        let mut positions = Vec::new();
+        for format in styles.iter().map(|style| style.number_format.as_ref()) {
+            let id = format.and_then(|it| it.format_id).filter(|id| !redefined.contains(id));
+            let code = id.and_then(built_in).or(format.map(|it| it.format_code.as_str())).unwrap_or_default();
+            positions.push(*known.entry(code).or_insert_with(|| {
+                formats.push((CellFormat::new(code), code == QUOTED));
+                formats.len() - 1
+            }));
         }
-        let is_percentage = signs.contains('%');
-        let fraction = signs.split_once('.').map_or("", |(_, fraction)| fraction);
-        let decimals = fraction.bytes().take_while(|it| *it == b'0').count();
-        Self {
-            is_quoted: format == QUOTED,
-            is_percentage,
-            decimals: match signs.contains(['E', 'e']) {
-                true => 0,
-                false => (decimals + if is_percentage { 2 } else { 0 }).min(30),
-            },
-            code: (signs.len() > 1 && signs.bytes().all(|it| it == b'0')).then_some(shown),
-        }
+        Self { positions, formats, is_1904 }
     }
 
-    pub(super) fn cell(&self, value: &DataRef<'_>, is_1904: bool) -> CsvCell {
-        let text = |text: &str| CsvCell { is_quoted: self.is_quoted, ..CsvCell::plain(text) };
+    fn format(&self, style: usize) -> &(CellFormat, bool) {
+        &self.formats[self.positions.get(style).copied().unwrap_or(0)]
+    }
+
+    pub(super) fn is_percentage(&self, style: usize) -> bool {
+        self.format(style).0.is_percentage()
+    }
+
+    pub(super) fn cell(&self, value: &DataRef<'_>, style: usize) -> CsvCell {
+        let (format, is_quoted) = self.format(style);
+        let text = |text: &str| {
+            let text = match format.text.as_ref().filter(|_| !text.trim().is_empty()) {
+                Some(section) => section.around(text),
+                None => text.to_owned(),
+            };
+            CsvCell { text, is_quoted: *is_quoted, ..CsvCell::default() }
+        };
         match value {
             DataRef::Empty => text(""),
             DataRef::SharedString(string) => text(string),
-            DataRef::String(string) | DataRef::DateTimeIso(string) | DataRef::DurationIso(string) => {
-                text(string)
-            }
+            DataRef::String(string) => text(string),
+            DataRef::DateTimeIso(time) | DataRef::DurationIso(time) => CsvCell::plain(time),
             DataRef::Bool(value) => CsvCell::plain(&value.to_string()),
-            DataRef::Int(number) => self.number(*number as f64),
-            DataRef::Float(number) => self.number(*number),
-            DataRef::DateTime(time) => time_text(time, is_1904).map_or_else(
-                || CsvCell::invalid("#####", format!("{} is shown as a date, but is none", time.as_f64())),
-                |time| CsvCell::plain(&time),
-            ),
+            DataRef::Int(number) => self.number(*number as f64, format),
+            DataRef::Float(number) => self.number(*number, format),
+            DataRef::DateTime(time) => self.number(time.as_f64(), format),
             DataRef::Error(error) => {
                 let error = error.to_string().escape_debug().to_string();
                 CsvCell::invalid(
@@ -82,41 +81,89 @@ impl NumberPattern {
         }
     }
 
-    fn number(&self, number: f64) -> CsvCell {
+    fn number(&self, number: f64, format: &CellFormat) -> CsvCell {
         if !number.is_finite() {
             return CsvCell::invalid("#NUM!", format!("{number} is not a number"));
         }
-        if number.abs() >= 1e15 {
-            let text = if number.abs() < 1e19 { number.to_string() } else { format!("{number:e}") };
-            return CsvCell { kind: CellKind::Approximate, ..CsvCell::plain(&text) };
+        let appearance = format.appearance(number);
+        let section = appearance.section;
+        match (&section.form, appearance.stand_in) {
+            // Zero is no day. It is what a formula makes of an empty cell.
+            (SectionForm::Time(TimeForm::Date), Some(text)) if number == 0.0 => CsvCell::plain(text),
+            (SectionForm::Time(form), _) => time_text(number, *form, self.is_1904).map_or_else(
+                || CsvCell::invalid("#####", format!("{number} is shown as a date, but is none")),
+                |time| CsvCell::plain(&time),
+            ),
+            _ if number.abs() >= 1e15 => {
+                let text = if number.abs() < 1e19 { number.to_string() } else { format!("{number:e}") };
+                CsvCell { kind: CellKind::Approximate, ..CsvCell::plain(&text) }
+            }
+            (form, _) => {
+                let text = with_decimals(without_noise(number, section.decimals), section.decimals);
+                if let SectionForm::Code(code) = form
+                    && !text.contains(['-', '.'])
+                    // Zero can leave a code without any digit.
+                    && let digits = filled(code, &text)
+                    && digits.contains(|it: char| it.is_ascii_digit())
+                {
+                    return CsvCell::plain(&[&*section.before, &digits, &section.after].concat());
+                }
+                quantity(text, format, &appearance)
+            }
         }
-        let mut text = self.without_noise(number).to_string();
-        if let Some(code) = self.code.as_ref().filter(|_| !text.contains(['-', '.'])) {
-            return CsvCell::plain(&filled(code, &text));
-        }
-        let decimals = text.split_once('.').map_or(0, |(_, fraction)| fraction.len());
-        if decimals < self.decimals {
-            text.extend((decimals == 0).then_some('.'));
-            text.extend(std::iter::repeat_n('0', self.decimals - decimals));
-        }
-        CsvCell { text, is_quoted: false, kind: CellKind::Number }
     }
+}
 
-    /// Removes the error of binary arithmetic, as in 0.30000000000000004. Other digits stay, even if they are not shown.
-    pub(super) fn without_noise(&self, number: f64) -> f64 {
-        let rounded = |text: String| text.parse().unwrap_or(number);
-        let kept = rounded(format!("{number:.*e}", DIGITS - 1));
-        // A subtraction such as 100.1 - 100 leaves more noise, which only the format reveals.
-        let shown = rounded(format!("{number:.*}", self.decimals));
-        let is_close = (number - shown).abs() < 1e-7 / 10_f64.powi(self.decimals as i32);
-        match significant_digits(kept) {
-            // Adding zero turns -0 into 0.
-            ..13 => kept + 0.0,
-            _ if self.decimals > 0 && is_close => shown + 0.0,
-            // An amount of trillions.
-            _ if self.decimals > 0 && shown == kept => kept,
-            _ => number,
-        }
+/// A number, with the words that the format shows beside it or instead of it.
+fn quantity(text: String, format: &CellFormat, appearance: &Appearance<'_>) -> CsvCell {
+    let Appearance { section, stand_in, has_wrong_sign } = *appearance;
+    // What is left of a difference that should be zero has no sign to contradict.
+    if has_wrong_sign && text.contains(|it| matches!(it, '1'..='9')) {
+        let shown = section.around(text.trim_start_matches('-'));
+        let reason =
+            format!("the cell holds {text}, but shows {}; correct its sign or its format", quoted(&shown));
+        return CsvCell::invalid("#SIGN", reason);
+    }
+    // Beside a pattern for digits, words only stand for special cases of an amount, such as `nil`.
+    let name =
+        stand_in.filter(|it| section.form == SectionForm::General && it.contains(char::is_alphanumeric));
+    let label = match name {
+        Some(name) => Some(NumberLabel { shown: name.to_owned(), unit: None, is_name: true }),
+        None => (section.unit.is_some() || section.is_name).then(|| NumberLabel {
+            shown: format.framed(section, &text),
+            unit: section.unit.clone(),
+            is_name: section.is_name,
+        }),
+    };
+    let kind = label.map_or(CellKind::Number, |label| CellKind::Labelled(Box::new(label)));
+    CsvCell { text, kind, ..CsvCell::default() }
+}
+
+fn with_decimals(number: f64, least: usize) -> String {
+    let mut text = number.to_string();
+    let decimals = text.split_once('.').map_or(0, |(_, fraction)| fraction.len());
+    if decimals < least {
+        text.extend((decimals == 0).then_some('.'));
+        text.extend(std::iter::repeat_n('0', least - decimals));
+    }
+    text
+}
+
+/// Removes the error of binary arithmetic, as in 0.30000000000000004. Other digits stay, even if they are not among the
+/// `decimals` that are shown.
+pub(super) fn without_noise(number: f64, decimals: usize) -> f64 {
+    let rounded = |text: String| text.parse().unwrap_or(number);
+    let kept = rounded(format!("{number:.*e}", DIGITS - 1));
+    // A subtraction such as 100.1 - 100 leaves more noise, which only the format reveals.
+    let shown = rounded(format!("{number:.decimals$}"));
+    let is_close = (number - shown).abs() < 1e-7 / 10_f64.powi(decimals as i32);
+    match significant_digits(kept) {
+        // Adding zero turns -0 into 0.
+        ..13 => kept + 0.0,
+        _ if decimals > 0 && is_close => shown + 0.0,
+        // An amount of trillions.
+        _ if decimals > 0 && shown == kept => kept,
+        _ => number,
     }
 }
 
@@ -125,25 +172,19 @@ fn significant_digits(number: f64) -> usize {
     format!("{number:e}").bytes().take_while(|it| *it != b'e').filter(u8::is_ascii_digit).count()
 }
 
-/// Puts digits into a code's places, from the right. The first place takes any that are left over.
-fn filled(code: &[Option<char>], digits: &str) -> String {
-    let places = code.iter().filter(|it| it.is_none()).count();
-    let digits = format!("{digits:0>places$}");
-    let (first, others) = digits.split_at(digits.len() - places + 1);
-    let mut pieces = std::iter::once(first.to_owned()).chain(others.chars().map(String::from));
-    code.iter().filter_map(|literal| literal.map(String::from).or_else(|| pieces.next())).collect()
-}
-
 /// A date in ISO 8601 without a zone, or a time of day or duration such as `37:30:00`. Spreadsheets keep milliseconds.
-fn time_text(time: &ExcelDateTime, is_1904: bool) -> Option<String> {
-    let days = Some(time.as_f64()).filter(|days| (0.0..3e6).contains(days))?;
+fn time_text(days: f64, form: TimeForm, is_1904: bool) -> Option<String> {
+    let earliest = if form == TimeForm::Duration { -3e6 } else { 0.0 };
+    let days = Some(days).filter(|days| (earliest..3e6).contains(days))?;
     let ms = (days * DAY_MS as f64).round() as i64;
     let clock = |ms: i64| {
         let fraction = if ms % 1000 == 0 { String::new() } else { format!(".{:03}", ms % 1000) };
         format!("{:02}:{:02}:{:02}{fraction}", ms / 3_600_000, ms / 60_000 % 60, ms / 1000 % 60)
     };
     let first = match ms / DAY_MS {
-        day if day == 0 || time.is_duration() => return Some(clock(ms)),
+        _ if ms < 0 => return Some(format!("-{}", clock(-ms))),
+        day if day == 0 || form == TimeForm::Duration => return Some(clock(ms)),
+        ..FIRST_YEAR if form == TimeForm::Clock => return Some(clock(ms % DAY_MS)),
         _ if is_1904 => date(1904, 1, 1),
         // Excel counts 29 February 1900, which did not exist.
         ..60 => date(1899, 12, 31),

@@ -1,8 +1,11 @@
 //! Workbooks in the format .xlsx.
 
+mod archive;
 mod cells;
+mod format;
 mod package;
 mod sheet;
+mod sums;
 mod writer;
 
 pub(crate) use sheet::read;

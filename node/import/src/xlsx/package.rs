@@ -1,6 +1,6 @@
-//! The zip archive of a workbook. `calamine` trusts its sizes, and does not tell which rows are hidden.
+//! The zip archive of a workbook. `calamine` trusts its sizes, and does not tell which rows are hidden or totals.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fmt::Display;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
@@ -8,6 +8,7 @@ use quick_xml::XmlVersion;
 use quick_xml::events::{BytesStart, Event};
 use zip::ZipArchive;
 
+use super::sums::position;
 use crate::source::{ImportError, quoted};
 
 const MIB: u64 = 1 << 20;
@@ -17,6 +18,8 @@ const LARGEST_RATIO: u64 = 100;
 const LARGEST_SHARED_TEXT: u64 = 256 * MIB;
 /// Styles, fonts, fills and borders together. Excel allows 65,490 styles.
 const STYLES: usize = 1 << 18;
+/// The ids below this one belong to built-in number formats.
+const FIRST_CUSTOM_FORMAT: u32 = 164;
 pub(super) const ROWS: u32 = 1 << 20;
 
 pub(super) fn damaged(reason: impl Display) -> ImportError {
@@ -33,6 +36,18 @@ pub(super) struct WorkbookPackage<R> {
     sheets: HashMap<String, String>,
     /// Whether the program that wrote the file asks for all formulas to be calculated.
     pub(super) wants_calculation: bool,
+    /// The ids of the built-in number formats for which the file gives a code.
+    pub(super) redefined_formats: BTreeSet<u32>,
+}
+
+/// The total rows of a sheet's tables: each one's row and first column, with its last column.
+#[derive(Default)]
+pub(super) struct TotalRows(BTreeMap<(u32, u32), u32>);
+
+impl TotalRows {
+    pub(super) fn contains(&self, (row, column): (u32, u32)) -> bool {
+        self.0.range((row, 0)..=(row, column)).next_back().is_some_and(|(_, last)| column <= *last)
+    }
 }
 
 /// What a sheet says about its cells, apart from their values.
@@ -49,7 +64,8 @@ impl<R: Read + Seek> WorkbookPackage<R> {
         let allowance =
             (32 * MIB + file.seek(SeekFrom::End(0))?.saturating_mul(LARGEST_RATIO)).min(4096 * MIB);
         let zip = ZipArchive::new(file).map_err(damaged)?;
-        let mut package = Self { zip, allowance, sheets: HashMap::new(), wants_calculation: false };
+        let (sheets, redefined_formats) = Default::default();
+        let mut package = Self { zip, allowance, sheets, wants_calculation: false, redefined_formats };
         if let Some(what) = package.other_format() {
             return Err(format!("this is {what}").into());
         }
@@ -71,8 +87,14 @@ impl<R: Read + Seek> WorkbookPackage<R> {
     }
 
     fn index_of(&self, part: &str) -> Option<usize> {
-        let is_it = |name: &[u8]| String::from_utf8_lossy(name).replace('\\', "/").eq_ignore_ascii_case(part);
-        self.zip.file_names_raw().position(is_it)
+        let wanted = part.to_ascii_lowercase();
+        self.paths().position(|path| path == wanted)
+    }
+
+    fn paths(&self) -> impl Iterator<Item = String> {
+        self.zip
+            .file_names_raw()
+            .map(|name| String::from_utf8_lossy(name).replace('\\', "/").to_ascii_lowercase())
     }
 
     /// Unpacks every part, because the sizes that an archive states may be false. This also verifies the checksums.
@@ -100,8 +122,10 @@ impl<R: Read + Seek> WorkbookPackage<R> {
 
     /// `calamine` copies a font's name and a number format into every style, and counts brackets in a byte.
     fn check_styles(&mut self, index: usize) -> Result<(), ImportError> {
-        let mut count = 0;
+        let (mut count, mut redefined) = (0, BTreeSet::new());
         self.visit(index, |tag, element| {
+            let id = (tag == "numFmt").then(|| attribute(element, "numFmtId")?.parse::<u32>().ok());
+            redefined.extend(id.flatten().filter(|id| *id < FIRST_CUSTOM_FORMAT));
             count += usize::from(matches!(tag, "xf" | "font" | "fill" | "border"));
             let text =
                 attribute(element, if tag == "numFmt" { "formatCode" } else { "val" }).unwrap_or_default();
@@ -109,14 +133,16 @@ impl<R: Read + Seek> WorkbookPackage<R> {
                 true => Err(damaged("its styles are too large")),
                 false => Ok(()),
             }
-        })
+        })?;
+        self.redefined_formats.extend(redefined);
+        Ok(())
     }
 
     fn find_sheets(&mut self) -> Result<(), ImportError> {
         let links = self.links("", "")?;
         let main = links.into_values().find(|(kind, _)| kind.ends_with("/officeDocument"));
         let (_, workbook) = main.ok_or_else(|| damaged("it has no main part"))?;
-        let (folder, name) = workbook.split_at(workbook.rfind('/').map_or(0, |slash| slash + 1));
+        let (folder, name) = folder_and_name(&workbook);
         let mut links = self.links(folder, name)?;
         let (mut sheets, mut wants_calculation) = (HashMap::new(), false);
         let mut parts = BTreeSet::new();
@@ -177,6 +203,31 @@ impl<R: Read + Seek> WorkbookPackage<R> {
         Ok(layout)
     }
 
+    pub(super) fn total_rows(&mut self, sheet: &str) -> Result<TotalRows, ImportError> {
+        let part = self.sheets.get(sheet).cloned().unwrap_or_default();
+        let (folder, name) = folder_and_name(&part);
+        let mut rows = TotalRows::default();
+        if self.index_of(&format!("{folder}_rels/{name}.rels")).is_none() {
+            return Ok(rows);
+        }
+        let links = self.links(folder, name)?.into_values().filter(|(kind, _)| kind.ends_with("/table"));
+        let tables: BTreeSet<_> = links.map(|(_, path)| resolved(&path)).collect();
+        let parts: Vec<_> = self.paths().enumerate().filter(|(_, path)| tables.contains(path)).collect();
+        for (index, _) in parts {
+            self.visit(index, |tag, element| {
+                if tag == "table"
+                    && attribute(element, "totalsRowCount").is_some_and(|count| count != "0")
+                    && let Some((first, last)) = attribute(element, "ref").unwrap_or_default().split_once(':')
+                    && let Some((first, last)) = position(first).zip(position(last))
+                {
+                    rows.0.insert((last.0, first.1), last.1);
+                }
+                Ok(())
+            })?;
+        }
+        Ok(rows)
+    }
+
     fn part(&self, path: &str) -> Result<usize, ImportError> {
         self.index_of(path).ok_or_else(|| damaged(format_args!("{path} is missing")))
     }
@@ -201,6 +252,22 @@ impl<R: Read + Seek> WorkbookPackage<R> {
             }
         }
     }
+}
+
+fn folder_and_name(path: &str) -> (&str, &str) {
+    path.split_at(path.rfind('/').map_or(0, |slash| slash + 1))
+}
+
+/// The path in lower case, and without `..`.
+fn resolved(path: &str) -> String {
+    let mut names = Vec::new();
+    for name in path.split('/') {
+        match name {
+            ".." => _ = names.pop(),
+            _ => names.push(name),
+        }
+    }
+    names.join("/").to_ascii_lowercase()
 }
 
 fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {

@@ -1,16 +1,17 @@
 //! Chooses a sheet of a workbook, and reads its rows as records.
 
-use std::cell::RefCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{self, Read, Seek, SeekFrom};
+use std::io::{Read, Seek};
 use std::mem;
 use std::str::FromStr;
 
 use calamine::{DataRef, Dimensions, Reader as _, Sheet, SheetType, SheetVisible, Xlsx};
 
-use super::cells::NumberPattern;
+use super::archive::SharedArchive;
+use super::cells::CellStyles;
 use super::package::{SheetLayout, WorkbookPackage, damaged};
+use super::sums;
 use crate::records::{CsvCell, RECORD_BYTES};
 use crate::source::{ImportError, quoted};
 use crate::spool::{RecordSpool, WIDEST};
@@ -41,11 +42,12 @@ pub(crate) fn read(
     options: &WorkbookOptions,
     notes: &mut Vec<String>,
 ) -> Result<RecordSpool, ImportError> {
-    let file = RefCell::new(file);
-    let mut package = WorkbookPackage::open(SharedFile(&file))?;
-    let mut workbook = Xlsx::new(SharedFile(&file)).map_err(damaged)?;
+    let file = SharedArchive::new(file).map_err(damaged)?;
+    let mut package = WorkbookPackage::open(&file)?;
+    let mut workbook = Xlsx::new(&file).map_err(damaged)?;
     let name = choose(&mut workbook, options.sheet.as_deref(), notes)?;
     let SheetLayout { hidden_rows, formulas } = package.layout(&name)?;
+    let total_rows = package.total_rows(&name)?;
     let mut merged = workbook.merge_cells_by_sheet_name(&name).map_err(damaged)?;
     merged.sort_by_key(|range| Reverse(range.start));
     // Many cells can refer to one long text, so the records can be larger than the workbook.
@@ -59,21 +61,21 @@ pub(crate) fn read(
         room,
     };
 
+    let sums = if formulas.contains(&true) { sums::find(&mut workbook, &name) } else { Ok(Vec::new()) };
+    let (mut formulas, mut sums) = (formulas.into_iter(), sums.map_err(damaged)?.into_iter());
     let is_1904 = workbook.has_1904_epoch();
     let mut cells = workbook.worksheet_cells_reader(&name).map_err(damaged)?;
-    let formats = cells.styles().iter().map(|style| style.number_format.as_ref());
-    let patterns: Vec<_> =
-        formats.map(|it| NumberPattern::new(it.map_or("", |it| &it.format_code))).collect();
-    let (general, mut formulas) = (NumberPattern::default(), formulas.into_iter());
+    let styles = CellStyles::new(cells.styles(), &package.redefined_formats, is_1904);
     let (mut current, mut row, mut row_bytes) = (0, BTreeMap::new(), 0);
     let mut percentage = None;
     while let Some((found, style)) = cells.next_cell_with_style_id().map_err(damaged)? {
         let (position, value) = (found.get_position(), found.get_value());
-        let pattern = patterns.get(style).unwrap_or(&general);
-        let cell = match formulas.next() == Some(true) && is_uncalculated(value, package.wants_calculation) {
-            true => CsvCell::invalid("#FORMULA", UNCALCULATED.to_owned()),
-            false => pattern.cell(value, is_1904),
-        };
+        let mut cell =
+            match formulas.next() == Some(true) && is_uncalculated(value, package.wants_calculation) {
+                true => CsvCell::invalid("#FORMULA", UNCALCULATED.to_owned()),
+                false => styles.cell(value, style),
+            };
+        cell.is_total = sums.next() == Some(true) || total_rows.contains(position);
         if cell.is_null() {
             continue;
         }
@@ -81,8 +83,8 @@ pub(crate) fn read(
             rows.add(mem::replace(&mut current, position.0), mem::take(&mut row))?;
             row_bytes = 0;
         }
-        percentage = percentage.or((pattern.is_percentage && cell.is_number()).then_some(position));
-        row_bytes += cell.text.len();
+        percentage = percentage.or((styles.is_percentage(style) && cell.is_number()).then_some(position));
+        row_bytes += cell.size();
         if position.1 as usize >= WIDEST {
             return Err(format!("the cell {} is beyond column {WIDEST}; delete it", address(position)).into());
         } else if row_bytes > RECORD_BYTES {
@@ -190,7 +192,7 @@ impl SheetRows<'_> {
                 return Err(format!("line {line} is hidden or filtered out; add {flags}").into());
             }
         }
-        let size: usize = cells.values().map(|cell| cell.text.len() + 16).sum();
+        let size: usize = cells.values().map(|cell| cell.size() + 16).sum();
         let too_large = || "the sheet is far larger than its file; save it as CSV".to_owned();
         self.room = self.room.checked_sub(size as u64).ok_or_else(too_large)?;
         let cells = cells.into_iter().map(|(column, cell)| (column as usize, cell)).collect();
@@ -223,21 +225,6 @@ impl SheetRows<'_> {
                 cells.insert(column, cell);
             }
         }
-    }
-}
-
-/// Lets two zip readers take turns with a file. Each seeks before it reads a part.
-struct SharedFile<'a, F>(&'a RefCell<F>);
-
-impl<F: Read> Read for SharedFile<'_, F> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        self.0.borrow_mut().read(buffer)
-    }
-}
-
-impl<F: Seek> Seek for SharedFile<'_, F> {
-    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
-        self.0.borrow_mut().seek(to)
     }
 }
 

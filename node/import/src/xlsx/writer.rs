@@ -5,7 +5,7 @@ use std::io::Write;
 use rust_xlsxwriter::{Format, Workbook, Worksheet, XlsxError};
 use txfamilies::container::{ColumnType, timestamp};
 
-use super::cells::{DAY_MS, DIGITS, NumberPattern, QUOTED};
+use super::cells::{DAY_MS, DIGITS, QUOTED, without_noise};
 use super::package::ROWS;
 use crate::header::resembles_header;
 
@@ -126,7 +126,7 @@ fn exact_number(kind: ColumnType, text: &str) -> Option<f64> {
         }
         ColumnType::Float | ColumnType::Double => text.parse().ok().filter(|number: &f64| {
             let is_in_range = *number == 0.0 || (1e-307..1e308).contains(&number.abs());
-            is_in_range && NumberPattern::default().without_noise(*number).to_bits() == number.to_bits()
+            is_in_range && without_noise(*number, 0).to_bits() == number.to_bits()
         }),
         _ => {
             let digits = text.replace(['-', '.'], "").trim_matches('0').len();

@@ -1,19 +1,21 @@
 //! Each test reads a file and checks the resulting values or errors.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod cell_formats;
 mod encodings;
 mod griddb;
 mod headers;
 mod inferring;
 mod json;
 mod layout;
+mod sheet_totals;
 mod spellings;
 mod values;
 mod workbooks;
 
 use std::io::Cursor;
 
-use import::{CsvOptions, CsvTable, ImportError, SourceRow, TableFile};
+use import::{CsvOptions, CsvTable, ImportError, InferredSchema, SchemaWishes, SourceRow, TableFile};
 use txfamilies::container::{Column, ColumnType, TableSchema};
 
 /// A schema with the key `id` and a column `the_value` of the given type.
@@ -46,7 +48,7 @@ fn read(kind: ColumnType, file: impl AsRef<[u8]>, options: &CsvOptions) -> Strin
 }
 
 /// Like [`read`], for columns such as `ts TIMESTAMP key; meter STRING key; n LONG`. The first is always in the key.
-fn into(columns: &str, file: &str, options: &CsvOptions) -> String {
+fn into(columns: &str, file: &(impl AsRef<[u8]> + ?Sized), options: &CsvOptions) -> String {
     let words: Vec<Vec<_>> = columns.split("; ").map(|column| column.split(' ').collect()).collect();
     let columns = words.iter().map(|it| Column::new(it[0].parse().unwrap(), it[1].parse().unwrap()));
     let key = words.iter().enumerate().filter(|(at, it)| *at == 0 || it.len() > 2);
@@ -55,7 +57,7 @@ fn into(columns: &str, file: &str, options: &CsvOptions) -> String {
 }
 
 /// The notes, the warnings and the rows, or the error that aborted the import.
-fn explained(schema: &TableSchema, file: &str, options: &CsvOptions) -> String {
+fn explained(schema: &TableSchema, file: &(impl AsRef<[u8]> + ?Sized), options: &CsvOptions) -> String {
     let lines = TableFile::open(Cursor::new(file), options).and_then(|mut file| {
         let table = CsvTable::survey(&mut file, schema, options)?;
         let notes = table.notes().iter().map(|note| Ok(format!("note: {note}")));
@@ -64,6 +66,14 @@ fn explained(schema: &TableSchema, file: &str, options: &CsvOptions) -> String {
         notes.chain(warnings).chain(rows).collect::<Result<Vec<_>, ImportError>>()
     });
     lines.map_or_else(|error| error.to_string(), |lines| lines.join("\n"))
+}
+
+/// The columns that `--create` makes, in the form that [`into`] takes but without the key, or its error.
+fn created(file: &[u8], options: &CsvOptions) -> Result<String, String> {
+    let inferred = TableFile::open(Cursor::new(file), options)
+        .and_then(|mut file| InferredSchema::of(&mut file, options, &SchemaWishes::default()));
+    let schema = inferred.map_err(|error| error.to_string())?.schema;
+    Ok(schema.columns().iter().map(|it| format!("{} {}", it.name, it.kind)).collect::<Vec<_>>().join("; "))
 }
 
 #[track_caller]

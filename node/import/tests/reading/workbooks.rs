@@ -12,27 +12,27 @@ use zip::{ZipArchive, ZipWriter};
 use crate::{assert_says, read};
 
 /// A sheet with a title, a header in line 3, and the ids 1 to `rows` below it.
-fn sheet(rows: u32) -> Worksheet {
+pub(crate) fn sheet(rows: u32) -> Worksheet {
     let mut sheet = Worksheet::new();
     sheet.merge_range(0, 0, 0, 3, "Report", &Format::new()).unwrap();
     sheet.write_row(2, 0, ["ID", "The Value"]).unwrap().write_column(3, 0, 1..=rows).unwrap();
     sheet
 }
 
-fn saved(sheets: impl IntoIterator<Item = Worksheet>) -> Vec<u8> {
+pub(crate) fn saved(sheets: impl IntoIterator<Item = Worksheet>) -> Vec<u8> {
     let mut workbook = Workbook::new();
     sheets.into_iter().for_each(|sheet| workbook.push_worksheet(sheet));
     workbook.save_to_buffer().unwrap()
 }
 
-fn with_number(number: f64, format: &str) -> Vec<u8> {
+pub(crate) fn with_number(number: f64, format: &str) -> Vec<u8> {
     let mut sheet = sheet(1);
     sheet.write_number_with_format(3, 1, number, &Format::new().set_num_format(format)).unwrap();
     saved([sheet])
 }
 
 /// Replaces text in the XML of a workbook.
-fn edited(workbook: &[u8], from: &str, to: &str) -> Vec<u8> {
+pub(crate) fn edited(workbook: &[u8], from: &str, to: &str) -> Vec<u8> {
     let mut old = ZipArchive::new(Cursor::new(workbook)).unwrap();
     let mut new = ZipWriter::new(Cursor::new(Vec::new()));
     for index in 0..old.len() {
@@ -45,7 +45,7 @@ fn edited(workbook: &[u8], from: &str, to: &str) -> Vec<u8> {
     new.finish().unwrap().into_inner()
 }
 
-fn read_as(kind: &str, file: &[u8]) -> String {
+pub(crate) fn read_as(kind: &str, file: &[u8]) -> String {
     read(kind.parse().unwrap(), file, &CsvOptions::default())
 }
 
@@ -175,6 +175,28 @@ fn the_work_follows_the_size_of_the_file() {
     assert_says(&read_as("LONG", &bomb), "the workbook unpacks to more than");
     assert_says(&read_as("LONG", &with_number(1.0, &"[".repeat(256))), "its styles are too large");
     assert_says(&read_as("LONG", &file[..file.len() / 2]), "damaged or cut off");
+}
+
+#[test]
+fn the_two_time_stamps_of_a_part_may_differ() {
+    let mut file = with_number(5.0, "0");
+    let header =
+        ZipArchive::new(Cursor::new(&file)).unwrap().by_name("xl/workbook.xml").unwrap().header_start();
+    let [seconds, checksum] = [10, 14].map(|offset| header as usize + offset);
+    file[seconds] += 1;
+    assert_eq!(read_as("LONG", &file), "1|5");
+    file[checksum] ^= 1;
+    assert_says(&read_as("LONG", &file), "damaged");
+}
+
+#[test]
+fn the_refusal_of_hidden_decimals_names_a_way_out() {
+    let error = read_as("DECIMAL(12,2)", &with_number(3.8019, "0.00"));
+    assert_says(
+        &error,
+        "too many decimals for a DECIMAL(12,2); round it in the sheet with ROUND(..., 2), or",
+    );
+    assert!(read_as("DECIMAL(4,2)", &with_number(380.1, "0.000")).ends_with("too large for a DECIMAL(4,2)"));
 }
 
 #[test]
