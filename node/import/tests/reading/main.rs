@@ -8,6 +8,7 @@ mod headers;
 mod inferring;
 mod json;
 mod layout;
+mod long;
 mod sheet_totals;
 mod spellings;
 mod values;
