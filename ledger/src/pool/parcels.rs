@@ -77,12 +77,8 @@ impl<T> Parcels<T> {
         self.senders.entry(last.sender).or_insert_with(new).open.insert(last.number, parcel);
     }
 
-    /// An acknowledgement that is not awaited takes no memory.
-    pub fn acknowledge(&mut self, from: NetKey, last: Stamp, now_ms: u64) {
-        self.answer(from, last, true, now_ms);
-    }
-
-    /// The same for a peer that may not have kept all of the parcel. Waiting for it would not help.
+    /// Takes an acknowledgement, also of a peer that has not kept all of the parcel: waiting for it would not help. One
+    /// that is not awaited takes no memory.
     pub fn answer(&mut self, from: NetKey, last: Stamp, has_all: bool, now_ms: u64) {
         let Some(of) = self.senders.get_mut(&last.sender) else { return };
         self.heard_ms.insert(from, now_ms);
@@ -130,6 +126,13 @@ impl<T> Parcels<T> {
         let due =
             |of: &ParcelsOfSender<T>| Some(of.open.values().next()?.due_ms(&self.heard_ms, of.advanced_ms));
         self.senders.values().filter_map(due).min()
+    }
+
+    /// How long this node's own oldest parcel has been under way that a peer has yet to acknowledge.
+    pub fn lag_ms(&self, now_ms: u64) -> u64 {
+        let mut own = self.senders.get(&BulkSender::Own).into_iter().flat_map(|of| of.open.values());
+        own.find(|parcel| !parcel.missing.is_empty())
+            .map_or(0, |parcel| now_ms.saturating_sub(parcel.sent_ms))
     }
 
     /// How many parcels are under way.

@@ -13,7 +13,7 @@ use ledger::pool::{Addressees, BulkSender, Parcels, Stamp};
 use ledger_types::topology::NetKey;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use super::hooks::EngineHooks;
 use super::hop::{BulkNote, Hop, Parcel};
@@ -22,6 +22,10 @@ use crate::network::{LinkedValidator, Links, StreamKind};
 
 /// How often the links of bulk that is under way are looked at, in milliseconds.
 const LOOK_MS: u64 = 200;
+/// Once the peers lag this far behind, bulk is released only on a beat of the clock, which all senders share. Each
+/// release makes a block, and many small blocks would take the cores that the peers need to catch up.
+const LAG_MS: u64 = 100;
+const BEAT_MS: u64 = 250;
 
 pub(crate) struct Bulk {
     links: Links,
@@ -141,6 +145,9 @@ impl Bulk {
     pub(crate) async fn run(&self, engine: EngineHooks) {
         let mut look_ms = 0;
         loop {
+            if self.is_lagging() {
+                sleep(Duration::from_millis(BEAT_MS - wall_ms() % BEAT_MS)).await;
+            }
             let mut has_changed = self.end_waits();
             let now_ms = self.now_ms();
             if look_ms <= now_ms {
@@ -177,6 +184,12 @@ impl Bulk {
             told.for_each(|peer| self.links.put_to(&peer.key, StreamKind::Batches, &note));
             self.pool.release(BulkSender::Own, *release, now_ms) | has_changed
         })
+    }
+
+    /// A single parcel has no other to share a block with.
+    fn is_lagging(&self) -> bool {
+        let parcels = self.parcels.lock();
+        parcels.count() > 1 && parcels.lag_ms(self.now_ms()) >= LAG_MS
     }
 
     fn is_linked(&self, peer: &NetKey, since_ms: u64) -> bool {

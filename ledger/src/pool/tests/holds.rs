@@ -186,7 +186,7 @@ fn two_parcels() -> Parcels<()> {
 }
 
 fn acknowledge(parcels: &mut Parcels<()>, peers: &[u8], number: u64, now_ms: u64) {
-    peers.iter().for_each(|it| parcels.acknowledge(peer(*it), stamp(BulkSender::Own, number), now_ms));
+    peers.iter().for_each(|it| parcels.answer(peer(*it), stamp(BulkSender::Own, number), true, now_ms));
 }
 
 fn done(parcels: &mut Parcels<()>, now_ms: u64) -> Vec<BulkRelease> {
@@ -199,7 +199,9 @@ fn parcels_end_in_order_once_all_have_them() {
     acknowledge(&mut parcels, &[1, 2, 3], 2, 50);
     acknowledge(&mut parcels, &[1, 1, 4], 1, 50);
     assert_eq!((done(&mut parcels, 29_999), parcels.due_ms()), (vec![], Some(30_000)));
+    assert_eq!(parcels.lag_ms(70), 70);
     acknowledge(&mut parcels, &[2, 3], 1, 29_999);
+    assert_eq!(parcels.lag_ms(29_999), 0, "a parcel that only waits for its release does not lag");
     assert_eq!((done(&mut parcels, 29_999), parcels.due_ms()), (vec![spread(1), spread(2)], None));
 }
 
@@ -238,8 +240,8 @@ fn neither_invented_nor_missing_acknowledgements_take_memory_without_bound() {
     let mut parcels = two_parcels();
     let before = format!("{parcels:?}").len();
     for number in 3..10_000 {
-        parcels.acknowledge(peer(3), stamp(BulkSender::Own, number), 0);
-        parcels.acknowledge(peer(3), stamp(BulkSender::Peer(peer(number as u8)), number), 0);
+        parcels.answer(peer(3), stamp(BulkSender::Own, number), true, 0);
+        parcels.answer(peer(3), stamp(BulkSender::Peer(peer(number as u8)), number), true, 0);
     }
     assert!(format!("{parcels:?}").len() < before + 200);
     for number in 3..10_000 {
