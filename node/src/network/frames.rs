@@ -95,14 +95,15 @@ impl<'a, S: AsyncRead + Unpin> FrameReader<'a, S> {
     }
 
     /// Returns the next non-empty frame, in a buffer of its own. `heard` is called for every frame, including
-    /// keep-alives.
+    /// keep-alives, and for every piece of a long one.
     pub(super) async fn next(&mut self, mut heard: impl FnMut()) -> Result<Bytes, StreamError> {
         loop {
-            let length = usize::try_from(self.read(LENGTH).await?.get_u32()).unwrap_or(usize::MAX);
+            let length =
+                usize::try_from(self.read(LENGTH, &mut heard).await?.get_u32()).unwrap_or(usize::MAX);
             if length > MESSAGE_BYTES {
                 return Err(StreamError::TooLarge(length));
             }
-            let frame = self.read(length).await?;
+            let frame = self.read(length, &mut heard).await?;
             heard();
             self.meter.count(length).await;
             if length > 0 {
@@ -116,7 +117,7 @@ impl<'a, S: AsyncRead + Unpin> FrameReader<'a, S> {
         self.buffer.capacity()
     }
 
-    async fn read(&mut self, length: usize) -> Result<Bytes, StreamError> {
+    async fn read(&mut self, length: usize, heard: &mut impl FnMut()) -> Result<Bytes, StreamError> {
         while self.buffer.len() < length {
             let missing = length - self.buffer.len();
             self.buffer.reserve(missing.min(CHUNK));
@@ -131,6 +132,7 @@ impl<'a, S: AsyncRead + Unpin> FrameReader<'a, S> {
             }
             if let Some(progress) = self.progress.filter(|_| length > PIECE) {
                 *progress.0.lock() = Some(Instant::now());
+                heard();
             }
         }
         Ok(std::mem::take(&mut self.buffer).freeze())
