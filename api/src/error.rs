@@ -245,6 +245,8 @@ The message of code 15 is only the reason. An unknown route returns 404 with the
             (143, 403),
             (144, 503),
             (145, 400),
+            (146, 409),
+            (147, 503),
         ];
         let rows: Vec<_> = ErrorKind::ALL.iter().map(|kind| kind.row()).collect();
         assert!(rows.iter().map(|row| (row.0, row.1)).eq(expected));

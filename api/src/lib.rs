@@ -28,6 +28,7 @@ mod finality;
 mod heights;
 mod intake;
 mod json;
+mod key_order;
 mod limits;
 mod link;
 mod listing;
@@ -81,7 +82,7 @@ pub use node::{
     FamilyStatus, FinalitySource, Following, Link, LinkTraffic, NodeDescription, NodeStatus, PeerReport,
     SeatStatus, StatusSource, Vitals,
 };
-pub use private::store::{Draft, PrivateError, PrivateFuture, PrivateStore, RowVersion};
+pub use private::store::{Bodies, Draft, PrivateError, PrivateFuture, PrivateStore, RowVersion};
 pub use ration::Ration;
 pub use router::{audited, router};
 pub use runs::{PreparedRun, RunError, RunSource};

@@ -87,7 +87,7 @@ fn walk(
 }
 
 /// Increments or decrements an address, depending on `operation`. Returns `None` on overflow.
-fn adjacent(address: &Address, operation: fn(u8, u8) -> (u8, bool)) -> Option<Address> {
+pub(crate) fn adjacent(address: &Address, operation: fn(u8, u8) -> (u8, bool)) -> Option<Address> {
     let mut next = *address;
     for byte in next.0.iter_mut().rev() {
         let carries;

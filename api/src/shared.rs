@@ -1,5 +1,6 @@
 //! The state that all handlers share: the node's interfaces, the limits, and the semaphores that enforce them.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,6 +17,7 @@ use crate::committed::{StateAtHeight, ensure_header_kept};
 use crate::deltas::{BlockDelta, Deltas};
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::intake::BatchIntake;
+use crate::key_order::KeyOrder;
 use crate::limits::ApiLimits;
 use crate::metrics::Metrics;
 use crate::modules::Modules;
@@ -49,6 +51,8 @@ pub struct ApiState {
     pub sql: Option<Arc<dyn SqlSource>>,
     /// `None` if the node has no private store.
     pub private: Option<Arc<dyn PrivateStore>>,
+    /// The folder for temporary files.
+    pub scratch: PathBuf,
     /// Shared by all routers of the node.
     pub metrics: Arc<Metrics>,
     pub description: Arc<NodeDescription>,
@@ -59,6 +63,7 @@ pub(crate) struct ApiContext {
     pub(crate) limits: ApiLimits,
     pub(crate) permissions: HeadPermissions,
     pub(crate) aliases: AliasFinder,
+    pub(crate) key_order: KeyOrder,
     pub(crate) modules: Arc<Mutex<Modules>>,
     /// The memory budget for request bodies. Each permit represents [`PERMIT_BYTES`] bytes.
     bodies: Arc<Semaphore>,
@@ -87,6 +92,7 @@ impl ApiContext {
         Self {
             permissions: HeadPermissions::new(api.reader.clone()),
             aliases: AliasFinder::default(),
+            key_order: KeyOrder::new(api.scratch.clone()),
             modules: Arc::default(),
             api,
             limits,

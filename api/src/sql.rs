@@ -42,6 +42,8 @@ pub enum SqlFormat {
 pub struct SqlAnswer {
     pub height: u64,
     pub head: BlockId,
+    /// Of a private query: in how many rows the private values were missing or invalid.
+    pub unreadable_rows: Option<u64>,
     pub body: Vec<u8>,
 }
 

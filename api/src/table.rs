@@ -131,13 +131,12 @@ pub(crate) fn routes() -> Vec<Route> { vec![
                          Required for a proof."),
             Text("from", "The lowest value of the key's first column, inclusive."),
             Text("to", "The highest value of the key's first column, inclusive."),
-            Head, Start, Limit, Reverse("default"), Private, Proof, FromEpoch, After],
-        json("RowsAnswer", "A page of rows, or the proof if requested. A request examines up to 10,000 rows, so a page \
-                            may be short or empty and still have `paging.next`. If over 10,000 rows share the first \
-                            8 bytes of the key's first column, they are returned in separately sorted chunks."),
+            Head, Start, Limit, Reverse("default"), Private, Complete, Proof, FromEpoch, After],
+        json("RowsAnswer", "A page of rows, or the proof if requested. The rows are in key order. The work of a \
+                            request is limited, so a page may be short or empty and still have `paging.next`."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept,
             CertificateNotFound, EpochInvalid, ContainerNotFound, ContainerNameInvalid, RowKeyInvalid, HistoryNotKept,
-            NotHolder, PrivateUnavailable, PrivateInvalid]),
+            NotHolder, PrivateUnavailable, PrivateInvalid, ResultIncomplete, RowsUnsorted]),
     route(READ, "/dag", dag::list, "getDag", "Blocks as the vertices of a graph, newest first",
         &[Head, Start, Limit, Reverse("block_num")], json("VertexList", "A page of vertices."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, HistoryNotKept]),
@@ -219,10 +218,10 @@ pub(crate) fn routes() -> Vec<Route> { vec![
         OF_NAMED_ROWS).body(NAMED_ROWS),
     route(ASK, "/private/reports", private::reports, "postReports", "What the holders of a container have", &[Dropped],
         json("HolderReports", "A report for each node of each holder."), OF_NAMED_ROWS).body(NAMED_ROWS),
-    route(ASK, "/query", sql::select, "postQuery", "Runs a SELECT on containers", &[Private, After],
+    route(ASK, "/query", sql::select, "postQuery", "Runs a SELECT on containers", &[Private, Complete, After],
         json("ResultSet", "The result. With `Accept: text/csv` it is CSV."),
         &[SqlInvalid, SqlAborted, SqlUnavailable, SqlDisabled, InvalidResourceId, BatchNotFound, NotHolder,
-            PrivateUnavailable])
+            PrivateUnavailable, ResultIncomplete])
         .body(Body { media: "application/json", schema: "Sql", description: "The query. Plain SQL is accepted, too." }),
     route(PROBE, "/readyz", health::ready, "getReadiness", "Whether a write to this node can be committed", &[],
         json("Health", "The node is ready."), &[NodeNotReady]),

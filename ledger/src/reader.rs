@@ -7,6 +7,7 @@ mod history;
 mod proofs;
 mod search;
 mod state;
+mod value_walk;
 
 use std::sync::Arc;
 
@@ -32,6 +33,7 @@ pub use epochs::Epochs;
 pub use history::Revision;
 pub use proofs::Inclusion;
 pub use search::ItemId;
+pub use value_walk::ValueWalk;
 
 /// A failed read. The cause is this node's storage, or that it no longer keeps what was asked for.
 pub type ReadError = StoreError;

@@ -287,6 +287,7 @@ impl OpenNode {
             metrics,
             sql: sql.map(|sql| Arc::new(sql) as _),
             private: private.map(|private| Arc::new(private) as _),
+            scratch: self.home.data(),
             description: Arc::new(NodeDescription {
                 endpoint: endpoint(&self.settings, listener.local_addr()?),
                 lineage: self.genesis.lineage.clone(),

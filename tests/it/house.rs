@@ -51,7 +51,7 @@ const IS_GENERATED: &str = "tests/mutants/core";
 const BELONG_TO: [(&[&str], &[&str]); 9] = [
     (&["cryptoki"], &["hsm"]),
     (&["wasmi", "wasmparser"], &["contracts"]),
-    (&["rusqlite"], &["sql", "import"]),
+    (&["rusqlite"], &["sql", "import", "api"]),
     (&["tokio-postgres"], &["mirror", "tests"]),
     (&["tokio"], &["dgt", "node", "api", "component", "mirror", "tests"]),
     (&["heed", "rs_merkle", "jmt"], &["ledger"]),

@@ -30,6 +30,7 @@ pub(crate) enum Parameter {
     Prefix,
     Prefixes,
     Private,
+    Complete,
     Dropped,
     Proof,
     Height,
@@ -147,6 +148,12 @@ impl Parameter {
                 let description =
                     "Add the private columns, and `_private`. It needs a token with the right to them.";
                 ("query", "private", false, schema, description)
+            }
+            Complete => {
+                let schema = json!({"type": "string", "enum": ["true", "false"]});
+                let description =
+                    "Fail instead of answering with private values that are missing or invalid.";
+                ("query", "complete", false, schema, description)
             }
             Dropped => {
                 let schema = json!({"type": "string", "enum": ["true", "false"]});

@@ -1,10 +1,9 @@
 //! The only way by which a handler gets to private values.
 
-use bytes::Bytes;
-use ledger_types::{Address, PublicKey};
-use txfamilies::container::{Definition, Value};
+use ledger_types::PublicKey;
+use txfamilies::container::Definition;
 
-use super::store::{PrivateError, PrivateStore, RowVersion};
+use super::store::{PrivateError, PrivateStore};
 use crate::call::Call;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::shared::ApiState;
@@ -35,17 +34,6 @@ impl<'a> PrivateAccess<'a> {
         }
         PrivateError::check_holder(container, &self.member)?;
         Ok(self)
-    }
-
-    /// The body of a row that is on the ledger.
-    pub(crate) fn body(
-        self,
-        container: &Definition,
-        address: Address,
-        row: &[Value],
-    ) -> ApiResult<Option<Bytes>> {
-        let Some(commitment) = container.commitment_in(row) else { return Ok(None) };
-        Ok(self.store.body(&RowVersion { address, commitment })?)
     }
 }
 

@@ -1,5 +1,6 @@
 //! The interface through which the API reaches the private store.
 
+use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
 
@@ -12,13 +13,21 @@ use crate::error::{ApiError, ErrorKind};
 
 pub type PrivateFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, PrivateError>> + Send + 'a>>;
 
+pub type Bodies = BTreeMap<RowVersion, Bytes>;
+
 /// The node implements this trait. The methods that return no future may block, except `state`.
 pub trait PrivateStore: Send + Sync + 'static {
     /// The member for whom the node holds values.
     fn member(&self) -> Result<PublicKey, PrivateError>;
 
+    /// Announces a read at this height, so that the bodies which later blocks replace stay readable for a while.
+    fn begin_read(&self, container: &Definition, height: u64);
+
     /// The caller must have found the commitment in that row of the ledger.
     fn body(&self, row: &RowVersion) -> Result<Option<Bytes>, PrivateError>;
+
+    /// Asks the other holders, for a limited time, for bodies that the ledger has at this height and this node lacks.
+    fn fetch(&self, height: u64, rows: Vec<RowVersion>) -> PrivateFuture<'_, Bodies>;
 
     /// Stores bodies durably.
     fn accept(&self, drafts: &[Draft]) -> Result<(), PrivateError>;

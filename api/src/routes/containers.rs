@@ -1,14 +1,17 @@
 //! `/containers`: definitions, rows, and proofs of rows.
 
 mod page;
+mod position;
 mod range;
 pub(super) mod records;
 
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use axum::extract::State;
-use dgt_api_types::{Base64, RowProof, RowStatus};
-use txfamilies::container::{Definition, RowClaim, Value, parse_key_value, row_claim};
+use axum::response::Response;
+use dgt_api_types::{Base64, Row, RowProof, RowStatus};
+use txfamilies::container::{BodyStatus, Definition, RowClaim, Value, parse_key_value, row_claim};
 
 use crate::call::Call;
 use crate::committed::StateAtHeight;
@@ -16,13 +19,16 @@ use crate::envelope;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::paging::Page;
 use crate::private::access::PrivateAccess;
-use crate::private::requests::asks_for_private;
+use crate::private::reading::{BodyReader, Reading};
+use crate::private::requests::{asks_for_private, check_complete};
 use crate::private::store::PrivateError;
 use crate::query::SortOrder;
 use crate::routes::proofs::{final_block, proven_value};
-use crate::scan::ScannedState;
 use crate::shared::{ApiContext, Pin};
-use range::RowRange;
+use range::{Progress, RowRange};
+
+/// How long a request works on the index of its rows before it answers with an empty page.
+const SORTING: Duration = Duration::from_secs(10);
 
 /// `GET /containers`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
@@ -48,12 +54,20 @@ pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, call: Call) -> 
 
 /// `GET /containers/{name}/rows`.
 pub(crate) async fn rows(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
-    shared.heavy(move |shared| read_rows(shared, &call)).await
+    let deadline = Instant::now() + SORTING;
+    // Each attempt adds a portion to the index, and then gives its slot to the other requests.
+    loop {
+        let call = call.clone();
+        match Reading::run(&shared, move |shared, reading| read_rows(shared, &call, reading)).await? {
+            Progress::Sorting(_) if Instant::now() < deadline => {}
+            Progress::Sorting(response) | Progress::Done(response) => return Ok(response),
+        }
+    }
 }
 
-fn read_rows(shared: &ApiContext, call: &Call) -> ApiResult {
+fn read_rows(shared: &ApiContext, call: &Call, reading: &Reading) -> ApiResult<Progress<Response>> {
     let request = call.query.page(&shared.limits)?;
-    let (pin, state) = shared.state_at(call.query.head()?)?;
+    let (pin, state) = reading.state_at(shared, call.query.head()?)?;
     let name: String = call.id_before_last()?;
     let linked = call.percent_encoded();
     let reverse = call.query.order("default")? == SortOrder::Reversed;
@@ -61,41 +75,57 @@ fn read_rows(shared: &ApiContext, call: &Call) -> ApiResult {
     if key.is_some() && from.or(to).is_some() {
         return Err(invalid_key("'key' cannot be combined with 'from' or 'to'"));
     }
-    let access = asks_for_private(&call.query).then(|| private_access(shared, call, &name)).transpose()?;
+    // The holders are those of the newest block, whichever block the request is pinned to.
+    let bodies = || {
+        let access = PrivateAccess::of(&shared.api, call)?;
+        reading.bodies(access, &records::existing(shared.state_at(None)?.1, &name)?, state)
+    };
+    let access = asks_for_private(&call.query).then(bodies).transpose()?;
     if call.query.asks_for("proof") {
         let key = key.ok_or_else(|| invalid_key("'proof' requires 'key'"))?;
         let proof = prove(shared, &linked, (state, access), pin, name, key)?;
-        return Ok(envelope::pinned(proof, &linked, pin.id));
+        check_complete(
+            &call.query,
+            u64::from(proof.body.is_some() && proof.values.as_deref().is_some_and(is_unreadable)),
+        )?;
+        return Ok(Progress::Done(envelope::pinned(proof, &linked, pin.id)));
     }
     let definition = &records::existing(state, &name)?;
     let block_time_ms = state.block_time_ms()?;
     let page = match key {
-        Some(key) => Page::of(
-            records::row(state, (definition, access), key, block_time_ms)?.into_iter().collect(),
-            None,
-            &request,
-        ),
+        Some(key) => {
+            let row = records::row(state, (definition, access), key, block_time_ms)?;
+            Progress::Done(Page::of(row.into_iter().collect(), None, &request))
+        }
         None => {
             let schema = &definition.schema;
             let parse = |text| parse_key_value(&schema.columns()[schema.key()[0]], text);
             let (from, to) = (from.map(parse).transpose()?, to.map(parse).transpose()?);
-            RowRange { definition, access, block_time_ms, from, to, reverse }
-                .page(ScannedState::Pinned(state), &request)?
+            let order = &shared.key_order;
+            RowRange { state, order, definition, access, block_time_ms, from, to, reverse }.page(&request)?
         }
     };
-    page.respond(&linked, &request, pin.id, Ok)
+    let respond = |page: Page<Row>| {
+        let is_private = access.is_some() && definition.options.private.is_some();
+        let unreadable = page.items().iter().filter(|row| is_private && is_unreadable(&row.values));
+        check_complete(&call.query, unreadable.count() as u64)?;
+        page.respond(&linked, &request, pin.id, Ok)
+    };
+    match page {
+        Progress::Sorting(page) => respond(page).map(Progress::Sorting),
+        Progress::Done(page) => respond(page).map(Progress::Done),
+    }
 }
 
-/// The holders are those of the newest block, whichever block the request is pinned to.
-fn private_access<'a>(shared: &'a ApiContext, call: &Call, name: &str) -> ApiResult<PrivateAccess<'a>> {
-    PrivateAccess::of(&shared.api, call)?.check(&records::existing(shared.state_at(None)?.1, name)?)
+fn is_unreadable(values: &[serde_json::Value]) -> bool {
+    values.last().is_some_and(|status| status != BodyStatus::Ok.name())
 }
 
 /// The result of looking up a key, with a proof of each state value that the result depends on.
 fn prove(
     shared: &ApiContext,
     call: &Call,
-    (state, access): (StateAtHeight<'_>, Option<PrivateAccess<'_>>),
+    (state, access): (StateAtHeight<'_>, Option<BodyReader<'_>>),
     pin: Pin,
     container: String,
     key: &str,

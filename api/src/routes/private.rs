@@ -20,6 +20,7 @@ use crate::committed::StateAtHeight;
 use crate::envelope;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::private::access::{PrivateAccess, invalid};
+use crate::private::reading::Reading;
 use crate::private::store::{Draft, RowVersion};
 use crate::scan::damaged;
 use crate::shared::ApiContext;
@@ -121,26 +122,24 @@ fn checked(container: &Definition, row: Row, body: &[u8]) -> Result<RowVersion, 
 /// `POST /private/bodies`. The answer ends early if it would be larger than a page.
 pub(crate) async fn bodies(State(shared): State<Arc<ApiContext>>, request: Request) -> ApiResult {
     let (call, container, rows) = named_rows(&shared, request).await?;
-    shared
-        .heavy(move |shared| {
-            let access = PrivateAccess::of(&shared.api, &call)?;
-            let (_, state) = shared.state_at(None)?;
-            let time_ms = state.block_time_ms()?;
-            let (mut bodies, mut bytes) = (Vec::new(), 0);
-            for address in rows {
-                let row = records::read(state, address)?.map(|value| StoredRow::decode(&value));
-                let row = row.transpose().map_err(damaged)?.filter(|row| container.holds(row, time_ms));
-                let body =
-                    row.map(|row| access.body(&container, address, &row.values)).transpose()?.flatten();
-                bytes += body.as_ref().map_or(0, Bytes::len);
-                if bytes > shared.limits.page_bytes && !bodies.is_empty() {
-                    break;
-                }
-                bodies.push(body.map(Base64));
+    let read = move |shared: &ApiContext, reading: &Reading| {
+        let (_, state) = reading.state_at(shared, None)?;
+        let access = reading.bodies(PrivateAccess::of(&shared.api, &call)?, &container, state)?;
+        let time_ms = state.block_time_ms()?;
+        let (mut bodies, mut bytes) = (Vec::new(), 0);
+        for &address in &rows {
+            let row = records::read(state, address)?.map(|value| StoredRow::decode(&value));
+            let row = row.transpose().map_err(damaged)?.filter(|row| container.holds(row, time_ms));
+            let body = row.map(|row| access.body(&container, address, &row.values)).transpose()?.flatten();
+            bytes += body.as_ref().map_or(0, Bytes::len);
+            if bytes > shared.limits.page_bytes && !bodies.is_empty() {
+                break;
             }
-            Ok(envelope::data(bodies, None))
-        })
-        .await
+            bodies.push(body.map(Base64));
+        }
+        Ok(envelope::data(bodies, None))
+    };
+    Reading::run(&shared, read).await
 }
 
 /// `POST /private/reports`.

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::http::header::ACCEPT;
 use axum::response::IntoResponse as _;
-use dgt_api_types::{SqlRequest, run_headers};
+use dgt_api_types::{SqlRequest, UNREADABLE_ROWS_HEADER, run_headers};
 
 use crate::audit::AuditNote;
 use crate::body;
 use crate::call::Call;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::private::access::PrivateAccess;
-use crate::private::requests::asks_for_private;
+use crate::private::requests::{asks_for_private, check_complete};
 use crate::shared::ApiContext;
 use crate::sql::SqlFormat;
 use crate::turns::Claimant;
@@ -38,10 +38,12 @@ pub(crate) async fn select(State(shared): State<Arc<ApiContext>>, request: Reque
     };
     let claimant = Claimant::of(&parts.extensions);
     let answer = source.select(claimant, request, format, private, shared.api.reader.head().height).await?;
+    check_complete(&call.query, answer.unreadable_rows.unwrap_or(0))?;
+    let unreadable = answer.unreadable_rows.map(|rows| [(UNREADABLE_ROWS_HEADER, rows.to_string())]);
     let content = [("content-type", media), ("x-content-type-options", "nosniff")];
     let block =
         [(run_headers::HEIGHT, answer.height.to_string()), (run_headers::HEAD, answer.head.to_string())];
-    Ok((content, block, answer.body).into_response())
+    Ok((content, block, unreadable, answer.body).into_response())
 }
 
 /// Parses a body that is either JSON or plain SQL. SQL never begins with a brace, so the content type is not needed,

@@ -252,6 +252,7 @@ impl Node {
             status: engine.clone(),
             sql: None,
             private: None,
+            scratch: directory.path().to_owned(),
             description: Arc::new(NodeDescription {
                 endpoint: "tcp://127.0.0.1:8101".into(),
                 lineage: NetworkId([9; 32]).into(),

@@ -144,10 +144,12 @@ async fn a_route_reads_the_parameters_that_are_described_and_no_others() {
     }
     // This ledger has no row and no account to start at, and no holders, and histories cannot be reversed.
     let expected = [
+        "/containers/{name}/rows ignores complete",
         "/containers/{name}/rows ignores start",
         "/dec/accounts/{account}/history refuses reverse",
         "/dec/accounts/{account}/history ignores start",
         "/private/reports ignores dropped",
+        "/query ignores complete",
         "/state/{address}/history refuses reverse",
     ];
     assert_eq!(exceptions, expected);

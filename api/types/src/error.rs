@@ -242,4 +242,8 @@ error_table! {
         "The private values are unavailable now: "
     PrivateInvalid 145 400 "Invalid Private Request"
         "The request for private values is invalid: "
+    ResultIncomplete 146 409 "Incomplete Result"
+        "The result would be incomplete. The number of rows whose private values are missing or invalid is: "
+    RowsUnsorted 147 503 "Rows Cannot Be Sorted"
+        "These rows need a temporary index, which the node cannot write now: "
 }

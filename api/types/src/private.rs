@@ -10,6 +10,9 @@ use crate::scalars::{Hex, U64};
 /// batches put, in their order.
 pub const BODIES_FIELD: u32 = 15;
 
+/// The header with which both forms of a private query's answer state `unreadable_rows`.
+pub const UNREADABLE_ROWS_HEADER: &str = "dgt-unreadable-rows";
+
 /// A member that may vote on settings, and the validators that its record lists.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
@@ -25,6 +28,9 @@ pub struct MemberNodes {
 #[schemars(inline)]
 pub struct PrivateState {
     pub counts: BodyCounts,
+    /// Whether the member's record fails to list this node, which then refuses private writes. Left out if it does not.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unlisted: bool,
     /// The member for whom the node holds values. Unknown until the store is open.
     pub member: Option<String>,
     /// Why the node cannot take or fetch private values now.
@@ -74,7 +80,7 @@ pub struct Holdings {
     pub has_rows: bool,
     /// The newest block that the counts include.
     pub height: U64,
-    /// The private store's file has no value that was erased up to this block.
+    /// The node keeps no value that was erased up to this block, in its private store's file or for readers.
     pub purged_height: U64,
 }
 

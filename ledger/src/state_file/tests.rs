@@ -10,6 +10,7 @@ use tempfile::TempDir;
 use crate::backup::{FileDigest, Rollbacks, Summary, VerifyOptions, Votes, digest, verify};
 use crate::chain::LedgerError;
 use crate::execute::ParentView;
+use crate::reader::ValueWalk;
 use crate::state::StateQuery;
 use crate::store::{Durability, File, FileKind, FileOptions, StoreError};
 use crate::testing::{NETWORK, address, batch_with_nonce, commit, keep_versions, options};
@@ -336,4 +337,51 @@ fn verify_detects_every_changed_or_missing_record_of_a_pruned_file() {
         write(&key, None);
     }
     quick().unwrap();
+}
+
+#[test]
+fn a_walk_finds_every_address_of_every_kept_state_whenever_it_begins() {
+    let folder = tempfile::tempdir().unwrap();
+    let ledger = Ledger::open(&options(folder.path())).unwrap();
+    let (reader, range) = (ledger.reader(), address(100)..=address(299));
+    let mut walks = Vec::new();
+    for height in 1..=100_u32 {
+        // Every third address outlives its first value, and the others are deleted.
+        let later = if height % 3 == 0 { &b"changed"[..] } else { &[] };
+        let puts = [(address(height + 99), &b"new"[..], &[][..]), (address(height + 97), later, &[])];
+        commit(
+            &ledger,
+            &[batch_with_nonce(&puts, &height.to_string()), keep_versions(64 + u64::from(height % 2))],
+        );
+        if height % 25 == 0 {
+            // One kind of walk needs no more than a scan, and the other rejects what that finds.
+            walks.extend(
+                [true, false].map(|accepts| (ValueWalk::new(&reader, range.clone()), accepts, Vec::new())),
+            );
+        }
+        for (walk, accepts, found) in walks.iter_mut().filter(|_| height % 10 == 0) {
+            while !walk.covers(height.into()) {
+                let visit = |address, _: &[u8]| {
+                    found.push(address);
+                    *accepts
+                };
+                walk.advance(&reader, height.into(), 7, visit).unwrap();
+            }
+            assert!(found.iter().all(|address| range.contains(address)));
+            for kept in reader.oldest_state().unwrap()..=height.into() {
+                let query = StateQuery {
+                    prefix: "ab".parse().unwrap(),
+                    height: kept,
+                    start: Some(address(100)),
+                    reverse: false,
+                    limit: 999,
+                };
+                assert!(
+                    reader.state_range(&query).unwrap().iter().all(|(address, _)| found.contains(address)),
+                    "{kept}"
+                );
+            }
+        }
+    }
+    assert!(reader.oldest_state().unwrap() > 30);
 }

@@ -1,5 +1,7 @@
 //! Read-only transactions on a store.
 
+use std::ops::Bound;
+
 use bytes::Bytes;
 use heed::{RoTxn, WithoutTls};
 
@@ -8,6 +10,8 @@ use super::{File, StoreError};
 
 /// A key and its value, both borrowed from the memory map.
 pub type KeyValue<'a> = (&'a [u8], &'a [u8]);
+
+type Found<'a> = Box<dyn Iterator<Item = heed::Result<KeyValue<'a>>> + 'a>;
 
 /// A snapshot of a file. Reads verify the record's seal (its checksum) and return the value without the seal. The
 /// exception is [`Snapshot::for_each_stored`], which returns values as they are stored.
@@ -52,6 +56,24 @@ impl Snapshot<'_> {
         self.sealed(self.file.records.get_lower_than(&self.transaction, key))
     }
 
+    /// The records whose keys are within the bounds, in key order or its reverse.
+    pub fn range<'v>(
+        &'v self,
+        bounds: (Bound<&[u8]>, Bound<&[u8]>),
+        reverse: bool,
+    ) -> Result<impl Iterator<Item = Result<KeyValue<'v>, StoreError>> + use<'v>, StoreError> {
+        let file: &'v File = self.file;
+        let error = move |source| file.error("reading", source);
+        let found: Found<'v> = match reverse {
+            false => Box::new(file.records.range(&self.transaction, &bounds).map_err(error)?),
+            true => Box::new(file.records.rev_range(&self.transaction, &bounds).map_err(error)?),
+        };
+        Ok(found.map(move |record| {
+            let (key, stored) = record.map_err(error)?;
+            Ok((key, file.unsealed(key, stored)?))
+        }))
+    }
+
     /// Calls `visit` for each record whose key starts with `prefix`, in key order.
     pub fn for_each<E: From<StoreError>>(
         &self,
@@ -82,7 +104,6 @@ impl Snapshot<'_> {
         let file: &'v File = self.file;
         let error = move |source| file.error("reading", source);
         let records = &self.file.records;
-        type Found<'a> = Box<dyn Iterator<Item = heed::Result<KeyValue<'a>>> + 'a>;
         let found: Found<'_> = match prefix {
             // LMDB refuses an empty prefix.
             [] => Box::new(records.iter(&self.transaction).map_err(error)?),

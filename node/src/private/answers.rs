@@ -16,9 +16,7 @@ use txfamilies::container::{BodyStatus, Definition};
 
 use super::chain::ChainView;
 use super::holder::Holder;
-use super::records::{
-    BODY, CONTAINER, ContainerRecord, ROW, Record as _, Records as _, RowRecord, key, version_key,
-};
+use super::records::{CONTAINER, ContainerRecord, ROW, Record as _, Records as _, RowRecord, key};
 use super::wire::{Answer, Question, Refusal};
 use crate::network::Answerer;
 
@@ -98,7 +96,7 @@ fn answer(holder: &Holder, from: Option<NetKey>, question: &Question) -> Result<
             true => report(holder, &container, question)
                 .map(|it| Holdings { has_rows: it.has_rows && is_holder, ..it })
                 .map(|it| Answer::Report(txfamilies::member::address(&member), it)),
-            false => bodies(holder, chain, &container, question).map(Answer::Bodies),
+            false => bodies(holder, chain, &container, from, question),
         }
     };
     answer().map_err(|error| holder.failed(&error))
@@ -108,27 +106,50 @@ fn bodies(
     holder: &Holder,
     chain: ChainView<'_>,
     container: &Definition,
+    from: Option<NetKey>,
     question: &Question,
-) -> Result<Vec<Option<Bytes>>, StoreError> {
+) -> Result<Answer, StoreError> {
+    if question.rows.is_empty() {
+        holder.replaced.lock().note_read(question.container, question.height, Instant::now());
+        return Ok(Answer::Bodies(Vec::new()));
+    }
+    let earlier = earlier(chain, from, question)?;
     holder.file.read(|view| {
         let (mut bodies, mut bytes) = (Vec::new(), 0);
         for row in &question.rows {
-            let is_current = chain.row(container, row.address)? == Some(*row);
-            let body = is_current.then(|| view.get(&version_key(BODY, row))).transpose()?.flatten();
-            bytes += body.map_or(0, <[u8]>::len);
+            let has_row = |(chain, container): (ChainView<'_>, &Definition)| {
+                chain.row(container, row.address).map(|it| it == Some(*row))
+            };
+            let is_due = has_row((chain, container))?
+                || earlier.as_ref().map_or(Ok(false), |(chain, container)| has_row((*chain, container)))?;
+            let body = is_due.then(|| holder.body(view, row)).transpose()?.flatten();
+            bytes += body.as_ref().map_or(0, Bytes::len);
             if bytes > BODY_BYTES {
                 break;
             }
             // After a rollback, it may be the body of an undone container with the same name.
-            let body = body.filter(|body| container.commitment_of(&row.address, body) == row.commitment);
-            bodies.push(body.map(Bytes::copy_from_slice));
+            bodies.push(body.filter(|body| container.commitment_of(&row.address, body) == row.commitment));
         }
-        Ok(bodies)
+        // The asker must not conclude that this node will never have them.
+        let is_early = chain.height < question.height && bodies.iter().all(Option::is_none);
+        Ok(if is_early { Answer::Refused(Refusal::NotReady) } else { Answer::Bodies(bodies) })
     })
+}
+
+/// The block of the question and the container at that block, if it is below the head and a holder listed the peer then.
+fn earlier<'a>(
+    head: ChainView<'a>,
+    from: Option<NetKey>,
+    question: &Question,
+) -> Result<Option<(ChainView<'a>, Definition)>, StoreError> {
+    let Some((chain, peer)) = head.back_at(question.height)?.zip(from) else { return Ok(None) };
+    let Some(container) = chain.container(&question.container)? else { return Ok(None) };
+    Ok(chain.nodes_of(&container)?.contains(&peer).then_some((chain, container)))
 }
 
 fn report(holder: &Holder, container: &Definition, question: &Question) -> Result<Holdings, StoreError> {
     let progress = holder.progress.borrow().clone();
+    let clean_height = holder.replaced.lock().clean_height().unwrap_or(u64::MAX);
     holder.file.read(|view| {
         let record: Option<ContainerRecord> = view.record(&key(CONTAINER, &question.container))?;
         let counts = record.map(|it| it.counts).unwrap_or_default();
@@ -145,7 +166,7 @@ fn report(holder: &Holder, container: &Definition, question: &Question) -> Resul
             counts,
             has_rows,
             height: U64(progress.followed),
-            purged_height: U64(progress.purged_height),
+            purged_height: U64(progress.purged_height.min(clean_height)),
         })
     })
 }

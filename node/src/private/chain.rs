@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::{RowVersion, member_record};
+use api::RowVersion;
 use ledger::Reader;
 use ledger::store::StoreError;
 use ledger_types::topology::NetKey;
 use ledger_types::{Address, BlockId, PublicKey, TransactionId};
 use txfamilies::container::{Definition, DefinitionSlot, StoredRow, is_definition_address};
+use txfamilies::member::{self, MemberRecord};
 
 /// How many changes of a container are searched for dropped holders.
 const CHANGES: usize = 1_000;
@@ -25,6 +26,18 @@ impl<'a> ChainView<'a> {
         let head = reader.head();
         let header = reader.header(head.height)?.ok_or_else(|| damaged("the head has no header"))?;
         Ok(Self { reader, height: head.height, block: head.id, time_ms: header.time_ms })
+    }
+
+    /// The view of an earlier block. `None` if there is no such block, or its state is not kept.
+    pub(super) fn back_at(self, height: u64) -> Result<Option<Self>, StoreError> {
+        let oldest = self.reader.oldest_state()?.max(self.reader.base().unwrap_or(0));
+        let header = (oldest..self.height).contains(&height).then(|| self.reader.header(height));
+        Ok(header.transpose()?.flatten().map(|it| Self {
+            height,
+            block: it.id(),
+            time_ms: it.time_ms,
+            ..self
+        }))
     }
 
     /// The container that is defined at this address, if it has private columns.
@@ -95,7 +108,9 @@ impl<'a> ChainView<'a> {
     pub(super) fn nodes_of(self, container: &Definition) -> Result<BTreeSet<NetKey>, StoreError> {
         let mut nodes = BTreeSet::new();
         for holder in container.holders() {
-            nodes.extend(member_record(self.reader, &holder)?.into_iter().flat_map(|record| record.nodes));
+            let record = self.reader.state(&member::address(&holder), self.height)?;
+            let record = record.map(|value| MemberRecord::decode(&value)).transpose().map_err(damaged)?;
+            nodes.extend(record.into_iter().flat_map(|record| record.nodes));
         }
         Ok(nodes)
     }

@@ -18,7 +18,7 @@ use txfamilies::container::{commitment, definition_address};
 use super::chain::ChainView;
 use super::holder::Holder;
 use super::queue::{Miss, Turn, due_rows};
-use super::records::{ROW, Record as _, Records as _, RowRecord, key};
+use super::records::{ROW, Records as _, RowRecord, key};
 use super::wire::{Answer, Question, ROWS};
 use crate::clock::wall_ms;
 use crate::thread;
@@ -42,7 +42,7 @@ struct Wanted {
 }
 
 #[derive(Default)]
-struct Delivery {
+pub(super) struct Delivery {
     stored: BTreeSet<Address>,
     /// For how many of the rows the answer had room.
     answered: usize,
@@ -52,9 +52,14 @@ struct Delivery {
 }
 
 impl Delivery {
+    pub(super) fn of(right: &[(RowVersion, Bytes)], answered: usize, took: Duration) -> Self {
+        let stored = right.iter().map(|(row, _)| row.address).collect();
+        Self { stored, answered, bytes: right.iter().map(|(_, body)| body.len()).sum(), took }
+    }
+
     /// How many rows to ask the same node for next. On a slow link, a full answer would always be late, so every holder
     /// would send the same bodies, and reports would wait behind them.
-    fn share(&self, before: usize) -> usize {
+    pub(super) fn share(&self, before: usize) -> usize {
         if self.bytes == 0 {
             return ROWS;
         }
@@ -158,10 +163,16 @@ impl Fetcher {
         let (holder, began) = (self.holder.clone(), Instant::now());
         let (sender, mut delivery) = oneshot::channel();
         let fetch = async move {
-            let answer = holder.links.ask(&node, question.encode().into()).await.map(Answer::of_peer);
+            let answer = holder.ask(&node, &question).await;
             let Some(Answer::Bodies(bodies)) = answer else { return };
             let took = began.elapsed();
-            let stored = holder.blocking(move |holder| store(holder, node, id, &question.rows, bodies)).await;
+            let keep = move |holder: &Holder| {
+                let answered = bodies.len();
+                let right = matching(holder, node, id, &question.rows, bodies);
+                let cut_off = question.rows.get(answered..).unwrap_or_default();
+                store(holder, &right, cut_off).map(|()| Delivery::of(&right, answered, took))
+            };
+            let stored = holder.blocking(keep).await;
             let _ = sender.send(Delivery { took, ..stored.unwrap_or_default() });
         };
         thread::spawn_task("fetch", fetch, |reason| tracing::error!("{reason}"));
@@ -217,16 +228,15 @@ fn due(holder: &Holder, turn: Turn) -> Result<Vec<Wanted>, PrivateError> {
     wanted().map_err(|error| holder.failed(&error))
 }
 
-/// Stores the bodies that match their commitments (P3).
-fn store(
+/// The bodies of an answer that match their commitments (P3).
+pub(super) fn matching(
     holder: &Holder,
     node: NetKey,
     id: TransactionId,
     rows: &[RowVersion],
     bodies: Vec<Option<Bytes>>,
-) -> Result<Delivery, PrivateError> {
-    let answered = bodies.len();
-    let sent = rows.iter().zip(bodies).filter_map(|(row, body)| Some((row, body?)));
+) -> Vec<(RowVersion, Bytes)> {
+    let sent = rows.iter().zip(bodies).filter_map(|(row, body)| Some((*row, body?)));
     // A larger one would fit in no answer, and so block the rows behind it.
     let (right, wrong): (Vec<_>, Vec<_>) = sent.partition(|(row, body)| {
         body.len() <= BODY_BYTES && commitment(&id, &row.address, body) == row.commitment
@@ -235,23 +245,26 @@ fn store(
         let (peer, rows) = (holder.links.name(&node), wrong.len());
         tracing::warn!(%peer, rows, first = %row.address, "a peer sent bodies that do not match their commitments, or are too large");
     }
+    right
+}
+
+/// Stores the bodies that their rows still lack. `cut_off` are the rows for which the answer had no room.
+pub(super) fn store(
+    holder: &Holder,
+    right: &[(RowVersion, Bytes)],
+    cut_off: &[RowVersion],
+) -> Result<(), PrivateError> {
     if !right.is_empty() {
         holder.check_writable()?;
         let stored = holder.update(|update| {
             right.iter().try_for_each(|(row, body)| update.deliver(row, body))?;
             // On a slow link, the pass has given up on this answer, and has counted these rows as failed.
-            update.postpone(rows.iter().skip(answered).map(|row| (*row, Miss::CutOff)))
+            update.postpone(cut_off.iter().map(|row| (*row, Miss::CutOff)))
         });
         let ((), position) = stored.map_err(|error| holder.failed(&error))?;
         holder.progress.send_modify(|progress| progress.counts = position.counts);
     }
-    let stored = right.iter().map(|(row, _)| row.address).collect();
-    Ok(Delivery {
-        stored,
-        answered,
-        bytes: right.iter().map(|(_, body)| body.len()).sum(),
-        took: Duration::ZERO,
-    })
+    Ok(())
 }
 
 #[cfg(test)]

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use api::{BodyCounts, Draft, PrivateError, RowVersion, StatusSource};
-use bytes::Bytes;
+use api::{BodyCounts, Draft, PrivateError, StatusSource};
 use ledger::private::{PRIVATE_FILE, PrivateFile};
 use ledger::store::{Snapshot, StoreError, free_bytes};
 use ledger::{Epochs, Reader};
@@ -14,23 +13,23 @@ use ledger_types::topology::NetKey;
 use ledger_types::{Address, PublicKey};
 use parking_lot::Mutex;
 use tokio::sync::watch;
-use txfamilies::container::definition_address;
 
 use super::chain::ChainView;
 use super::records::{BODY, DRAFT, DraftRecord, Position, Record as _, Records as _, version_key};
+use super::replaced::{LONGEST, Replaced};
 use super::update::Update;
+use super::wire::{Answer, Question};
+use crate::clock::wall_ms;
 use crate::network::Links;
 
 /// With less free space, the store takes no more bodies, so that it cannot stop the ledger (P1).
 pub(super) const FREE_BYTES: u64 = 1 << 30;
 /// How many versions of one row can wait for their transactions. Each block that changes the row examines them all.
 const DRAFTS_PER_ROW: usize = 64;
-/// Once a page of bodies has this size, it ends.
-const PAGE_BYTES: usize = 1 << 20;
 
 pub(crate) struct Holder {
     pub(super) file: Arc<PrivateFile>,
-    pub(super) reader: Reader,
+    pub(crate) reader: Reader,
     pub(super) epochs: Epochs,
     pub(super) head: watch::Receiver<u64>,
     pub(super) status: Arc<dyn StatusSource>,
@@ -41,6 +40,9 @@ pub(crate) struct Holder {
     pub(super) setting: Option<PublicKey>,
     pub(super) progress: watch::Sender<Progress>,
     pub(super) has_new_drafts: AtomicBool,
+    pub(super) started_ms: u64,
+    pub(super) replaced: Mutex<Replaced>,
+    pub(super) queries: Mutex<watch::Sender<()>>,
     /// The first damage that a read has met. It lasts until the node restarts.
     pub(super) damage: Mutex<Option<String>>,
 }
@@ -52,6 +54,9 @@ pub(super) struct Progress {
     pub(super) member: Option<PublicKey>,
     /// Whether the last step has succeeded. Only then is the ledger known not to be behind the store.
     pub(super) is_following: bool,
+    /// Whether it has reached the head since the start or the last halt. Until then, it may have bodies that were erased
+    /// long ago.
+    pub(super) has_caught_up: bool,
     pub(super) followed: u64,
     /// Whether rows remain to be compared with the state.
     pub(super) is_scanning: bool,
@@ -143,11 +148,17 @@ impl Holder {
         work: impl Fn(&mut Update<'_, '_>) -> Result<T, StoreError>,
     ) -> Result<(T, Position), StoreError> {
         let done = RefCell::new(None);
-        let erased_height = self.progress.borrow().erased_height;
+        let Progress { erased_height, has_caught_up, followed, .. } = *self.progress.borrow();
+        // A node that was down, cut off or restored learns only now of what was erased before any of its reads began.
+        let next = has_caught_up.then(|| self.reader.header(self.reader.head().height.min(followed + 1)));
+        let is_recent =
+            |time_ms| time_ms >= self.started_ms.max(wall_ms().saturating_sub(LONGEST.as_millis() as u64));
+        let replaced = next.transpose()?.flatten().filter(|it| is_recent(it.time_ms)).map(|_| &self.replaced);
         self.file.change(|writer| {
             let position =
                 writer.position()?.ok_or_else(|| StoreError::damaged(PRIVATE_FILE, "position", "missing"))?;
-            let mut update = Update::new(writer, ChainView::at_head(&self.reader)?, position, erased_height);
+            let chain = ChainView::at_head(&self.reader)?;
+            let mut update = Update::new(writer, chain, position, erased_height, replaced);
             done.replace(Some((work(&mut update)?, update.finish()?)));
             Ok(())
         })?;
@@ -183,56 +194,14 @@ impl Holder {
         stored.map_err(|error| self.failed(&error))
     }
 
-    /// Whether all that the blocks up to `height` have erased is deleted. A halted store may lag for a long time.
-    fn has_erased(&self, height: u64) -> bool {
-        self.progress.borrow().erased_height >= height
+    /// `None` if the node does not answer.
+    pub(super) async fn ask(&self, node: &NetKey, question: &Question) -> Option<Answer> {
+        self.links.ask(node, question.encode().into()).await.map(Answer::of_peer)
     }
 
-    /// The body of a row that was committed, unless it has been erased since.
-    pub(super) fn body(&self, row: &RowVersion) -> Result<Option<Bytes>, PrivateError> {
-        let is_current = |body: &[u8]| -> Result<bool, StoreError> {
-            let chain = ChainView::at_head(&self.reader)?;
-            let container = chain.container(&definition_address(&row.address))?;
-            container.map_or(Ok(false), |it| chain.is_current(&it, row, body))
-        };
-        let has_erased = self.has_erased(self.reader.head().height);
-        self.read(|view| {
-            let Some(body) = view.get_copy(&version_key(BODY, row))? else { return Ok(None) };
-            let is_settled = has_erased && view.get(&version_key(DRAFT, row))?.is_none();
-            Ok((is_settled || is_current(&body)?).then_some(body))
-        })
-    }
-
-    /// Up to `count` bodies of a container, from `first` on. It has none of a row that is erased, or was never
-    /// committed (P4).
-    pub(crate) fn page(
-        &self,
-        first: &RowVersion,
-        count: usize,
-    ) -> Result<Vec<(RowVersion, Bytes)>, PrivateError> {
-        let (member, address) = (self.member()?, definition_address(&first.address));
-        let chain = ChainView::at_head(&self.reader).map_err(|error| self.failed(&error))?;
-        let Some(container) = chain.container(&address).map_err(|error| self.failed(&error))? else {
-            return Ok(Vec::new());
-        };
-        PrivateError::check_holder(&container, &member)?;
-        let has_erased = self.has_erased(chain.height);
-        self.read(|view| {
-            let (mut page, mut bytes) = (Vec::new(), 0);
-            for found in view.starting_at(version_key(BODY, first)).take(count) {
-                let (key, body) = found?;
-                let row = RowVersion::stored(key)?;
-                if definition_address(&row.address) != address || bytes >= PAGE_BYTES {
-                    break;
-                }
-                let is_settled = has_erased && view.get(&version_key(DRAFT, &row))?.is_none();
-                if is_settled || chain.is_current(&container, &row, body)? {
-                    bytes += body.len();
-                    page.push((row, Bytes::copy_from_slice(body)));
-                }
-            }
-            Ok(page)
-        })
+    /// A query holds this while it may have bodies, and begins anew when it changes. A purge waits until it is dropped.
+    pub(crate) fn next_purge(&self) -> watch::Receiver<()> {
+        self.queries.lock().subscribe()
     }
 
     /// Runs work that may block.

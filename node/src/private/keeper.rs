@@ -84,6 +84,7 @@ impl Keeper {
         let mut head = self.holder.head.clone();
         while !purges.is_closed() {
             head.mark_unchanged();
+            self.holder.replaced.lock().expire(Instant::now());
             let (pause, follows) = match self.step() {
                 Ok(true) => (Duration::ZERO, false),
                 Ok(false) => (PAUSE, true),
@@ -111,7 +112,7 @@ impl Keeper {
             tracing::warn!(reason = %halt, "the private store does not follow the ledger");
             self.holder
                 .progress
-                .send_modify(|progress| (progress.halt, progress.is_following) = (Some(halt), false));
+                .send_modify(|it| (it.halt, it.is_following, it.has_caught_up) = (Some(halt), false, false));
         }
         if self.holder.progress.borrow().member.is_some() { PAUSE } else { LONG_PAUSE }
     }
@@ -159,7 +160,7 @@ impl Keeper {
         let ended = round.filter(|it| it.drafts.is_none() && it.containers.is_none() && !is_scanning);
         self.round = round.filter(|_| ended.is_none());
         self.last_round = ended.map(|round| (Instant::now(), round.height)).or(self.last_round);
-        self.publish(&position, is_scanning);
+        self.publish(&position, is_scanning, followed >= head);
         self.purge_if_due(&position);
         Ok(followed < head || is_scanning || self.round.is_some() || self.purge.is_some())
     }
@@ -170,13 +171,14 @@ impl Keeper {
         has_news && (ended.elapsed() >= PAUSE || self.purge.is_some())
     }
 
-    fn publish(&self, position: &Position, is_scanning: bool) {
+    fn publish(&self, position: &Position, is_scanning: bool, is_at_head: bool) {
         self.holder.progress.send_if_modified(|progress| {
             let before = progress.clone();
             progress.erased_height = self.last_round.map_or(progress.erased_height, |(_, height)| height);
             progress.purged_height = position.unpurged.map_or(progress.erased_height, |it| it.clean_height);
             (progress.followed, progress.counts) = (position.followed, position.counts);
             (progress.is_scanning, progress.is_following, progress.halt) = (is_scanning, true, None);
+            progress.has_caught_up |= is_at_head && !is_scanning && self.last_round.is_some();
             *progress != before
         });
     }

@@ -1,4 +1,4 @@
-//! The values of private columns on a holder's node. ARCHITECTURE.md has the rules P1 to P7.
+//! The values of private columns on a holder's node. ARCHITECTURE.md has the rules P1 to P8.
 
 mod answers;
 mod chain;
@@ -6,8 +6,11 @@ mod fetch;
 mod holder;
 mod keeper;
 mod queue;
+mod reading;
 mod records;
+mod replaced;
 mod reports;
+mod search;
 mod update;
 mod verify;
 mod wire;
@@ -17,7 +20,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use api::{
-    Draft, HolderReport, PrivateError, PrivateFuture, PrivateState, PrivateStore, Purged, RowVersion,
+    Bodies, Draft, HolderReport, PrivateError, PrivateFuture, PrivateState, PrivateStore, Purged, RowVersion,
     StatusSource, member_record,
 };
 use bytes::Bytes;
@@ -32,7 +35,9 @@ use self::fetch::Fetcher;
 use self::holder::Halt;
 pub(crate) use self::holder::Holder;
 use self::keeper::{Keeper, PurgeAnswer};
+pub(crate) use self::search::PATIENCE;
 pub use self::verify::{member_in_set, verify};
+use crate::clock::wall_ms;
 use crate::config::Settings;
 use crate::home::Home;
 use crate::network::Links;
@@ -81,6 +86,9 @@ impl PrivateService {
             setting: settings.private_member,
             progress: watch::Sender::default(),
             has_new_drafts: false.into(),
+            started_ms: wall_ms(),
+            replaced: Default::default(),
+            queries: Default::default(),
             damage: None.into(),
         });
         let answers = Arc::new(Answers { holder: holder.clone(), warned_at: Default::default() });
@@ -88,7 +96,7 @@ impl PrivateService {
         let on_panic = |holder: Arc<Holder>| {
             move |reason: String| {
                 tracing::error!("private values are unavailable until the node restarts: {reason}");
-                holder.progress.send_modify(|progress| progress.is_following = false);
+                holder.progress.send_modify(|it| (it.is_following, it.has_caught_up) = (false, false));
                 *holder.damage.lock() = Some(reason);
             }
         };
@@ -125,8 +133,16 @@ impl PrivateStore for PrivateService {
         self.holder.member()
     }
 
+    fn begin_read(&self, container: &Definition, height: u64) {
+        self.holder.begin_read(container, height);
+    }
+
     fn body(&self, row: &RowVersion) -> Result<Option<Bytes>, PrivateError> {
-        self.holder.body(row)
+        self.holder.read(|view| self.holder.body(view, row))
+    }
+
+    fn fetch(&self, height: u64, rows: Vec<RowVersion>) -> PrivateFuture<'_, Bodies> {
+        Box::pin(self.holder.search(height, rows, tokio::time::Instant::now() + PATIENCE))
     }
 
     fn accept(&self, drafts: &[Draft]) -> Result<(), PrivateError> {
@@ -151,18 +167,28 @@ impl PrivateStore for PrivateService {
             let (answer, answered) = oneshot::channel();
             let _ = self.purges.send(answer).await;
             let purged = answered.await.unwrap_or_else(|_| Err("see the node's log".to_owned()));
-            purged.map_err(PrivateError::Unavailable)
+            let purged = purged.map_err(PrivateError::Unavailable)?;
+            // A running query may have erased values in its process.
+            let queries = std::mem::take(&mut *self.holder.queries.lock());
+            queries.send_replace(());
+            queries.closed().await;
+            self.holder.replaced.lock().purge(purged.height.0);
+            Ok(purged)
         })
     }
 
     fn state(&self) -> PrivateState {
         let progress = self.holder.progress.borrow().clone();
         let trouble = self.holder.check_writable().err().map(|error| error.to_string());
-        let unlisted = || self.unlisted(&progress.member?);
-        let trouble = trouble
-            .or(progress.halt.as_ref().map(Halt::to_string))
-            .or_else(unlisted)
-            .or(progress.purge_failure);
-        PrivateState { counts: progress.counts, member: progress.member.map(|key| key.to_string()), trouble }
+        let unlisted = progress.member.and_then(|member| self.unlisted(&member));
+        PrivateState {
+            counts: progress.counts,
+            is_unlisted: unlisted.is_some(),
+            member: progress.member.map(|key| key.to_string()),
+            trouble: trouble
+                .or(progress.halt.as_ref().map(Halt::to_string))
+                .or(unlisted)
+                .or(progress.purge_failure),
+        }
     }
 }

@@ -26,6 +26,15 @@ pub(super) fn version_key(tag: u8, row: &RowVersion) -> Vec<u8> {
     [&[tag], &row.address.0[..], &row.commitment.0].concat()
 }
 
+/// The reverse of [`version_key`]. Unlike [`Record::stored`], it allocates nothing.
+pub(super) fn version_in(key: &[u8]) -> Result<RowVersion, StoreError> {
+    let parts = key.get(1..).and_then(<[u8]>::split_first_chunk);
+    let row = parts.and_then(|(address, rest)| Some((Address(*address), Hash(rest.try_into().ok()?))));
+    let (address, commitment) =
+        row.ok_or_else(|| StoreError::damaged(PRIVATE_FILE, "a key", "wrong length"))?;
+    Ok(RowVersion { address, commitment })
+}
+
 pub(super) fn due_key(due_ms: u64, address: &Address) -> Vec<u8> {
     [&[DUE], &due_ms.to_be_bytes()[..], &address.0].concat()
 }

@@ -15,7 +15,6 @@ use txfamilies::member;
 use super::answers::Answers;
 use super::chain::ChainView;
 use super::holder::Holder;
-use super::records::Record as _;
 use super::wire::{Answer, Question, Refusal};
 
 const PATIENCE: Duration = Duration::from_secs(3);
@@ -45,10 +44,11 @@ pub(super) async fn collect(
             None => Err("the member lists no node; see `dgt member set`"),
             Some(_) if node == holder.net_key => Ok(answers.to(None, question.clone()).await),
             Some(node) if !holder.links.is_up(&node) => Err("there is no link to it"),
-            Some(node) => {
-                let answer = timeout(PATIENCE, holder.links.ask(&node, question.encode().into())).await;
-                answer.ok().flatten().map(Answer::of_peer).ok_or("it does not answer")
-            }
+            Some(node) => timeout(PATIENCE, holder.ask(&node, question))
+                .await
+                .ok()
+                .flatten()
+                .ok_or("it does not answer"),
         };
         let trouble = match answer {
             Ok(Answer::Report(of, holding))

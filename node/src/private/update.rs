@@ -5,11 +5,13 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Instant;
 
 use api::{BodyCounts, RowVersion};
 use ledger::reader::StateQuery;
 use ledger::store::{StoreError, Writer};
 use ledger_types::{Address, Hash};
+use parking_lot::Mutex;
 use txfamilies::container::{
     BodyStatus, Definition, Value, definition_address, is_definition_address, namespace,
     next_definition_address,
@@ -21,6 +23,7 @@ use super::records::{
     BODY, CONTAINER, ContainerRecord, DRAFT, DraftRecord, Position, ROW, Record as _, Records as _,
     RowRecord, SCAN, Unpurged, due_key, key, version_key,
 };
+use super::replaced::{Between, Replaced};
 use crate::clock::wall_ms;
 
 /// How many rows one update examines for each of its tasks. Clients' writes wait meanwhile.
@@ -43,6 +46,8 @@ pub(super) struct Update<'a, 'w> {
     pub(super) position: Position,
     /// Everything that was erased up to this block had been deleted before this update.
     erased_height: u64,
+    /// `None` if no reader can be at the blocks that this update leaves behind.
+    replaced: Option<&'a Mutex<Replaced>>,
     /// The container that was used last, by its address, and its definition if the member holds it.
     last: Option<(Address, Option<Arc<Definition>>)>,
     /// Counts that are not written yet, as differences, by container.
@@ -57,12 +62,14 @@ impl<'a, 'w> Update<'a, 'w> {
         chain: ChainView<'a>,
         position: Position,
         erased_height: u64,
+        replaced: Option<&'a Mutex<Replaced>>,
     ) -> Self {
         Self {
             writer,
             chain,
             position,
             erased_height,
+            replaced,
             last: None,
             differences: BTreeMap::new(),
             hashed_bytes: 0,
@@ -119,6 +126,7 @@ impl<'a, 'w> Update<'a, 'w> {
         if let Some(new) = new.filter(|new| old != Some(*new)) {
             self.put(&key(CONTAINER, &container), &new.encode())?;
             self.put(&key(SCAN, &container), &container.0)?;
+            self.replaced.filter(|_| !new.is_held).inspect(|it| it.lock().forget(&container));
         }
         Ok(self.last.insert((container, held.map(Arc::new))).1.clone())
     }
@@ -143,11 +151,17 @@ impl<'a, 'w> Update<'a, 'w> {
         let wanted = held.as_ref().map(|it| self.chain.row(it, address)).transpose()?.flatten();
         let old: Option<RowRecord> = self.writer.record(&key(ROW, &address))?;
         let mut versions = Vec::from_iter(old.map(|old| RowVersion { address, commitment: old.commitment }));
+        let mut committed = versions.clone();
         for (version, draft) in self.drafts_at(address)? {
-            if draft.until_ms < self.chain.time_ms || self.chain.is_committed(&draft.transaction)? {
+            let is_committed = self.chain.is_committed(&draft.transaction)?;
+            committed.extend(is_committed.then_some(version));
+            if is_committed || draft.until_ms < self.chain.time_ms {
                 self.delete(&version_key(DRAFT, &version))?;
                 versions.push(version);
             }
+        }
+        for version in committed.into_iter().filter(|version| held.is_some() && Some(*version) != wanted) {
+            self.keep_for_readers(version)?;
         }
         for version in versions.into_iter().filter(|version| Some(*version) != wanted) {
             if self.writer.get(&version_key(DRAFT, &version))?.is_none() {
@@ -179,6 +193,14 @@ impl<'a, 'w> Update<'a, 'w> {
             self.erase(row)?;
         }
         Ok(status)
+    }
+
+    fn keep_for_readers(&self, row: RowVersion) -> Result<(), StoreError> {
+        if let Some((replaced, body)) = self.replaced.zip(self.writer.get(&version_key(BODY, &row))?) {
+            let when = Between { after: self.erased_height, by: self.chain.height };
+            replaced.lock().keep(row, body, when, Instant::now());
+        }
+        Ok(())
     }
 
     fn erase(&mut self, row: &RowVersion) -> Result<(), StoreError> {

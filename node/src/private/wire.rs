@@ -15,10 +15,11 @@ pub(super) const ROWS: usize = ROWS_PER_TRANSACTION;
 pub(super) struct Question {
     /// Otherwise it asks for the bodies.
     pub(super) is_for_report: bool,
-    /// The asker's newest block. The other node may be a moment behind.
+    /// The asker's newest block, or the one that a client reads there. The other node may be a moment behind.
     pub(super) height: u64,
     /// The address of the definition.
     pub(super) container: Address,
+    /// A question for no bodies only says that the container is being read at `height`.
     pub(super) rows: Vec<RowVersion>,
 }
 

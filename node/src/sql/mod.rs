@@ -53,15 +53,35 @@ impl SqlService {
         })
     }
 
+    /// Runs a private query anew if a purge ends it, and then at a block from which the purge has removed nothing.
+    async fn select_unpurged(
+        &self,
+        claimant: Claimant,
+        job: SqlJob,
+        mut height: u64,
+    ) -> Result<SqlAnswer, SqlError> {
+        let Some(holder) = self.holder.as_ref().filter(|_| job.private) else {
+            return self.select_at(claimant, &job, height).await;
+        };
+        loop {
+            let mut purge = holder.next_purge();
+            height = height.max(holder.reader.head().height);
+            tokio::select! {
+                answer = self.select_at(claimant.clone(), &job, height) => return answer,
+                _ = purge.changed() => {}
+            }
+        }
+    }
+
     /// Runs the query once the SQL file has reached `height`. Retries whenever the file changes, until the query is
     /// answered or `query.wait_ms` has elapsed.
-    async fn select_at(&self, claimant: Claimant, job: SqlJob, height: u64) -> Result<SqlAnswer, SqlError> {
+    async fn select_at(&self, claimant: Claimant, job: &SqlJob, height: u64) -> Result<SqlAnswer, SqlError> {
         let deadline = Instant::now() + self.settings.wait;
         let mut progress = self.writer.progress();
         loop {
             let reached = progress.borrow_and_update().clone();
             let reason = match reached {
-                Ok(reached) if reached >= height => match self.run(claimant.clone(), &job, deadline).await {
+                Ok(reached) if reached >= height => match self.run(claimant.clone(), job, deadline).await {
                     Ok(answer) => return Ok(answer),
                     Err(SelectError::Invalid(reason)) => return Err(SqlError::Invalid(reason)),
                     Err(SelectError::Aborted(reason)) => return Err(SqlError::Aborted(reason)),
@@ -125,7 +145,7 @@ impl SqlSource for SqlService {
     ) -> SqlFuture<'_, SqlAnswer> {
         let SqlSettings { rows, answer_mib, memory_mib, .. } = self.settings;
         let limits = AnswerLimits { rows, bytes: answer_mib << 20 };
-        Box::pin(self.select_at(
+        Box::pin(self.select_unpurged(
             claimant,
             SqlJob { request, format, private, limits, memory_bytes: (memory_mib as u64) << 20 },
             height,

@@ -6,15 +6,17 @@ use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
+use std::time::Duration;
 
-use api::{Base64, PrivateError, RowVersion, SqlAnswer};
-use query::{BodyRequest, SelectError};
+use api::{PrivateError, RowVersion, SqlAnswer};
+use query::{BodyPage, BodyRequest, SelectError};
 use serde::Serialize;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
+use tokio::time::Instant;
 
-use super::worker::{COMMAND, JobOutcome, SentBodies, SqlJob};
-use crate::private::Holder;
+use super::worker::{COMMAND, JobOutcome, SqlJob};
+use crate::private::{Holder, PATIENCE};
 use crate::thread;
 
 /// A running worker process. Dropping this handle kills it.
@@ -48,7 +50,7 @@ impl WorkerProcess {
         holder: Option<&Arc<Holder>>,
     ) -> io::Result<Result<SqlAnswer, SelectError>> {
         self.send(job).await?;
-        let mut refusal = None;
+        let (mut refusal, mut patience) = (None, PATIENCE);
         loop {
             let mut line = String::new();
             if self.socket.read_line(&mut line).await? == 0 {
@@ -56,19 +58,21 @@ impl WorkerProcess {
             }
             match serde_json::from_str(&line)? {
                 JobOutcome::Failed(error) => return Ok(Err(refusal.unwrap_or(error))),
-                JobOutcome::Answered { height, head, body_bytes } => {
+                JobOutcome::Answered { height, head, unreadable_rows, body_bytes } => {
                     let mut body = vec![0; body_bytes];
                     self.socket.read_exact(&mut body).await?;
-                    return Ok(Ok(SqlAnswer { height, head, body }));
+                    return Ok(Ok(SqlAnswer { height, head, unreadable_rows, body }));
                 }
                 JobOutcome::Wants(request) => {
                     // A worker runs untrusted SQL, so it is not believed that the job is private.
                     let holder = holder.filter(|_| job.private).ok_or(io::ErrorKind::PermissionDenied)?;
-                    let sent = bodies(holder, request).await.unwrap_or_else(|error| {
-                        refusal = Some(error);
-                        None
+                    let page = bodies(holder, request, &mut patience).await.map_err(|error| match error {
+                        PrivateError::NotHolder(reason) => refusal = Some(SelectError::NotHeld(reason)),
+                        PrivateError::Unavailable(reason) => refusal = Some(SelectError::Unavailable(reason)),
                     });
-                    self.send(&sent).await?;
+                    let page = page.as_ref().map_or(&[][..], BodyPage::as_bytes);
+                    self.send(&page.len()).await?;
+                    self.socket.write_all(page).await?;
                 }
             }
         }
@@ -79,14 +83,26 @@ impl WorkerProcess {
     }
 }
 
-async fn bodies(holder: &Arc<Holder>, request: BodyRequest) -> Result<SentBodies, SelectError> {
-    let first = RowVersion { address: request.row, commitment: request.commitment };
-    match holder.blocking(move |holder| holder.page(&first, request.count)).await {
-        Ok(page) => Ok(Some(
-            page.into_iter().map(|(row, body)| (row.address, row.commitment, Base64(body))).collect(),
-        )),
-        Err(PrivateError::NotHolder(reason)) => Err(SelectError::NotHeld(reason)),
-        Err(PrivateError::Unavailable(reason)) => Err(SelectError::Unavailable(reason)),
+/// `patience` is how long the query may still wait for other nodes.
+async fn bodies(
+    holder: &Arc<Holder>,
+    request: BodyRequest,
+    patience: &mut Duration,
+) -> Result<BodyPage, PrivateError> {
+    let version = |(address, commitment)| RowVersion { address, commitment };
+    match request {
+        BodyRequest::Around { height, row, gap, bytes } => {
+            let shared = holder.clone();
+            holder.blocking(move |_| shared.page(height, &version(row), &gap, bytes)).await
+        }
+        BodyRequest::Rows { height, rows } => {
+            let deadline = Instant::now() + *patience;
+            let found = holder.search(height, rows.into_iter().map(version).collect(), deadline).await?;
+            *patience = deadline - Instant::now();
+            let mut page = BodyPage::new(&api::scan::ALL_ADDRESSES);
+            found.iter().for_each(|(row, body)| page.add(&row.address, &row.commitment, body));
+            Ok(page)
+        }
     }
 }
 

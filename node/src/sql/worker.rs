@@ -1,16 +1,16 @@
 //! The worker process. It reads one job per line from standard input. For each job, it writes one line with the
-//! outcome, followed by the response body. Before that, a private job may ask for bodies, and gets a line for each
-//! request.
+//! outcome, followed by the response body. Before that, a private job may ask for bodies. It gets a line with the size
+//! of their page, or with 0 if it must fail, and then the page.
 
-use std::io::{BufRead as _, Write, stdin, stdout};
+use std::io::{BufRead, Write, stdin, stdout};
 use std::path::Path;
 use std::sync::{Arc, mpsc};
 
 use anyhow::Result;
-use api::{Base64, ResultSet, SqlFormat, SqlRequest};
-use ledger_types::{Address, BlockId, Hash};
+use api::{ResultSet, SqlFormat, SqlRequest};
+use ledger_types::BlockId;
 use parking_lot::Mutex;
-use query::{AnswerLimits, BodyPage, BodyRequest, BodySource, SelectError};
+use query::{AnswerLimits, BodyRequest, BodySource, SelectError};
 use serde::{Deserialize, Serialize};
 
 use crate::thread;
@@ -29,33 +29,32 @@ pub(super) struct SqlJob {
 
 #[derive(Serialize, Deserialize)]
 pub(super) enum JobOutcome {
-    Answered { height: u64, head: BlockId, body_bytes: usize },
+    Answered { height: u64, head: BlockId, unreadable_rows: Option<u64>, body_bytes: usize },
     Failed(SelectError),
     Wants(BodyRequest),
 }
 
-/// The answer to [`JobOutcome::Wants`]. `None` fails the job.
-pub(super) type SentBodies = Option<Vec<(Address, Hash, Base64)>>;
-
 /// Answers jobs on the SQL file `file`. `exit` must end the process, and is called from another thread.
 pub fn serve(file: &Path, out: &mut dyn Write, exit: fn() -> !) -> Result<()> {
-    let (lines, jobs) = mpsc::channel();
+    let (messages, jobs) = mpsc::channel();
     // Standard input closes when the node exits, even after kill -9. Exit when it closes, so that an endless query
     // cannot outlive the node.
     thread::detach("input", move || {
-        let _ = stdin().lock().lines().map_while(Result::ok).try_for_each(|line| lines.send(line));
+        let mut input = stdin().lock();
+        let _ =
+            std::iter::from_fn(|| read_message(&mut input)).try_for_each(|message| messages.send(message));
         exit();
     })?;
     // Give the node priority when CPU or memory is scarce. Queries still work if these calls fail.
     use_idle_cpu_only();
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
     let input = Arc::new(Mutex::new(jobs));
-    let next_line = move || input.lock().recv().ok();
-    while let Some(line) = next_line() {
-        let job: SqlJob = serde_json::from_str(&line)?;
-        let next_line = next_line.clone();
-        let bodies =
-            job.private.then(|| Box::new(move |request| ask_node(request, &next_line)) as BodySource);
+    let next = move || input.lock().recv().ok();
+    while let Some(line) = next() {
+        let job: SqlJob = serde_json::from_slice(&line)?;
+        let next = next.clone();
+        let ask = Box::new(move |request| ask_node(request, &next));
+        let bodies = job.private.then(|| BodySource { ask, memory_bytes: job.memory_bytes as usize });
         let (outcome, body) = answer(file, &job, bodies)?;
         writeln!(out, "{}", serde_json::to_string(&outcome)?)?;
         out.write_all(body.as_bytes())?;
@@ -76,13 +75,21 @@ fn use_idle_cpu_only() {
     let _ = rustix::process::nice(19);
 }
 
-fn ask_node(request: BodyRequest, next_line: &impl Fn() -> Option<String>) -> Option<BodyPage> {
+/// A job's line, or a page of bodies.
+fn read_message(input: &mut impl BufRead) -> Option<Vec<u8>> {
+    let mut line = String::new();
+    input.read_line(&mut line).ok().filter(|bytes| *bytes > 0)?;
+    let Ok(bytes) = line.trim_end().parse() else { return Some(line.into_bytes()) };
+    let mut page = vec![0; bytes];
+    input.read_exact(&mut page).ok().map(|()| page)
+}
+
+fn ask_node(request: BodyRequest, next: &impl Fn() -> Option<Vec<u8>>) -> Option<Vec<u8>> {
     let mut out = stdout();
     writeln!(out, "{}", serde_json::to_string(&JobOutcome::Wants(request)).ok()?)
         .and_then(|()| out.flush())
         .ok()?;
-    let bodies: SentBodies = serde_json::from_str(&next_line()?).ok()?;
-    Some(bodies?.into_iter().map(|(row, commitment, body)| ((row, commitment), body.0.into())).collect())
+    next().filter(|page| !page.is_empty())
 }
 
 fn answer(file: &Path, job: &SqlJob, bodies: Option<BodySource>) -> Result<(JobOutcome, String)> {
@@ -92,13 +99,13 @@ fn answer(file: &Path, job: &SqlJob, bodies: Option<BodySource>) -> Result<(JobO
         Ok(result) => result,
         Err(error) => return Ok((JobOutcome::Failed(error), String::new())),
     };
-    let (height, head) = (result.height, result.head);
+    let query::ResultSet { height, head, unreadable_rows, .. } = result;
     let body = match job.format {
         SqlFormat::Json => {
-            let query::ResultSet { columns, rows, unreadable_rows, .. } = result;
+            let query::ResultSet { columns, rows, .. } = result;
             serde_json::to_string(&ResultSet { columns, rows, height, head, unreadable_rows })?
         }
         SqlFormat::Csv => result.to_csv(),
     };
-    Ok((JobOutcome::Answered { height, head, body_bytes: body.len() }, body))
+    Ok((JobOutcome::Answered { height, head, unreadable_rows, body_bytes: body.len() }, body))
 }

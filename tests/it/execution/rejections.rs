@@ -66,11 +66,12 @@ const NO_REJECTION: [&str; 10] = [
 ];
 
 /// Source files of the later families whose texts are only displayed, or are errors of a client or a mirror.
-const NO_RULES_2: [&str; 7] = [
+const NO_RULES_2: [&str; 8] = [
     "container/change.rs",
     "container/json.rs",
     "container/words.rs",
     "container/rounding.rs",
+    "container/slips.rs",
     "dec/words.rs",
     "dec/outcome.rs",
     "dec/exchange.rs",

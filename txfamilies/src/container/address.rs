@@ -4,6 +4,8 @@
 //! between 1 and 255. Each time the container is dropped and created again, its rows use the next value of `part`, so
 //! scans need not skip the old rows. `order` is derived from the key's first column, so rows sort by that column.
 
+use std::ops::RangeInclusive;
+
 use ledger_types::hash::sha256;
 use ledger_types::{Address, AddressPrefix};
 
@@ -58,24 +60,15 @@ impl Definition {
     }
 
     pub fn row_address(&self, key: &[Value]) -> Address {
-        let mut address = self.first_address(key.first().unwrap_or(&Value::Null));
-        address.0[KEY..].copy_from_slice(&sha256(&[&encode_row(key)]).0[..Address::LEN - KEY]);
-        address
+        row_address_beside(self.first_address(&Value::Null), key)
     }
 
     /// The lowest possible address of a row whose first key column has this value. Only the first 8 bytes of a string
     /// are used.
     pub fn first_address(&self, first_of_key: &Value) -> Address {
-        let order = match first_of_key {
-            Value::Integer(number) => (number ^ i64::MIN).to_be_bytes(),
-            Value::Text(text) => {
-                std::array::from_fn(|index| text.as_bytes().get(index).copied().unwrap_or(0))
-            }
-            _ => [0; KEY - ORDER],
-        };
         let mut address = self.name.address();
         address.0[PART] = (self.drops % 255) as u8 + 1;
-        address.0[ORDER..KEY].copy_from_slice(&order);
+        address.0[ORDER..KEY].copy_from_slice(&order(first_of_key));
         address
     }
 
@@ -85,6 +78,31 @@ impl Definition {
         address.0[KEY..].fill(0xff);
         address
     }
+}
+
+/// The address of a row in the same container as `other`. Unlike [`Definition::row_address`], it hashes no name.
+pub fn row_address_beside(mut other: Address, key: &[Value]) -> Address {
+    other.0[ORDER..KEY].copy_from_slice(&order(key.first().unwrap_or(&Value::Null)));
+    other.0[KEY..].copy_from_slice(&sha256(&[&encode_row(key)]).0[..Address::LEN - KEY]);
+    other
+}
+
+fn order(first_of_key: &Value) -> [u8; KEY - ORDER] {
+    match first_of_key {
+        Value::Integer(number) => (number ^ i64::MIN).to_be_bytes(),
+        Value::Text(text) => std::array::from_fn(|index| text.as_bytes().get(index).copied().unwrap_or(0)),
+        _ => [0; KEY - ORDER],
+    }
+}
+
+/// The addresses of the rows that the state does not order among themselves, because their keys begin like this row's.
+pub fn row_group(row: &Address) -> RangeInclusive<Address> {
+    let [first, last] = [0, 0xff].map(|byte| {
+        let mut address = *row;
+        address.0[KEY..].fill(byte);
+        address
+    });
+    first..=last
 }
 
 /// The prefix of all addresses of this family.

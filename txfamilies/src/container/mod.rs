@@ -21,6 +21,7 @@ mod payload;
 mod private;
 mod rounding;
 mod schema;
+mod slips;
 mod steps;
 mod stored;
 pub mod timestamp;
@@ -30,6 +31,8 @@ mod words;
 pub use address::{
     NAMESPACE, RowSuffix, definition_address, is_definition_address, namespace, next_definition_address,
 };
+#[doc(hidden)]
+pub use address::{row_address_beside, row_group};
 #[doc(hidden)]
 pub use apply::ContainerFamily;
 #[doc(hidden)]

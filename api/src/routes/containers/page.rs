@@ -23,6 +23,10 @@ impl<'a, T> PageBuilder<'a, T> {
         Self { bounds, items: Vec::new(), bytes: 0 }
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.items.is_empty()
+    }
+
     pub(super) fn is_full(&self) -> bool {
         self.items.len() >= self.bounds.items
     }

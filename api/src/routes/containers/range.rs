@@ -1,29 +1,46 @@
 //! Reads a range of rows in key order, a page at a time.
 //!
 //! In the state, rows are ordered only by the first 8 bytes of their first key column. Rows that share these bytes form
-//! a *group*, which is read in full and then sorted. A group that exceeds the scan budget of a request is split, and
-//! each piece is sorted separately. The pieces depend only on the state, so any node can serve the next page.
+//! a *group*. A small group is read in full and then sorted. A large one is read in the order that [`KeyOrder`] gives.
 
 use std::iter::Peekable;
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 
 use bytes::Bytes;
 use dgt_api_types::Row;
 use ledger::reader::ReadError;
 use ledger_types::Address;
-use txfamilies::container::{Definition, StoredRow, Value};
+use txfamilies::container::{Definition, StoredRow, Value, row_group};
 
 use super::page::{EXAMINED_VALUES, PageBuilder, row_bytes};
+use super::position::{Position, Within};
 use super::records::row_shape;
+use crate::committed::StateAtHeight;
 use crate::error::{ApiResult, ErrorKind};
+use crate::key_order::{KeyOrder, Keys, sort_key, sort_keys_between};
 use crate::paging::Page;
-use crate::private::access::PrivateAccess;
+use crate::private::reading::BodyReader;
 use crate::query::PageRequest;
-use crate::scan::{ALL_ADDRESSES, ScannedState, ScannedValue, ascending, damaged, descending};
+use crate::scan::{ALL_ADDRESSES, ScannedState, ScannedValue, adjacent, ascending, damaged, descending};
+
+/// A larger group gets an index.
+const SMALL_GROUP: Budget = Budget { values: 1_000, bytes: 4 << 20 };
+/// A group with fewer rows is not worth asking whether it has an index.
+const FEW_ROWS: usize = 8;
+
+type Scan<'a> = Peekable<Box<dyn Iterator<Item = ScannedValue> + 'a>>;
+
+pub(super) enum Progress<T> {
+    Done(T),
+    /// The page is empty, because the index of its first group is not complete yet.
+    Sorting(T),
+}
 
 pub(super) struct RowRange<'a> {
+    pub(super) state: StateAtHeight<'a>,
+    pub(super) order: &'a KeyOrder,
     pub(super) definition: &'a Definition,
-    pub(super) access: Option<PrivateAccess<'a>>,
+    pub(super) access: Option<BodyReader<'a>>,
     pub(super) block_time_ms: u64,
     /// The inclusive bounds on the first key column.
     pub(super) from: Option<Value>,
@@ -31,22 +48,44 @@ pub(super) struct RowRange<'a> {
     pub(super) reverse: bool,
 }
 
-impl RowRange<'_> {
-    pub(super) fn page(&self, state: ScannedState<'_>, bounds: &PageRequest) -> ApiResult<Page<Row>> {
-        let prefix = self.definition.rows_prefix();
-        let addresses = self.addresses();
-        let (group, row) = bounds.start().map(parse_position).transpose()?.unzip();
-        if group.is_some_and(|group| !prefix.covers(&group)) {
-            return Err(ErrorKind::PagingInvalid.into());
+/// A page that is being filled.
+struct Filling<'a> {
+    page: PageBuilder<'a, Row>,
+    /// The sort keys of the rows that may still come.
+    keys: Range<Vec<u8>>,
+    budget: Budget,
+    /// Whether the current group began at a [`Within::Row`].
+    began_at_row: bool,
+    is_sorting: bool,
+}
+
+impl<'a> RowRange<'a> {
+    pub(super) fn page(&self, bounds: &PageRequest) -> ApiResult<Progress<Page<Row>>> {
+        let mut filling = Filling {
+            page: PageBuilder::new(bounds),
+            keys: sort_keys_between(self.from.as_ref(), self.to.as_ref()),
+            budget: Budget { values: EXAMINED_VALUES, bytes: 16 << 20 },
+            began_at_row: false,
+            is_sorting: false,
+        };
+        let mut addresses = self.addresses();
+        if let Some(Position { group, within }) = bounds.start().map(str::parse).transpose()? {
+            if !self.definition.rows_prefix().covers(&group) {
+                return Err(ErrorKind::PagingInvalid.into());
+            }
+            addresses = self.onward(&addresses, group);
+            filling.began_at_row = matches!(within, Within::Row(_));
+            match within {
+                Within::Start => {}
+                Within::Row(row) => self.resume(&mut filling.keys, self.limit_at(&group, &row)?),
+                Within::Key(limit, _) => self.resume(&mut filling.keys, limit),
+            }
         }
-        let (low, high) = addresses.into_inner();
-        if self.reverse {
-            let high = group.map_or(high, |group| group.min(high));
-            self.fill(descending(state, prefix, low..=high)?, row.flatten(), bounds)
-        } else {
-            let low = group.map_or(low, |group| group.max(low));
-            self.fill(ascending(state, prefix, low..=high), row.flatten(), bounds)
-        }
+        let next = self.fill(&addresses, &mut filling, bounds)?.map(|position| position.to_string());
+        Ok(match filling.is_sorting && filling.page.is_empty() {
+            true => Progress::Sorting(filling.page.finish(next)),
+            false => Progress::Done(filling.page.finish(next)),
+        })
     }
 
     /// The address range to scan, narrowed to exclude expired rows.
@@ -58,125 +97,182 @@ impl RowRange<'_> {
         low.unwrap_or(*ALL_ADDRESSES.start())..=high.unwrap_or(*ALL_ADDRESSES.end())
     }
 
+    /// What remains of the addresses from `next` on, in the page's direction.
+    fn onward(&self, addresses: &RangeInclusive<Address>, next: Address) -> RangeInclusive<Address> {
+        let (low, high) = (*addresses.start(), *addresses.end());
+        if self.reverse { low..=high.min(next) } else { low.max(next)..=high }
+    }
+
+    /// Narrows the keys at the end where the page begins.
+    fn resume(&self, keys: &mut Range<Vec<u8>>, limit: Vec<u8>) {
+        match self.reverse {
+            false if limit > keys.start => keys.start = limit,
+            true if limit < keys.end => keys.end = limit,
+            _ => {}
+        }
+    }
+
+    /// The limit of the keys with which the page begins at this row.
+    fn limit_at(&self, group: &Address, row: &Address) -> ApiResult<Vec<u8>> {
+        let stored = row_group(group).contains(row).then(|| self.state.reader.state(row, self.state.height));
+        let values = stored.transpose()?.flatten().map(|stored| self.values(&stored)).transpose()?.flatten();
+        let mut key = sort_key(self.definition, &values.ok_or(ErrorKind::PagingInvalid)?);
+        key.extend(self.reverse.then_some(0));
+        Ok(key)
+    }
+
+    fn scan(&self, addresses: RangeInclusive<Address>) -> Result<Scan<'a>, ReadError> {
+        let (state, prefix) = (ScannedState::Pinned(self.state), self.definition.rows_prefix());
+        let values: Box<dyn Iterator<Item = ScannedValue> + 'a> = match self.reverse {
+            true => Box::new(descending(state, prefix, addresses)?),
+            false => Box::new(ascending(state, prefix, addresses)),
+        };
+        Ok(values.peekable())
+    }
+
+    /// Returns where the next page begins.
     fn fill(
         &self,
-        values: impl Iterator<Item = ScannedValue>,
-        mut first_row: Option<Address>,
+        addresses: &RangeInclusive<Address>,
+        filling: &mut Filling<'_>,
         bounds: &PageRequest,
-    ) -> ApiResult<Page<Row>> {
-        let mut values = values.peekable();
-        let mut page = PageBuilder::new(bounds);
-        let mut budget = ScanBudget::FULL;
-        while let Some(group) = peek_address(&mut values)? {
-            let rows = if page.is_full() { None } else { self.read_group(&mut values, &mut budget)? };
-            let Some(rows) = rows else { return Ok(page.finish(Some(group.to_string()))) };
-            let skipped =
-                first_row.take().map_or(Some(0), |first| rows.iter().position(|row| row.address == first));
-            for KeyedRow { address, stored, .. } in &rows[skipped.ok_or(ErrorKind::PagingInvalid)?..] {
-                let row = StoredRow::decode(stored).map_err(damaged)?;
-                let row = row_shape(self.definition, self.access, *address, &row.values)?;
-                if !page.try_add(row_bytes(&row), row) {
-                    return Ok(page.finish(Some(format!("{group}-{address}"))));
+    ) -> ApiResult<Option<Position>> {
+        let mut values = self.scan(addresses.clone())?;
+        while let Some(first) = peek_address(&mut values)? {
+            let group = row_group(&first);
+            let end = if filling.page.is_full() || filling.budget.is_spent() {
+                Some(Within::Start)
+            } else if let Some(rows) = self.small_group(&mut values, &group, filling)? {
+                rows.iter()
+                    .find_map(|(_, address, stored)| self.add(filling, *address, stored).transpose())
+                    .transpose()?
+            } else {
+                // Version 0.2.0 serves a large group in pieces. To go on from one would skip or repeat rows.
+                if filling.began_at_row || peek_address(&mut self.scan(group.clone())?)? != Some(first) {
+                    return Err(ErrorKind::PagingInvalid.into());
                 }
-            }
-        }
-        Ok(page.finish(None))
-    }
-
-    /// Reads the next group of rows and returns those in the range, sorted. Returns `None` if the group exceeds the
-    /// remaining budget and is left for the next request.
-    fn read_group(
-        &self,
-        values: &mut Peekable<impl Iterator<Item = ScannedValue>>,
-        budget: &mut ScanBudget,
-    ) -> Result<Option<Vec<KeyedRow>>, ReadError> {
-        let may_split = *budget == ScanBudget::FULL;
-        let mut rows = Vec::new();
-        let mut group = ALL_ADDRESSES;
-        while peek_address(values)?.is_some_and(|address| group.contains(&address)) {
-            let Some(Ok((address, stored))) = values.next_if(|_| !budget.is_spent()) else {
-                return Ok(may_split.then(|| self.sorted(rows)));
+                let end = self.large_group(&group, filling, bounds)?;
+                let beyond = match self.reverse {
+                    true => adjacent(group.start(), u8::overflowing_sub),
+                    false => adjacent(group.end(), u8::overflowing_add),
+                };
+                if let (None, Some(beyond)) = (&end, beyond) {
+                    values = self.scan(self.onward(addresses, beyond))?;
+                }
+                end
             };
-            budget.spend(stored.len());
-            let row = StoredRow::decode(&stored).map_err(damaged)?;
-            if self.definition.holds(&row, self.block_time_ms) {
-                let key = self.definition.schema.key_of(&row.values);
-                group = self.definition.first_address(&key[0])..=self.definition.last_address(&key[0]);
-                rows.extend(self.contains(&key[0]).then_some(KeyedRow { key, address, stored }));
-            } else if group == ALL_ADDRESSES {
-                // This row belongs to a dropped container. Treat it as a group of its own, so that it does not count as
-                // part of the next group when the budget runs out.
-                break;
+            if let Some(within) = end {
+                return Ok(Some(Position { group: first, within }));
             }
+            filling.began_at_row = false;
         }
-        Ok(Some(self.sorted(rows)))
+        Ok(None)
     }
 
-    fn contains(&self, first_of_key: &Value) -> bool {
-        let value = sort_key(first_of_key);
-        self.from.iter().all(|from| sort_key(from) <= value) && self.to.iter().all(|to| value <= sort_key(to))
-    }
-
-    fn sorted(&self, mut rows: Vec<KeyedRow>) -> Vec<KeyedRow> {
-        rows.sort_unstable_by(|left, right| {
-            left.key.iter().map(sort_key).cmp(right.key.iter().map(sort_key))
-        });
+    /// The group's rows that are in the range, in order and with their sort keys. `None` if the group is large. They stay
+    /// encoded, because decoded values can take 32 times the space.
+    fn small_group(
+        &self,
+        values: &mut Scan<'_>,
+        group: &RangeInclusive<Address>,
+        filling: &mut Filling<'_>,
+    ) -> Result<Option<Vec<SortedRow>>, ReadError> {
+        let (mut rows, mut left) = (Vec::new(), SMALL_GROUP);
+        while peek_address(values)?.is_some_and(|address| group.contains(&address)) {
+            let may_skip = SMALL_GROUP.values - left.values == FEW_ROWS && !filling.began_at_row;
+            if left.is_spent() || (may_skip && self.order.has(self.definition, group)) {
+                return Ok(None);
+            }
+            let Some((address, stored)) = values.next().transpose()? else { break };
+            left.spend(stored.len());
+            filling.budget.spend(stored.len());
+            let key = self.values(&stored)?.map(|row| sort_key(self.definition, &row));
+            rows.extend(key.filter(|key| filling.keys.contains(key)).map(|key| (key, address, stored)));
+        }
+        rows.sort_unstable();
         if self.reverse {
             rows.reverse();
         }
-        rows
+        Ok(Some(rows))
+    }
+
+    /// Returns where the page ends, if it does so within the group.
+    fn large_group(
+        &self,
+        group: &RangeInclusive<Address>,
+        filling: &mut Filling<'_>,
+        bounds: &PageRequest,
+    ) -> ApiResult<Option<Within>> {
+        let count = bounds.items.clamp(100, 1_000) + 1;
+        let rest = |keys: &Range<Vec<u8>>, work| {
+            Ok(Some(Within::Key(if self.reverse { keys.end.clone() } else { keys.start.clone() }, work)))
+        };
+        loop {
+            let wanted = (&filling.keys, self.reverse, count);
+            let found = match self.order.keys(self.state, self.definition, group, wanted)? {
+                Keys::Found(found) => found,
+                Keys::Sorting { work } => {
+                    filling.is_sorting = true;
+                    return rest(&filling.keys, work);
+                }
+            };
+            let is_last = found.len() < count;
+            for (mut key, address) in found {
+                // The index also has the keys of other heights.
+                let stored = self.state.reader.state(&address, self.state.height)?;
+                if stored.as_ref().map(|it| self.add(filling, address, it)).transpose()?.flatten().is_some() {
+                    return rest(&filling.keys, 0);
+                }
+                key.extend((!self.reverse).then_some(0));
+                self.resume(&mut filling.keys, key);
+                filling.budget.spend(stored.map_or(0, |stored| stored.len()));
+                if filling.budget.is_spent() {
+                    return rest(&filling.keys, 0);
+                }
+            }
+            if is_last {
+                return Ok(None);
+            }
+        }
+    }
+
+    /// Adds a row to the page, or returns that the next page begins with it.
+    fn add(&self, filling: &mut Filling<'_>, address: Address, stored: &[u8]) -> ApiResult<Option<Within>> {
+        let Some(values) = self.values(stored)? else { return Ok(None) };
+        let fits = !filling.page.is_full() && {
+            let row = row_shape(self.definition, self.access, address, &values)?;
+            filling.page.try_add(row_bytes(&row), row)
+        };
+        Ok((!fits).then_some(Within::Row(address)))
+    }
+
+    /// `None` if the row has expired, or belongs to a dropped container.
+    fn values(&self, stored: &[u8]) -> Result<Option<Vec<Value>>, ReadError> {
+        let row = StoredRow::decode(stored).map_err(damaged)?;
+        Ok(self.definition.holds(&row, self.block_time_ms).then_some(row.values))
     }
 }
 
-struct KeyedRow {
-    key: Vec<Value>,
-    address: Address,
-    /// Kept encoded, because decoded values can take 32 times the space.
-    stored: Bytes,
-}
+type SortedRow = (Vec<u8>, Address, Bytes);
 
-/// Returns the sort key for a value in a key column. A column's values are either all integers or all strings.
-fn sort_key(value: &Value) -> (i64, &str) {
-    match value {
-        Value::Integer(number) => (*number, ""),
-        Value::Text(text) => (0, text),
-        _ => (0, ""),
-    }
-}
-
-/// How many more values and bytes a request may read.
-#[derive(PartialEq)]
-struct ScanBudget {
+/// How many more values and bytes may be read.
+struct Budget {
     values: usize,
     bytes: usize,
 }
 
-impl ScanBudget {
-    const FULL: Self = Self { values: EXAMINED_VALUES, bytes: 16 << 20 };
-
+impl Budget {
     fn is_spent(&self) -> bool {
         self.values == 0 || self.bytes == 0
     }
 
     fn spend(&mut self, bytes: usize) {
-        self.values -= 1;
+        self.values = self.values.saturating_sub(1);
         self.bytes = self.bytes.saturating_sub(bytes);
     }
 }
 
-/// Parses a paging position, `GROUP` or `GROUP-ROW`. `GROUP` is the address at which a group begins. `ROW` is the
-/// address of the next row, if the page resumes inside that group.
-fn parse_position(text: &str) -> Result<(Address, Option<Address>), ErrorKind> {
-    let parse = |text: &str| text.parse().map_err(|_| ErrorKind::PagingInvalid);
-    match text.split_once('-') {
-        Some((group, row)) => Ok((parse(group)?, Some(parse(row)?))),
-        None => Ok((parse(text)?, None)),
-    }
-}
-
-fn peek_address(
-    values: &mut Peekable<impl Iterator<Item = ScannedValue>>,
-) -> Result<Option<Address>, ReadError> {
+fn peek_address(values: &mut Scan<'_>) -> Result<Option<Address>, ReadError> {
     match values.peek() {
         Some(Ok((address, _))) => Ok(Some(*address)),
         _ => values.next().transpose().map(|_| None),

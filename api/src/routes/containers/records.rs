@@ -13,7 +13,7 @@ use super::page::{EXAMINED_VALUES, PageBuilder, response_bytes};
 use crate::committed::StateAtHeight;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::paging::Page;
-use crate::private::access::PrivateAccess;
+use crate::private::reading::BodyReader;
 use crate::query::PageRequest;
 use crate::scan::{ScannedState, damaged, slots};
 
@@ -68,7 +68,7 @@ pub(super) fn shape(definition: &Definition) -> Container {
 
 pub(super) fn row(
     state: StateAtHeight<'_>,
-    (definition, access): (&Definition, Option<PrivateAccess<'_>>),
+    (definition, access): (&Definition, Option<BodyReader<'_>>),
     key: &str,
     block_time_ms: u64,
 ) -> ApiResult<Option<Row>> {
@@ -81,7 +81,7 @@ pub(super) fn row(
 /// With `access`, the private values follow the public ones.
 pub(super) fn row_shape(
     definition: &Definition,
-    access: Option<PrivateAccess<'_>>,
+    access: Option<BodyReader<'_>>,
     address: Address,
     row: &[Value],
 ) -> ApiResult<Row> {

@@ -1,5 +1,6 @@
 //! Runs queries on the SQL file. The file is opened read-only, and an authorizer permits only reads.
 
+mod bodies;
 mod error;
 mod functions;
 mod listings;
@@ -23,8 +24,9 @@ use txfamilies::container::{ColumnType, Identifier, STATUS_COLUMN};
 use crate::catalog::FilePosition;
 use crate::lexer::split;
 use crate::sqlite::{connect, identifier};
+pub use bodies::{BodyPage, BodyRequest, BodySource};
 pub use error::SelectError;
-pub use private::{BodyPage, BodyRequest, BodySource};
+use private::{Copies, PrivateValues, Then};
 pub use result::{AnswerLimits, ResultSet};
 pub use rewrite::rewrite;
 use typing::SqlType;
@@ -69,21 +71,43 @@ pub fn select_with(
     }
     let listing = listings::query(&db, &lexemes)?;
     let containers = views::create(&db, &lexemes, position.time_ms, bodies.is_some())?;
-    let unreadable = bodies.map(|it| private::register(&db, containers.private.clone(), it)).transpose()?;
+    let register = |bodies| PrivateValues::register(&db, &containers.private, bodies, position.height);
+    let private = bodies.map(register).transpose()?;
     functions::register(&db, position.time_ms)?;
     restrict(&mut db, limits)?;
     let tables = |name: &str| columns(&db, &containers, name);
     let typed = typing::translate(listing.as_ref().unwrap_or(&sql), parameters, &tables)
         .map_err(|reason| SelectError::Invalid(reason.chars().take(1000).collect()))?;
-    let mut statement = db.prepare(&typed.sql).map_err(SelectError::of_statement).map_err(|error| {
-        let missing = error.to_string().strip_prefix("no such table: ").and_then(|name| name.parse().ok());
-        let reason = missing.and_then(|name: Identifier| containers.unavailable.get(&name));
-        reason.cloned().map_or(error, SelectError::Unavailable)
-    })?;
-    bind(&mut statement, parameters)?;
-    let mut result = ResultSet::read(&mut statement, &typed.kinds, &position, limits)?;
-    result.unreadable_rows = unreadable.and_then(|rows| Some(rows.lock().ok()?.len() as u64));
-    Ok(result)
+    let run = |db: &mut Connection, copies: &Copies| {
+        db.authorizer(None::<fn(AuthContext<'_>) -> Authorization>)?;
+        let copy = |(table, columns): &(_, _)| views::copy_private(db, table, columns, position.time_ms);
+        copies.iter().try_for_each(copy).map_err(SelectError::of_statement)?;
+        db.authorizer(Some(authorize))?;
+        let mut statement = db.prepare(&typed.sql).map_err(SelectError::of_statement).map_err(|error| {
+            let missing =
+                error.to_string().strip_prefix("no such table: ").and_then(|name| name.parse().ok());
+            let reason = missing.and_then(|name: Identifier| containers.unavailable.get(&name));
+            reason.cloned().map_or(error, SelectError::Unavailable)
+        })?;
+        bind(&mut statement, parameters)?;
+        ResultSet::read(&mut statement, &typed.kinds, &position, limits)
+    };
+    let mut copies = Copies::new();
+    loop {
+        let result = run(&mut db, &copies);
+        // After some errors, SQLite ends the transaction, and with it the snapshot.
+        let Some(private) = private.as_ref().filter(|_| result.is_ok() || !db.is_autocommit()) else {
+            return result;
+        };
+        match private.after_run(&db)? {
+            Then::Again(next) => copies = next,
+            Then::Answer { unreadable_rows } => {
+                let mut result = result?;
+                result.unreadable_rows = Some(unreadable_rows);
+                return Ok(result);
+            }
+        }
+    }
 }
 
 /// The statement that SQLite would get for a query if there were no containers.
@@ -93,8 +117,8 @@ pub fn translate(sql: &str) -> Result<String, String> {
 
 fn columns(db: &Connection, containers: &NamedContainers, table: &str) -> Vec<(String, SqlType)> {
     if let Some(schema) = table.parse().ok().and_then(|name: Identifier| containers.schemas.get(&name)) {
-        let private = containers.private.iter().find(|it| it.name.matches(table));
-        let private = private.and_then(|it| it.options.private.as_ref());
+        let private = containers.private.iter().find(|it| it.definition.name.matches(table));
+        let private = private.and_then(|it| it.definition.options.private.as_ref());
         let columns = schema.columns().iter().chain(private.into_iter().flat_map(|it| &it.columns));
         let status = private.map(|_| (STATUS_COLUMN, ColumnType::String));
         let columns = columns.map(|it| (it.name.as_str(), it.kind)).chain(status);

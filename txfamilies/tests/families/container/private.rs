@@ -118,3 +118,30 @@ fn a_body_opens_only_its_own_row_even_after_a_column_was_added() {
         assert_eq!(status(wrong), BodyStatus::Invalid);
     }
 }
+
+#[test]
+fn slips_are_those_of_the_vectors() {
+    let vectors: Json = serde_json::from_str(include_str!("../../../../tests/vectors/slips.json")).unwrap();
+    for (key, kind) in [("id", "STRING"), ("row_no", "LONG")] {
+        let mut tables = under_protocol_3();
+        let private = json!([["price", "STRING"], ["v", "STRING"]]);
+        tables.accepts(
+            "create",
+            json!({"Columns": [[key, kind], ["name", "STRING"]], "Key": [key], "Private": private}),
+        );
+        let definition = tables.definition();
+        for case in vectors[key].as_array().unwrap() {
+            let value = |cell: &Json| {
+                cell.as_str().map(|it| Value::Text(it.to_owned())).or(cell.as_i64().map(Value::Integer))
+            };
+            let row = Vec::from_iter(
+                case[0].as_array().unwrap().iter().map(|cell| value(cell).unwrap_or(Value::Null)),
+            );
+            match (definition.check_for_slips(&row, key == "row_no"), case[1].as_str()) {
+                (Ok(()), None) => {}
+                (Err(slip), Some(words)) if slip.reason.contains(words) => {}
+                (found, _) => panic!("{case}: {found:?}"),
+            }
+        }
+    }
+}
