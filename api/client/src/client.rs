@@ -32,6 +32,7 @@ pub struct Client {
     on_retry: Option<RetryHook>,
     head: Option<BlockId>,
     after: Option<BatchId>,
+    needs_complete: bool,
 }
 
 /// The options of a [`Client`].
@@ -85,6 +86,12 @@ impl Client {
     #[must_use]
     pub fn after(&self, batch: BatchId) -> Self {
         Self { after: Some(batch), ..self.clone() }
+    }
+
+    /// A client whose reads of private columns fail with [`Error::Incomplete`] if values are missing or invalid.
+    #[must_use]
+    pub fn complete(&self) -> Self {
+        Self { needs_complete: true, ..self.clone() }
     }
 
     /// The URL of the node in use, without any password.
@@ -161,6 +168,14 @@ impl Client {
     /// Adds the parameter of [`Client::after`].
     pub(crate) fn waiting(&self, request: Request) -> Request {
         self.after.iter().fold(request, |request, batch| request.query("after", batch))
+    }
+
+    /// The client checks this itself, because a node of version 0.2.0 would not.
+    pub(crate) fn check_complete(&self, unreadable_rows: u64) -> Result<()> {
+        match self.needs_complete && unreadable_rows > 0 {
+            true => Err(Error::Incomplete { unreadable_rows }),
+            false => Ok(()),
+        }
     }
 
     pub(crate) fn unexpected(&self, path: &str, problem: &str) -> Error {
@@ -282,6 +297,7 @@ impl Builder {
             on_retry: self.on_retry,
             head: None,
             after: None,
+            needs_complete: false,
         })
     }
 }

@@ -66,6 +66,12 @@ pub enum Error {
         ahead.as_secs() / 3_600
     )]
     TimeAhead { url: String, ahead: Duration },
+    /// A [complete](crate::Client::complete) result was asked for, but the node cannot read some private values.
+    #[error(
+        "the result is incomplete: the private values of {unreadable_rows} {} are missing or invalid",
+        if *unreadable_rows == 1 { "row" } else { "rows" }
+    )]
+    Incomplete { unreadable_rows: u64 },
     /// What the node sent does not prove what it claims.
     #[error(transparent)]
     Proof(#[from] ProofError),

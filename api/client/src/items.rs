@@ -31,6 +31,7 @@ pub struct Items<T> {
     trail: Trail,
     is_over: bool,
     unread: std::vec::IntoIter<T>,
+    is_unreadable: fn(&T) -> bool,
 }
 
 /// One page of a list. It may be short or empty and still have a next one.
@@ -95,11 +96,17 @@ impl Client {
             trail: Trail::default(),
             is_over: false,
             unread,
+            is_unreadable: |_| false,
         }
     }
 }
 
 impl<T> Items<T> {
+    /// Says which items lack their private values, for [`Client::complete`].
+    pub(crate) fn unreadable_if(self, is_unreadable: fn(&T) -> bool) -> Self {
+        Self { is_unreadable, ..self }
+    }
+
     /// Reverses the order.
     pub fn reversed(self) -> Self {
         Self { request: self.request.query("reverse", ""), ..self }
@@ -139,6 +146,7 @@ impl<T: DeserializeOwned> Items<T> {
         // With a limit of 0, the caller wants only the head, so discard the items.
         data.truncate(usize::try_from(self.left).unwrap_or(usize::MAX));
         self.left -= data.len() as u64;
+        self.client.check_complete(data.iter().filter(|item| (self.is_unreadable)(item)).count() as u64)?;
         if let Some(next) = paging.next_position.as_ref().filter(|_| self.left > 0) {
             let followed = self.trail.follow(next, data.is_empty());
             followed.map_err(|problem| self.client.unexpected(&request.path, &problem))?;

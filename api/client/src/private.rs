@@ -11,7 +11,9 @@ use ledger_types::{Address, BatchId};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
-use txfamilies::container::{Definition, DefinitionSlot, Identifier, Payload, Row, Verb};
+use txfamilies::container::{
+    BodyStatus, Definition, DefinitionSlot, Identifier, Payload, Row, RowError, Verb,
+};
 
 use crate::client::Client;
 use crate::error::Result;
@@ -35,10 +37,17 @@ pub struct SealedPut {
 impl SealedPut {
     /// Each row has its public values without the commitment, and then the private ones. The salts are random, so to
     /// retry, post the same batch and bodies again. `now_ms` is from [`Client::now_ms`].
+    ///
+    /// It fails if a public text [looks like private values](Definition::check_for_slips).
     pub fn new(container: &Definition, rows: Vec<Row>, now_ms: u64) -> io::Result<Self> {
+        rows.iter().try_for_each(|row| container.check_for_slips(row, false)).map_err(invalid)?;
+        Self::publishing(container, rows, now_ms)
+    }
+
+    /// Like [`SealedPut::new`], whatever the public values look like.
+    pub fn publishing(container: &Definition, rows: Vec<Row>, now_ms: u64) -> io::Result<Self> {
         let (mut sealed, mut bodies, mut addresses) = (Vec::new(), Vec::new(), Vec::new());
         for row in rows {
-            let invalid = |error| io::Error::new(io::ErrorKind::InvalidInput, error);
             let (row, body) = container.seal(row, random()?).map_err(invalid)?;
             addresses.push(container.row_address(&container.schema.key_of(&row)));
             sealed.push(row);
@@ -49,6 +58,14 @@ impl SealedPut {
             Payload { of: Some(container.id), until_ms: Some(now_ms.saturating_add(VALID_MS)), ..put };
         Ok(Self { payload, bodies, addresses })
     }
+}
+
+fn invalid(error: RowError) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidInput, error)
+}
+
+fn is_unreadable(row: &ShownRow) -> bool {
+    row.values.last().is_none_or(|status| status != BodyStatus::Ok.name())
 }
 
 impl Client {
@@ -68,13 +85,14 @@ impl Client {
 
     /// Like [`Client::rows`]. The private values follow the public ones, and then `ok`, `missing` or `invalid`.
     pub fn private_rows(&self, container: &str) -> Items<ShownRow> {
-        self.list(self.rows_of(container).query("private", true))
+        self.list(self.rows_of(container).query("private", true)).unreadable_if(is_unreadable)
     }
 
     /// Like [`Client::row`], with the values of [`Client::private_rows`].
     pub fn private_row(&self, container: &str, key: &str) -> Result<Option<ShownRow>> {
         let request = self.rows_of(container).query("key", key).query("private", true);
-        Ok(self.call::<Data<Vec<ShownRow>>>(&request)?.data.pop())
+        let row = self.call::<Data<Vec<ShownRow>>>(&request)?.data.pop();
+        self.check_complete(row.as_ref().is_some_and(is_unreadable).into()).map(|()| row)
     }
 
     /// Like [`Client::row_proof`]. The proof discloses the row's private values to whoever gets it.
@@ -85,7 +103,8 @@ impl Client {
     /// Like [`Client::query`], with the private columns and `_private`.
     pub fn private_query(&self, sql: &str, parameters: &[Value]) -> Result<ResultSet> {
         let request = Request::post("/query", &json!({"sql": sql, "parameters": parameters}));
-        self.call(&self.waiting(request).query("private", true).timeout(None))
+        let result: ResultSet = self.call(&self.waiting(request).query("private", true).timeout(None))?;
+        self.check_complete(result.unreadable_rows.unwrap_or(0)).map(|()| result)
     }
 
     /// The bodies of rows, for [`Definition::unseal`]. `None` for a row whose body the node lacks.
@@ -108,7 +127,7 @@ impl Client {
     }
 
     /// Waits until `members` holders, or all, report that a node of theirs has the rows, and returns the last reports.
-    /// They may be fewer after `patience`. Of more than 1,000 rows, a node must lack none in the whole container.
+    /// They may be fewer after `patience`. Of more than 1,000 rows, a node must be able to read all of the container.
     pub fn await_copies(
         &self,
         container: &str,
@@ -118,7 +137,10 @@ impl Client {
     ) -> Result<Vec<HolderReport>> {
         let (began, rows) = (Instant::now(), if rows.len() > ROWS_PER_TRANSACTION { &[] } else { rows });
         loop {
-            let reports = self.holder_reports(container, rows)?;
+            let mut reports = self.holder_reports(container, rows)?;
+            // A report on all rows says only that none is missing.
+            let holdings = reports.iter_mut().filter_map(|report| report.holding.as_mut());
+            holdings.for_each(|it| it.has_rows &= !rows.is_empty() || it.counts.invalid == 0);
             let confirmed = confirmed_members(&reports);
             let is_all = reports.iter().all(|report| confirmed.contains(report.member.as_str()));
             if is_all || confirmed.len() >= members || began.elapsed() >= patience {

@@ -1,4 +1,5 @@
 import itertools
+import json
 import pickle
 import re
 from datetime import date
@@ -51,8 +52,25 @@ def test_private_values_are_read_only_on_request(client, deals, key, name):
     assert (result.rows, result.unreadable_rows) == ([("D-17", "ok")], 0)
     with pytest.raises(dgt.NodeError, match="price"):
         client.query(f"SELECT price FROM {name}")
-    deals.delete(["D-17"])
+    with pytest.warns(dgt.ErasureWarning, match="of 1 row of"):
+        deals.delete(["D-17"])
     assert deals.get("D-17", private=True) is None
+    with pytest.warns(dgt.ErasureWarning, match="of 1 row of"):
+        deals.drop()
+
+
+def test_slips_are_those_of_the_vectors(client, name):
+    table = dgt.Container(client, name, MEMBER)
+    private = [dgt.Column(it, "STRING", private=True) for it in ("price", "v")]
+    table.create([dgt.Column("id", "STRING"), dgt.Column("name", "STRING"), *private], ["id"])
+    for cells, words in json.loads((Path(__file__).parents[3] / "tests/vectors/slips.json").read_text())["id"]:
+        rows = [dict(zip(["id", "name", "price", "v"], cells, strict=True))]
+        if words:
+            with pytest.raises(ValueError, match=words):
+                table.put(rows)
+        table.put(rows, publish=bool(words))
+        assert table.get(cells[0])["name"] == cells[1]
+    table.drop(erase=True)
 
 
 def test_all_types_come_back_unchanged(client, name):
@@ -104,6 +122,9 @@ def test_a_row_is_put_back_only_with_its_private_values(deals):
     new = deals.get("a", private=True)
     assert (new["price"], new["note"]) == (1, "seen")
     assert new["commitment"] != old["commitment"]
+    with pytest.warns(dgt.ErasureWarning, match="of 1 row of"):
+        deals.put([{"id": "a", "note": "forgot the price"}, {"id": "b"}])
+    deals.put([{"id": "a"}])
 
 
 def test_a_retry_posts_the_same_bytes(node, client, proxy, deals, key, name):
@@ -127,10 +148,16 @@ def test_a_retry_posts_the_same_bytes(node, client, proxy, deals, key, name):
 def test_a_row_without_its_body_is_missing(client, deals, key, name):
     verb = {"Verb": "put", "Name": name, "Rows": [["a", None, bytes(32)]]}
     client.call(key, "container", "1.0", cbor2.dumps(verb))
-    row = deals.get("a", private=True)
-    assert (row["price"], row["_private"]) == (None, "missing")
-    result = client.query(f"SELECT price FROM {name}", private=True)
-    assert (result.rows, result.unreadable_rows) == ([(None,)], 1)
+    for read, expected in [
+        (lambda **options: deals.get("a", **options)["_private"], "missing"),
+        (lambda **options: [row["price"] for row in deals.rows(**options)], [None]),
+        (lambda **options: client.query(f"SELECT price FROM {name}", **options).unreadable_rows, 1),
+    ]:
+        with pytest.warns(dgt.IncompleteWarning, match="of 1 row are missing") as caught:
+            assert read(private=True) == expected
+        assert caught[0].filename == __file__
+        with pytest.raises(dgt.Incomplete):
+            read(private=True, complete=True)
 
 
 def test_private_values_need_the_right_and_a_holder(node, client, deals, key, name):
@@ -143,6 +170,8 @@ def test_private_values_need_the_right_and_a_holder(node, client, deals, key, na
         with pytest.raises(dgt.NodeError, match=f"HTTP {status}"):
             table.get("a", private=True)
         assert list(table.rows()) == []
+    with pytest.raises(dgt.NodeError, match="nothing was sent"):
+        foreign.put([{"id": "a", "price": 1}])
     with pytest.raises(dgt.Rejected, match="needs a private column"):
         dgt.Container(client, f"{name}_public", key).create(DEALS[1:], ["id"], holders=[MEMBER.public])
 

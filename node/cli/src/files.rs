@@ -1,13 +1,15 @@
 //! Locks the files of a node for a command, and writes a command's output file.
 
-use std::fs::File;
-use std::io::Write;
-use std::os::unix::fs::MetadataExt as _;
+use std::fs::{File, Permissions};
+use std::io::{BufWriter, Seek as _, Write};
+use std::os::fd::AsRawFd as _;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use ledger::durable::TempFile;
 use ledger::store::{FileLock, FileName, LockError, is_open_somewhere};
+use rustix::fs::{AtFlags, CWD, linkat};
 
 /// Writes an output file. One that exists is replaced only once the new one is complete.
 pub(super) fn write_output<T>(path: &Path, write: impl FnOnce(&mut dyn Write) -> Result<T>) -> Result<T> {
@@ -30,6 +32,36 @@ pub(super) fn write_output_as<T>(
     let written = write(&mut file)?;
     file.publish().with_context(context)?;
     Ok(written)
+}
+
+/// Writes a new file, with at most these permissions. It has no name until it is complete, so a process that is
+/// interrupted or killed leaves nothing of it.
+pub(super) fn write_new(
+    path: &Path,
+    mode: u32,
+    write: impl FnOnce(&mut dyn Write) -> Result<()>,
+) -> Result<()> {
+    let context = || format!("creating {}", path.display());
+    let folder = path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let mut file = tempfile::tempfile_in(folder).with_context(context)?;
+    let mut buffered = BufWriter::new(&file);
+    write(&mut buffered)?;
+    buffered.flush().with_context(context)?;
+    drop(buffered);
+    let mut link = || {
+        let own = format!("/proc/self/fd/{}", file.as_raw_fd());
+        let limited = file.set_permissions(Permissions::from_mode(mode & file.metadata()?.mode()));
+        if limited.is_ok() && linkat(CWD, own, CWD, path, AtFlags::SYMLINK_FOLLOW).is_ok() {
+            return Ok(());
+        }
+        // Not every file system can name such a file. Its copy has a temporary name for a moment.
+        let mut copy =
+            tempfile::Builder::new().permissions(Permissions::from_mode(mode)).tempfile_in(folder)?;
+        file.rewind()?;
+        std::io::copy(&mut file, copy.as_file_mut())?;
+        copy.persist_noclobber(path).map(drop).map_err(|failed| failed.error)
+    };
+    link().with_context(context)
 }
 
 /// Whether this is a pipe, a device or one of this process's descriptors. It has no content to keep, and must not be

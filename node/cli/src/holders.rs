@@ -11,6 +11,7 @@ use txfamilies::member::{self, MemberRecord};
 
 use crate::ask::tell;
 use crate::client::Connection;
+use crate::output::rows_text;
 use dgt::home::company::Company;
 use dgt::home::keys::read_public;
 
@@ -52,7 +53,9 @@ pub(super) fn confirmations(reports: &[HolderReport]) -> (Vec<&str>, Vec<String>
     let (have, lack): (Vec<_>, Vec<_>) =
         members.into_values().partition(|it| confirmed.contains(it.member.as_str()));
     let why = |it: &HolderReport| {
-        format!("{} ({})", member_of(it), it.trouble.as_deref().unwrap_or("it lacks rows"))
+        let has_invalid = it.holding.is_some_and(|it| it.counts.missing == 0 && it.counts.invalid > 0);
+        let lack = if has_invalid { "it has invalid rows" } else { "it lacks rows" };
+        format!("{} ({})", member_of(it), it.trouble.as_deref().unwrap_or(lack))
     };
     let (mut have, mut lack) =
         (Vec::from_iter(have.into_iter().map(member_of)), Vec::from_iter(lack.into_iter().map(why)));
@@ -63,9 +66,10 @@ pub(super) fn confirmations(reports: &[HolderReport]) -> (Vec<&str>, Vec<String>
 
 pub(super) fn warn_of_unreadable(rows: u64) {
     if rows > 0 {
-        let rows = if rows == 1 { "1 row".to_owned() } else { format!("{rows} rows") };
+        let rows = rows_text(rows);
         tell(format_args!(
-            "warning: the private values of {rows} are missing or invalid, and count as NULL; see `dgt private status`"
+            "warning: the private values of {rows} are missing or invalid, and count as NULL; see `dgt private status`, or add \
+             --complete to make this an error"
         ));
     }
 }

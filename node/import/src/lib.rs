@@ -38,7 +38,7 @@ pub use file::TableFile;
 pub use griddb::{GridDbIndex, GridDbTable};
 pub use header::resembles_header;
 pub use infer::{InferredSchema, SchemaWishes};
-pub use names::column_name;
+pub use names::{column_name, gist};
 pub use number::DecimalSign;
 pub use options::{ColumnNotation, CsvOptions};
 pub use source::{ImportError, SourceRow};

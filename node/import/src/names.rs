@@ -44,7 +44,7 @@ pub(crate) fn words(heading: &str) -> Vec<String> {
 }
 
 /// What all spellings of a heading have in common: `Meter ID`, `meter-id` and `meterId` give `meterid`.
-pub(crate) fn gist(heading: &str) -> String {
+pub fn gist(heading: &str) -> String {
     words(heading).concat()
 }
 

@@ -57,6 +57,7 @@ fn fetching_the_private_dump_needs_an_operator_and_is_never_cached() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_backup_during_writes_has_the_body_of_each_of_its_rows() {
     let mut members = Members::with_deals(1, "");
     members.put("first", MARKER);

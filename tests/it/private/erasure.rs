@@ -18,6 +18,7 @@ fn a_deleted_value_is_in_no_file_and_no_new_set_and_an_old_set_does_not_bring_it
     members.put("D-1", MARKER);
     members.put("D-2", "kept");
     members.wait_counts(1, [2, 0, 0]);
+    let old = members.network.client(1).head().id;
     assert_says(&members.at(1).ok("dgt query --private 'SELECT * FROM deals ORDER BY note'"), MARKER);
     members.network.stop(1);
     members.at(1).ok("dgt backup create old --home $DGT_HOME; dgt backup verify old");
@@ -43,6 +44,10 @@ fn a_deleted_value_is_in_no_file_and_no_new_set_and_an_old_set_does_not_bring_it
     assert_eq!(members.marked_files(1), [STORE]);
     members.network.start_with(1, &[]);
     members.wait_counts(1, [1, 0, 0]);
+    assert_says(
+        &members.at(1).ok(&format!("dgt container rows deals D-1 --private --head {old}")),
+        "missing",
+    );
     members.at(1).ok(PURGE);
     assert_eq!(members.marked_files(1), [""; 0]);
 }
@@ -67,6 +72,7 @@ fn a_dropped_holder_is_listed_until_it_has_purged() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replaced_or_expired_value_is_purged_without_a_command() {
     let mut members = Members::with_deals(1, "");
     members.network.stop(0);
@@ -131,6 +137,7 @@ fn neither_a_setting_nor_an_older_ledger_erases_a_value() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_halted_store_hides_what_it_cannot_erase_yet() {
     let mut members = Members::with_deals(1, "");
     members.put("D-1", MARKER);

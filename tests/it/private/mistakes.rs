@@ -1,10 +1,11 @@
 //! A hurried user's mistakes publish nothing and erase nothing.
 
+use dgt_client::SealedPut;
 use ledger_types::hash::sha256;
 use serde_json::json;
-use tests::user::assert_says;
+use tests::user::{assert_says, assert_says_all};
 use tests::wait::until;
-use txfamilies::container::{Payload, Verb};
+use txfamilies::container::{Payload, Value, Verb};
 
 use super::common::{MARKER, Members, STORE};
 
@@ -17,12 +18,25 @@ fn commands_refuse_what_cannot_be_undone() {
     let export = json!({"container": "deals", "containerFile": "grid.csv", "columnSet": columns, "rowKeySet": ["id"], "version": "5.6.0"});
     members.at(0).save("grid_properties.json", export.to_string());
     members.at(0).save("grid.csv", format!("\"$\",\"deals\"\nD-2,{MARKER}\n"));
+    members.at(0).save("spaced.csv", format!("ID,No te\nD-2,{MARKER}\n"));
+    members.at(0).save("cell.csv", format!("id,note,contract\n\"D-2,{MARKER},00\",,\n"));
+    members.at(0).save("cells.csv", format!("\"id,note\"\n\"D-2,{MARKER}\"\n"));
     let head = members.network.client(0).head();
     let stranger = members.key(9).public_key().to_string();
     for (command, words) in [
         ("container import dealz deals.csv --create --key m0.priv", "the column note is private in deals"),
         ("container import dealz deals.csv --create --key m9.priv", "the column note is private in deals"),
         ("container import dealz deals.csv --create --dry-run --key m0.priv", "note is private in deals"),
+        ("container import dealz deals.csv --key m0.priv", "no container dealz; did you mean deals?\n"),
+        ("container import dealz spaced.csv --create --key m0.priv", "note is private in deals"),
+        ("container import dealz cells.csv --create --key m0.priv", "note is private in deals"),
+        ("container import deals cell.csv --key m0.priv", "line 2, id: this text would be public for ever"),
+        (
+            "container import deals <(printf 'id,note\\n\"D-2,x\",\\n') --set contract=00 --key m0.priv",
+            "several values",
+        ),
+        ("container put deals id=D-2,note=secret --key m0.priv", "it contains \"note=\""),
+        ("container put deals 'id=D-2 note=secret' contract=00 --merge --key m0.priv", "or add --publish"),
         ("container alter deals --holder m9.pub --drop-holder m9.pub --key m0.priv", "name the same key"),
         ("container import dealz grid_properties.json --key m0.priv", "the column note is private in deals"),
         ("container import grid_properties.json --key m0.priv", "deals exists and has private columns"),
@@ -53,6 +67,74 @@ fn commands_refuse_what_cannot_be_undone() {
     assert_eq!(members.marked_files(0), [STORE]);
     members.at(0).ok("dgt container put deals id=D-1 contract=00 --replace --key m0.priv");
     assert_eq!(members.note(0, "D-1"), (serde_json::Value::Null, "ok".into()));
+    let listed = vec![vec![Value::Text("D-2,D-3".to_owned())]];
+    assert!(SealedPut::new(&members.definition(0, "deals"), listed, 0).is_err());
+    members.at(0).ok("dgt container put deals id=D-2,D-3 --publish --key m0.priv");
+
+    members.at(0).ok("dgt member set m0 --no-nodes --key m0.priv");
+    members.at(0).refused("dgt container put deals id=D-4 note=x --key m0.priv", "nothing was sent");
+}
+
+#[test]
+#[ignore = "needs script"]
+fn an_erasure_says_what_it_erases_and_asks_a_person_but_not_a_script() {
+    let members = Members::start(1);
+    let user = members.at(0);
+    user.ok("day() { date -u -d \"$1 days ago\" +%F; }
+        printf 'at,note\\n%s,a\\n%s,b\\n%s,c\\n%s,d\\n' $(day 9) $(day 8) $(day 7) $(day -1) > visits.csv
+        sed 's/,[ab]$/,x/' visits.csv > changed.csv");
+    let create =
+        "dgt container create visits 'at TIMESTAMP PRIMARY KEY, note STRING PRIVATE' --keep 6M --key m0.priv";
+    assert_says(&user.run(create).stderr, "at the age of 6 months");
+    user.ok("dgt container import visits visits.csv --key m0.priv");
+    let first = user.read("visits.csv").lines().nth(1).unwrap()[..10].to_owned();
+    for (command, words) in [
+        ("import visits changed.csv".to_owned(), "the old private values of 2 rows of visits"),
+        (format!("put visits at={first} note=y"), "the old private values of 1 row of visits"),
+        (format!("delete visits {first}"), "the private values of 1 row of visits"),
+        (
+            "alter visits --keep 6m".to_owned(),
+            "of 2 rows of visits now, and those of every row at the age of 6 minutes",
+        ),
+        ("drop visits".to_owned(), "the private values of 1 row of visits"),
+    ] {
+        let (command, head) =
+            (format!("dgt container {command} --key m0.priv"), members.network.client(0).head());
+        assert_says_all(&user.at_terminal(&command, "n\n").stdout, &[words, "Erase them?", "cancelled"]);
+        assert_eq!(members.network.client(0).head(), head);
+        let ran = user.run(&command);
+        assert_says(&ran.stderr, words);
+        ran.ok();
+    }
+    members.create("deals", 0, "");
+    let quiet = [
+        "put deals id=D-1 note=a",
+        "put deals id=D-1 note=a",
+        "put deals id=D-1 note=b --replace",
+        "delete deals D-1 --force",
+        "drop deals --force",
+    ];
+    for command in quiet {
+        assert_eq!(user.run(&format!("dgt container {command} --key m0.priv")).stderr, "", "{command}");
+    }
+}
+
+#[test]
+fn an_export_has_no_name_until_it_is_complete() {
+    let members = Members::with_deals(1, "");
+    members.put("D-1", MARKER);
+    // The node is stopped, so the command waits with its file open.
+    members.network.pause(0);
+    members.at(0).ok("mkdir out");
+    let mut export =
+        members.at(0).command("exec dgt container export deals --private -o out/deals.csv").spawn().unwrap();
+    let has_file = || members.at(0).run(&format!("ls -l /proc/{}/fd", export.id())).stdout;
+    until("the command has its file", has_file, |open| open.contains("/out/"));
+    export.kill().and_then(|()| export.wait()).unwrap();
+    members.network.resume(0);
+    assert_eq!(members.at(0).ok("ls -A out"), "");
+    let saved = "dgt container export deals --private -o out/deals.csv; stat -c '%a %n' out/*; cat out/*";
+    assert_says_all(&members.at(0).ok(saved), &["600 out/deals.csv", MARKER]);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Private columns, on real networks. ARCHITECTURE.md has the rules P1 to P7.
+//! Private columns, on real networks. ARCHITECTURE.md has the rules P1 to P8.
 
 mod backups;
 mod common;
@@ -8,6 +8,7 @@ mod example;
 mod mistakes;
 mod page;
 mod peers;
+mod reading;
 mod recovery;
 mod store;
 mod writers;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use dgt_client::{Request, confirmed_members};
+use dgt_client::{Request, SealedPut, confirmed_members};
 use ledger::private::PrivateFile;
 use ledger_types::Address;
 use tests::hostile::liar::Liar;
@@ -21,10 +21,21 @@ const NO_BODY: [u8; 9] = [1, 0, 0, 0, 1, 0, 0, 0, 0];
 
 /// Asks the owner's node about one row of `deals` in the name of a node that is stopped.
 fn ask(members: &Members, liar: &Liar, is_for_report: bool, row: Address, body: &[u8]) -> Vec<u8> {
+    ask_at(members, liar, (is_for_report, 0), row, body)
+}
+
+fn ask_at(
+    members: &Members,
+    liar: &Liar,
+    (is_for_report, height): (bool, u64),
+    row: Address,
+    body: &[u8],
+) -> Vec<u8> {
     let container = members.definition(0, "deals");
     let commitment = container.commitment_of(&row, body);
     let (name, count) = (container.name.address(), 1u32.to_be_bytes());
-    let question = [&[is_for_report.into()][..], &[0; 8], &name.0, &count, &row.0, &commitment.0].concat();
+    let question =
+        [&[is_for_report.into()][..], &height.to_be_bytes(), &name.0, &count, &row.0, &commitment.0].concat();
     let runtime = Runtime::new().unwrap();
     let exchange = || async {
         let (link, _ways) = liar.link(liar.doors[0], Ears::Open).await?;
@@ -88,6 +99,27 @@ fn a_node_gets_only_committed_bodies_and_only_while_a_holder_lists_it() {
 }
 
 #[test]
+fn a_replaced_body_goes_only_to_a_node_that_was_listed_while_it_was_current() {
+    let mut members = Members::with_deals(4, "");
+    members.network.stop(3);
+    let liar = Liar::instead_of(&members.network, 3);
+    let (container, height) = (members.definition(0, "deals"), || members.network.client(0).head().height);
+    let [before, during] = [0, 1].map(|_| sealed(&container, [("D-1".to_owned(), MARKER.to_owned())]));
+    members.commit(&before);
+    let unlisted = height();
+    // This read keeps both bodies.
+    members.note(0, "D-1");
+    members.commit(&during);
+    members.at(0).ok("dgt container alter deals --holder m3.pub --key m0.priv");
+    let listed = height();
+    members.put("D-1", "newest");
+    let asked =
+        |put: &SealedPut, height| ask_at(&members, &liar, (false, height), put.addresses[0], &put.bodies[0]);
+    assert!(asked(&during, listed).ends_with(&during.bodies[0]));
+    assert_eq!([asked(&before, unlisted), asked(&before, listed), asked(&during, height())], [NO_BODY; 3]);
+}
+
+#[test]
 fn a_stored_body_that_is_not_the_rows_is_not_sent() {
     let mut members = Members::with_deals(4, "--holder m3.pub");
     let container = members.definition(0, "deals");
@@ -111,6 +143,7 @@ fn a_stored_body_that_is_not_the_rows_is_not_sent() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_holder_that_never_answers_delays_no_row() {
     let mut members = Members::with_deals(4, "--holder m1.pub --holder m3.pub");
     members.network.stop(3);

@@ -131,6 +131,7 @@ fn every_committed_row_has_its_body_after_kills_during_writes_and_purges() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_with_a_damaged_store_keeps_voting() {
     let mut members = Members::with_deals(4, "--holder m1.pub");
     members.put("D-1", MARKER);

@@ -2,7 +2,19 @@
 
 from ._client import Client, Result
 from ._containers import Column, Container, Definition
-from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, TransferIdUsed, Unavailable, WouldBeRejected
+from ._errors import (
+    BadAnswer,
+    ErasureWarning,
+    Error,
+    Incomplete,
+    IncompleteWarning,
+    NodeError,
+    OutcomeUnknown,
+    Rejected,
+    TransferIdUsed,
+    Unavailable,
+    WouldBeRejected,
+)
 from ._events import Block
 from ._keys import Curve, Key
 from ._money import BalanceChange, Payment, PendingApproval, Wallet, account_of
@@ -20,7 +32,10 @@ __all__ = [
     "Container",
     "Curve",
     "Definition",
+    "ErasureWarning",
     "Error",
+    "Incomplete",
+    "IncompleteWarning",
     "Key",
     "NodeError",
     "OutcomeUnknown",

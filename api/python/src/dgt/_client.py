@@ -13,7 +13,16 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
-from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, WouldBeRejected, reading_answer
+from ._errors import (
+    BadAnswer,
+    Error,
+    NodeError,
+    OutcomeUnknown,
+    Rejected,
+    WouldBeRejected,
+    reading_answer,
+    report_unreadable,
+)
 from ._events import Block, follow
 from ._failover import Failover
 from ._http import Deadline, Node, Passing, Token
@@ -186,6 +195,11 @@ class Client:
             behind.append(_BATCH_NOT_FOUND)
         return self._nodes.run(lambda node, deadline: node.ask(deadline, path, texts), behind)
 
+    def _ask(self, path: str, question: object) -> Any:
+        """The JSON of a POST that changes nothing."""
+        body = ("application/json", json.dumps(question).encode())
+        return self._nodes.run(lambda node, deadline: node.ask(deadline, path, {}, body))
+
     def items(self, path: str, query: Mapping[str, str | int] | None = None) -> Iterator[Any]:
         """The items of any list, as of one block, such as `items("/transactions", {"reverse": ""})`."""
         starts = {(query or {}).get("start")}
@@ -247,8 +261,14 @@ class Client:
             raise ValueError("`after` must be the height of a block")
         return follow(self._nodes, {"address": ",".join(selected)} if selected and all(selected) else {}, after)
 
-    def query(self, sql: str, parameters: Sequence[Value] = (), *, private: bool = False) -> Result:
-        """Runs a SELECT on the containers, with a parameter for each `?`. `private` adds the private columns."""
+    def query(
+        self, sql: str, parameters: Sequence[Value] = (), *, private: bool = False, complete: bool = False
+    ) -> Result:
+        """Runs a SELECT on the containers, with a parameter for each `?`. `private` adds the private columns.
+
+        Private values that are missing or invalid count as NULL, with an `IncompleteWarning`. With `complete`, they
+        raise `Incomplete`.
+        """
         if isinstance(parameters, str | bytes) or not isinstance(parameters, Sequence):
             raise TypeError("the parameters must be a list or a tuple")
         body = json.dumps({"sql": sql, "parameters": [to_parameter(value) for value in parameters]}).encode()
@@ -264,7 +284,9 @@ class Client:
                 raise Passing(f"it is at block {result.height}, and not yet at {lowest}")
             return result
 
-        return self._nodes.run(attempt, is_slow=True)
+        result = self._nodes.run(attempt, is_slow=True)
+        report_unreadable(result.unreadable_rows, complete=complete, stacklevel=2)
+        return result
 
     def contracts(self) -> dict[str, dict[str, Any]]:
         """The contracts by name, each with `definition`, `key` and `module`, as `/tx_families` has them."""

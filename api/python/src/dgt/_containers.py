@@ -1,9 +1,12 @@
 """Containers, the tables on the ledger."""
 
+import base64
 import hashlib
 import json
 import secrets
+import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import timedelta
 from itertools import islice
@@ -12,8 +15,9 @@ from typing import Any
 import cbor2
 
 from ._client import Client
-from ._errors import reading_answer
+from ._errors import ErasureWarning, NodeError, reading_answer, report_unreadable
 from ._keys import Key, checked_key
+from ._slips import slip_in
 from ._transactions import Batch, Transaction, checked, listed
 from ._values import Value, from_cell, time_of, to_cell
 
@@ -27,6 +31,9 @@ _VALID_MS = 3_600_000
 # With private values, a node refuses more than an hour, and clocks differ.
 _PRIVATE_VALID_MS = 1_800_000
 _SALT_BYTES = 32
+_NOT_HOLDER = 143
+# Before a drop, counting stops here.
+_COUNTED_ROWS = 100_000
 
 
 @dataclass(frozen=True)
@@ -114,9 +121,13 @@ class Container:
             fields["Private"] = private
         self._submit("create", [fields])
 
-    def drop(self) -> None:
-        """Removes the container with all its rows."""
-        self._submit("drop", [{"Of": self.definition().id}])
+    def drop(self, *, erase: bool = False) -> None:
+        """Removes the container with all its rows. Without `erase`, private values get an `ErasureWarning` first."""
+        definition = self.definition()
+        if definition.private_columns and not erase:
+            stored = self._client.states(self._rows_prefix(definition).hex(), head=definition.head)
+            self._warn_of_erasure(sum(1 for _ in islice(stored, _COUNTED_ROWS + 1)))
+        self._submit("drop", [{"Of": definition.id}])
 
     def definition(self, *, head: str | None = None) -> Definition:
         """The columns and options. Raises `NodeError` with code 121 if there is no such container."""
@@ -138,16 +149,19 @@ class Container:
                 holders=tuple(privacy["holders"]),
             )
 
-    def put(self, rows: Iterable[Mapping[str, Value]]) -> None:
+    def put(self, rows: Iterable[Mapping[str, Value]], *, publish: bool = False, erase: bool = False) -> None:
         """Writes all rows or none. Each replaces the whole row with its key: columns that it lacks become NULL.
 
-        Private columns need a holder's node, and a token with the right to private values.
+        Private columns need a holder's node, and a token with the right to private values. Without `publish`, a public
+        text that looks like private values is a `ValueError`. Without `erase`, an `ErasureWarning` comes first if a
+        row lacks a private column that has a value.
         """
         definition = self.definition()
         private = definition.private_columns
         columns = [it for it in definition.columns + private if not (private and it == _COMMITMENT)]
         rows_prefix = self._rows_prefix(definition) if private else b""
         cells, bodies, first_with_key = [], [], dict[tuple[object, ...], int]()
+        omitted: dict[str, list[int]] = {}
         for index, row in enumerate(_at_most_a_batch(rows)):
             if not isinstance(row, Mapping):
                 raise TypeError("expected a list of rows, each a dict from column names to values")
@@ -159,6 +173,7 @@ class Container:
                 if values.pop(_STATUS.name, None) != "ok":
                     raise ValueError(f"rows[{index}] was read without its private values, which it would erase")
                 values.pop(_COMMITMENT.name, None)
+            left_out = [at for at, column in enumerate(private) if column.name.lower() not in values]
             encoded = {it: _cell(it, values.pop(it.name.lower(), None), f"rows[{index}]: ") for it in columns}
             if values:
                 raise ValueError(f"rows[{index}]: {self.name} has no column {next(iter(values))!r}")
@@ -170,28 +185,48 @@ class Container:
             if first != index:
                 raise ValueError(f"rows[{first}] and rows[{index}] have the same key")
             if private:
+                named = {column.name: cell for column, cell in encoded.items()}
+                slip = slip_in(named, [it.name for it in definition.primary_key], [it.name for it in private])
+                if slip and not publish:
+                    raise ValueError(f"rows[{index}]: {slip}; separate the values, or pass publish=True")
                 body = secrets.token_bytes(_SALT_BYTES) + cbor2.dumps([encoded[column] for column in private])
-                context = b"dgt-private-row" + bytes.fromhex(definition.id) + rows_prefix + _row_suffix(key)
+                address = rows_prefix + _row_suffix(key)
+                if left_out and not erase:
+                    omitted[address.hex()] = left_out
+                context = b"dgt-private-row" + bytes.fromhex(definition.id) + address
                 encoded[_COMMITMENT] = hashlib.sha256(context + body).digest()
                 bodies.append(body)
             cells.append([encoded[column] for column in definition.columns])
+        if bodies:
+            self._check_holder(definition)
+            self._warn_of_erasure(self._count_losses(omitted))
         self._submit("put", [{"Of": definition.id, "Rows": part} for part in _parts(cells)], bodies)
 
-    def delete(self, keys: Iterable[Value | tuple[Value, ...]]) -> None:
-        """Deletes all these rows or none, and ignores absent ones. A key of several columns is a tuple."""
+    def delete(self, keys: Iterable[Value | tuple[Value, ...]], *, erase: bool = False) -> None:
+        """Deletes all these rows or none, and ignores absent ones. A key of several columns is a tuple.
+
+        Without `erase`, an `ErasureWarning` comes first if the container has private columns.
+        """
         if isinstance(keys, str | bytes | Mapping):
             raise TypeError("expected a list of keys")
         definition = self.definition()
         cells = []
         for key in _at_most_a_batch(keys):
             cells.append([_cell(*pair) for pair in _paired(definition, key if isinstance(key, tuple) else (key,))])
+        if definition.private_columns and not erase:
+            self._warn_of_erasure(len(cells))
         self._submit("delete", [{"Of": definition.id, "Keys": part} for part in _parts(cells)])
 
-    def get(self, *key: Value, head: str | None = None, private: bool = False) -> dict[str, Value] | None:
-        """The row with this key, or None. `head` is the id of a past block. `private` is as for `rows`."""
+    def get(
+        self, *key: Value, head: str | None = None, private: bool = False, complete: bool = False
+    ) -> dict[str, Value] | None:
+        """The row with this key, or None. `head` is the id of a past block. The other options are as for `rows`."""
         definition = self.definition(head=head)
         texts = [_text(*pair) for pair in _paired(definition, key)]
-        return next(self._read(definition, {"key": texts[0] if len(texts) == 1 else json.dumps(texts)}, private), None)
+        query = {"key": texts[0] if len(texts) == 1 else json.dumps(texts)}
+        row = next(self._read(definition, query, private), None)
+        report_unreadable(int(row is not None and _is_unreadable(row)), complete=complete, stacklevel=2)
+        return row
 
     def rows(
         self,
@@ -201,15 +236,53 @@ class Container:
         reverse: bool = False,
         head: str | None = None,
         private: bool = False,
+        complete: bool = False,
     ) -> Iterator[dict[str, Value]]:
         """The rows in key order, as of one block. `first` and `last` are inclusive bounds of the key's first column.
 
         `private` adds the private columns, and `_private`: "ok", or else "missing" or "invalid", and they are None.
+        The first such row comes with an `IncompleteWarning`. With `complete`, it raises `Incomplete`.
         """
         definition = self.definition(head=head)
         bounds = {"from": first, "to": last}
         query = {name: _text(definition.primary_key[0], bound) for name, bound in bounds.items() if bound is not None}
-        return self._read(definition, query | {"limit": "1000"} | ({"reverse": ""} if reverse else {}), private)
+        rows = self._read(definition, query | {"limit": "1000"} | ({"reverse": ""} if reverse else {}), private)
+        return _reporting_unreadable(rows, complete)
+
+    def _warn_of_erasure(self, count: int) -> None:
+        rows = (
+            "1 row" if count == 1 else f"more than {_COUNTED_ROWS} rows" if count > _COUNTED_ROWS else f"{count} rows"
+        )
+        what = f"all holders will erase the private values of {rows} of {self.name}, for good"
+        if count:
+            warnings.warn(f"{what}; erase=True does so without this warning", ErasureWarning, stacklevel=3)
+
+    def _count_losses(self, omitted: Mapping[str, list[int]]) -> int:
+        """In how many of the rows at these addresses one of these private columns has a value."""
+        losses, left = 0, list(omitted)
+        while left:
+            answer = self._client._ask("/private/bodies", {"container": self.name, "rows": left[:_ROWS_IN_TRANSACTION]})
+            with reading_answer():
+                if not answer["data"]:
+                    raise ValueError("it has no row")
+                for address, body in zip(left, answer["data"], strict=False):
+                    # An invalid body has no values to lose.
+                    with suppress(cbor2.CBORDecodeError, LookupError, TypeError):
+                        old = cbor2.loads(base64.b64decode(body or "")[_SALT_BYTES:])
+                        losses += any(old[at] is not None for at in omitted[address])
+                left = left[len(answer["data"]) :]
+        return losses
+
+    def _check_holder(self, definition: Definition) -> None:
+        """A node sees the values that are posted to it before it refuses them."""
+        answer = self._client.get("/status")
+        with reading_answer():
+            store = answer["data"]["node"].get("private") or {"member": ""}
+            # It names no member while it opens its store.
+            is_holder = store["member"] in (None, *definition.holders) and not store.get("is_unlisted")
+        if not is_holder:
+            reason = f"nothing was sent, because no holder of {self.name} has and lists this node; see `dgt member set`"
+            raise NodeError(403, _NOT_HOLDER, reason)
 
     def _read(self, definition: Definition, query: dict[str, str], private: bool) -> Iterator[dict[str, Value]]:
         columns = definition.columns
@@ -243,6 +316,18 @@ class Container:
         ]
         if transactions:
             self._client.submit(replace(Batch.sign(key, transactions), bodies=tuple(bodies)))
+
+
+def _is_unreadable(row: Mapping[str, Value]) -> bool:
+    return row.get(_STATUS.name, "ok") != "ok"
+
+
+def _reporting_unreadable(rows: Iterator[dict[str, Value]], complete: bool) -> Iterator[dict[str, Value]]:
+    for row in rows:
+        report_unreadable(int(_is_unreadable(row)), complete=complete, stacklevel=2)
+        yield row
+        if _is_unreadable(row):
+            yield from rows
 
 
 def _column(described: Any, private: bool = False) -> Column:

@@ -1,5 +1,6 @@
 """The exceptions. Each passes all its arguments to `Exception`, so that it can be pickled for another process."""
 
+import warnings
 from collections.abc import Iterator
 from contextlib import contextmanager
 
@@ -65,6 +66,34 @@ class OutcomeUnknown(Error):
 
 class TransferIdUsed(Error):
     """This call paid nothing: its transfer id is spent, and no equal payment with that id was found."""
+
+
+class Incomplete(Error):
+    """A complete result was asked for, but the private values of so many rows are missing or invalid."""
+
+    def __init__(self, unreadable_rows: int) -> None:
+        super().__init__(unreadable_rows)
+        self.unreadable_rows = unreadable_rows
+
+    def __str__(self) -> str:
+        rows = "1 row" if self.unreadable_rows == 1 else f"{self.unreadable_rows} rows"
+        return f"the result is incomplete: the private values of {rows} are missing or invalid"
+
+
+class IncompleteWarning(UserWarning):
+    """Private values that are missing or invalid were read as None."""
+
+
+class ErasureWarning(UserWarning):
+    """All holders are about to erase private values, which nothing brings back."""
+
+
+def report_unreadable(rows: int, *, complete: bool, stacklevel: int) -> None:
+    """`stacklevel` is as for `warnings.warn` in the caller."""
+    if rows and complete:
+        raise Incomplete(rows)
+    if rows:
+        warnings.warn(f"{Incomplete(rows)}; complete=True makes this an error", IncompleteWarning, stacklevel + 1)
 
 
 @contextmanager

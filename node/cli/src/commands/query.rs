@@ -34,6 +34,9 @@ pub(super) struct Query {
     /// Include the private columns, and `_private`. This needs a holder's node, and a token with the right to them.
     #[arg(long)]
     private: bool,
+    /// Fail if private values are missing or invalid, instead of counting them as NULL with a warning.
+    #[arg(long, requires = "private")]
+    complete: bool,
     #[command(flatten)]
     connection: Connection,
     #[command(flatten)]
@@ -60,7 +63,10 @@ impl Query {
 
         let parameters: Vec<Value> = self.parameters.into_iter().map(parameter).collect();
         let query = if self.private { Client::private_query } else { Client::query };
-        let answer = self.connection.ask(|node| query(node, &sql, &parameters))?;
+        let answer = self.connection.ask(|node| match self.complete {
+            true => query(&node.complete(), &sql, &parameters),
+            false => query(node, &sql, &parameters),
+        })?;
         warn_of_unreadable(answer.unreadable_rows.unwrap_or(0));
         print(answer, self.style.format, out)
     }

@@ -17,4 +17,4 @@ pub(super) use format::{DocumentFormat, DocumentStyle, Format, ListStyle};
 pub(super) use list::List;
 pub(super) use stdout::Stdout;
 pub(super) use table::terminal_width;
-pub(super) use text::{printable, python_bytes, shell_word};
+pub(super) use text::{printable, python_bytes, rows_text, shell_word};

@@ -49,6 +49,10 @@ pub(super) fn is_printable(character: char) -> bool {
     !character.is_control() && !is_special
 }
 
+pub(crate) fn rows_text(count: u64) -> String {
+    format!("{count} {}", if count == 1 { "row" } else { "rows" })
+}
+
 #[cfg(test)]
 mod tests {
     use super::{printable, python_bytes, shell_word};

@@ -1,10 +1,12 @@
 //! Tests for reads of container definitions and rows: types, ordering, paging, reads at older blocks, and errors.
 
+use std::collections::BTreeSet;
+
 use ledger_types::signature::Curve;
 use serde_json::{Value as Json, json};
 use tests::load::key;
 use txfamilies::container::Value::{Blob, Bool, Double, Float, Integer, Text};
-use txfamilies::container::Verb;
+use txfamilies::container::{Row, Verb};
 
 use super::node::{RowNode, create, drop_255_times, encoded, put_numbers};
 
@@ -106,19 +108,66 @@ fn ranges_are_in_key_order_with_any_page_size() {
 }
 
 #[test]
+fn a_large_group_is_in_key_order_at_every_block() {
+    let site = RowNode::start(&[]);
+    let key = |number: i64| vec![Text(format!("invoice-{}", number / 2)), Integer(number % 2 - 1)];
+    let mut keys = BTreeSet::new();
+    let mut change = |put: Vec<Row>, deleted: Vec<Row>| {
+        site.put("t", &put);
+        deleted.chunks(1_000).for_each(|keys| site.commit("t", [Verb::Delete(keys.to_vec())]));
+        let plain = |row: &Row| match &row[..] {
+            [Text(name), Integer(number)] => (name.clone(), *number),
+            _ => panic!("a key"),
+        };
+        keys.extend(put.iter().map(plain));
+        deleted.iter().for_each(|row| _ = keys.remove(&plain(row)));
+        (site.client().head().id, keys.clone())
+    };
+    let check = |(head, keys): &(String, BTreeSet<(String, i64)>)| {
+        for (from, to, limit) in [("", "z", 1_000), ("invoice-10", "invoice-11", 70), ("invoice-99", "z", 9)]
+        {
+            let mut expected =
+                Vec::from_iter(keys.iter().filter(|(name, _)| (from..=to).contains(&name.as_str())));
+            let query = format!("head={head}&from={from}&to={to}&limit={limit}");
+            assert!(site.rows("t", &query) == json!(expected), "{query}");
+            expected.reverse();
+            assert!(site.rows("t", &format!("{query}&reverse")) == json!(expected), "{query}");
+        }
+    };
+    site.commit("t", [create("name STRING, number LONG", 2, None)]);
+    let others = ["a", "invoice", "j"].map(|name| vec![Text(name.into()), Integer(0)]);
+    let first = change((0..1_500).map(key).chain(others).collect(), Vec::new());
+    // The index begins when some of the first rows are gone.
+    let second = change((1_500..1_900).map(key).collect(), (0..1_500).step_by(5).map(key).collect());
+    check(&second);
+    let third = change((1_900..2_300).map(key).collect(), Vec::new());
+    let fourth = change(vec![key(0)], (1_900..2_100).map(key).collect());
+    [fourth, third, first].iter().for_each(check);
+    assert_eq!(
+        site.home
+            .data()
+            .read_dir()
+            .unwrap()
+            .filter(|it| it.as_ref().unwrap().file_name().to_string_lossy().contains("keys"))
+            .count(),
+        0
+    );
+}
+
+#[test]
 #[ignore = "slow"]
-fn a_request_examines_10_000_rows_and_paging_loses_none() {
+fn a_request_examines_10_000_keys_and_paging_loses_none() {
     let site = RowNode::start(&["api.limits.page_max=6000"]);
-    let names: Vec<_> =
-        ["a".to_owned()].into_iter().chain((0..10_100).map(|it| format!("customer {it:05}"))).collect();
+    let names = Vec::from_iter((0..12_000).map(|it| vec![Text(format!("customer {it:05}"))]));
     site.commit("t", [create("name STRING", 1, None)]);
-    site.put("t", &names.iter().map(|name| vec![Text(name.clone())]).collect::<Vec<_>>());
-    let pages = site.pages("/containers/t/rows?limit=6000", "values");
-    assert_eq!(pages.iter().map(Vec::len).collect::<Vec<_>>(), [1, 6_000, 4_000, 100]);
-    let mut found: Vec<_> = pages.iter().flatten().map(|row| row[0].as_str().unwrap()).collect();
-    assert!(found[..10_001].is_sorted() && found[10_001..].is_sorted());
-    found.sort_unstable();
-    assert_eq!(found, names);
+    site.put("t", &names);
+    let expected =
+        |numbers: &[i32]| json!(Vec::from_iter(numbers.iter().map(|it| [format!("customer {it:05}")])));
+    assert_eq!(site.rows("t", "from=customer%2000010&to=customer%2000012"), expected(&[10, 11, 12]));
+    assert!(site.rows("t", "limit=6000") == expected(&Vec::from_iter(0..12_000)));
+    names[1..11_999].chunks(1_000).for_each(|keys| site.commit("t", [Verb::Delete(keys.to_vec())]));
+    assert_eq!(site.rows("t", ""), expected(&[0, 11_999]));
+    assert_eq!(site.rows("t", "reverse"), expected(&[11_999, 0]));
 }
 
 #[test]

@@ -6,11 +6,13 @@ use import::{SourceRow, StagedRow, StagedRows, Staging};
 use ledger_types::Address;
 use txfamilies::container::{Definition, Row, RowError, StoredRow};
 
+use super::erasure::Erasure;
 use super::failover::Failover;
+use super::holding::SlipGuard;
 use super::omitted::{Omission, OmissionFlags};
 use super::rejects::RejectsFile;
 use super::remote;
-use crate::output::printable;
+use crate::output::{printable, rows_text};
 use crate::progress::Progress;
 
 /// The maximum number of bad lines to report when the import fails.
@@ -42,6 +44,7 @@ pub(super) struct RowChecker<'a> {
     /// The reason why existing rows must not be changed, or `None` if changing them is allowed.
     protection: Option<String>,
     omission: Omission<'a>,
+    slips: Option<SlipGuard<'a>>,
     /// Whether an earlier pass has reported the bad lines and copied them to the file of rejects.
     has_reported: bool,
     is_rehearsal: bool,
@@ -66,6 +69,7 @@ impl<'a> RowChecker<'a> {
             skipped,
             progress,
             omission,
+            slips: None,
             has_reported: false,
             is_rehearsal: false,
         })
@@ -75,6 +79,10 @@ impl<'a> RowChecker<'a> {
     pub(super) fn omit(&mut self, flags: OmissionFlags, columns: Vec<usize>) {
         self.omission = Omission::new(self.definition, flags, columns);
         self.omission.notes().for_each(|note| eprintln!("note: {note}"));
+    }
+
+    pub(super) fn refuse_slips(&mut self, guard: SlipGuard<'a>) {
+        self.slips = Some(guard);
     }
 
     /// Only counts the bad lines, because an earlier pass over the file has reported them.
@@ -128,6 +136,7 @@ impl<'a> RowChecker<'a> {
         if let Err(problem) = self
             .omission
             .check_supplied(&values, absent)
+            .and_then(|()| self.slips.iter().try_for_each(|guard| guard.check(&values)))
             .and_then(|()| definition.check_time(&values, self.now_ms))
         {
             return Ok(Some(problem));
@@ -164,6 +173,7 @@ impl<'a> RowChecker<'a> {
         }
         if self.is_rehearsal {
             self.omission.warn_of_losses();
+            self.omission.replacement().iter().try_for_each(Erasure::warn)?;
         } else {
             self.omission.confirm_losses()?;
         }
@@ -224,8 +234,4 @@ impl<'a> RowChecker<'a> {
         }
         Ok(())
     }
-}
-
-pub(super) fn rows_text(count: u64) -> String {
-    format!("{count} {}", if count == 1 { "row" } else { "rows" })
 }

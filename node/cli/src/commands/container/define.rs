@@ -14,9 +14,11 @@ use txfamilies::container::{
 };
 
 use super::edit::{pair, position};
+use super::erasure::{Erasure, age_in_words};
 use super::holding;
 use super::names::new_name;
 use super::writer::ContainerWriter;
+use crate::ask::tell;
 use crate::client::Connection;
 use crate::contract_keys;
 use crate::output::printable;
@@ -74,6 +76,11 @@ impl CreateContainer {
         if let Some(privacy) = &options.private {
             let holders = privacy.holders.iter().copied().chain([writer.public_key()]);
             holding::describe(&writer, BTreeSet::from_iter(holders))?;
+            if let Some(age) = options.keep_ms.map(age_in_words) {
+                tell(format_args!(
+                    "note: all holders will erase the private values of each row at the age of {age}"
+                ));
+            }
         }
         writer.send(out, &writer.payload(&self.name, Verb::Create(schema, options)))
     }
@@ -113,7 +120,8 @@ pub(crate) struct AlterContainer {
     /// Remove a holder, whose nodes then erase the private values; may be repeated.
     #[arg(long, value_name = "KEY")]
     drop_holder: Vec<String>,
-    /// Remove a holder even if no other is known to have all private values.
+    /// Remove a holder even if no other is known to have all private values, and let these expire sooner without a
+    /// question or a warning.
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -152,6 +160,16 @@ impl AlterContainer {
         }
         if !self.force {
             holding::check_removal(&writer, &definition, &alteration)?;
+            let TableOptions { keep_ms, insert_only, private, .. } = &definition.options;
+            // An insert-only container rejects a lower age.
+            let erases =
+                |age: &u64| private.is_some() && !insert_only && keep_ms.is_none_or(|old| *age < old);
+            if let Some(age_ms) = alteration.keep_ms.flatten().filter(erases) {
+                TableOptions { keep_ms: Some(age_ms), ..Default::default() }
+                    .check(&definition.schema)
+                    .map_err(Error::msg)?;
+                Erasure::Expire(&writer, &definition, age_ms).confirm()?;
+            }
         }
         writer.send(out, &writer.payload_for(&definition, Verb::Alter(alteration)))
     }
@@ -194,6 +212,9 @@ impl AlterContainer {
 pub(crate) struct DropContainer {
     /// The container's name.
     name: Identifier,
+    /// Erase private values without a question or a warning.
+    #[arg(long)]
+    force: bool,
     #[command(flatten)]
     signing: Signing,
 }
@@ -201,7 +222,11 @@ pub(crate) struct DropContainer {
 impl DropContainer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let writer = ContainerWriter::connect(&self.signing, &[])?;
-        writer.send(out, &writer.payload_for(&writer.definition(&self.name)?, Verb::Drop))
+        let definition = writer.definition(&self.name)?;
+        if definition.options.private.is_some() && !self.force {
+            Erasure::Drop(&writer, &definition).confirm()?;
+        }
+        writer.send(out, &writer.payload_for(&definition, Verb::Drop))
     }
 }
 

@@ -12,6 +12,8 @@ use txfamilies::container::limits::BODY_BYTES;
 use txfamilies::container::{Column, ColumnType, Definition, Identifier, Row, TableSchema, Value, Verb};
 
 use super::copies::CopiesFlag;
+use super::erasure::Erasure;
+use super::holding::{PublishFlag, SlipGuard};
 use super::omitted::{Omission, OmissionFlags};
 use super::remote;
 use super::writer::ContainerWriter;
@@ -27,6 +29,8 @@ pub(crate) struct PutRow {
     values: Vec<(Identifier, String)>,
     #[command(flatten)]
     omission: OmissionFlags,
+    #[command(flatten)]
+    publish: PublishFlag,
     #[command(flatten)]
     copies: CopiesFlag,
     #[command(flatten)]
@@ -53,6 +57,13 @@ impl PutRow {
                 column => value(column, text)?,
             };
         }
+        let guard = SlipGuard {
+            flag: self.publish,
+            container: &definition,
+            is_numbered: false,
+            constants: Vec::new(),
+        };
+        guard.check(&row).map_err(|slip| anyhow!("{slip}; nothing was written"))?;
         let omitted = (0..row.len()).filter(|at| row[*at] == Value::Null).collect();
         let mut omission = Omission::new(&whole, self.omission.of(&definition), omitted);
         let mut row = self.omission.schema_to_read(schema).check_row(row)?;
@@ -109,6 +120,9 @@ pub(crate) struct DeleteRow {
     /// The row's key: one value for each key column.
     #[arg(required = true, value_name = "VALUE", allow_negative_numbers = true)]
     row: Vec<String>,
+    /// Erase private values without a question or a warning.
+    #[arg(long)]
+    force: bool,
     #[command(flatten)]
     signing: Signing,
 }
@@ -121,6 +135,10 @@ impl DeleteRow {
         // Check that the row exists. Deleting a missing row succeeds, which would hide a mistyped key.
         let address = definition.row_address(&key);
         writer.nodes.retry(|node| node.state(&address))?.with_context(|| no_row(&self.name, &self.row))?;
+        // An insert-only container rejects it.
+        if definition.options.private.is_some() && !definition.options.insert_only && !self.force {
+            Erasure::Delete(&self.name).confirm()?;
+        }
         writer.send(out, &writer.payload_for(&definition, Verb::Delete(vec![key])))
     }
 }

@@ -1,15 +1,14 @@
 //! `dgt container export`.
 
-use std::fs::Permissions;
-use std::io::{self, BufWriter, IsTerminal as _, Seek as _, Write};
-use std::os::unix::fs::PermissionsExt as _;
+use std::io::{self, IsTerminal as _, Seek as _, Write};
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, Error, Result, ensure};
+use anyhow::{Error, Result, ensure};
 use clap::{Args, ValueEnum};
 use import::WorkbookWriter;
 
-use super::read::{ChosenRows, RowView};
+use super::read::{ChosenRows, Gaps, RowView};
+use crate::files::write_new;
 use crate::output::{Cell, Format};
 use crate::pages::Window;
 
@@ -46,19 +45,14 @@ impl ExportRows {
             return self.export(out, self.format.unwrap_or(RowsFormat::Csv));
         };
         ensure!(!path.exists(), "{} already exists; remove it, or choose another name", path.display());
-        // The file gets its name only when it is complete, because a part of the rows could be taken for all of them.
-        let creating = || format!("creating {}", path.display());
-        let mut builder = tempfile::Builder::new();
-        let mode = if self.chosen.private { 0o600 } else { 0o666 };
-        let file = builder.permissions(Permissions::from_mode(mode)).tempfile_in(path.with_file_name(""));
-        let file = file.with_context(creating)?;
-        self.export(&mut BufWriter::new(file.as_file()), self.format.unwrap_or(format_of(path)))?;
-        file.persist_noclobber(path).map(drop).with_context(creating)
+        let (mode, format) =
+            (if self.chosen.private { 0o600 } else { 0o666 }, self.format.unwrap_or(format_of(path)));
+        write_new(path, mode, |file| self.export(file, format))
     }
 
     fn export(&self, out: &mut dyn Write, format: RowsFormat) -> Result<()> {
         let (container, head) = self.chosen.container(self.head.as_deref())?;
-        let view = self.chosen.view(&container, false)?;
+        let view = self.chosen.view(&container, Gaps::Impossible)?;
         match format {
             RowsFormat::Csv => self.chosen.print(out, Format::Csv, view, &Window::at(head)),
             RowsFormat::Xlsx => self.write_workbook(out, &container.name, view, &Window::at(head)),

@@ -67,7 +67,7 @@ pub(super) struct CsvFlags {
     /// The line of the header; the text above it is skipped [default: detected].
     #[arg(long, value_name = "NUMBER", conflicts_with = "columns")]
     header_line: Option<u64>,
-    /// What to do with lines that are labelled as totals: skip or keep [default: stop or warn].
+    /// What to do with totals, and with notes below the table: skip or keep [default: stop or warn].
     #[arg(long, value_name = "ACTION")]
     totals: Option<TotalLines>,
     /// Number the rows in the key column that the file lacks. A key named row_no needs no flag.

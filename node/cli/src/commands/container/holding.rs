@@ -1,12 +1,16 @@
-//! Keeps `dgt container create`, `alter` and `import --create` from publishing or losing private values.
+//! Keeps the commands from publishing or losing private values.
 
 use std::collections::BTreeSet;
 
 use anyhow::{Result, bail, ensure};
+use clap::Args;
 use dgt_client::Error;
 use dgt_client::api::{Container, HolderReport};
+use import::gist;
 use ledger_types::PublicKey;
-use txfamilies::container::{Alteration, Column, Definition, Privacy, TableSchema};
+use txfamilies::container::{
+    Alteration, Column, Definition, Identifier, Privacy, RowError, TableSchema, Value,
+};
 
 use super::writer::ContainerWriter;
 use crate::ask::{confirm, tell};
@@ -14,6 +18,47 @@ use crate::holders::{confirmations, member_key, record_of};
 use crate::output::printable;
 
 const COMPARED_CONTAINERS: usize = 10_000;
+/// The gist of the key that `--create` adds to some files, and not to others.
+const ROW_NUMBER: &str = "rowno";
+/// A longer name may be only the beginning of its heading.
+const UNCUT_CHARACTERS: usize = 54;
+
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub(super) struct PublishFlag {
+    /// With private columns: write a text to a public column even if it looks like private values, as `D-1,price=9` does.
+    #[arg(long)]
+    publish: bool,
+}
+
+/// Keeps the rows of a `put` or an import from publishing private values.
+pub(super) struct SlipGuard<'a> {
+    pub(super) flag: PublishFlag,
+    /// As the ledger has it.
+    pub(super) container: &'a Definition,
+    /// Whether the key is only a line's number.
+    pub(super) is_numbered: bool,
+    /// The columns that `--set` fills. They say nothing about a line.
+    pub(super) constants: Vec<usize>,
+}
+
+impl SlipGuard<'_> {
+    /// Checks a whole row as the user gave it, before it is merged with an existing one.
+    pub(super) fn check(&self, row: &[Value]) -> Result<(), RowError> {
+        if self.flag.publish || self.container.options.private.is_none() {
+            return Ok(());
+        }
+        let given = |(at, value): (usize, &Value)| {
+            if self.constants.contains(&at) { Value::Null } else { value.clone() }
+        };
+        let checked = self
+            .container
+            .check_for_slips(&Vec::from_iter(row.iter().enumerate().map(given)), self.is_numbered);
+        checked.map_err(|slip| RowError {
+            reason: format!("{}; separate the values, or add --publish", slip.reason),
+            ..slip
+        })
+    }
+}
 
 /// The privacy of a new container. `None` if it has no private columns.
 pub(super) fn privacy(
@@ -99,7 +144,19 @@ pub(super) fn check_not_private(
     planned: &Definition,
     is_dry_run: bool,
 ) -> Result<()> {
-    let has = |name: &str| planned.schema.columns().iter().any(|column| column.name.matches(name));
+    // Names are compared as an import compares them. If each line was saved as one cell, one heading has them all.
+    let gists = Vec::from_iter(planned.schema.columns().iter().map(|column| gist(column.name.as_str())));
+    let lone = match &gists[..] {
+        [only] => Some(only),
+        [first, only] if first == ROW_NUMBER => Some(only),
+        _ => None,
+    };
+    let has = |name: &str| {
+        let name = gist(name);
+        gists.contains(&name) || lone.is_some_and(|heading| heading.contains(&name))
+    };
+    let is_cut =
+        lone.is_some() && planned.schema.columns().iter().any(|it| it.name.as_str().len() > UNCUT_CHARACTERS);
     let client = writer.nodes.client.retrying_for(writer.nodes.patience);
     // A stranger can hand its container to any key, so the owner counts only if the node cannot show the creator, as
     // after pruning.
@@ -110,8 +167,11 @@ pub(super) fn check_not_private(
     let (mut containers, mut warning) = (client.containers(), None);
     for container in containers.by_ref().take(COMPARED_CONTAINERS) {
         let Container { name, id, key, owner, private, .. } = container?;
-        let column = private.into_iter().flat_map(|it| it.columns).find(|column| has(&column.name));
-        let Some(column) = column.filter(|_| key.iter().all(|name| has(name))) else { continue };
+        let column = private.into_iter().flat_map(|it| it.columns).find(|column| is_cut || has(&column.name));
+        let Some(column) = column.filter(|_| key.iter().all(|name| has(name) || gist(name) == ROW_NUMBER))
+        else {
+            continue;
+        };
         let (shown, column) = (printable(&name), printable(&column.name));
         let risk = format!(
             "the column {column} is private in {shown}, but {} would publish it for ever",
@@ -132,6 +192,18 @@ pub(super) fn check_not_private(
     let Some(risk) = warning.or_else(|| containers.next().map(|_| unchecked())) else { return Ok(()) };
     tell(format_args!("warning: {risk}"));
     if is_dry_run { Ok(()) } else { confirm("Create it anyway?") }
+}
+
+/// The container whose name is most like this one, if a slip of the fingers explains the difference.
+pub(super) fn similar_container(writer: &ContainerWriter, name: &Identifier) -> Option<String> {
+    let wanted = name.to_lowercase();
+    let names =
+        writer.nodes.client.containers().take(COMPARED_CONTAINERS).map_while(Result::ok).map(|it| it.name);
+    let distances = names.map(|it| (strsim::osa_distance(&wanted, &it.to_ascii_lowercase()), it));
+    distances
+        .filter(|(distance, _)| *distance <= (wanted.len() / 3).min(2))
+        .min()
+        .map(|(_, it)| printable(&it))
 }
 
 fn is_denied(error: &Error) -> bool {

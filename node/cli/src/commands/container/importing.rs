@@ -11,12 +11,12 @@ use import::{CsvTable, InferredSchema, TableFile};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{Identifier, TableOptions};
 
-use super::checking::{RowChecker, rows_text};
+use super::checking::RowChecker;
 use super::copies::CopiesFlag;
 use super::failover::BulkSigning;
 use super::file_format::{CsvFlags, TimeFlags};
 use super::griddb::{ExportFlags, ExportImport};
-use super::holding::check_not_private;
+use super::holding::{PublishFlag, SlipGuard, check_not_private};
 use super::inferring::{CreationFlags, column_list};
 use super::names::new_name;
 use super::omitted::OmissionFlags;
@@ -25,6 +25,7 @@ use super::target::ImportTarget;
 use super::upload::upload;
 use super::writer::ContainerWriter;
 use crate::ask::confirm;
+use crate::output::rows_text;
 
 #[derive(Debug, Args)]
 #[command(
@@ -45,6 +46,8 @@ pub(crate) struct ImportRows {
     dry_run: bool,
     #[command(flatten)]
     omission: OmissionFlags,
+    #[command(flatten)]
+    publish: PublishFlag,
     #[command(flatten)]
     copies: CopiesFlag,
     #[command(flatten)]
@@ -123,6 +126,14 @@ impl ImportRows {
             .clone()
             .map(|path| RejectsFile::new(path, table.header_text()).of(&target.definition));
         let mut checker = RowChecker::new(&whole, writer.now_ms(), rejects.as_mut())?;
+        let is_constant =
+            |at: &usize| options.constants.iter().any(|(name, _)| *name == schema.columns()[*at].name);
+        checker.refuse_slips(SlipGuard {
+            flag: self.publish,
+            container: &target.definition,
+            is_numbered: table.numbered_column().is_some(),
+            constants: (0..schema.columns().len()).filter(is_constant).collect(),
+        });
         checker.omit(self.omission.of(&target.definition), table.omitted_columns());
         if let Some(reason) = self.protection(writer, &target, table.numbered_column())? {
             checker.protect_existing_rows(&reason);

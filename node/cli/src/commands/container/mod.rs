@@ -4,6 +4,7 @@ mod checking;
 mod copies;
 mod define;
 mod edit;
+mod erasure;
 mod exporting;
 mod failover;
 mod file_format;

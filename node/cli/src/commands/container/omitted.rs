@@ -7,6 +7,7 @@ use anyhow::{Result, anyhow, bail, ensure};
 use clap::Args;
 use txfamilies::container::{Column, Definition, Row, RowError, TableSchema, Value};
 
+use super::erasure::Erasure;
 use crate::ask::confirm;
 
 #[derive(Clone, Copy, Debug, Default, Args)]
@@ -17,14 +18,15 @@ pub(super) struct OmissionFlags {
     /// Replace existing rows entirely, without a question or a warning: the columns that you leave out become NULL.
     #[arg(long, conflicts_with = "merge")]
     replace: bool,
-    /// Whether erased values are gone for good, so that a warning is not enough.
+    /// The position of the first private column in a whole row. Its erased values are gone for good.
     #[arg(skip)]
-    is_final: bool,
+    private_from: Option<usize>,
 }
 
 impl OmissionFlags {
     pub(super) fn of(self, container: &Definition) -> Self {
-        Self { is_final: container.options.private.is_some(), ..self }
+        let private_from = container.options.private.as_ref().map(|_| container.schema.columns().len() - 1);
+        Self { private_from, ..self }
     }
 
     /// The schema that the input must satisfy. When merging, an existing row can supply the NOT NULL columns.
@@ -40,11 +42,13 @@ pub(super) struct Omission<'a> {
     columns: Vec<usize>,
     /// The columns in which a value would be erased, and the number of such rows.
     losses: (BTreeSet<usize>, u64),
+    /// In how many rows a private value would be replaced.
+    replaced: u64,
 }
 
 impl<'a> Omission<'a> {
     pub(super) fn new(definition: &'a Definition, flags: OmissionFlags, columns: Vec<usize>) -> Self {
-        Self { definition, flags, columns, losses: Default::default() }
+        Self { definition, flags, columns, losses: Default::default(), replaced: 0 }
     }
 
     pub(super) fn merges(&self) -> bool {
@@ -54,7 +58,8 @@ impl<'a> Omission<'a> {
     /// Whether [`Self::meet`] can have an effect. An insert-only container loses nothing: it rejects the change.
     pub(super) fn needs_old_rows(&self) -> bool {
         let may_lose = !self.flags.replace && !self.definition.options.insert_only;
-        !self.columns.is_empty() && (self.flags.merge || may_lose)
+        let may_replace = may_lose && !self.flags.merge && self.flags.private_from.is_some();
+        may_replace || (!self.columns.is_empty() && (self.flags.merge || may_lose))
     }
 
     pub(super) fn notes(&self) -> impl Iterator<Item = String> {
@@ -84,12 +89,17 @@ impl<'a> Omission<'a> {
         } else if !self.flags.replace && filled.peek().is_some() {
             self.losses.0.extend(filled);
             self.losses.1 += 1;
+        } else if let Some(first) = self.flags.private_from.filter(|_| !self.flags.replace) {
+            self.replaced +=
+                u64::from((first..old.len()).any(|at| has_value(old, at) && new.get(at) != old.get(at)));
         }
     }
 
     /// Like [`Self::meet`], if the node cannot read the existing row's private values. They may arrive yet.
     pub(super) fn meet_unreadable(&mut self, absent: &[usize]) -> Result<()> {
         if self.columns.is_empty() && absent.is_empty() {
+            // Another holder may have them.
+            self.replaced += u64::from(!self.flags.merge && !self.flags.replace);
             return Ok(());
         }
         let name = &self.definition.name;
@@ -119,13 +129,17 @@ impl<'a> Omission<'a> {
     /// If values would be lost, warns, and asks a person at a terminal. With private columns, it fails.
     pub(super) fn confirm_losses(&self) -> Result<()> {
         if !self.warn_of_losses() {
-            return Ok(());
+            return self.replacement().iter().try_for_each(Erasure::confirm);
         }
         ensure!(
-            !self.flags.is_final,
+            self.flags.private_from.is_none(),
             "nothing was written: with private columns, this needs --merge or --replace"
         );
         confirm("Erase them?")
+    }
+
+    pub(super) fn replacement(&self) -> Option<Erasure<'a>> {
+        (self.replaced > 0).then_some(Erasure::Replace(&self.definition.name, self.replaced))
     }
 
     /// Returns whether values would be lost.

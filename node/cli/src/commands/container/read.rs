@@ -134,11 +134,11 @@ impl ChosenRows {
         format!("/containers/{}/rows", self.name)
     }
 
-    /// The columns that a command shows. `with_status` applies only to private values.
-    pub(super) fn view(&self, container: &Container, with_status: bool) -> Result<RowView> {
+    /// The columns that a command shows.
+    pub(super) fn view(&self, container: &Container, gaps: Gaps) -> Result<RowView> {
         let mut columns = container.columns.clone();
         if !self.private {
-            return Ok(RowView { columns, commitment: None, with_status, unreadable: 0 });
+            return Ok(RowView { columns, commitment: None, gaps, unreadable: 0 });
         }
         let private =
             container.private.as_ref().with_context(|| format!("{} has no private columns", self.name))?;
@@ -151,8 +151,8 @@ impl ChosenRows {
             not_null: true,
             kind: "STRING".to_owned(),
         };
-        columns.extend(with_status.then_some(status));
-        Ok(RowView { columns, commitment, with_status, unreadable: 0 })
+        columns.extend((gaps != Gaps::Impossible).then_some(status));
+        Ok(RowView { columns, commitment, gaps, unreadable: 0 })
     }
 
     fn query(&self) -> Vec<(&str, &str)> {
@@ -187,11 +187,21 @@ impl ChosenRows {
     }
 }
 
+/// What becomes of a row whose private values the node cannot read.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Gaps {
+    /// The column `_private` and a warning say so.
+    Marked,
+    Refused,
+    /// The output has no such column, so its NULLs could be taken for the values.
+    Impossible,
+}
+
 pub(super) struct RowView {
     pub(super) columns: Vec<api::Column>,
     /// If private values are shown: the position of the commitment, which is not.
     commitment: Option<usize>,
-    with_status: bool,
+    gaps: Gaps,
     unreadable: u64,
 }
 
@@ -205,14 +215,11 @@ impl RowView {
         values.remove(commitment);
         let is_readable = values.last().is_some_and(|status| status == BodyStatus::Ok.name());
         self.unreadable += u64::from(!is_readable);
-        if !self.with_status {
-            // Its NULLs could be taken for the values.
-            ensure!(
-                is_readable,
-                "the private values of the row at {address} are missing or invalid; see `dgt private status`"
-            );
-            values.pop();
-        }
+        ensure!(
+            is_readable || self.gaps == Gaps::Marked,
+            "the private values of the row at {address} are missing or invalid; see `dgt private status`"
+        );
+        values.pop_if(|_| self.gaps == Gaps::Impossible);
         Ok(values)
     }
 
@@ -234,6 +241,9 @@ pub(crate) struct ListRows {
     /// Print only this column's value, as it is: the bytes of a blob, or the text of any other value.
     #[arg(long, value_name = "COLUMN", requires = "row", conflicts_with = "proof")]
     raw: Option<Identifier>,
+    /// Fail at a row whose private values are missing or invalid, instead of showing them as NULL with a warning.
+    #[arg(long, requires = "private")]
+    complete: bool,
     #[command(flatten)]
     window: Window,
     #[command(flatten)]
@@ -242,9 +252,10 @@ pub(crate) struct ListRows {
 
 impl ListRows {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let Self { chosen, row, proof, raw, mut window, style: ListStyle { format } } = self;
+        let Self { chosen, row, proof, raw, complete, mut window, style: ListStyle { format } } = self;
         let (container, head) = chosen.container(window.head.as_deref())?;
-        let mut view = chosen.view(&container, raw.is_none())?;
+        let gaps = if complete { Gaps::Refused } else { Gaps::Marked };
+        let mut view = chosen.view(&container, raw.as_ref().map_or(gaps, |_| Gaps::Impossible))?;
         if row.is_empty() {
             window.head = Some(head);
             return chosen.print(out, format, view, &window.printed(format));
@@ -258,6 +269,7 @@ impl ListRows {
         let key = if let [only] = &row[..] { only.clone() } else { serde_json::to_string(&row)? };
         let mut query = [&chosen.query()[..], &[("key", key.as_str()), ("head", &head)]].concat();
         query.extend(proof.then_some(("proof", "true")));
+        query.extend((proof && complete).then_some(("complete", "true")));
         if proof {
             return print_document(
                 out,

@@ -9,11 +9,11 @@ use ledger_types::{Address, AddressPrefix};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{DefinitionSlot, Identifier, NAMESPACE, Verb, next_definition_address};
 
-use super::checking::rows_text;
 use super::failover::{BulkSigning, Failover};
 use super::pipeline::BatchPipeline;
 use super::writer::ContainerWriter;
 use super::{edit, remote};
+use crate::output::rows_text;
 use crate::progress::Progress;
 use dgt::containers::sweepable;
 

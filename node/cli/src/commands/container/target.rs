@@ -8,6 +8,7 @@ use txfamilies::container::{
     Column, Definition, DefinitionSlot, Identifier, TableOptions, TableSchema, Verb,
 };
 
+use super::holding::similar_container;
 use super::pipeline::BatchPipeline;
 use super::remote;
 use super::writer::ContainerWriter;
@@ -21,7 +22,11 @@ pub(super) struct ImportTarget {
 impl ImportTarget {
     pub(super) fn existing(writer: &ContainerWriter, name: &Identifier) -> Result<Self> {
         let found = writer.nodes.retry(|node| remote::find(node, name))?;
-        let unknown = || format!("{}, or add --create to create it from the file", remote::unknown(name));
+        // After a typo, `--create` could publish what is private in the container that was meant.
+        let unknown = || match similar_container(writer, name) {
+            Some(similar) => format!("there is no container {name}; did you mean {similar}?"),
+            None => format!("{}, or add --create to create it from the file", remote::unknown(name)),
+        };
         Self::writable(writer, found.with_context(unknown)?)
     }
 
@@ -41,7 +46,7 @@ impl ImportTarget {
             Some(DefinitionSlot::Dropped { drops, .. }) => drops,
             // The callers' advice to choose another name would publish the values.
             Some(DefinitionSlot::Live(found)) if found.options.private.is_some() => {
-                bail!("{name} exists and has private columns: import a CSV file into it, without --create")
+                bail!("{name} exists and has private columns: import a file into it, without --create")
             }
             Some(DefinitionSlot::Live(found)) => {
                 let fits = found.name == *name && has_same_rows(&found.schema, schema);

@@ -9,9 +9,10 @@ use ledger_types::limits::PAYLOAD_BYTES;
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{Definition, Row, Verb, encoded_len};
 
-use super::checking::{CheckedRows, SkippedRows, rows_text};
+use super::checking::{CheckedRows, SkippedRows};
 use super::pipeline::BatchPipeline;
 use super::writer::ContainerWriter;
+use crate::output::rows_text;
 use crate::progress::Progress;
 
 /// Once a `Put` payload reaches this size, no more rows are added to it.

@@ -124,7 +124,12 @@ impl ContainerWriter {
             !self.has_fallbacks,
             "{name} has private columns, so its rows go to one node only: remove --fallback"
         );
-        self.check_private_access(name)
+        self.check_private_access(name)?;
+        anyhow::ensure!(
+            !self.nodes.retry(Connection::node_state)?.private.is_some_and(|it| it.is_unlisted),
+            "nothing was sent, because the record of this node's member does not list this node; see `dgt member set`"
+        );
+        Ok(())
     }
 
     /// Fails unless the node holds this container's private values, and gives them to this client.
@@ -133,10 +138,11 @@ impl ContainerWriter {
         self.nodes.retry(|node| node.ask(|node| node.call::<serde_json::Value>(&request))).map(drop)
     }
 
-    /// A put of whole rows. If the container has private columns, their values are replaced by commitments.
+    /// A put of whole rows. If the container has private columns, their values are replaced by commitments. The rows
+    /// must have passed a `SlipGuard`.
     pub(super) fn put(&self, definition: &Definition, rows: Vec<Row>) -> Result<SealedPut> {
         if definition.options.private.is_some() {
-            return Ok(SealedPut::new(definition, rows, self.now_ms())?);
+            return Ok(SealedPut::publishing(definition, rows, self.now_ms())?);
         }
         Ok(SealedPut {
             payload: self.payload_for(definition, Verb::Put(rows)),
