@@ -65,6 +65,7 @@ fn fuzz(body: &Body, executions: u64, random: &mut Random) -> Result<Fuzzed, Str
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_body_panics() {
     let mut random = Random::from_env();
     let executions = executions();

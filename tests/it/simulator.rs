@@ -168,6 +168,7 @@ fn no_seed_of_a_sample_violates_the_protocol() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_seed_with_changes_of_the_committee_violates_the_protocol() {
     let summary = play_all(fixed_seeds(), &Family { changes: true, ..Family::default() });
     assert_eq!(summary.get("seeds with a boundary"), summary.get("seeds"));

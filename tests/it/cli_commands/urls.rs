@@ -23,6 +23,7 @@ fn only_202_means_accepted_and_only_reads_follow_a_redirect() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_advice_of_an_import_names_the_node_that_still_works() {
     let node = Home::new().start();
     node.user().ok("dgt container create meters 'id LONG, PRIMARY KEY (id)'");

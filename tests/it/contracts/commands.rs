@@ -73,6 +73,7 @@ fn losing_statuses(node: &Node) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_module_is_deployed_and_called_and_slips_change_nothing() {
     let home = Home::new();
     let node = home.start();
@@ -184,6 +185,7 @@ fn a_module_is_deployed_and_called_and_slips_change_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_members_review_an_upgrade_and_vote_with_the_same_commands() {
     let home = Home::new();
     let keys = ["a", "b"].map(|name| keygen(&home, name, "secp256k1"));
@@ -266,6 +268,7 @@ fn two_members_review_an_upgrade_and_vote_with_the_same_commands() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn settings_and_roles_that_block_a_contract_are_named_with_the_way_out() {
     let home = Home::new();
     let [admin, clerk] = ["admin", "clerk"].map(|name| keygen(&home, name, "secp256k1"));

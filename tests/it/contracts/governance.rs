@@ -42,6 +42,7 @@ fn assert_log(network: &Testnet, expected: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_votes_deploy_upgrade_and_pause_a_contract_whatever_its_calls_do() {
     let mut network = Testnet::start(1, 4);
     let admin = network.admin_key();

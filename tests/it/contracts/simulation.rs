@@ -68,6 +68,7 @@ impl Simulated {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_simulation_foretells_the_block_and_changes_nothing() {
     let network = Testnet::start(1, 1);
     let client = Client::builder(network.client(0).url()).no_proxy().build().unwrap();

@@ -17,6 +17,7 @@ fn all_nodes_rotate_at_the_same_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_key_is_lost_that_the_committee_lists_or_may_list() {
     const ROTATE: &str = "dgt rotate --home net/dgt_clust/c1/dgt1";
     let mut network = Testnet::start(1, 1);

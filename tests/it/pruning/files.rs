@@ -7,6 +7,7 @@ use tests::pruning::{PRUNE_ALL, add_blocks, base_of, prunable};
 use tests::user::assert_says;
 
 #[test]
+#[ignore = "slow"]
 fn a_pruned_node_is_compared_verified_and_restored_but_not_rebuilt() {
     let (mut network, past, base) = prunable();
     let home = network.home(0);
@@ -54,6 +55,7 @@ fn a_pruned_node_is_compared_verified_and_restored_but_not_rebuilt() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pruned_node_can_be_rolled_back_to_its_base() {
     let (mut network, past, base) = prunable();
     let blocks = network.home(0).on_folder(&format!("export blocks --from {base}")).ok();

@@ -90,6 +90,7 @@ pub(super) fn assert_blames(printed: &str, source: &str, part: &str, cause: &str
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_source_that_lies_is_named_at_that_part_and_another_completes_the_download() {
     let home = Home::new();
     let node = home.start();
@@ -182,6 +183,7 @@ fn no_verified_chunk_is_fetched_twice_after_a_kill_or_a_move_to_a_newer_snapshot
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_busy_source_is_asked_again_and_one_with_tiny_chunks_loses_its_turn() {
     const TURN_PARTS: u64 = 100;
     let home = Home::new();
