@@ -63,15 +63,9 @@ END $$;
 CREATE OR REPLACE FUNCTION ledger.publish(published regclass, container_name text) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     d ledger.definitions := ledger.definition_of(container_name);
-    table_name text;
+    table_name text := ledger.check_table(published, d);
     c record;
 BEGIN
-    -- Only a definition with private columns has the CBOR text "Private" and then a list.
-    IF encode(d.encoded, 'hex') ~ '^(..)*6750726976617465(8.|9[89])' AND 'commitment' = ANY (d.columns) THEN
-        RAISE 'the container % has private columns', d.name
-            USING DETAIL = 'A mirror could publish only commitments, for which no holder would ever get the values.';
-    END IF;
-    table_name := ledger.check_table(published, d);
     IF NOT d.insert_only THEN
         RAISE 'the container % is not insert-only', d.name
             USING DETAIL = 'An INSERT here could overwrite a row of another member.';

@@ -5,7 +5,6 @@ use tests::feed::{Feed, MIRROR, Mirrored, feed_command};
 use tests::front::delaying_first_post;
 use tests::tables::{batch, create, create_publishable, put};
 use tests::user::assert_says;
-use txfamilies::container::{Privacy, TableOptions, TableSchema, Verb};
 
 /// A site that publishes the table `stage` to the container `t`. The table `reference` receives the rows of `t`.
 fn publishing(columns: &str) -> Mirrored {
@@ -37,11 +36,6 @@ fn values_arrive_unchanged_whatever_the_clerks_settings() {
         "clerk|4|1"
     );
 
-    let key = tests::tables::columns("k LONG");
-    let schema = TableSchema::new(key.clone(), &[key[0].name.clone()]).unwrap();
-    let private = Some(Privacy { columns: tests::tables::columns("s STRING"), holders: Default::default() });
-    let options = TableOptions { insert_only: true, private, ..Default::default() };
-    site.commit(&[tests::tables::act("secret", Verb::Create(schema, options))]);
     site.sql("GRANT USAGE ON SCHEMA ledger TO clerk");
     for (script, words) in [
         (
@@ -55,7 +49,6 @@ fn values_arrive_unchanged_whatever_the_clerks_settings() {
              INSERT INTO own VALUES (1)", "is not published"),
 ("CREATE TABLE rounded (LIKE stage); ALTER TABLE rounded ALTER d TYPE int; SELECT ledger.receive('rounded', 't')", "could change values"),
 ("SELECT ledger.publish('stage', 'mutable')", "is not insert-only"),
-        ("SELECT ledger.publish('stage', 'secret')", "has private columns"),
         ("SELECT ledger.publish('reference', 't')", "cannot be published"),
         ("SELECT ledger.receive('stage', 't')", "cannot receive"),
         ("INSERT INTO stage (k) SELECT generate_series(1, 10001)", "at most 10,000 rows"),
