@@ -96,3 +96,7 @@ interface Claim {
   transaction?: ProvenTransaction;
 }
 type Verdict = { result: 'proven' | 'consistent'; claim: Claim } | { result: 'invalid'; reason: string };
+
+/** A state value in words. `value` is null if there is none. */
+type Described = { name: string; value: string | null };
+type Describer = (value: StateValue) => Described;

@@ -41,7 +41,7 @@ export function payloadFields(family, base64) {
 export const movementOf = ({ family, signer, payload }, events) =>
   attempt(() => familyOf(family)?.movement?.(fromBase64(payload), signer, events)) ?? { from: { key: signer } };
 
-/** @type {(value: StateValue) => { name: string, value: string | null }} */
+/** @type {Describer} */
 export function describeState({ address, data }) {
   if (data === null) return { name: '', value: null };
   const bytes = fromBase64(data);

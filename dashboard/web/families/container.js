@@ -11,6 +11,13 @@ const namespace = '55621a';
 /** @type {(name: string) => string} */
 export const containerAddress = name => (namespace + shortHash(name.toLowerCase(), 16)).padEnd(70, '0');
 
+/**
+ * The address of the definition of a row's container. Undefined for anything but a row.
+ * @param {string} address
+ */
+export const definitionAddress = address =>
+  address.startsWith(namespace) && address.slice(22, 24) !== '00' ? address.slice(0, 22).padEnd(70, '0') : undefined;
+
 /** @type {Family} */
 export const container = {
   names: ['container'],

@@ -1,7 +1,7 @@
 // Reads what transactions did, and the aliases of accounts. Neither takes a request for each item.
 
 import { attempt } from '../codec/guess.js';
-import { describePayload, movementOf } from '../families/all.js';
+import { describePayload, familyOf, movementOf } from '../families/all.js';
 import { eventsOf, outcomeOf } from '../families/outcome.js';
 import { RestError } from './rest.js';
 
@@ -39,7 +39,8 @@ export function deedOf({ header, header_signature, payload }, { time_ms, events 
   const [action, outcome] = [describePayload(family, payload), outcomeOf(eventsOf(events), movement.done)];
   const summary = outcome.tone === 'warn' ? `${outcome.label}: ${action}` : action;
   return {
-    brief: action,
+    // The payload of a contract or an external family does not say whose it is.
+    brief: familyOf(family) ? action : `${family}: ${action}`,
     ...movement,
     id: header_signature,
     time_ms,

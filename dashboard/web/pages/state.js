@@ -1,10 +1,10 @@
 // The State page: lists the namespaces, and the selected namespace's values. For settings, also shows the voting rules.
 
 import { fromBase64 } from '../codec/bytes.js';
-import { stateOf } from '../families/all.js';
 import { dottedAddress } from '../families/common.js';
 import { SETTINGS, VOTE, decodeProposals, decodeSettings } from '../families/settings.js';
 import { findBlock, valueAt } from '../node/ledger.js';
+import { readDescriber, titleOf } from '../node/names.js';
 import { el } from '../parts/dom.js';
 import { badge, blockLink, href, id, longText, signerLink, time } from '../parts/inline.js';
 import { valueList } from '../parts/items.js';
@@ -41,7 +41,7 @@ async function namespaces({ get, query: { at } }, prefix) {
         el(
           'a',
           { href: href('state', it, { at }), 'aria-current': prefix.startsWith(it) },
-          stateOf(it)?.title ?? data.find(({ namespaces }) => namespaces.some(own => own.startsWith(it)))?.contract?.name,
+          titleOf(data, it),
           ' ',
           el('small.id', {}, it),
         ),
@@ -54,14 +54,16 @@ async function values(visit, prefix) {
   const { at, start } = visit.query;
   const block = await findBlock(visit, at);
   const query = { address: prefix, head: block.id, start, limit: ROWS };
-  const { data, paging } = await visit.get('state', query);
+  /** @type {[Rest.StateList, Rest.Families]} */
+  const [{ data, paging }, families] = await Promise.all([visit.get('state', query), visit.get('tx_families')]);
+  const describe = await readDescriber(visit, data, block.id);
   return [
     prefix === SETTINGS && loading(visit, () => rules(visit, block.id)),
     card(
-      stateOf(prefix)?.title ?? prefix,
+      titleOf(families.data, prefix) ?? prefix,
       note(words.afterBlock, blockLink(block.block_num), ' · ', time(block.time_ms)),
       data.length
-        ? valueList(data, at, pager(visit, paging.next_position, { at: block.block_num }))
+        ? valueList(data, at, pager(visit, paging.next_position, { at: block.block_num }), describe)
         : [note(words.noValues), dgt('bgt set alice 100')],
     ),
     commands(curl('state', query), dgt('state list', prefix), dgt('export state --format csv --to', block.block_num)),

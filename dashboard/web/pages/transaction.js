@@ -1,10 +1,11 @@
 // The Transaction page: what a transaction does, who signed it, and what it changed.
 
 import { fromBase64 } from '../codec/bytes.js';
-import { describePayload, describeState } from '../families/all.js';
+import { describePayload } from '../families/all.js';
 import { eventsOf } from '../families/outcome.js';
 import { accountsOf, deedOf, readAliases } from '../node/deeds.js';
 import { findBlock, valueAt } from '../node/ledger.js';
+import { readDescriber } from '../node/names.js';
 import { deedFacts } from '../parts/deeds.js';
 import { badge, blockLink, href, id, idLink, link, longText, signerLink, text, time } from '../parts/inline.js';
 import { familyLink, valueText } from '../parts/items.js';
@@ -37,6 +38,7 @@ async function content(visit) {
     address: it.address,
     data: it.type === 'SET' ? (it.value ?? '') : null,
   }));
+  const describe = await readDescriber(visit, changes, block.id);
   const place = [item, block.block_num, block.time_ms, JSON.stringify(eventsOf(receipt.events))];
   const blobs = [...receipt.events.map(it => it.data ?? ''), ...receipt.data];
   /** @type {(claim: Claim) => unknown[]} */
@@ -71,22 +73,22 @@ async function content(visit) {
         [labels.nonce, data.header.nonce && text(data.header.nonce, 256)],
       ),
     ),
-    card(words.changes, changes.length ? changeList(visit, changes, block) : note(words.noChanges)),
+    card(words.changes, changes.length ? changeList(visit, changes, block, describe) : note(words.noChanges)),
     card(labels.payload, payloadView(family, payload)),
     related(data, receipt),
     commands(curl(`transactions/${item}`), dgt('transaction show', item), dgt('transaction proof', item)),
   ];
 }
 
-/** @type {(visit: Visit, changes: StateValue[], block: Rest.Vertex) => Content} */
-function changeList(visit, changes, { parents: [parent] }) {
+/** @type {(visit: Visit, changes: StateValue[], block: Rest.Vertex, describe: Describer) => Content} */
+function changeList(visit, changes, { parents: [parent] }, describe) {
   /** @type {(address: string) => Content} */
   const before = address =>
     loading({ ...visit, with: query => href('value', address, query) }, async () =>
-      valueText(parent ? describeState(await valueAt(visit, address, parent)).value : null),
+      valueText(parent ? describe(await valueAt(visit, address, parent)).value : null),
     );
   return list(
-    changes.map(it => ({ ...describeState(it), ...it })),
+    changes.map(it => ({ ...describe(it), ...it })),
     [
       [labels.name, it => it.name && link(href('value', it.address), text(it.name, 48))],
       [words.before, it => before(it.address), 'wide'],

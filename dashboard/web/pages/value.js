@@ -1,8 +1,9 @@
 // The Value page: the value at an address as of a given height or date, and who changed it.
 
-import { describeState, stateOf } from '../families/all.js';
+import { stateOf } from '../families/all.js';
 import { readDeeds } from '../node/deeds.js';
 import { findBlock, position, valueAt } from '../node/ledger.js';
+import { readDescriber } from '../node/names.js';
 import { el } from '../parts/dom.js';
 import { blockLink, href, id, link, longText, signerLink, text, time } from '../parts/inline.js';
 import { valueText } from '../parts/items.js';
@@ -39,7 +40,8 @@ async function content(visit) {
   if (address.length !== 70) return redirect(href('state', address, { at }));
   const block = await findBlock(visit, at);
   const stored = await valueAt(visit, address, block.id);
-  const { name, value } = describeState(stored);
+  const describe = await readDescriber(visit, [stored], block.id);
+  const { name, value } = describe(stored);
   const namespace = address.slice(0, 6);
   return [
     checkBar(visit, value === null ? checks.absence : checks.value, {
@@ -68,7 +70,7 @@ async function content(visit) {
     ),
     card(
       labels.history,
-      loading(visit, () => history(visit, block)),
+      loading(visit, () => history(visit, block, describe)),
     ),
     commands(
       curl(`state/${address}/history`),
@@ -78,8 +80,8 @@ async function content(visit) {
   ];
 }
 
-/** @type {(visit: Visit, block: Rest.Vertex) => Promise<Content>} */
-async function history(visit, block) {
+/** @type {(visit: Visit, block: Rest.Vertex, describe: Describer) => Promise<Content>} */
+async function history(visit, block, describe) {
   const {
     get,
     item: address,
@@ -96,7 +98,7 @@ async function history(visit, block) {
   const deeds = await readDeeds(visit, writers.data);
   const rows = data.map(it => ({
     ...it,
-    ...describeState({ address, data: it.value }),
+    ...describe({ address, data: it.value }),
     writers: deeds
       .filter(deed => it.transactions.includes(deed.id))
       .map(deed => deed.record)

@@ -17,10 +17,10 @@ export const valueText = (value, show = text) => (value === null ? el('em', {}, 
 const meaningOf = (address, name) =>
   address.startsWith(SETTINGS) && el('div', {}, el('small', {}, settingMeanings.get(name)));
 
-/** @type {(values: StateValue[], at?: string, pager?: Content) => Content} */
-export const valueList = (values, at, pager) =>
+/** @type {(values: StateValue[], at?: string, pager?: Content, describe?: Describer) => Content} */
+export const valueList = (values, at, pager, describe = describeState) =>
   records(
-    values.map(it => ({ ...describeState(it), ...it })),
+    values.map(it => ({ ...describe(it), ...it })),
     [
       [labels.name, it => it.name && link(href('value', it.address, { at }), text(it.name, 48))],
       [labels.value, it => [valueText(it.value), meaningOf(it.address, it.name)], 'wide'],

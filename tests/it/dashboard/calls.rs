@@ -1,12 +1,14 @@
 //! Contracts and their calls. The test of hostile text in `lone` lends its node and its browser.
 
-use ledger_types::contract::{Contract, sabre};
+use ledger_types::contract::{self, Contract, sabre};
 use ledger_types::proto::client::Batch;
 use serde_json::json;
 use tests::load::signed;
 use tests::node::Node;
 use tests::notes::{NOTES, call, definition, module, note};
 use tests::processors::address;
+use tests::tables;
+use txfamilies::container::{Alteration, Verb};
 use txfamilies::{UnsignedTransaction, code};
 
 use crate::dashboard::browser::Browser;
@@ -48,6 +50,13 @@ pub(super) fn contracts_and_their_calls(browser: &mut Browser, node: &Node, mark
         call("echo", json),
     ]);
     client.commit(&calls);
+    let handover = Alteration { owner: Some(contract::signer("notes")), ..Alteration::default() };
+    let rows = tables::batch(&[
+        tables::create("stock", "item LONG, count LONG"),
+        tables::put("stock", &[&[7, 20]]),
+        tables::act("stock", Verb::Alter(handover)),
+    ]);
+    client.commit(&rows);
     let page = |batch: &Batch, at: usize| format!("transaction/{}", batch.transactions[at].header_signature);
     let size = format!("{} bytes of code with SHA-256 {hash}", code.len());
     for (page, text) in [
@@ -58,7 +67,10 @@ pub(super) fn contracts_and_their_calls(browser: &mut Browser, node: &Node, mark
         (page(&calls, 2), "call echo 1.0 with {".to_owned()),
         (page(&calls, 2), format!("{indented} The")),
         (page(&calls, 3), format!("Receipt data Value {indented}")),
-        ("contracts".to_owned(), format!("Commands store, {markup}")),
+        ("transactions?family=echo".to_owned(), "echo: {".to_owned()),
+        (format!("state/{}", contract::default_prefix("notes")), "notes After block".to_owned()),
+        (page(&rows, 1), "item: 7, count: 20".to_owned()),
+        ("contracts".to_owned(), format!("Commands store, {markup} Tables stock")),
     ] {
         browser.go(&page).see(&text);
         assert_eq!(browser.count("img"), 0, "{page}");

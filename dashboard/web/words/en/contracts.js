@@ -8,6 +8,8 @@ export const contracts = {
   calls: 'Its transactions',
   versions: 'Versions',
   commands: 'Commands',
+  tables: 'Tables',
+  moreTables: 'There may be more',
   writes: 'May write',
   callees: 'May call',
   fuel: 'Fuel per call',
