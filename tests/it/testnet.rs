@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use serde_json::Value;
 use tests::binary::Ran;
-use tests::node::Home;
+use tests::node::{Home, Start};
 use tests::sites::texts_in;
-use tests::testnet::Testnet;
+use tests::testnet::{Testnet, free_ports};
 use tests::user::{assert_says, assert_says_all};
 use tests::workspace;
 
@@ -108,6 +108,25 @@ fn create_names_an_invalid_argument_and_writes_nothing() {
     let before = std::fs::read(home.scratch("net/network.toml")).unwrap();
     home.user().refused("dgt testnet create --nodes 1 --out net", "net already exists");
     assert_eq!(std::fs::read(home.scratch("net/network.toml")).unwrap(), before);
+}
+
+#[test]
+fn several_voters_can_rehearse_a_vote() {
+    let home = Home::new();
+    let create = format!("dgt testnet create --nodes 1 --voters 3 --port-base {}", free_ports(3));
+    let printed = home.user().ok(&format!("{create} --out net"));
+    assert_says_all(&printed, &["2 of 3 admin keys", "accept --key net/keys/admin2.priv"]);
+    let node = Start::as_settled(&home.beside("net/dgt_clust/c1/dgt1"), &[]).serve();
+    node.client().wait_ready();
+    let user = node.user();
+    user.ok("dgt proposal create rehearsal.color=blue --key net/keys/admin.priv");
+    let id = user.json("dgt proposal list")[0]["proposal_id"].take();
+    user.ok(&format!("dgt proposal vote {id} accept --key net/keys/admin3.priv"));
+    assert_says(&user.ok("dgt settings list"), "blue");
+
+    user.ok(&format!("{create} --compose --out project"));
+    assert_says(&user.read("project/docker-compose.yml"), "--nodes=1, --voters=3, ");
+    assert_says(&user.run("dgt testnet create --voters 0 --out none").failed(2), "1..=100");
 }
 
 #[test]

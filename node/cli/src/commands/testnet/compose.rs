@@ -116,11 +116,12 @@ fn project(name: &str, plan: Plan) -> String {
     let clusters = plan.clusters();
     let nodes = plan.nodes();
     let quorum = plan.quorum().flag(" ");
+    let voters = plan.voters_flag(" ");
     let base = plan.port_base().map(|base| format!(" --port-base {base}")).unwrap_or_default();
     let component = if plan.has_components() { " --component" } else { "" };
     let mut text = format!(
         "# A network of {clusters} x {nodes} nodes on one machine, written by\n\
-         #   dgt testnet create --compose --clusters {clusters} --nodes {nodes}{quorum}{base}{component} --name {name}\n\
+         #   dgt testnet create --compose --clusters {clusters} --nodes {nodes}{quorum}{voters}{base}{component} --name {name}\n\
          # `docker-compose up -d` creates the keys at the first start, and returns when all nodes are ready.\n\n"
     );
     text += &container_anchors();
@@ -260,9 +261,10 @@ fn create_service(name: &str, plan: Plan) -> String {
     let clusters = plan.clusters();
     let nodes = plan.nodes();
     let quorum = plan.quorum().flag(", ");
+    let voters = plan.voters_flag(", ");
     let mut text = format!(
         "  create:\n    <<: *container\n    tmpfs: [{HOME}]\n    user: \"0:0\"\n    cap_add: [CHOWN, DAC_OVERRIDE]\n    network_mode: none\n    \
-         healthcheck: {{disable: true}}\n    command:\n      [testnet, create, --clusters={clusters}, --nodes={nodes}{quorum}, \
+         healthcheck: {{disable: true}}\n    command:\n      [testnet, create, --clusters={clusters}, --nodes={nodes}{quorum}{voters}, \
          --name={name}, --volumes={USER}, --out={NET}]\n    volumes:\n      - network:{NET}\n"
     );
     for validator in plan.validators() {

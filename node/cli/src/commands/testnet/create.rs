@@ -4,9 +4,10 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
-use clap::Args;
+use clap::{Args, value_parser};
 use genesis::NetworkFile;
 use ledger_types::ValidatorId;
+use txfamilies::settings::AUTHORIZED_KEYS_MAX;
 
 use super::keys::{is_delegate, make_keys};
 use super::plan::Plan;
@@ -35,6 +36,10 @@ pub(crate) struct Create {
     nodes: u16,
     #[command(flatten)]
     quorum: QuorumChoice,
+    /// Number of admin keys that vote on settings and contracts: keys/admin.priv, keys/admin2.priv and so on. More than
+    /// half of them must accept a proposal.
+    #[arg(long, default_value_t = 1, value_parser = value_parser!(u16).range(1..=AUTHORIZED_KEYS_MAX as i64))]
+    voters: u16,
     /// The network's folder, which must not exist yet.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
@@ -60,8 +65,9 @@ pub(crate) struct Create {
 
 impl Create {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let plan =
-            Plan::new(self.clusters, self.nodes, self.port_base, self.component)?.with_quorum(self.quorum);
+        let plan = Plan::new(self.clusters, self.nodes, self.port_base, self.component)?
+            .with_quorum(self.quorum)
+            .with_voters(self.voters);
         let target = std::path::absolute(&self.out).with_context(|| format!("{}", self.out.display()))?;
         if let Some(user) = self.volumes {
             return volumes::fill(out, &target, &self.name, plan, user);
@@ -143,10 +149,17 @@ fn tell(out: &mut dyn Write, folder: &Path, plan: Plan, network: &NetworkFile) -
     writeln!(out, "quorum    {quorum} of {}", network.topology().validators().count())?;
     writeln!(out, "          {}", tolerance(network.topology()))?;
     print_advice(out, network.topology())?;
+    if plan.voters() > 1 {
+        let threshold = network.settings().approval_threshold;
+        writeln!(out, "settings  can be changed by {threshold} of {} admin keys", plan.voters())?;
+    }
     writeln!(out)?;
     writeln!(out, "start it     {program} testnet up {folder}")?;
     writeln!(out, "look at it   {program} testnet status {folder}")?;
     writeln!(out, "configure it {program} proposal create KEY=VALUE --key {folder}/keys/admin.priv{url}")?;
+    if plan.voters() > 1 {
+        writeln!(out, "vote on it   {program} proposal vote ID accept --key {folder}/keys/admin2.priv{url}")?;
+    }
     writeln!(out, "stop it      {program} testnet down {folder}")?;
     Ok(())
 }

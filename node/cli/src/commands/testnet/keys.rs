@@ -6,7 +6,7 @@ use anyhow::Result;
 use genesis::{NetworkFile, NetworkSettings};
 use ledger_types::signature::Curve;
 use ledger_types::topology::{Cluster, NetKey, Validator};
-use ledger_types::{ValidatorId, VoteKey};
+use ledger_types::{PublicKey, ValidatorId, VoteKey};
 
 use super::plan::Plan;
 use super::site;
@@ -17,7 +17,11 @@ use dgt::home::node_keys::ed25519;
 
 /// Creates the nodes' folders and all keys, and returns a network file that lists the public keys.
 pub(super) fn make_keys(root: &Path, name: &str, plan: Plan) -> Result<NetworkFile> {
-    let (admin, _) = KeyFiles::new(&site::keys(root), "admin").read_or_make(ADMIN)?;
+    let admin = |number| -> Result<PublicKey> {
+        let name = if number == 1 { "admin".to_owned() } else { format!("admin{number}") };
+        Ok(KeyFiles::new(&site::keys(root), &name).read_or_make(ADMIN)?.0.public_key())
+    };
+    let admins = (1..=plan.voters()).map(admin).collect::<Result<_>>()?;
     let mut clusters: Vec<Cluster> = (1..=plan.clusters())
         .map(|number| Cluster { name: format!("c{number}"), validators: Vec::new() })
         .collect();
@@ -35,7 +39,8 @@ pub(super) fn make_keys(root: &Path, name: &str, plan: Plan) -> Result<NetworkFi
             delegate: is_delegate(plan, validator),
         });
     }
-    let settings = NetworkSettings::new(vec![admin.public_key()]);
+    let majority = u32::from(plan.voters() / 2 + 1);
+    let settings = NetworkSettings { approval_threshold: majority, ..NetworkSettings::new(admins) };
     Ok(plan.quorum().apply(NetworkFile::new(name, clock::wall_ms(), settings, clusters)?))
 }
 

@@ -44,6 +44,8 @@ pub(super) struct Plan {
     port_base: Option<u16>,
     has_components: bool,
     quorum: QuorumChoice,
+    /// How many admin keys vote on settings.
+    voters: u16,
 }
 
 impl Plan {
@@ -77,11 +79,24 @@ impl Plan {
             }
             None => {}
         }
-        Ok(Self { clusters, nodes, port_base, has_components, quorum: QuorumChoice::default() })
+        Ok(Self { clusters, nodes, port_base, has_components, quorum: QuorumChoice::default(), voters: 1 })
     }
 
     pub(super) fn with_quorum(self, quorum: QuorumChoice) -> Self {
         Self { quorum, ..self }
+    }
+
+    pub(super) fn with_voters(self, voters: u16) -> Self {
+        Self { voters, ..self }
+    }
+
+    pub(super) fn voters(self) -> u16 {
+        self.voters
+    }
+
+    /// The flag that chooses the voters, after `separator`. Empty for the default.
+    pub(super) fn voters_flag(self, separator: &str) -> String {
+        if self.voters == 1 { String::new() } else { format!("{separator}--voters={}", self.voters) }
     }
 
     pub(super) fn quorum(self) -> QuorumChoice {
