@@ -62,6 +62,8 @@ declare namespace Rest {
   type Revision = { block_id: string; block_num: string; time_ms: string; transactions: Array<string>; value: string | null };
   type RevisionList = { data: Array<Revision>; head: string; link: string; oldest_state: string; paging: Paging };
   type Row = { address: string; values: Array<Cell> };
+  type RowChange = { block_id: string; block_num: string; row: Record<string, Cell> | null; signer: string; time_ms: string; transaction_id: string };
+  type RowChangeList = { data: Array<RowChange>; head: string; link: string; oldest_state: string; paging: Paging };
   type RowList = { data: Array<Row>; head: string; link: string; paging: Paging };
   type RowProof = { block: FinalBlock; body?: string; columns: Array<string>; container: string; key: string; state: Array<{ address: string; proof: string; value: string | null }>; status: "PRESENT" | "ABSENT" | "EXPIRED" | "NO_CONTAINER"; values: Array<Cell> | null };
   type RowsAnswer = RowList | { data: RowProof; head: string; link: string };

@@ -8,7 +8,7 @@ use dgt_api_types::{Base64, BlockCommit, ChangeKind, DeltaChange, StateDelta, U6
 use ledger::Reader;
 use ledger::reader::ReadError;
 use ledger_types::receipt::Event;
-use ledger_types::{Address, BlockId, Hash};
+use ledger_types::{Address, BlockId, Hash, TransactionId};
 use tokio::sync::Mutex;
 
 use crate::committed::block_at;
@@ -29,8 +29,8 @@ pub struct BlockDelta {
     state_root: Hash,
     /// The last change to each address, newest first.
     pub changes: Vec<(Address, Option<Bytes>)>,
-    /// The families' events, oldest first.
-    pub events: Vec<Event>,
+    /// The families' events with their transactions, oldest first.
+    pub events: Vec<(TransactionId, Event)>,
 }
 
 /// Caches the delta of the highest block requested so far.
@@ -75,7 +75,7 @@ impl BlockDelta {
                     changes.push((change.address, change.value));
                 }
             }
-            events.extend(receipt.events.into_iter().rev());
+            events.extend(receipt.events.into_iter().rev().map(|event| (transaction.id, event)));
         }
         events.reverse();
         let header = &block.header;

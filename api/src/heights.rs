@@ -47,7 +47,7 @@ pub(crate) fn start_height(pin: Pin, request: &PageRequest) -> ApiResult<Option<
 }
 
 /// Parses a height written as `0x` and up to 16 hex digits.
-fn parse_height(text: &str) -> Option<u64> {
+pub(crate) fn parse_height(text: &str) -> Option<u64> {
     let digits = text.strip_prefix("0x").filter(|digits| !digits.starts_with('+'))?;
     u64::from_str_radix(digits, 16).ok()
 }

@@ -10,7 +10,7 @@ use dgt_api_types::{BatchStatus, BlockHeader};
 use ledger::Reader;
 use ledger::reader::{ReadError, StateQuery};
 use ledger_types::{Address, AddressPrefix, BatchId, Block};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::OwnedSemaphorePermit;
 
 use crate::audit::{AuditCategory, AuditNote, AuditSink, observe_component};
 pub use crate::closing::Closing;
@@ -23,6 +23,7 @@ use crate::limits::ApiLimits;
 pub use crate::metrics::Counted;
 use crate::query::PageRequest;
 use crate::routes::{batches, state, statuses};
+pub use crate::selection::{EXPRESSIONS, FILTER_TEXT_BYTES, FILTERS, SUBSCRIPTIONS, Selection};
 use crate::shapes;
 pub use crate::shapes::NO_PARENT;
 use crate::shared::{ApiContext, ApiState};
@@ -34,8 +35,6 @@ pub struct ClientService {
     shared: Arc<ApiContext>,
     audit: Arc<dyn AuditSink>,
     client: Option<SocketAddr>,
-    /// Limits the messages for subscribers that are being built, and have no memory reserved yet.
-    building: Arc<Semaphore>,
 }
 
 /// Which page of the state a client wants.
@@ -50,8 +49,7 @@ pub struct StatePageRequest {
 
 impl ClientService {
     pub fn new(state: ApiState, limits: ApiLimits, audit: Arc<dyn AuditSink>) -> Self {
-        let building = Arc::new(Semaphore::new(limits.concurrent_heavy.clamp(1, Semaphore::MAX_PERMITS)));
-        Self { shared: Arc::new(ApiContext::new(state, limits)), audit, client: None, building }
+        Self { shared: Arc::new(ApiContext::new(state, limits)), audit, client: None }
     }
 
     /// The same service, with an address for the audit log.
@@ -119,11 +117,7 @@ impl ClientService {
         height: u64,
         encode: impl FnOnce(&BlockDelta) -> Vec<u8> + Send + 'static,
     ) -> Result<(Vec<u8>, OwnedSemaphorePermit), ApiError> {
-        let _turn = self.building.acquire().await;
-        let delta = self.shared.delta(height).await?;
-        let message = self.heavy(move |_| Ok(encode(&delta))).await?;
-        let memory = self.shared.reserve_message(message.len()).await?;
-        Ok((message, memory))
+        self.shared.block_message(height, encode).await
     }
 
     /// Runs work that would stall the async runtime.

@@ -78,6 +78,8 @@ pub(crate) struct ApiContext {
     streams: Arc<Semaphore>,
     /// The memory budget for messages to subscribers. Each permit represents [`PERMIT_BYTES`] bytes.
     messages: Arc<Semaphore>,
+    /// Limits the messages for subscribers that are being built, and have no memory reserved yet.
+    building: Semaphore,
     deltas: Deltas,
 }
 
@@ -102,6 +104,7 @@ impl ApiContext {
             simulations: Turns::new((heavy / 2).max(1)),
             streams: semaphore(streams),
             messages: semaphore(messages),
+            building: Semaphore::new(heavy),
             deltas: Deltas::default(),
         }
     }
@@ -174,6 +177,19 @@ impl ApiContext {
     pub(crate) async fn delta(self: &Arc<Self>, height: u64) -> ApiResult<Arc<BlockDelta>> {
         let read = move |shared: &Self| Ok(BlockDelta::read(&shared.api.reader, height)?);
         self.deltas.at(height, Arc::clone(self).heavy(read)).await
+    }
+
+    /// Builds a subscriber's message about a committed block, and waits until there is memory to keep it.
+    pub(crate) async fn block_message<M: AsRef<[u8]> + Send + 'static>(
+        self: &Arc<Self>,
+        height: u64,
+        encode: impl FnOnce(&BlockDelta) -> M + Send + 'static,
+    ) -> ApiResult<(M, OwnedSemaphorePermit)> {
+        let _turn = self.building.acquire().await;
+        let delta = self.delta(height).await?;
+        let message = Arc::clone(self).heavy(move |_| Ok(encode(&delta))).await?;
+        let memory = self.reserve_message(message.as_ref().len()).await?;
+        Ok((message, memory))
     }
 
     /// Pins a response to the block with the requested id, or by default to the newest block.

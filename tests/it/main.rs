@@ -34,6 +34,7 @@ mod dumps;
 mod durability;
 mod embedded;
 mod epochs;
+mod events;
 mod execution;
 mod export;
 mod fairness;

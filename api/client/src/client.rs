@@ -26,10 +26,10 @@ type RetryHook = Arc<dyn Fn(&Error) + Send + Sync>;
 pub struct Client {
     /// Never empty.
     nodes: Arc<[Node]>,
-    current: Arc<AtomicUsize>,
+    pub(crate) current: Arc<AtomicUsize>,
     answered: Arc<AtomicUsize>,
-    patience: Duration,
-    on_retry: Option<RetryHook>,
+    pub(crate) patience: Duration,
+    pub(crate) on_retry: Option<RetryHook>,
     head: Option<BlockId>,
     after: Option<BatchId>,
     needs_complete: bool,
@@ -127,16 +127,7 @@ impl Client {
         let mut on_retry = self.on_retry.as_deref();
         let mut at = first;
         loop {
-            let nodes = Arc::from([self.nodes[at].clone()]);
-            let single = Self {
-                nodes,
-                current: Arc::default(),
-                answered: Arc::default(),
-                patience: Duration::ZERO,
-                on_retry: None,
-                ..*self
-            };
-            let result = attempt(&single);
+            let result = attempt(&self.only(at));
             if let Ok(_) | Err(Some(Error::Undecided { cause: None, .. })) = result.as_ref().map_err(&cause) {
                 self.answered.store(at, Ordering::Relaxed);
             }
@@ -152,6 +143,18 @@ impl Client {
             if at == first {
                 std::thread::sleep(PAUSE);
             }
+        }
+    }
+
+    /// A client for one of the nodes, which tries it once.
+    pub(crate) fn only(&self, at: usize) -> Self {
+        Self {
+            nodes: Arc::from([self.nodes[at].clone()]),
+            current: Arc::default(),
+            answered: Arc::default(),
+            patience: Duration::ZERO,
+            on_retry: None,
+            ..*self
         }
     }
 

@@ -52,6 +52,9 @@ pub enum Error {
     /// The response is not what the route promises.
     #[error("{url}: {problem}")]
     Unexpected { url: String, problem: String },
+    /// The node runs a version from before this feature.
+    #[error("{url} does not serve {feature}; that needs dgt 0.3.0 or later on the node")]
+    Unsupported { url: String, feature: &'static str },
     /// The network has decided that the batch is invalid. Nothing of it took effect.
     #[error("rejected: {reason}")]
     Rejected { batch: String, reason: String },

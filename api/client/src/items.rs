@@ -6,9 +6,10 @@ use dgt_api_types::{Paging, Query, U64};
 use ledger_types::BlockId;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use ureq::http::StatusCode;
 
 use crate::client::Client;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::request::Request;
 
 /// Items per request, unless the query has a limit.
@@ -32,6 +33,8 @@ pub struct Items<T> {
     is_over: bool,
     unread: std::vec::IntoIter<T>,
     is_unreadable: fn(&T) -> bool,
+    /// What the list is called, if released nodes lack its route.
+    feature: Option<&'static str>,
 }
 
 /// One page of a list. It may be short or empty and still have a next one.
@@ -97,6 +100,7 @@ impl Client {
             is_over: false,
             unread,
             is_unreadable: |_| false,
+            feature: None,
         }
     }
 }
@@ -105,6 +109,10 @@ impl<T> Items<T> {
     /// Says which items lack their private values, for [`Client::complete`].
     pub(crate) fn unreadable_if(self, is_unreadable: fn(&T) -> bool) -> Self {
         Self { is_unreadable, ..self }
+    }
+
+    pub(crate) fn unknown_to_older_nodes(self, feature: &'static str) -> Self {
+        Self { feature: Some(feature), ..self }
     }
 
     /// Reverses the order.
@@ -142,7 +150,14 @@ impl<T: DeserializeOwned> Items<T> {
 
     fn fetch(&mut self) -> Result<Page<T>> {
         let request = self.request.clone().query("limit", self.left.clamp(1, self.page_size));
-        let AnyList { mut data, head, oldest_state, paging } = self.client.call(&request)?;
+        let AnyList { mut data, head, oldest_state, paging } =
+            self.client.on_any(|node| match (node.send(&request)?.json(), self.feature) {
+                // Without its status, it is no node at all.
+                (Err(Error::Http { status: StatusCode::NOT_FOUND, .. }), Some(feature)) => {
+                    node.status().and(Err(Error::Unsupported { url: node.url().to_owned(), feature }))
+                }
+                (answer, _) => answer,
+            })?;
         // With a limit of 0, the caller wants only the head, so discard the items.
         data.truncate(usize::try_from(self.left).unwrap_or(usize::MAX));
         self.left -= data.len() as u64;

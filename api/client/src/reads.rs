@@ -4,7 +4,7 @@ use bytes::Bytes;
 use dgt_api_types::{
     Account, AccountSummary, BalanceChange, Base64, Batch, Block, CastVote, Certificate, Coin, Container,
     Data, ErrorKind, Family, Health, Inclusion, Match, Network, Outcome, Receipt, Rejection, ResultSet,
-    Revision, Row, RowProof, StateProof, StateValue, Status, Transaction, Vertex,
+    Revision, Row, RowChange, RowProof, StateProof, StateValue, Status, Transaction, Vertex,
 };
 use ledger_types::{Address, AddressPrefix, BatchId, BlockId, NetworkId, TransactionId};
 use serde::de::DeserializeOwned;
@@ -144,6 +144,13 @@ impl Client {
     /// The row with this key, if there is one. A key of several columns is a JSON array.
     pub fn row(&self, container: &str, key: &str) -> Result<Option<Row>> {
         Ok(self.data::<Vec<Row>>(&self.rows_of(container).query("key", key))?.pop())
+    }
+
+    /// What each transaction made of the row with this key, newest first, also if the row is deleted. A node that has
+    /// pruned lacks older changes, which [`Page`](crate::Page) tells.
+    pub fn row_history(&self, container: &str, key: &str) -> Items<RowChange> {
+        let request = self.reading(format!("/containers/{}/history", encoded(container)));
+        self.list(request.query("key", key)).unknown_to_older_nodes("the history of rows")
     }
 
     /// Runs a SELECT on the node's copy of the containers, with one parameter for each `?`. The copy may lag behind:

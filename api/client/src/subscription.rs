@@ -1,23 +1,18 @@
 //! Follows the chain through the server-sent events of `GET /events`.
 
-use std::io::{self, BufRead as _, BufReader, Read};
+use std::io;
 use std::time::{Duration, Instant};
 
 use dgt_api_types::{BlockCommit, DeltaChange, ErrorKind, StateDelta};
 use ledger_types::{AddressPrefix, BlockId};
-use ureq::http::StatusCode;
 
 use crate::client::{Client, PAUSE};
 use crate::error::{Error, Result, TransportError};
 use crate::request::Request;
+use crate::stream::{PATH, Stream};
 
-const PATH: &str = "/events";
-/// A node sends a comment after 20 s without a block, so a stream that is silent for this long is broken.
-const SILENCE: Duration = Duration::from_secs(50);
 /// A stream that ends sooner than this without a block has failed.
 const BRIEF: Duration = Duration::from_secs(1);
-/// Size limit of an event. A block's writes stay far below it.
-const LINE_BYTES: u64 = 256 << 20;
 
 /// A committed block, and what it changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -41,8 +36,6 @@ pub struct Subscription {
     stream: Option<Stream>,
     is_over: bool,
 }
-
-type Stream = BufReader<Box<dyn Read + Send>>;
 
 impl Client {
     /// Follows the chain, beginning with the block that is the newest when the first event is read.
@@ -100,43 +93,24 @@ impl Subscription {
     }
 
     fn open(&self, node: &Client) -> Result<Stream> {
-        let mut request = Request::get(PATH).timeout(None);
+        let mut request = Request::get(PATH);
         if !self.prefixes.is_empty() && !self.prefixes.iter().any(String::is_empty) {
             request = request.query("address", self.prefixes.join(","));
         }
         if let Some((height, _)) = self.last {
             request = request.header("last-event-id", height);
         }
-        let opened = node.node().open(&request, Some(SILENCE))?;
-        let is_stream =
-            opened.header("content-type").is_some_and(|it: String| it.starts_with("text/event-stream"));
-        if opened.response.status() != StatusCode::OK || !is_stream {
-            return Err(opened.refuse("a stream of events"));
-        }
-        Ok(BufReader::new(Box::new(opened.response.into_body().into_reader())))
+        Stream::open(node, request)
     }
 
     /// Reads the two events of a block. Returns `None` if the stream ends or breaks before both are complete.
     fn read_block(&self, stream: &mut Stream) -> Result<Option<BlockEvent>> {
-        let invalid = |error| self.unexpected(&format!("invalid event: {error}"));
-        let mut name = Vec::new();
         let mut block: Option<BlockCommit> = None;
-        loop {
-            let mut line = Vec::new();
-            let is_read = stream.by_ref().take(LINE_BYTES).read_until(b'\n', &mut line).is_ok();
-            if line.len() as u64 == LINE_BYTES {
-                return Err(self.unexpected("an event is too large"));
-            }
-            if !is_read || !line.ends_with(b"\n") {
-                return Ok(None);
-            }
-            if let Some(event) = line.strip_prefix(b"event:") {
-                name = event.trim_ascii().to_vec();
-            }
-            match (&name[..], line.strip_prefix(b"data:")) {
-                (b"block-commit", Some(data)) => block = Some(serde_json::from_slice(data).map_err(invalid)?),
-                (b"state-delta", Some(data)) => {
-                    let delta: StateDelta = serde_json::from_slice(data).map_err(invalid)?;
+        while let Some(message) = stream.next_message()? {
+            match message.name.as_str() {
+                "block-commit" => block = Some(stream.parse(&message)?),
+                "state-delta" => {
+                    let delta: StateDelta = stream.parse(&message)?;
                     let block = block.filter(|block| block.block_id == delta.block_id);
                     let block =
                         block.ok_or_else(|| self.unexpected("a state delta came without its block"))?;
@@ -145,6 +119,7 @@ impl Subscription {
                 _ => {}
             }
         }
+        Ok(None)
     }
 
     fn advance(&mut self, event: BlockEvent) -> Result<BlockEvent> {

@@ -1,10 +1,9 @@
 //! The message that tells a subscriber about a block.
 
-use api::service::BlockDelta;
+use api::service::{BlockDelta, Selection};
 use bytes::Bytes;
 use prost::Message as _;
 
-use crate::filters::Selection;
 use crate::proto::event::Attribute;
 use crate::proto::state_change_list::StateChange;
 use crate::proto::state_change_list::state_change::Kind;
@@ -33,7 +32,7 @@ pub(crate) fn frame(block: &BlockDelta, selection: &Selection) -> Vec<u8> {
         ("previous_block_id", commit.previous_block_id),
     ];
     offer(BLOCK_COMMIT, &attributes.map(|(key, value)| (key.to_owned(), value)), &Bytes::new);
-    for event in &block.events {
+    for (_, event) in &block.events {
         offer(&event.event_type, &event.attributes, &|| event.data.clone());
     }
     if selection.names(STATE_DELTA) {

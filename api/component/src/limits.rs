@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+pub use api::service::{EXPRESSIONS, FILTER_TEXT_BYTES, FILTERS, SUBSCRIPTIONS};
+
 /// One address cannot take the last of this many parts of the connections, so a program that leaks them does not lock
 /// out the processors of other machines.
 pub const CONNECTION_PARTS: usize = 8;
@@ -23,17 +25,6 @@ pub const WAITING_PER_CONNECTION: usize = 256;
 pub const WAITING_IDS: usize = 100_000;
 /// A waiting request counts as at least this many ids.
 pub const LEAST_WAITING_IDS: usize = 20;
-
-/// The subscriptions of one connection.
-pub const SUBSCRIPTIONS: usize = 64;
-/// The filters in all subscriptions of one connection.
-pub const FILTERS: usize = 64;
-/// How many of these filters may be regular expressions. Each reads every byte of a block's attributes at most once.
-pub const EXPRESSIONS: usize = 16;
-/// The length of an event type, and of a filter's key or text.
-pub const FILTER_TEXT_BYTES: usize = 1024;
-/// The size of a compiled regular expression. It also bounds the time to compile it.
-pub const AUTOMATON_BYTES: usize = 64 * 1024;
 
 pub const REGISTRATIONS: usize = 256;
 pub const REGISTRATIONS_PER_CONNECTION: usize = 64;

@@ -7,7 +7,7 @@ use futures_util::FutureExt as _;
 use prost::Message as _;
 
 use crate::context::{ContextOperation, ContextRequest};
-use crate::filters::Selection;
+use crate::filters;
 use crate::limits::{CORRELATION_ID_BYTES, REQUEST_BYTES};
 use crate::proto::{self, MessageType, Outcome};
 use crate::zmtp::{self, FrameHeader, violation};
@@ -123,7 +123,7 @@ pub fn decode_conversation(mut input: &[u8]) -> bool {
             match Request::decode(body)? {
                 Some((_, Request::Malformed(reason))) => return Err(violation(reason)),
                 Some((_, Request::Subscribe(request))) => {
-                    Selection::compile(request.subscriptions).map_err(violation)?;
+                    filters::compile(request.subscriptions).map_err(violation)?;
                 }
                 _ => {}
             }

@@ -4,7 +4,7 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::service::{ClientService, Counted, NO_PARENT, ensure_block_kept};
+use api::service::{ClientService, Counted, NO_PARENT, Selection, ensure_block_kept};
 use ledger::Reader;
 use ledger::reader::ReadError;
 use tokio::io::AsyncWriteExt as _;
@@ -12,10 +12,9 @@ use tokio::net::tcp::OwnedWriteHalf;
 use tokio::sync::{Mutex, OwnedSemaphorePermit};
 use tokio::time::timeout;
 
-use crate::events;
-use crate::filters::Selection;
 use crate::proto::subscribe_response::Status;
 use crate::proto::{SubscribeRequest, SubscribeResponse};
+use crate::{events, filters};
 
 /// How long a message stays in memory while its subscriber reads it. If that is not enough, it is built again when the
 /// subscriber has made room, so those who read nothing hold no memory that others need.
@@ -47,8 +46,8 @@ impl Subscription {
                 Arc::new((slot, service.node().metrics.component.subscriber()))
             }
         };
-        let prepared = service
-            .heavy(move |reader| Ok((Selection::compile(subscriptions), first_height(reader, &known)?)));
+        let prepared =
+            service.heavy(move |reader| Ok((filters::compile(subscriptions), first_height(reader, &known)?)));
         let (selection, first_height) = prepared.await.map_err(|error| refusal(error.to_string()))?;
         let selection = Arc::new(selection.map_err(refusal)?);
         let first_height = first_height.ok_or_else(|| SubscribeResponse {

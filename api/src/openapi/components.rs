@@ -6,8 +6,8 @@ use dgt_api_types::{
     Accepted, Account, AccountSummary, Aliases, Answer, BalanceChange, Base64, Batch, BatchStatus, Block,
     CastVote, Certificate, Coin, Container, Data, ErrorAnswer, Family, Gate, Health, History, HolderReport,
     Inclusion, LegacyGate, List, LiveBlocks, Match, NamedRows, Network, Outcome, Pinned, Receipt, Rejection,
-    ResultSet, RevisionList, Row, RowProof, Simulation, SimulationRequest, Snapshot, Speed, SqlRequest,
-    StateProof, StateValue, Status, Transaction, Vertex, View,
+    ResultSet, RevisionList, Row, RowChangeList, RowProof, Simulation, SimulationRequest, Snapshot, Speed,
+    SqlRequest, StateProof, StateValue, Status, Transaction, Vertex, View,
 };
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
@@ -23,7 +23,8 @@ pub(super) fn all() -> Map<String, Value> {
         };
     }
     // These types have names of their own, and are defined by being mentioned.
-    let _ = [of!(Accepted), of!(Aliases), of!(ErrorAnswer), of!(Health), of!(ResultSet), of!(RevisionList)];
+    let _ = [of!(Accepted), of!(Aliases), of!(ErrorAnswer), of!(Health), of!(ResultSet)];
+    let _ = [of!(RevisionList), of!(RowChangeList)];
     let answers = [
         ("AccountAnswer", of!(Pinned<Account>)),
         ("AccountList", of!(List<AccountSummary>)),

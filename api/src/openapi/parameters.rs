@@ -13,6 +13,7 @@ pub(crate) enum Parameter {
     PathName,
     /// A text parameter with this name and description.
     Text(&'static str, &'static str),
+    RowKey,
     Head,
     Start,
     Limit,
@@ -62,6 +63,10 @@ impl Parameter {
                 ("path", "name", true, schema, "The container's name (case-insensitive).")
             }
             Text(name, description) => ("query", *name, false, json!({"type": "string"}), *description),
+            RowKey => {
+                let description = "The row's key. Give a composite key as a JSON array, any other as text.";
+                ("query", "key", true, json!({"type": "string"}), description)
+            }
             WaitForBlock => {
                 let schema = json!({"type": "integer", "minimum": 0});
                 ("query", "wait", false, schema, "How many seconds to wait for the block. The default is 0.")
@@ -184,7 +189,7 @@ impl Parameter {
                 ("query", "after", false, id, "Wait up to 10 s for this batch to be committed on the node.")
             }
             LastEventId => {
-                let schema = text("^[0-9]+$");
+                let schema = text("^[0-9]+(:[0-9a-f]{128}(:[0-9a-f]{64})?)?$");
                 (
                     "header",
                     "Last-Event-ID",

@@ -1,5 +1,6 @@
 //! `/containers`: definitions, rows, and proofs of rows.
 
+pub(crate) mod history;
 mod page;
 mod position;
 mod range;

@@ -1,9 +1,10 @@
-//! `/events`: block commits and state deltas as server-sent events.
+//! `/events`: server-sent events, of one of two kinds.
 //!
-//! Each block produces a `block-commit` event and then a `state-delta` event. The id of the `state-delta` event is the
-//! block's height. A client that reconnects with this id in `Last-Event-ID` resumes at the next block, so it misses
-//! nothing. A stream ends after [`ApiLimits::wait_max`](crate::limits::ApiLimits::wait_max), and clients reconnect
-//! automatically.
+//! - With `select`, a message `events` has a block's selected events, and its position as the id.
+//! - Otherwise each block produces a `block-commit` and then a `state-delta`, whose id is the block's height.
+//!
+//! A client that reconnects with the last id in `Last-Event-ID` resumes at the next block, so it misses nothing. A
+//! stream ends after [`ApiLimits::wait_max`](crate::limits::ApiLimits::wait_max), and clients reconnect automatically.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,6 +13,7 @@ use axum::Extension;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderName};
 use axum::response::Response;
+use dgt_api_types::{EventRequest, EventSelector};
 use futures_util::stream::unfold;
 use ledger::Reader;
 use tokio::sync::{OwnedSemaphorePermit, watch};
@@ -20,9 +22,11 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::call::Call;
 use crate::closing::Closing;
 use crate::committed::{ensure_block_kept, oldest_block};
+use crate::cursor::{EventCursor, EventMessage};
 use crate::envelope;
-use crate::error::{ApiError, ApiResult};
+use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::json::to_line;
+use crate::query::Query;
 use crate::shared::ApiContext;
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
@@ -31,21 +35,31 @@ const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 const BLOCKS_BEHIND: u64 = 1_000;
 /// An SSE comment that keeps proxies from closing a quiet stream.
 const KEEP_ALIVE: &str = ":\n\n";
+/// How long a node that is behind a subscriber's position keeps the stream. Then the subscriber asks again, and its
+/// client or a load balancer can choose another node.
+const BEHIND_FOR: Duration = Duration::from_secs(2);
 
 /// `GET /events?address=prefix,prefix`. The stream starts at the newest block. If `Last-Event-ID` gives a height, it
 /// starts at the block after that height instead.
+///
+/// `GET /events?select=&position=&from=`.
 pub(crate) async fn stream(
     State(shared): State<Arc<ApiContext>>,
     closing: Option<Extension<Closing>>,
     headers: HeaderMap,
     call: Call,
 ) -> ApiResult<Response> {
-    let next = first_height(&headers, &shared.api.reader)?;
-    let prefixes = call.query.prefixes(&shared.limits)?;
-    let slot = shared.stream_slot()?;
+    let (content, slot) = if let Some(select) = call.query.get("select") {
+        let request = event_request(select, &call.query, &headers)
+            .map_err(|reason| ApiError::echo(ErrorKind::SubscriptionInvalid, &reason))?;
+        let slot = shared.stream_slot()?;
+        (Content::Events(EventCursor::open(&shared, request).await?), slot)
+    } else {
+        let next = first_height(&headers, &shared.api.reader)?;
+        (Content::Deltas { next, prefixes: call.query.prefixes(&shared.limits)? }, shared.stream_slot()?)
+    };
     let feed = Feed {
-        next,
-        prefixes,
+        content,
         head: shared.api.head.clone(),
         end: Instant::now() + shared.limits.wait_max,
         closing: closing.map(|Extension(closing)| closing),
@@ -54,6 +68,23 @@ pub(crate) async fn stream(
         _slot: slot,
     };
     Ok(envelope::events(unfold(feed, |mut feed| async { Some((feed.next().await?, feed)) })))
+}
+
+/// `Last-Event-ID` replaces `position`, because a browser reconnects to the URL with which it began.
+fn event_request(select: &str, query: &Query, headers: &HeaderMap) -> Result<EventRequest, String> {
+    if query.get("address").is_some() {
+        return Err("'address' cannot be combined with 'select'".to_owned());
+    }
+    let select = match select.trim_start().starts_with(['[', '{']) {
+        true => serde_json::from_str(select).map_err(|error| format!("'select': {error}"))?,
+        false => {
+            select.split(',').map(str::trim).filter(|it| !it.is_empty()).map(EventSelector::new).collect()
+        }
+    };
+    let last = headers.get(LAST_EVENT_ID).map(|id| id.to_str().unwrap_or_default());
+    let position = last.or(query.get("position")).map(str::parse).transpose()?;
+    let from = query.get("from").map(str::parse).transpose().map_err(|_| "'from' must be a height")?;
+    Ok(EventRequest { from, position, select })
 }
 
 /// # Errors
@@ -73,8 +104,7 @@ fn first_height(headers: &HeaderMap, reader: &Reader) -> ApiResult<u64> {
 /// One subscriber's stream. It buffers the events of a single block, and reads the next block only after they are sent.
 struct Feed {
     shared: Arc<ApiContext>,
-    next: u64,
-    prefixes: Vec<String>,
+    content: Content,
     head: watch::Receiver<u64>,
     end: Instant,
     closing: Option<Closing>,
@@ -83,12 +113,16 @@ struct Feed {
     _slot: OwnedSemaphorePermit,
 }
 
+enum Content {
+    Deltas { next: u64, prefixes: Vec<String> },
+    Events(EventCursor),
+}
+
 impl Feed {
     /// Waits for the next block and returns its events, or a keep-alive comment if the stream has been quiet for too
     /// long. Returns `None` when the stream ends.
     async fn next(&mut self) -> Option<String> {
         self.unsent = None;
-        let ping_every = self.shared.limits.ping_every;
         let end = self.end;
         let mut closing = self.closing.clone();
         let closed = async {
@@ -97,29 +131,54 @@ impl Feed {
                 None => std::future::pending().await,
             }
         };
+        // A timer that has just been set does not fire at once, even for a moment that has passed.
+        if end <= Instant::now() {
+            return None;
+        }
         tokio::select! {
             biased;
             () = closed => None,
             () = sleep_until(end) => None,
-            frame = self.block_or_ping(ping_every) => frame,
+            frame = self.block_or_ping() => frame,
         }
     }
 
-    async fn block_or_ping(&mut self, ping_every: Duration) -> Option<String> {
-        let next = self.next;
-        match timeout(ping_every, self.head.wait_for(|head| *head >= next)).await {
-            Ok(Ok(_)) => {}
-            Ok(Err(_no_more_heads)) => return None,
-            Err(_elapsed) => return Some(KEEP_ALIVE.to_owned()),
+    async fn block_or_ping(&mut self) -> Option<String> {
+        loop {
+            let (awaited, is_behind) = match &self.content {
+                Content::Deltas { next, .. } => (*next, false),
+                Content::Events(cursor) => (cursor.awaited(), cursor.is_ahead()),
+            };
+            let patience =
+                self.shared.limits.ping_every.min(if is_behind { BEHIND_FOR } else { Duration::MAX });
+            match timeout(patience, self.head.wait_for(|head| *head >= awaited)).await {
+                Ok(Ok(_)) => {}
+                Ok(Err(_no_more_heads)) => return None,
+                Err(_elapsed) => {
+                    self.end = if is_behind { Instant::now() } else { self.end };
+                    return Some(KEEP_ALIVE.to_owned());
+                }
+            }
+            // An error ends the stream. A read error has been logged, and any other is the answer to the next request.
+            match &mut self.content {
+                Content::Deltas { next, prefixes } => {
+                    let delta = self.shared.delta(awaited).await.ok()?;
+                    self.unsent =
+                        Some(self.shared.reserve_message(delta.message_bytes(prefixes)).await.ok()?);
+                    let commit = to_line(&delta.commit());
+                    let changes = delta.message(prefixes);
+                    *next += 1;
+                    return Some(format!(
+                        "event: block-commit\ndata: {commit}\n\nid: {awaited}\nevent: state-delta\ndata: {changes}\n\n"
+                    ));
+                }
+                Content::Events(cursor) => {
+                    if let Some(EventMessage { position, json, memory }) = cursor.advance().await.ok()? {
+                        self.unsent = Some(memory);
+                        return Some(format!("id: {position}\nevent: events\ndata: {json}\n\n"));
+                    }
+                }
+            }
         }
-        // A read error ends the stream. The error has already been logged.
-        let delta = self.shared.delta(next).await.ok()?;
-        self.unsent = Some(self.shared.reserve_message(delta.message_bytes(&self.prefixes)).await.ok()?);
-        let commit = to_line(&delta.commit());
-        let changes = delta.message(&self.prefixes);
-        self.next += 1;
-        Some(format!(
-            "event: block-commit\ndata: {commit}\n\nid: {next}\nevent: state-delta\ndata: {changes}\n\n"
-        ))
     }
 }

@@ -17,10 +17,10 @@ use crate::paging::{Listed, Page};
 use crate::query::SortOrder;
 use crate::shared::ApiContext;
 
-const DEFAULT_REVISIONS: usize = 20;
+pub(super) const DEFAULT_REVISIONS: usize = 20;
 /// The maximum number of revisions per page. It is lower than for other lists, because building each revision requires
 /// reading all receipts of its block.
-const MOST_REVISIONS: usize = 100;
+pub(super) const MOST_REVISIONS: usize = 100;
 
 /// `GET /state/{address}/history`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

@@ -1,4 +1,4 @@
-//! `/subscriptions`: state deltas over a WebSocket, in Sawtooth's format.
+//! `/subscriptions`: state deltas over a WebSocket, in Sawtooth's format, or the events of receipts.
 //!
 //! There is no queue. At most one message per subscriber is held in memory, and the next block is read only after that
 //! message is sent. Subscribers that do not read a message in time are disconnected.
@@ -15,11 +15,13 @@ use axum::response::Response;
 use bytes::Bytes;
 use dgt_api_types::{SubscriptionMessage, SubscriptionRequest};
 use ledger_types::BlockId;
+use serde_json::{Map, Value, json};
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::{Instant, interval_at, timeout};
 
 use crate::closing::Closing;
 use crate::committed::{ensure_block_kept, oldest_block};
+use crate::cursor::{EventCursor, EventMessage};
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::json::to_line;
 use crate::shared::ApiContext;
@@ -48,10 +50,13 @@ pub(crate) async fn upgrade(
     }))
 }
 
-struct Subscription {
-    prefixes: Vec<String>,
-    /// The height of the next block to send.
-    next: u64,
+enum Subscription {
+    Deltas {
+        prefixes: Vec<String>,
+        /// The height of the next block to send.
+        next: u64,
+    },
+    Events(EventCursor),
 }
 
 /// Signals that the connection must be closed: the client has disconnected or stopped reading, or a block could not be
@@ -72,7 +77,10 @@ impl Subscriber {
         let every = self.shared.limits.ping_every.max(Duration::from_millis(1));
         let mut ping = interval_at(Instant::now() + every, every);
         loop {
-            let next = self.subscription.as_ref().map(|subscription| subscription.next);
+            let next = self.subscription.as_ref().map(|subscription| match subscription {
+                Subscription::Deltas { next, .. } => *next,
+                Subscription::Events(cursor) => cursor.awaited(),
+            });
             let due = async {
                 match next {
                     Some(next) => self.head.wait_for(|head| *head >= next).await.is_ok(),
@@ -115,6 +123,7 @@ impl Subscriber {
         let prefixes = request.address_prefixes.unwrap_or_default();
         match request.action.as_deref() {
             Some("subscribe") => self.subscribe(prefixes).await,
+            Some("subscribe_events") => self.subscribe_events(text).await,
             Some("unsubscribe") => {
                 self.subscription = None;
                 Ok(())
@@ -131,7 +140,7 @@ impl Subscriber {
     async fn subscribe(&mut self, prefixes: Vec<String>) -> Result<(), Gone> {
         let head = self.shared.api.reader.head().height;
         let next = head.max(oldest_block(&self.shared.api.reader));
-        self.subscription = Some(Subscription { prefixes, next });
+        self.subscription = Some(Subscription::Deltas { prefixes, next });
         if self.shared.api.status.status().fault().is_some() {
             self.send_json(&SubscriptionMessage::Warning { warning: "Validator unavailable".to_owned() })
                 .await?;
@@ -139,12 +148,49 @@ impl Subscriber {
         if next == head { self.send_next().await } else { Ok(()) }
     }
 
+    /// A refused request ends the subscription before it, too.
+    async fn subscribe_events(&mut self, text: &str) -> Result<(), Gone> {
+        self.subscription = None;
+        let request = serde_json::from_str(text).and_then(|mut fields: Map<String, Value>| {
+            fields.remove("action");
+            serde_json::from_value(fields.into())
+        });
+        let opened = match request {
+            Ok(request) => EventCursor::open(&self.shared, request).await,
+            Err(error) => Err(ApiError::echo(ErrorKind::SubscriptionInvalid, &error.to_string())),
+        };
+        match opened {
+            Ok(cursor) => self.subscription = Some(Subscription::Events(cursor)),
+            Err(error) => self.send_refusal(&error).await?,
+        }
+        Ok(())
+    }
+
     /// Sends the subscription's next block, which must already be committed.
     async fn send_next(&mut self) -> Result<(), Gone> {
-        let Some(Subscription { prefixes, next }) = self.subscription.take() else { return Ok(()) };
-        self.send_delta(next, &prefixes).await?;
-        self.subscription = Some(Subscription { prefixes, next: next + 1 });
+        self.subscription = match self.subscription.take() {
+            None => None,
+            Some(Subscription::Deltas { prefixes, next }) => {
+                self.send_delta(next, &prefixes).await?;
+                Some(Subscription::Deltas { prefixes, next: next + 1 })
+            }
+            Some(Subscription::Events(mut cursor)) => {
+                match cursor.advance().await {
+                    Ok(Some(EventMessage { json, memory: _memory, .. })) => {
+                        self.send(Message::text(json)).await?;
+                    }
+                    Ok(None) => {}
+                    Err(error) => return self.send_refusal(&error).await,
+                }
+                Some(Subscription::Events(cursor))
+            }
+        };
         Ok(())
+    }
+
+    async fn send_refusal(&mut self, error: &ApiError) -> Result<(), Gone> {
+        self.send(Message::text(json!({"code": error.kind.code(), "error": error.to_string()}).to_string()))
+            .await
     }
 
     async fn send_block(&mut self, id: &str, prefixes: &[String]) -> Result<(), Gone> {

@@ -16,6 +16,7 @@ mod network;
 mod node;
 mod openapi;
 mod processors;
+mod receipt_events;
 mod resources;
 mod schema;
 mod serving;

@@ -144,6 +144,7 @@ async fn a_route_reads_the_parameters_that_are_described_and_no_others() {
     }
     // This ledger has no row and no account to start at, and no holders, and histories cannot be reversed.
     let expected = [
+        "/containers/{name}/history ignores key",
         "/containers/{name}/rows ignores complete",
         "/containers/{name}/rows ignores start",
         "/dec/accounts/{account}/history refuses reverse",
@@ -170,7 +171,7 @@ fn example(node: &Node, batch: &Batch, path: &str) -> String {
     };
     let query = match path {
         "/batch_statuses" | "/find" | "/outcomes" | "/receipts" => "?id={id}",
-        "/containers/{name}/rows" => "?key=1",
+        "/containers/{name}/history" | "/containers/{name}/rows" => "?key=1",
         _ => "",
     };
     let values = [

@@ -17,17 +17,21 @@ use crate::client;
 use crate::node::Node;
 use crate::signing::{address, batch};
 
-struct Subscriber(WebSocketStream<TcpStream>);
+pub(crate) struct Subscriber(WebSocketStream<TcpStream>);
 
 impl Subscriber {
     async fn connect(address: SocketAddr) -> Self {
+        Self::connect_to(address, "/subscriptions").await
+    }
+
+    pub(crate) async fn connect_to(address: SocketAddr, path: &str) -> Self {
         let stream = TcpStream::connect(address).await.unwrap();
         let (socket, _) =
-            tokio_tungstenite::client_async("ws://node:8108/subscriptions", stream).await.unwrap();
+            tokio_tungstenite::client_async(format!("ws://node:8108{path}"), stream).await.unwrap();
         Self(socket)
     }
 
-    async fn say(&mut self, text: &str) {
+    pub(crate) async fn say(&mut self, text: &str) {
         self.0.send(Message::text(text)).await.unwrap();
     }
 
@@ -41,7 +45,7 @@ impl Subscriber {
         next.and_then(Result::ok)
     }
 
-    async fn hear(&mut self) -> Value {
+    pub(crate) async fn hear(&mut self) -> Value {
         loop {
             match self.next().await {
                 Some(Message::Text(text)) => return serde_json::from_str(&text).unwrap(),

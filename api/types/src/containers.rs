@@ -1,12 +1,15 @@
 //! Containers, their rows, and SQL on them.
 
+use std::collections::BTreeMap;
+
 use ledger_types::{Address, BlockId, TransactionId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::envelopes::Paging;
 use crate::proofs::{FinalBlock, ProvenValue, sorted};
-use crate::scalars::{Base64, Hex, schema, words};
+use crate::scalars::{Base64, Hex, U64, schema, words};
 
 /// The definition of a container.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -66,6 +69,34 @@ pub struct Row {
     pub address: Address,
     #[schemars(with = "Vec<Cell>")]
     pub values: Vec<Value>,
+}
+
+/// What a transaction made of a row.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RowChange {
+    #[schemars(with = "Hex<128>")]
+    pub block_id: BlockId,
+    pub block_num: U64,
+    /// The values by the names that the columns have at `head`. Null if the transaction deleted the row.
+    #[schemars(with = "Option<BTreeMap<String, Cell>>")]
+    pub row: Option<BTreeMap<String, Value>>,
+    /// The public key that signed the transaction, also if a contract wrote the row.
+    pub signer: String,
+    pub time_ms: U64,
+    #[schemars(with = "Hex<128>")]
+    pub transaction_id: TransactionId,
+}
+
+/// One page of the history of a row.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RowChangeList {
+    pub data: Vec<RowChange>,
+    #[schemars(with = "Hex<128>")]
+    pub head: BlockId,
+    pub link: String,
+    /// The lowest height whose state is still kept.
+    pub oldest_state: U64,
+    pub paging: Paging,
 }
 
 /// The result of looking up a key in a container, with its proof.

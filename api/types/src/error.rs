@@ -246,4 +246,10 @@ error_table! {
         "The result would be incomplete. The number of rows whose private values are missing or invalid is: "
     RowsUnsorted 147 503 "Rows Cannot Be Sorted"
         "These rows need a temporary index, which the node cannot write now: "
+    SubscriptionInvalid 148 400 "Invalid Subscription"
+        "The subscription to events is invalid: "
+    PositionUndone 149 409 "Position Undone"
+        "The subscriber's last block is not part of this chain: "
+    PositionForeign 150 409 "Position of Another Network"
+        "The position is from another network, or from after a rollback that this node lacks. This node's network is: "
 }

@@ -10,6 +10,7 @@ mod containers;
 mod contracts;
 mod envelopes;
 mod error;
+mod events;
 mod name;
 mod network;
 mod obstacle;
@@ -41,11 +42,13 @@ pub use coin::{
     Account, AccountSummary, Alias, Aliases, BalanceChange, Coin, Hold, Holding, Pools, Signers, TokenKind,
 };
 pub use containers::{
-    Column, Container, ContainerKind, PrivateColumns, ResultSet, Row, RowProof, RowStatus, SqlRequest,
+    Column, Container, ContainerKind, PrivateColumns, ResultSet, Row, RowChange, RowChangeList, RowProof,
+    RowStatus, SqlRequest,
 };
 pub use contracts::{ContractDefinition, DeployedContract, ModuleSummary};
 pub use envelopes::{Accepted, Answer, Data, List, Paging, Pinned};
 pub use error::{ErrorAnswer, ErrorDetail, ErrorKind};
+pub use events::{EmittedEvent, EventBlock, EventFilter, EventRequest, EventSelector, FilterType, Position};
 pub use name::SafeName;
 pub use network::{
     Activity, Cluster, ClusterTag, Family, Gate, LegacyGate, Network, NetworkTag, Validator, ValidatorRole,

@@ -2,8 +2,8 @@
 
 use anyhow::{Result, bail};
 use clap::Args;
-use dgt_client::Page;
 use dgt_client::api::StateValue;
+use dgt_client::{Items, Page};
 use serde::de::DeserializeOwned;
 
 use super::client::{Connection, request};
@@ -17,10 +17,10 @@ const SHOWN: u64 = 20;
 pub(super) struct Window {
     /// Start at this item: an id, an address or a block number (0x...).
     #[arg(short, long, value_name = "POSITION")]
-    start: Option<String>,
+    pub(super) start: Option<String>,
     /// List at most this many items [default: all, or 20 when a table is printed to a terminal].
     #[arg(short, long, visible_short_alias = 'n', visible_alias = "count", value_name = "ITEMS")]
-    limit: Option<u64>,
+    pub(super) limit: Option<u64>,
     /// Reverse the order.
     #[arg(short, long)]
     reverse: bool,
@@ -88,14 +88,22 @@ pub(super) fn read_list<T: DeserializeOwned>(
     path: &str,
     query: &[(&str, &str)],
     window: &Window,
-    mut take: impl FnMut(Vec<T>) -> Result<()>,
+    take: impl FnMut(Vec<T>) -> Result<()>,
 ) -> Result<End> {
     let mut query = query.to_vec();
     query.extend(window.reverse.then_some(("reverse", "")));
     query.extend(window.head.as_deref().map(|head| ("head", head)));
     query.extend(window.start.as_deref().map(|start| ("start", start)));
-    let mut pages =
-        connection.client()?.list(request(path, &query)).at_most(window.limit.unwrap_or(u64::MAX));
+    let pages = connection.client()?.list(request(path, &query));
+    read_pages(connection, pages.at_most(window.limit.unwrap_or(u64::MAX)), take)
+}
+
+/// Like [`read_list`], for a list of the client library.
+pub(super) fn read_pages<T: DeserializeOwned>(
+    connection: &Connection,
+    mut pages: Items<T>,
+    mut take: impl FnMut(Vec<T>) -> Result<()>,
+) -> Result<End> {
     let mut end = End { head: None, next: None, oldest_state: None, base: None };
     while let Some(Page { items, head, next, oldest_state, base }) =
         connection.ask(|_| pages.next_page().transpose())?

@@ -86,6 +86,8 @@ pub(super) fn messages() -> Lines {
         of::<api::BlockCommit>(Read),
         of::<api::CreatedBackup>(Read),
         of::<api::ErrorAnswer>(Read),
+        of::<api::EventBlock>(Read),
+        of::<api::EventRequest>(Written),
         of::<api::LogFilter>(Read),
         of::<api::OperatorAccount>(Read),
         of::<api::OperatorToken>(Read),

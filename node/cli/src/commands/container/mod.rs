@@ -9,6 +9,7 @@ mod exporting;
 mod failover;
 mod file_format;
 mod griddb;
+mod history;
 mod holding;
 mod importing;
 mod inferring;
@@ -38,6 +39,8 @@ pub(super) enum ContainerCommand {
     Show(read::ShowContainer),
     /// List rows, or show the row with a given key.
     Rows(read::ListRows),
+    /// List the changes to a row, newest first, also if it has been deleted.
+    History(history::RowHistory),
     /// Write one row. An existing row with the same key is replaced entirely, unless you pass --merge.
     Put(edit::PutRow),
     /// Delete one row.
@@ -61,6 +64,7 @@ impl ContainerCommand {
             Self::List(command) => command.run(out),
             Self::Show(command) => command.run(out),
             Self::Rows(command) => command.run(out),
+            Self::History(command) => command.run(out),
             Self::Put(command) => command.run(out),
             Self::Delete(command) => command.run(out),
             Self::Alter(command) => command.run(out),

@@ -260,13 +260,7 @@ impl ListRows {
             window.head = Some(head);
             return chosen.print(out, format, view, &window.printed(format));
         }
-        let names = &container.key;
-        ensure!(
-            row.len() == names.len(),
-            "expected one value for each column of the key: {}",
-            names.join(", ")
-        );
-        let key = if let [only] = &row[..] { only.clone() } else { serde_json::to_string(&row)? };
+        let key = key_text(&container, &row)?;
         let mut query = [&chosen.query()[..], &[("key", key.as_str()), ("head", &head)]].concat();
         query.extend(proof.then_some(("proof", "true")));
         query.extend((proof && complete).then_some(("complete", "true")));
@@ -293,6 +287,17 @@ impl ListRows {
         warn_of_unreadable(view.unreadable);
         Ok(())
     }
+}
+
+/// A key as the REST interface takes it.
+pub(super) fn key_text(container: &Container, values: &[String]) -> Result<String> {
+    let names = &container.key;
+    ensure!(
+        values.len() == names.len(),
+        "expected one value for each column of the key: {}",
+        names.join(", ")
+    );
+    Ok(if let [only] = values { only.clone() } else { serde_json::to_string(values)? })
 }
 
 fn print_raw(out: &mut dyn Write, column: &api::Column, value: &Value) -> Result<()> {

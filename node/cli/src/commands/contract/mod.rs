@@ -2,6 +2,7 @@
 
 mod call;
 mod deploy;
+mod events;
 mod module;
 mod outcome;
 mod payload;
@@ -33,6 +34,8 @@ pub(super) enum Contracts {
     Deploy(deploy::Deploy),
     /// Simulate a call of a contract, send it if it succeeds, and print its output and events.
     Call(call::Call),
+    /// Print a contract's events as their blocks are committed, or append them to a file, each exactly once.
+    Events(events::FollowEvents),
     /// List the contracts.
     List {
         #[command(flatten)]
@@ -73,6 +76,7 @@ impl Contracts {
             Self::Project(command) => project::run(command, out),
             Self::Deploy(deploy) => deploy.run(out),
             Self::Call(call) => call.run(out),
+            Self::Events(events) => events.run(out),
             Self::List { connection, style } => show::list(out, &connection, style.format),
             Self::Show { name, connection, style } => show::show(out, &connection, &name, style.format),
             Self::Pause(switch) => switch.set_paused(out, true),

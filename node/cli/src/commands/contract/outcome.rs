@@ -56,7 +56,7 @@ impl Outcome {
     }
 }
 
-fn event(Event { event_type, attributes, data }: &Event) -> String {
+pub(super) fn event(Event { event_type, attributes, data }: &Event) -> String {
     let word = |text: &str| match text.is_empty() || text.contains([' ', '=', '"']) {
         true => Value::from(text).to_string(),
         false => text.to_owned(),

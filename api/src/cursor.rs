@@ -1,0 +1,191 @@
+//! A subscriber's place in the events of receipts, for `/events` and the WebSocket alike.
+//!
+//! A message has a whole block, and the position after it. The first one confirms where the subscriber is, and has no
+//! events. So whoever resumes from the last position gets each event once, or an error.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use dgt_api_types::{EmittedEvent, EventBlock, EventRequest, Position, U64};
+use ledger_types::{BlockId, Lineage};
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::Instant;
+
+use crate::committed::{ensure_block_kept, header_at};
+use crate::deltas::BlockDelta;
+use crate::error::{ApiError, ApiResult, ErrorKind};
+use crate::json::to_line;
+use crate::selection::Selection;
+use crate::shapes;
+use crate::shared::ApiContext;
+
+/// While a subscriber catches up, it is told of a block without selected events only this often.
+const REPORT_EVERY: Duration = Duration::from_secs(1);
+
+pub(crate) struct EventCursor {
+    shared: Arc<ApiContext>,
+    selection: Arc<Selection>,
+    next: Step,
+    reported: Instant,
+}
+
+#[derive(Clone, Copy)]
+enum Step {
+    /// Confirm the block that the subscriber has, which must have this id.
+    Confirm(u64, Option<BlockId>),
+    Send(u64),
+}
+
+pub(crate) struct EventMessage {
+    pub(crate) position: Position,
+    /// An [`EventBlock`].
+    pub(crate) json: String,
+    pub(crate) memory: OwnedSemaphorePermit,
+}
+
+impl EventCursor {
+    /// Refuses a request as far as the node can judge it yet. The caller must hold a slot for a subscriber.
+    pub(crate) async fn open(shared: &Arc<ApiContext>, request: EventRequest) -> ApiResult<Self> {
+        let open = move |shared: &ApiContext| {
+            let EventRequest { from, position, select } = request;
+            let invalid = |reason: &str| ApiError::with_reason(ErrorKind::SubscriptionInvalid, reason);
+            if select.is_empty() {
+                return Err(invalid("'select' names no event type"));
+            }
+            let selection = Selection::compile(select).map_err(|reason| invalid(&reason))?.with_wildcards();
+            let next = match (position, from) {
+                (Some(position), _) => {
+                    check_network(&shared.api.description.lineage, &position)?;
+                    Step::Confirm(position.height, Some(position.block))
+                }
+                (None, Some(0)) => Step::Send(0),
+                (None, Some(first)) => Step::Confirm(first - 1, None),
+                (None, None) => Step::Confirm(shared.api.reader.head().height, None),
+            };
+            next.check(shared)?;
+            Ok((selection, next))
+        };
+        let (selection, next) = Arc::clone(shared).heavy(open).await?;
+        Ok(Self {
+            shared: Arc::clone(shared),
+            selection: Arc::new(selection),
+            next,
+            reported: Instant::now(),
+        })
+    }
+
+    /// The height that the node must have reached before [`Self::advance`].
+    pub(crate) fn awaited(&self) -> u64 {
+        let (Step::Confirm(height, _) | Step::Send(height)) = self.next;
+        height
+    }
+
+    /// Whether the node lacks the block that the subscriber already has.
+    pub(crate) fn is_ahead(&self) -> bool {
+        matches!(self.next, Step::Confirm(height, _) if height > self.shared.api.reader.head().height)
+    }
+
+    /// Passes one block, and returns its message unless that can be left out. If it is cancelled, it has passed none.
+    pub(crate) async fn advance(&mut self) -> ApiResult<Option<EventMessage>> {
+        let (shared, height) = (&self.shared, self.awaited());
+        self.next.check(shared)?;
+        let header = header_at(&shared.api.reader, height)?;
+        let network = Some(shared.api.description.lineage.current());
+        let position = Position { height, block: header.id(), network };
+        let json = move |events| {
+            let (block_num, time_ms) = (U64(height), U64(header.time_ms));
+            to_line(&EventBlock { block_id: position.block, block_num, events, position, time_ms })
+        };
+        let (json, memory) = match self.next {
+            Step::Confirm(..) => {
+                let json = json(Vec::new());
+                let memory = shared.reserve_message(json.len()).await?;
+                (json, memory)
+            }
+            Step::Send(_) => {
+                let is_due =
+                    height == shared.api.reader.head().height || self.reported.elapsed() >= REPORT_EVERY;
+                let selection = Arc::clone(&self.selection);
+                let encode = move |block: &BlockDelta| {
+                    let events = selected(block, &selection);
+                    if is_due || !events.is_empty() { json(events) } else { String::new() }
+                };
+                shared.block_message(height, encode).await?
+            }
+        };
+        self.next = Step::Send(height + 1);
+        if json.is_empty() {
+            return Ok(None);
+        }
+        self.reported = Instant::now();
+        Ok(Some(EventMessage { position, json, memory }))
+    }
+}
+
+impl Step {
+    /// Fails if the node lacks the next block to send, or has another block than the subscriber.
+    fn check(self, shared: &ApiContext) -> ApiResult<()> {
+        let reader = &shared.api.reader;
+        let (height, id) = match self {
+            Self::Send(height) => return Ok(ensure_block_kept(reader, height)?),
+            Self::Confirm(height, id) => (height, id),
+        };
+        ensure_block_kept(reader, height.saturating_add(1))?;
+        match (id, reader.block_id(height)?) {
+            (Some(wanted), Some(found)) if wanted != found => Err(ApiError::with_reason(
+                ErrorKind::PositionUndone,
+                format_args!("block {height} has another id: it was undone, or belongs to another network"),
+            )),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// After a rollback, the head can stay below an undone block for a long time. Waiting for it would hide every event
+/// in between, so the network's id decides.
+fn check_network(lineage: &Lineage, position: &Position) -> ApiResult<()> {
+    let Some(network) = position.network else { return Ok(()) };
+    let foreign = || ApiError::with_reason(ErrorKind::PositionForeign, lineage.current());
+    let known = lineage.as_of(network).ok_or_else(foreign)?.rollbacks().len();
+    let lowest = lineage.rollbacks().iter().skip(known).map(|(rollback, _)| rollback.height).min();
+    match lowest.filter(|lowest| *lowest < position.height) {
+        None => Ok(()),
+        Some(lowest) => Err(ApiError::with_reason(
+            ErrorKind::PositionUndone,
+            format_args!("block {} was undone by a rollback to block {lowest}", position.height),
+        )),
+    }
+}
+
+fn selected(block: &BlockDelta, selection: &Selection) -> Vec<EmittedEvent> {
+    let events = block.events.iter().filter(|(_, it)| selection.selects(&it.event_type, &it.attributes));
+    events
+        .map(|(id, event)| EmittedEvent { event: shapes::event(event.clone()), transaction_id: *id })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use ledger_types::{NetworkId, Rollback};
+
+    use super::{BlockId, ErrorKind, Lineage, Position, check_network};
+
+    #[test]
+    fn only_a_later_rollback_to_a_lower_block_undoes_a_position() {
+        let block = BlockId([1; 64]);
+        let lineage = Lineage::new(NetworkId([7; 32]), [10, 30].map(|height| Rollback { height, block }));
+        let after = |rollbacks| Some(lineage.up_to(rollbacks).current());
+        for (network, height, expected) in [
+            (after(0), 10, None),
+            (after(0), 11, Some(ErrorKind::PositionUndone)),
+            (after(1), 30, None),
+            (after(1), 31, Some(ErrorKind::PositionUndone)),
+            (after(2), 31, None),
+            (None, 31, None),
+            (Some(NetworkId([8; 32])), 0, Some(ErrorKind::PositionForeign)),
+        ] {
+            let refusal = check_network(&lineage, &Position { height, block, network }).err();
+            assert_eq!(refusal.map(|it| it.kind), expected, "{height} in {network:?}");
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! `/containers/{name}/history`: what each transaction made of one row.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use bytes::Bytes;
+use dgt_api_types::{List, RowChange, RowChangeList, U64};
+use ledger::Reader;
+use ledger::reader::ReadError;
+use ledger_types::Address;
+use ledger_types::receipt::Receipt;
+use txfamilies::container::{Definition, StoredRow, find_row, row_to_json};
+
+use super::page::response_bytes;
+use super::records;
+use crate::call::Call;
+use crate::committed::{block_at, missing};
+use crate::envelope;
+use crate::error::{ApiError, ApiResult, ErrorKind};
+use crate::heights::parse_height;
+use crate::paging::{Listed, Page};
+use crate::routes::revisions::{DEFAULT_REVISIONS, MOST_REVISIONS};
+use crate::scan::damaged;
+use crate::shared::ApiContext;
+
+/// A change, and how many later ones its block has. Several pages can share a block.
+struct PlacedChange {
+    later: usize,
+    change: RowChange,
+}
+
+impl Listed for PlacedChange {
+    fn position(&self) -> String {
+        format!("{:#018x}.{}", self.change.block_num.0, self.later)
+    }
+
+    fn content_bytes(&self) -> usize {
+        self.change.row.iter().flatten().map(|(name, value)| name.len() + response_bytes(value)).sum()
+    }
+}
+
+/// `GET /containers/{name}/history?key=`.
+pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
+    shared
+        .heavy(move |shared| {
+            let reader = &shared.api.reader;
+            let request = call.query.page(&shared.limits)?.bounded(DEFAULT_REVISIONS, MOST_REVISIONS);
+            let (pin, state) = shared.state_at(call.query.head()?)?;
+            let start = request.start().map_or(Some((pin.height, 0)), parse_start);
+            let (height, skipped) = start.filter(|it| it.0 <= pin.height).ok_or(ErrorKind::PagingInvalid)?;
+            let definition = records::existing(state, call.segment_before_last())?;
+            let address = address_of(&definition, call.query.get("key"))?;
+
+            let mut next = Some(height);
+            let heights = std::iter::from_fn(|| {
+                let found = reader.revision(&address, next?).transpose()?.map(|revision| revision.height);
+                next = found.as_ref().ok().and_then(|height| height.checked_sub(1));
+                Some(found)
+            });
+            let changes = heights
+                .flat_map(|at| {
+                    let skipped = |at| if at == height { skipped } else { 0 };
+                    let read = at.and_then(|at| changes_in(reader, at, skipped(at), &definition, address));
+                    let (changes, error) =
+                        read.map_or_else(|it| (None, Some(Err(it))), |it| (Some(it), None));
+                    changes.into_iter().flatten().chain(error)
+                })
+                // The addresses of a dropped container come into use again after 255 drops.
+                .take_while(|it| !matches!(it, Ok(it) if it.change.time_ms.0 < definition.created_ms));
+            let page = Page::collect(changes, &request)?.cut_by(reader.base());
+            let List { data, head, link, paging } = page.into_list(&call.percent_encoded(), &request, pin.id);
+            let data = data.into_iter().map(|placed| placed.change).collect();
+            Ok(envelope::ok(&RowChangeList {
+                data,
+                head,
+                link,
+                oldest_state: U64(reader.oldest_state()?),
+                paging,
+            }))
+        })
+        .await
+}
+
+fn parse_start(text: &str) -> Option<(u64, usize)> {
+    let (height, later) = text.split_once('.').unwrap_or((text, "0"));
+    Some((parse_height(height)?, later.parse().ok()?))
+}
+
+/// Where a lookup of this key reads, whether or not the row exists.
+fn address_of(definition: &Definition, key: Option<&str>) -> ApiResult<Address> {
+    let key = key.ok_or_else(|| ApiError::with_reason(ErrorKind::RowKeyInvalid, "'key' is required"))?;
+    let mut read = Address::ZERO;
+    find_row(definition, key, 0, |address| {
+        read = address;
+        Ok::<_, ApiError>(None)
+    })?;
+    Ok(read)
+}
+
+/// The changes of a block, newest first. The state has only the last of them, so they come from the receipts. A row
+/// can be far larger with its names and NULLs, so it gets them only when it is asked for.
+fn changes_in<'a>(
+    reader: &Reader,
+    height: u64,
+    skipped: usize,
+    definition: &'a Definition,
+    address: Address,
+) -> Result<impl Iterator<Item = Result<PlacedChange, ReadError>> + use<'a>, ReadError> {
+    let block = block_at(reader, height)?;
+    let (block_id, time_ms) = (block.id(), U64(block.header.time_ms));
+    let mut transactions = block.batches().flat_map(|batch| &batch.transactions);
+    let mut writes = Vec::new();
+    reader.for_each_receipt(height, |encoded| {
+        let unreadable = || missing(&format_args!("a receipt of block {height}"));
+        let receipt = Receipt::decode(Bytes::copy_from_slice(encoded)).map_err(|_| unreadable())?;
+        if let Some(write) = receipt.state_changes.into_iter().find(|it| it.address == address) {
+            let transaction = transactions.find(|it| it.id == receipt.transaction).ok_or_else(unreadable)?;
+            writes.push((transaction.id, transaction.signer, write.value));
+        }
+        Ok::<_, ReadError>(())
+    })?;
+    let schema = &definition.schema;
+    Ok(writes.into_iter().rev().enumerate().skip(skipped).map(move |(later, (id, signer, value))| {
+        let stored = value.as_deref().map(StoredRow::decode).transpose().map_err(damaged)?;
+        let names = schema.columns().iter().map(|column| column.name.as_str().to_owned());
+        let change = RowChange {
+            block_id,
+            block_num: U64(height),
+            row: stored.map(|it| names.zip(row_to_json(schema, &it.values)).collect()),
+            signer: signer.to_string(),
+            time_ms,
+            transaction_id: id,
+        };
+        Ok(PlacedChange { later, change })
+    }))
+}

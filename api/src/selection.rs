@@ -1,0 +1,135 @@
+//! Which events a subscriber wants, over REST or on the component port.
+
+use std::error::Error;
+
+use dgt_api_types::{EventFilter, EventSelector, FilterType};
+use regex_automata::Input;
+use regex_automata::dfa::{Automaton as _, StartKind, dense};
+use regex_automata::nfa::thompson;
+use regex_automata::util::syntax;
+
+/// The subscriptions of one connection.
+pub const SUBSCRIPTIONS: usize = 64;
+/// The filters in all subscriptions of one connection.
+pub const FILTERS: usize = 64;
+/// How many of these filters may be regular expressions. Each reads every byte of a block's attributes at most once.
+pub const EXPRESSIONS: usize = 16;
+/// The length of an event type, and of a filter's key or text.
+pub const FILTER_TEXT_BYTES: usize = 1024;
+/// The size of a compiled regular expression. It also bounds the time to compile it.
+const AUTOMATON_BYTES: usize = 64 * 1024;
+
+/// The subscriptions of one connection: event types, each with the filters that an event must all pass.
+pub struct Selection {
+    types: Vec<(String, Vec<Filter>)>,
+    has_wildcards: bool,
+}
+
+struct Filter {
+    key: String,
+    pattern: Pattern,
+    /// Whether all attributes with the key must match, or only one.
+    needs_all: bool,
+}
+
+enum Pattern {
+    Equal(String),
+    /// A deterministic automaton takes one step for each byte, whatever the expression and the text are.
+    Expression(Box<dense::DFA<Vec<u32>>>),
+}
+
+impl Selection {
+    /// The error is for the subscriber.
+    pub fn compile(subscriptions: Vec<EventSelector>) -> Result<Self, String> {
+        let filters = || subscriptions.iter().flat_map(|it| &it.filters);
+        let is_expression =
+            |it: &&EventFilter| matches!(it.filter_type, FilterType::RegexAny | FilterType::RegexAll);
+        let types = subscriptions.iter().map(|it| &it.event_type);
+        let texts = types.chain(filters().flat_map(|it| [&it.key, &it.match_string]));
+        for (what, value, limit) in [
+            ("the number of subscriptions", subscriptions.len(), SUBSCRIPTIONS),
+            ("the number of filters", filters().count(), FILTERS),
+            ("the number of regular expressions", filters().filter(is_expression).count(), EXPRESSIONS),
+            ("the length of a text", texts.map(String::len).max().unwrap_or_default(), FILTER_TEXT_BYTES),
+        ] {
+            if value > limit {
+                return Err(format!("{what} exceeds the limit of {limit}"));
+            }
+        }
+        let compile = |it: EventSelector| {
+            Ok((it.event_type, it.filters.into_iter().map(Filter::compile).collect::<Result<_, String>>()?))
+        };
+        let types = subscriptions.into_iter().map(compile).collect::<Result<_, String>>()?;
+        Ok(Self { types, has_wildcards: false })
+    }
+
+    /// Lets a final `*` in a type stand for any text. To Sawtooth's subscribers, it is an ordinary character.
+    pub(crate) fn with_wildcards(self) -> Self {
+        Self { has_wildcards: true, ..self }
+    }
+
+    /// Whether some event of this type could be selected.
+    pub fn names(&self, event_type: &str) -> bool {
+        self.filters_for(event_type).next().is_some()
+    }
+
+    pub fn selects(&self, event_type: &str, attributes: &[(String, String)]) -> bool {
+        self.filters_for(event_type).any(|filters| filters.iter().all(|filter| filter.passes(attributes)))
+    }
+
+    fn filters_for(&self, event_type: &str) -> impl Iterator<Item = &[Filter]> {
+        let covers = move |wanted: &str| match wanted.strip_suffix('*').filter(|_| self.has_wildcards) {
+            Some(start) => event_type.starts_with(start),
+            None => event_type == wanted,
+        };
+        self.types.iter().filter(move |(wanted, _)| covers(wanted)).map(|(_, filters)| &filters[..])
+    }
+}
+
+impl Filter {
+    fn compile(filter: EventFilter) -> Result<Self, String> {
+        let kind = filter.filter_type;
+        let pattern = match kind {
+            FilterType::SimpleAny | FilterType::SimpleAll => Pattern::Equal(filter.match_string),
+            FilterType::RegexAny | FilterType::RegexAll => Pattern::expression(&filter.match_string)?,
+        };
+        let needs_all = matches!(kind, FilterType::SimpleAll | FilterType::RegexAll);
+        Ok(Self { key: filter.key, pattern, needs_all })
+    }
+
+    fn passes(&self, attributes: &[(String, String)]) -> bool {
+        let mut values =
+            attributes.iter().filter(|(key, _)| *key == self.key).map(|(_, value)| value.as_str());
+        let matches = |value| self.pattern.matches(value);
+        if self.needs_all { values.all(matches) } else { values.any(matches) }
+    }
+}
+
+impl Pattern {
+    fn expression(text: &str) -> Result<Self, String> {
+        let limit = Some(AUTOMATON_BYTES);
+        let automaton = dense::Config::new().start_kind(StartKind::Unanchored).accelerate(false);
+        let built = dense::Builder::new()
+            .configure(automaton.dfa_size_limit(limit).determinize_size_limit(limit))
+            // With Unicode, `\w` alone would exceed the limit.
+            .syntax(syntax::Config::new().unicode(false).utf8(false))
+            .thompson(thompson::Config::new().utf8(false).nfa_size_limit(limit))
+            .build(text);
+        built.map(|automaton| Self::Expression(Box::new(automaton))).map_err(|error| {
+            let causes = std::iter::successors(Some(&error as &dyn Error), |&error| error.source());
+            let cause = causes.last().map(ToString::to_string).unwrap_or_default();
+            let advice =
+                if error.is_size_limit_exceeded() { "; begin it with ^, or simplify it" } else { "" };
+            format!("the regular expression {text:?} cannot be used: {cause}{advice}")
+        })
+    }
+
+    fn matches(&self, value: &str) -> bool {
+        match self {
+            Self::Equal(wanted) => wanted == value,
+            Self::Expression(automaton) => {
+                matches!(automaton.try_search_fwd(&Input::new(value).earliest(true)), Ok(Some(_)))
+            }
+        }
+    }
+}

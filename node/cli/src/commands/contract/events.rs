@@ -1,0 +1,139 @@
+//! `dgt contract events`.
+
+mod journal;
+
+use std::io::Write;
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use anyhow::Result;
+use clap::{Args, ValueEnum};
+use dgt_client::api::{EventBlock, EventSelector, FilterType, Position};
+use dgt_client::{Client, EventSubscription};
+
+use super::outcome;
+use crate::ask::tell;
+use crate::client::Connection;
+use crate::in_flight::warn_of_retry;
+use crate::output::printable;
+use dgt::clock::utc;
+use journal::Journal;
+
+/// How often a block without selected events is written, only for its position.
+const POSITION_EVERY: Duration = Duration::from_secs(60);
+
+#[derive(Debug, Args)]
+pub(crate) struct FollowEvents {
+    /// The contract's name.
+    name: String,
+    /// Only the events that the contract emits under these names [default: all].
+    #[arg(value_name = "KIND")]
+    kinds: Vec<String>,
+    /// Only events with this attribute; may be repeated.
+    #[arg(long = "where", value_name = "KEY=VALUE", value_parser = pair)]
+    equal: Vec<(String, String)>,
+    /// Only events with an attribute in which this regular expression matches; may be repeated.
+    #[arg(long, value_name = "KEY=REGEX", value_parser = pair)]
+    matching: Vec<(String, String)>,
+    /// Begin with the block at this height [default: the next one that is committed].
+    #[arg(long, value_name = "HEIGHT")]
+    from: Option<u64>,
+    /// Continue after this position, which `-F json` prints.
+    #[arg(long, value_name = "POSITION")]
+    after: Option<Position>,
+    /// Append the lines of `-F json` to this file. If it has any, continue after the last, whatever --from and --after
+    /// say.
+    #[arg(long, value_name = "FILE", conflicts_with = "format")]
+    append: Option<PathBuf>,
+    /// End at the block that is the newest now.
+    #[arg(long)]
+    once: bool,
+    /// Another node to use when the first one fails; may be repeated.
+    #[arg(long, value_name = "URL", value_delimiter = ',')]
+    fallback: Vec<String>,
+    /// Give up after this many seconds without a node.
+    #[arg(long, value_name = "SECONDS", default_value_t = 300)]
+    wait: u64,
+    /// Output format.
+    #[arg(short = 'F', long, value_enum, default_value_t = EventFormat::Default)]
+    format: EventFormat,
+    #[command(flatten)]
+    connection: Connection,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum EventFormat {
+    /// A line for each event: block, time, transaction, type, attributes and data.
+    Default,
+    /// A line for each block, with its position.
+    Json,
+}
+
+fn pair(text: &str) -> Result<(String, String), &'static str> {
+    let (key, value) = text.split_once('=').ok_or("expected an attribute's key, = and a text")?;
+    Ok((key.to_owned(), value.to_owned()))
+}
+
+impl FollowEvents {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let (mut journal, stored) = self.append.as_deref().map(Journal::open).transpose()?.unzip();
+        let nodes = self.fallback.iter().fold(self.connection.builder()?, |nodes, url| nodes.fallback(url));
+        let client = nodes.on_retry(warn_of_retry).build()?;
+        // If no node answers now, the URL is probably wrong, so these requests do not wait.
+        let connection = Connection::of(&client);
+        if !connection.ask(Client::contracts)?.iter().any(|it| it.name == self.name) {
+            tell(format_args!("warning: there is no contract {:?} now; see `dgt contract list`", self.name));
+        }
+        let last = self.once.then(|| connection.ask(Client::head)).transpose()?.map(|it| it.block_num);
+
+        let events = client.retrying_for(Duration::from_secs(self.wait)).events(self.selectors());
+        let events = self.from.into_iter().fold(events, EventSubscription::starting_at);
+        let mut written: Option<Instant> = None;
+        for block in events.after(stored.flatten().or(self.after)) {
+            let block = block?;
+            let is_last = last.is_some_and(|last| block.block_num >= last);
+            if is_last || !block.events.is_empty() || written.is_none_or(|it| it.elapsed() >= POSITION_EVERY)
+            {
+                match &mut journal {
+                    Some(journal) => journal.append(&block)?,
+                    None => print(out, self.format, &block)?,
+                }
+                written = Some(Instant::now());
+            }
+            if is_last {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn selectors(&self) -> Vec<EventSelector> {
+        let selector = |kind: &str| {
+            let equal = self.equal.iter().map(|pair| (FilterType::SimpleAny, pair));
+            let filters = equal.chain(self.matching.iter().map(|pair| (FilterType::RegexAny, pair)));
+            let all = EventSelector::of_contract(&self.name, kind);
+            filters
+                .fold(all, |selector, (filter_type, (key, text))| selector.filtered(filter_type, key, text))
+        };
+        self.kinds
+            .iter()
+            .map(String::as_str)
+            .chain(self.kinds.is_empty().then_some("*"))
+            .map(selector)
+            .collect()
+    }
+}
+
+fn print(out: &mut dyn Write, format: EventFormat, block: &EventBlock) -> Result<()> {
+    match format {
+        EventFormat::Json => writeln!(out, "{}", serde_json::to_string(block)?)?,
+        EventFormat::Default => {
+            let (height, time) = (block.block_num, utc(block.time_ms.0));
+            for it in &block.events {
+                let event = printable(&outcome::event(&it.event));
+                writeln!(out, "{height} {time} {:.16} {event}", it.transaction_id.to_string())?;
+            }
+        }
+    }
+    Ok(out.flush()?)
+}
