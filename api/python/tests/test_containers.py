@@ -126,3 +126,19 @@ def test_sql_with_parameters(client, table, name):
     for parameters in ("a", {"a": 1}, [b"a"], [2**63], [float("inf")]):
         with pytest.raises((TypeError, ValueError)):
             client.query("SELECT ?", parameters)
+
+
+def test_a_history_has_typed_rows_also_after_a_deletion(client, key, name):
+    table = dgt.Container(client, name, key)
+    columns = [dgt.Column("at", "TIMESTAMP"), dgt.Column("item", "STRING"), dgt.Column("price", "DECIMAL(8,2)")]
+    table.create(columns, ["at", "item"])
+    at, item = datetime(2024, 3, 1, tzinfo=timezone.utc), "a&b=c"
+    rows = [{"at": at, "item": item, "price": price} for price in (Decimal("-5.00"), None)]
+    for row in rows:
+        table.put([row])
+    table.delete([(at, item)])
+    changes = list(table.history(at, item))
+    assert [change.row for change in changes] == [None, *reversed(rows)]
+    assert {change.signer for change in changes} == {key.public}
+    assert changes[0].height > changes[1].height
+    assert list(table.history(at, "other")) == []

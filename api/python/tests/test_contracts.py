@@ -29,9 +29,24 @@ def test_a_contract_is_listed_simulated_and_called(node, client, key, name):
     assert simulation.fuel > 10_000
     assert client.call(key, name, "1.0", b'"hello"')["data"] == [base64.b64encode(b'"hello"').decode()]
 
+    stored = client.prepare(key, name, "1.0", b'"again"').encode()
+    receipt = client.commit(dgt.Batch.decode(stored))
+    assert (receipt.data, receipt.changes) == ([b'"again"'], {})
+    assert client.commit(dgt.Batch.decode(stored)) == receipt
+
     with pytest.raises(dgt.WouldBeRejected, match=f"Contract {name} failed") as failed:
         client.simulate(key.public, name, "1.0", bytes(70_000))
     assert pickle.loads(pickle.dumps(failed.value)).detail == "a pointer is outside the memory"
+
+
+def test_only_a_whole_batch_is_decoded(key):
+    members = [dgt.Transaction.sign(key, "a", "1", payload, inputs=[], outputs=[]) for payload in (b"", bytes(20_000))]
+    batch = dgt.Batch.sign(key, members)
+    encoded = batch.encode()
+    assert dgt.Batch.decode(encoded) == batch
+    for wrong in (b"", encoded[:1], encoded[:-1], encoded * 2, b"text"):
+        with pytest.raises(ValueError, match="one encoded batch"):
+            dgt.Batch.decode(wrong)
 
 
 def test_a_call_declares_what_it_uses_and_is_not_sent_if_it_would_fail(client, key, name):

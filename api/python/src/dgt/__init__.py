@@ -1,7 +1,7 @@
 """A client for dgt, a permissioned ledger. Start with `Client`; `Wallet` pays, and `Container` holds rows."""
 
 from ._client import Client, Result
-from ._containers import Column, Container, Definition
+from ._containers import Column, Container, Definition, RowChange
 from ._errors import (
     BadAnswer,
     ErasureWarning,
@@ -10,15 +10,19 @@ from ._errors import (
     IncompleteWarning,
     NodeError,
     OutcomeUnknown,
+    PrunedWarning,
     Rejected,
     TransferIdUsed,
     Unavailable,
+    Unsupported,
     WouldBeRejected,
 )
 from ._events import Block
 from ._keys import Curve, Key
 from ._money import BalanceChange, Payment, PendingApproval, Wallet, account_of
+from ._receipts import Receipt
 from ._simulation import Simulation
+from ._subscription import Event, EventBlock, Selector
 from ._transactions import Batch, Transaction
 from ._values import Value
 
@@ -34,6 +38,8 @@ __all__ = [
     "Definition",
     "ErasureWarning",
     "Error",
+    "Event",
+    "EventBlock",
     "Incomplete",
     "IncompleteWarning",
     "Key",
@@ -41,12 +47,17 @@ __all__ = [
     "OutcomeUnknown",
     "Payment",
     "PendingApproval",
+    "PrunedWarning",
+    "Receipt",
     "Rejected",
     "Result",
+    "RowChange",
+    "Selector",
     "Simulation",
     "Transaction",
     "TransferIdUsed",
     "Unavailable",
+    "Unsupported",
     "Value",
     "Wallet",
     "WouldBeRejected",

@@ -7,10 +7,10 @@ import secrets
 import ssl
 import threading
 import time
-from collections.abc import Generator, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, TypeVar
 from urllib.parse import parse_qsl, urlsplit
 
 from ._errors import (
@@ -27,9 +27,13 @@ from ._events import Block, follow
 from ._failover import Failover
 from ._http import Deadline, Node, Passing, Token
 from ._keys import Key
+from ._receipts import Receipt, receipt_of
 from ._simulation import Simulation, simulation_of
+from ._subscription import POSITION, EventBlock, Selector, selection_of, subscribe
 from ._transactions import ADDRESS, ID, PREFIX, PUBLIC_KEY, Batch, Transaction, checked, listed, post_of
 from ._values import Value, to_parameter, to_query
+
+T = TypeVar("T")
 
 _HEAD_NOT_FOUND, _BATCH_NOT_FOUND, _STATE_NOT_FOUND = 50, 71, 75
 _LONGEST_WAIT = 10
@@ -202,6 +206,10 @@ class Client:
 
     def items(self, path: str, query: Mapping[str, str | int] | None = None) -> Iterator[Any]:
         """The items of any list, as of one block, such as `items("/transactions", {"reverse": ""})`."""
+        for page in self._pages(path, query):
+            yield from page["data"]
+
+    def _pages(self, path: str, query: Mapping[str, str | int] | None) -> Iterator[Any]:
         starts = {(query or {}).get("start")}
         patience = Deadline(self._nodes.timeout)
         while True:
@@ -212,7 +220,7 @@ class Client:
                     raise BadAnswer(f"{path} is not a list")
                 # Only the link's query is used. Its host may be wrong behind a proxy, or down by now.
                 following = dict(parse_qsl(urlsplit(link or "").query, keep_blank_values=True))
-            yield from items
+            yield page
             if not link:
                 return
             if items:
@@ -260,6 +268,26 @@ class Client:
         if after is not None and (type(after) is not int or after < 0):
             raise ValueError("`after` must be the height of a block")
         return follow(self._nodes, {"address": ",".join(selected)} if selected and all(selected) else {}, after)
+
+    def subscribe(
+        self, select: str | Selector | Iterable[str | Selector], *, after: str | None = None, start: int | None = None
+    ) -> Generator[EventBlock, None, None]:
+        """The events of these types, such as "contract/token/*", block by block, each once and in order.
+
+        They begin `after` a block's `position`; without one, at the height `start`; without that, after the block that
+        is the newest when the first item is read. That item only confirms the starting point. Store each `position`
+        together with what you make of the block's events, also if there are none.
+        It ends only with an error: `NodeError` with code 149 if the position was undone and 138 if it was pruned, or
+        `Unavailable` when no node has served it for `timeout` seconds.
+        """
+        query = {"select": selection_of(select)}
+        if after is not None:
+            query["position"] = checked(after, POSITION)
+        if start is not None:
+            if type(start) is not int or start < 0:
+                raise ValueError("`start` must be the height of a block")
+            query["from"] = str(start)
+        return subscribe(self._nodes, query)
 
     def query(
         self, sql: str, parameters: Sequence[Value] = (), *, private: bool = False, complete: bool = False
@@ -312,10 +340,14 @@ class Client:
         return simulation_of(found)
 
     def call(self, key: Key, family: str, version: str, payload: bytes, *, exact: bool = False) -> dict[str, Any]:
-        """Simulates a transaction, declares the namespaces that it used, and submits it. Returns its `receipt`.
+        """`prepare` and `commit` in one step, but returns the `receipt` as JSON has it, with `data` in base64."""
+        return self._commit(self.prepare(key, family, version, payload, exact=exact), dict)
+
+    def prepare(self, key: Key, family: str, version: str, payload: bytes, *, exact: bool = False) -> Batch:
+        """Simulates a transaction, declares the namespaces that it used, and signs it. It is valid for 5 minutes.
 
         With `exact`, it declares only the addresses used. Such calls can run in parallel, but are rejected if they
-        need another address by then. Raises `WouldBeRejected`, and the errors of `submit`.
+        need another address by then. Raises `WouldBeRejected`.
         """
         simulation = self.simulate(key.public, family, version, payload)
         inputs = simulation.reads if exact and len(simulation.reads) <= _MOST_DECLARED else simulation.inputs
@@ -325,10 +357,20 @@ class Client:
         transaction = Transaction.sign(
             key, family, version, payload, inputs=inputs, outputs=outputs, network=self.network_id(), nonce=nonce
         )
-        batch = Batch.sign(key, [transaction])
+        return Batch.sign(key, [transaction])
+
+    def commit(self, batch: Batch) -> Receipt:
+        """Submits a batch, and returns what its last transaction did. Raises the errors of `submit`.
+
+        To survive a crash, store `batch.encode()` first, and afterwards commit `Batch.decode` of that. A batch that is
+        committed already gives the same receipt, and takes no second effect.
+        """
+        return self._commit(batch, receipt_of)
+
+    def _commit(self, batch: Batch, read: Callable[[dict[str, Any]], T]) -> T:
         self.submit(batch)
         try:
-            return self.receipt(transaction.id)
+            return read(self.receipt(batch.transactions[-1].id))
         except Error as error:
             # Any other error would invite the caller to repeat a call that has taken effect.
             raise OutcomeUnknown(

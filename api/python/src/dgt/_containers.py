@@ -8,14 +8,14 @@ import warnings
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from datetime import timedelta
+from datetime import datetime, timedelta
 from itertools import islice
 from typing import Any
 
 import cbor2
 
 from ._client import Client
-from ._errors import ErasureWarning, NodeError, reading_answer, report_unreadable
+from ._errors import ErasureWarning, NodeError, PrunedWarning, Unsupported, reading_answer, report_unreadable
 from ._keys import Key, checked_key
 from ._slips import slip_in
 from ._transactions import Batch, Transaction, checked, listed
@@ -73,6 +73,17 @@ class Definition:
     head: str
     private_columns: tuple[Column, ...] = ()
     holders: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class RowChange:
+    """What a transaction made of a row. `row` is None if it deleted the row."""
+
+    height: int
+    time: datetime
+    transaction_id: str
+    signer: str
+    row: dict[str, Value] | None
 
 
 class Container:
@@ -222,9 +233,7 @@ class Container:
     ) -> dict[str, Value] | None:
         """The row with this key, or None. `head` is the id of a past block. The other options are as for `rows`."""
         definition = self.definition(head=head)
-        texts = [_text(*pair) for pair in _paired(definition, key)]
-        query = {"key": texts[0] if len(texts) == 1 else json.dumps(texts)}
-        row = next(self._read(definition, query, private), None)
+        row = next(self._read(definition, {"key": _key_text(definition, key)}, private), None)
         report_unreadable(int(row is not None and _is_unreadable(row)), complete=complete, stacklevel=2)
         return row
 
@@ -248,6 +257,30 @@ class Container:
         query = {name: _text(definition.primary_key[0], bound) for name, bound in bounds.items() if bound is not None}
         rows = self._read(definition, query | {"limit": "1000"} | ({"reverse": ""} if reverse else {}), private)
         return _reporting_unreadable(rows, complete)
+
+    def history(self, *key: Value, head: str | None = None) -> Iterator[RowChange]:
+        """The changes to the row with this key, newest first, also if it is deleted. They have no private values.
+
+        If the node has pruned, a `PrunedWarning` follows the last one.
+        """
+        definition = self.definition(head=head)
+        return self._changes(definition, {"key": _key_text(definition, key), "head": definition.head, "limit": "100"})
+
+    def _changes(self, definition: Definition, query: Mapping[str, str]) -> Iterator[RowChange]:
+        oldest = 0
+        try:
+            for page in self._client._pages(f"/containers/{self.name}/history", query):
+                with reading_answer():
+                    oldest = max(oldest, int(page["oldest_state"]), int(page["paging"].get("base", 0)))
+                    changes = [_change(definition, item) for item in page["data"]]
+                yield from changes
+        except NodeError as error:
+            # It has just served the definition, so it is a node.
+            if (error.status, error.code) == (404, None):
+                raise Unsupported("the node", "the history of rows") from error
+            raise
+        if oldest:
+            warnings.warn(f"the node may lack the changes up to block {oldest}", PrunedWarning, stacklevel=2)
 
     def _warn_of_erasure(self, count: int) -> None:
         rows = (
@@ -328,6 +361,17 @@ def _reporting_unreadable(rows: Iterator[dict[str, Value]], complete: bool) -> I
         yield row
         if _is_unreadable(row):
             yield from rows
+
+
+def _change(definition: Definition, item: Any) -> RowChange:
+    cells = item["row"]
+    row = None if cells is None else {it.name: from_cell(it.type, cells[it.name]) for it in definition.columns}
+    return RowChange(int(item["block_num"]), time_of(int(item["time_ms"])), item["transaction_id"], item["signer"], row)
+
+
+def _key_text(definition: Definition, key: Sequence[Value]) -> str:
+    texts = [_text(*pair) for pair in _paired(definition, key)]
+    return texts[0] if len(texts) == 1 else json.dumps(texts)
 
 
 def _column(described: Any, private: bool = False) -> Column:

@@ -31,6 +31,17 @@ class NodeError(Error):
         return f"{self.reason} (HTTP {self.status}{code})"
 
 
+class Unsupported(Error):
+    """A node runs a version from before this feature."""
+
+    def __init__(self, url: str, feature: str) -> None:
+        super().__init__(url, feature)
+        self.url, self.feature = url, feature
+
+    def __str__(self) -> str:
+        return f"{self.url} does not serve {self.feature}; that needs dgt 0.3.0 or later on the node"
+
+
 class Rejected(Error):
     """The network executed a batch and rejected it. It changed nothing. `block_id` is the block that says so."""
 
@@ -82,6 +93,10 @@ class Incomplete(Error):
 
 class IncompleteWarning(UserWarning):
     """Private values that are missing or invalid were read as None."""
+
+
+class PrunedWarning(UserWarning):
+    """A history may lack its oldest changes, because the node no longer has their blocks or their state."""
 
 
 class ErasureWarning(UserWarning):

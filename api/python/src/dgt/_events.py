@@ -3,8 +3,8 @@
 import base64
 import json
 import time
-from collections.abc import Generator, Mapping
-from contextlib import ExitStack, closing, suppress
+from collections.abc import Generator, Iterator, Mapping
+from contextlib import ExitStack, closing, contextmanager, suppress
 from dataclasses import dataclass, field
 from http.client import HTTPResponse
 
@@ -14,7 +14,7 @@ from ._http import Deadline, Node, Passing
 
 # A node sends a comment after 20 s without a block.
 _SILENCE_SECONDS = 45.0
-_RECONNECT_SECONDS = 0.1
+RECONNECT_SECONDS = 0.1
 _INVALID_HEIGHT = 107
 _HISTORY_NOT_KEPT = 138
 
@@ -49,10 +49,7 @@ def _follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Gen
 
     def connect(node: Node, deadline: Deadline) -> tuple[Node, Deadline, HTTPResponse]:
         headers = {} if after is None else {"Last-Event-ID": str(after)}
-        answer = stream.enter_context(node.open(deadline, "/events", query, headers, None))
-        if answer.headers.get_content_type() != "text/event-stream":
-            raise BadAnswer(f"the answer of {node.name} is not a stream of events")
-        return node, deadline, answer
+        return node, deadline, stream.enter_context(open_stream(node, deadline, query, headers))
 
     while True:
         with suppress(Passing), ExitStack() as stream:
@@ -80,13 +77,22 @@ def _follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Gen
         patience = patience or Deadline(nodes.timeout)
         if patience.is_over():
             raise Unavailable(f"for {nodes.timeout:g} s, each stream ended without an event; the last: {node.name}")
-        time.sleep(_RECONNECT_SECONDS)
+        time.sleep(RECONNECT_SECONDS)
 
 
-def _blocks(answer: HTTPResponse, deadline: Deadline) -> Generator[Block | None, None, None]:
-    """The blocks of one stream, and None for each comment, by which an idle node shows that it is alive."""
+@contextmanager
+def open_stream(
+    node: Node, deadline: Deadline, query: Mapping[str, str], headers: Mapping[str, str]
+) -> Iterator[HTTPResponse]:
+    with node.open(deadline, "/events", query, headers, None) as answer:
+        if answer.headers.get_content_type() != "text/event-stream":
+            raise BadAnswer(f"the answer of {node.name} is not a stream of events")
+        yield answer
+
+
+def messages(answer: HTTPResponse, deadline: Deadline) -> Iterator[tuple[bytes, bytes]]:
+    """The kind and the data of each message. A comment, by which an idle node shows that it is alive, has no kind."""
     kind, data = b"", b""
-    deadline.reset(_SILENCE_SECONDS)
     while (line := answer.readline()).endswith(b"\n"):
         name, _, value = line.partition(b":")
         if name == b"event":
@@ -94,13 +100,20 @@ def _blocks(answer: HTTPResponse, deadline: Deadline) -> Generator[Block | None,
         elif name == b"data":
             data = value
         elif not name:
-            yield None
+            yield b"", b""
             deadline.reset(_SILENCE_SECONDS)
-        elif not line.strip():
-            if kind == b"state-delta":
-                yield _block(data)
-                deadline.reset(_SILENCE_SECONDS)
+        elif not line.strip() and kind:
+            yield kind, data
+            deadline.reset(_SILENCE_SECONDS)
             kind, data = b"", b""
+
+
+def _blocks(answer: HTTPResponse, deadline: Deadline) -> Generator[Block | None, None, None]:
+    """The blocks of one stream, and None for each comment."""
+    deadline.reset(_SILENCE_SECONDS)
+    for kind, data in messages(answer, deadline):
+        if kind in (b"", b"state-delta"):
+            yield _block(data) if kind else None
 
 
 def _block(data: bytes) -> Block:

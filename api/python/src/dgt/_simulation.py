@@ -39,12 +39,16 @@ def simulation_of(found: Any) -> Simulation:
             fuel=int(found["fuel"]),
             data=[base64.b64decode(data, validate=True) for data in found["data"]],
             events=list(found["events"]),
-            changes={change["address"]: _value(change) for change in found["state_changes"]},
+            changes=changes_of(found),
             reads=[checked(address, ADDRESS) for address in found["reads"]],
             writes=[checked(address, ADDRESS) for address in found["writes"]],
             inputs=[checked(prefix, PREFIX) for prefix in found["inputs"]],
             outputs=[checked(prefix, PREFIX) for prefix in found["outputs"]],
         )
+
+
+def changes_of(found: Any) -> dict[str, bytes | None]:
+    return {change["address"]: _value(change) for change in found["state_changes"]}
 
 
 def _value(change: Mapping[str, str]) -> bytes | None:

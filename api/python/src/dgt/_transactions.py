@@ -115,10 +115,43 @@ class Batch:
         transactions = _repeated(3, (member.encode() for member in self.transactions))
         return _single(1, _single(1, self.header) + _single(2, self.id) + transactions)
 
+    @classmethod
+    def decode(cls, encoded: bytes) -> "Batch":
+        """The batch that `encode` gave these bytes for. Only a node checks its signatures."""
+        try:
+            [content] = _fields(encoded)[1]
+            batch = _fields(content)
+            members = []
+            for member in map(_fields, batch[3]):
+                [header], [signature], [payload] = member[1], member[2], member.get(3, [b""])
+                members.append(Transaction(signature.decode(), _fields(header)[1][0].decode(), header, payload))
+            [header], [signature] = batch[1], batch[2]
+            return cls(signature.decode(), header, tuple(members))
+        except (LookupError, ValueError):
+            raise ValueError("the bytes are not one encoded batch") from None
+
 
 def post_of(batch: Batch) -> tuple[str, bytes]:
     """The route that takes a batch, and the bytes to post there."""
     return "/private/batches" if batch.bodies else "/batches", batch.encode() + _repeated(_BODIES_FIELD, batch.bodies)
+
+
+def _fields(message: bytes) -> dict[int, list[bytes]]:
+    """The reverse of `_repeated`, for all fields of a message."""
+    fields: dict[int, list[bytes]] = {}
+    at = 0
+    while at < len(message):
+        tag, length = message[at], 0
+        for shift in range(0, 35, 7):
+            at += 1
+            length |= (message[at] & 0x7F) << shift
+            if message[at] < 0x80:
+                break
+        start, at = at + 1, at + 1 + length
+        if tag & 0x87 != 2 or at > len(message):
+            raise ValueError("not a field of text or bytes")
+        fields.setdefault(tag >> 3, []).append(bytes(message[start:at]))
+    return fields
 
 
 def _single(number: int, value: str | bytes) -> bytes:

@@ -1,0 +1,136 @@
+"""Follows the events of receipts, across the ends of streams and across nodes."""
+
+import base64
+import json
+import time
+from collections.abc import Generator, Iterable, Mapping
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass, field
+from datetime import datetime
+from itertools import chain
+from typing import Any
+
+from ._errors import BadAnswer, NodeError, Unsupported, reading_answer
+from ._events import RECONNECT_SECONDS, messages, open_stream
+from ._failover import Failover
+from ._http import Deadline, Node, Passing
+from ._transactions import checked
+from ._values import time_of
+
+POSITION = ("[0-9]{1,20}:[0-9a-f]{128}(:[0-9a-f]{64})?", "the `position` of a block of events")
+# Another node may keep more history, or have the latest rollback.
+_ABOUT_THE_NODE = (138, 150)
+
+
+@dataclass(frozen=True)
+class Selector:
+    """Selects the events of a type, such as "contract/token/paid". A final `*` stands for any text.
+
+    An event must have each attribute in `where`, and for each key in `matching` one that the regular expression finds.
+    """
+
+    type: str
+    where: Mapping[str, str] = field(default_factory=dict)
+    matching: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True)
+class Event:
+    """What a transaction emitted. A key can occur in several `attributes`; `dict(event.attributes)` has the last."""
+
+    type: str
+    attributes: tuple[tuple[str, str], ...]
+    data: bytes
+    transaction_id: str
+
+
+@dataclass(frozen=True)
+class EventBlock:
+    """The selected events of a block, in order. There may be none. Resume after `position` once they are handled."""
+
+    height: int
+    id: str
+    time: datetime
+    position: str
+    events: tuple[Event, ...]
+
+
+def event_of(found: Any, transaction_id: str) -> Event:
+    attributes = tuple((it.get("key", ""), it.get("value", "")) for it in found["attributes"])
+    data = base64.b64decode(found.get("data", ""), validate=True)
+    return Event(found.get("event_type", ""), attributes, data, transaction_id)
+
+
+def selection_of(select: str | Selector | Iterable[str | Selector]) -> str:
+    """The parameter `select`."""
+    selectors = []
+    for given in [select] if isinstance(select, str | Selector) else select:
+        selector = Selector(given) if isinstance(given, str) else given
+        if not isinstance(selector, Selector):
+            raise TypeError(f"expected an event type or a Selector, not {type(given).__name__}")
+        filters = [
+            {"filter_type": kind, "key": key, "match_string": text}
+            for kind, pairs in (("SIMPLE_ANY", selector.where), ("REGEX_ANY", selector.matching))
+            for key, text in pairs.items()
+        ]
+        if not all(isinstance(text, str) for it in filters for text in it.values()):
+            raise TypeError("the keys and values of attributes are str")
+        selectors.append({"event_type": selector.type, "filters": filters})
+    return json.dumps(selectors, separators=(",", ":"))
+
+
+def subscribe(nodes: Failover, query: dict[str, str]) -> Generator[EventBlock, None, None]:
+    """Each block replaces the position in `query`."""
+    last: EventBlock | None = None
+    refusing: set[Node] = set()
+
+    def connect(node: Node, deadline: Deadline) -> tuple[Node, Iterable[tuple[bytes, bytes]]]:
+        refusing.discard(node)
+        try:
+            with ExitStack() as attempt:
+                received = messages(attempt.enter_context(open_stream(node, deadline, query, {})), deadline)
+                first = next(received, None)
+                if first is None:
+                    raise Passing("the stream ended without a message")
+                # Such a node ignores `select`.
+                if first[0] == b"block-commit":
+                    raise Unsupported(node.name, "the events of receipts")
+                stream.enter_context(attempt.pop_all())
+                return node, chain([first], received)
+        except (NodeError, Unsupported) as error:
+            if isinstance(error, NodeError) and error.code not in _ABOUT_THE_NODE:
+                raise
+            # A refusal is final only if it comes from every node.
+            refusing.add(node)
+            if len(refusing) == len(nodes.nodes):
+                raise
+            raise Passing(str(error)) from error
+
+    while True:
+        with suppress(Passing), ExitStack() as stream:
+            node, received = nodes.run(connect)
+            refusing.clear()
+            stream.callback(nodes.leave, node)
+            for kind, data in received:
+                # An idle node cannot be told from one that is cut off, except by asking another.
+                if not kind and len(nodes.nodes) > 1:
+                    break
+                if kind != b"events":
+                    continue
+                block = _block(data)
+                if last and block.height <= last.height:
+                    # Each stream begins by confirming the position.
+                    if block.id == last.id and not block.events:
+                        continue
+                    raise BadAnswer(f"{node.name} sent block {block.height} after block {last.height}")
+                last, query["position"] = block, block.position
+                yield block
+        time.sleep(RECONNECT_SECONDS)
+
+
+def _block(data: bytes) -> EventBlock:
+    with reading_answer():
+        found = json.loads(data)
+        events = tuple(event_of(it, it["transaction_id"]) for it in found["events"])
+        position = checked(found["position"], POSITION)
+        return EventBlock(int(found["block_num"]), found["block_id"], time_of(int(found["time_ms"])), position, events)
