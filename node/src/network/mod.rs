@@ -15,6 +15,7 @@ mod lane;
 mod link;
 mod links;
 mod manager;
+mod muxer;
 mod open;
 mod peer;
 mod questions;

@@ -14,6 +14,7 @@ use libp2p::identity::Keypair;
 use libp2p::multiaddr::Protocol;
 use libp2p::{Multiaddr, PeerId, Transport as _, noise, tcp, yamux};
 
+use super::muxer::Muxer;
 use super::socket::PeerSocket;
 use super::streams::Names;
 
@@ -94,7 +95,7 @@ fn over_tcp(key: &Keypair, network_id: NetworkId) -> Result<Connections> {
         })
         .upgrade(Version::V1Lazy)
         .authenticate(noise.with_prologue(network_id.0.to_vec()))
-        .multiplex(muxer)
+        .multiplex(Muxer(muxer))
         .timeout(HANDSHAKE)
         .boxed();
     Ok(transport)
