@@ -97,7 +97,8 @@ const SCALARS: &[Rule] = &[
 pub(super) const AGGREGATES: &[Rule] = &[
     ('i', "count(*)", ""), ('i', "count({d})", ""), ('i', "sum({i})", ""), ('i', "{m}({i})", ""),
     ('d', "sum({d})", ""), ('d', "sum({d})", ""), ('d', "{m}({d})", ""), ('d', "sum({d}) FILTER (WHERE {b})", ""),
-    ('f', "sum({f})", ""), ('f', "{m}({f})", ""), ('f', "{v}({f})", ""), ('f', "{v}({a})", ""),
+    // Where large floats cancel out, what remains of a sum depends on the order of its terms.
+    ('f', "sum(abs({f}))", ""), ('f', "{m}({f})", ""), ('f', "{v}(abs({f}))", ""), ('f', "{v}({a})", ""),
     ('s', "{m}({s})", ""), ('t', "{m}({t})", ""), ('t', "{m}({t})", ""),
 ];
 

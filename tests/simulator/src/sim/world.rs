@@ -33,6 +33,8 @@ const EPILOGUE_MS: u64 = 6_000;
 const RESUBMIT_MS: u64 = 1_000;
 /// A run with more events than this is reported as a message storm.
 const MOST_EVENTS: u64 = 3_000_000;
+/// A large network gets this many for each pair of nodes instead, since every view costs a few.
+const EVENTS_PER_PAIR: u64 = 10_000;
 
 enum Actor {
     Honest(Box<Shell>),
@@ -103,7 +105,7 @@ impl World {
             self.trace(&event);
             self.common.relink();
             self.dispatch(event);
-            if self.events > MOST_EVENTS {
+            if self.events > MOST_EVENTS.max(EVENTS_PER_PAIR * (self.actors.len() as u64).pow(2)) {
                 self.common.oracle.violate("message storm: too many events".to_owned());
             }
             if let Some(text) = self.common.oracle.violation() {
