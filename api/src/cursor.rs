@@ -14,7 +14,7 @@ use tokio::time::Instant;
 use crate::committed::{ensure_block_kept, header_at};
 use crate::deltas::BlockDelta;
 use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::json::to_line;
+use crate::json::line_bytes;
 use crate::selection::Selection;
 use crate::shapes;
 use crate::shared::ApiContext;
@@ -36,10 +36,15 @@ enum Step {
     Send(u64),
 }
 
+/// What surrounds the JSON of an [`EventBlock`].
+#[derive(Clone, Copy)]
+pub(crate) enum Framing {
+    ServerSent,
+    WebSocket,
+}
+
 pub(crate) struct EventMessage {
-    pub(crate) position: Position,
-    /// An [`EventBlock`].
-    pub(crate) json: String,
+    pub(crate) text: String,
     pub(crate) memory: OwnedSemaphorePermit,
 }
 
@@ -66,6 +71,13 @@ impl EventCursor {
             Ok((selection, next))
         };
         let (selection, next) = Arc::clone(shared).heavy(open).await?;
+        // A stream that ends at an unreadable block says nothing, so the request that follows must fail.
+        if let Step::Confirm(height, _) = next
+            && height < shared.api.reader.head().height
+        {
+            let _turn = shared.turn_to_build().await;
+            shared.delta(height + 1).await?;
+        }
         Ok(Self {
             shared: Arc::clone(shared),
             selection: Arc::new(selection),
@@ -86,39 +98,54 @@ impl EventCursor {
     }
 
     /// Passes one block, and returns its message unless that can be left out. If it is cancelled, it has passed none.
-    pub(crate) async fn advance(&mut self) -> ApiResult<Option<EventMessage>> {
-        let (shared, height) = (&self.shared, self.awaited());
-        self.next.check(shared)?;
-        let header = header_at(&shared.api.reader, height)?;
-        let network = Some(shared.api.description.lineage.current());
-        let position = Position { height, block: header.id(), network };
-        let json = move |events| {
+    pub(crate) async fn advance(&mut self, framing: Framing) -> ApiResult<Option<EventMessage>> {
+        let (shared, height, step) = (Arc::clone(&self.shared), self.awaited(), self.next);
+        let _turn = shared.turn_to_build().await;
+        let header = move |shared: &ApiContext| {
+            step.check(shared)?;
+            Ok(header_at(&shared.api.reader, height)?)
+        };
+        let header = Arc::clone(&shared).heavy(header).await?;
+        let delta = match step {
+            Step::Confirm(..) => None,
+            Step::Send(_) => Some(shared.delta(height).await?),
+        };
+        let is_due = delta.is_none()
+            || height == shared.api.reader.head().height
+            || self.reported.elapsed() >= REPORT_EVERY;
+        let selection = Arc::clone(&self.selection);
+        let select = move |shared: &ApiContext| {
+            let events = delta.map(|block| selected(&block, &selection)).unwrap_or_default();
+            let network = Some(shared.api.description.lineage.current());
+            let position = Position { height, block: header.id(), network };
             let (block_num, time_ms) = (U64(height), U64(header.time_ms));
-            to_line(&EventBlock { block_id: position.block, block_num, events, position, time_ms })
+            let block = EventBlock { block_id: position.block, block_num, events, position, time_ms };
+            Ok((is_due || !block.events.is_empty()).then(|| (line_bytes(&block), block)))
         };
-        let (json, memory) = match self.next {
-            Step::Confirm(..) => {
-                let json = json(Vec::new());
-                let memory = shared.reserve_message(json.len()).await?;
-                (json, memory)
-            }
-            Step::Send(_) => {
-                let is_due =
-                    height == shared.api.reader.head().height || self.reported.elapsed() >= REPORT_EVERY;
-                let selection = Arc::clone(&self.selection);
-                let encode = move |block: &BlockDelta| {
-                    let events = selected(block, &selection);
-                    if is_due || !events.is_empty() { json(events) } else { String::new() }
-                };
-                shared.block_message(height, encode).await?
-            }
-        };
-        self.next = Step::Send(height + 1);
-        if json.is_empty() {
-            return Ok(None);
+        let mut message = None;
+        // JSON can be many times as large as the receipts, so its memory is reserved first.
+        if let Some((bytes, block)) = Arc::clone(&shared).heavy(select).await? {
+            let memory = shared.reserve_message(bytes).await?;
+            let text = Arc::clone(&shared).heavy(move |_| Ok(framing.around(&block, bytes))).await?;
+            (message, self.reported) = (Some(EventMessage { text, memory }), Instant::now());
         }
-        self.reported = Instant::now();
-        Ok(Some(EventMessage { position, json, memory }))
+        self.next = Step::Send(height + 1);
+        Ok(message)
+    }
+}
+
+impl Framing {
+    /// `bytes` is the length of the JSON.
+    fn around(self, block: &EventBlock, bytes: usize) -> String {
+        let (before, after) = match self {
+            Self::ServerSent => (format!("id: {}\nevent: events\ndata: ", block.position), "\n\n"),
+            Self::WebSocket => (String::new(), ""),
+        };
+        let mut text = before.into_bytes();
+        text.reserve_exact(bytes + after.len());
+        serde_json::to_writer(&mut text, block).expect("invariant: its length was counted this way");
+        text.extend_from_slice(after.as_bytes());
+        String::from_utf8(text).expect("invariant: JSON is UTF-8")
     }
 }
 

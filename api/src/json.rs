@@ -22,6 +22,24 @@ pub(crate) fn to_line(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("invariant: response types have string keys and always serialize")
 }
 
+/// The length of [`to_line`], without its memory.
+pub(crate) fn line_bytes(value: &impl Serialize) -> usize {
+    struct Counter(usize);
+    impl std::io::Write for Counter {
+        fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+            self.0 += bytes.len();
+            Ok(bytes.len())
+        }
+
+        fn flush(&mut self) -> std::io::Result<()> {
+            Ok(())
+        }
+    }
+    let mut counter = Counter(0);
+    serde_json::to_writer(&mut counter, value).expect("invariant: as for `to_line`");
+    counter.0
+}
+
 /// Fails only if the value's `Serialize` implementation fails, which never happens for this crate's response types.
 fn to_text(value: &impl Serialize) -> serde_json::Result<Vec<u8>> {
     let mut text = Vec::with_capacity(1024);

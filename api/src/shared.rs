@@ -179,13 +179,18 @@ impl ApiContext {
         self.deltas.at(height, Arc::clone(self).heavy(read)).await
     }
 
+    /// Limits how many subscribers hold the parts of a message for which no memory is reserved yet.
+    pub(crate) async fn turn_to_build(&self) -> impl Send + use<'_> {
+        self.building.acquire().await
+    }
+
     /// Builds a subscriber's message about a committed block, and waits until there is memory to keep it.
     pub(crate) async fn block_message<M: AsRef<[u8]> + Send + 'static>(
         self: &Arc<Self>,
         height: u64,
         encode: impl FnOnce(&BlockDelta) -> M + Send + 'static,
     ) -> ApiResult<(M, OwnedSemaphorePermit)> {
-        let _turn = self.building.acquire().await;
+        let _turn = self.turn_to_build().await;
         let delta = self.delta(height).await?;
         let message = Arc::clone(self).heavy(move |_| Ok(encode(&delta))).await?;
         let memory = self.reserve_message(message.as_ref().len()).await?;

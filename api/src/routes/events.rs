@@ -22,7 +22,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::call::Call;
 use crate::closing::Closing;
 use crate::committed::{ensure_block_kept, oldest_block};
-use crate::cursor::{EventCursor, EventMessage};
+use crate::cursor::{EventCursor, EventMessage, Framing};
 use crate::envelope;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::json::to_line;
@@ -173,9 +173,11 @@ impl Feed {
                     ));
                 }
                 Content::Events(cursor) => {
-                    if let Some(EventMessage { position, json, memory }) = cursor.advance().await.ok()? {
+                    if let Some(EventMessage { text, memory }) =
+                        cursor.advance(Framing::ServerSent).await.ok()?
+                    {
                         self.unsent = Some(memory);
-                        return Some(format!("id: {position}\nevent: events\ndata: {json}\n\n"));
+                        return Some(text);
                     }
                 }
             }

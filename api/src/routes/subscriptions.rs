@@ -21,7 +21,7 @@ use tokio::time::{Instant, interval_at, timeout};
 
 use crate::closing::Closing;
 use crate::committed::{ensure_block_kept, oldest_block};
-use crate::cursor::{EventCursor, EventMessage};
+use crate::cursor::{EventCursor, EventMessage, Framing};
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::json::to_line;
 use crate::shared::ApiContext;
@@ -175,9 +175,9 @@ impl Subscriber {
                 Some(Subscription::Deltas { prefixes, next: next + 1 })
             }
             Some(Subscription::Events(mut cursor)) => {
-                match cursor.advance().await {
-                    Ok(Some(EventMessage { json, memory: _memory, .. })) => {
-                        self.send(Message::text(json)).await?;
+                match cursor.advance(Framing::WebSocket).await {
+                    Ok(Some(EventMessage { text, memory: _memory })) => {
+                        self.send(Message::text(text)).await?;
                     }
                     Ok(None) => {}
                     Err(error) => return self.send_refusal(&error).await,

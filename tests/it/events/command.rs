@@ -40,6 +40,16 @@ fn the_command_selects_prints_and_resumes_over_tls_with_a_login() {
     let last: Value = serde_json::from_str(events("--from 0 -F json").lines().last().unwrap()).unwrap();
     assert_eq!(events(&format!("--from 0 --after {}", last["position"])), "");
 
+    events("--from 0 --append log");
+    let log = user.read("log");
+    events("--append log");
+    user.refused(
+        "dgt contract events notes other --once --append log",
+        "follows another contract, kind or filter",
+    );
+    assert_eq!(user.read("log"), log);
+    assert_eq!(events("--from 100000"), "");
+
     user.refused("dgt contract events notes --matching 'by=('", "cannot be used");
     assert_says(&user.run("dgt contract events notes --after 7").failed(2), "HEIGHT:BLOCK_ID");
     assert_says(&user.ok("dgt contract events nodes --once 2>&1"), "there is no contract \"nodes\"");

@@ -362,8 +362,9 @@ class Client:
     def commit(self, batch: Batch) -> Receipt:
         """Submits a batch, and returns what its last transaction did. Raises the errors of `submit`.
 
-        To survive a crash, store `batch.encode()` first, and afterwards commit `Batch.decode` of that. A batch that is
-        committed already gives the same receipt, and takes no second effect.
+        To survive a crash, store `batch.encode()` of a batch from `prepare` first, and afterwards commit `Batch.decode`
+        of that. A batch that is committed already gives the same receipt, and takes no second effect. Never do that
+        with a put of private values: `encode` leaves them out.
         """
         return self._commit(batch, receipt_of)
 

@@ -23,12 +23,17 @@ class Failover:
         self._networks: dict[Node, str] = {}
 
     def run(
-        self, attempt: Callable[[Node, Deadline], T], behind: Collection[int] = (), is_slow: bool = False, sent: int = 0
+        self,
+        attempt: Callable[[Node, Deadline], T],
+        behind: Collection[int] = (),
+        is_slow: bool = False,
+        sent: int = 0,
+        names_network: bool = False,
     ) -> T:
         """Repeats `attempt` while it raises `Passing`, or an error whose code says that its node is `behind`.
 
         An attempt gets a share of the time, so that a silent node leaves some for the others, unless it `is_slow`.
-        The time for `sent` bytes is added once.
+        The time for `sent` bytes is added once. A request that `names_network` leaves that check to the node.
         """
         deadline = Deadline(self.timeout)
         deadline.count_sent(sent)
@@ -47,7 +52,8 @@ class Failover:
             self._current = self.nodes.index(node)
             try:
                 limit = Deadline(min(deadline.left(), share))
-                self.network_of(node, limit)
+                if not names_network:
+                    self.network_of(node, limit)
                 return attempt(node, limit)
             except BadAnswer:
                 self.leave(node)

@@ -81,7 +81,7 @@ def selection_of(select: str | Selector | Iterable[str | Selector]) -> str:
 
 def subscribe(nodes: Failover, query: dict[str, str]) -> Generator[EventBlock, None, None]:
     """Each block replaces the position in `query`."""
-    last: EventBlock | None = None
+    is_confirmed = False
     refusing: set[Node] = set()
 
     def connect(node: Node, deadline: Deadline) -> tuple[Node, Iterable[tuple[bytes, bytes]]]:
@@ -108,7 +108,8 @@ def subscribe(nodes: Failover, query: dict[str, str]) -> Generator[EventBlock, N
 
     while True:
         with suppress(Passing), ExitStack() as stream:
-            node, received = nodes.run(connect)
+            # After a rollback the nodes have another network id, and must get to say what it means for the position.
+            node, received = nodes.run(connect, names_network=query.get("position", "").count(":") == 2)
             refusing.clear()
             stream.callback(nodes.leave, node)
             for kind, data in received:
@@ -118,12 +119,14 @@ def subscribe(nodes: Failover, query: dict[str, str]) -> Generator[EventBlock, N
                 if kind != b"events":
                     continue
                 block = _block(data)
-                if last and block.height <= last.height:
+                height, last_id, *_ = query.get("position", "-1:").split(":")
+                if block.height <= int(height):
                     # Each stream begins by confirming the position.
-                    if block.id == last.id and not block.events:
+                    if block.id != last_id or block.events:
+                        raise BadAnswer(f"{node.name} sent block {block.height} after block {height}")
+                    if is_confirmed:
                         continue
-                    raise BadAnswer(f"{node.name} sent block {block.height} after block {last.height}")
-                last, query["position"] = block, block.position
+                is_confirmed, query["position"] = True, block.position
                 yield block
         time.sleep(RECONNECT_SECONDS)
 

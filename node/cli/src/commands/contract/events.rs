@@ -42,7 +42,7 @@ pub(crate) struct FollowEvents {
     #[arg(long, value_name = "POSITION")]
     after: Option<Position>,
     /// Append the lines of `-F json` to this file. If it has any, continue after the last, whatever --from and --after
-    /// say.
+    /// say. A file keeps to one contract, with the same kinds and filters.
     #[arg(long, value_name = "FILE", conflicts_with = "format")]
     append: Option<PathBuf>,
     /// End at the block that is the newest now.
@@ -76,7 +76,9 @@ fn pair(text: &str) -> Result<(String, String), &'static str> {
 
 impl FollowEvents {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let (mut journal, stored) = self.append.as_deref().map(Journal::open).transpose()?.unzip();
+        let select = self.selectors();
+        let (mut journal, stored) =
+            self.append.as_deref().map(|path| Journal::open(path, &select)).transpose()?.unzip();
         let nodes = self.fallback.iter().fold(self.connection.builder()?, |nodes, url| nodes.fallback(url));
         let client = nodes.on_retry(warn_of_retry).build()?;
         // If no node answers now, the URL is probably wrong, so these requests do not wait.
@@ -86,14 +88,20 @@ impl FollowEvents {
         }
         let last = self.once.then(|| connection.ask(Client::head)).transpose()?.map(|it| it.block_num);
 
-        let events = client.retrying_for(Duration::from_secs(self.wait)).events(self.selectors());
+        let events = client.retrying_for(Duration::from_secs(self.wait)).events(select);
         let events = self.from.into_iter().fold(events, EventSubscription::starting_at);
         let mut written: Option<Instant> = None;
-        for block in events.after(stored.flatten().or(self.after)) {
+        let stored = stored.flatten();
+        if stored.or(self.after).is_none() && self.from.zip(last).is_some_and(|(from, last)| from > last.0) {
+            return Ok(());
+        }
+        for block in events.after(stored.or(self.after)) {
             let block = block?;
+            // The node confirms the file's last block without its events. A second line would seem to replace them.
+            let is_stored = stored.is_some_and(|it| it.height == block.position.height);
             let is_last = last.is_some_and(|last| block.block_num >= last);
-            if is_last || !block.events.is_empty() || written.is_none_or(|it| it.elapsed() >= POSITION_EVERY)
-            {
+            let is_due = is_last || written.is_none_or(|it| it.elapsed() >= POSITION_EVERY);
+            if !block.events.is_empty() || is_due && !is_stored {
                 match &mut journal {
                     Some(journal) => journal.append(&block)?,
                     None => print(out, self.format, &block)?,
