@@ -8,7 +8,7 @@ use bytes::Bytes;
 use contracts::Engine;
 use data_encoding::HEXLOWER;
 use ledger_types::contract::sabre::Execution;
-use ledger_types::contract::{self, ContractEngine, ContractModule, Invocation, LoadError, Run};
+use ledger_types::contract::{self, ContractEngine, ContractModule, Invocation, LoadError, Run, Tables};
 use ledger_types::family::{Context, FamilyDescription, FamilyRegistry, TransactionFamily};
 use ledger_types::{Hash, TransactionId};
 use parking_lot::{Mutex, RwLock};
@@ -118,12 +118,20 @@ struct Recorded {
 
 impl ContractModule for Recorded {
     fn run(&self, invocation: &Invocation<'_>, context: &mut dyn Context) -> Run {
-        let run = self.module.run(invocation, context);
+        self.run_with(invocation, &Tables::default(), context)
+    }
+
+    fn run_with(&self, invocation: &Invocation<'_>, tables: &Tables, context: &mut dyn Context) -> Run {
+        let run = self.module.run_with(invocation, tables, context);
         self.notes.lock().runs.insert(invocation.transaction.id, run.clone());
         run
     }
 
     fn schema(&self) -> Option<&str> {
         self.module.schema()
+    }
+
+    fn since(&self) -> ledger_types::Protocol {
+        self.module.since()
     }
 }

@@ -35,6 +35,13 @@ pub fn equip(user: User) -> User {
     user.with_variables_of(&cargo()).with_programs(tools::installed("wasm-toolchain/bin"))
 }
 
+/// Makes the project `name` in the user's folder, from the SDK's test of that name.
+pub fn project_of_sdk_test(user: &User, name: &str) {
+    let source = workspace::root().join(format!("txfamilies/contracts/sdk/tests/{name}.rs"));
+    user.ok(&format!("dgt contract new {name}"));
+    user.save(&format!("{name}/src/lib.rs"), std::fs::read(source).unwrap());
+}
+
 /// All contracts are built in one folder, so that their dependencies are compiled once.
 pub fn target_dir() -> PathBuf {
     workspace::target_dir().join("tools/contracts")

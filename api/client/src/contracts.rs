@@ -1,13 +1,18 @@
 //! Lists contracts, and simulates transactions.
 
 use dgt_api_types::{Data, DeployedContract, Simulation, SimulationRequest};
-use ledger_types::{Address, limits};
+use ledger_types::{Address, limits, nonce};
 use serde_json::json;
 use txfamilies::UnsignedTransaction;
 
 use crate::client::Client;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::request::Request;
+use crate::signing::new_nonce;
+use crate::time::believed_ms;
+
+/// How long a call is valid, if its contract demands a deadline.
+const CALL_VALID_MS: u64 = 15 * 60 * 1000;
 
 /// What a transaction declares of the addresses that its simulation used.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -41,7 +46,8 @@ impl Client {
         self.call::<Data<Simulation>>(&request).map(|answer| answer.data)
     }
 
-    /// Simulates a transaction to learn its inputs and outputs, and returns it ready to [`sign`](crate::sign).
+    /// Simulates a transaction to learn its inputs and outputs, and returns it ready to [`sign`](crate::sign). If
+    /// the contract demands a deadline, it gets a nonce that expires in 15 minutes, and so can be committed only once.
     pub fn prepare(&self, request: &SimulationRequest, declare: Declare) -> Result<Prepared> {
         let simulation = self.simulate(request)?;
         let declared = |addresses: &[Address], namespaces: &[String]| match declare == Declare::Addresses
@@ -50,7 +56,7 @@ impl Client {
             true => addresses.iter().map(Address::to_string).collect(),
             false => namespaces.to_vec(),
         };
-        let transaction = UnsignedTransaction {
+        let mut transaction = UnsignedTransaction {
             family_name: request.family.clone(),
             family_version: request.version.clone(),
             inputs: declared(&simulation.reads, &simulation.inputs),
@@ -58,6 +64,15 @@ impl Client {
             payload: request.payload.0.clone(),
             ..UnsignedTransaction::default()
         };
+        if simulation.needs_deadline {
+            let until_ms = believed_ms(simulation.time_ms.0) + CALL_VALID_MS;
+            let unsigned = |error: std::io::Error| Error::InvalidRequest {
+                url: self.url().to_owned(),
+                problem: error.to_string(),
+            };
+            transaction.nonce =
+                nonce::expiring(self.status()?.node.network_id, until_ms, new_nonce().map_err(unsigned)?);
+        }
         Ok(Prepared { simulation, transaction })
     }
 }

@@ -26,11 +26,20 @@ impl Client {
     pub fn now_ms_within(&self, limit: Duration) -> Result<u64> {
         let request = self.waiting(Request::get("/dag")).query("limit", 1);
         let [head] = self.call::<Data<[Vertex; 1]>>(&request)?.data;
-        let clock_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64;
+        let clock_ms = clock_ms();
         let now_ms = chain_time_ms(clock_ms, head.time_ms.0);
         match Duration::from_millis(now_ms - clock_ms) {
             ahead if ahead > limit => Err(Error::TimeAhead { url: self.url().to_owned(), ahead }),
             _ => Ok(now_ms),
         }
     }
+}
+
+/// A node's time, but no further ahead of the clock than [`Client::now_ms`] accepts.
+pub(crate) fn believed_ms(told_ms: u64) -> u64 {
+    told_ms.min(clock_ms() + BELIEVED_AHEAD.as_millis() as u64)
+}
+
+fn clock_ms() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64
 }

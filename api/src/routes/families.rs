@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use dgt_api_types::{ContractDefinition, DeployedContract, Family, ModuleSummary};
-use ledger_types::contract::{self, Contract};
+use ledger_types::contract::{self, ContractSetting};
 use ledger_types::family::FamilyDescription;
 use ledger_types::{Protocol, setting};
 
@@ -24,7 +24,7 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
     let mut modules = Arc::clone(&shared.modules).lock_owned().await;
     shared
         .heavy(move |shared| {
-            modules.keep_only(contracts.values());
+            modules.keep_only(contracts.values().map(|it| &it.contract));
             for (name, contract) in contracts {
                 let module = modules.summary(&contract.code, &shared.api.reader, &*shared.api.families)?;
                 families.push(of_contract(name, &contract, module));
@@ -55,7 +55,7 @@ fn built_in(shared: &ApiContext) -> ApiResult<Vec<Family>> {
     Ok(shared.api.description.families.iter().filter_map(shape).collect())
 }
 
-fn of_contract(name: String, contract: &Contract, module: ModuleSummary) -> Family {
+fn of_contract(name: String, contract: &ContractSetting, module: ModuleSummary) -> Family {
     let definition = ContractDefinition::from(contract);
     Family {
         commands: module.commands(),

@@ -89,7 +89,8 @@ fn parse(body: &[u8]) -> Result<Draft, String> {
 }
 
 fn shape(simulation: Simulation) -> dgt_api_types::Simulation {
-    let Simulation { head, time_ms, verdict, fuel, reads, writes, inputs, outputs } = simulation;
+    let Simulation { head, time_ms, verdict, fuel, needs_deadline, reads, writes, inputs, outputs } =
+        simulation;
     let texts = |prefixes: Vec<AddressPrefix>| prefixes.iter().map(ToString::to_string).collect();
     let ((data, events, state_changes), rejection) = match verdict.map(shapes::receipt) {
         Ok(receipt) => ((receipt.data, receipt.events, receipt.state_changes), None),
@@ -103,6 +104,7 @@ fn shape(simulation: Simulation) -> dgt_api_types::Simulation {
         fuel,
         head: head.id,
         inputs: texts(inputs),
+        needs_deadline,
         outputs: texts(outputs),
         reads: Vec::from_iter(reads),
         rejection,

@@ -17,6 +17,9 @@ pub struct Container {
     #[schemars(with = "Hex<70>")]
     pub address: Address,
     pub columns: Vec<Column>,
+    /// The contract whose table it is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub contract: Option<String>,
     /// The transaction that created the container.
     #[schemars(with = "Hex<128>")]
     pub id: TransactionId,

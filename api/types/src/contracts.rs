@@ -1,8 +1,8 @@
 //! Contracts, as `/tx_families` lists them.
 
-use ledger_types::Hash;
-use ledger_types::contract::Contract;
+use ledger_types::contract::{Contract, ContractSetting};
 use ledger_types::external::DefinitionError;
+use ledger_types::{Hash, TransactionId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -24,16 +24,26 @@ pub struct DeployedContract {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(inline)]
 pub struct ContractDefinition {
+    /// The ids of the containers that it may take over as tables.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(with = "Vec<Hex<128>>")]
+    pub adopt: Vec<TransactionId>,
     /// The families that it may call.
     pub calls: Vec<String>,
     /// The SHA-256 of each part of the module.
     #[schemars(with = "Vec<Hex<64>>")]
     pub code: Vec<Hash>,
+    /// Whether each call must name the network and a deadline in its nonce.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deadline: bool,
     /// The allowance of each transaction.
     pub fuel: u64,
     pub paused: bool,
     /// Whether the family `sabre` reaches it.
     pub sabre: bool,
+    /// The names of its tables.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tables: Vec<String>,
     pub versions: Vec<String>,
     /// The address prefixes under which it may change the state.
     pub writes: Vec<String>,
@@ -57,7 +67,16 @@ pub struct ModuleSummary {
 
 impl From<&Contract> for ContractDefinition {
     fn from(contract: &Contract) -> Self {
+        Self::from(&ContractSetting::from(contract.clone()))
+    }
+}
+
+impl From<&ContractSetting> for ContractDefinition {
+    fn from(contract: &ContractSetting) -> Self {
         Self {
+            adopt: contract.tables.adopt.clone(),
+            deadline: contract.deadline,
+            tables: contract.tables.names.clone(),
             calls: contract.calls.iter().map(|callee| callee.name().to_owned()).collect(),
             code: contract.code.clone(),
             fuel: contract.fuel,
@@ -71,6 +90,11 @@ impl From<&Contract> for ContractDefinition {
 
 impl ContractDefinition {
     /// The definition in the form that a proposal needs.
+    pub fn to_setting(&self) -> Result<ContractSetting, DefinitionError> {
+        ContractSetting::parse(&json!(self).to_string())
+    }
+
+    /// The same under protocol 3. Fails rather than lose a field of a later one.
     pub fn to_contract(&self) -> Result<Contract, DefinitionError> {
         Contract::parse(&json!(self).to_string())
     }

@@ -46,6 +46,9 @@ pub struct Simulation {
     pub head: BlockId,
     /// The prefixes to declare as inputs: the namespaces read, and the outputs.
     pub inputs: Vec<String>,
+    /// Whether the contract takes only calls whose nonce names the network and a deadline.
+    #[serde(default)]
+    pub needs_deadline: bool,
     /// The prefixes to declare as outputs: the namespaces written and a contract's own, as far as the network permits.
     pub outputs: Vec<String>,
     /// The addresses that it read, also if it is rejected.

@@ -37,6 +37,7 @@ pub(super) struct Trace {
     /// Where the contract may write, if one ran.
     pub(super) own: Vec<AddressPrefix>,
     pub(super) fuel: u64,
+    pub(super) needs_deadline: bool,
     pub(super) receipt: Option<Receipt>,
     /// The engine's own words about a rejection.
     pub(super) detail: Option<String>,
@@ -120,12 +121,13 @@ impl<'a> TransactionContext<'a> {
         let Target { version, payload, .. } = target;
         let families = self.scope.registry;
         let invocation = Invocation { name, contract, transaction, version, payload, families };
-        let run = catch_unwind(AssertUnwindSafe(|| module.run(&invocation, self)));
+        let run = catch_unwind(AssertUnwindSafe(|| module.run_with(&invocation, &contract.tables, self)));
         let fuel = run.as_ref().map_or(contract.fuel, |run| run.fuel);
         self.batch.meter.count_fuel(fuel);
         if let Some(trace) = &mut self.batch.trace {
             trace.fuel = fuel;
             trace.own.clone_from(&contract.writes);
+            trace.needs_deadline = contract.deadline;
         }
         run.map(|run| run.outcome)
     }

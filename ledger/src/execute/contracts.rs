@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use ledger_types::contract::{Contract, ContractModule, LoadError, code_address};
+use ledger_types::contract::{ContractModule, ContractSetting, LoadError, code_address};
 use ledger_types::family::FamilyRegistry;
 use parking_lot::Mutex;
 
@@ -18,7 +18,7 @@ pub(super) type Code = Result<Arc<dyn ContractModule>, String>;
 /// each module at most once: loading costs no fuel.
 pub(super) struct Deployed {
     pub(super) name: String,
-    pub(super) contract: Contract,
+    pub(super) contract: ContractSetting,
     code: Mutex<Option<Code>>,
 }
 
@@ -30,7 +30,7 @@ pub(super) struct Target {
 }
 
 impl Deployed {
-    pub(super) fn new(name: &str, contract: Contract) -> Self {
+    pub(super) fn new(name: &str, contract: ContractSetting) -> Self {
         Self { name: name.to_owned(), contract, code: Mutex::new(None) }
     }
 

@@ -6,7 +6,7 @@ use ledger_types::block::RejectionReason;
 use ledger_types::contract::{ContractModule, sabre};
 use ledger_types::external::ExternalFamily;
 use ledger_types::family::TransactionFamily;
-use ledger_types::{Protocol, Transaction};
+use ledger_types::{Protocol, Transaction, nonce};
 
 use super::batch::{Invalid, Stop};
 use super::context::Family;
@@ -47,7 +47,11 @@ impl<'a> BlockScope<'a> {
         match self.rules.defined(past, name)? {
             Some(Defined::Contract(deployed)) => {
                 let payload = transaction.payload.clone();
-                self.route_contract(past, Target { deployed, version: version.to_owned(), payload })
+                self.route_contract(
+                    past,
+                    transaction,
+                    Target { deployed, version: version.to_owned(), payload },
+                )
             }
             Some(Defined::External(family)) if !family.has_version(version) => Err(unknown(name, version)),
             Some(Defined::External(family)) if family.paused => {
@@ -68,13 +72,18 @@ impl<'a> BlockScope<'a> {
                 .map_err(|error| Invalid::new(RejectionReason::Family, error.to_string()))?;
         match self.rules.defined(past, &name)? {
             Some(Defined::Contract(deployed)) if deployed.contract.sabre => {
-                self.route_contract(past, Target { deployed, version, payload })
+                self.route_contract(past, transaction, Target { deployed, version, payload })
             }
             _ => Err(unknown(&name, &version)),
         }
     }
 
-    fn route_contract(&self, past: &Past<'_>, target: Target) -> Result<Route<'a>, Stop> {
+    fn route_contract(
+        &self,
+        past: &Past<'_>,
+        transaction: &Transaction,
+        target: Target,
+    ) -> Result<Route<'a>, Stop> {
         let name = &target.deployed.name;
         if !target.deployed.contract.has_version(&target.version) {
             return Err(unknown(name, &target.version));
@@ -83,7 +92,19 @@ impl<'a> BlockScope<'a> {
             let message = format!("Contract {name} is paused");
             return Err(Invalid::new(RejectionReason::FamilyNotPermitted, message).into());
         }
-        match target.deployed.code(past, self.registry)? {
+        // A nonce that has a deadline also names a network, and `foreign` has checked both.
+        if target.deployed.contract.deadline && nonce::expiry_ms(&transaction.header.nonce).is_none() {
+            let message = format!(
+                "Contract {name} takes only calls that expire: begin the nonce with {}",
+                nonce::naming(self.network_id, "until=MILLISECONDS:")
+            );
+            return Err(Invalid::new(RejectionReason::Family, message).into());
+        }
+        let is_known = |module: Arc<dyn ContractModule>| match module.since() {
+            since if since <= self.rules.protocol => Ok(module),
+            since => Err(format!("it needs protocol {since}")),
+        };
+        match target.deployed.code(past, self.registry)?.and_then(is_known) {
             Ok(module) => Ok(Route::Contract(target, module)),
             Err(reason) => {
                 let message = format!("Contract {name} has no valid code");

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::num::NonZeroU64;
 use std::sync::Arc;
 
-use ledger_types::contract::Contract;
+use ledger_types::contract::ContractSetting;
 use ledger_types::external::{self, ExternalFamily};
 use ledger_types::setting::PermittedFamily;
 use ledger_types::{Address, Batch, Protocol, identity, limits, setting};
@@ -73,7 +73,7 @@ impl Rules {
             return Ok(family.clone());
         }
         let state = |address: &Address| past.state(address);
-        let family = match Contract::find(name, state)? {
+        let family = match ContractSetting::find(name, state)? {
             Some(contract) => Some(Defined::Contract(Arc::new(Deployed::new(name, contract)))),
             None => ExternalFamily::find(name, state)?.map(|family| Defined::External(Arc::new(family))),
         };

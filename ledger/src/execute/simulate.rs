@@ -42,6 +42,8 @@ pub struct Simulation {
     pub time_ms: u64,
     pub verdict: Result<Receipt, Invalid>,
     pub fuel: u64,
+    /// Whether the contract demands a nonce that expires.
+    pub needs_deadline: bool,
     pub reads: BTreeSet<Address>,
     pub writes: BTreeSet<Address>,
     /// What to declare, so that the transaction may use other addresses if the state changes before its block.
@@ -100,7 +102,7 @@ impl Simulator<'_> {
             Interruption::Fault(error) => SimulationError::Store(error),
             Interruption::Failed(_) => SimulationError::External,
         })?;
-        let Trace { reads, writes, own, fuel, receipt, detail } = trace.unwrap_or_default();
+        let Trace { reads, writes, own, fuel, needs_deadline, receipt, detail } = trace.unwrap_or_default();
 
         let permits = |outputs: &[AddressPrefix]| {
             rules.permits(family, version, &Vec::from_iter(outputs.iter().map(ToString::to_string)))
@@ -115,7 +117,7 @@ impl Simulator<'_> {
         let outputs = outputs(&writes, &own, permits);
         let read = reads.iter().map(|address| address.prefix(NAMESPACE_BYTES));
         let inputs = declarable(read.chain(outputs.iter().copied()));
-        Ok(Simulation { head, time_ms, verdict, fuel, reads, writes, inputs, outputs })
+        Ok(Simulation { head, time_ms, verdict, fuel, needs_deadline, reads, writes, inputs, outputs })
     }
 
     fn batch(&self, head: Head, Draft { family, version, payload, signer }: &Draft) -> Batch {
@@ -126,7 +128,7 @@ impl Simulator<'_> {
             family_name: family.clone(),
             family_version: version.clone(),
             batcher_public_key: signer.to_string(),
-            nonce: nonce::naming(self.network_id, "simulation"),
+            nonce: nonce::expiring(self.network_id, u64::MAX, "simulation"),
             ..TransactionHeader::default()
         };
         let transactions = vec![Transaction::unsigned(TransactionId(id), *signer, header, payload.clone())];

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use ledger_types::contract::{Contract, sabre};
+use ledger_types::contract::{ContractSetting, sabre};
 use ledger_types::external::ExternalFamily;
 use ledger_types::{Batch, BatchId};
 
@@ -49,7 +49,7 @@ impl QueuedFamilies {
     }
 }
 
-fn running_contracts(contracts: BTreeMap<String, Contract>) -> BTreeMap<String, Vec<String>> {
+fn running_contracts(contracts: BTreeMap<String, ContractSetting>) -> BTreeMap<String, Vec<String>> {
     let mut running = BTreeMap::new();
     for (name, contract) in contracts {
         if contract.sabre {
@@ -58,7 +58,7 @@ fn running_contracts(contracts: BTreeMap<String, Contract>) -> BTreeMap<String, 
                 *of_sabre = sabre::VERSIONS.map(str::to_owned).to_vec();
             }
         }
-        running.insert(name, if contract.paused { Vec::new() } else { contract.versions });
+        running.insert(name, if contract.paused { Vec::new() } else { contract.contract.versions });
     }
     running
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ledger_types::contract::{self, Contract};
+use ledger_types::contract::{self, ContractSetting};
 use ledger_types::external::{self, ExternalFamily};
 use ledger_types::{Address, AddressPrefix, Protocol, setting};
 
@@ -10,12 +10,14 @@ use super::{ReadError, Reader, StateQuery};
 
 impl Reader {
     /// All contracts by name, including the paused ones. Reads only their settings and the protocol.
-    pub fn contracts(&self) -> Result<BTreeMap<String, Contract>, ReadError> {
-        self.under_protocol_3(|height| self.definitions(contract::definitions(), height, Contract::read))
+    pub fn contracts(&self) -> Result<BTreeMap<String, ContractSetting>, ReadError> {
+        self.under_protocol_3(|height| {
+            self.definitions(contract::definitions(), height, ContractSetting::read)
+        })
     }
 
-    pub fn contract(&self, name: &str) -> Result<Option<Contract>, ReadError> {
-        self.under_protocol_3(|height| Contract::find(name, |address| self.state(address, height)))
+    pub fn contract(&self, name: &str) -> Result<Option<ContractSetting>, ReadError> {
+        self.under_protocol_3(|height| ContractSetting::find(name, |address| self.state(address, height)))
     }
 
     /// Like [`Self::contracts`], for the external families that no contract of the same name hides.
@@ -23,7 +25,7 @@ impl Reader {
         self.under_protocol_3(|height| {
             let mut families = self.definitions(external::definitions(), height, ExternalFamily::read)?;
             if !families.is_empty() {
-                let contracts = self.definitions(contract::definitions(), height, Contract::read)?;
+                let contracts = self.definitions(contract::definitions(), height, ContractSetting::read)?;
                 families.retain(|name, _| !contracts.contains_key(name));
             }
             Ok(families)
@@ -33,7 +35,11 @@ impl Reader {
     pub fn external_family(&self, name: &str) -> Result<Option<ExternalFamily>, ReadError> {
         self.under_protocol_3(|height| {
             let state = |address: &Address| self.state(address, height);
-            if Contract::find(name, state)?.is_some() { Ok(None) } else { ExternalFamily::find(name, state) }
+            if ContractSetting::find(name, state)?.is_some() {
+                Ok(None)
+            } else {
+                ExternalFamily::find(name, state)
+            }
         })
     }
 

@@ -48,6 +48,10 @@ pub enum DefinitionError {
     Calls,
     #[error("fuel must be a whole number from 1 to {}", contract::MAX_FUEL)]
     Fuel,
+    #[error("tables must list up to {} names of containers", contract::TABLES)]
+    Tables,
+    #[error("adopt must list up to {LIST_ITEMS} ids of containers, each of 128 lower-case hex characters")]
+    Adopt,
 }
 
 /// A field of a definition, or null if no field has such a value. It is not read as a `Value`, because some features of
@@ -103,9 +107,9 @@ impl<Own: DeserializeOwned> Fields<Own> {
     }
 }
 
-/// Defines how a kind of definition is stored under the module's `KEY_PREFIX`. The type has `parse`, `versions` and
-/// `writes`. This is no trait, so that callers need no import.
-macro_rules! defined_by_setting {
+/// Reads a kind of definition from the state. The type has `parse`, and `key` and `name_in` are in scope. This is no
+/// trait, so that callers need no import.
+macro_rules! read_from_setting {
     ($kind:ident) => {
         impl $kind {
             /// The definition that is in force under protocol 3, with the family's name. `state_value` is the value at
@@ -130,7 +134,18 @@ macro_rules! defined_by_setting {
                 let found = state(&setting::address(&key(name)))?.and_then(|value| Self::read(&value));
                 Ok(found.and_then(|(defined, family)| (defined == name).then_some(family)))
             }
+        }
+    };
+}
+pub(crate) use read_from_setting;
 
+/// Defines how a kind of definition is stored under the module's `KEY_PREFIX`. The type has `parse`, `versions` and
+/// `writes`.
+macro_rules! defined_by_setting {
+    ($kind:ident) => {
+        $crate::definition::read_from_setting!($kind);
+
+        impl $kind {
             pub fn has_version(&self, version: &str) -> bool {
                 self.versions.iter().any(|listed| listed == version)
             }

@@ -2,7 +2,7 @@
 //! refuse it. Instead, the contract must be deployed or proposed.
 
 use anyhow::{Result, bail};
-use ledger_types::contract::{self, Contract};
+use ledger_types::contract::{self, ContractSetting};
 use ledger_types::{Protocol, PublicKey};
 
 use super::client::Connection;
@@ -48,10 +48,12 @@ pub(super) fn named_by(node: &Connection, text: &str) -> Result<Option<String>> 
 /// Reads the proposals first, so that one that is accepted meanwhile is not missed.
 fn known_names(node: &Connection) -> Result<Vec<String>> {
     let proposals = open::read(node)?;
-    let proposed = proposals.iter().filter(|proposal| Contract::parse(proposal.value()).is_ok());
+    let proposed = proposals.iter().filter(|proposal| ContractSetting::parse(proposal.value()).is_ok());
     let mut names = Vec::from_iter(proposed.filter_map(|it| contract::name_in(it.key())).map(str::to_owned));
     read_values(node, &contract::definitions().to_string(), &Window::default(), |values| {
-        names.extend(values.iter().filter_map(|value| Contract::read(&value.data.0)).map(|(name, _)| name));
+        names.extend(
+            values.iter().filter_map(|value| ContractSetting::read(&value.data.0)).map(|(name, _)| name),
+        );
         Ok(())
     })?;
     Ok(names)

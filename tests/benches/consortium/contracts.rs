@@ -1,7 +1,6 @@
-//! Measures the peak throughput of the contract that `dgt contract new` writes, and of intkey on the same network.
+//! Measures the peak throughput of two contracts, and of intkey on the same network.
 
 use ledger_types::signature::Curve;
-use tests::binary::run;
 use tests::lab::Links;
 use tests::measure::{Output, Shape, Stand, number_from_env};
 use tests::testnet::Testnet;
@@ -18,15 +17,17 @@ pub(super) fn measure(full: &Full, shape: Shape, output: &mut Output) {
         for &batch_size in &full.batch_sizes {
             let kind = Kind { shape, curve, batch_size };
             let ceiling = full.ceiling(kind, output);
-            let [intkey, token] = ["intkey", "token"].map(|family| {
+            let [intkey, token, assets] = ["intkey", "token", "assets"].map(|family| {
                 let words = format!("--family {family} {}", kind.window(1));
                 kind.show_as("contracts", &words, &mut stand, output, runs(), ceiling)
                     .median("committed_per_second")
             });
             println!(
-                "  {shape} {}, batches of {batch_size}: intkey {intkey:.0} /s, JSON transfer {token:.0} /s, ratio {:.2}\n",
+                "  {shape} {}, batches of {batch_size}: intkey {intkey:.0} /s, JSON transfer {token:.0} /s, ratio {:.2}; \
+                 update of a row {assets:.0} /s, ratio {:.2}\n",
                 Curve::from(curve),
-                token / intkey
+                token / intkey,
+                assets / intkey
             );
         }
     }
@@ -35,16 +36,15 @@ pub(super) fn measure(full: &Full, shape: Shape, output: &mut Output) {
 fn prepare(shape: Shape, links: Option<Links>) -> Stand {
     let mut stand = Stand::start(Testnet::create(shape.clusters, shape.nodes), links);
     let network = &*stand.network();
-    let folder = tempfile::tempdir().expect("creating a folder for the project");
-    let dgt = |words: &[&str]| {
-        let mut command = network.home(0).command();
-        command.envs(wasm::environment()).current_dir(&folder).args(words);
-        command
-    };
-    run(&mut dgt(&["contract", "new", "token"])).ok();
-    let admin = network.path().join("keys/admin.priv");
-    run(dgt(&["contract", "deploy", "token", "--url", network.client(0).url(), "--key"]).arg(admin)).ok();
+    let user = wasm::equip(network.user_of(0));
+    user.ok("dgt contract new token");
+    wasm::project_of_sdk_test(&user, "assets");
+    // The load is signed in advance, for any network.
+    user.ok(
+        "for it in token assets; do dgt contract deploy $it --deadline=false --key net/keys/admin.priv; done",
+    );
     stand.fill(number_from_env("DGT_BENCH_ACCOUNTS", ACCOUNTS));
+    stand.fill_family("assets");
     stand.lay_aside();
     stand
 }

@@ -8,6 +8,7 @@ mod leader;
 mod sawtooth;
 mod simulation;
 mod spare_parts;
+mod tables;
 mod turns;
 mod tutorial;
 mod wrappers;

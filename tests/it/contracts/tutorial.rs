@@ -20,7 +20,7 @@ fn patch(project: &Path, diff: &str) {
 }
 
 #[test]
-fn the_readme_shows_the_six_commands_of_the_tutorial() {
+fn the_readme_shows_the_seven_commands_of_the_tutorial() {
     let (readme, tutorial) = (Page::read("README.md"), Page::read("docs/start/first-contract.md"));
     let (_, shown) = readme.blocks().find(|(_, text)| text.contains("dgt contract new")).unwrap();
     let shown = Vec::from_iter(shown.lines().map(|line| line.split('#').next().unwrap().trim()));
@@ -29,7 +29,7 @@ fn the_readme_shows_the_six_commands_of_the_tutorial() {
             .filter_map(move |line| if language == "console" { line.strip_prefix("$ ") } else { Some(line) })
     });
     assert_eq!(shown, Vec::from_iter(first));
-    assert_eq!(shown.len(), 6);
+    assert_eq!(shown.len(), 7);
 }
 
 #[test]

@@ -115,7 +115,15 @@ const UNTIL_PROTOCOL_2: [&str; 2] = ["open proposals may be at most ", "writes m
 
 /// Rejection messages that no released protocol can produce. An entry is a part of a string literal, or the path of a
 /// source file or folder, such as `txfamilies/src/weather`, whose code runs only under the later versions.
-const AFTER_PROTOCOL_3: &[&str] = &[];
+const AFTER_PROTOCOL_3: &[&str] = &[
+    "txfamilies/src/container/declaration.rs",
+    "txfamilies/src/container/open_table.rs",
+    " is a table of contract ",
+    " takes only calls that expire",
+    "it needs protocol ",
+    "tables must list up to ",
+    "adopt must list up to ",
+];
 
 /// Commits each step in its own block and returns the rejections as lines of the golden file.
 fn refusals_of(chain: &mut Chain, steps: &[Step]) -> Vec<String> {

@@ -69,9 +69,10 @@ impl TransactionFamily for AsFamily<'_> {
             paused: false,
         };
         let (name, version, payload) = ("fuzz", "1", &transaction.payload);
+        let tables = &ledger_types::contract::Tables { names: vec!["t".to_owned()], adopt: Vec::new() };
         let invocation =
             Invocation { name, contract: &contract, transaction, version, payload, families: &Registry };
-        self.run.get_or_init(|| self.module.run(&invocation, context));
+        self.run.get_or_init(|| self.module.run_with(&invocation, tables, context));
         Ok(())
     }
 }

@@ -120,6 +120,8 @@ pub enum FamilyName {
     Tally,
     /// Transfers in JSON, whose rules are the contract that `dgt contract new token` writes
     Token,
+    /// Updates of one row each, whose rules are the contract txfamilies/contracts/sdk/tests/assets.rs
+    Assets,
 }
 
 #[cfg(test)]

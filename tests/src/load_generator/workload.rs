@@ -3,13 +3,13 @@
 use std::ops::Range;
 
 use bytes::Bytes;
-use ledger_types::contract::default_prefix;
 use ledger_types::hash::sha256;
 use ledger_types::limits::TRANSACTIONS_PER_BATCH;
 use ledger_types::proto::client as proto;
-use ledger_types::{Address, BatchId, PrivateKey, TransactionId};
+use ledger_types::{BatchId, PrivateKey, TransactionId};
 use prost::Message as _;
 use serde_json::json;
+use txfamilies::container::{Identifier, Value, row_address_beside};
 use txfamilies::{UnsignedTransaction, batch_of, bgt, intkey};
 
 use super::options::{FamilyName, Options};
@@ -19,9 +19,8 @@ use crate::random::Random;
 
 /// Batches that create accounts are as large as allowed, so that setup is fast.
 const ACCOUNTS_PER_BATCH: u32 = TRANSACTIONS_PER_BATCH as u32;
-/// A transfer costs so much fuel that a full batch would be rejected.
-const TOKEN_ACCOUNTS_PER_BATCH: u32 = 100;
-const TOKEN: &str = "token";
+/// A call costs so much fuel that a full batch would be rejected.
+const CALLS_PER_BATCH: u32 = 100;
 /// The initial balance of an account.
 const FIRST_VALUE: u32 = 1_000_000;
 
@@ -71,8 +70,11 @@ impl Workload {
 
     /// Signs the batches that create the given accounts.
     pub(super) fn sign_accounts(&self, accounts: Range<u32>) -> Vec<Prepared> {
-        let size =
-            if self.family == FamilyName::Token { TOKEN_ACCOUNTS_PER_BATCH } else { ACCOUNTS_PER_BATCH };
+        let size = if matches!(self.family, FamilyName::Token | FamilyName::Assets) {
+            CALLS_PER_BATCH
+        } else {
+            ACCOUNTS_PER_BATCH
+        };
         let count = (accounts.end - accounts.start).div_ceil(size);
         in_parallel(count.into(), |batch| {
             let batches = u32::try_from(batch).expect("invariant: the batch index fits in u32");
@@ -116,6 +118,7 @@ impl Workload {
             FamilyName::Bgt => bgt::Payload { verb: bgt::Verb::Set, name, value }.transaction(),
             FamilyName::Tally => tally(&name),
             FamilyName::Token => self.transfer(account),
+            FamilyName::Assets => call("assets", "assets", &[&name], &json!({"create": {"id": name}})),
         }
     }
 
@@ -128,22 +131,24 @@ impl Workload {
             // Their payloads are no CBOR maps, and cannot be padded.
             FamilyName::Tally => return tally(&name),
             FamilyName::Token => return self.transfer(account),
+            FamilyName::Assets => {
+                return call(
+                    "assets",
+                    "assets",
+                    &[&name],
+                    &json!({"update": {"ids": [name], "value": "10.25"}}),
+                );
+            }
         };
         change.payload = padded(change.payload, self.payload_bytes);
         change
     }
 
-    /// The account's owner pays it one token. Only the two balances are declared.
+    /// The account's owner pays it one token.
     fn transfer(&self, account: u32) -> UnsignedTransaction {
         let from = &self.owners[account as usize % self.owners.len()];
         let to = sha256(&[self.name(account).as_bytes()]).to_string();
-        let balance = |key: &str| -> Address {
-            // The balances are the contract's table 0.
-            let address = format!("{}00{}", default_prefix(TOKEN), sha256(&[key.as_bytes()]));
-            address[..2 * Address::LEN].parse().expect("invariant: these are 70 hex characters")
-        };
-        let payload = json!({"transfer": {"to": to, "amount": 1}}).to_string();
-        UnsignedTransaction::new(TOKEN, "1.0", &[balance(from), balance(&to)], payload.into())
+        call("token", "token_wallets", &[from, &to], &json!({"transfer": {"to": to, "amount": 1}}))
     }
 
     /// Signs each transaction with the key of its account's owner. The batch's own signing key is chosen round-robin.
@@ -165,6 +170,19 @@ impl Prepared {
         let list = proto::BatchList { batches: vec![batch], ..proto::BatchList::default() };
         Self { id, transactions, body: list.encode_to_vec().into() }
     }
+}
+
+/// A call that declares only the rows with these keys, and reads the table's definition.
+fn call(contract: &str, table: &str, keys: &[&str], payload: &serde_json::Value) -> UnsignedTransaction {
+    let table: Identifier = table.parse().expect("invariant: the name is valid");
+    let mut first = table.address();
+    // The byte after the container's prefix is 1 for the rows of the first container of a name.
+    first.0[table.prefix().to_string().len() / 2] = 1;
+    let rows =
+        Vec::from_iter(keys.iter().map(|key| row_address_beside(first, &[Value::Text((*key).to_owned())])));
+    let mut call = UnsignedTransaction::new(contract, "1.0", &rows, payload.to_string().into());
+    call.inputs.push(table.address().to_string());
+    call
 }
 
 /// Pads a payload, which is a CBOR map, to exactly `bytes` bytes by adding an entry. Returns the map unchanged if even

@@ -121,6 +121,13 @@ impl Stand {
         println!("  {accounts} accounts, created in {seconds:.1} s, {rate:.0} /s");
     }
 
+    /// Gives the accounts that exist a value in another family, too.
+    pub fn fill_family(&self, family: &str) {
+        let options = self.options(&format!("--accounts {} --family {family}", self.accounts));
+        let made = runtime().block_on(make_accounts(&options, ACCOUNTS, 0..self.accounts));
+        made.unwrap_or_else(|error| panic!("creating accounts of {family}: {error:#}"));
+    }
+
     /// Stops the network and saves a copy of it, which [`Self::begin`] restores.
     pub fn lay_aside(&mut self) {
         self.network.stop_all();

@@ -3,7 +3,8 @@
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
-use ledger_types::contract::{ContractError, ContractModule, Invocation, LoadError, Run};
+use ledger_types::Protocol;
+use ledger_types::contract::{ContractError, ContractModule, Invocation, LoadError, Run, Tables};
 use ledger_types::family::Context;
 use wasmi::errors::{ErrorKind, InstantiationError, LimiterError, MemoryError};
 use wasmi::{
@@ -25,6 +26,7 @@ pub struct CompiledModule {
     imports: Vec<&'static HostFunction>,
     instance_price: u64,
     schema: Option<String>,
+    since: Protocol,
 }
 
 /// The data of one transaction's store.
@@ -56,7 +58,8 @@ impl CompiledModule {
         config.set_max_recursion_depth(ENGINE_FRAMES).set_max_stack_height(ENGINE_STACK_BYTES);
         let module = wasmi::Module::new(&wasmi::Engine::new(&config), binary)
             .map_err(|error| LoadError::Fault(format!("the engine refuses a valid module: {error}")))?;
-        Ok(Self { module, abi, imports, instance_price, schema })
+        let since = imports.iter().map(|function| function.since()).max().unwrap_or(Protocol::V3);
+        Ok(Self { module, abi, imports, instance_price, schema, since })
     }
 
     pub fn abi(&self) -> Abi {
@@ -100,7 +103,11 @@ impl CompiledModule {
 
 impl ContractModule for CompiledModule {
     fn run(&self, invocation: &Invocation<'_>, context: &mut dyn Context) -> Run {
-        let host = Host::new(*invocation, context);
+        self.run_with(invocation, &Tables::default(), context)
+    }
+
+    fn run_with(&self, invocation: &Invocation<'_>, tables: &Tables, context: &mut dyn Context) -> Run {
+        let host = Host::new(*invocation, tables, context);
         let state = State { host, exports: None, error: None, panic: None, limiter: StrictAllocation };
         let mut store = Store::new(self.module.engine(), state);
         store.limiter(|state| &mut state.limiter);
@@ -114,6 +121,10 @@ impl ContractModule for CompiledModule {
 
     fn schema(&self) -> Option<&str> {
         self.schema.as_deref()
+    }
+
+    fn since(&self) -> Protocol {
+        self.since
     }
 }
 

@@ -2,7 +2,7 @@
 //! runs it on `wasmi`, and `host` has the functions that it imports.
 //!
 //! Outcome and fuel depend only on the WebAssembly specification and on docs/reference/contract-rules.md. The numbers in
-//! [`limits`] and [`prices`] belong to protocol 3.
+//! [`limits`] and [`prices`] belong to protocol 3, and those for tables to protocol 4.
 #![forbid(unsafe_code)]
 
 mod cache;
@@ -17,7 +17,7 @@ pub use host::Abi;
 pub use instance::CompiledModule;
 use ledger_types::contract::ContractEngine;
 use ledger_types::family::{FamilyDescription, FamilyRegistry, TransactionFamily};
-pub use module::{Refusal, SCHEMA_SECTION, strip};
+pub use module::{NEEDS_SECTION, Refusal, SCHEMA_SECTION, custom_section, new_custom_section, strip};
 
 /// All that it takes to execute a chain: the built-in families, and an engine.
 #[derive(Default)]

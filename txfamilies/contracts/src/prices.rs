@@ -41,5 +41,8 @@ pub const RECEIPT: Price = Price { base: 1_000, per_byte: 8 };
 pub const HASH: Price = Price { base: 500, per_byte: 8 };
 pub const VERIFY: Price = Price { base: 100_000, per_byte: 8 };
 pub const CALL: Price = Price { base: 100_000, per_byte: 32 };
+pub const OPEN_TABLE: Price = Price { base: 2_000, per_byte: 8 };
+/// For the key. The row is paid for as any other read.
+pub const GET_ROW: Price = Price { base: 500, per_byte: 8 };
 /// Each step that a called family counts, apart from those for its payload.
 pub const STEP: u64 = 1;

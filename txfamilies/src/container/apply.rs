@@ -4,10 +4,11 @@
 //! result, the limit on a block's state changes also limits how many rows the block can read.
 
 use std::collections::BTreeSet;
+use std::fmt::Display;
 use std::sync::Arc;
 
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
-use ledger_types::{Address, Protocol, Transaction, TransactionId, setting};
+use ledger_types::{Address, Protocol, PublicKey, Transaction, TransactionId, contract, setting};
 
 use super::address::{NAMESPACE, RowSuffix, is_definition_address};
 use super::definition::{Definition, TableOptions};
@@ -53,9 +54,9 @@ impl TransactionFamily for ContainerFamily {
         let slot = read_slot(context, name.address())?;
         let slot = slot.as_deref();
         let mut access =
-            ContainerAccess { context, transaction, name, slot, of, now_ms, seen: BTreeSet::new() };
+            ContainerAccess { of, ..ContainerAccess::new(context, transaction.signer, name, slot) };
         match verb {
-            Verb::Create(schema, options) => access.create(schema, options),
+            Verb::Create(schema, options) => access.create(transaction.id, schema, options),
             Verb::Put(rows) => access.put(rows),
             Verb::Delete(keys) => access.delete(keys),
             Verb::Alter(alteration) => access.alter(alteration),
@@ -67,7 +68,10 @@ impl TransactionFamily for ContainerFamily {
 
 /// Reads the value at a definition's address. Decoding a wide definition takes a hundred times as long as putting a row,
 /// so a batch decodes it again only if it has changed.
-fn read_slot(context: &mut dyn Context, address: Address) -> Result<Option<Arc<DefinitionSlot>>, ApplyError> {
+pub(super) fn read_slot(
+    context: &mut dyn Context,
+    address: Address,
+) -> Result<Option<Arc<DefinitionSlot>>, ApplyError> {
     let Some(value) = context.get(&address)? else { return Ok(None) };
     if let Some(slot) = context.decoded().get(&address, &value) {
         return Ok(Some(slot));
@@ -79,9 +83,9 @@ fn read_slot(context: &mut dyn Context, address: Address) -> Result<Option<Arc<D
 }
 
 /// Gives one transaction access to the container named in its payload.
-struct ContainerAccess<'a> {
+pub(super) struct ContainerAccess<'a> {
     context: &'a mut dyn Context,
-    transaction: &'a Transaction,
+    signer: PublicKey,
     name: Identifier,
     slot: Option<&'a DefinitionSlot>,
     of: Option<TransactionId>,
@@ -99,75 +103,82 @@ enum Privilege {
 }
 
 impl<'a> ContainerAccess<'a> {
-    fn create(&mut self, schema: TableSchema, options: TableOptions) -> Result<(), ApplyError> {
-        let name = self.name.clone();
-        let drops = match self.slot {
-            None => 0,
-            Some(DefinitionSlot::Dropped { name, was_private: true, .. }) => {
-                return reject(format!("{name} had private columns, so its name cannot be used again"));
-            }
-            Some(DefinitionSlot::Dropped { drops, .. }) => *drops,
-            Some(live) if *live.name() == name => return reject(format!("container {name} already exists")),
-            Some(live) => return reject(format!("container {} has the same address as {name}", live.name())),
-        };
+    pub(super) fn new(
+        context: &'a mut dyn Context,
+        signer: PublicKey,
+        name: Identifier,
+        slot: Option<&'a DefinitionSlot>,
+    ) -> Self {
+        Self { now_ms: context.block_time_ms(), context, signer, name, slot, of: None, seen: BTreeSet::new() }
+    }
+
+    fn create(
+        &mut self,
+        id: TransactionId,
+        schema: TableSchema,
+        options: TableOptions,
+    ) -> Result<(), ApplyError> {
+        let drops = drops_of_free(&self.name, self.slot).map_err(ApplyError::Invalid)?;
         let schema = match &options.private {
             Some(privacy) => privacy.ledger_schema(&schema).map_err(ApplyError::Invalid)?,
             None => schema,
         };
-        let id = self.transaction.id;
-        let owner = self.transaction.signer;
-        let created_ms = self.now_ms;
-        let definition = Definition {
-            name,
-            id,
-            created_ms,
-            drops,
-            owner,
-            schema,
-            options,
-            expired_until: None,
-            alterations: 0,
-        };
+        let definition =
+            Definition::first((self.name.clone(), drops), (id, self.signer, self.now_ms), schema, options);
         self.set(self.name.address(), &definition.encode())
     }
 
     fn put(&mut self, rows: Vec<Row>) -> Result<(), ApplyError> {
         let definition = self.writable()?;
-        for (number, row) in (1..).zip(rows) {
-            let invalid = |error: RowError| ApplyError::Invalid(error.at(format_args!("row {number}")));
-            let values = definition.schema.check_row(row).map_err(invalid)?;
-            definition.check_time(&values, self.now_ms).map_err(invalid)?;
-            definition.check_commitment(&values).map_err(invalid)?;
-            let (address, old) = self.find(definition, &definition.schema.key_of(&values), number)?;
-            self.check_distinct(address, number)?;
-            if definition.options.insert_only && old.is_some_and(|old| old != values) {
-                let name = &self.name;
-                return reject(format!(
-                    "row {number}: a different row with this key exists, and {name} is insert-only"
-                ));
-            }
-            self.set(address, &StoredRow { drops: definition.drops, values }.encode())?;
+        (1..)
+            .zip(rows)
+            .try_for_each(|(number, row)| self.put_row(definition, row, &format_args!("row {number}")))
+    }
+
+    /// `place` names the row in a rejection.
+    pub(super) fn put_row(
+        &mut self,
+        definition: &Definition,
+        row: Row,
+        place: &dyn Display,
+    ) -> Result<(), ApplyError> {
+        let invalid = |error: RowError| ApplyError::Invalid(error.at(place));
+        let values = definition.schema.check_row(row).map_err(invalid)?;
+        definition.check_time(&values, self.now_ms).map_err(invalid)?;
+        definition.check_commitment(&values).map_err(invalid)?;
+        let (address, old) = self.find(definition, &definition.schema.key_of(&values), place)?;
+        self.check_distinct(address, place)?;
+        if definition.options.insert_only && old.is_some_and(|old| old != values) {
+            let name = &self.name;
+            return reject(format!(
+                "{place}: a different row with this key exists, and {name} is insert-only"
+            ));
         }
-        Ok(())
+        self.set(address, &StoredRow { drops: definition.drops, values }.encode())
     }
 
     fn delete(&mut self, keys: Vec<Row>) -> Result<(), ApplyError> {
-        let definition = self.writable()?;
-        if definition.options.insert_only {
-            return reject(format!("{} is insert-only, so its rows cannot be deleted", self.name));
-        }
-        for (number, key) in (1..).zip(keys) {
-            let invalid = |error: RowError| ApplyError::Invalid(error.at(format_args!("row {number}")));
-            let key = definition.schema.check_key(key).map_err(invalid)?;
-            let (address, _) = self.find(definition, &key, number)?;
-            self.check_distinct(address, number)?;
-            self.context.delete(address)?;
-        }
-        Ok(())
+        let definition = self.deletable()?;
+        (1..)
+            .zip(keys)
+            .try_for_each(|(number, key)| self.delete_row(definition, key, &format_args!("row {number}")))
+    }
+
+    pub(super) fn delete_row(
+        &mut self,
+        definition: &Definition,
+        key: Row,
+        place: &dyn Display,
+    ) -> Result<(), ApplyError> {
+        let key = definition.schema.check_key(key).map_err(|error| ApplyError::Invalid(error.at(place)))?;
+        let (address, _) = self.find(definition, &key, place)?;
+        self.check_distinct(address, place)?;
+        Ok(self.context.delete(address)?)
     }
 
     fn alter(&mut self, alteration: Alteration) -> Result<(), ApplyError> {
         let (old, privilege) = match self.definition()? {
+            Definition { contract: Some(contract), .. } => return self.only_for(contract),
             // The admins are voted for, so a majority could otherwise make itself a holder.
             old if old.options.private.is_some() => self.as_owner(old)?,
             _ => self.owned()?,
@@ -177,8 +188,13 @@ impl<'a> ContainerAccess<'a> {
             return reject(format!("{} was altered since its definition was read; try again", self.name));
         }
         let schema = altered(&old.schema, &alteration).map_err(ApplyError::Invalid)?;
-        let mut definition =
-            Definition { schema, name: old.name.clone(), options: old.options.clone(), ..*old };
+        let mut definition = Definition {
+            schema,
+            name: old.name.clone(),
+            options: old.options.clone(),
+            contract: None,
+            ..*old
+        };
         if let Some(keep_ms) = alteration.keep_ms {
             let shrinks = keep_ms.unwrap_or(u64::MAX) < definition.options.keep_ms.unwrap_or(u64::MAX);
             if shrinks && definition.options.insert_only && privilege != Privilege::Admin {
@@ -199,6 +215,11 @@ impl<'a> ContainerAccess<'a> {
     }
 
     fn drop_container(&mut self) -> Result<(), ApplyError> {
+        if let Some(contract) = &self.definition()?.contract
+            && self.context.setting(&contract::key(contract))?.is_some_and(|it| !it.is_empty())
+        {
+            return self.only_for(contract);
+        }
         let (Definition { name, drops, options, .. }, privilege) = self.owned()?;
         if options.insert_only && privilege != Privilege::Admin {
             return reject(format!("{name} is insert-only, so it cannot be dropped"));
@@ -214,7 +235,7 @@ impl<'a> ContainerAccess<'a> {
         let slot = self.slot.ok_or_else(|| self.unknown())?;
         for (number, suffix) in (1..).zip(rows) {
             let address = self.name.row_address(suffix);
-            self.check_distinct(address, number)?;
+            self.check_distinct(address, &format_args!("row {number}"))?;
             if is_definition_address(&address) {
                 return reject(format!("row {number}: not the address of a row"));
             }
@@ -227,38 +248,55 @@ impl<'a> ContainerAccess<'a> {
     }
 
     /// Returns the address of the row with this key, and the row itself if it exists.
-    fn find(
+    pub(super) fn find(
         &mut self,
         definition: &Definition,
         key: &Row,
-        number: usize,
+        place: &dyn Display,
     ) -> Result<(Address, Option<Row>), ApplyError> {
         let address = definition.row_address(key);
         let row = self.row(&address)?.filter(|row| row.drops == definition.drops);
         if row.as_ref().is_some_and(|row| definition.schema.key_of(&row.values) != *key) {
-            return reject(format!("row {number}: another key has the same address"));
+            return reject(format!("{place}: another key has the same address"));
         }
         Ok((address, row.map(|row| row.values)))
     }
 
-    fn check_distinct(&mut self, address: Address, number: usize) -> Result<(), ApplyError> {
+    fn check_distinct(&mut self, address: Address, place: &dyn Display) -> Result<(), ApplyError> {
         match self.seen.insert(address) {
             true => Ok(()),
-            false => reject(format!("row {number}: an earlier row has the same key")),
+            false => reject(format!("{place}: an earlier row has the same key")),
         }
     }
 
-    fn writable(&self) -> Result<&'a Definition, ApplyError> {
+    fn only_for<T>(&self, contract: &str) -> Result<T, ApplyError> {
+        reject(format!(
+            "{} is a table of contract {contract}, and only its calls change it. Once the contract is removed, the \
+             admins can drop it",
+            self.name
+        ))
+    }
+
+    pub(super) fn deletable(&self) -> Result<&'a Definition, ApplyError> {
+        match self.writable()? {
+            it if it.options.insert_only => {
+                reject(format!("{} is insert-only, so its rows cannot be deleted", self.name))
+            }
+            definition => Ok(definition),
+        }
+    }
+
+    pub(super) fn writable(&self) -> Result<&'a Definition, ApplyError> {
         let definition = self.definition()?;
-        match definition.may_write(&self.transaction.signer) {
+        match definition.may_write(&self.signer) {
             true => Ok(definition),
-            false => reject(format!("{} is not a writer of {}", self.transaction.signer, self.name)),
+            false => reject(format!("{} is not a writer of {}", self.signer, self.name)),
         }
     }
 
     fn owned(&mut self) -> Result<(&'a Definition, Privilege), ApplyError> {
         let definition = self.definition()?;
-        let signer = self.transaction.signer;
+        let signer = self.signer;
         let admins = self.context.setting(setting::CONTAINER_ADMINS)?.unwrap_or_default();
         if authorized_keys(&admins).any(|admin| admin.parse() == Ok(signer)) {
             Ok((definition, Privilege::Admin))
@@ -268,7 +306,7 @@ impl<'a> ContainerAccess<'a> {
     }
 
     fn as_owner(&self, definition: &'a Definition) -> Result<(&'a Definition, Privilege), ApplyError> {
-        match self.transaction.signer {
+        match self.signer {
             signer if signer == definition.owner => Ok((definition, Privilege::Owner)),
             signer => reject(format!("{signer} is not the owner of {}", self.name)),
         }
@@ -301,7 +339,20 @@ impl<'a> ContainerAccess<'a> {
     }
 }
 
-fn altered(schema: &TableSchema, alteration: &Alteration) -> Result<TableSchema, String> {
+/// How many earlier containers of this name were dropped. Fails if the name is not free.
+pub(super) fn drops_of_free(name: &Identifier, slot: Option<&DefinitionSlot>) -> Result<u64, String> {
+    match slot {
+        None => Ok(0),
+        Some(DefinitionSlot::Dropped { name, was_private: true, .. }) => {
+            Err(format!("{name} had private columns, so its name cannot be used again"))
+        }
+        Some(DefinitionSlot::Dropped { drops, .. }) => Ok(*drops),
+        Some(live) if live.name() == name => Err(format!("container {name} already exists")),
+        Some(live) => Err(format!("container {} has the same address as {name}", live.name())),
+    }
+}
+
+pub(super) fn altered(schema: &TableSchema, alteration: &Alteration) -> Result<TableSchema, String> {
     let mut columns = schema.columns().to_vec();
     for (old, new) in &alteration.rename {
         columns[position_in(schema.columns(), old)?].name = new.clone();

@@ -29,6 +29,8 @@ pub struct Definition {
     /// How often a container with private columns was altered; 0 for any other. Without it, undoing a change would
     /// restore the digest, and anybody could post an alteration again that was rejected as outdated.
     pub alterations: u64,
+    /// The contract whose table it is. Nobody else changes it while that contract is defined.
+    pub contract: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -86,6 +88,18 @@ pub(super) fn public_key(text: &str) -> Result<PublicKey, String> {
 }
 
 impl Definition {
+    /// The first definition of a container. `drops` counts the earlier ones of its name.
+    #[doc(hidden)]
+    pub fn first(
+        (name, drops): (Identifier, u64),
+        (id, owner, created_ms): (TransactionId, PublicKey, u64),
+        schema: TableSchema,
+        options: TableOptions,
+    ) -> Self {
+        let (expired_until, alterations, contract) = Default::default();
+        Self { name, id, created_ms, drops, owner, schema, options, expired_until, alterations, contract }
+    }
+
     pub fn may_write(&self, signer: &PublicKey) -> bool {
         match &self.options.writers {
             Writers::Anyone => true,

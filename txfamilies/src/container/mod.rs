@@ -12,11 +12,13 @@ mod change;
 mod claim;
 pub(crate) mod codec;
 mod decimal;
+mod declaration;
 mod definition;
 mod fields;
 mod identifier;
 mod json;
 pub mod limits;
+mod open_table;
 mod payload;
 mod private;
 mod rounding;
@@ -39,9 +41,13 @@ pub use apply::ContainerFamily;
 pub use change::ContainerChange;
 pub use claim::{RowClaim, RowLookup, find_definition, find_row, row_claim};
 pub use decimal::DecimalType;
+#[doc(hidden)]
+pub use declaration::{Declaration, Opener, TableChange};
 pub use definition::{Definition, TableOptions, Writers};
 pub use identifier::Identifier;
 pub use json::{LookupError, parse_key_value, row_to_json};
+#[doc(hidden)]
+pub use open_table::OpenTable;
 pub use payload::{Alteration, FAMILY, Payload, VERSION, Verb};
 pub use private::{BodyStatus, COMMITMENT, Privacy, STATUS_COLUMN, commitment};
 pub use schema::{Column, RowError, TableSchema};

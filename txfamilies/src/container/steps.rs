@@ -20,7 +20,7 @@ const PER_COMPARISON: usize = 32;
 pub(super) fn of_verb(verb: &Verb) -> usize {
     match verb {
         Verb::Create(schema, options) => 2 * of_table(schema, options),
-        Verb::Put(rows) | Verb::Delete(rows) => PER_NEW_VALUE * rows.iter().map(Vec::len).sum::<usize>(),
+        Verb::Put(rows) | Verb::Delete(rows) => of_values(rows.iter().map(Vec::len).sum()),
         Verb::Alter(alteration) => 2 * PER_COLUMN * alteration.add.len(),
         Verb::Drop | Verb::Sweep(_) => 0,
     }
@@ -33,6 +33,15 @@ pub(super) fn of_alteration(
 ) -> usize {
     let encodings = 1 + usize::from(alteration.was.is_some());
     encodings * of_table(schema, options) + PER_COMPARISON * alteration.rename.len() * schema.columns().len()
+}
+
+pub(super) fn of_values(count: usize) -> usize {
+    PER_NEW_VALUE * count
+}
+
+/// The steps to decode a contract's declaration, and to find its columns among those that the table has.
+pub(super) fn of_opening(declared: usize, existing: usize) -> usize {
+    PER_COLUMN * declared + 8 * PER_COMPARISON * (declared + existing)
 }
 
 pub(super) fn of_slot(slot: &DefinitionSlot) -> usize {

@@ -63,7 +63,7 @@ impl DefinitionSlot {
     pub fn decode(bytes: &[u8]) -> Result<Self, String> {
         let (mut name, mut drops, mut id, mut created_ms, mut owner, mut expired_until) = Default::default();
         let mut table = TableFields::default();
-        let (mut was_private, mut alterations) = (false, 0);
+        let (mut was_private, mut alterations, mut contract) = (false, 0, None);
         let read = |reader: &mut TypedReader<'_>, key: &str| {
             match key {
                 "Name" => name = Some(identifier(reader)?),
@@ -72,6 +72,7 @@ impl DefinitionSlot {
                 "Created" => created_ms = Some(reader.unsigned()?),
                 "Owner" => owner = Some(public_key(&reader.text()?)?),
                 "Alterations" => alterations = reader.unsigned()?,
+                "Contract" => contract = Some(reader.text()?),
                 "ExpiredUntil" => expired_until = Some(reader.integer()?),
                 "WasPrivate" => was_private = reader.bool()?,
                 _ => table.read(reader, key, Protocol::NEWEST)?,
@@ -95,6 +96,7 @@ impl DefinitionSlot {
             options,
             expired_until,
             alterations,
+            contract,
         })))
     }
 }
@@ -120,6 +122,7 @@ impl Definition {
             "Owner" => self.owner.to_string(),
             "ExpiredUntil" => self.expired_until.map(signed),
             "Alterations" => (self.alterations > 0).then_some(self.alterations),
+            "Contract" => self.contract.as_deref(),
         };
         encode(&merged(own, table_item(&self.schema, &self.options)))
     }

@@ -57,7 +57,7 @@ pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), Str
                 .map_err(|error| format!("Invalid setting {key}: {error}"));
         }
         if let Some(name) = contract::name_in(key) {
-            return contract::check_setting(name, value)
+            return contract::ContractSetting::check(protocol, name, value)
                 .map_err(|error| format!("Invalid setting {key}: {error}"));
         }
         // The ledger keeps entries of its own under such keys. A setting of the same name would be listed like them.

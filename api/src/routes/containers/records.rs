@@ -54,6 +54,7 @@ pub(super) fn shape(definition: &Definition) -> Container {
     Container {
         address: name.address(),
         columns: schema.columns().iter().map(column).collect(),
+        contract: definition.contract.clone(),
         id: definition.id,
         insert_only: options.insert_only,
         keep_ms: options.keep_ms,

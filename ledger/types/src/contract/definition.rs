@@ -1,7 +1,7 @@
 //! The setting that defines a contract.
 
 use serde::Deserialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::KEY_PREFIX;
 use crate::definition::{
@@ -16,7 +16,8 @@ pub const PARTS: usize = 64;
 pub const DEFAULT_FUEL: u64 = 20_000_000;
 pub const MAX_FUEL: u64 = 100_000_000;
 
-/// The value of the setting `dgt.contract.NAME`.
+/// The value of the setting `dgt.contract.NAME` under protocol 3. It does not read one that has the fields of a later
+/// protocol, as [`ContractSetting`](super::ContractSetting) does.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Contract {
     /// The SHA-256 of each part of the module, in order.
@@ -56,27 +57,31 @@ impl Callee {
 }
 
 #[derive(Deserialize)]
-struct OwnFields {
+pub(super) struct OwnFields {
     #[serde(default)]
-    code: Field,
-    calls: Option<Field>,
-    fuel: Option<Field>,
-    sabre: Option<Field>,
+    pub(super) code: Field,
+    pub(super) calls: Option<Field>,
+    pub(super) fuel: Option<Field>,
+    pub(super) sabre: Option<Field>,
 }
 
 impl Contract {
     pub fn parse(json: &str) -> Result<Self, DefinitionError> {
         let fields = Fields::<OwnFields>::parse(json, DEFINITION_BYTES)?;
-        let code = strings(&fields.own.code.0, |text| text.parse().ok());
-        let calls = fields.own.calls.map_or(Some(Vec::new()), |calls| strings(&calls.0, Callee::named));
-        let fuel = fields.own.fuel.map_or(Some(DEFAULT_FUEL), |fuel| fuel.0.as_u64());
+        Self::of(&fields, &fields.own)
+    }
+
+    pub(super) fn of<Own>(fields: &Fields<Own>, own: &OwnFields) -> Result<Self, DefinitionError> {
+        let code = strings(&own.code.0, |text| text.parse().ok());
+        let calls = own.calls.as_ref().map_or(Some(Vec::new()), |calls| strings(&calls.0, Callee::named));
+        let fuel = own.fuel.as_ref().map_or(Some(DEFAULT_FUEL), |fuel| fuel.0.as_u64());
         Ok(Self {
             code: code.filter(|code| (1..=PARTS).contains(&code.len())).ok_or(DefinitionError::Code)?,
             versions: parse_versions(&fields.versions.0)?,
             writes: parse_writes(&fields.writes.0)?,
             calls: calls.ok_or(DefinitionError::Calls)?,
             fuel: fuel.filter(|fuel| (1..=MAX_FUEL).contains(fuel)).ok_or(DefinitionError::Fuel)?,
-            sabre: parse_flag("sabre", fields.own.sabre.as_ref())?,
+            sabre: parse_flag("sabre", own.sabre.as_ref())?,
             paused: parse_flag("paused", fields.paused.as_ref())?,
         })
     }
@@ -84,6 +89,11 @@ impl Contract {
     /// The definition without the fields that have their default. Equal definitions give equal texts, as members need
     /// who each propose the same one.
     pub fn to_json(&self) -> String {
+        self.to_json_with(&[])
+    }
+
+    /// Each of the `later` fields has its name, its value, and whether that differs from the default.
+    pub(super) fn to_json_with(&self, later: &[(&str, Value, bool)]) -> String {
         let code: Vec<String> = self.code.iter().map(Hash::to_string).collect();
         let writes: Vec<String> = self.writes.iter().map(AddressPrefix::to_string).collect();
         let calls: Vec<&str> = self.calls.iter().map(|callee| callee.name()).collect();
@@ -96,7 +106,7 @@ impl Contract {
             ("sabre", json!(true), self.sabre),
             ("paused", json!(true), self.paused),
         ];
-        let shown = fields.iter().filter(|(.., is_shown)| *is_shown);
+        let shown = fields.iter().chain(later).filter(|(.., is_shown)| *is_shown);
         let shown: Vec<String> = shown.map(|(name, value, _)| format!(r#""{name}":{value}"#)).collect();
         format!("{{{}}}", shown.join(","))
     }

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use bytes::Bytes;
 use thiserror::Error;
 
-use super::Contract;
+use super::{Contract, Tables};
 use crate::family::{ApplyError, Context, FamilyRegistry};
-use crate::{Address, Hash, Transaction};
+use crate::{Address, Hash, Protocol, Transaction};
 
 /// Turns stored code into modules that can run.
 pub trait ContractEngine: Send + Sync {
@@ -35,8 +35,19 @@ pub trait ContractModule: Send + Sync {
     /// Applies one transaction in a fresh instance.
     fn run(&self, invocation: &Invocation<'_>, context: &mut dyn Context) -> Run;
 
+    /// The same for a contract that may open these tables.
+    fn run_with(&self, invocation: &Invocation<'_>, _tables: &Tables, context: &mut dyn Context) -> Run {
+        self.run(invocation, context)
+    }
+
     /// The custom section `dgt.schema`: by convention, the JSON Schema of the payloads.
     fn schema(&self) -> Option<&str>;
+
+    /// The first protocol that has all its imports. Under an earlier one it is invalid. The caller checks that, because
+    /// an engine remembers a module by its hashes alone.
+    fn since(&self) -> Protocol {
+        Protocol::V3
+    }
 }
 
 /// A transaction on its way to a contract.

@@ -5,6 +5,7 @@ mod call;
 mod definition;
 mod engine;
 pub mod sabre;
+mod setting;
 
 pub use call::{CALL_EVENT, ContainerCall};
 pub use definition::{
@@ -12,6 +13,7 @@ pub use definition::{
     name_in,
 };
 pub use engine::{ContractEngine, ContractError, ContractModule, Invocation, LoadError, Run};
+pub use setting::{ContractSetting, TABLES, Tables};
 
 use crate::hash::{sha256, sha512};
 use crate::{Address, AddressPrefix, Hash, PublicKey};

@@ -9,6 +9,7 @@ use ledger_types::Hash;
 use ledger_types::contract::{ContractModule as _, code_address};
 use ledger_types::hash::sha256;
 
+use super::needs::Needs;
 use crate::client::Connection;
 
 pub(crate) struct Code {
@@ -17,12 +18,18 @@ pub(crate) struct Code {
     pub(crate) bytes: usize,
     /// The error says why the module is not valid.
     pub(crate) module: Result<CompiledModule, String>,
+    pub(crate) needs: Result<Needs>,
 }
 
 impl Code {
     pub(crate) fn of(module: &[u8]) -> Self {
         let compiled = CompiledModule::new(module).map_err(|error| error.to_string());
-        Self { hash: Some(sha256(&[module])), bytes: module.len(), module: compiled }
+        Self {
+            hash: Some(sha256(&[module])),
+            bytes: module.len(),
+            module: compiled,
+            needs: Needs::of(module),
+        }
     }
 
     pub(super) fn has_schema(&self) -> bool {
@@ -31,7 +38,8 @@ impl Code {
 
     /// The module that consists of these parts in the state.
     pub(crate) fn stored(connection: &Connection, parts: &[Hash]) -> Result<Self> {
-        let incomplete = |reason| Ok(Self { hash: None, bytes: 0, module: Err(reason) });
+        let incomplete =
+            |reason| Ok(Self { hash: None, bytes: 0, module: Err(reason), needs: Ok(Needs::default()) });
         let mut module = Vec::new();
         for hash in parts {
             let Some(part) = connection.state(&code_address(hash))? else {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, Result, bail, ensure};
 use dgt_client::Client;
 use dgt_client::api::Family;
-use ledger_types::contract::{self, Contract};
+use ledger_types::contract::{self, ContractSetting};
 use ledger_types::external::{self, ExternalFamily};
 use ledger_types::{AddressPrefix, Protocol, setting};
 use txfamilies::code;
@@ -17,14 +17,14 @@ use crate::pages::{Window, read_values};
 pub(crate) struct Families {
     pub(crate) built_in: Vec<Family>,
     pub(crate) external: BTreeMap<String, ExternalFamily>,
-    pub(crate) contracts: BTreeMap<String, Contract>,
+    pub(crate) contracts: BTreeMap<String, ContractSetting>,
 }
 
 impl Families {
     /// Before protocol 3, a network has only built-in families.
     pub(crate) fn read(connection: &Connection) -> Result<Self> {
         let external = definitions(connection, external::definitions(), ExternalFamily::read)?;
-        let contracts = definitions(connection, contract::definitions(), Contract::read)?;
+        let contracts = definitions(connection, contract::definitions(), ContractSetting::read)?;
         let mut built_in = connection.ask(Client::families)?;
         built_in.retain(|it| !external.contains_key(&it.name) && !contracts.contains_key(&it.name));
         Ok(Self { built_in, external, contracts })
@@ -32,13 +32,13 @@ impl Families {
 
     /// Fails unless the network can have external families.
     pub(crate) fn with_processors(connection: &Connection) -> Result<Self> {
-        require_protocol_3(connection, "processors")?;
+        require_protocol(connection, Protocol::V3, "processors need")?;
         Self::read(connection)
     }
 
     /// Fails unless the network can have contracts, and the node knows them.
     pub(crate) fn with_contracts(connection: &Connection) -> Result<Self> {
-        require_protocol_3(connection, "contracts")?;
+        require_protocol(connection, Protocol::V3, "contracts need")?;
         let families = Self::read(connection)?;
         ensure!(families.is_built_in(code::FAMILY), "this node is too old for contracts: upgrade it");
         Ok(families)
@@ -48,7 +48,7 @@ impl Families {
         self.built_in.iter().flat_map(|family| &family.names).any(|known| known == name)
     }
 
-    pub(super) fn contract(&self, name: &str) -> Result<&Contract> {
+    pub(super) fn contract(&self, name: &str) -> Result<&ContractSetting> {
         self.contracts.get(name).with_context(|| {
             let hint = match suggestion(name, self.contracts.keys()) {
                 _ if self.external.contains_key(name) => "; it is an external family: see `dgt processor`".into(),
@@ -93,8 +93,8 @@ impl Families {
 }
 
 /// The definition of a contract. This is a single read if there is one, so a vote to pause works on a busy node.
-pub(crate) fn contract_named(connection: &Connection, name: &str) -> Result<Contract> {
-    match Contract::find(name, |address| connection.state(address))? {
+pub(crate) fn contract_named(connection: &Connection, name: &str) -> Result<ContractSetting> {
+    match ContractSetting::find(name, |address| connection.state(address))? {
         Some(contract) => Ok(contract),
         None => Families::with_contracts(connection)?.contract(name).cloned(),
     }
@@ -113,13 +113,14 @@ fn definitions<T>(
     Ok(found)
 }
 
-fn require_protocol_3(connection: &Connection, feature: &str) -> Result<()> {
+/// `who_needs` begins the error.
+pub(crate) fn require_protocol(connection: &Connection, needed: Protocol, who_needs: &str) -> Result<()> {
     let protocol = connection.protocol()?;
     let vote = |number| format!("`dgt proposal create {}={number}{}`", setting::PROTOCOL, connection.flag());
     ensure!(
-        protocol >= Protocol::V3,
-        "{feature} need dgt.protocol 3, but the network runs {protocol}. Upgrade all nodes, then vote with {}",
-        Vec::from_iter((protocol.number() + 1..=Protocol::V3.number()).map(vote)).join(" and then ")
+        protocol >= needed,
+        "{who_needs} dgt.protocol {needed}, but the network runs {protocol}. Upgrade all nodes, then vote with {}",
+        Vec::from_iter((protocol.number() + 1..=needed.number()).map(vote)).join(" and then ")
     );
     Ok(())
 }

@@ -3,12 +3,16 @@
 
 mod code;
 mod defined;
+mod needs;
 mod permitted;
 mod proposing;
 mod review;
+mod tables;
 
 pub(super) use code::Code;
-pub(super) use defined::{Families, contract_named, suggestion};
+pub(super) use defined::{Families, contract_named, require_protocol, suggestion};
+pub(super) use needs::Needs;
 pub(super) use permitted::unpermitted;
 pub(super) use proposing::Definition;
 pub(super) use review::{Review, fields, print_facts};
+pub(super) use tables::slot_of;

@@ -3,29 +3,36 @@
 use std::io::Write;
 
 use anyhow::Result;
-use ledger_types::contract::{self, Contract};
+use ledger_types::contract::{self, ContractSetting};
 use ledger_types::external::{self, ExternalFamily};
 
 use crate::client::Connection;
 use crate::output::{printable, shell_word};
-use crate::proposals::{Voting, open};
+use crate::proposals::{Voting, open, set_up_tables};
 
 /// A value for the setting that defines a family.
 pub(crate) struct Definition {
     key: String,
     value: String,
     is_in_force: bool,
+    has_tables: bool,
 }
 
 impl Definition {
     pub(crate) fn external(name: &str, old: Option<&ExternalFamily>, new: &ExternalFamily) -> Self {
-        Self { key: external::key(name), value: new.to_json(), is_in_force: old == Some(new) }
+        Self {
+            key: external::key(name),
+            value: new.to_json(),
+            is_in_force: old == Some(new),
+            has_tables: false,
+        }
     }
 
     /// `None` stands for no contract.
-    pub(crate) fn contract(name: &str, old: Option<&Contract>, new: Option<&Contract>) -> Self {
-        let value = new.map(Contract::to_json).unwrap_or_default();
-        Self { key: contract::key(name), value, is_in_force: old == new }
+    pub(crate) fn contract(name: &str, old: Option<&ContractSetting>, new: Option<&ContractSetting>) -> Self {
+        let value = new.map(ContractSetting::to_json).unwrap_or_default();
+        let has_tables = new.is_some_and(|it| !it.tables.names.is_empty());
+        Self { key: contract::key(name), value, is_in_force: old == new, has_tables }
     }
 
     /// Warns of open proposals of other values. Returns whether a new proposal would compete with them for votes.
@@ -61,7 +68,10 @@ impl Definition {
     /// Like [`Self::propose`], for a command that has already warned.
     pub(crate) fn send(self, out: &mut dyn Write, connection: &Connection, how: &Voting) -> Result<()> {
         if self.is_in_force {
-            return Ok(writeln!(out, "unchanged {} = {}", self.key, printable(&self.value))?);
+            writeln!(out, "unchanged {} = {}", self.key, printable(&self.value))?;
+            // The command that decided the vote may have been interrupted.
+            let set_up = |signer| set_up_tables(out, connection, &signer, (&self.key, &self.value));
+            return self.has_tables.then(|| how.key(connection).ok()).flatten().map_or(Ok(()), set_up);
         }
         how.create_or_accept(out, connection, self.key, self.value)
     }

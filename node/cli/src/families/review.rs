@@ -3,7 +3,7 @@
 use std::io::Write;
 
 use anyhow::Result;
-use ledger_types::contract::{self, Contract};
+use ledger_types::contract::{self, ContractModule as _, ContractSetting};
 use ledger_types::external::{self, ExternalFamily};
 use ledger_types::{AddressPrefix, Protocol};
 use txfamilies::settings::check_value;
@@ -11,6 +11,7 @@ use txfamilies::settings::check_value;
 use super::code::Code;
 use super::defined::Families;
 use super::permitted::unpermitted;
+use super::tables::opening;
 use crate::client::Connection;
 use crate::output::printable;
 
@@ -21,6 +22,8 @@ type Fact = (&'static str, String);
 pub(crate) struct Review {
     pub(crate) facts: Vec<Fact>,
     pub(crate) warnings: Vec<String>,
+    /// Why the calls that use a table would be rejected. They are among the warnings, too.
+    pub(crate) obstacles: Vec<String>,
 }
 
 impl Review {
@@ -29,7 +32,8 @@ impl Review {
         let Some(name) = contract::name_in(key).or(external::name_in(key)) else {
             return Ok(Self::default());
         };
-        if check_value(key, value, Protocol::V3).is_err() || connection.protocol()? < Protocol::V3 {
+        let protocol = connection.protocol()?;
+        if protocol < Protocol::V3 || check_value(key, value, protocol).is_err() {
             return Ok(Self::default());
         }
         let families = Families::read(connection)?;
@@ -38,13 +42,13 @@ impl Review {
                 .map(|new| Self::of_external(&families, name, &new))
                 .unwrap_or_default());
         }
-        match Contract::parse(value) {
+        match ContractSetting::parse(value) {
             Ok(new) => {
                 Self::of_contract(connection, &families, name, &new, &Code::stored(connection, &new.code)?)
             }
             Err(_) => Ok(match families.contract(name) {
                 Ok(old) => Self::of_removal(name, old),
-                Err(unknown) => Self { facts: Vec::new(), warnings: vec![unknown.to_string()] },
+                Err(unknown) => Self { warnings: vec![unknown.to_string()], ..Self::default() },
             }),
         }
     }
@@ -55,10 +59,10 @@ impl Review {
         if families.contracts.contains_key(name) {
             warnings.push(format!("the contract {name} hides an external family of the same name"));
         }
-        Self { facts: Vec::new(), warnings }
+        Self { warnings, ..Self::default() }
     }
 
-    pub(crate) fn of_removal(name: &str, old: &Contract) -> Self {
+    pub(crate) fn of_removal(name: &str, old: &ContractSetting) -> Self {
         let mut effect =
             "Its state and its coins stay, and pass to any later contract of this name".to_owned();
         if !old.writes.is_empty() && old.writes != [contract::default_prefix(name)] {
@@ -66,7 +70,10 @@ impl Review {
             effect +=
                 &format!(". It finds the state only if it is deployed with --writes {}", prefixes.join(","));
         }
-        Self { facts: vec![("contract", format!("{name}, removed. {effect}"))], warnings: Vec::new() }
+        if !old.tables.names.is_empty() {
+            effect += ". Until then, the keys in dgt.container.admins can drop its tables";
+        }
+        Self { facts: vec![("contract", format!("{name}, removed. {effect}"))], ..Self::default() }
     }
 
     /// `code` is the module of `new`.
@@ -74,21 +81,27 @@ impl Review {
         connection: &Connection,
         families: &Families,
         name: &str,
-        new: &Contract,
+        new: &ContractSetting,
         code: &Code,
     ) -> Result<Self> {
         let old = families.contracts.get(name);
         let mut facts = vec![("module", code.to_string())];
         let mut loses_schema = false;
+        let tables_of =
+            |code: &Code| code.needs.as_ref().map(|needs| needs.tables.clone()).unwrap_or_default();
+        let mut present = Vec::new();
         let kind = match old {
             None => {
+                facts.push(("key", contract::signer(name).to_string()));
                 facts.extend(fields(new));
                 "new"
             }
             Some(old) => {
+                present = tables_of(code);
                 if old.code != new.code {
                     let replaced = Code::stored(connection, &old.code)?;
                     loses_schema = replaced.has_schema() && !code.has_schema();
+                    present = tables_of(&replaced);
                     facts.push(("replaces", replaced.to_string()));
                 }
                 let changed = fields(old).into_iter().zip(fields(new)).filter(|(old, new)| old != new);
@@ -113,10 +126,34 @@ impl Review {
                 "the first prefix changes, so {name} may no longer find its state under {first}"
             ));
         }
+        let mut obstacles = Vec::new();
+        for table in &tables_of(code) {
+            match opening(
+                connection,
+                families,
+                (name, new),
+                table,
+                present.iter().find(|it| it.name == table.name),
+            )? {
+                Ok(opening) => {
+                    facts.push(("table", opening.summary));
+                    warnings.extend(opening.warnings.into_iter().filter(|_| !new.paused));
+                }
+                Err(obstacle) => obstacles.push(obstacle),
+            }
+        }
         // Nothing must stand in the way of a vote to pause.
         if !new.paused {
+            warnings.extend(obstacles.iter().cloned());
+            warnings.extend(
+                code.needs.as_ref().err().map(|error| format!("the module's needs are unknown: {error:#}")),
+            );
             warnings.extend(match &code.module {
                 Err(_) => Some(format!("{name} would have no valid code, so all calls would be rejected")),
+                Ok(module) if module.since() > connection.protocol()? => Some(format!(
+                    "the module needs dgt.protocol {}, so all calls would be rejected",
+                    module.since()
+                )),
                 Ok(module) => (module.imports("call") && new.calls.is_empty()).then(|| {
                     format!(
                         "the module imports `call`, but {name} may call no family; deploy it with --calls"
@@ -125,7 +162,7 @@ impl Review {
             });
             warnings.extend(unpermitted(connection, name, &new.versions)?);
         }
-        Ok(Self { facts, warnings })
+        Ok(Self { facts, warnings, obstacles })
     }
 
     /// Prints the facts to `out`, and the warnings to standard error.
@@ -149,13 +186,16 @@ fn new_overlaps(
 }
 
 /// A contract's definition in words, without its code.
-pub(crate) fn fields(contract: &Contract) -> [Fact; 6] {
+pub(crate) fn fields(contract: &ContractSetting) -> [Fact; 9] {
     let list = |items: Vec<String>| if items.is_empty() { "none".to_owned() } else { items.join(", ") };
     let flag = |is_set| if is_set { "yes" } else { "no" }.to_owned();
     [
         ("versions", list(contract.versions.clone())),
         ("writes", list(contract.writes.iter().map(ToString::to_string).collect())),
         ("calls", list(contract.calls.iter().map(|it| it.name().to_owned()).collect())),
+        ("tables", list(contract.tables.names.clone())),
+        ("adopts", list(contract.tables.adopt.iter().map(|id| format!("{:.16}", id.to_string())).collect())),
+        ("deadline", flag(contract.deadline)),
         ("fuel", contract.fuel.to_string()),
         ("sabre", flag(contract.sabre)),
         ("paused", flag(contract.paused)),

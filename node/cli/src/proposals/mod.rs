@@ -2,6 +2,7 @@
 
 mod checks;
 mod decided;
+mod first_call;
 pub(super) mod open;
 mod topology;
 mod versions;
@@ -9,6 +10,7 @@ mod voter;
 mod voting;
 
 pub(super) use checks::{VoteChecks, print_notes};
+pub(super) use first_call::set_up_tables;
 pub(super) use open::open_changes;
 pub(super) use topology::change_in;
 pub(super) use voter::Voters;

@@ -11,6 +11,7 @@ use txfamilies::topology::TopologyChange;
 
 use super::checks::check_room;
 use super::decided::{Decided, decide};
+use super::first_call::set_up_tables;
 use super::open::{self, OpenProposal, open_changes};
 use super::topology::{self, change_in};
 use super::voter::Voters;
@@ -84,7 +85,7 @@ impl Voting {
         };
         for (((key, value), nonce), decided) in settings.iter().zip(&nonces).zip(&decided) {
             let matter = Matter { id: &proposal_id(key, value, nonce), key, value };
-            matter.tell(out, connection, Act::Propose, decided, voters.threshold)?;
+            matter.tell(out, connection, (&signer, Act::Propose), decided, voters.threshold)?;
         }
         Ok(())
     }
@@ -160,9 +161,9 @@ impl Voting {
         let decided = decide(connection, signer, [transaction], Duration::from_secs(self.wait));
         let protocol = (act == Act::Accept && matter.key == setting::PROTOCOL).then_some(matter.value);
         match decided.map_err(|error| explain_stop(error, protocol))? {
-            Some(decided) => {
-                decided.iter().try_for_each(|it| matter.tell(out, connection, act, it, voters.threshold))
-            }
+            Some(decided) => decided
+                .iter()
+                .try_for_each(|it| matter.tell(out, connection, (signer, act), it, voters.threshold)),
             None => Ok(writeln!(out, "sent; check the votes with `dgt proposal list`")?),
         }
     }
@@ -216,12 +217,12 @@ fn explain_stop(error: Error, number: Option<&str>) -> Error {
 }
 
 impl Matter<'_> {
-    /// Prints the status of the proposal after the user's transaction.
+    /// Prints the status of the proposal after the user's transaction, and completes a contract's deployment.
     fn tell(
         &self,
         out: &mut dyn Write,
         connection: &Connection,
-        act: Act,
+        (signer, act): (&SigningKey, Act),
         decided: &Decided,
         threshold: u64,
     ) -> Result<()> {
@@ -251,6 +252,7 @@ impl Matter<'_> {
             topology::print_awaited(out, connection, id)?;
         } else if decided.updated.iter().any(|updated| updated == key) {
             writeln!(out, "applied {setting}")?;
+            set_up_tables(out, connection, signer, (key, value))?;
         } else {
             writeln!(out, "{} {setting}", if act == Act::Withdraw { "withdrew" } else { "rejected" })?;
         }

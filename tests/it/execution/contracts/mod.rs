@@ -1,7 +1,8 @@
 //! Contracts on a ledger with real files. `vectors` has the rules for one transaction, and `invariants` those that
-//! span several.
+//! span several. `tables` has those of protocol 4.
 
 mod invariants;
+mod tables;
 mod vectors;
 
 use std::sync::Arc;

@@ -11,7 +11,8 @@ const DECIMALS: u8 = 9;
 
 /// An exact number of coins. In JSON it is a text such as `"10.25"`, because many programs round JSON's numbers.
 ///
-/// It also fits a DECIMAL column of a container. To calculate, convert it to [units](Self::to_units).
+/// It is never negative; a [`Decimal`](crate::Decimal) can be. In a row it is a `DECIMAL(18,2)`, unless the field names
+/// another type. To calculate, convert it to [units](Self::to_units).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Amount {
@@ -59,13 +60,24 @@ impl FromStr for Amount {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self> {
-        let (whole, fraction) = text.split_once('.').unwrap_or((text, "0"));
-        let is_digits = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
+        // Searching and trimming bytes costs a fraction of the fuel that characters do.
+        let (whole, mut fraction) = match text.bytes().position(|byte| byte == b'.') {
+            Some(point) => (&text.as_bytes()[..point], &text.as_bytes()[point + 1..]),
+            None => (text.as_bytes(), &b"0"[..]),
+        };
+        let is_digits = |part: &[u8]| !part.is_empty() && part.iter().all(u8::is_ascii_digit);
         ensure!(is_digits(whole) && is_digits(fraction), "an amount is a text such as \"10.25\"");
-        let fraction = fraction.trim_end_matches('0');
+        while let [rest @ .., b'0'] = fraction {
+            fraction = rest;
+        }
         ensure!(fraction.len() <= DECIMALS.into(), "an amount has at most 9 decimals");
-        let billionths = fraction.parse().unwrap_or(0) * scale(fraction.len() as u8).1;
-        Ok(Self { whole: whole.parse().or(Err("the amount is too large"))?, billionths })
+        let number = |digits: &[u8]| {
+            digits
+                .iter()
+                .try_fold(0_u64, |all, digit| all.checked_mul(10)?.checked_add((digit - b'0').into()))
+        };
+        let billionths = number(fraction).unwrap_or(0) * scale(fraction.len() as u8).1;
+        Ok(Self { whole: number(whole).ok_or("the amount is too large")?, billionths })
     }
 }
 
@@ -78,16 +90,33 @@ impl TryFrom<String> for Amount {
 }
 
 impl From<Amount> for String {
-    fn from(amount: Amount) -> Self {
-        amount.to_string()
+    /// Rust's formatting would cost several times the fuel.
+    fn from(Amount { whole, billionths }: Amount) -> Self {
+        let mut text = Self::with_capacity(32);
+        push_digits(&mut text, whole);
+        if billionths > 0 {
+            text.push('.');
+        }
+        let mut rest = billionths;
+        while rest > 0 {
+            push_digits(&mut text, rest / 100_000_000);
+            rest = rest % 100_000_000 * 10;
+        }
+        text
     }
 }
 
 impl fmt::Display for Amount {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = format!("{}.{:09}", self.whole, self.billionths);
-        formatter.write_str(text.trim_end_matches('0').trim_end_matches('.'))
+        formatter.write_str(&String::from(*self))
     }
+}
+
+fn push_digits(text: &mut String, number: u64) {
+    if number >= 10 {
+        push_digits(text, number / 10);
+    }
+    text.push(char::from(b'0' + (number % 10) as u8));
 }
 
 #[cfg(not(target_arch = "wasm32"))]

@@ -1,6 +1,13 @@
 //! As much CBOR as `dec` and containers use. A library would make every module larger.
 
-use crate::{Result, ensure, reject};
+use crate::{Result, Value, ensure, reject};
+
+// Major types.
+const BYTES: u8 = 2;
+pub(crate) const TEXT: u8 = 3;
+pub(crate) const ARRAY: u8 = 4;
+pub(crate) const MAP: u8 = 5;
+pub(crate) const FALSE: u8 = 0xf4;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Item {
@@ -8,6 +15,9 @@ pub(crate) enum Item {
     Bool(bool),
     Integer(i64),
     Double(f64),
+    /// As a node stores a FLOAT. It is read as a `Double`.
+    #[cfg(not(target_arch = "wasm32"))]
+    Float(f32),
     Text(String),
     Bytes(Vec<u8>),
     Array(Vec<Item>),
@@ -52,29 +62,34 @@ impl Item {
         bytes
     }
 
+    /// `Null` for an array or a map.
+    pub(crate) fn value(&self) -> Value<'_> {
+        match self {
+            Self::Bool(value) => Value::Bool(*value),
+            Self::Integer(number) => Value::Integer(*number),
+            Self::Double(number) => Value::Double(*number),
+            Self::Bytes(bytes) => Value::Blob(bytes),
+            Self::Text(text) => Value::Text(text.into()),
+            _ => Value::Null,
+        }
+    }
+
     fn write(&self, out: &mut Vec<u8>) {
         match self {
-            Self::Null => out.push(0xf6),
-            Self::Bool(value) => out.push(0xf4 + u8::from(*value)),
-            Self::Integer(number @ 0..) => write_head(out, 0, number.unsigned_abs()),
-            Self::Integer(number) => write_head(out, 1, number.unsigned_abs() - 1),
-            Self::Double(number) => {
-                out.push(0xfb);
-                out.extend_from_slice(&number.to_be_bytes());
-            }
-            Self::Bytes(bytes) => write_string(out, 2, bytes),
-            Self::Text(text) => write_string(out, 3, text.as_bytes()),
             Self::Array(items) => {
-                write_head(out, 4, items.len() as u64);
+                write_head(out, ARRAY, items.len() as u64);
                 items.iter().for_each(|item| item.write(out));
             }
             Self::Map(entries) => {
-                write_head(out, 5, entries.len() as u64);
+                write_head(out, MAP, entries.len() as u64);
                 for (key, item) in entries {
-                    write_string(out, 3, key.as_bytes());
+                    write_string(out, TEXT, key.as_bytes());
                     item.write(out);
                 }
             }
+            #[cfg(not(target_arch = "wasm32"))]
+            Self::Float(number) => out.extend([0xfa].into_iter().chain(number.to_be_bytes())),
+            _ => write_value(out, &self.value()),
         }
     }
 
@@ -84,30 +99,67 @@ impl Item {
     }
 
     fn read(rest: &mut &[u8]) -> Result<Self> {
-        let first = take(rest, 1)?[0];
-        let number = match first & 31 {
-            small @ ..24 => u64::from(small),
-            size @ 24..28 => {
-                take(rest, 1 << (size - 24))?.iter().fold(0, |all, byte| all << 8 | u64::from(*byte))
+        Ok(match rest.first().map(|first| first >> 5) {
+            Some(ARRAY) => {
+                Self::Array((0..read_head(rest)?.1).map(|_| Self::read(rest)).collect::<Result<_>>()?)
             }
-            _ => reject!("{INVALID}"),
-        };
-        Ok(match (first >> 5, first) {
-            (0, _) => Self::Integer(i64::try_from(number).or(Err(INVALID))?),
-            (1, _) => Self::Integer(-1 - i64::try_from(number).or(Err(INVALID))?),
-            (2, _) => Self::Bytes(take(rest, number)?.into()),
-            (3, _) => str::from_utf8(take(rest, number)?).or(Err(INVALID))?.into(),
-            (4, _) => Self::Array((0..number).map(|_| Self::read(rest)).collect::<Result<_>>()?),
-            (5, _) => {
+            Some(MAP) => {
+                let entries = 0..read_head(rest)?.1;
                 let entry = |_| Ok((Self::read(rest)?.text().into(), Self::read(rest)?));
-                Self::Map((0..number).map(entry).collect::<Result<_>>()?)
+                Self::Map(entries.map(entry).collect::<Result<_>>()?)
             }
-            (_, 0xf4 | 0xf5) => Self::Bool(first == 0xf5),
-            (_, 0xf6) => Self::Null,
-            (_, 0xfa) => Self::Double(f32::from_bits(number as u32).into()),
-            (_, 0xfb) => Self::Double(f64::from_bits(number)),
-            _ => reject!("{INVALID}"),
+            _ => match read_value(rest)? {
+                Value::Null => Self::Null,
+                Value::Bool(value) => Self::Bool(value),
+                Value::Integer(number) => Self::Integer(number),
+                Value::Double(number) => Self::Double(number),
+                Value::Text(text) => Self::Text(text.into()),
+                Value::Blob(bytes) => Self::Bytes(bytes.into()),
+            },
         })
+    }
+}
+
+/// An item's first byte, and its number or length.
+pub(crate) fn read_head(rest: &mut &[u8]) -> Result<(u8, u64)> {
+    let first = take(rest, 1)?[0];
+    let number = match first & 31 {
+        small @ ..24 => u64::from(small),
+        size @ 24..28 => {
+            take(rest, 1 << (size - 24))?.iter().fold(0, |all, byte| all << 8 | u64::from(*byte))
+        }
+        _ => reject!("{INVALID}"),
+    };
+    Ok((first, number))
+}
+
+pub(crate) fn read_value<'a>(rest: &mut &'a [u8]) -> Result<Value<'a>> {
+    let (first, number) = read_head(rest)?;
+    Ok(match (first >> 5, first) {
+        (0, _) => Value::Integer(i64::try_from(number).or(Err(INVALID))?),
+        (1, _) => Value::Integer(-1 - i64::try_from(number).or(Err(INVALID))?),
+        (BYTES, _) => Value::Blob(take(rest, number)?),
+        (TEXT, _) => Value::Text(str::from_utf8(take(rest, number)?).or(Err(INVALID))?.into()),
+        (_, FALSE | 0xf5) => Value::Bool(first != FALSE),
+        (_, 0xf6) => Value::Null,
+        (_, 0xfa) => Value::Double(f32::from_bits(number as u32).into()),
+        (_, 0xfb) => Value::Double(f64::from_bits(number)),
+        _ => reject!("{INVALID}"),
+    })
+}
+
+pub(crate) fn write_value(out: &mut Vec<u8>, value: &Value<'_>) {
+    match value {
+        Value::Null => out.push(0xf6),
+        Value::Bool(value) => out.push(FALSE + u8::from(*value)),
+        Value::Integer(number @ 0..) => write_head(out, 0, number.unsigned_abs()),
+        Value::Integer(number) => write_head(out, 1, number.unsigned_abs() - 1),
+        Value::Double(number) => {
+            out.push(0xfb);
+            out.extend_from_slice(&number.to_be_bytes());
+        }
+        Value::Blob(bytes) => write_string(out, BYTES, bytes),
+        Value::Text(text) => write_string(out, TEXT, text.as_bytes()),
     }
 }
 
@@ -120,7 +172,7 @@ fn take<'a>(rest: &mut &'a [u8], length: u64) -> Result<&'a [u8]> {
     Ok(taken)
 }
 
-fn write_head(out: &mut Vec<u8>, major: u8, number: u64) {
+pub(crate) fn write_head(out: &mut Vec<u8>, major: u8, number: u64) {
     let (size, length) = match number {
         ..24 => (number as u8, 0),
         24..0x100 => (24, 1),

@@ -1,7 +1,8 @@
 //! Containers: tables on the ledger that members query with SQL, prove and mirror to PostgreSQL.
 //!
+//! This module is for those that others create. For a contract's own, derive [`Row`](trait@crate::Row).
+//!
 //! A contract can read any container. To write, it must list `"container"` in `calls`, and be a writer or the owner.
-//! It cannot create one: `dgt container create` does, and `dgt container alter --owner contract:NAME` hands it over.
 //!
 //! ```
 //! use dgt_contract_sdk::container::Container;
@@ -28,10 +29,11 @@
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::de::value::MapDeserializer;
 use serde_json::{Map, Value};
 
 use crate::cbor::Item;
-use crate::{Address, Error, Host, Result, ensure, hex, reject};
+use crate::{Address, Host, Result, ensure, finite, hex, reject, row};
 
 const NAMESPACE: [u8; 3] = [0x55, 0x62, 0x1a];
 /// The namespace, and the hash of the container's name.
@@ -39,18 +41,18 @@ const PREFIX_BYTES: usize = 11;
 
 /// A container as it is defined now.
 ///
-/// A row is a struct whose fields are named like the columns, in lower case. An `Option` can be NULL. A key is the
-/// value of the key's column, or a tuple if it has several.
+/// A row is a struct whose fields are named like the columns, in lower case. An `Option` can be NULL, and so can a
+/// field with `#[serde(default)]`. A key is the value of the key's column, or a tuple if it has several.
 ///
 /// | column | field |
 /// |---|---|
 /// | BOOL, STRING, integers, FLOAT, DOUBLE | `bool`; `String`, or what JSON writes as text; an integer; `f32`; `f64` |
 /// | TIMESTAMP | an integer: milliseconds since 1970 |
-/// | DECIMAL | `String`, or [`Amount`](crate::dec::Amount) |
+/// | DECIMAL | `String`, [`Decimal`](crate::Decimal), or [`Amount`](crate::dec::Amount) |
 /// | BLOB | a `String` of hex in lower case |
 pub struct Container {
-    address: Address,
-    definition: Item,
+    pub(crate) address: Address,
+    pub(crate) definition: Item,
 }
 
 impl Container {
@@ -98,8 +100,10 @@ impl Container {
         let values = values.iter().chain(std::iter::repeat(&Item::Null));
         let fields =
             self.columns().zip(values).map(|((name, _), value)| (name.to_ascii_lowercase(), json_of(value)));
-        let unreadable = |error| Error::new(format!("Invalid row in {}: {error}", self.name()));
-        serde_json::from_value(Value::Object(fields.collect())).map(Some).map_err(unreadable)
+        let unreadable = |cause: String| {
+            row::unreadable(self.name(), &Vec::from_iter(key.iter().map(Item::value)), &cause)
+        };
+        struct_of(fields.collect()).map(Some).map_err(unreadable)
     }
 
     /// Adds a row, or replaces the one with its key. Columns without a field become NULL. A field without a column is
@@ -110,6 +114,7 @@ impl Container {
 
     /// Puts rows with distinct keys, for the fuel of one call.
     pub fn put_all(&self, host: &mut impl Host, rows: &[impl Serialize]) -> Result {
+        finite::check(rows)?;
         let row = |row| match serde_json::to_value(row)? {
             Value::Object(fields) => self.row(fields),
             _ => reject!("A row must be a struct"),
@@ -130,7 +135,7 @@ impl Container {
         Ok(())
     }
 
-    fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         self.definition.field("Name").text()
     }
 
@@ -209,6 +214,28 @@ pub(crate) fn definition_address(host: &impl Host, name: &str) -> Address {
     Address::from_parts(&[&NAMESPACE, &hash[..PREFIX_BYTES - NAMESPACE.len()]])
 }
 
+/// A NULL that its field does not take counts as a missing field, which may have a default.
+fn struct_of<R: DeserializeOwned>(mut fields: Map<String, Value>) -> Result<R, String> {
+    loop {
+        let error = match R::deserialize(&fields) {
+            Ok(row) => return Ok(row),
+            Err(error) => error,
+        };
+        // serde's error does not name the field, but reading stops there.
+        let (mut rest, mut last) = (fields.iter(), None);
+        let noted = std::iter::from_fn(|| {
+            last = rest.next();
+            last.map(|(name, value)| (name.as_str(), value))
+        });
+        drop(R::deserialize(MapDeserializer::<_, serde_json::Error>::new(noted)));
+        match last.map(|(name, value)| (name.clone(), value.is_null())) {
+            Some((name, true)) => fields.remove(&name),
+            Some((name, false)) => return Err(format!("column {name}: {error}")),
+            None => return Err(error.to_string()),
+        };
+    }
+}
+
 fn item_of(value: Value, kind: &str) -> Result<Item> {
     Ok(match value {
         Value::Null => Item::Null,
@@ -231,6 +258,6 @@ fn json_of(item: &Item) -> Value {
         Item::Double(number) => (*number).into(),
         Item::Text(text) => text.as_str().into(),
         Item::Bytes(bytes) => hex::encode(bytes).into(),
-        Item::Null | Item::Array(_) | Item::Map(_) => Value::Null,
+        _ => Value::Null,
     }
 }

@@ -18,7 +18,7 @@ pub trait Host {
     /// The transaction's id in hex.
     fn transaction_id(&self) -> String;
 
-    /// The network's id in hex. Compare it with one in the payload, and a call for another network is useless here.
+    /// The network's id in hex.
     fn network_id(&self) -> String;
 
     /// The family version that the transaction names.
@@ -76,7 +76,25 @@ pub trait Host {
     ///
     /// The family must be listed in `calls`, under `[package.metadata.dgt]` in `Cargo.toml`.
     fn call(&mut self, family: &str, payload: &[u8]) -> Vec<Event>;
+
+    // For `#[derive(Row)]`. Keys and rows are arrays in CBOR. They have bodies for hosts that were written without them.
+    #[doc(hidden)]
+    fn get_row(&self, _declaration: &'static [u8], _key: &[u8]) -> Result<Option<Vec<u8>>> {
+        Err(NO_TABLES.into())
+    }
+
+    #[doc(hidden)]
+    fn put_row(&mut self, _declaration: &'static [u8], _row: &[u8]) -> Result {
+        Err(NO_TABLES.into())
+    }
+
+    #[doc(hidden)]
+    fn delete_row(&mut self, _declaration: &'static [u8], _key: &[u8]) -> Result {
+        Err(NO_TABLES.into())
+    }
 }
+
+const NO_TABLES: &str = "This host has no tables";
 
 /// An event of a contract, or of a family that it called.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]

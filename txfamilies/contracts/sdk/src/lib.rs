@@ -3,6 +3,8 @@
 //! A contract is one function. It gets a [`Host`], which is its only view of the world, and the payload of a
 //! transaction. If it returns an error or panics, the transaction is rejected and changes nothing.
 //!
+//! It keeps data in [rows](trait@Row), which have SQL, or in plain values:
+//!
 //! ```
 //! use dgt_contract_sdk::{Host, Key, Result, Table, TestHost, contract, ensure, json};
 //!
@@ -31,23 +33,33 @@
 
 mod amount;
 mod cbor;
+mod column;
 pub mod container;
 pub mod dec;
+mod decimal;
 mod error;
+mod finite;
 mod hex;
 mod host;
 mod ids;
+mod list;
 #[cfg(target_arch = "wasm32")]
 mod node;
 mod payload;
+mod row;
 mod table;
 #[cfg(not(target_arch = "wasm32"))]
 mod test_host;
 
+pub use column::{Column, KeyFor, Value};
+pub use decimal::Decimal;
+pub use dgt_contract_derive::{Column, Row};
 pub use error::{Error, Result};
 pub use host::{Event, Host};
 pub use ids::{Address, Key};
+pub use list::List;
 pub use payload::{Payload, Raw};
+pub use row::Row;
 pub use serde_json::json;
 pub use table::Table;
 #[cfg(not(target_arch = "wasm32"))]
@@ -58,25 +70,35 @@ pub use test_host::{Receipt, TestHost};
 // SDK and the contract again.
 const _: Option<&str> = option_env!("DGT_CONTRACT_BUILD");
 
-/// Makes a function the contract. Use it once, in `lib.rs`.
+/// Makes a function the contract, and lists its [tables](trait@Row): `contract!(apply, tables = [Asset, Offer])`. Use it
+/// once, in `lib.rs`.
 ///
 /// The function has the form `fn(&mut impl Host, P) -> Result`, where `P` is a [`Payload`]. In tests, `P` must also
-/// implement `schemars::JsonSchema`: the macro adds a test through which `dgt contract build` gets the schema.
+/// implement `schemars::JsonSchema`: the macro adds a test through which `dgt contract build` gets the schema and the
+/// tables. A call with an empty payload only sets up the tables, if there are any.
 #[macro_export]
 macro_rules! contract {
-    ($apply:path) => {
+    ($apply:path $(, tables = [])? $(,)?) => {
+        $crate::contract!(@ $apply, [], $crate::__private::enter($apply));
+    };
+    ($apply:path, tables = [$($row:ty),+ $(,)?] $(,)?) => {
+        $crate::contract!(@ $apply, [$($row),+], {
+            $crate::__private::enter_with_tables($apply, &[$(<$row as $crate::Row>::declaration()),+])
+        });
+    };
+    (@ $apply:path, [$($row:ty),*], $enter:expr) => {
         const _: () = {
             #[cfg_attr(target_arch = "wasm32", unsafe(export_name = "apply"))]
             #[allow(dead_code)]
             extern "C" fn entry() {
-                $crate::__private::enter($apply);
+                $enter;
             }
         };
 
         #[cfg(test)]
         #[test]
         fn dgt_contract_schema() {
-            $crate::__private::write_schema($apply);
+            $crate::__private::write_schema($apply, &[$(<$row as $crate::Row>::declaration()),*]);
         }
     };
 }
@@ -84,7 +106,8 @@ macro_rules! contract {
 #[doc(hidden)]
 pub mod __private {
     #[cfg(target_arch = "wasm32")]
-    pub use crate::node::enter;
+    pub use crate::node::{enter, enter_with_tables};
+    pub use crate::row::{Declaration, Declared, encode, get};
     #[cfg(not(target_arch = "wasm32"))]
-    pub use crate::test_host::{enter, write_schema};
+    pub use crate::test_host::{enter, enter_with_tables, write_schema};
 }

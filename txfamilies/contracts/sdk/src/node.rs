@@ -3,11 +3,15 @@
 //! The node checks each pointer and length, and writes to memory only in `take` and `hash`.
 #![allow(unsafe_code)]
 
-use std::cell::OnceCell;
+use std::cell::{OnceCell, RefCell};
 use std::panic::PanicHookInfo;
 
 use crate::host::join_attributes;
-use crate::{Address, Error, Event, Host, Key, Payload, Result, hex};
+use crate::{Address, Error, Event, Host, Key, Payload, Raw, Result, hex};
+
+#[cfg(feature = "bump")]
+#[global_allocator]
+static ALLOCATOR: mini_alloc::MiniAlloc = mini_alloc::MiniAlloc::INIT;
 
 mod dgt1 {
     #[link(wasm_import_module = "dgt1")]
@@ -32,6 +36,10 @@ mod dgt1 {
         ) -> i32;
         pub safe fn call(family: *const u8, _: usize, payload: *const u8, _: usize) -> i32;
         pub safe fn reject(message: *const u8, length: usize) -> !;
+        pub safe fn open_table(declaration: *const u8, length: usize) -> u32;
+        pub safe fn get_row(table: u32, key: *const u8, length: usize) -> i32;
+        pub safe fn put_row(table: u32, row: *const u8, length: usize);
+        pub safe fn delete_row(table: u32, key: *const u8, length: usize);
     }
 }
 
@@ -46,17 +54,43 @@ enum Input {
 }
 
 /// The host on a node.
+#[derive(Default)]
 pub struct Node {
     prefix: OnceCell<Vec<u8>>,
+    /// The numbers of the open tables, by the address of their declarations.
+    tables: RefCell<Vec<(*const u8, u32)>>,
+}
+
+impl Node {
+    fn table(&self, declaration: &'static [u8]) -> u32 {
+        let mut open = self.tables.borrow_mut();
+        if let Some((_, number)) = open.iter().find(|(known, _)| *known == declaration.as_ptr()) {
+            return *number;
+        }
+        let number = dgt1::open_table(declaration.as_ptr(), declaration.len());
+        open.push((declaration.as_ptr(), number));
+        number
+    }
 }
 
 /// Applies the transaction for which this instance was made.
 pub fn enter<P: Payload>(apply: impl FnOnce(&mut Node, P) -> Result) {
     std::panic::set_hook(Box::new(reject_panic));
     let payload = P::decode(input(Input::Payload).unwrap_or_default());
-    if let Err(error) = payload.and_then(|payload| apply(&mut Node { prefix: OnceCell::new() }, payload)) {
+    if let Err(error) = payload.and_then(|payload| apply(&mut Node::default(), payload)) {
         reject(&error);
     }
+}
+
+/// The same for a contract with tables. An empty payload only opens them, so that they exist before the first real call.
+pub fn enter_with_tables<P: Payload>(apply: impl FnOnce(&mut Node, P) -> Result, tables: &[&'static [u8]]) {
+    enter(|node, Raw(payload)| {
+        if payload.is_empty() {
+            tables.iter().for_each(|declaration| _ = node.table(declaration));
+            return Ok(());
+        }
+        apply(node, P::decode(payload)?)
+    });
 }
 
 fn reject_panic(panic: &PanicHookInfo<'_>) {
@@ -177,5 +211,19 @@ impl Host for Node {
     fn call(&mut self, family: &str, payload: &[u8]) -> Vec<Event> {
         let events = take(dgt1::call(family.as_ptr(), family.len(), payload.as_ptr(), payload.len()));
         serde_json::from_slice(&events.unwrap_or_default()).expect("the node lists events in JSON")
+    }
+
+    fn get_row(&self, declaration: &'static [u8], key: &[u8]) -> Result<Option<Vec<u8>>> {
+        Ok(take(dgt1::get_row(self.table(declaration), key.as_ptr(), key.len())))
+    }
+
+    fn put_row(&mut self, declaration: &'static [u8], row: &[u8]) -> Result {
+        dgt1::put_row(self.table(declaration), row.as_ptr(), row.len());
+        Ok(())
+    }
+
+    fn delete_row(&mut self, declaration: &'static [u8], key: &[u8]) -> Result {
+        dgt1::delete_row(self.table(declaration), key.as_ptr(), key.len());
+        Ok(())
     }
 }

@@ -3,11 +3,11 @@ use std::marker::PhantomData;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::{Address, Error, Host, Result};
+use crate::{Address, Error, Host, Result, finite};
 
 /// A map in the contract's namespace, with values in JSON. Keys are texts, bytes or a [`Key`](crate::Key).
 ///
-/// A table cannot be listed. Data that people search belongs in a container, which has SQL.
+/// Nobody can list it. Data that people search belongs in a [`Row`](trait@crate::Row), which has SQL.
 ///
 /// Values outlive upgrades. So never reuse a table's number, and give a new field `#[serde(default)]`.
 pub struct Table<V> {
@@ -40,8 +40,9 @@ impl<V: Serialize + DeserializeOwned> Table<V> {
         serde_json::from_slice(&bytes).map(Some).map_err(unreadable)
     }
 
-    /// Adds or replaces a value. Fails if JSON cannot express it.
+    /// Adds or replaces a value. Fails if JSON cannot express it, as for NaN.
     pub fn set(&self, host: &mut impl Host, key: impl AsRef<[u8]>, value: &V) -> Result {
+        finite::check(value)?;
         host.set(&self.address(host, key), &serde_json::to_vec(value)?);
         Ok(())
     }

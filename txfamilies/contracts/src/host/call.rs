@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use ledger_types::contract::{self, CALL_EVENT, Callee, ContainerCall, ContractError, Invocation};
-use ledger_types::family::{Context, ContextError, DecodedValues};
+use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, TransactionFamily};
 use ledger_types::proto::client::TransactionHeader;
 use ledger_types::receipt::StateChange;
 use ledger_types::{Address, NetworkId, Protocol, Transaction, limits};
@@ -21,25 +21,27 @@ const VERSION: &str = "1.0";
 struct Called<'h, 'a> {
     host: &'h mut Host<'a>,
     steps_per_byte: usize,
+    effects: Effects,
+}
+
+#[derive(Default)]
+pub(super) struct Effects {
     changes: BTreeMap<Address, Option<Bytes>>,
     events: Vec<String>,
 }
 
-impl Host<'_> {
+impl<'a> Host<'a> {
     /// Returns the events of the call as JSON.
     pub(super) fn call(&mut self, family_name: &str, payload: &[u8]) -> Result<String, ContractError> {
-        let Invocation { name, contract, transaction, families, .. } = self.invocation;
+        let Invocation { name, contract, transaction, .. } = self.invocation;
         let callee = Callee::named(family_name).filter(|callee| contract.calls.contains(callee));
         let callee = callee.ok_or_else(|| ContractError::MayNotCall(family_name.to_owned()))?;
         if payload.len() > limits::PAYLOAD_BYTES {
             let what = "the payload of a call, in bytes,";
             return Err(ContextError::Limit { what, limit: limits::PAYLOAD_BYTES }.into());
         }
-        let family = families.find(callee.name(), VERSION);
-        let family =
-            family.ok_or_else(|| ContractError::Fault(format!("{family_name} is not registered")))?;
-        let steps_per_byte = family.steps_per_byte();
-        self.context.count_steps(steps_per_byte.saturating_mul(payload.len()))?;
+        let family = self.family(callee)?;
+        self.context.count_steps(family.steps_per_byte().saturating_mul(payload.len()))?;
         let payload = Bytes::copy_from_slice(payload);
         // A payload that cannot be decoded is the family's to reject.
         if callee == Callee::Container
@@ -54,18 +56,38 @@ impl Host<'_> {
             ..TransactionHeader::default()
         };
         let call = Transaction::unsigned(transaction.id, contract::signer(name), header, payload);
-        let mut called = Called { host: self, steps_per_byte, changes: BTreeMap::new(), events: Vec::new() };
-        let applied = family.apply(&call, &mut called);
-        let Called { changes, events, .. } = called;
+        let ((), effects) = self.as_callee(family, |context| family.apply(&call, context))?;
+        if callee == Callee::Container {
+            self.record(call.payload, &effects)?;
+        }
+        Ok(format!("[{}]", effects.events.join(",")))
+    }
+
+    fn family(&self, callee: Callee) -> Result<&'a dyn TransactionFamily, ContractError> {
+        let family = self.invocation.families.find(callee.name(), VERSION);
+        family.ok_or_else(|| ContractError::Fault(format!("{} is not registered", callee.name())))
+    }
+
+    /// Runs a family's code at the contract's expense.
+    pub(super) fn as_callee<T>(
+        &mut self,
+        family: &dyn TransactionFamily,
+        work: impl FnOnce(&mut dyn Context) -> Result<T, ApplyError>,
+    ) -> Result<(T, Effects), ContractError> {
+        let mut called =
+            Called { host: self, steps_per_byte: family.steps_per_byte(), effects: Effects::default() };
+        let result = work(&mut called);
+        let effects = called.effects;
         // The family saw a lack of fuel as an error of its context.
         self.charge(0)?;
-        applied?;
-        if callee == Callee::Container {
-            let record = ContainerCall { payload: call.payload, changes: StateChange::list(&changes) };
-            let attributes = vec![("contract".to_owned(), name.to_owned())];
-            self.context.add_event(CALL_EVENT, attributes, record.encode().into())?;
-        }
-        Ok(format!("[{}]", events.join(",")))
+        Ok((result?, effects))
+    }
+
+    /// Adds the event from which copies of containers learn of a command.
+    pub(super) fn record(&mut self, payload: Bytes, effects: &Effects) -> Result<(), ContractError> {
+        let record = ContainerCall { payload, changes: StateChange::list(&effects.changes) };
+        let attributes = vec![("contract".to_owned(), self.invocation.name.to_owned())];
+        Ok(self.context.add_event(CALL_EVENT, attributes, record.encode().into())?)
     }
 }
 
@@ -99,14 +121,14 @@ impl Context for Called<'_, '_> {
     fn set(&mut self, address: Address, value: Bytes) -> Result<(), ContextError> {
         self.charge(prices::WRITE.of(value.len() as u64))?;
         self.host.context.set(address, value.clone())?;
-        self.changes.insert(address, Some(value));
+        self.effects.changes.insert(address, Some(value));
         Ok(())
     }
 
     fn delete(&mut self, address: Address) -> Result<(), ContextError> {
         self.charge(prices::WRITE.of(0))?;
         self.host.context.delete(address)?;
-        self.changes.insert(address, None);
+        self.effects.changes.insert(address, None);
         Ok(())
     }
 
@@ -116,7 +138,7 @@ impl Context for Called<'_, '_> {
         attributes: Vec<(String, String)>,
         data: Bytes,
     ) -> Result<(), ContextError> {
-        self.events.push(event_json(event_type, &attributes));
+        self.effects.events.push(event_json(event_type, &attributes));
         self.host.context.add_event(event_type, attributes, data)
     }
 

@@ -13,7 +13,7 @@ use super::Returns::{I32, I64, Nothing};
 use super::{Host, HostFunction, bad, function, text};
 use crate::prices;
 
-type Outcome = Result<i64, ContractError>;
+pub(super) type Outcome = Result<i64, ContractError>;
 
 pub(super) static FUNCTIONS: [HostFunction; 13] = [
     function("input", 1, I32, input),
@@ -146,7 +146,7 @@ fn reject(host: &mut Host<'_>, memory: &mut [u8], arguments: &[u32]) -> Outcome 
 }
 
 /// Replaces the buffer, and returns its length, or -1 for nothing.
-fn fill(host: &mut Host<'_>, value: Option<Bytes>) -> Outcome {
+pub(super) fn fill(host: &mut Host<'_>, value: Option<Bytes>) -> Outcome {
     let length = value.as_ref().map_or(-1, |value| value.len() as i64);
     host.buffer = value.unwrap_or_default();
     host.charge_for_buffer(host.buffer.len())?;
@@ -154,12 +154,15 @@ fn fill(host: &mut Host<'_>, value: Option<Bytes>) -> Outcome {
 }
 
 /// The sum of the lengths, given pointers and lengths in turn.
-fn length(arguments: &[u32]) -> u64 {
+pub(super) fn length(arguments: &[u32]) -> u64 {
     arguments.iter().skip(1).step_by(2).copied().map(u64::from).sum()
 }
 
 /// The bytes, given pointers and lengths in turn.
-fn slices<'m, const N: usize>(memory: &'m [u8], arguments: &[u32]) -> Result<[&'m [u8]; N], ContractError> {
+pub(super) fn slices<'m, const N: usize>(
+    memory: &'m [u8],
+    arguments: &[u32],
+) -> Result<[&'m [u8]; N], ContractError> {
     let mut slices: [&[u8]; N] = [&[]; N];
     for (slice, [pointer, length]) in slices.iter_mut().zip(arguments.as_chunks().0) {
         *slice = &memory[range(memory, *pointer, *length as usize)?];

@@ -3,11 +3,15 @@
 mod call;
 mod dgt;
 mod sabre;
+mod tables;
+
+use std::rc::Rc;
 
 use bytes::Bytes;
-use ledger_types::Address;
-use ledger_types::contract::{ContractError, Invocation};
+use ledger_types::contract::{ContractError, Invocation, Tables};
 use ledger_types::family::Context;
+use ledger_types::{Address, Protocol};
+use txfamilies::container::OpenTable;
 
 use crate::prices;
 
@@ -58,30 +62,47 @@ impl Abi {
     }
 
     pub(crate) fn import(self, module: &str, name: &str) -> Option<&'static HostFunction> {
-        let functions: &[HostFunction] = match (self, module) {
-            (Self::Dgt, "dgt1") => &dgt::FUNCTIONS,
-            (Self::Sabre, "env") => &sabre::FUNCTIONS,
-            _ => &[],
+        let functions: [&[HostFunction]; 2] = match (self, module) {
+            (Self::Dgt, "dgt1") => [&dgt::FUNCTIONS, &tables::FUNCTIONS],
+            (Self::Sabre, "env") => [&sabre::FUNCTIONS, &[]],
+            _ => return None,
         };
-        functions.iter().find(|function| function.name == name)
+        functions.into_iter().flatten().find(|function| function.name == name)
+    }
+}
+
+impl HostFunction {
+    pub(crate) fn since(&self) -> Protocol {
+        if tables::FUNCTIONS.iter().any(|it| it.name == self.name) { Protocol::V4 } else { Protocol::V3 }
     }
 }
 
 /// The node's side of one transaction.
 pub(crate) struct Host<'a> {
     invocation: Invocation<'a>,
+    tables: &'a Tables,
     context: &'a mut dyn Context,
     /// While the module runs, its global has the current value. Negative once it has run out.
     pub(crate) fuel: i64,
     /// What `take` moves into memory.
     buffer: Bytes,
     sabre: sabre::Values,
+    /// The tables that the transaction has opened, by their numbers.
+    open: Vec<Rc<OpenTable>>,
 }
 
 impl<'a> Host<'a> {
-    pub(crate) fn new(invocation: Invocation<'a>, context: &'a mut dyn Context) -> Self {
+    pub(crate) fn new(invocation: Invocation<'a>, tables: &'a Tables, context: &'a mut dyn Context) -> Self {
         let fuel = i64::try_from(invocation.contract.fuel).unwrap_or(i64::MAX);
-        Self { invocation, context, fuel, buffer: Bytes::new(), sabre: sabre::Values::default() }
+        Self {
+            invocation,
+            context,
+            fuel,
+            buffer: Bytes::new(),
+            sabre: sabre::Values::default(),
+            tables,
+            open: Vec::new(),
+        }
     }
 
     pub(crate) fn charge(&mut self, price: u64) -> Result<(), ContractError> {

@@ -22,6 +22,8 @@ use crate::{limits, prices};
 
 /// The custom section that has the JSON Schema of a contract's payloads.
 pub const SCHEMA_SECTION: &str = "dgt.schema";
+/// The custom section that says what the contract needs from its definition. Only the commands read it.
+pub const NEEDS_SECTION: &str = "dgt.needs";
 
 /// The only exports of a metered module.
 pub(crate) const ENTRY: &str = "entry";
@@ -85,27 +87,37 @@ pub(crate) fn meter(module: &[u8]) -> Result<Metered, Refusal> {
     pass.finish()
 }
 
-/// The module without its custom sections, such as names and debug information. Only the schema stays, and `schema`
-/// replaces it.
+/// The module without its custom sections, such as names and debug information. Only the schema and the needs stay, and
+/// `schema` replaces the first.
 pub fn strip(module: &[u8], schema: Option<&str>) -> Result<Vec<u8>, Refusal> {
     let mut out = Writer::default();
     out.raw(binary::HEADER);
-    let mut schema = schema.map(str::as_bytes);
     for payload in sections(module)? {
-        let payload = payload?;
-        if let Payload::CustomSection(section) = &payload {
-            schema = schema.or((section.name() == SCHEMA_SECTION).then(|| section.data()));
-        } else if let Some((id, range)) = payload.as_section() {
+        if let Some((id, range)) = payload?.as_section().filter(|(id, _)| *id != binary::CUSTOM_SECTION) {
             out.section(id, module.get(range).ok_or_else(|| Refusal::Malformed("it is cut off".into()))?);
         }
     }
-    if let Some(schema) = schema {
-        out.section(
-            binary::CUSTOM_SECTION,
-            &Writer::default().sized(SCHEMA_SECTION.as_bytes()).raw(schema).0,
-        );
+    for (name, given) in [(SCHEMA_SECTION, schema), (NEEDS_SECTION, None)] {
+        if let Some(data) = given.map(str::as_bytes).or_else(|| custom_section(module, name)) {
+            out.0.extend(new_custom_section(name, data));
+        }
     }
     Ok(out.0)
+}
+
+/// The data of the first custom section with this name.
+pub fn custom_section<'a>(module: &'a [u8], name: &str) -> Option<&'a [u8]> {
+    sections(module).ok()?.map_while(Result::ok).find_map(|payload| match payload {
+        Payload::CustomSection(section) if section.name() == name => Some(section.data()),
+        _ => None,
+    })
+}
+
+/// The bytes that add a custom section to the end of a module.
+pub fn new_custom_section(name: &str, data: &[u8]) -> Vec<u8> {
+    let mut out = Writer::default();
+    out.section(binary::CUSTOM_SECTION, &Writer::default().sized(name.as_bytes()).raw(data).0);
+    out.0
 }
 
 fn sections(module: &[u8]) -> Result<impl Iterator<Item = wasmparser::Result<Payload<'_>>>, Refusal> {

@@ -1,6 +1,6 @@
 use dgt_contract_sdk::{TestHost, json};
 
-use super::{BALANCES, apply};
+use super::{Wallet, apply, wallet};
 
 #[test]
 fn a_transfer_moves_tokens() {
@@ -9,7 +9,7 @@ fn a_transfer_moves_tokens() {
 
     host.send(&payer, json!({"transfer": {"to": payee, "amount": 25}})).unwrap();
 
-    assert_eq!(BALANCES.get(&host, &payer), Ok(Some(999_975)));
+    assert_eq!(Wallet::get(&host, &payer).unwrap().unwrap().balance, 999_975);
     let receipt = host.send(&payer, json!({"balance": {"of": payee}})).unwrap();
     assert_eq!(receipt.answer::<u64>(), 1_000_025);
 }
@@ -18,7 +18,7 @@ fn a_transfer_moves_tokens() {
 fn nobody_pays_more_than_they_have() {
     let mut host = TestHost::new(apply);
     let (payer, payee) = (TestHost::key("payer"), TestHost::key("payee"));
-    BALANCES.set(&mut host, &payer, &10).unwrap();
+    Wallet { balance: 10, ..wallet(&host, payer.clone()).unwrap() }.put(&mut host).unwrap();
 
     let result = host.send(&payer, json!({"transfer": {"to": payee, "amount": 11}}));
 
@@ -32,5 +32,5 @@ fn paying_oneself_creates_nothing() {
 
     host.send(&payer, json!({"transfer": {"to": payer, "amount": 25}})).unwrap();
 
-    assert_eq!(BALANCES.get(&host, &payer), Ok(Some(1_000_000)));
+    assert_eq!(wallet(&host, payer).unwrap().balance, 1_000_000);
 }

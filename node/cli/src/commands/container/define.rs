@@ -153,6 +153,13 @@ impl AlterContainer {
         };
         ensure!(alteration != Alteration::default(), "nothing to change; see `dgt container alter --help`");
         if definition.options.private.is_some() {
+            let owner =
+                self.owner.as_deref().map(|owner| contract_keys::named_by(node, owner)).transpose()?;
+            ensure!(
+                owner.flatten().is_none(),
+                "a contract cannot own a container with private columns: the owner holds the values, and every \
+                 validator executes the contract"
+            );
             // The node may be behind, or another alteration pending. A removed holder must not return with this one.
             alteration.was = Some(definition.digest());
             let holders = alteration.holders.iter().flatten().copied().chain(alteration.owner);

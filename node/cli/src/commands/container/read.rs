@@ -60,7 +60,8 @@ fn print(out: &mut dyn Write, container: &Container) -> Result<()> {
     }
     line("key", &container.key.join(", "))?;
     line("keep", &keep(container))?;
-    line("owner", &container.owner)?;
+    let contract = container.contract.as_ref().map(|name| format!(" (contract:{name}, whose table it is)"));
+    line("owner", &(container.owner.clone() + &contract.unwrap_or_default()))?;
     container.private.iter().flat_map(|it| &it.holders).try_for_each(|holder| line("holder", holder))?;
     Ok(container.writers.iter().try_for_each(|writer| line("writer", writer))?)
 }

@@ -53,17 +53,8 @@ impl ImportTarget {
                 return fits.then(|| Self::writable(writer, *found)).transpose();
             }
         };
-        let definition = Definition {
-            name: name.clone(),
-            id: TransactionId::ZERO,
-            created_ms: writer.now_ms(),
-            drops,
-            owner: writer.public_key(),
-            schema: schema.clone(),
-            options: options.clone(),
-            expired_until: None,
-            alterations: 0,
-        };
+        let creator = (TransactionId::ZERO, writer.public_key(), writer.now_ms());
+        let definition = Definition::first((name.clone(), drops), creator, schema.clone(), options.clone());
         Ok(Some(Self { definition, exists: false }))
     }
 
@@ -84,6 +75,9 @@ impl ImportTarget {
     fn writable(writer: &ContainerWriter, definition: Definition) -> Result<Self> {
         let key = writer.public_key();
         let name = &definition.name;
+        if let Some(contract) = &definition.contract {
+            bail!("{name} is a table of contract {contract:?}, and only its calls change it");
+        }
         ensure!(
             definition.may_write(&key),
             "{key} is not a writer of {name}; see `dgt container show {name}`"

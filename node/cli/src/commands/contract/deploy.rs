@@ -3,10 +3,10 @@
 use std::io::Write;
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use contracts::Abi;
-use ledger_types::contract::Contract;
+use ledger_types::contract::{ContractModule as _, ContractSetting};
 use ledger_types::external::check_name;
 use ledger_types::signature::Curve;
 
@@ -15,8 +15,9 @@ use super::store::Parts;
 use super::terms::Terms;
 use crate::ask::confirm;
 use crate::client::UrlFlag;
-use crate::families::{Code, Definition, Families, Review};
+use crate::families::{Code, Definition, Families, Review, require_protocol};
 use crate::local_node::HomeFlag;
+use crate::output::printable;
 use crate::proposals::Voting;
 use dgt::home::keys::read_private;
 
@@ -57,6 +58,7 @@ impl Deploy {
         let module = source.module()?;
         let code = Code::of(&module);
         let compiled = code.module.as_ref().map_err(|reason| source.refusal(reason))?;
+        let needs = code.needs.as_ref().map_err(|error| source.refusal(&format!("{error:#}")))?;
         // Read again: a definition from before the build could undo a vote to pause.
         let families = Families::read(connection)?;
         let old = families.contracts.get(name);
@@ -66,10 +68,20 @@ impl Deploy {
              family with `dgt proposal create dgt.processor.{name}={}`",
             connection.flag()
         );
-        let parts = Parts::of(connection, &module, old)?;
-        let new = self.terms.definition(&families, name, parts.hashes.clone(), source.calls())?;
+        let parts = Parts::of(connection, &module, old.map(|it| &it.contract))?;
+        let new = self.terms.definition(
+            connection,
+            &families,
+            name,
+            parts.hashes.clone(),
+            (needs, source.calls()),
+        )?;
+        require_protocol(connection, new.since().max(compiled.since()), "this contract needs")?;
 
         let mut review = Review::of_contract(connection, &families, name, &new, &code)?;
+        if !review.obstacles.is_empty() {
+            bail!("cannot deploy {name}: {}", printable(&review.obstacles.join(". Also, ")));
+        }
         if old.is_none() && compiled.abi() == Abi::Sabre {
             review.warnings.extend(self.terms.sabre_advice());
         }
@@ -93,7 +105,7 @@ impl Deploy {
         }
         parts.store(connection, &code_key.unwrap_or(admin), self.how.wait())?;
         // A proposal that builds on an outdated definition would undo the newer vote.
-        let now = Contract::find(name, |address| connection.state(address))?;
+        let now = ContractSetting::find(name, |address| connection.state(address))?;
         ensure!(
             now.as_ref() == old,
             "the members have changed {name} meanwhile, so nothing was proposed; run the command again"

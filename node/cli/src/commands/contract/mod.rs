@@ -16,7 +16,6 @@ use std::io::Write;
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
-use ledger_types::contract::Contract;
 
 use crate::ask::confirm;
 use crate::client::{Connection, UrlFlag};
@@ -93,7 +92,8 @@ impl Switch {
         if old.paused == paused {
             eprintln!("note: {} is {}", self.name, if paused { "already paused" } else { "not paused" });
         }
-        let new = Contract { paused, ..old.clone() };
+        let mut new = old.clone();
+        new.paused = paused;
         Definition::contract(&self.name, Some(&old), Some(&new)).propose(out, connection, &self.how)
     }
 

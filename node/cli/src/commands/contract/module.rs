@@ -35,7 +35,7 @@ impl Source {
         self.project.as_ref().map_or(&[], Project::calls)
     }
 
-    /// The module without its custom sections, except the schema.
+    /// The module without its custom sections, except its schema and its needs.
     pub(super) fn module(&self) -> Result<Vec<u8>> {
         if let Some(project) = &self.project {
             return project.build();

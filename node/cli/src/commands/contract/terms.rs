@@ -2,12 +2,13 @@
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
-use ledger_types::contract::{Callee, Contract, DEFAULT_FUEL, MAX_FUEL, default_prefix};
+use ledger_types::contract::{Callee, Contract, ContractSetting, DEFAULT_FUEL, MAX_FUEL, default_prefix};
 use ledger_types::external::parse_writes;
-use ledger_types::{AddressPrefix, Hash};
+use ledger_types::{AddressPrefix, Hash, TransactionId};
 use serde_json::json;
 
-use crate::families::Families;
+use crate::client::Connection;
+use crate::families::{Families, Needs, slot_of};
 
 /// In place of a list, this empties it.
 const NONE: &str = "none";
@@ -21,7 +22,7 @@ pub(super) struct Terms {
     /// contract: the first 6 hex characters of the SHA-512 of its name].
     #[arg(long, value_name = "PREFIXES", value_delimiter = ',')]
     writes: Vec<String>,
-    /// The families that it may call, separated by commas [default: those in the project's manifest].
+    /// The families that it may call, separated by commas [default: those in its Cargo.toml].
     #[arg(long, value_name = "FAMILIES", value_delimiter = ',', value_parser = ["container", "dec", NONE])]
     calls: Vec<String>,
     /// The most fuel that a call may use [default for a new contract: 20000000].
@@ -30,6 +31,12 @@ pub(super) struct Terms {
     /// Let Sabre's clients reach it through the family `sabre`, whose role then applies in place of the contract's.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     sabre: Option<bool>,
+    /// Take only calls that name this network and a deadline [default: `deadline` in its Cargo.toml].
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    deadline: Option<bool>,
+    /// Let it take over existing containers with their rows, as its tables of the same names. Separate them by commas.
+    #[arg(long, value_name = "TABLES", value_delimiter = ',')]
+    adopt: Vec<String>,
     /// Allow a prefix under which another family writes. Each of the two can then change the other's data.
     #[arg(long)]
     share: bool,
@@ -37,13 +44,16 @@ pub(super) struct Terms {
 
 impl Terms {
     /// The contract's present definition, or else the defaults, with this code and what the options change.
+    /// `manifest` has the calls of a project whose SDK is too old to put them into the module.
     pub(super) fn definition(
         &self,
+        connection: &Connection,
         families: &Families,
         name: &str,
         code: Vec<Hash>,
-        manifest: &[Callee],
-    ) -> Result<Contract> {
+        (needs, manifest): (&Needs, &[Callee]),
+    ) -> Result<ContractSetting> {
+        let manifest = [&needs.calls, manifest].concat();
         let has_none = |list: &[String]| list.iter().any(|it| it == NONE);
         ensure!(
             !has_none(&self.versions),
@@ -51,7 +61,7 @@ impl Terms {
         );
         ensure!(self.calls.len() == 1 || !has_none(&self.calls), "--calls takes either families or `none`");
         let old = families.contracts.get(name);
-        let writes = self.writes(name, old)?;
+        let writes = self.writes(name, old.map(|it| &it.contract))?;
         let is_granted = |prefix| old.is_some_and(|old| old.writes.iter().any(|it| it.covers_all_of(prefix)));
         for prefix in writes.iter().filter(|it| !self.share && !is_granted(it)) {
             families.refuse_overlap(name, prefix)?;
@@ -67,7 +77,7 @@ impl Terms {
             Some(old) if manifest.is_empty() => old.calls.clone(),
             _ => callees(|it| manifest.contains(it)),
         };
-        let new = Contract {
+        let mut new = ContractSetting::from(Contract {
             code,
             versions,
             writes,
@@ -75,8 +85,32 @@ impl Terms {
             fuel: self.fuel.or(old.map(|it| it.fuel)).unwrap_or(DEFAULT_FUEL),
             sabre: self.sabre.or(old.map(|it| it.sabre)).unwrap_or(false),
             paused: old.is_some_and(|it| it.paused),
+        });
+        new.deadline = self.deadline.or(needs.deadline).unwrap_or(old.is_some_and(|it| it.deadline));
+        new.tables.names = needs.tables.iter().map(|table| table.name.to_string()).collect();
+        new.tables.adopt = old.map(|it| it.tables.adopt.clone()).unwrap_or_default();
+        new.tables.adopt.extend(self.adopted(connection, needs)?);
+        new.tables.adopt.sort_unstable();
+        new.tables.adopt.dedup();
+        ContractSetting::parse(&new.to_json()).with_context(|| format!("cannot deploy {name}"))
+    }
+
+    /// The ids of the containers that `--adopt` names.
+    fn adopted(&self, connection: &Connection, needs: &Needs) -> Result<Vec<TransactionId>> {
+        let id = |name: &String| {
+            let table = needs.tables.iter().find(|table| table.name.matches(name.trim()));
+            let name = &table
+                .with_context(|| {
+                    format!(
+                        "cannot adopt {name:?}: the contract has no such table, only {:?}",
+                        Vec::from_iter(needs.tables.iter().map(|it| it.name.as_str()))
+                    )
+                })?
+                .name;
+            let container = slot_of(connection, name)?.and_then(|slot| slot.definition_of(name));
+            Ok(container.with_context(|| format!("cannot adopt {name}: there is no such container"))?.id)
         };
-        Contract::parse(&new.to_json()).with_context(|| format!("cannot deploy {name}"))
+        self.adopt.iter().map(id).collect()
     }
 
     fn writes(&self, name: &str, old: Option<&Contract>) -> Result<Vec<AddressPrefix>> {

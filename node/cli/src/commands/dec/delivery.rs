@@ -1,7 +1,8 @@
 //! `dgt dec hold --call`: delivery versus payment. One batch has the hold, and a call of the contract that arbitrates it.
 
 use anyhow::{Context as _, Result, ensure};
-use ledger_types::contract::{Callee, Contract};
+use ledger_types::contract::{Callee, Contract, ContractSetting};
+use ledger_types::nonce;
 use ledger_types::proto::client as proto;
 use ledger_types::receipt::Event;
 use serde::de::IgnoredAny;
@@ -15,7 +16,7 @@ use dgt::home::signing_key::SigningKey;
 
 pub(super) struct Delivery {
     name: String,
-    contract: Contract,
+    contract: ContractSetting,
     json: String,
 }
 
@@ -24,7 +25,7 @@ impl Delivery {
         let name = contract_keys::name_in(arbiter).context("--call needs --arbiter contract:NAME")?;
         serde_json::from_str::<IgnoredAny>(&json).context("--call is not JSON")?;
         contract_keys::resolve(node.0, arbiter)?;
-        let contract = Contract::find(name, |address| node.0.state(address))?;
+        let contract = ContractSetting::find(name, |address| node.0.state(address))?;
         let contract =
             contract.with_context(|| format!("the contract {name} is proposed, but not deployed yet"))?;
         ensure!(
@@ -45,18 +46,24 @@ impl Delivery {
     /// The call cannot be simulated before its hold exists, so it declares all that the contract can touch. Its nonce
     /// comes from the hold, so that the same hold always gives the same batch.
     pub(super) fn sign(&self, key: &SigningKey, hold: &proto::Transaction) -> Result<proto::Transaction> {
-        let Contract { versions, writes, calls, .. } = &self.contract;
+        let Contract { versions, writes, calls, .. } = &*self.contract;
         let called = calls.iter().map(|callee| match callee {
             Callee::Container => container::NAMESPACE.to_owned(),
             Callee::Dec => dec::NAMESPACE.to_owned(),
         });
+        let tables = (!self.contract.tables.names.is_empty()).then(|| container::NAMESPACE.to_owned());
+        let payload = SignedCommand::of(hold)?.payload;
+        let nonce = match payload.network.filter(|_| self.contract.deadline) {
+            Some(network) => nonce::expiring(network, payload.expires_ms(), &hold.header_signature),
+            None => hold.header_signature.clone(),
+        };
         let call = UnsignedTransaction {
             family_name: self.name.clone(),
             family_version: versions.last().cloned().unwrap_or_default(),
             inputs: vec![String::new()],
-            outputs: writes.iter().map(ToString::to_string).chain(called).collect(),
+            outputs: writes.iter().map(ToString::to_string).chain(called).chain(tables).collect(),
             dependencies: Vec::new(),
-            nonce: hold.header_signature.clone(),
+            nonce,
             payload: self.json.clone().into(),
         };
         Ok(key.sign_transaction(&call, &key.public_key())?)

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 use dgt_client::api::{ErrorKind, Receipt};
-use ledger_types::contract::{self, Callee, Contract};
+use ledger_types::contract::{self, Callee, ContractSetting};
 use ledger_types::receipt::Event;
 use ledger_types::{AddressPrefix, PublicKey};
 use txfamilies::dec::{
@@ -95,7 +95,7 @@ impl Lookup<'_> {
     /// Resolves an account that is given something: coins, tokens or a role. A slip here cannot be undone.
     pub(super) fn party(self, name: &str) -> Result<AccountId> {
         if let Some(name) = self.contract(name)? {
-            let defined = Contract::find(&name, |address| self.0.state(address))?;
+            let defined = ContractSetting::find(&name, |address| self.0.state(address))?;
             if !defined.is_some_and(|it| it.calls.contains(&Callee::Dec)) {
                 tell(format_args!(
                     "warning: the contract {name} cannot use what it is given until the members deploy it with \

@@ -1,22 +1,8 @@
 //! Spare parts that are registered, shipped and sold for coins. README.md plays it through.
 
-use dgt_contract_sdk::container::Container;
 use dgt_contract_sdk::dec::{self, Account, Amount};
-use dgt_contract_sdk::{Host, Result, contract, ensure};
-use serde::{Deserialize, Serialize};
-
-/// A call, and where and how long it is valid. Anyone can post a rejected call again: without these, an offer that was
-/// rejected today could take effect next year, or on another network.
-#[derive(Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
-struct Call {
-    /// The network's id.
-    network: String,
-    /// The deadline, in seconds since 1970.
-    until: u64,
-    action: Action,
-}
+use dgt_contract_sdk::{Host, Result, Row, contract, ensure};
+use serde::Deserialize;
 
 #[derive(Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -34,70 +20,73 @@ enum Action {
     Buy { part: String, hold: String },
 }
 
-/// A row of the container `parts`.
-#[derive(Serialize, Deserialize)]
+#[derive(Row)]
+#[row(table = "parts")]
 struct Part {
+    #[row(key)]
     id: String,
     name: String,
     maker: Account,
+    #[row(index)]
     owner: Account,
     /// Who has it, or has sent it and waits for a confirmation.
     holder: Account,
     shipped_to: Option<Account>,
+    #[row(type = "DECIMAL(12,2)")]
     price: Option<Amount>,
     /// The number of its rows in `part_history`.
     steps: u64,
 }
 
-/// A row of the container `part_history`.
-#[derive(Serialize, Deserialize)]
+#[derive(Row)]
+#[row(table = "part_history", insert_only)]
 struct Step {
+    #[row(key)]
     part: String,
+    #[row(key)]
     step: u64,
+    #[row(type = "TIMESTAMP")]
     time: u64,
     action: String,
     member: Account,
     /// The other member of a shipment or a sale.
     other: Option<Account>,
+    #[row(type = "DECIMAL(12,2)")]
     price: Option<Amount>,
 }
 
-contract!(apply);
+contract!(apply, tables = [Part, Step]);
 
-fn apply(host: &mut impl Host, Call { network, until, action }: Call) -> Result {
-    ensure!(network == host.network_id(), "The call is for another network");
-    ensure!(host.time_ms() / 1_000 <= until, "The call's deadline has passed");
-    let parts = Container::open_own(host, "parts")?;
-    let history = Container::open_own(host, "part_history")?;
+fn apply(host: &mut impl Host, action: Action) -> Result {
     let member = Account::of(host, &host.signer());
 
     let (action, mut part, other, price) = match action {
         Action::Register { part: id, name } => {
-            ensure!(parts.get::<Part>(host, &id)?.is_none(), "{id} is already registered");
+            ensure!(Part::get(host, &id)?.is_none(), "{id} is already registered");
             let [maker, owner, holder] = [(); 3].map(|()| member.clone());
             let part = Part { id, name, maker, owner, holder, shipped_to: None, price: None, steps: 0 };
             ("register", part, None, None)
         }
         Action::Ship { part: id, to } => {
-            let part = find(host, &parts, &id)?;
+            let part = find(host, &id)?;
             ensure!(part.holder == member, "Only the holder can ship {id}");
             to.check(host)?;
             ("ship", Part { shipped_to: Some(to.clone()), ..part }, Some(to), None)
         }
         Action::Receive { part: id } => {
-            let part = find(host, &parts, &id)?;
+            let part = find(host, &id)?;
             ensure!(part.shipped_to.as_ref() == Some(&member), "{id} was not shipped to the signer");
             let sender = part.holder;
             ("receive", Part { holder: member.clone(), shipped_to: None, ..part }, Some(sender), None)
         }
         Action::Offer { part: id, price } => {
-            let part = find(host, &parts, &id)?;
+            let part = find(host, &id)?;
             ensure!(part.owner == member, "Only the owner can offer {id}");
             ensure!(price != Some(Amount::from(0)), "A price must be more than 0");
             ("offer", Part { price, ..part }, None, price)
         }
         Action::Buy { part: id, hold } => {
-            let part = find(host, &parts, &id)?;
+            let part = find(host, &id)?;
             let price = part.price.ok_or_else(|| format!("{id} is not for sale"))?;
             // dec refuses unless the signer made the hold for the owner. The rejection below undoes the payment.
             let paid = dec::release(host, &hold, &member, &part.owner)?;
@@ -108,13 +97,13 @@ fn apply(host: &mut impl Host, Call { network, until, action }: Call) -> Result 
     };
 
     part.steps += 1;
-    parts.put(host, &part)?;
+    part.put(host)?;
     let (time, action) = (host.time_ms(), action.to_owned());
-    history.put(host, &Step { part: part.id, step: part.steps, time, action, member, other, price })
+    Step { part: part.id, step: part.steps, time, action, member, other, price }.put(host)
 }
 
-fn find(host: &impl Host, parts: &Container, id: &str) -> Result<Part> {
-    Ok(parts.get(host, id)?.ok_or_else(|| format!("There is no part {id}"))?)
+fn find(host: &impl Host, id: &str) -> Result<Part> {
+    Ok(Part::get(host, id)?.ok_or_else(|| format!("There is no part {id}"))?)
 }
 
 #[cfg(test)]

@@ -1,43 +1,19 @@
-use dgt_contract_sdk::container::Container;
 use dgt_contract_sdk::dec::{Account, Amount};
-use dgt_contract_sdk::{Host, Receipt, Result, TestHost, json};
+use dgt_contract_sdk::{Receipt, Result, TestHost, json};
 use serde::Serialize;
 
 use super::{Part, Step, apply, find};
 
-const PARTS: [(&str, &str); 8] = [
-    ("id", "STRING"),
-    ("name", "STRING"),
-    ("maker", "STRING"),
-    ("owner", "STRING"),
-    ("holder", "STRING"),
-    ("shipped_to", "STRING"),
-    ("price", "DECIMAL(12,2)"),
-    ("steps", "LONG"),
-];
-const HISTORY: [(&str, &str); 7] = [
-    ("part", "STRING"),
-    ("step", "LONG"),
-    ("time", "TIMESTAMP"),
-    ("action", "STRING"),
-    ("member", "STRING"),
-    ("other", "STRING"),
-    ("price", "DECIMAL(12,2)"),
-];
-
 /// A ledger on which the maker has registered P1.
 fn ledger() -> TestHost {
     let mut host = TestHost::new(apply);
-    host.add_container("parts", &PARTS, &["id"]);
-    host.add_container("part_history", &HISTORY, &["part", "step"]);
     act(&mut host, "maker", json!({"register": {"part": "P1", "name": "Fuel pump"}})).unwrap();
     host
 }
 
 #[track_caller]
 fn act(host: &mut TestHost, member: &str, action: impl Serialize) -> Result<Receipt> {
-    let call = json!({"network": host.network_id(), "until": host.time_ms() / 1_000, "action": action});
-    host.send(&TestHost::key(member), call)
+    host.send(&TestHost::key(member), action)
 }
 
 fn account(host: &TestHost, member: &str) -> Account {
@@ -45,7 +21,7 @@ fn account(host: &TestHost, member: &str) -> Account {
 }
 
 fn p1(host: &TestHost) -> Part {
-    find(host, &Container::open(host, "parts").unwrap(), "P1").unwrap()
+    find(host, "P1").unwrap()
 }
 
 #[test]
@@ -69,7 +45,7 @@ fn a_part_is_sold_once_and_only_for_its_price() {
     act(&mut host, "dealer", buy("right")).unwrap();
     assert_eq!((p1(&host).owner, host.balance(&maker)), (dealer, Amount::from(40)));
     assert_eq!(act(&mut host, "workshop", buy("right")).unwrap_err(), "P1 is not for sale");
-    let sale: Step = Container::open(&host, "part_history").unwrap().get(&host, ("P1", 3)).unwrap().unwrap();
+    let sale = Step::get(&host, "P1", 3).unwrap().unwrap();
     assert_eq!((&sale.action[..], sale.other, sale.price), ("buy", Some(maker), Some(Amount::from(40))));
 }
 
@@ -91,14 +67,4 @@ fn a_shipment_needs_its_holder_and_its_receiver() {
 fn an_id_is_registered_once() {
     let copy = json!({"register": {"part": "P1", "name": "Copy"}});
     assert_eq!(act(&mut ledger(), "dealer", copy).unwrap_err(), "P1 is already registered");
-}
-
-#[test]
-fn a_call_is_valid_on_one_network_until_its_deadline() {
-    let (mut host, maker) = (ledger(), TestHost::key("maker"));
-    let (network, now) = (host.network_id(), host.time_ms() / 1_000);
-    let call = |network: &str, until| json!({"network": network, "until": until, "action": {"offer": {"part": "P1"}}});
-    assert_eq!(host.send(&maker, call("other", now)).unwrap_err(), "The call is for another network");
-    assert_eq!(host.send(&maker, call(&network, now - 1)).unwrap_err(), "The call's deadline has passed");
-    host.send(&maker, call(&network, now)).unwrap();
 }

@@ -5,9 +5,10 @@ use std::panic::resume_unwind;
 use sha2::{Digest as _, Sha256, Sha512};
 use sha3::Keccak256;
 
+use super::tables::OpenTable;
 use super::{Running, TestHost, events, record, values};
 use crate::host::join_attributes;
-use crate::{Address, Error, Event, Host, Key, hex};
+use crate::{Address, Error, Event, Host, Key, Result, hex};
 
 /// Ends the transaction as a node does: the contract does not go on.
 fn refuse(error: Error) -> ! {
@@ -17,6 +18,19 @@ fn refuse(error: Error) -> ! {
 impl TestHost {
     fn running(&mut self) -> &mut Running {
         self.running.as_mut().expect("this works only in a transaction: use TestHost::send")
+    }
+
+    /// A family may write anywhere.
+    fn as_callee<T>(&mut self, work: impl FnOnce(&mut Self) -> T) -> T {
+        self.running.iter_mut().for_each(|running| running.is_in_callee = true);
+        let result = work(self);
+        self.running.iter_mut().for_each(|running| running.is_in_callee = false);
+        result
+    }
+
+    /// In a transaction, a contract cannot go on after a refusal. Between transactions, the test gets it.
+    fn unless_refused<T>(&self, result: Result<T>) -> Result<T> {
+        result.map_err(|error| if self.running.is_some() { refuse(error) } else { error })
     }
 
     pub(super) fn write(&mut self, address: &Address, value: Option<Vec<u8>>) {
@@ -109,15 +123,15 @@ impl Host for TestHost {
     }
 
     fn call(&mut self, family: &str, payload: &[u8]) -> Vec<Event> {
-        let before = self.running().changes.clone();
+        let before = self.running.as_ref().map(|running| running.changes.clone()).unwrap_or_default();
         let mut answer = Ok(Vec::new());
         if let Some(mut script) = self.callees.remove(family) {
-            self.running().is_in_callee = true;
-            answer = script(self, payload);
-            self.running().is_in_callee = false;
+            answer = self.as_callee(|host| script(host, payload));
             self.callees.entry(family.into()).or_insert(script);
         }
-        let running = self.running();
+        let Some(running) = &mut self.running else {
+            return answer.unwrap_or_else(|error| panic!("{family} refuses: {error}"));
+        };
         let mut changes = running.changes.clone();
         changes.retain(|address, value| before.get(address) != Some(value));
         running.receipt.calls.push((family.into(), payload.into()));
@@ -129,5 +143,19 @@ impl Host for TestHost {
         });
         let answer = answer.unwrap_or_else(|error| refuse(error));
         answer.into_iter().map(|event| Event { data: Vec::new(), ..event }).collect()
+    }
+
+    fn get_row(&self, declaration: &'static [u8], key: &[u8]) -> Result<Option<Vec<u8>>> {
+        self.unless_refused(OpenTable::open(self, declaration).and_then(|table| table.get(self, key)))
+    }
+
+    fn put_row(&mut self, declaration: &'static [u8], row: &[u8]) -> Result {
+        let result = self.as_callee(|host| OpenTable::open(host, declaration)?.put(host, row));
+        self.unless_refused(result)
+    }
+
+    fn delete_row(&mut self, declaration: &'static [u8], key: &[u8]) -> Result {
+        let result = self.as_callee(|host| OpenTable::open(host, declaration)?.delete(host, key));
+        self.unless_refused(result)
     }
 }

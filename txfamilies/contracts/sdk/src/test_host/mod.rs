@@ -3,6 +3,8 @@
 mod callees;
 mod host;
 mod record;
+mod rows;
+mod tables;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,7 +28,8 @@ type Changes = BTreeMap<Address, Option<Vec<u8>>>;
 /// A ledger in memory with one contract, which has the name of the package.
 ///
 /// It is a [`Host`](crate::Host) between transactions, too, so a test can prepare and inspect the state with the
-/// contract's own tables.
+/// contract's own rows and tables. It checks rows as a node does. For an old row, put one of a struct that has the old
+/// fields and the same table: the host then extends the table as after an upgrade, or refuses as a node would.
 ///
 /// It knows no fuel and no limits. `dgt contract test` runs each transaction again on the real module, which does.
 pub struct TestHost {
@@ -234,10 +237,17 @@ fn events(events: &[Event]) -> Vec<record::Event> {
 /// Outside WebAssembly, this only checks the function's type.
 pub fn enter<P: Payload>(_: impl FnOnce(&mut TestHost, P) -> Result) {}
 
-/// Hands the JSON Schema of the function's payload to `dgt contract build`.
-pub fn write_schema<P: schemars::JsonSchema>(_: impl FnOnce(&mut TestHost, P) -> Result) {
-    let schema = serde_json::to_string(&schemars::schema_for!(P)).expect("the schema as JSON");
-    if let Some(path) = env::var_os(record::SCHEMA_VARIABLE) {
-        fs::write(path, schema).expect("writing the schema");
+/// The same for a contract with tables.
+pub fn enter_with_tables<P: Payload>(_: impl FnOnce(&mut TestHost, P) -> Result, _: &[&[u8]]) {}
+
+/// Hands the JSON Schema of the function's payload, and the tables, to `dgt contract build`.
+pub fn write_schema<P: schemars::JsonSchema>(_: impl FnOnce(&mut TestHost, P) -> Result, tables: &[&[u8]]) {
+    let schema = serde_json::to_string(&schemars::schema_for!(P));
+    for (variable, json) in
+        [(record::SCHEMA_VARIABLE, schema), (record::TABLES_VARIABLE, serde_json::to_string(tables))]
+    {
+        if let Some(path) = env::var_os(variable) {
+            fs::write(path, json.expect("the description as JSON")).expect("writing the description");
+        }
     }
 }

@@ -6,6 +6,8 @@ use serde::{Deserialize, Serialize};
 
 /// Names the file to which the schema is written.
 pub(crate) const SCHEMA_VARIABLE: &str = "DGT_CONTRACT_SCHEMA";
+/// Names the file to which the declarations of the tables are written, as JSON.
+pub(crate) const TABLES_VARIABLE: &str = "DGT_CONTRACT_TABLES";
 /// Names the file to which each [`Record`] is appended, as a line of JSON.
 pub(crate) const RECORDS_VARIABLE: &str = "DGT_CONTRACT_RECORDS";
 

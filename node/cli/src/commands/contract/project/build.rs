@@ -6,14 +6,16 @@ use std::fs;
 use std::io::Write;
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
-use contracts::{CompiledModule, Refusal, limits};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use contracts::{CompiledModule, NEEDS_SECTION, Refusal, limits};
 use ledger_types::hash::sha256;
 use serde::Deserialize;
 
 use super::manifest::Project;
-use super::record::SCHEMA_VARIABLE;
+use super::record::{SCHEMA_VARIABLE, TABLES_VARIABLE};
+use super::sdk;
 use super::toolchain::{TARGET, Toolchain, stdout_of};
+use crate::families::Needs;
 use crate::files::write_output;
 use crate::output::printable;
 
@@ -86,6 +88,7 @@ impl Project {
 
 impl<'a> Builder<'a> {
     pub(super) fn new(project: &'a Project) -> Result<Self> {
+        sdk::note_difference(project);
         let toolchain = Toolchain::of(&project.folder)?;
         let mut cargo = toolchain.cargo();
         cargo.args(["metadata", "--format-version=1", "--filter-platform", TARGET]);
@@ -96,7 +99,7 @@ impl<'a> Builder<'a> {
 
     fn finish(&self) -> Result<Vec<u8>> {
         let (module, _) = self.compile()?;
-        let module = contracts::strip(&module, self.schema()?.as_deref())?;
+        let module = self.described(&module)?;
         ensure!(module.len() <= limits::MODULE_BYTES, "with its schema, the module is larger than 4 MiB");
         // Cargo mixes the absolute path of such a package into the names of its functions, which decide their order.
         let Workspace { packages, workspace_root, .. } = &self.workspace;
@@ -158,21 +161,58 @@ impl<'a> Builder<'a> {
         paths.iter().map(|pair| format!("--remap-path-prefix={pair}")).chain([STACK.into()]).collect()
     }
 
-    /// Runs the test that `contract!` adds. `None` for a contract that does not use the macro.
-    fn schema(&self) -> Result<Option<String>> {
-        let file = tempfile::NamedTempFile::new().context("creating a temporary file")?;
+    /// The module with its schema and its needs, from the test that `contract!` adds.
+    pub(super) fn described(&self, module: &[u8]) -> Result<Vec<u8>> {
+        let folder = tempfile::tempdir().context("creating a temporary folder")?;
+        let files =
+            [SCHEMA_VARIABLE, TABLES_VARIABLE].map(|variable| (variable, folder.path().join(variable)));
         let mut cargo = self.toolchain.cargo();
-        cargo.args(["test", "--lib", "dgt_contract_schema"]).env(SCHEMA_VARIABLE, file.path());
+        cargo.args(["test", "--lib", "dgt_contract_schema"]).envs(files.clone());
         stdout_of(&mut cargo, "the tests do not compile or run, and one of them gives the payload's schema")?;
-        let schema = fs::read_to_string(&file).context("reading the schema")?;
+        // A contract need not use the macro.
+        let [schema, tables] = files.map(|(_, path)| fs::read_to_string(path).ok());
+        let schema = schema.unwrap_or_default();
         if schema.len() > limits::SCHEMA_BYTES {
             eprintln!(
                 "warning: the schema is left out, because it has more than {} bytes",
                 limits::SCHEMA_BYTES
             );
         }
-        Ok((1..=limits::SCHEMA_BYTES).contains(&schema.len()).then_some(schema))
+        let schema = (1..=limits::SCHEMA_BYTES).contains(&schema.len()).then_some(&schema[..]);
+        let mut module = contracts::strip(module, schema)?;
+        // A project of 0.2.0 must give the module that it gave, since its reviewers may have either version.
+        if tables.is_some() || self.project.deadline.is_some() {
+            let is_free = contracts::custom_section(&module, NEEDS_SECTION).is_none();
+            ensure!(
+                is_free,
+                "the source or a dependency writes the section {NEEDS_SECTION}, which would override Cargo.toml"
+            );
+            let tables: Vec<Vec<u8>> = serde_json::from_str(tables.as_deref().unwrap_or("[]"))?;
+            if let Some(name) = unlisted_table(&module, &tables) {
+                bail!(
+                    "the contract uses the table {name:?}, so add its struct to contract!(apply, tables = [...])"
+                );
+            }
+            module.extend(Needs::section(self.project.calls(), self.project.deadline, &tables)?);
+            Needs::of(&module).context("nodes would refuse the contract's tables")?;
+        }
+        Ok(module)
     }
+}
+
+/// Every call that uses such a table would be rejected. The linker keeps only the declarations that are used, and the SDK
+/// begins them all alike.
+fn unlisted_table(module: &[u8], listed: &[Vec<u8>]) -> Option<String> {
+    const BEGINNING: &[u8] = b"\xa5\x64Verb\x66create\x64Name";
+    let mut declarations =
+        (0..module.len()).map(|at| &module[at..]).filter(|rest| rest.starts_with(BEGINNING));
+    let unlisted = declarations.find(|rest| !listed.iter().any(|it| rest.starts_with(it)))?;
+    let name = match unlisted[BEGINNING.len()..] {
+        [0x79, _, length, ref rest @ ..] => rest.get(..length.into()),
+        [head, ref rest @ ..] => rest.get(..(head & 31).into()),
+        [] => None,
+    };
+    Some(String::from_utf8_lossy(name?).into_owned())
 }
 
 /// What in a Rust project leads to a refusal.

@@ -15,6 +15,7 @@ pub(crate) struct Project {
     pub(super) folder: PathBuf,
     name: String,
     calls: Vec<Callee>,
+    pub(super) deadline: Option<bool>,
 }
 
 /// The table `[package.metadata.dgt]`.
@@ -22,6 +23,7 @@ pub(crate) struct Project {
 #[serde(default, deny_unknown_fields)]
 struct Metadata {
     calls: Vec<String>,
+    deadline: Option<bool>,
 }
 
 impl Project {
@@ -50,7 +52,14 @@ impl Project {
         let at = |keys: &[&str]| keys.iter().try_fold(&manifest, |table, key| table.get(key));
         let metadata = match at(&["package", "metadata", "dgt"]) {
             Some(table) => table.clone().try_into().context("[package.metadata.dgt]")?,
-            None if at(&["dependencies", SDK]).is_some() => Metadata::default(),
+            None if at(&["dependencies", SDK]).is_some() => {
+                // A slip in the heading would turn the deadline off.
+                let mut others = at(&["package", "metadata"]).and_then(Value::as_table).into_iter().flatten();
+                if let Some((name, _)) = others.find(|(_, table)| table.get("deadline").is_some()) {
+                    bail!("`deadline` belongs under [package.metadata.dgt], not {name:?}");
+                }
+                Metadata::default()
+            }
             None => return Ok(None),
         };
         let callee = |name: &String| {
@@ -61,6 +70,7 @@ impl Project {
             folder: folder.to_owned(),
             name: at(&["package", "name"]).and_then(Value::as_str).context("the package has no name")?.into(),
             calls: metadata.calls.iter().map(callee).collect::<Result<_>>()?,
+            deadline: metadata.deadline,
         }))
     }
 
@@ -102,5 +112,8 @@ mod tests {
             write(line);
             assert!(refusal().contains(cause), "{}", refusal());
         }
+        let slip = "[package.metadata.dtg]\ndeadline = true\n[dependencies]\ndgt-contract-sdk = '1'";
+        fs::write(folder.path().join("Cargo.toml"), slip).unwrap();
+        assert!(refusal().contains("not \"dtg\""), "{}", refusal());
     }
 }

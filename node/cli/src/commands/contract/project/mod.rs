@@ -1,10 +1,11 @@
-//! `dgt contract new`, `build` and `test`, which work on a Rust project and need no node.
+//! `dgt contract new`, `build`, `test` and `update`, which work on a Rust project and need no node.
 
 mod build;
 mod manifest;
 mod new;
 mod record;
 mod replay;
+mod sdk;
 mod test;
 mod toolchain;
 
@@ -41,6 +42,12 @@ pub(crate) enum Command {
         #[arg(last = true)]
         arguments: Vec<String>,
     },
+    /// Replace a project's copy of the SDK with the one in this dgt. The old copy is kept beside it.
+    Update {
+        /// The project's folder.
+        #[arg(default_value = ".")]
+        path: PathBuf,
+    },
 }
 
 pub(super) fn run(command: Command, out: &mut dyn Write) -> Result<()> {
@@ -48,5 +55,6 @@ pub(super) fn run(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::New { name } => new::run(out, &name),
         Command::Build { path, output } => build::run(out, &Project::find(&path)?, output),
         Command::Test { path, arguments } => test::run(out, &Project::find(&path)?, &arguments),
+        Command::Update { path } => sdk::update(out, &Project::find(&path)?),
     }
 }

@@ -4,10 +4,13 @@ use std::fs;
 use std::io::{ErrorKind, Write};
 use std::path::Path;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use ledger_types::contract::default_prefix;
 use ledger_types::external::{check_name, parse_writes};
 use serde_json::json;
+use txfamilies::container::Identifier;
+
+use super::sdk::{self, write_files};
 
 /// A file of txfamilies/contracts.
 macro_rules! source {
@@ -15,10 +18,6 @@ macro_rules! source {
         include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/../../txfamilies/contracts/", $path))
     };
 }
-
-#[derive(rust_embed::Embed)]
-#[folder = "../../txfamilies/contracts/sdk/src"]
-struct SdkSources;
 
 const LOCK: &str = source!("template/Cargo.lock");
 /// A package with one of these names would hide a part of Rust.
@@ -39,7 +38,13 @@ fn check(name: &str) -> Result<()> {
     ensure!(!is_taken, "Rust or a library of the project has that name");
     let prefix = default_prefix(name).to_string();
     parse_writes(&json!([prefix])).with_context(|| format!("the name gives the prefix {prefix}"))?;
+    table(name).parse::<Identifier>().map_err(|reason| anyhow!("its table would have an {reason}"))?;
     Ok(())
+}
+
+/// No two containers of a network have the same name.
+fn table(name: &str) -> String {
+    format!("{}_wallets", name.replace('-', "_"))
 }
 
 fn create(folder: &Path, name: &str) -> Result<()> {
@@ -49,13 +54,7 @@ fn create(folder: &Path, name: &str) -> Result<()> {
         }
         created => created.with_context(|| format!("creating {}", folder.display()))?,
     }
-    let written = files(name).into_iter().try_for_each(|(path, contents)| {
-        let path = folder.join(path);
-        let parent = fs::create_dir_all(path.parent().unwrap_or(folder));
-        parent
-            .and_then(|()| fs::write(&path, contents))
-            .with_context(|| format!("writing {}", path.display()))
-    });
+    let written = write_files(folder, files(name));
     // Half a project would make the next attempt fail.
     written.inspect_err(|_| drop(fs::remove_dir_all(folder)))
 }
@@ -71,14 +70,12 @@ fn files(name: &str) -> Vec<(String, Vec<u8>)> {
     let project = [
         ("Cargo.toml", manifest.as_str()),
         ("Cargo.lock", &lock),
-        (".gitignore", "/target\n"),
+        (".gitignore", "/target\n/sdk.old*\n"),
         ("rust-toolchain.toml", source!("template/rust-toolchain.toml")),
-        ("src/lib.rs", source!("template/src/lib.rs")),
+        ("src/lib.rs", &source!("template/src/lib.rs").replace(&table("token"), &table(name))),
         ("src/tests.rs", source!("template/src/tests.rs")),
-        ("sdk/Cargo.toml", source!("sdk/Cargo.toml")),
     ];
-    let sdk = SdkSources::iter().filter(|path| path.ends_with(".rs"));
-    let sdk = sdk.filter_map(|path| Some((format!("sdk/src/{path}"), SdkSources::get(&path)?.data.into())));
+    let sdk = sdk::files().into_iter().map(|(path, contents)| (format!("sdk/{path}"), contents));
     project.into_iter().map(|(path, text)| (path.into(), text.into())).chain(sdk).collect()
 }
 

@@ -5,20 +5,25 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use anyhow::Result;
 use bytes::Bytes;
 use contracts::CompiledModule;
-use ledger_types::contract::{Contract, ContractError, ContractModule as _, Invocation, MAX_FUEL};
+use ledger_types::contract::{Contract, ContractError, ContractModule as _, Invocation, MAX_FUEL, Tables};
 use ledger_types::external::parse_writes;
 use ledger_types::family::{
     ApplyError, Context, ContextError, DecodedValues, FamilyDescription, FamilyRegistry, TransactionFamily,
 };
 use ledger_types::proto::client::TransactionHeader;
-use ledger_types::{Address, NetworkId, Protocol, Transaction};
+use ledger_types::{Address, NetworkId, Protocol, Transaction, TransactionId};
 use serde_json::json;
+use txfamilies::container::{Declaration, DefinitionSlot};
 
 use super::manifest::Project;
 use super::record::{Call, Event, Outcome, Record, Values};
 
 /// What the module did, in the terms of a record, and its fuel.
-pub(super) fn replay(project: &Project, module: &CompiledModule, record: &Record) -> Result<(Outcome, u64)> {
+pub(super) fn replay(
+    project: &Project,
+    (module, tables): (&CompiledModule, &[Declaration]),
+    record: &Record,
+) -> Result<(Outcome, u64)> {
     let name = project.name();
     let contract = Contract {
         code: Vec::new(),
@@ -29,6 +34,13 @@ pub(super) fn replay(project: &Project, module: &CompiledModule, record: &Record
         sabre: false,
         paused: false,
     };
+    // A test's host adopts every container that the test has added. Those that the contract creates there have the id 0.
+    let added = record.reads.values().flatten().filter_map(|value| match DefinitionSlot::decode(value) {
+        Ok(DefinitionSlot::Live(definition)) if definition.id != TransactionId::ZERO => Some(definition.id),
+        _ => None,
+    });
+    let tables =
+        Tables { names: tables.iter().map(|table| table.name.to_string()).collect(), adopt: added.collect() };
     let (id, signer) = (record.transaction_id.parse()?, record.signer.parse()?);
     let transaction =
         Transaction::unsigned(id, signer, TransactionHeader::default(), record.payload.clone().into());
@@ -50,7 +62,7 @@ pub(super) fn replay(project: &Project, module: &CompiledModule, record: &Record
         outputs: Vec::new(),
         decoded: DecodedValues::default(),
     };
-    let run = module.run(&invocation, &mut ledger);
+    let run = module.run_with(&invocation, &tables, &mut ledger);
     let Ledger { changes, events, outputs, .. } = ledger;
     let outcome = match run.outcome {
         Ok(()) if script.made.into_inner() < record.calls.len() => Outcome::Rejected(OTHER_CALLS.into()),

@@ -7,11 +7,13 @@ use std::io::{BufReader, Write};
 use anyhow::{Context as _, Result, ensure};
 use ledger_types::contract::DEFAULT_FUEL;
 use serde_json::Value;
+use txfamilies::container::is_definition_address;
 
 use super::build::Builder;
 use super::manifest::Project;
 use super::record::{Outcome, RECORDS_VARIABLE, Record};
 use super::replay::replay;
+use crate::families::Needs;
 use crate::output::{printable, python_bytes};
 
 /// One slip in a contract can make thousands of transactions differ.
@@ -26,15 +28,18 @@ pub(super) fn run(out: &mut dyn Write, project: &Project, arguments: &[String]) 
     let mut cargo = builder.toolchain.cargo();
     cargo.arg("test").args(arguments).env(RECORDS_VARIABLE, file.path());
     ensure!(cargo.status().context("running cargo")?.success(), "the tests failed");
-    let (_, module) = builder.compile()?;
+    let (bytes, module) = builder.compile()?;
+    let tables = Needs::of(&builder.described(&bytes)?)?.tables;
 
     let mut fuels = BTreeMap::<Kind, u64>::new();
     let (mut count, mut differing) = (0, 0);
     for record in serde_json::Deserializer::from_reader(BufReader::new(file.as_file())).into_iter() {
-        let record: Record =
-            record.context("the folder sdk does not fit this dgt; take it from a new project")?;
+        let mut record: Record =
+            record.context("the folder sdk does not fit this dgt; run `dgt contract update`")?;
         let place = printable(&format!("{}:{}", record.file, record.line));
-        let (outcome, fuel) = replay(project, &module, &record).with_context(|| place.clone())?;
+        let (mut outcome, fuel) =
+            replay(project, (&module, &tables), &record).with_context(|| place.clone())?;
+        [&mut record.outcome, &mut outcome].into_iter().for_each(forget_definitions);
         count += 1;
         if let Some([tested, real]) = difference(&record.outcome, &outcome) {
             differing += 1;
@@ -76,11 +81,28 @@ fn report(out: &mut dyn Write, fuels: &BTreeMap<Kind, u64>, count: usize) -> Res
     Ok(())
 }
 
+/// A node sets up a table when it is first used, and a test's host when it is first changed.
+fn forget_definitions(outcome: &mut Outcome) {
+    if let Outcome::Applied { changes, .. } = outcome {
+        changes.retain(|address, _| !address.parse().is_ok_and(|address| is_definition_address(&address)));
+    }
+}
+
 /// The first thing in which the two differ, as each of them has it.
 fn difference(tested: &Outcome, real: &Outcome) -> Option<[String; 2]> {
     use Outcome::Panicked;
     // Only the module's message has a place.
     if tested == real || matches!((tested, real), (Panicked(_), Panicked(_))) {
+        return None;
+    }
+    // Both must refuse the same column of a row, but each says why in its own words.
+    let [left, right] = [tested, real].map(|outcome| match outcome {
+        Outcome::Rejected(message) if message.starts_with("table ") => {
+            message.split_once(": ").filter(|it| it.0.contains(", "))
+        }
+        _ => None,
+    });
+    if left.zip(right).is_some_and(|(left, right)| left.0 == right.0) {
         return None;
     }
     let [left, right] = [tested, real].map(effects);

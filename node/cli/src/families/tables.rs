@@ -1,0 +1,139 @@
+//! Says what a contract's first call will do to its tables, by the rules that the nodes apply.
+
+use anyhow::{Error, Result};
+use ledger_types::TransactionId;
+use ledger_types::contract::{self, ContractSetting};
+use txfamilies::container::{
+    Column, Declaration, Definition, DefinitionSlot, Identifier, Opener, TableChange, TableSchema,
+};
+
+use super::defined::Families;
+use crate::client::Connection;
+
+/// What opening one table amounts to.
+pub(super) struct Opening {
+    pub(super) summary: String,
+    pub(super) warnings: Vec<String>,
+}
+
+/// What the state has under a container's name.
+pub(crate) fn slot_of(connection: &Connection, name: &Identifier) -> Result<Option<DefinitionSlot>> {
+    connection
+        .state(&name.address())?
+        .map(|value| DefinitionSlot::decode(&value).map_err(Error::msg))
+        .transpose()
+}
+
+/// The inner error says why the calls that use this table would be rejected. `replaced` is the present module's.
+pub(super) fn opening(
+    connection: &Connection,
+    families: &Families,
+    (name, new): (&str, &ContractSetting),
+    table: &Declaration,
+    replaced: Option<&Declaration>,
+) -> Result<Result<Opening, String>> {
+    let slot = slot_of(connection, &table.name)?;
+    let old = slot.clone().and_then(|slot| slot.definition_of(&table.name));
+    let by = Opener { contract: name, tables: &new.tables, transaction: TransactionId::ZERO, now_ms: 0 };
+    let changed = match table.change(slot.as_ref(), by) {
+        Ok(change) => change.map(|TableChange { definition, .. }| definition),
+        Err(reason) => return Ok(Err(format!("{reason}. {}", advice(&reason, table, old.as_ref(), new)))),
+    };
+    let rival = families.contracts.iter().find(|(other, it)| {
+        *other != name && it.tables.names.iter().any(|listed| table.name.matches(listed))
+    });
+    let mut warnings = Vec::from_iter(rival.filter(|_| old.is_none()).map(|(other, _)| {
+        format!(
+            "the contract {other} also lists the table {}, and the first to be called gets it",
+            table.name
+        )
+    }));
+    warnings.extend(old.as_ref().and_then(|old| unreadable_rows(name, (table, replaced), old)));
+    let summary = match (&old, changed) {
+        (_, None) => "unchanged".to_owned(),
+        (None, Some(created)) => {
+            let key =
+                Vec::from_iter(created.schema.key_columns().map(|column| column.name.as_str())).join(", ");
+            let columns = Vec::from_iter(created.schema.columns().iter().map(in_words)).join(", ");
+            format!(
+                "new{}: {columns}, PRIMARY KEY ({key})",
+                if table.insert_only { ", insert-only" } else { "" }
+            )
+        }
+        (Some(old), Some(altered)) => {
+            let before = old.schema.columns();
+            let columns =
+                altered.schema.columns().iter().enumerate().filter_map(|(at, column)| match before.get(at) {
+                    None => Some(format!("gains {}", in_words(column))),
+                    Some(was) => (was != column).then(|| format!("gains an index on {}", column.name)),
+                });
+            let adoption =
+                old.contract.is_none().then(|| format!("adopted with its rows from {}", old.owner));
+            warnings.extend(adoption.is_some().then(|| risk_of_adoption(name, old)));
+            Vec::from_iter(adoption.into_iter().chain(columns)).join(", ")
+        }
+    };
+    // A field that was renamed shows only as this and a new column.
+    let is_declared = |column: &&Column| table.schema.columns().iter().any(|it| it.name == column.name);
+    let undeclared = old.iter().flat_map(|old| old.schema.columns()).filter(|it| !is_declared(it));
+    let kept = String::from_iter(undeclared.map(|it| format!(", keeps {} without a field", it.name)));
+    Ok(Ok(Opening { summary: format!("{}, {summary}{kept}", table.name), warnings }))
+}
+
+fn in_words(Column { name, kind, not_null, indexed }: &Column) -> String {
+    format!(
+        "{name} {kind}{}{}",
+        if *not_null { " NOT NULL" } else { "" },
+        if *indexed { " indexed" } else { "" }
+    )
+}
+
+fn risk_of_adoption(contract: &str, Definition { name, owner, options, .. }: &Definition) -> String {
+    let others = match *owner == contract::signer(contract) && options.writers.to_texts().is_empty() {
+        true => "",
+        false => "its owner, its writers and ",
+    };
+    format!(
+        "until {contract} first opens {name}, {others}any keys in dgt.container.admins can change or drop it"
+    )
+}
+
+/// Only an adopted table can allow NULL where a declaration does not.
+fn unreadable_rows(
+    contract: &str,
+    (table, replaced): (&Declaration, Option<&Declaration>),
+    old: &Definition,
+) -> Option<String> {
+    let has = |schema: &TableSchema, name: &Identifier, not_null: bool| {
+        schema.columns().iter().any(|it| it.name == *name && it.not_null == not_null)
+    };
+    let required = table.schema.columns().iter().filter(|it| it.not_null).map(|it| &it.name);
+    let newly = required.filter(|name| {
+        has(&old.schema, name, false) && !replaced.is_some_and(|it| has(&it.schema, name, true))
+    });
+    let names = Vec::from_iter(newly.map(Identifier::as_str)).join(", ");
+    (!names.is_empty())
+        .then(|| format!("{contract} cannot read a row of {} that has NULL in {names}", old.name))
+}
+
+fn advice(reason: &str, table: &Declaration, old: Option<&Definition>, new: &ContractSetting) -> String {
+    match old {
+        _ if old.is_none_or(|old| old.options.private.is_some()) || reason.contains("belongs to") => {
+            "Give the table another name".to_owned()
+        }
+        Some(old) if old.contract.is_none() && !new.tables.adopt.contains(&old.id) => {
+            format!(
+                "Give the table another name, or check that container's rows and pass --adopt {}",
+                table.name
+            )
+        }
+        _ if reason.contains("older rows may have it") => format!(
+            "Make the field an Option, or give it #[row(default)]. If the table was adopted, pass --adopt {} again",
+            table.name
+        ),
+        _ if reason.contains("must allow NULL") => {
+            "Make the field an Option, or give it #[row(default)]".to_owned()
+        }
+        _ => "Declare the table as it is, or give it another name".to_owned(),
+    }
+}
