@@ -71,9 +71,9 @@ words! {
         /// Some version has no processor that answers.
         Unserved = "unserved",
         /// A quorum has confirmed a block that this node's processor contradicts.
-        Outvoted = "outvoted",
+        Outvoted = "outvoted" as 8,
         /// The members have paused the family, so its transactions are rejected.
-        Paused = "paused",
+        Paused = "paused" as 3,
         /// The node only replays blocks, for which it needs no processor.
         Replayed = "replayed",
         /// A processor has registered, but the members have not enabled the family.

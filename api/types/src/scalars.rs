@@ -37,13 +37,17 @@ macro_rules! schema {
 }
 pub(crate) use schema;
 
-/// Defines an enum that is a word in JSON. With `else Other`, readers accept the words that later versions add.
+/// Defines an enum that is a word in JSON. With `else Other`, readers accept the words that later versions add. `as`
+/// gives a variant its number, so that a new one does not change those of the released ones.
 macro_rules! words {
-    ($(#[$doc:meta])* $name:ident { $($(#[$about:meta])* $variant:ident = $word:literal,)* } $(else $other:ident)?) => {
+    (
+        $(#[$doc:meta])* $name:ident { $($(#[$about:meta])* $variant:ident = $word:literal $(as $number:literal)?,)* }
+        $(else $other:ident)?
+    ) => {
         $(#[$doc])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
         pub enum $name {
-            $($(#[$about])* #[serde(rename = $word)] $variant,)*
+            $($(#[$about])* #[serde(rename = $word)] $variant $(= $number)?,)*
             $(
                 /// A word of a later version. No node of this version sends it.
                 #[serde(other, rename = "other")]
