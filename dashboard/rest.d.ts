@@ -44,6 +44,8 @@ declare namespace Rest {
   type HolderReports = { data: Array<HolderReport>; link?: string };
   type Inclusion = { block: FinalBlock; content: string; domain: string; id: string; leaf_count: number; leaf_index: number; path: Array<string>; root: "entries_root" | "receipts_root"; transaction_index: number };
   type InclusionAnswer = { data: Inclusion; link: string };
+  type KeyName = { expires_ms?: string; key: string; kind: "member" | "user" | "removed" | "expired" | "void" | "contract"; member?: string; name: string; roles?: Array<string> };
+  type KeyNames = { data: Array<KeyName>; link: string };
   type LegacyGates = { data: Record<string, { addr: string; cluster?: string; gate?: Validator; this?: boolean }>; link: string };
   type Link = { link: string };
   type LiveBlocks = { blocks: Array<{ block_num: string; children: Array<string>; entries: number; final_ms: number | null; id: string; parents: Array<string>; proposer: string; proposer_name: string | null; state_root_hash: string; time_ms: string; transactions: number; view: string }>; finality_ms: { p50: number | null; p99: number | null }; transactions_total: string };

@@ -1,11 +1,59 @@
 //! Reads the members' records.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use dgt_api_types::MemberNodes;
 use ledger::Reader;
 use ledger::reader::ReadError;
+use ledger_types::user::{Lapse, Standing};
 use ledger_types::{PublicKey, Topology, setting};
-use txfamilies::member::{self, MemberRecord};
+use parking_lot::Mutex;
+use txfamilies::member::{self, MemberRecord, distinct_names};
 use txfamilies::settings::authorized_keys;
+
+/// The members whose names may stand for their keys.
+pub(crate) type MemberNames = BTreeMap<PublicKey, String>;
+
+/// Reads the names once per block, because anybody can ask for them with a batch that is refused.
+#[derive(Default)]
+pub(crate) struct NameCache(Mutex<Option<(u64, Arc<MemberNames>)>>);
+
+impl NameCache {
+    pub(crate) fn at_head(&self, reader: &Reader) -> Result<Arc<MemberNames>, ReadError> {
+        let height = reader.head().height;
+        if let Some((_, names)) = self.0.lock().as_ref().filter(|(of, _)| *of >= height) {
+            return Ok(names.clone());
+        }
+        let names = Arc::new(distinct_names(&records_of_voters(reader)?));
+        Ok(self.0.lock().insert((height, names)).1.clone())
+    }
+}
+
+/// A member's name, or else the start of its key.
+pub(crate) fn shown_member(names: &MemberNames, key: &PublicKey) -> String {
+    names.get(key).cloned().unwrap_or_else(|| format!("{:.16}", key.to_string()))
+}
+
+/// Whom a signer should ask, if a group could have permitted it.
+pub(crate) fn advice(standing: &Standing, names: &MemberNames) -> String {
+    match standing {
+        Standing::Member(_) => String::new(),
+        Standing::Stranger | Standing::Lapsed(_, Lapse::Void) => {
+            let mut members = Vec::from_iter(names.values().map(String::as_str));
+            members.sort_unstable();
+            let list = if members.is_empty() { String::new() } else { format!(" ({})", members.join(", ")) };
+            format!(
+                ". Ask the administrator of your company{list} to enrol it, with the output of `dgt member request \
+                 COMPANY LABEL`"
+            )
+        }
+        Standing::User(record) | Standing::Lapsed(record, _) => {
+            let member = shown_member(names, &record.member);
+            format!(". It is {member}/{}: ask the administrator of {member}", record.label)
+        }
+    }
+}
 
 /// A member's record at the head.
 pub fn member_record(reader: &Reader, key: &PublicKey) -> Result<Option<MemberRecord>, ReadError> {
@@ -13,17 +61,23 @@ pub fn member_record(reader: &Reader, key: &PublicKey) -> Result<Option<MemberRe
     record.transpose().map_err(|reason| ReadError::damaged("state", format!("of the member {key}"), reason))
 }
 
-/// Only the keys that vote on settings are listed, because any other key could claim a validator, too.
-pub(crate) fn with_validators(reader: &Reader, topology: &Topology) -> Result<Vec<MemberNodes>, ReadError> {
+/// Only the keys that vote on settings count, because any other key could claim a name or a validator, too.
+fn records_of_voters(reader: &Reader) -> Result<Vec<MemberRecord>, ReadError> {
     let value = reader.state_at_head(&setting::address(setting::AUTHORIZED_KEYS))?;
     let keys =
         value.and_then(|value| setting::value_of(setting::AUTHORIZED_KEYS, &value)).unwrap_or_default();
-    let mut members = Vec::new();
-    for key in authorized_keys(&keys).filter_map(|key| key.parse().ok()) {
-        let Some(MemberRecord { name, nodes, .. }) = member_record(reader, &key)? else { continue };
+    let keys = authorized_keys(&keys).filter_map(|key| key.parse().ok());
+    keys.filter_map(|key| member_record(reader, &key).transpose()).collect()
+}
+
+pub(crate) fn with_validators(reader: &Reader, topology: &Topology) -> Result<Vec<MemberNodes>, ReadError> {
+    let member = |MemberRecord { key, name, nodes, .. }| {
         let validators = topology.validators().filter(|(_, it)| nodes.contains(&it.net_key));
-        let validators = validators.map(|(_, it)| it.name.clone()).collect();
-        members.push(MemberNodes { key: key.to_string(), name, validators });
-    }
-    Ok(members)
+        MemberNodes {
+            key: key.to_string(),
+            name,
+            validators: validators.map(|(_, it)| it.name.clone()).collect(),
+        }
+    };
+    Ok(records_of_voters(reader)?.into_iter().map(member).collect())
 }

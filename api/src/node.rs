@@ -31,6 +31,9 @@ pub struct NodeDescription {
 pub trait StatusSource: Send + Sync + 'static {
     fn status(&self) -> NodeStatus;
 
+    /// The node's clock, as in [`Self::status`]. Every submission needs it, so it must take no lock.
+    fn time_ms(&self) -> u64;
+
     /// The backlogs of the pool, and the largest signers of rejected batches. It goes through the whole pool, so it is
     /// no part of [`Self::status`], which many requests need. A node without a pool has neither.
     fn backlogs(&self) -> (Vec<Backlog>, Vec<SignerShare>) {

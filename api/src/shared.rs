@@ -19,6 +19,7 @@ use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::intake::BatchIntake;
 use crate::key_order::KeyOrder;
 use crate::limits::ApiLimits;
+use crate::members::NameCache;
 use crate::metrics::Metrics;
 use crate::modules::Modules;
 use crate::node::{FinalitySource, NodeDescription, StatusSource};
@@ -62,6 +63,7 @@ pub(crate) struct ApiContext {
     pub(crate) api: ApiState,
     pub(crate) limits: ApiLimits,
     pub(crate) permissions: HeadPermissions,
+    pub(crate) members: NameCache,
     pub(crate) aliases: AliasFinder,
     pub(crate) key_order: KeyOrder,
     pub(crate) modules: Arc<Mutex<Modules>>,
@@ -93,6 +95,7 @@ impl ApiContext {
         let semaphore = |permits| Arc::new(Semaphore::new(permits));
         Self {
             permissions: HeadPermissions::new(api.reader.clone()),
+            members: NameCache::default(),
             aliases: AliasFinder::default(),
             key_order: KeyOrder::new(api.scratch.clone()),
             modules: Arc::default(),

@@ -17,7 +17,7 @@ use crate::route::{
 };
 use crate::routes::{
     batches, blocks, certificates, containers, dag, dec, docs, events, families, find, health, history,
-    legacy, live, metrics, network, pages, private, proofs, receipts, rejections, revisions, runs,
+    legacy, live, metrics, names, network, pages, private, proofs, receipts, rejections, revisions, runs,
     simulation, snapshots, speed, sql, state, status, statuses, subscriptions, transactions, views,
 };
 
@@ -211,6 +211,10 @@ pub(crate) fn routes() -> Vec<Route> { vec![
         }, &[TooManyStreams]),
     route(SCRAPE, "/metrics", metrics::scrape, "getMetrics", "Metrics for Prometheus", &[],
         text("application/openmetrics-text", "OpenMetrics text."), &[]),
+    route(READ, "/names", names::list, "getNames", "The members, users and contracts behind public keys",
+        &[Keys, After],
+        json("KeyNames", "Those of the keys that have a name, in the order of the request."),
+        &[KeysInvalid, TooManyIds, InvalidResourceId, BatchNotFound]),
     route(READ, "/network", history::network, "getNetwork",
         "The network file, later committees' proofs, and validator addresses", &[FromEpoch],
         json("HistoryAnswer", "Bootstrap data for light clients and new nodes."), &[EpochInvalid, CertificateNotFound]),

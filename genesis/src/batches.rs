@@ -7,17 +7,20 @@
 //! 2. They write the initial settings, with `dgt.protocol` at most 2.
 //! 3. They raise `dgt.protocol` one by one. Each step begins a new batch, which runs under the rules of the step before.
 //! 4. They write the settings of external families, if there are any, in a new batch.
-//! 5. They raise the threshold.
-//! 6. They vote to replace the derived keys with the real ones.
+//! 5. They record the members and close the network, if the file says so, in a new batch.
+//! 6. They raise the threshold.
+//! 7. They vote to replace the derived keys with the real ones.
 
 use ledger_types::family::Context as _;
 use ledger_types::hash::sha512_256;
+use ledger_types::identity::ALLOWED_KEYS;
 use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, PROTOCOL, TOPOLOGY};
 use ledger_types::signature::Curve;
 use ledger_types::{Batch, ConfigHash, Lineage, NetworkId, PrivateKey, Protocol, Topology, Verified};
 use txfamilies::settings::{proposal_id, propose, vote};
 use txfamilies::{MemoryContext, UnsignedTransaction, batch_of, registry};
 
+use crate::founders::closing;
 use crate::network_file::{NetworkFile, NetworkFileError};
 
 /// The consensus algorithm's name and version, as recorded in the ledger's settings.
@@ -107,6 +110,19 @@ impl NetworkFile {
         if !late.is_empty() {
             batches.push(std::mem::replace(&mut batch, late));
         }
+        let step = |transaction| GenesisTransaction { setting: "members".to_owned(), signer: 0, transaction };
+        let records = self.founders.records(&self.topology);
+        let mut founding = Vec::from_iter(records.iter().map(|record| step(record.transaction())));
+        if self.is_closed() {
+            // By default nobody keeps this power: its holder could shut out any member's users without a vote.
+            let afterwards = self.settings.other.get(ALLOWED_KEYS).map_or("", String::as_str);
+            founding.push(proposal(ALLOWED_KEYS, &derived[0]));
+            founding.extend(closing().map(step));
+            founding.push(proposal(ALLOWED_KEYS, afterwards));
+        }
+        if !founding.is_empty() {
+            batches.push(std::mem::replace(&mut batch, founding));
+        }
         batch.push(proposal(APPROVAL_THRESHOLD, &self.settings.approval_threshold.to_string()));
         let real_keys = self.settings.authorized_keys_value();
         let hand_over = proposal_id(AUTHORIZED_KEYS, &real_keys, "");
@@ -132,7 +148,7 @@ fn try_out(
             message: error.to_string(),
         })?;
     }
-    context.begin_block().map_err(|unknown| NetworkFileError::Protocol { protocol: unknown.needed })
+    context.adopt_protocol().map_err(|unknown| NetworkFileError::Protocol { protocol: unknown.needed })
 }
 
 /// A key that can be derived by anyone who knows the network id.

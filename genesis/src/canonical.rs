@@ -10,6 +10,7 @@
 //! | authorized keys | 4-byte count, then for each key: length, hex text |
 //! | approval threshold | 4 bytes |
 //! | settings | 4-byte count, then for each setting on the ledger, sorted by key: length, key, length, value |
+//! | members, if there are any or the network is closed | 1 byte, 1 if it is closed; 4-byte count, then for each member: length, its record |
 
 use ledger_types::NetworkId;
 use ledger_types::codec::Encoder;
@@ -33,6 +34,12 @@ pub(crate) fn encode(file: &NetworkFile) -> Vec<u8> {
     writer.u32(count(values.len()));
     for (key, value) in &values {
         writer.bytes(key.as_bytes()).bytes(value.as_bytes());
+    }
+    if file.is_closed() || !file.members().is_empty() {
+        writer.u8(file.is_closed().into()).u32(count(file.members().len()));
+        for record in file.founders.records(&file.topology) {
+            writer.bytes(&record.encode());
+        }
     }
     writer.finish()
 }

@@ -4,9 +4,11 @@
 
 mod batches;
 mod canonical;
+mod founders;
 mod network_file;
 mod settings;
 
 pub use batches::{ALGORITHM, Genesis};
+pub use founders::Founder;
 pub use network_file::{NetworkFile, NetworkFileError};
 pub use settings::NetworkSettings;

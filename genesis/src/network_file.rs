@@ -9,6 +9,7 @@ use thiserror::Error;
 use txfamilies::topology::is_endpoint;
 
 use crate::canonical;
+use crate::founders::{Founder, Founders};
 use crate::settings::{NetworkSettings, PROTOCOLS};
 
 /// The latest allowed timestamp for block 0: 2100-01-01. A larger value was probably given in microseconds by mistake.
@@ -22,6 +23,7 @@ pub struct NetworkFile {
     pub(crate) settings: NetworkSettings,
     pub(crate) topology: Topology,
     pub(crate) rollbacks: Vec<Rollback>,
+    pub(crate) founders: Founders,
     addresses: BTreeMap<String, String>,
 }
 
@@ -66,6 +68,8 @@ pub enum NetworkFileError {
     /// The settings family rejects a transaction of block 0.
     #[error("genesis batch: {setting}: {message}")]
     Refused { setting: String, message: String },
+    #[error("members: {0}")]
+    Members(String),
 }
 
 /// The TOML structure of the file.
@@ -76,9 +80,13 @@ struct Layout {
     time_ms: u64,
     #[serde(default, skip_serializing_if = "QuorumRule::is_default")]
     quorum: QuorumRule,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    closed: bool,
     settings: NetworkSettings,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     addresses: BTreeMap<String, String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    members: Vec<Founder>,
     clusters: Vec<Cluster>,
     #[serde(default, rename = "rollback", skip_serializing_if = "Vec::is_empty")]
     rollbacks: Vec<Rollback>,
@@ -101,8 +109,8 @@ impl NetworkFile {
         let topology = Topology::new(clusters)?;
         topology.check_delegates()?;
         settings.check()?;
-        let (rollbacks, addresses) = Default::default();
-        Ok(Self { name: name.to_owned(), time_ms, settings, topology, rollbacks, addresses })
+        let (rollbacks, founders, addresses) = Default::default();
+        Ok(Self { name: name.to_owned(), time_ms, settings, topology, rollbacks, founders, addresses })
     }
 
     /// Checks that a network's name is usable as a folder name.
@@ -119,7 +127,25 @@ impl NetworkFile {
             toml::from_str(text).map_err(|error| NetworkFileError::Layout(error.to_string()))?;
         let without_rollbacks = Self::new(&layout.name, layout.time_ms, layout.settings, layout.clusters)?;
         Self { rollbacks: layout.rollbacks, ..without_rollbacks.with_rule(layout.quorum) }
+            .with_members(layout.members, layout.closed)?
             .with_addresses(layout.addresses)
+    }
+
+    /// Replaces the [members](Self::members), and says whether the network [is closed](Self::is_closed).
+    pub fn with_members(self, members: Vec<Founder>, is_closed: bool) -> Result<Self, NetworkFileError> {
+        let founders = Founders { members, is_closed };
+        founders.check(&self.settings, &self.topology).map_err(NetworkFileError::Members)?;
+        Ok(Self { founders, ..self })
+    }
+
+    /// The members that block 0 records.
+    pub fn members(&self) -> &[Founder] {
+        &self.founders.members
+    }
+
+    /// Whether block 0 permits only the members and their users to write.
+    pub fn is_closed(&self) -> bool {
+        self.founders.is_closed
     }
 
     /// Replaces the [addresses](Self::addresses).
@@ -164,6 +190,8 @@ impl NetworkFile {
             name: self.name.clone(),
             time_ms: self.time_ms,
             quorum: self.topology.rule(),
+            closed: self.founders.is_closed,
+            members: self.founders.members.clone(),
             settings: self.settings.clone(),
             addresses: self.addresses.clone(),
             clusters: self.topology.clusters().to_vec(),

@@ -18,6 +18,10 @@ pub(crate) struct WithProcessors {
 }
 
 impl StatusSource for WithProcessors {
+    fn time_ms(&self) -> u64 {
+        crate::clock::wall_ms()
+    }
+
     fn status(&self) -> NodeStatus {
         let mut status = self.role.status();
         let mut families: BTreeMap<String, FamilyStatus> = BTreeMap::new();

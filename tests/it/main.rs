@@ -91,5 +91,6 @@ mod tls;
 mod torsion;
 mod twins;
 mod upgrade;
+mod users;
 mod vote_store;
 mod waiting;

@@ -36,7 +36,9 @@ pub use families::{
 };
 pub use imports::{csv_file, griddb_properties, json_file, xlsx_sheet};
 pub use mutation::mutate;
-pub use permissions::{identity_payload, identity_state, member_payload, xcert_payload, xcert_state};
+pub use permissions::{
+    identity_payload, identity_state, member_payload, user_payload, xcert_payload, xcert_state,
+};
 pub use port::component_port;
 pub use signed::{batch_list, transaction_header};
 pub use state::{presence_record, state_chunk, state_manifest, state_node, state_node_key, state_proof};
@@ -71,8 +73,8 @@ bodies! {
     network_file,
     pages, receipt, rejection, setting_value, settings_payload, settings_proposals, sql_text,
     state_chunk, state_manifest, state_node,
-    state_node_key, state_proof, statement, topology_change, topology_payload, transaction_header, xcert_payload,
-    xcert_state, xlsx_sheet, xo_payload,
+    state_node_key, state_proof, statement, topology_change, topology_payload, transaction_header, user_payload,
+    xcert_payload, xcert_state, xlsx_sheet, xo_payload,
 }
 
 /// The body that the target for cargo-fuzz is asked to run.

@@ -70,6 +70,7 @@ pub mod tls;
 pub mod tools;
 pub mod trace;
 pub mod user;
+pub mod users;
 pub mod vectors;
 pub mod wait;
 pub mod wasm;

@@ -11,6 +11,7 @@ use ledger_types::identity::{ANY_KEY, POLICY_PREFIX};
 use ledger_types::proto::families::policy::EntryType;
 use ledger_types::proto::families::{Policy, PolicyList, Role, RoleList, Setting};
 use ledger_types::receipt::Receipt;
+use ledger_types::user::UserRecord;
 use ledger_types::{Address, Protocol, setting};
 use prost::Message as _;
 use serde::de::IgnoredAny;
@@ -18,7 +19,7 @@ use serde::de::IgnoredAny;
 use crate::cbor::{Item, read_state};
 use crate::member::{self, MemberRecord};
 use crate::topology::{self, Declaration};
-use crate::{bgt, code, container, dec, identity, intkey, settings, xcert, xo};
+use crate::{bgt, code, container, dec, identity, intkey, settings, user, xcert, xo};
 
 /// The maximum number of entries listed in a policy's description.
 const POLICY_ENTRIES: usize = 5;
@@ -62,6 +63,7 @@ pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String
         ("xcert", "1.0") => of_xcert(&xcert::Payload::decode(payload, Protocol::NEWEST).ok()?),
         (code::FAMILY, code::VERSION) => format!("store {}", of_code(payload)),
         (member::FAMILY, member::VERSION) => MemberRecord::decode(payload).ok()?.to_string(),
+        (user::FAMILY, user::VERSION) => user::Payload::decode(payload).ok()?.to_string(),
         _ if sabre::is_sabre(family, version) => {
             let call = sabre::Execution::of(Bytes::copy_from_slice(payload)).ok()?;
             let payload = of_json(&call.payload).unwrap_or_else(|| format!("{} bytes", call.payload.len()));
@@ -89,6 +91,12 @@ pub fn state(address: &Address, value: &[u8]) -> Option<String> {
             ("intkey", names.map(|(name, item)| Some(holds(&name, number(item)?))).collect::<Option<_>>()?)
         }
         member::NAMESPACE => (member::FAMILY, vec![MemberRecord::decode(value).ok()?.to_string()]),
+        ledger_types::user::NAMESPACE => {
+            let record = UserRecord::decode(value)?;
+            let verb = if record.removed { "removed" } else { "enrolled" };
+            let (member, terms) = (record.member.to_string(), user::Terms::from(&record));
+            (user::FAMILY, vec![format!("{member:.16} has {verb} {terms}")])
+        }
         setting::NAMESPACE => {
             let entries = Setting::decode(value).ok()?.entries;
             ("settings", entries.iter().map(|it| format!("{} = {:?}", word(&it.key), it.value)).collect())

@@ -14,6 +14,7 @@ pub mod describe;
 pub mod identity;
 pub mod intkey;
 pub mod settings;
+pub mod user;
 pub mod xcert;
 pub mod xo;
 

@@ -1,13 +1,13 @@
 //! dgt_member 1.0: each member's record of its name and its validators. A member is a public key, and only that key
 //! can change its record. The record decides which nodes get the member's private values, so no vote can.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::hash::sha256;
 use ledger_types::topology::NetKey;
-use ledger_types::{Address, Protocol, PublicKey, Transaction};
+use ledger_types::{Address, Protocol, PublicKey, Transaction, setting};
 
 use crate::cbor_writer::{encode, map};
 use crate::client::UnsignedTransaction;
@@ -82,6 +82,30 @@ fn checked_name(name: String) -> Result<String, String> {
     }
 }
 
+/// The names that may stand for these members' keys: those that resemble neither another's name nor a key.
+pub fn distinct_names(records: &[MemberRecord]) -> BTreeMap<PublicKey, String> {
+    let mut alike: BTreeMap<String, Vec<&MemberRecord>> = BTreeMap::new();
+    for record in records {
+        alike.entry(outline(&record.name)).or_default().push(record);
+    }
+    let is_like_digit = |byte: &u8| byte.is_ascii_hexdigit() || b"ol".contains(byte);
+    alike.retain(|outline, _| outline.bytes().take_while(is_like_digit).count() < 12);
+    let lone = alike.into_values().filter_map(|records| <[_; 1]>::try_from(records).ok());
+    lone.map(|[it]| (it.key, it.name.clone())).collect()
+}
+
+/// What a reader sees of a name at a glance.
+fn outline(name: &str) -> String {
+    let name = name.to_ascii_lowercase().replace(['_', '.', '-'], "");
+    name.replace(['i', '1'], "l").replace('0', "o").replace("rn", "m").replace("vv", "w")
+}
+
+/// Whether this is block 0, which records the members of the network file. Any later block has the protocol from its
+/// parent's settings.
+fn is_founding(context: &mut dyn Context) -> Result<bool, ApplyError> {
+    Ok(context.protocol() >= Protocol::V4 && context.setting(setting::PROTOCOL)?.is_none())
+}
+
 impl fmt::Display for MemberRecord {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let count = self.nodes.len();
@@ -106,7 +130,7 @@ impl TransactionFamily for MemberFamily {
             move |reason: String| ApplyError::Invalid(format!("invalid {what}: {reason}"))
         };
         let record = MemberRecord::decode(&transaction.payload).map_err(invalid("payload"))?;
-        if record.key != transaction.signer {
+        if record.key != transaction.signer && !is_founding(context)? {
             return Err(ApplyError::Invalid(format!("only {} can change its record", record.key)));
         }
         let address = address(&record.key);

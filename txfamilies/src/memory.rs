@@ -2,12 +2,14 @@
 //! transactions belong to the same block until [`MemoryContext::begin_block`] is called.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::sync::Arc;
 
 use bytes::Bytes;
 use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, FamilyRegistry};
 use ledger_types::receipt::Event;
-use ledger_types::{Address, NetworkId, Protocol, Transaction, UnknownProtocol, limits, setting};
+use ledger_types::user::{Members, User};
+use ledger_types::{Address, NetworkId, Protocol, PublicKey, Transaction, UnknownProtocol, limits, setting};
 
 /// The state, plus the declared addresses, events and receipt data of the latest transaction.
 #[derive(Clone, Debug, Default)]
@@ -33,9 +35,14 @@ impl MemoryContext {
     /// Begins the next block without advancing the block time. The settings and the protocol version in the current
     /// state take effect.
     pub fn begin_block(&mut self) -> Result<(), UnknownProtocol> {
+        self.parent = Arc::new(self.state.clone());
+        self.adopt_protocol()
+    }
+
+    /// Only the protocol version in the current state takes effect, as between the batches of block 0.
+    pub fn adopt_protocol(&mut self) -> Result<(), UnknownProtocol> {
         let protocol = self.state.get(&setting::address(setting::PROTOCOL));
         self.protocol = Protocol::read(protocol.map(|value| &value[..]))?;
-        self.parent = Arc::new(self.state.clone());
         Ok(())
     }
 
@@ -144,6 +151,13 @@ impl Context for MemoryContext {
     fn setting(&mut self, key: &str) -> Result<Option<String>, ContextError> {
         let value = self.parent.get(&setting::address(key));
         Ok(value.and_then(|value| setting::value_of(key, value)))
+    }
+
+    fn user(&mut self, key: &PublicKey) -> Result<Option<User>, ContextError> {
+        let state = |address: &Address| Ok::<_, Infallible>(self.parent.get(address).cloned());
+        let Ok(Some(members)) = Members::read(state) else { return Ok(None) };
+        let Ok(standing) = members.standing(key, self.block_time_ms, state);
+        Ok(standing.into_user())
     }
 
     /// Steps limit batches, and this context knows only transactions.

@@ -11,6 +11,7 @@ use crate::intkey::Intkey;
 use crate::member::MemberFamily;
 use crate::settings::SettingsFamily;
 use crate::topology::TopologyFamily;
+use crate::user::UserFamily;
 use crate::xcert::Xcert;
 use crate::xo::Xo;
 
@@ -21,7 +22,7 @@ pub fn registry() -> Registry {
     Registry
 }
 
-static FAMILIES: [&dyn TransactionFamily; 11] = [
+static FAMILIES: [&dyn TransactionFamily; 12] = [
     &SettingsFamily,
     &Bgt,
     &Intkey,
@@ -33,6 +34,7 @@ static FAMILIES: [&dyn TransactionFamily; 11] = [
     &ContainerFamily,
     &CodeFamily,
     &MemberFamily,
+    &UserFamily,
 ];
 
 impl FamilyRegistry for Registry {
@@ -75,6 +77,6 @@ mod tests {
         }
         assert!(registry().find("", "1.0").is_none());
         assert!(registry().find("Intkey", "1.0").is_none());
-        assert_eq!(registry().describe_all().len(), 11);
+        assert_eq!(registry().describe_all().len(), 12);
     }
 }

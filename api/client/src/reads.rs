@@ -3,10 +3,10 @@
 use bytes::Bytes;
 use dgt_api_types::{
     Account, AccountSummary, BalanceChange, Base64, Batch, Block, CastVote, Certificate, Coin, Container,
-    Data, ErrorKind, Family, Health, Inclusion, Match, Network, Outcome, Receipt, Rejection, ResultSet,
-    Revision, Row, RowChange, RowProof, StateProof, StateValue, Status, Transaction, Vertex,
+    Data, ErrorKind, Family, Health, Inclusion, KeyName, Match, Network, Outcome, Receipt, Rejection,
+    ResultSet, Revision, Row, RowChange, RowProof, StateProof, StateValue, Status, Transaction, Vertex,
 };
-use ledger_types::{Address, AddressPrefix, BatchId, BlockId, NetworkId, TransactionId};
+use ledger_types::{Address, AddressPrefix, BatchId, BlockId, NetworkId, PublicKey, TransactionId};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use txfamilies::dec::AccountId;
@@ -37,6 +37,19 @@ impl Client {
     /// The transaction families that the node executes.
     pub fn families(&self) -> Result<Vec<Family>> {
         self.data(&self.waiting(Request::get("/tx_families")))
+    }
+
+    /// The members, users and contracts behind those of the keys that have a name.
+    pub fn names(&self, keys: &[PublicKey]) -> Result<Vec<KeyName>> {
+        let mut names = Vec::new();
+        // Proxies limit the length of a URL.
+        for some in keys.chunks(50) {
+            let list = Vec::from_iter(some.iter().map(PublicKey::to_string)).join(",");
+            names.extend(
+                self.data::<Vec<KeyName>>(&self.waiting(Request::get("/names").query("key", &list)))?,
+            );
+        }
+        Ok(names)
     }
 }
 

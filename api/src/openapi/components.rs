@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use dgt_api_types::{
     Accepted, Account, AccountSummary, Aliases, Answer, BalanceChange, Base64, Batch, BatchStatus, Block,
     CastVote, Certificate, Coin, Container, Data, ErrorAnswer, Family, Gate, Health, History, HolderReport,
-    Inclusion, LegacyGate, List, LiveBlocks, Match, NamedRows, Network, Outcome, Pinned, Receipt, Rejection,
-    ResultSet, RevisionList, Row, RowChangeList, RowProof, Simulation, SimulationRequest, Snapshot, Speed,
-    SqlRequest, StateProof, StateValue, Status, Transaction, Vertex, View,
+    Inclusion, KeyName, LegacyGate, List, LiveBlocks, Match, NamedRows, Network, Outcome, Pinned, Receipt,
+    Rejection, ResultSet, RevisionList, Row, RowChangeList, RowProof, Simulation, SimulationRequest,
+    Snapshot, Speed, SqlRequest, StateProof, StateValue, Status, Transaction, Vertex, View,
 };
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
@@ -44,6 +44,7 @@ pub(super) fn all() -> Map<String, Value> {
         ("HistoryAnswer", of!(Answer<History>)),
         ("HolderReports", of!(Data<Vec<HolderReport>>)),
         ("InclusionAnswer", of!(Answer<Inclusion>)),
+        ("KeyNames", of!(Answer<Vec<KeyName>>)),
         ("LegacyGates", of!(Answer<BTreeMap<String, LegacyGate>>)),
         ("Matches", of!(Answer<Vec<Match>>)),
         ("Outcomes", of!(Answer<Vec<Outcome>>)),

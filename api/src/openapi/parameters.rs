@@ -21,6 +21,7 @@ pub(crate) enum Parameter {
     /// both values.
     OwnLimit(&'static str),
     IdPrefix,
+    Keys,
     Signer,
     Family,
     Reverse(&'static str),
@@ -95,6 +96,10 @@ impl Parameter {
             }
             IdPrefix => {
                 ("query", "id", true, text("^[0-9a-f]{8,128}$"), "An id, or at least its first 8 characters.")
+            }
+            Keys => {
+                let schema = text("^([0-9a-f]{2}){32,33}(,([0-9a-f]{2}){32,33})*$");
+                ("query", "key", true, schema, "Public keys, separated by commas.")
             }
             Signer => {
                 let description = "Return only transactions signed by this key. The search stops after 100 ms, \

@@ -16,6 +16,7 @@ use crate::envelope;
 use crate::error::{ApiError, ApiResult, ErrorKind};
 use crate::intake::{ForwardMark, IntakeError};
 use crate::listing::{page_of_chain, page_of_ids};
+use crate::members::advice;
 use crate::shapes;
 use crate::shared::ApiContext;
 use crate::wire::submessages;
@@ -79,8 +80,9 @@ pub(super) async fn hand_over(
 pub(super) fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNote) -> ApiResult<Vec<Batch>> {
     let batches = decode(list, shared.limits.batches_per_list)?;
     note.signers(&batches);
+    let now_ms = shared.api.status.time_ms();
     for (at, batch) in batches.iter().enumerate() {
-        let Some(denial) = shared.permissions.denial(batch)? else { continue };
+        let Some(denial) = shared.permissions.denial(batch, now_ms)? else { continue };
         // Skip committed batches: a client that resubmits one must not be told that it is invalid.
         if shared.api.reader.batch_place(&batch.id)?.is_some() {
             continue;
@@ -88,7 +90,11 @@ pub(super) fn decode_permitted(shared: &ApiContext, list: Bytes, note: &AuditNot
         return Err(match shared.api.status.status().not_ready() {
             // A node that is not ready may have outdated policies, so return an error that tells the client to retry.
             Some(reason) => ApiError::batches_refused(reason),
-            None => ApiError::invalid_batches(&format!("{}{}", place(at, batches.len()), denial.message)),
+            None => {
+                let names = shared.members.at_head(&shared.api.reader)?;
+                let advice = denial.standing.map(|it| advice(&it, &names)).unwrap_or_default();
+                ApiError::invalid_batches(&format!("{}{}{advice}", place(at, batches.len()), denial.message))
+            }
         });
     }
     Ok(batches)

@@ -15,6 +15,7 @@ pub(crate) mod history;
 pub(crate) mod legacy;
 pub(crate) mod live;
 pub(crate) mod metrics;
+pub(crate) mod names;
 pub(crate) mod network;
 pub(crate) mod pages;
 pub(crate) mod private;

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use bytes::Bytes;
 use dgt_api_types::{BODIES_FIELD, Base64, NamedRows, chain_time_ms};
-use ledger_types::{Address, Batch, Transaction};
+use ledger::permissions::HeadPermissions;
+use ledger_types::{Address, Batch, PublicKey, Transaction};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{
     Definition, FAMILY, Identifier, Payload, Row, RowError, StoredRow, VERSION, Verb, find_definition,
@@ -54,7 +55,7 @@ pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Reque
         let access = PrivateAccess::of(&shared.api, &asking)?;
         let (_, state) = shared.state_at(None)?;
         let now_ms = chain_time_ms(status.time_ms, state.block_time_ms()?);
-        access.store.accept(&drafts(access, state, now_ms, &batches, list)?)?;
+        access.store.accept(&drafts((access, &shared.permissions), state, now_ms, &batches, list)?)?;
         Ok(batches)
     };
     let batches = Arc::clone(&shared).heavy(store).await?;
@@ -63,7 +64,7 @@ pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Reque
 
 /// Pairs the private rows that the batches put with the bodies in `list`, and checks both.
 fn drafts(
-    access: PrivateAccess<'_>,
+    (access, permissions): (PrivateAccess<'_>, &HeadPermissions),
     state: StateAtHeight<'_>,
     now_ms: u64,
     batches: &[Batch],
@@ -81,7 +82,8 @@ fn drafts(
         }
         let Some((_, Some(container))) = &known else { continue };
         access.check(container)?;
-        if !container.may_write(&transaction.signer) {
+        let user = |key: &PublicKey| permissions.standing(key, now_ms).map(|it| it?.into_user());
+        if !container.admits(&transaction.signer, user)? {
             return Err(invalid(format_args!("{} is not a writer of {name}", transaction.signer)));
         }
         if of != Some(container.id) {

@@ -36,7 +36,7 @@ pub(crate) async fn simulate(State(shared): State<Arc<ApiContext>>, request: Req
         .heavy(move |shared| {
             let _held = (turn, body);
             // The status takes locks that consensus needs, so a thread of low priority must not ask for it.
-            let now_ms = shared.api.status.status().time_ms;
+            let now_ms = shared.api.status.time_ms();
             at_low_priority(|| run(shared, &draft, now_ms))
         })
         .await

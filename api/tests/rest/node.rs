@@ -169,6 +169,10 @@ impl Default for Engine {
 }
 
 impl StatusSource for Engine {
+    fn time_ms(&self) -> u64 {
+        self.status().time_ms
+    }
+
     fn status(&self) -> NodeStatus {
         self.status.lock().clone()
     }

@@ -172,6 +172,7 @@ fn example(node: &Node, batch: &Batch, path: &str) -> String {
     let query = match path {
         "/batch_statuses" | "/find" | "/outcomes" | "/receipts" => "?id={id}",
         "/containers/{name}/history" | "/containers/{name}/rows" => "?key=1",
+        "/names" => &format!("?key={}", batch.signer),
         _ => "",
     };
     let values = [

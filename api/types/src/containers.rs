@@ -32,7 +32,7 @@ pub struct Container {
     pub owner: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub private: Option<PrivateColumns>,
-    /// Public keys, or `*` for anyone.
+    /// Public keys, groups such as `member:KEY:ROLE`, or `*` for anyone.
     pub writers: Vec<String>,
 }
 

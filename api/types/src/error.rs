@@ -252,4 +252,6 @@ error_table! {
         "The subscriber's last block is not part of this chain: "
     PositionForeign 150 409 "Position of Another Network"
         "The position is from another network, or from after a rollback that this node lacks. This node's network is: "
+    KeysInvalid 151 400 "Invalid Keys"
+        "The 'key' query parameter must list public keys, separated by commas. Each has 64 or 66 lower-case hex characters."
 }

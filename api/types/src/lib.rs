@@ -12,6 +12,7 @@ mod envelopes;
 mod error;
 mod events;
 mod name;
+mod names;
 mod network;
 mod obstacle;
 mod private;
@@ -50,6 +51,7 @@ pub use envelopes::{Accepted, Answer, Data, List, Paging, Pinned};
 pub use error::{ErrorAnswer, ErrorDetail, ErrorKind};
 pub use events::{EmittedEvent, EventBlock, EventFilter, EventRequest, EventSelector, FilterType, Position};
 pub use name::SafeName;
+pub use names::{KeyKind, KeyName};
 pub use network::{
     Activity, Cluster, ClusterTag, Family, Gate, LegacyGate, Network, NetworkTag, Validator, ValidatorRole,
     ValidatorTag,

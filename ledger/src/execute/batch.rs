@@ -150,7 +150,7 @@ impl Execution<'_, '_> {
             let first = batch.transactions.first().map_or(TransactionId::ZERO, |first| first.id);
             return Ok(Err(reject(batch, first, Invalid::new(RejectionReason::Limit, message))));
         }
-        if let Some(denial) = self.scope.rules.denial(self.before.past, batch)? {
+        if let Some(denial) = self.scope.rules.denial(self.before.past, batch, self.scope.time_ms)? {
             let invalid = Invalid::new(RejectionReason::SignerNotPermitted, denial.message);
             return Ok(Err(reject(batch, denial.transaction, invalid)));
         }

@@ -11,13 +11,17 @@ use ledger_types::external::ExternalFamily;
 use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, TransactionFamily};
 use ledger_types::ids::ParseIdError;
 use ledger_types::receipt::{Event, Receipt, StateChange};
-use ledger_types::{Address, AddressPrefix, NetworkId, Protocol, Transaction, limits};
+use ledger_types::user::User;
+use ledger_types::{Address, AddressPrefix, NetworkId, Protocol, PublicKey, Transaction, limits};
 
 use super::contracts::{Deployed, Target};
 use super::effects::StateChanges;
 use super::scope::{Before, BlockScope};
 use super::work::WorkMeter;
 use crate::store::StoreError;
+
+/// The steps to find and decode a user's record, which is small. It affects which batches are rejected.
+const USER_STEPS: usize = 10_000;
 
 /// What the transactions of one batch share.
 pub(super) struct BatchScope {
@@ -271,6 +275,11 @@ impl Context for TransactionContext<'_> {
         let value = self.read(self.before.past.setting(key))?;
         self.count_decoding(value.as_ref().map_or(0, String::len))?;
         Ok(value)
+    }
+
+    fn user(&mut self, key: &PublicKey) -> Result<Option<User>, ContextError> {
+        self.count_steps(USER_STEPS)?;
+        self.read(self.scope.rules.user(self.before.past, key, self.scope.time_ms))
     }
 
     fn count_steps(&mut self, steps: usize) -> Result<(), ContextError> {

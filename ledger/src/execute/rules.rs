@@ -8,7 +8,8 @@ use std::sync::Arc;
 use ledger_types::contract::ContractSetting;
 use ledger_types::external::{self, ExternalFamily};
 use ledger_types::setting::PermittedFamily;
-use ledger_types::{Address, Batch, Protocol, identity, limits, setting};
+use ledger_types::user::{Standing, User};
+use ledger_types::{Address, Batch, Protocol, PublicKey, identity, limits, setting};
 use parking_lot::Mutex;
 
 use super::contracts::Deployed;
@@ -93,11 +94,27 @@ impl Rules {
 
     /// Returns the reason why the roles deny the batch, or `None` if they permit it. `past` must be the parent state
     /// from which these rules were read.
-    pub(super) fn denial(&self, past: &Past<'_>, batch: &Batch) -> Result<Option<Denial>, StoreError> {
+    pub(super) fn denial(
+        &self,
+        past: &Past<'_>,
+        batch: &Batch,
+        time_ms: u64,
+    ) -> Result<Option<Denial>, StoreError> {
         if self.protocol < Protocol::V2 {
             return Ok(None);
         }
-        self.permissions.denial(batch, &|address| past.state(address))
+        self.permissions.denial(batch, time_ms, &|address| past.state(address))
+    }
+
+    /// The member for which a key acts in a block of this time. `past` must be the parent state.
+    pub(super) fn user(
+        &self,
+        past: &Past<'_>,
+        key: &PublicKey,
+        time_ms: u64,
+    ) -> Result<Option<User>, StoreError> {
+        let standing = self.permissions.standing(key, time_ms, &|address| past.state(address))?;
+        Ok(standing.and_then(Standing::into_user))
     }
 
     /// Whether the network permits the family to write to these outputs.

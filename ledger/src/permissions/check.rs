@@ -1,11 +1,13 @@
 //! Checks the signers of a batch.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use ledger_types::identity::{self, BATCH_SIGNER};
-use ledger_types::{Batch, Transaction, TransactionId};
+use ledger_types::user::{Lapse, Members, Standing};
+use ledger_types::{Batch, PublicKey, Transaction, TransactionId};
 use parking_lot::Mutex;
 
+use super::key_filter::Rule;
 use super::roles::{ReadState, Restriction, RoleCache};
 use crate::store::StoreError;
 
@@ -16,20 +18,29 @@ pub struct Denial {
     pub transaction: TransactionId,
     /// The error text. It becomes part of a rejection, so its wording must not change.
     pub message: String,
+    /// What the signer is, if a group could have permitted it.
+    pub standing: Option<Standing>,
 }
 
 /// Says whether the roles apply to a transaction.
 pub type IsRestricted<'a> = &'a dyn Fn(&Transaction) -> bool;
 
-/// The permissions defined by one version of the state.
+/// The permissions defined by one version of the state. Every call must read that same version.
 #[derive(Debug, Default)]
-pub(crate) struct Permissions(Mutex<RoleCache>);
+pub(crate) struct Permissions {
+    roles: Mutex<RoleCache>,
+    members: OnceLock<Option<Members>>,
+}
 
 impl Permissions {
-    /// Checks the batch's signers, and returns `None` if the batch is permitted. `state` must read the same version of
-    /// the state in every call.
-    pub(crate) fn denial(&self, batch: &Batch, state: ReadState<'_>) -> Result<Option<Denial>, StoreError> {
-        self.denial_of(batch, &is_restricted, state)
+    /// Checks the batch's signers for a block of this time, and returns `None` if the batch is permitted.
+    pub(crate) fn denial(
+        &self,
+        batch: &Batch,
+        time_ms: u64,
+        state: ReadState<'_>,
+    ) -> Result<Option<Denial>, StoreError> {
+        self.denial_of(batch, &is_restricted, time_ms, state)
     }
 
     /// Like [`Self::denial`], but the caller says to which transactions the roles apply.
@@ -37,58 +48,104 @@ impl Permissions {
         &self,
         batch: &Batch,
         is_restricted: IsRestricted<'_>,
+        time_ms: u64,
         state: ReadState<'_>,
     ) -> Result<Option<Denial>, StoreError> {
-        match self.of_batch_signer(batch, is_restricted, state)? {
-            None => self.of_transaction_signers(batch, is_restricted, state),
+        let mut check = SignerCheck { permissions: self, is_restricted, time_ms, state, last: None };
+        match check.of_batch_signer(batch)? {
+            None => check.of_transaction_signers(batch),
             denial => Ok(denial),
         }
     }
 
-    fn of_batch_signer(
+    /// What a key is in a block of this time. `None` if the protocol has no users.
+    pub(crate) fn standing(
         &self,
-        batch: &Batch,
-        is_restricted: IsRestricted<'_>,
+        key: &PublicKey,
+        time_ms: u64,
         state: ReadState<'_>,
-    ) -> Result<Option<Denial>, StoreError> {
-        let transaction = match batch.transactions.iter().find(|transaction| is_restricted(transaction)) {
+    ) -> Result<Option<Standing>, StoreError> {
+        let members = match self.members.get() {
+            Some(members) => members,
+            None => Members::read(state).map(|read| self.members.get_or_init(|| read))?,
+        };
+        members.as_ref().map(|members| members.standing(key, time_ms, state)).transpose()
+    }
+}
+
+/// The check of one batch.
+struct SignerCheck<'a> {
+    permissions: &'a Permissions,
+    is_restricted: IsRestricted<'a>,
+    time_ms: u64,
+    state: ReadState<'a>,
+    /// The key that was looked up last. Most batches have only one signer.
+    last: Option<(PublicKey, Option<Standing>)>,
+}
+
+impl SignerCheck<'_> {
+    fn of_batch_signer(&mut self, batch: &Batch) -> Result<Option<Denial>, StoreError> {
+        let transaction = match batch.transactions.iter().find(|it| (self.is_restricted)(it)) {
             Some(first) => first.id,
             // Governance families are exempt because they check their own signers. No family checks the signer of an
             // empty batch, so such a batch is not exempt.
             None if batch.transactions.is_empty() => TransactionId::ZERO,
             None => return Ok(None),
         };
-        let key = batch.signer;
-        let denying = self.restriction(BATCH_SIGNER, state)?.filter(|restriction| !restriction.permits(&key));
-        Ok(denying.map(|restriction| Denial {
-            transaction,
-            message: format!("The batch signer {key} is not permitted by {restriction}"),
-        }))
+        let Some(restriction) = self.restriction(BATCH_SIGNER)? else { return Ok(None) };
+        self.of_signer(("batch", batch.signer), &restriction, transaction)
     }
 
-    fn of_transaction_signers(
-        &self,
-        batch: &Batch,
-        is_restricted: IsRestricted<'_>,
-        state: ReadState<'_>,
-    ) -> Result<Option<Denial>, StoreError> {
+    fn of_transaction_signers(&mut self, batch: &Batch) -> Result<Option<Denial>, StoreError> {
+        let is_restricted = self.is_restricted;
         // Look up the role once for consecutive transactions of one family. Most batches have only one family.
-        for group in batch.transactions.chunk_by(|a, b| a.header.family_name == b.header.family_name) {
-            let role = identity::family_role(&group[0].header.family_name);
-            let Some(restriction) = self.restriction(&role, state)? else { continue };
-            if let Some(denied) =
-                group.iter().find(|it| is_restricted(it) && !restriction.permits(&it.signer))
-            {
-                let key = denied.signer;
-                let message = format!("The transaction signer {key} is not permitted by {restriction}");
-                return Ok(Some(Denial { transaction: denied.id, message }));
+        for run in batch.transactions.chunk_by(|a, b| a.header.family_name == b.header.family_name) {
+            let role = identity::family_role(&run[0].header.family_name);
+            let Some(restriction) = self.restriction(&role)? else { continue };
+            let mut permitted = None;
+            for it in run.iter().filter(|it| is_restricted(it)) {
+                if permitted.replace(it.signer) != Some(it.signer)
+                    && let Some(denial) = self.of_signer(("transaction", it.signer), &restriction, it.id)?
+                {
+                    return Ok(Some(denial));
+                }
             }
         }
         Ok(None)
     }
 
-    fn restriction(&self, role: &str, state: ReadState<'_>) -> Result<Option<Arc<Restriction>>, StoreError> {
-        self.0.lock().restriction(role, state)
+    fn of_signer(
+        &mut self,
+        (of, key): (&str, PublicKey),
+        restriction: &Restriction,
+        transaction: TransactionId,
+    ) -> Result<Option<Denial>, StoreError> {
+        let Rule::DenyAfter(groups) = restriction.filter.rule(&key) else { return Ok(None) };
+        let standing = if groups == 0 { None } else { self.standing(key)? };
+        let user = standing.clone().and_then(Standing::into_user);
+        if user.is_some_and(|user| restriction.filter.admits(&user, groups)) {
+            return Ok(None);
+        }
+        let cause = match standing {
+            Some(Standing::Stranger) => ": no member has enrolled it",
+            Some(Standing::Lapsed(_, Lapse::Removed)) => ": its member has removed it",
+            Some(Standing::Lapsed(_, Lapse::Void)) => ": the key that enrolled it is no longer a member",
+            Some(Standing::Lapsed(_, Lapse::Expired)) => ": its enrolment has expired",
+            Some(Standing::Member(_) | Standing::User(_)) | None => "",
+        };
+        let message = format!("The {of} signer {key} is not permitted by {restriction}{cause}");
+        Ok(Some(Denial { transaction, message, standing }))
+    }
+
+    fn standing(&mut self, key: PublicKey) -> Result<Option<Standing>, StoreError> {
+        if self.last.as_ref().is_none_or(|(last, _)| *last != key) {
+            self.last = Some((key, self.permissions.standing(&key, self.time_ms, self.state)?));
+        }
+        Ok(self.last.as_ref().and_then(|(_, standing)| standing.clone()))
+    }
+
+    fn restriction(&self, role: &str) -> Result<Option<Arc<Restriction>>, StoreError> {
+        self.permissions.roles.lock().restriction(role, self.state)
     }
 }
 

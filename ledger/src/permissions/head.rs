@@ -2,18 +2,26 @@
 
 use std::sync::Arc;
 
-use ledger_types::Batch;
+use ledger_types::user::Standing;
+use ledger_types::{Batch, PublicKey};
 use parking_lot::Mutex;
 
 use super::check::{Denial, IsRestricted, Permissions, is_restricted};
+use super::roles::ReadState;
 use crate::reader::{ReadError, Reader};
 
 /// Checks batches against the permissions at the current head. Roles and policies are read only once per block, no
 /// matter how many batches are checked.
 pub struct HeadPermissions {
     reader: Reader,
-    /// The cached permissions, and the height to which they apply.
-    cached: Mutex<(u64, Arc<Permissions>)>,
+    cached: Mutex<Option<Arc<AtHeight>>>,
+}
+
+struct AtHeight {
+    height: u64,
+    /// The earliest time that the next block can have.
+    next_ms: u64,
+    permissions: Permissions,
 }
 
 impl HeadPermissions {
@@ -22,9 +30,9 @@ impl HeadPermissions {
     }
 
     /// Returns the reason why the next block would deny the batch, or `None` if the batch is permitted. Does not verify
-    /// signatures.
-    pub fn denial(&self, batch: &Batch) -> Result<Option<Denial>, ReadError> {
-        self.denial_of(batch, &is_restricted)
+    /// signatures. Expiry goes by the clock, `now_ms`, because the head of an idle network can be days old.
+    pub fn denial(&self, batch: &Batch, now_ms: u64) -> Result<Option<Denial>, ReadError> {
+        self.denial_of(batch, &is_restricted, now_ms)
     }
 
     /// Like [`Self::denial`], but the caller says to which transactions the roles apply.
@@ -32,23 +40,41 @@ impl HeadPermissions {
         &self,
         batch: &Batch,
         is_restricted: IsRestricted<'_>,
+        now_ms: u64,
     ) -> Result<Option<Denial>, ReadError> {
+        self.ask(now_ms, |permissions, time_ms, state| {
+            permissions.denial_of(batch, is_restricted, time_ms, state)
+        })
+    }
+
+    /// What a key would be in the next block. `None` if the protocol has no users.
+    pub fn standing(&self, key: &PublicKey, now_ms: u64) -> Result<Option<Standing>, ReadError> {
+        self.ask(now_ms, |permissions, time_ms, state| permissions.standing(key, time_ms, state))
+    }
+
+    fn ask<T>(
+        &self,
+        now_ms: u64,
+        question: impl Fn(&Permissions, u64, ReadState<'_>) -> Result<T, ReadError>,
+    ) -> Result<T, ReadError> {
         loop {
-            let (height, permissions) = self.at_head();
-            match permissions.denial_of(batch, is_restricted, &|address| self.reader.state(address, height)) {
+            let AtHeight { height, next_ms, permissions } = &*self.at_head()?;
+            match question(permissions, now_ms.max(*next_ms), &|address| self.reader.state(address, *height))
+            {
                 // Concurrent commits have pruned the state at `height`. Retry at the new head.
-                Err(ReadError::NoState { .. }) if self.reader.head().height > height => {}
-                checked => return checked,
+                Err(ReadError::NoState { .. }) if self.reader.head().height > *height => {}
+                answer => return answer,
             }
         }
     }
 
-    fn at_head(&self) -> (u64, Arc<Permissions>) {
+    fn at_head(&self) -> Result<Arc<AtHeight>, ReadError> {
         let height = self.reader.head().height;
         let mut cached = self.cached.lock();
-        if cached.0 < height {
-            *cached = (height, Arc::default());
+        if let Some(known) = cached.as_ref().filter(|known| known.height >= height) {
+            return Ok(known.clone());
         }
-        cached.clone()
+        let next_ms = self.reader.header(height)?.map_or(0, |head| head.time_ms.saturating_add(1));
+        Ok(cached.insert(Arc::new(AtHeight { height, next_ms, permissions: Permissions::default() })).clone())
     }
 }

@@ -5,12 +5,28 @@ use std::collections::HashMap;
 use ledger_types::PublicKey;
 use ledger_types::identity::ANY_KEY;
 use ledger_types::proto::families::policy::{Entry, EntryType};
+use ledger_types::user::{Group, User};
 
 #[derive(Debug, Default)]
 pub(super) struct KeyFilter {
-    /// Whether each listed key is permitted.
-    listed: HashMap<PublicKey, bool>,
-    permits_others: bool,
+    listed: HashMap<PublicKey, Rule>,
+    others: Rule,
+    /// The permitted groups, numbered in the order of their entries.
+    groups: HashMap<Group, usize>,
+}
+
+/// What the entries say about a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Rule {
+    Permit,
+    /// It is denied unless one of this many groups, whose entries come earlier, includes it.
+    DenyAfter(usize),
+}
+
+impl Default for Rule {
+    fn default() -> Self {
+        Self::DenyAfter(0)
+    }
 }
 
 impl KeyFilter {
@@ -19,19 +35,27 @@ impl KeyFilter {
     pub(super) fn new(entries: &[Entry]) -> Self {
         let mut filter = Self::default();
         for entry in entries.iter().filter(|entry| entry.r#type() != EntryType::Unset) {
+            let groups = filter.groups.len();
             let permits = entry.r#type() == EntryType::PermitKey;
+            let rule = if permits { Rule::Permit } else { Rule::DenyAfter(groups) };
             if entry.key == ANY_KEY {
-                filter.permits_others = permits;
-                break;
+                return Self { others: rule, ..filter };
             }
             if let Ok(key) = entry.key.parse() {
-                filter.listed.entry(key).or_insert(permits);
+                filter.listed.entry(key).or_insert(rule);
+            } else if permits && let Ok(group) = entry.key.parse() {
+                filter.groups.entry(group).or_insert(groups);
             }
         }
-        filter
+        Self { others: Rule::DenyAfter(filter.groups.len()), ..filter }
     }
 
-    pub(super) fn permits(&self, key: &PublicKey) -> bool {
-        self.listed.get(key).copied().unwrap_or(self.permits_others)
+    pub(super) fn rule(&self, key: &PublicKey) -> Rule {
+        self.listed.get(key).copied().unwrap_or(self.others)
+    }
+
+    /// Whether one of the first `groups` includes the user.
+    pub(super) fn admits(&self, user: &User, groups: usize) -> bool {
+        user.groups().any(|group| self.groups.get(&group).is_some_and(|number| *number < groups))
     }
 }

@@ -5,8 +5,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use ledger_types::Address;
 use ledger_types::identity::{self, DEFAULT_POLICY, TRANSACTION_SIGNER, TRANSACTOR};
-use ledger_types::{Address, PublicKey};
 
 use super::key_filter::KeyFilter;
 use crate::store::StoreError;
@@ -23,13 +23,7 @@ pub(super) struct Restriction {
     /// `None` if no role matched and the default policy applies.
     role: Option<String>,
     policy: String,
-    filter: Arc<KeyFilter>,
-}
-
-impl Restriction {
-    pub(super) fn permits(&self, key: &PublicKey) -> bool {
-        self.filter.permits(key)
-    }
+    pub(super) filter: Arc<KeyFilter>,
 }
 
 impl fmt::Display for Restriction {

@@ -1,10 +1,11 @@
 use std::cell::Cell;
 
 use ledger_types::proto::families::policy::{Entry, EntryType};
+use ledger_types::user::User;
 use ledger_types::{Address, PublicKey, identity};
 use proptest::prelude::*;
 
-use super::key_filter::KeyFilter;
+use super::key_filter::{KeyFilter, Rule};
 use super::roles::{CACHED_ROLES, RoleCache};
 
 /// Resolves `role` against an empty state, and returns the number of state reads that the cache made.
@@ -40,8 +41,27 @@ fn key(number: u8) -> PublicKey {
     PublicKey::Ed25519([0xa0 + number; 32])
 }
 
+/// Key 0 is a teller of member 5, and key 1 a user of member 6 without a role.
+fn user(key: PublicKey) -> Option<User> {
+    let (member, roles) =
+        [(5, vec!["teller".into()]), (6, vec![])].into_iter().zip(0..).find(|it| self::key(it.1) == key)?.0;
+    Some(User { member: self::key(member), label: Some("it".into()), roles: roles.into_iter().collect() })
+}
+
+/// Entries of groups, with the keys in each.
+fn groups() -> [(String, Vec<PublicKey>); 5] {
+    [
+        ("member:*".into(), vec![key(0), key(1)]),
+        ("member:*:teller".into(), vec![key(0)]),
+        (format!("member:{}", key(6)), vec![key(1)]),
+        (format!("member:{}:teller", key(5)), vec![key(0)]),
+        (format!("member:{}:teller", key(6)), vec![]),
+    ]
+}
+
 fn entry() -> impl Strategy<Value = Entry> {
-    let keys = vec![key(0).to_string(), key(1).to_string(), key(2).to_string().to_uppercase(), "*".into()];
+    let keys = [key(0).to_string(), key(1).to_string(), key(2).to_string().to_uppercase(), "*".into()];
+    let keys = Vec::from_iter(keys.into_iter().chain(groups().map(|(text, _)| text)));
     (0..4, prop::sample::select(keys)).prop_map(|(r#type, key)| Entry { r#type, key })
 }
 
@@ -50,9 +70,16 @@ proptest! {
     fn the_first_matching_entry_decides(entries in prop::collection::vec(entry(), 0..6)) {
         let filter = KeyFilter::new(&entries);
         for key in (0..3).map(key) {
-            let matching = entries.iter().filter(|entry| entry.key == "*" || entry.key == key.to_string());
+            let includes = |entry: &Entry| groups().iter().any(|(text, keys)| *text == entry.key && keys.contains(&key));
+            let matching = entries.iter().filter(|entry| {
+                entry.key == "*" || entry.key == key.to_string() || (entry.r#type() == EntryType::PermitKey && includes(entry))
+            });
             let first = matching.map(Entry::r#type).find(|kind| *kind != EntryType::Unset);
-            prop_assert_eq!(filter.permits(&key), first == Some(EntryType::PermitKey));
+            let permits = match filter.rule(&key) {
+                Rule::Permit => true,
+                Rule::DenyAfter(groups) => user(key).is_some_and(|user| filter.admits(&user, groups)),
+            };
+            prop_assert_eq!(permits, first == Some(EntryType::PermitKey));
         }
     }
 }

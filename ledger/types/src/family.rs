@@ -12,7 +12,9 @@ use crate::address::Address;
 use crate::contract::ContractEngine;
 use crate::ids::NetworkId;
 use crate::protocol::Protocol;
+use crate::signature::PublicKey;
 use crate::transaction::Transaction;
+use crate::user::User;
 
 /// Deterministic code that turns a payload into state changes.
 pub trait TransactionFamily: Send + Sync {
@@ -91,6 +93,12 @@ pub trait Context {
     /// an input. Changes made in the current block are not visible, so all its transactions read the same value
     /// regardless of execution order.
     fn setting(&mut self, key: &str) -> Result<Option<String>, ContextError>;
+
+    /// The member for which a key acts in this block. Like a setting, it is read from the parent's state and need not
+    /// be declared.
+    fn user(&mut self, _key: &PublicKey) -> Result<Option<User>, ContextError> {
+        Ok(None)
+    }
 
     /// Counts [steps](crate::limits::STEPS) of computation that the bytes of payload and state do not cover. Fails
     /// once the batch has passed its limit.

@@ -37,6 +37,7 @@ pub enum Protocol {
     V3,
     /// No release has it yet, so changes of execution go here. Adds to V3:
     /// - a final dot in the host of a validator's address.
+    /// - [users](crate::user): the family `dgt_user`, groups in policies and writers, and members' records in block 0.
     V4,
 }
 

@@ -9,6 +9,7 @@ use ledger_types::TransactionId;
 use txfamilies::{bgt, describe};
 
 use super::client::Connection;
+use super::names;
 use super::output::{Cell, Column, List, ListStyle, Row};
 use super::pages::{Window, path_of, read_list};
 use super::readable::summary_of;
@@ -98,7 +99,12 @@ impl HistoryOptions {
             let writers = revisions
                 .iter()
                 .flat_map(|revision| revision.transactions.iter().rev().map(move |id| (revision, id)));
-            list.print(&writers.map(row).collect::<Result<Vec<_>>>()?)
+            list.print(&names::in_column(
+                connection,
+                self.style.format,
+                3,
+                writers.map(row).collect::<Result<_>>()?,
+            ))
         })?;
         end.finish(list)
     }

@@ -30,6 +30,7 @@ mod joining;
 mod local_node;
 mod log;
 mod membership;
+mod names;
 mod node_flags;
 mod node_status;
 mod output;
@@ -50,6 +51,7 @@ mod snapshots;
 mod sources;
 mod statuses;
 mod submit;
+mod users;
 mod verification;
 mod void_votes;
 

@@ -1,6 +1,6 @@
 //! Flags of the commands that sign a batch with a client's key and post it.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use clap::Args;
@@ -24,16 +24,21 @@ pub(super) struct Signing {
 
 impl Signing {
     pub(super) fn private_key(&self) -> Result<SigningKey> {
-        if let Some(path) = &self.key {
-            return read_private(path, Curve::Ed25519);
-        }
-        let files = KeyFiles::new(&client_folder()?, "default");
-        if let Some(key) = files.read(Curve::Ed25519)? {
-            return Ok(key);
-        }
-        let key = generate(Curve::Ed25519)?;
-        files.write(&key, false)?;
-        eprintln!("created a new key: {}", files.private.display());
-        Ok(key)
+        client_key(self.key.as_deref())
     }
+}
+
+/// The key in this file, or else the default one, which is created if it is missing.
+pub(super) fn client_key(path: Option<&Path>) -> Result<SigningKey> {
+    if let Some(path) = path {
+        return read_private(path, Curve::Ed25519);
+    }
+    let files = KeyFiles::new(&client_folder()?, "default");
+    if let Some(key) = files.read(Curve::Ed25519)? {
+        return Ok(key);
+    }
+    let key = generate(Curve::Ed25519)?;
+    files.write(&key, false)?;
+    eprintln!("created a new key: {}", files.private.display());
+    Ok(key)
 }

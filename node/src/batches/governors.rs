@@ -15,6 +15,8 @@ use ledger_types::{Batch, PublicKey, Transaction, setting};
 use parking_lot::Mutex;
 use txfamilies::topology::Membership;
 
+use crate::clock::wall_ms;
+
 type Keys = HashSet<PublicKey>;
 
 pub(super) struct Governors {
@@ -47,7 +49,7 @@ impl Governors {
         if batch.transactions.iter().all(|it| !is_governance(it) || governs(&keys, it)) {
             return Ok(None);
         }
-        let denial = self.permissions.denial_of(batch, &|transaction| !governs(&keys, transaction))?;
+        let denial = self.permissions.denial_of(batch, &|it| !governs(&keys, it), wall_ms())?;
         Ok(denial.map(|denial| {
             format!(
                 "{}. Only admin keys, identity keys and vote keys may govern regardless of roles",

@@ -161,7 +161,7 @@ impl SweepWorker {
         // Until the head changes, a retry produces the same batch, so retries do not pile up in the pool.
         let nonce = self.node.reader.head().id.to_string();
         let batch = Batch::from_proto(self.key.sign_batch(&[sweep.with_nonce(nonce)])?)?;
-        if let Some(denial) = HeadPermissions::new(self.node.reader.clone()).denial(&batch)? {
+        if let Some(denial) = HeadPermissions::new(self.node.reader.clone()).denial(&batch, wall_ms())? {
             bail!(denial.message);
         }
         self.wait(async { timeout(COMMIT_TIMEOUT, self.submit(batch)).await })?

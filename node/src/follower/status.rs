@@ -175,6 +175,10 @@ impl FollowerState {
 }
 
 impl StatusSource for FollowerStatus {
+    fn time_ms(&self) -> u64 {
+        crate::clock::wall_ms()
+    }
+
     fn status(&self) -> NodeStatus {
         let obstacle = self.obstacle();
         let state = self.state.lock();

@@ -152,6 +152,10 @@ impl ValidatorStatus {
 }
 
 impl StatusSource for ValidatorStatus {
+    fn time_ms(&self) -> u64 {
+        crate::clock::wall_ms()
+    }
+
     fn status(&self) -> NodeStatus {
         let term = self.term.get();
         let status = match &term.activity {

@@ -13,6 +13,7 @@ mod import;
 mod processors;
 mod scale;
 mod shaping;
+mod users;
 
 use std::path::PathBuf;
 
@@ -101,6 +102,8 @@ enum Part {
     Processors,
     /// Peak throughput of a contract that transfers tokens, beside that of intkey
     Contracts,
+    /// Peak throughput of a closed network with 10,000 users, beside that of an open one
+    Users,
     /// Time and CPU for single transactions, and the CPU of idle nodes; meant for large networks
     Scale,
     /// An import behind slow links, and other clients' single writes beside it
@@ -139,13 +142,16 @@ impl Full {
             if self.has(Part::Contracts) {
                 contracts::measure(self, *shape, &mut output);
             }
+            if self.has(Part::Users) {
+                users::measure(self, *shape, &mut output);
+            }
             if self.has(Part::Scale) {
                 self.scale.measure(*shape, links, runs(), &mut output);
             }
             if self.has(Part::Import) {
                 self.importing.measure(*shape, self.shaping.or(Links::SLOW), runs(), &mut output);
             }
-            let own_network = [Part::Processors, Part::Contracts, Part::Scale, Part::Import];
+            let own_network = [Part::Processors, Part::Contracts, Part::Users, Part::Scale, Part::Import];
             if self.parts.iter().all(|part| own_network.contains(part)) {
                 continue;
             }

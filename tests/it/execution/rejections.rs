@@ -123,6 +123,12 @@ const AFTER_PROTOCOL_3: &[&str] = &[
     "it needs protocol ",
     "tables must list up to ",
     "adopt must list up to ",
+    "a group can only be permitted",
+    ": no member has enrolled it",
+    ": its member has removed it",
+    ": the key that enrolled it is no longer a member",
+    ": its enrolment has expired",
+    "user takes a public key in hex",
 ];
 
 /// Commits each step in its own block and returns the rejections as lines of the golden file.

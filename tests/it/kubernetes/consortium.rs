@@ -7,6 +7,7 @@ use super::company::Company;
 use super::pages;
 
 const FOUNDING: &str = "Keys and the network file";
+const USER: &str = "A first user";
 
 pub(super) struct Consortium<'a> {
     pub(super) companies: Vec<Company<'a>>,
@@ -46,6 +47,7 @@ impl<'a> Consortium<'a> {
             company.install(&format!("--network network.toml --network-id {}", network.id));
         });
         network.each(Company::wait_ready);
+        network.each(|company| _ = company.run(&(pages::companies(USER, 0) + &pages::companies(USER, 1))));
         network
     }
 

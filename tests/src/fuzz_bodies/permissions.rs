@@ -1,4 +1,4 @@
-//! The bodies of the fuzz targets for the identity, member and xcert families.
+//! The bodies of the fuzz targets for the identity, member, user and xcert families.
 
 use std::sync::LazyLock;
 
@@ -8,7 +8,7 @@ use ledger_types::proto::families::policy::EntryType;
 use ledger_types::signature::Curve;
 use ledger_types::{Address, Protocol, setting};
 use txfamilies::settings::propose;
-use txfamilies::{MemoryContext, UnsignedTransaction, describe, identity, member, registry, xcert};
+use txfamilies::{MemoryContext, UnsignedTransaction, describe, identity, member, registry, user, xcert};
 
 use super::families::{accepted_or_refused, transaction};
 use crate::load::key;
@@ -44,6 +44,18 @@ pub fn member_payload(input: &[u8]) -> bool {
     let Ok(record) = member::MemberRecord::decode(input) else { return false };
     describe_state(&member::address(&record.key), input);
     assert_eq!(member::MemberRecord::decode(&record.encode()), Ok(record));
+    true
+}
+
+/// Also the other readers about users: those of a record and of a group.
+pub fn user_payload(input: &[u8]) -> bool {
+    describe_state(&ledger_types::user::address(&key(Curve::Ed25519, "fuzz").public_key()), input);
+    if let Ok(group) = String::from_utf8_lossy(input).parse::<ledger_types::user::Group>() {
+        assert_eq!(group.to_string().as_bytes(), input);
+    }
+    let Ok(payload) = user::Payload::decode(input) else { return false };
+    assert!(describe::transaction(user::FAMILY, user::VERSION, input).is_some());
+    assert_eq!(user::Payload::decode(&payload.encode()), Ok(payload));
     true
 }
 

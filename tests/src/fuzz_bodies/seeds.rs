@@ -37,7 +37,9 @@ pub(super) use super::port::valid_conversations as component_port;
 pub(super) use super::topology::{valid_changes as topology_change, valid_payloads as topology_payload};
 use crate::load::{inc, key, set};
 
-pub(super) use permissions::{identity_payload, identity_state, member_payload, xcert_payload, xcert_state};
+pub(super) use permissions::{
+    identity_payload, identity_state, member_payload, user_payload, xcert_payload, xcert_state,
+};
 pub(super) use validators::{certificate, consensus_message, consensus_record, statement};
 
 /// The small ones of the vectors' valid modules.

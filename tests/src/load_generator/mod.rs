@@ -27,3 +27,4 @@ pub use accounts::make_accounts;
 pub use options::{CurveName, FamilyName, Options};
 pub use report::{Ended, Generator, Latency, Measured, Report, WholeRun};
 pub use run::{run, run_watched};
+pub use workload::signers;

@@ -50,11 +50,15 @@ pub(super) struct Workload {
     accounts_seed: u64,
 }
 
+/// The keys that sign for the accounts of this seed.
+pub fn signers(options: &Options, seed: u64) -> Vec<PrivateKey> {
+    (0..options.signers).map(|number| key(options.curve.into(), &format!("load {seed} {number}"))).collect()
+}
+
 impl Workload {
     pub(super) fn new(options: &Options, seed: u64) -> Self {
         let accounts_seed = options.accounts_of.unwrap_or(seed);
-        let signer = |number| key(options.curve.into(), &format!("load {accounts_seed} {number}"));
-        let signers: Vec<_> = (0..options.signers).map(signer).collect();
+        let signers = signers(options, accounts_seed);
         Self {
             owners: signers.iter().map(|signer| signer.public_key().to_string()).collect(),
             signers,

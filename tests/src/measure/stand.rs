@@ -12,12 +12,13 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use clap::Parser as _;
+use ledger_types::PrivateKey;
 use rustix::fs::sync;
 use tokio::runtime::Runtime;
 
 use super::{Figures, Gauge, Usage, number_from_env};
 use crate::lab::{Lab, Links};
-use crate::load_generator::{Ended, Options, Report, make_accounts, run_watched};
+use crate::load_generator::{Ended, Options, Report, make_accounts, run_watched, signers};
 use crate::testnet::Testnet;
 
 /// The default length of a measurement. `DGT_BENCH_SECONDS` overrides it.
@@ -126,6 +127,11 @@ impl Stand {
         let options = self.options(&format!("--accounts {} --family {family}", self.accounts));
         let made = runtime().block_on(make_accounts(&options, ACCOUNTS, 0..self.accounts));
         made.unwrap_or_else(|error| panic!("creating accounts of {family}: {error:#}"));
+    }
+
+    /// The keys that sign a run with these arguments.
+    pub fn signers(&self, words: &str) -> Vec<PrivateKey> {
+        signers(&self.options(words), ACCOUNTS)
     }
 
     /// Stops the network and saves a copy of it, which [`Self::begin`] restores.

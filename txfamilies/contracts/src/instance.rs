@@ -58,7 +58,7 @@ impl CompiledModule {
         config.set_max_recursion_depth(ENGINE_FRAMES).set_max_stack_height(ENGINE_STACK_BYTES);
         let module = wasmi::Module::new(&wasmi::Engine::new(&config), binary)
             .map_err(|error| LoadError::Fault(format!("the engine refuses a valid module: {error}")))?;
-        let since = imports.iter().map(|function| function.since()).max().unwrap_or(Protocol::V3);
+        let since = imports.iter().map(|function| function.since).max().unwrap_or(Protocol::V3);
         Ok(Self { module, abi, imports, instance_price, schema, since })
     }
 

@@ -35,6 +35,8 @@ pub const BUFFER_BYTE: u64 = 1;
 /// `read_byte` and `write_byte` of Sabre's ABI.
 pub const SABRE_BYTE: u64 = 20;
 pub const READ: u64 = 10_000;
+/// To read and decode a user's record.
+pub const USER: u64 = 20_000;
 pub const WRITE: Price = Price { base: 10_000, per_byte: 32 };
 /// An event, or receipt data.
 pub const RECEIPT: Price = Price { base: 1_000, per_byte: 8 };

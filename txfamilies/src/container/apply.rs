@@ -11,7 +11,7 @@ use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFa
 use ledger_types::{Address, Protocol, PublicKey, Transaction, TransactionId, contract, setting};
 
 use super::address::{NAMESPACE, RowSuffix, is_definition_address};
-use super::definition::{Definition, TableOptions};
+use super::definition::{Definition, Groups, TableOptions};
 use super::identifier::Identifier;
 use super::payload::{Alteration, FAMILY, Payload, VERSION, Verb};
 use super::schema::{RowError, TableSchema, position_in};
@@ -42,8 +42,8 @@ impl TransactionFamily for ContainerFamily {
     }
 
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
-        let Payload { name, verb, of, until_ms } =
-            Payload::decode_under(context.protocol(), &transaction.payload)
+        let (Payload { name, verb, of, until_ms }, groups) =
+            Payload::decode_with_groups(context.protocol(), &transaction.payload)
                 .map_err(|reason| ApplyError::Invalid(format!("invalid payload: {reason}")))?;
         context.count_steps(steps::of_verb(&verb))?;
         let now_ms = context.block_time_ms();
@@ -56,10 +56,10 @@ impl TransactionFamily for ContainerFamily {
         let mut access =
             ContainerAccess { of, ..ContainerAccess::new(context, transaction.signer, name, slot) };
         match verb {
-            Verb::Create(schema, options) => access.create(transaction.id, schema, options),
+            Verb::Create(schema, options) => access.create(transaction.id, schema, options, groups),
             Verb::Put(rows) => access.put(rows),
             Verb::Delete(keys) => access.delete(keys),
-            Verb::Alter(alteration) => access.alter(alteration),
+            Verb::Alter(alteration) => access.alter(alteration, groups),
             Verb::Drop => access.drop_container(),
             Verb::Sweep(rows) => access.sweep(&rows),
         }
@@ -117,6 +117,7 @@ impl<'a> ContainerAccess<'a> {
         id: TransactionId,
         schema: TableSchema,
         options: TableOptions,
+        groups: Groups,
     ) -> Result<(), ApplyError> {
         let drops = drops_of_free(&self.name, self.slot).map_err(ApplyError::Invalid)?;
         let schema = match &options.private {
@@ -125,7 +126,7 @@ impl<'a> ContainerAccess<'a> {
         };
         let definition =
             Definition::first((self.name.clone(), drops), (id, self.signer, self.now_ms), schema, options);
-        self.set(self.name.address(), &definition.encode())
+        self.set(self.name.address(), &Definition { groups, ..definition }.encode())
     }
 
     fn put(&mut self, rows: Vec<Row>) -> Result<(), ApplyError> {
@@ -176,7 +177,7 @@ impl<'a> ContainerAccess<'a> {
         Ok(self.context.delete(address)?)
     }
 
-    fn alter(&mut self, alteration: Alteration) -> Result<(), ApplyError> {
+    fn alter(&mut self, alteration: Alteration, groups: Groups) -> Result<(), ApplyError> {
         let (old, privilege) = match self.definition()? {
             Definition { contract: Some(contract), .. } => return self.only_for(contract),
             // The admins are voted for, so a majority could otherwise make itself a holder.
@@ -193,6 +194,7 @@ impl<'a> ContainerAccess<'a> {
             name: old.name.clone(),
             options: old.options.clone(),
             contract: None,
+            groups: if alteration.writers.is_some() { groups } else { old.groups.clone() },
             ..*old
         };
         if let Some(keep_ms) = alteration.keep_ms {
@@ -277,7 +279,7 @@ impl<'a> ContainerAccess<'a> {
         ))
     }
 
-    pub(super) fn deletable(&self) -> Result<&'a Definition, ApplyError> {
+    pub(super) fn deletable(&mut self) -> Result<&'a Definition, ApplyError> {
         match self.writable()? {
             it if it.options.insert_only => {
                 reject(format!("{} is insert-only, so its rows cannot be deleted", self.name))
@@ -286,9 +288,9 @@ impl<'a> ContainerAccess<'a> {
         }
     }
 
-    pub(super) fn writable(&self) -> Result<&'a Definition, ApplyError> {
+    pub(super) fn writable(&mut self) -> Result<&'a Definition, ApplyError> {
         let definition = self.definition()?;
-        match definition.may_write(&self.signer) {
+        match definition.admits(&self.signer, |key| self.context.user(key))? {
             true => Ok(definition),
             false => reject(format!("{} is not a writer of {}", self.signer, self.name)),
         }

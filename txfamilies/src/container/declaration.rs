@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use ledger_types::TransactionId;
 use ledger_types::contract::{self, Tables};
+use ledger_types::{Protocol, TransactionId};
 
 use super::apply::{altered, drops_of_free};
-use super::definition::{Definition, TableOptions, Writers};
+use super::definition::{Definition, Groups, TableOptions, Writers};
 use super::identifier::Identifier;
 use super::payload::{Alteration, Payload, Verb};
 use super::schema::{Column, TableSchema};
@@ -39,14 +39,14 @@ pub struct TableChange {
 impl Declaration {
     /// A declaration is the payload of a `create`.
     pub fn decode(bytes: &[u8]) -> Result<Self, String> {
-        let payload =
-            Payload::decode(bytes).map_err(|reason| format!("invalid declaration of a table: {reason}"))?;
+        let (payload, groups) = Payload::decode_with_groups(Protocol::NEWEST, bytes)
+            .map_err(|reason| format!("invalid declaration of a table: {reason}"))?;
         let Payload { name, verb: Verb::Create(schema, options), until_ms: None, .. } = payload else {
             return Err("the declaration of a table must be a create without Until".to_owned());
         };
         match options {
             TableOptions { private: Some(_), .. } => Err(format!("table {name}: {NO_PRIVACY}")),
-            TableOptions { insert_only, .. } if options == own_options(insert_only) => {
+            TableOptions { insert_only, .. } if options == own_options(insert_only) && groups.is_empty() => {
                 Ok(Self { name, schema, insert_only })
             }
             _ => Err(format!("table {name}: a contract's table has no other writers, and no retention")),
@@ -112,6 +112,7 @@ impl Declaration {
             schema: altered(&old.schema, &alteration)?,
             options: own_options(self.insert_only),
             contract: Some(by.contract.to_owned()),
+            groups: Groups::new(),
             ..*old
         };
         Ok(Some(TableChange { verb: Verb::Alter(alteration), definition }))

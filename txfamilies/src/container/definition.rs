@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use ledger_types::{PublicKey, TransactionId};
+use ledger_types::user::{Group, User};
+use ledger_types::{Protocol, PublicKey, TransactionId};
 
 use super::identifier::Identifier;
 use super::limits::{AHEAD_MS, KEEP_MS};
@@ -31,7 +32,11 @@ pub struct Definition {
     pub alterations: u64,
     /// The contract whose table it is. Nobody else changes it while that contract is defined.
     pub contract: Option<String>,
+    /// The groups among the writers, which [`Writers`] cannot hold.
+    pub groups: Groups,
 }
+
+pub type Groups = BTreeSet<Group>;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TableOptions {
@@ -75,6 +80,21 @@ impl Writers {
         Ok(if texts.iter().any(|text| text.as_ref() == "*") { Self::Anyone } else { Self::Keys(keys) })
     }
 
+    /// Like [`Self::parse`], for a list that may also have groups if the protocol has them.
+    pub fn parse_under(protocol: Protocol, texts: &[String]) -> Result<(Self, Groups), String> {
+        let is_group = |text: &&String| protocol >= Protocol::V4 && text.starts_with(Group::PREFIX);
+        let (groups, keys): (Vec<_>, Vec<_>) = texts.iter().partition(is_group);
+        let groups = groups.into_iter().map(|text| text.parse()).collect::<Result<_, _>>()?;
+        let writers = Self::parse(&keys)?;
+        let groups = if writers == Self::Anyone { Groups::new() } else { groups };
+        Ok((writers, groups))
+    }
+
+    /// The list of these writers and the groups.
+    pub fn texts_with(&self, groups: &Groups) -> Vec<String> {
+        self.to_texts().into_iter().chain(groups.iter().map(Group::to_string)).collect()
+    }
+
     pub fn to_texts(&self) -> Vec<String> {
         match self {
             Self::Anyone => vec!["*".to_owned()],
@@ -96,10 +116,38 @@ impl Definition {
         schema: TableSchema,
         options: TableOptions,
     ) -> Self {
-        let (expired_until, alterations, contract) = Default::default();
-        Self { name, id, created_ms, drops, owner, schema, options, expired_until, alterations, contract }
+        let (expired_until, alterations, contract, groups) = Default::default();
+        Self {
+            name,
+            id,
+            created_ms,
+            drops,
+            owner,
+            schema,
+            options,
+            expired_until,
+            alterations,
+            contract,
+            groups,
+        }
     }
 
+    /// The keys and the groups that may write besides the owner.
+    pub fn writer_texts(&self) -> Vec<String> {
+        self.options.writers.texts_with(&self.groups)
+    }
+
+    /// Whether the signer may write, by itself or in a group. `user` is asked only if that decides.
+    pub fn admits<E>(
+        &self,
+        signer: &PublicKey,
+        user: impl FnOnce(&PublicKey) -> Result<Option<User>, E>,
+    ) -> Result<bool, E> {
+        let is_in_group = |user: User| user.groups().any(|group| self.groups.contains(&group));
+        Ok(self.may_write(signer) || (!self.groups.is_empty() && user(signer)?.is_some_and(is_in_group)))
+    }
+
+    /// Whether the key itself may write. [`Self::admits`] also knows groups.
     pub fn may_write(&self, signer: &PublicKey) -> bool {
         match &self.options.writers {
             Writers::Anyone => true,

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use ledger_types::{Protocol, PublicKey, TransactionId};
 
 use super::codec::TypedReader;
-use super::definition::{TableOptions, Writers};
+use super::definition::{Groups, TableOptions, Writers};
 use super::identifier::Identifier;
 use super::limits::{COLUMNS, KEY_COLUMNS, WRITERS};
 use super::private::{self, Privacy};
@@ -22,6 +22,7 @@ pub(super) struct TableFields {
     /// `None` if the field is absent, `Some(None)` if it is null.
     pub(super) keep_ms: Option<Option<u64>>,
     pub(super) writers: Option<Writers>,
+    pub(super) groups: Groups,
     private: Option<Vec<Column>>,
     pub(super) holders: Option<BTreeSet<PublicKey>>,
 }
@@ -38,7 +39,11 @@ impl TableFields {
             "Key" => self.key = Some(reader.list(KEY_COLUMNS, identifier)?),
             "InsertOnly" => self.insert_only = reader.bool()?,
             "Keep" => self.keep_ms = Some(reader.nullable(TypedReader::unsigned)?),
-            "Writers" => self.writers = Some(Writers::parse(&reader.list(WRITERS, TypedReader::text)?)?),
+            "Writers" => {
+                let (writers, groups) =
+                    Writers::parse_under(protocol, &reader.list(WRITERS, TypedReader::text)?)?;
+                (self.writers, self.groups) = (Some(writers), groups);
+            }
             "Private" if protocol >= Protocol::V3 => self.private = Some(columns(reader, protocol)?),
             "Holders" if protocol >= Protocol::V3 => self.holders = Some(private::holders(reader)?),
             _ => return Err("unknown key".to_owned()),
@@ -57,13 +62,17 @@ impl TableFields {
     }
 }
 
-pub(super) fn table_item<'a>(schema: &'a TableSchema, options: &'a TableOptions) -> Item<'a> {
+pub(super) fn table_item<'a>(
+    schema: &'a TableSchema,
+    options: &'a TableOptions,
+    groups: &Groups,
+) -> Item<'a> {
     map! {
         "Columns" => Item::from_iter(schema.columns()),
         "Key" => Item::from_iter(schema.key_columns().map(|column| &column.name)),
         "InsertOnly" => options.insert_only,
         "Keep" => options.keep_ms,
-        "Writers" => &options.writers,
+        "Writers" => Item::from_iter(options.writers.texts_with(groups)),
         "Private" => options.private.as_ref().map(|it| Item::from_iter(&it.columns)),
         "Holders" => options.private.as_ref().map(|it| keys_item(&it.holders)),
     }
@@ -113,11 +122,5 @@ impl<'a> From<&'a Identifier> for Item<'a> {
 impl<'a> From<&'a Column> for Item<'a> {
     fn from(Column { name, kind, not_null, indexed }: &'a Column) -> Self {
         Self::Array(vec![name.into(), kind.to_string().into(), Self::Bool(*not_null), Self::Bool(*indexed)])
-    }
-}
-
-impl From<&Writers> for Item<'_> {
-    fn from(writers: &Writers) -> Self {
-        Self::from_iter(writers.to_texts())
     }
 }

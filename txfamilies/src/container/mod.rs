@@ -43,7 +43,7 @@ pub use claim::{RowClaim, RowLookup, find_definition, find_row, row_claim};
 pub use decimal::DecimalType;
 #[doc(hidden)]
 pub use declaration::{Declaration, Opener, TableChange};
-pub use definition::{Definition, TableOptions, Writers};
+pub use definition::{Definition, Groups, TableOptions, Writers};
 pub use identifier::Identifier;
 pub use json::{LookupError, parse_key_value, row_to_json};
 #[doc(hidden)]

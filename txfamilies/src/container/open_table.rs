@@ -113,7 +113,8 @@ impl OpenTable {
     pub fn delete(&self, context: &mut dyn Context, key: &[u8]) -> Result<Payload, ApplyError> {
         let key = self.values(context, key)?;
         let mut access = self.access(context);
-        access.delete_row(access.deletable()?, key.clone(), self)?;
+        let definition = access.deletable()?;
+        access.delete_row(definition, key.clone(), self)?;
         Ok(Payload::new(self.name().clone(), Verb::Delete(vec![key])))
     }
 

@@ -6,7 +6,7 @@ use ledger_types::{Hash, Protocol, PublicKey, TransactionId};
 
 use super::address::RowSuffix;
 use super::codec::TypedReader;
-use super::definition::{TableOptions, Writers, public_key};
+use super::definition::{Groups, TableOptions, Writers, public_key};
 use super::fields::{TableFields, columns, identifier, keys_item, required, table_item, transaction_id};
 use super::identifier::Identifier;
 use super::limits::{INDEXED_COLUMNS, RENAMES, ROWS_PER_TRANSACTION};
@@ -58,6 +58,8 @@ pub struct Alteration {
     pub index: Option<Vec<Identifier>>,
     /// The new retention period. `Some(None)` means that rows are kept forever.
     pub keep_ms: Option<Option<u64>>,
+    /// The complete list. It also replaces the [groups](super::Definition::groups): to keep them, send the payload with
+    /// [`Payload::transaction_with`].
     pub writers: Option<Writers>,
     pub owner: Option<PublicKey>,
     /// The complete list of those who hold the private values besides the owner.
@@ -95,17 +97,26 @@ impl Payload {
     }
 
     pub fn transaction(&self) -> UnsignedTransaction {
+        self.transaction_with(&Groups::new())
+    }
+
+    /// Like [`Self::transaction`]. If the verb lists writers, the groups join them.
+    pub fn transaction_with(&self, groups: &Groups) -> UnsignedTransaction {
         let prefix = vec![self.name.prefix().to_string()];
-        let transaction = UnsignedTransaction::new(FAMILY, VERSION, &[], self.encode());
+        let transaction = UnsignedTransaction::new(FAMILY, VERSION, &[], self.encode_with(groups));
         UnsignedTransaction { inputs: prefix.clone(), outputs: prefix, ..transaction }
     }
 
     pub fn encode(&self) -> Vec<u8> {
+        self.encode_with(&Groups::new())
+    }
+
+    fn encode_with(&self, groups: &Groups) -> Vec<u8> {
         let own = match &self.verb {
-            Verb::Create(schema, options) => table_item(schema, options),
+            Verb::Create(schema, options) => table_item(schema, options, groups),
             Verb::Put(rows) => map! { "Rows" => Item::from_iter(rows.iter().map(Item::from_iter)) },
             Verb::Delete(keys) => map! { "Keys" => Item::from_iter(keys.iter().map(Item::from_iter)) },
-            Verb::Alter(alteration) => alteration.item(),
+            Verb::Alter(alteration) => alteration.item(groups),
             Verb::Drop => Item::Map(Map::new()),
             Verb::Sweep(rows) => {
                 map! { "Rows" => Item::from_iter(rows.iter().map(|row| Item::Bytes(row.0[..].into()))) }
@@ -117,25 +128,32 @@ impl Payload {
         encode(&merged(common, own))
     }
 
-    /// Decodes a payload by the newest rules, which accept all that older ones did.
+    /// Decodes a payload by the newest rules, which accept all that older ones did. It leaves out the groups among
+    /// the writers, which [`Self::decode_with_groups`] gives.
     pub fn decode(bytes: &[u8]) -> Result<Self, String> {
         Self::decode_under(Protocol::NEWEST, bytes)
     }
 
     pub fn decode_under(protocol: Protocol, bytes: &[u8]) -> Result<Self, String> {
+        Self::decode_with_groups(protocol, bytes).map(|(payload, _)| payload)
+    }
+
+    /// Also gives the groups among the writers, which a `Payload` cannot hold.
+    pub fn decode_with_groups(protocol: Protocol, bytes: &[u8]) -> Result<(Self, Groups), String> {
         let mut fields = PayloadFields::default();
         let keys =
             TypedReader::whole(bytes, |reader| reader.map(|reader, key| fields.read(reader, key, protocol)))?;
+        let groups = std::mem::take(&mut fields.table.groups);
         let payload = fields.finish()?;
         match keys.iter().find(|key| !payload.verb.takes(key)) {
             Some(key) => Err(format!("{} does not take {}", payload.verb.name(), quoted(key))),
-            None => Ok(payload),
+            None => Ok((payload, groups)),
         }
     }
 }
 
 impl Alteration {
-    fn item(&self) -> Item<'_> {
+    fn item(&self, groups: &Groups) -> Item<'_> {
         // Add `Keep` separately: it may be an explicit null, which `map!` would leave out.
         let keep = self.keep_ms.map(|keep| ("Keep".into(), keep.into()));
         let others = map! {
@@ -143,7 +161,7 @@ impl Alteration {
             "Rename" => Item::from_iter(self.rename.iter().map(|(old, new)| Item::from_iter([old, new]))),
             "Add" => Item::from_iter(&self.add),
             "Index" => self.index.as_ref().map(Item::from_iter),
-            "Writers" => self.writers.as_ref(),
+            "Writers" => self.writers.as_ref().map(|it| Item::from_iter(it.texts_with(groups))),
             "Owner" => self.owner.map(|owner| owner.to_string()),
             "Holders" => self.holders.as_ref().map(keys_item),
         };

@@ -85,6 +85,7 @@ impl DefinitionSlot {
         let Some(id) = id else { return Ok(Self::Dropped { name, drops, was_private }) };
         let created_ms = required("Created", created_ms)?;
         let owner = required("Owner", owner)?;
+        let groups = std::mem::take(&mut table.groups);
         let (schema, options) = table.finish()?;
         Ok(Self::Live(Box::new(Definition {
             name,
@@ -97,6 +98,7 @@ impl DefinitionSlot {
             expired_until,
             alterations,
             contract,
+            groups,
         })))
     }
 }
@@ -124,7 +126,7 @@ impl Definition {
             "Alterations" => (self.alterations > 0).then_some(self.alterations),
             "Contract" => self.contract.as_deref(),
         };
-        encode(&merged(own, table_item(&self.schema, &self.options)))
+        encode(&merged(own, table_item(&self.schema, &self.options, &self.groups)))
     }
 }
 

@@ -3,7 +3,9 @@
 use bytes::Bytes;
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::identity::{ALLOWED_KEYS, FAMILY, NAMESPACE, allowed_keys, policy_address, role_address};
+use ledger_types::proto::families::policy::{Entry, EntryType};
 use ledger_types::proto::families::{Policy, PolicyList, Role, RoleList};
+use ledger_types::user::Group;
 use ledger_types::{Address, Protocol, Transaction, setting};
 use prost::Message;
 
@@ -53,10 +55,22 @@ fn check_signer(context: &mut dyn Context, signer: &str) -> Result<(), ApplyErro
 }
 
 fn set_policy(context: &mut dyn Context, policy: Policy) -> Result<(), ApplyError> {
+    if context.protocol() >= Protocol::V4 {
+        policy.entries.iter().try_for_each(check_group).map_err(ApplyError::Invalid)?;
+    }
     let address = policy_address(&policy.name);
     let mut list: PolicyList = load(context, &address)?;
     insert_sorted(&mut list.policies, policy, |policy| &policy.name);
     Ok(context.set(address, list.encode_to_vec().into())?)
+}
+
+/// A group cannot be denied: its member decides who is in it, and could take the key out.
+fn check_group(entry: &Entry) -> Result<(), String> {
+    match entry.r#type() {
+        _ if !entry.key.starts_with(Group::PREFIX) => Ok(()),
+        EntryType::PermitKey => entry.key.parse::<Group>().map(drop),
+        EntryType::DenyKey | EntryType::Unset => Err("a group can only be permitted".to_owned()),
+    }
 }
 
 fn set_role(context: &mut dyn Context, role: Role) -> Result<(), ApplyError> {

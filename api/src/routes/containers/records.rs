@@ -63,7 +63,7 @@ pub(super) fn shape(definition: &Definition) -> Container {
         name: name.as_str().to_owned(),
         owner: definition.owner.to_string(),
         private,
-        writers: options.writers.to_texts(),
+        writers: definition.writer_texts(),
     }
 }
 

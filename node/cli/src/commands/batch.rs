@@ -9,6 +9,7 @@ use clap::{Args, Subcommand};
 use dgt_client::api;
 
 use crate::client::Connection;
+use crate::names;
 use crate::output::{Cell, Column, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::pages::{Window, path_of, read_list};
 use crate::readable::{annotate, part};
@@ -78,7 +79,12 @@ impl Batch {
                 let window = window.printed(style.format);
                 let mut list = List::new(out, style.format, COLUMNS);
                 let end = read_list(connection, "/batches", &[], &window, |batches| {
-                    list.print(&Vec::from_iter(batches.iter().map(row)))
+                    list.print(&names::in_column(
+                        connection,
+                        style.format,
+                        2,
+                        batches.iter().map(row).collect(),
+                    ))
                 })?;
                 end.finish(list)
             }
@@ -86,6 +92,7 @@ impl Batch {
                 let id = whole_id(connection, Kind::Batch, &batch_id)?;
                 let mut found = connection.data(&path_of("batches", &id)?, &[])?;
                 annotate(std::slice::from_mut(&mut found), connection)?;
+                names::of_signers(connection, &mut found);
                 print_document(out, style.format, &part(&found, key.as_deref())?)
             }
             Command::Status { batch_ids, wait, style } => {

@@ -9,6 +9,7 @@ use dgt_client::api::{self, CastVote};
 use serde_json::Value;
 
 use crate::client::{Connection, typed};
+use crate::names;
 use crate::output::{Cell, Column, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::pages::{Window, path_of, read_list};
 use crate::readable::{annotate, part};
@@ -83,6 +84,7 @@ impl Block {
             Command::Show { block, key, style } => {
                 let mut found = find(&self.connection, &block)?;
                 annotate(std::slice::from_mut(&mut found), &self.connection)?;
+                names::of_signers(&self.connection, &mut found);
                 print_document(out, style.format, &part(&found, key.as_deref())?)
             }
             Command::Votes { block, style } => {

@@ -9,9 +9,10 @@ use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, Subcommand};
 use ledger_types::contract::sabre;
 use ledger_types::family::FamilyRegistry as _;
-use ledger_types::identity::{self, ALLOWED_KEYS, ANY_KEY, POLICY_PREFIX, ROLE_PREFIX};
+use ledger_types::identity::{self, ALLOWED_KEYS, ANY_KEY, DEFAULT_POLICY, POLICY_PREFIX, ROLE_PREFIX};
 use ledger_types::proto::families::policy::EntryType;
 use ledger_types::proto::families::{PolicyList, RoleList};
+use ledger_types::user::Group;
 use ledger_types::{Protocol, PublicKey, setting};
 use prost::Message;
 use txfamilies::identity::Payload;
@@ -24,7 +25,7 @@ use crate::governance::read_setting;
 use crate::local_node::HomeFlag;
 use crate::output::{Cell, Column, List, ListStyle, Row};
 use crate::pages::{Window, read_values};
-use crate::{governance, submit};
+use crate::{governance, names, submit, users};
 
 const POLICY_COLUMNS: &[Column] = &[
     Column { key: "policy", heading: "POLICY" },
@@ -59,8 +60,9 @@ enum PolicyCommand {
         /// The policy's name. The policy named `default` is used when no role applies.
         #[arg(value_parser = NonEmptyStringValueParser::new())]
         name: String,
-        /// "PERMIT_KEY KEY" or "DENY_KEY KEY", where KEY is a public key, or * for all keys. The first matching entry
-        /// wins. A key that matches no entry is denied.
+        /// "PERMIT_KEY KEY" or "DENY_KEY KEY", where KEY is a public key, or * for all keys. PERMIT_KEY also
+        /// takes the users of member:NAME, member:NAME:ROLE or member:*. The first matching entry wins.
+        /// A key that matches no entry is denied.
         #[arg(required = true, value_name = "ENTRY", value_parser = entry)]
         entries: Vec<(EntryType, String)>,
         #[command(flatten)]
@@ -115,7 +117,10 @@ fn entry(text: &str) -> Result<(EntryType, String), String> {
         ["DENY_KEY", key] => (EntryType::DenyKey, key),
         _ => return Err("expected \"PERMIT_KEY KEY\" or \"DENY_KEY KEY\", in quotes".to_owned()),
     };
-    if key != ANY_KEY {
+    if key.starts_with(Group::PREFIX) && kind == EntryType::DenyKey {
+        return Err("a group can only be permitted, because its member decides who is in it".to_owned());
+    }
+    if key != ANY_KEY && !key.starts_with(Group::PREFIX) {
         key.parse::<PublicKey>().map_err(|error| error.to_string())?;
     }
     Ok((kind, key.to_owned()))
@@ -124,7 +129,12 @@ fn entry(text: &str) -> Result<(EntryType, String), String> {
 /// Describes the probable mistake in a policy. It takes effect at once, and may lock out every client.
 fn slip(entries: &[(EntryType, String)]) -> Option<String> {
     let mut seen = HashSet::new();
-    for (_, key) in entries {
+    let mut has_group = false;
+    for (kind, key) in entries {
+        has_group |= key.starts_with(Group::PREFIX);
+        if has_group && *kind == EntryType::DenyKey && key != ANY_KEY {
+            return Some(format!("{key} is not denied if an earlier group includes it; put its entry first"));
+        }
         if seen.contains(ANY_KEY) || !seen.insert(key.as_str()) {
             return Some(format!("an entry for {key} has no effect, because an earlier one matches first"));
         }
@@ -134,23 +144,68 @@ fn slip(entries: &[(EntryType, String)]) -> Option<String> {
         .then(|| "this policy denies all keys; to permit the others, end with \"PERMIT_KEY *\"".to_owned())
 }
 
+fn covers_enrolments(role: &str) -> bool {
+    [identity::TRANSACTOR, identity::BATCH_SIGNER, identity::TRANSACTION_SIGNER].contains(&role)
+        || role == identity::family_role(txfamilies::user::FAMILY)
+}
+
+/// Warns of a policy that permits users, but not the admin key that would have to remove them.
+fn check_admin_keys(connection: &Connection, keys: &[&str]) -> Result<()> {
+    let groups = Vec::from_iter(keys.iter().filter_map(|key| key.parse::<Group>().ok()));
+    let is_locked_out = |member: &PublicKey| {
+        let mut own = groups.iter().filter(|group| group.member.is_none_or(|key| key == *member)).peekable();
+        own.peek().is_some()
+            && own.all(|group| group.role.is_some())
+            && !keys.iter().any(|key| *key == ANY_KEY || *key == member.to_string())
+    };
+    if !groups.is_empty()
+        && let Some(member) = users::members(connection)?.0.into_iter().find(is_locked_out)
+    {
+        eprintln!(
+            "warning: the policy permits users of {member}, but not that admin key, which then cannot remove them; add \
+             \"PERMIT_KEY {member}\""
+        );
+        confirm("Go on anyway?")?;
+    }
+    Ok(())
+}
+
 impl Identity {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let connection = &self.url.or(HomeFlag::default());
         match self.command {
-            Command::Policy(PolicyCommand::Create { name, entries, signing }) => {
+            Command::Policy(PolicyCommand::Create { name, mut entries, signing }) => {
+                for (_, key) in &mut entries {
+                    names::new_group(connection, key)?.inspect(|group| *key = group.to_string());
+                }
                 if let Some(slip) = slip(&entries) {
                     eprintln!("warning: {slip}");
                     confirm("Create the policy anyway?")?;
+                }
+                let RoleList { roles } = read_merged(connection, ROLE_PREFIX)?;
+                if name == DEFAULT_POLICY
+                    || roles.iter().any(|it| it.policy_name == name && covers_enrolments(&it.name))
+                {
+                    check_admin_keys(
+                        connection,
+                        &Vec::from_iter(entries.iter().map(|(_, key)| key.as_str())),
+                    )?;
                 }
                 signing.submit(out, connection, &Payload::policy(&name, entries))
             }
             Command::Role(RoleCommand::Create { name, policy, signing }) => {
                 warn_unless_enforced(&name, &Families::read(connection)?);
+                if covers_enrolments(&name) {
+                    let PolicyList { policies } = read_merged(connection, POLICY_PREFIX)?;
+                    let entries = policies.iter().filter(|it| it.name == policy).flat_map(|it| &it.entries);
+                    check_admin_keys(connection, &Vec::from_iter(entries.map(|entry| entry.key.as_str())))?;
+                }
                 signing.submit(out, connection, &Payload::role(&name, &policy))
             }
             Command::Policy(PolicyCommand::List { home, style }) => {
-                List::new(out, style.format, POLICY_COLUMNS).print_all(&policy_rows(&self.url.or(home))?)
+                let connection = &self.url.or(home);
+                let rows = names::in_column(connection, style.format, 2, policy_rows(connection)?);
+                List::new(out, style.format, POLICY_COLUMNS).print_all(&rows)
             }
             Command::Role(RoleCommand::List { home, style }) => {
                 List::new(out, style.format, ROLE_COLUMNS).print_all(&role_rows(&self.url.or(home))?)

@@ -90,7 +90,7 @@ enum Command {
     /// Export a node's secret keys as one file, and import them into a node's folder.
     #[command(subcommand)]
     Keys(keys::Keys),
-    /// Create the keys of a company that takes part in a network, and record which nodes it runs.
+    /// Create the keys of a company that takes part in a network, record its nodes, and enrol its users.
     #[command(subcommand)]
     Member(member::Members),
     /// Create and inspect network files, which define a network and its block 0.

@@ -9,6 +9,7 @@ use dgt_client::api;
 use serde_json::Value;
 
 use crate::client::{Connection, typed};
+use crate::names;
 use crate::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::pages::{Window, path_of, read_list};
 use crate::proof::fetch_proof;
@@ -35,7 +36,7 @@ pub(super) struct Transaction {
 enum Command {
     /// List committed transactions, newest first.
     List {
-        /// List only transactions signed by this public key.
+        /// List only transactions signed by this public key, or by a member or user such as alpha/teller-7.
         #[arg(long, value_name = "KEY")]
         signer: Option<String>,
         /// List only transactions of this family.
@@ -71,6 +72,8 @@ impl Transaction {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self.command {
             Command::List { signer, family, window, style } => {
+                let named = signer.as_deref().map(|text| names::key(&self.connection, text)).transpose()?;
+                let signer = named.flatten().map(|key| key.to_string()).or(signer);
                 let filters = [("signer", signer.as_deref()), ("family", family.as_deref())];
                 let query: Vec<_> =
                     filters.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
@@ -86,6 +89,7 @@ impl Transaction {
                 let id = whole_id(&self.connection, Kind::Transaction, &transaction_id)?;
                 let mut found = self.connection.data(&path_of("transactions", &id)?, &[])?;
                 annotate(std::slice::from_mut(&mut found), &self.connection)?;
+                names::of_signers(&self.connection, &mut found);
                 print_document(out, style.format, &part(&found, key.as_deref())?)
             }
             Command::Proof { transaction_id, network } => {

@@ -88,8 +88,8 @@ fn in_words(Column { name, kind, not_null, indexed }: &Column) -> String {
     )
 }
 
-fn risk_of_adoption(contract: &str, Definition { name, owner, options, .. }: &Definition) -> String {
-    let others = match *owner == contract::signer(contract) && options.writers.to_texts().is_empty() {
+fn risk_of_adoption(contract: &str, definition @ Definition { name, owner, .. }: &Definition) -> String {
+    let others = match *owner == contract::signer(contract) && definition.writer_texts().is_empty() {
         true => "",
         false => "its owner, its writers and ",
     };

@@ -9,8 +9,8 @@ use txfamilies::settings::OPEN_PROPOSALS;
 
 use super::open::{self, OpenProposal};
 use super::topology::{self, change_in};
-use super::versions;
-use super::voter::{Voters, split};
+use super::voter::Voters;
+use super::{admin_keys, versions};
 use crate::ask::confirm;
 use crate::client::Connection;
 use crate::families::Review;
@@ -137,9 +137,7 @@ pub(crate) fn print_notes(
 
 /// Prints what a setting changes and what speaks against it. Returns whether anything does.
 fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str) -> Result<bool> {
-    if key == setting::AUTHORIZED_KEYS {
-        print_key_changes(&Voters::read(connection)?.keys, &split(value));
-    }
+    let voids = key == setting::AUTHORIZED_KEYS && admin_keys::describe(connection, value)?;
     let protocol = connection.protocol()?;
     let mut review = Review::of_setting(connection, key, value)?;
     // Any other value is rejected, or has no effect.
@@ -149,16 +147,7 @@ fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str
     }
     review.print(out)?;
     let slip = slip(key, value, protocol).inspect(|slip| eprintln!("warning: {slip}"));
-    Ok(slip.is_some() || !review.warnings.is_empty())
-}
-
-/// Shows what a list of keys changes. Nobody sees that in the list itself, which may be older than the present one.
-fn print_key_changes(present: &[String], proposed: &[String]) {
-    for (verb, these, others) in [("adds", proposed, present), ("removes", present, proposed)] {
-        for key in these.iter().filter(|key| !others.contains(key)) {
-            eprintln!("note: the proposal {verb} the admin key {}", printable(key));
-        }
-    }
+    Ok(voids || slip.is_some() || !review.warnings.is_empty())
 }
 
 /// Warns before new proposals take the last room that protocols 1 and 2 have for them.

@@ -1,5 +1,6 @@
 //! Reads the open proposals, and proposes and votes. For the commands that change settings or the committee.
 
+mod admin_keys;
 mod checks;
 mod decided;
 mod first_call;

@@ -67,6 +67,7 @@ fn add_container(db: &Connection, number: i64, name: &str, table: &str) {
         expired_until: None,
         alterations: 0,
         contract: None,
+        groups: Default::default(),
     };
     db.execute("INSERT INTO _containers VALUES (?, 0, ?, ?)", (name, number, definition.encode())).unwrap();
     let declared: Vec<_> =

@@ -40,7 +40,12 @@ fn found(companies: &[Company], init: &str, genesis: &str) -> String {
 
 fn pay(companies: &[Company]) {
     let [open_payer, open_payee, pay, show] = commands("A first payment");
-    for command in [open_payer, open_payee, pay] {
+    assert_says(
+        &companies[0].run(&format!("! {open_payer} 2>&1")),
+        "Ask the administrator of your company (alpha, ",
+    );
+    let [request, enrol] = commands("A first user");
+    for command in [request, enrol, open_payer, open_payee, pay] {
         companies[0].run(&command);
     }
     companies.iter().for_each(|company| company.wait_for(&show, "30"));

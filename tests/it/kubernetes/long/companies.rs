@@ -64,7 +64,8 @@ fn four_namespaces_commit_a_payment_and_a_fifth_company_joins() {
     }
     epsilon.wait_for("dgt status", "5 of 5 heard");
     // Five validators need four votes.
-    network.companies.insert(0, epsilon);
+    // Only a founder has a user, so the first company stays first.
+    network.companies.insert(1, epsilon);
     network.commit_without_last("fifth");
     drop(network);
     cluster.stop();

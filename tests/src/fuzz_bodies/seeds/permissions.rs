@@ -1,9 +1,9 @@
-//! Valid payloads and state values for the identity, member and xcert families.
+//! Valid payloads and state values for the identity, member, user and xcert families.
 
 use ledger_types::proto::families::policy::{Entry, EntryType};
 use ledger_types::proto::families::{Policy, PolicyList, Role, RoleList};
 use prost::Message as _;
-use txfamilies::{identity, member, xcert};
+use txfamilies::{identity, member, user, xcert};
 
 fn policy() -> Policy {
     let entries = [(EntryType::DenyKey, "02".repeat(33)), (EntryType::PermitKey, "*".to_owned())];
@@ -24,6 +24,13 @@ pub(crate) fn member_payload() -> Vec<Vec<u8>> {
     let key = crate::load::key(ledger_types::signature::Curve::Ed25519, "fuzz").public_key();
     let nodes = key.to_string().parse().into_iter().collect();
     vec![member::MemberRecord { key, name: "a".into(), sequence: 1, nodes }.encode()]
+}
+
+pub(crate) fn user_payload() -> Vec<Vec<u8>> {
+    let key = crate::load::key(ledger_types::signature::Curve::Ed25519, "fuzz");
+    let terms = || crate::users::terms("a", &["b", "c"], Some(5));
+    let verbs = [user::Verb::Enrol(terms(), key.sign(b"")), user::Verb::Change(terms()), user::Verb::Remove];
+    verbs.map(|verb| user::Payload { key: key.public_key(), sequence: 1, verb }.encode()).into()
 }
 
 pub(crate) fn xcert_payload() -> Vec<Vec<u8>> {

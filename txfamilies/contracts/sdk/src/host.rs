@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Address, Key, Result};
+use crate::{Address, Key, Result, User};
 
 /// All that a contract can see and do. It is the node in a module, and a `TestHost` in tests.
 ///
@@ -11,6 +11,17 @@ use crate::{Address, Key, Result};
 pub trait Host {
     /// Who signed the transaction. The node has checked the signature.
     fn signer(&self) -> Key;
+
+    /// The member for which the signer acts, and its roles there. `None` if the signer is not enrolled, was removed
+    /// before this block, or has expired. A module that asks needs `dgt.protocol` 4.
+    fn user(&self) -> Option<User> {
+        self.user_of(&self.signer())
+    }
+
+    /// Like [`user`](Self::user), for any key.
+    fn user_of(&self, _key: &Key) -> Option<User> {
+        None
+    }
 
     /// The contract's own key, under which it owns coins and writes to containers.
     fn contract_key(&self) -> Key;

@@ -50,6 +50,7 @@ mod row;
 mod table;
 #[cfg(not(target_arch = "wasm32"))]
 mod test_host;
+mod user;
 
 pub use column::{Column, KeyFor, Value};
 pub use decimal::Decimal;
@@ -64,6 +65,7 @@ pub use serde_json::json;
 pub use table::Table;
 #[cfg(not(target_arch = "wasm32"))]
 pub use test_host::{Receipt, TestHost};
+pub use user::User;
 
 // Cargo goes by the times of files. It would keep the module of an edit that a restored file has undone, or of another
 // project in the same target folder. `dgt contract` gives this variable a new value each time, so that cargo compiles the

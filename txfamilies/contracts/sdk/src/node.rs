@@ -7,7 +7,7 @@ use std::cell::{OnceCell, RefCell};
 use std::panic::PanicHookInfo;
 
 use crate::host::join_attributes;
-use crate::{Address, Error, Event, Host, Key, Payload, Raw, Result, hex};
+use crate::{Address, Error, Event, Host, Key, Payload, Raw, Result, User, hex};
 
 #[cfg(feature = "bump")]
 #[global_allocator]
@@ -21,6 +21,7 @@ mod dgt1 {
         pub safe fn time() -> u64;
         pub safe fn get(address: &[u8; 35]) -> i32;
         pub safe fn setting(key: *const u8, length: usize) -> i32;
+        pub safe fn user(key: *const u8, length: usize) -> i32;
         pub safe fn set(address: &[u8; 35], value: *const u8, length: usize);
         pub safe fn delete(address: &[u8; 35]);
         pub safe fn emit(kind: *const u8, _: usize, pairs: *const u8, _: usize, data: *const u8, _: usize);
@@ -137,6 +138,10 @@ fn hash<const N: usize>(kind: u32, bytes: &[u8]) -> [u8; N] {
 impl Host for Node {
     fn signer(&self) -> Key {
         Key(input_text(Input::Signer))
+    }
+
+    fn user_of(&self, Key(key): &Key) -> Option<User> {
+        take(dgt1::user(key.as_ptr(), key.len())).map(|user| User::parse(&text(user)))
     }
 
     fn contract_key(&self) -> Key {

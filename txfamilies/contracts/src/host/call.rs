@@ -7,7 +7,8 @@ use ledger_types::contract::{self, CALL_EVENT, Callee, ContainerCall, ContractEr
 use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, TransactionFamily};
 use ledger_types::proto::client::TransactionHeader;
 use ledger_types::receipt::StateChange;
-use ledger_types::{Address, NetworkId, Protocol, Transaction, limits};
+use ledger_types::user::User;
+use ledger_types::{Address, NetworkId, Protocol, PublicKey, Transaction, limits};
 use serde_json::{Value, json};
 use txfamilies::container::{Payload, Verb};
 
@@ -151,6 +152,11 @@ impl Context for Called<'_, '_> {
         let value = self.host.context.setting(key)?;
         self.count_decoding(value.as_ref().map_or(0, String::len))?;
         Ok(value)
+    }
+
+    fn user(&mut self, key: &PublicKey) -> Result<Option<User>, ContextError> {
+        self.charge(prices::USER)?;
+        self.host.context.user(key)
     }
 
     fn count_steps(&mut self, steps: usize) -> Result<(), ContextError> {

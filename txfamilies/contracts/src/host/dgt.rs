@@ -5,7 +5,7 @@ use std::ops::Range;
 use bytes::Bytes;
 use ledger_types::contract::{self, ContractError, Invocation};
 use ledger_types::hash::{sha256, sha512};
-use ledger_types::{Address, PublicKey, Signature, limits};
+use ledger_types::{Address, Protocol, PublicKey, Signature, limits};
 use sha3::{Digest as _, Keccak256};
 use txfamilies::settings::KEY_BYTES;
 
@@ -15,12 +15,13 @@ use crate::prices;
 
 pub(super) type Outcome = Result<i64, ContractError>;
 
-pub(super) static FUNCTIONS: [HostFunction; 13] = [
+pub(super) static FUNCTIONS: [HostFunction; 14] = [
     function("input", 1, I32, input),
     function("take", 1, Nothing, take),
     function("time", 0, I64, time),
     function("get", 1, I32, get),
     function("setting", 2, I32, setting),
+    function("user", 2, I32, user).since(Protocol::V4),
     function("set", 3, Nothing, set),
     function("delete", 1, Nothing, delete),
     function("emit", 6, Nothing, emit),
@@ -75,6 +76,15 @@ fn setting(host: &mut Host<'_>, memory: &mut [u8], arguments: &[u32]) -> Outcome
     }
     let value = host.context.setting(text(key)?)?;
     fill(host, value.map(Bytes::from))
+}
+
+fn user(host: &mut Host<'_>, memory: &mut [u8], arguments: &[u32]) -> Outcome {
+    host.charge(prices::USER)?;
+    let [key] = slices(memory, arguments)?;
+    // The length is checked first, because the price does not depend on it.
+    let key = Some(key).filter(|key| key.len() <= 66).and_then(|key| text(key).ok()?.parse().ok());
+    let user = host.context.user(&key.ok_or_else(|| bad("user takes a public key in hex"))?)?;
+    fill(host, user.map(|user| user.to_string().into()))
 }
 
 fn set(host: &mut Host<'_>, memory: &mut [u8], arguments: &[u32]) -> Outcome {

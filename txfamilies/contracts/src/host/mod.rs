@@ -39,10 +39,12 @@ pub(crate) struct HostFunction {
     pub(crate) parameters: usize,
     pub(crate) returns: Returns,
     pub(crate) call: HostCall,
+    /// The first protocol under which a module may import it.
+    pub(crate) since: Protocol,
 }
 
 const fn function(name: &'static str, parameters: usize, returns: Returns, call: HostCall) -> HostFunction {
-    HostFunction { name, parameters, returns, call }
+    HostFunction { name, parameters, returns, call, since: Protocol::V3 }
 }
 
 impl Abi {
@@ -72,8 +74,8 @@ impl Abi {
 }
 
 impl HostFunction {
-    pub(crate) fn since(&self) -> Protocol {
-        if tables::FUNCTIONS.iter().any(|it| it.name == self.name) { Protocol::V4 } else { Protocol::V3 }
+    const fn since(self, since: Protocol) -> Self {
+        Self { since, ..self }
     }
 }
 

@@ -7,10 +7,11 @@ use std::str::FromStr;
 
 use anyhow::{Context as _, Error, Result, bail, ensure};
 use clap::Args;
-use ledger_types::PublicKey;
+use ledger_types::user::Group;
+use ledger_types::{Protocol, PublicKey};
 use query::ColumnList;
 use txfamilies::container::{
-    Alteration, Column, Definition, Identifier, TableOptions, TableSchema, Verb, Writers,
+    Alteration, Column, Definition, Groups, Identifier, TableOptions, TableSchema, Verb, Writers,
 };
 
 use super::edit::{pair, position};
@@ -20,9 +21,9 @@ use super::names::new_name;
 use super::writer::ContainerWriter;
 use crate::ask::tell;
 use crate::client::Connection;
-use crate::contract_keys;
 use crate::output::printable;
 use crate::signing::Signing;
+use crate::{contract_keys, names};
 use dgt::home::keys::read_public;
 
 #[derive(Debug, Args)]
@@ -42,8 +43,8 @@ pub(crate) struct CreateContainer {
     /// Forbid changing or deleting rows.
     #[arg(long)]
     insert_only: bool,
-    /// Allow this key to write, in addition to the owner: a public key, a public key file, contract:NAME, or '*' for
-    /// anyone; may be repeated.
+    /// Allow this key to write, in addition to the owner: a public key, a public key file, a name such as alpha/teller-7,
+    /// contract:NAME, the users of member:NAME or member:NAME:ROLE, or '*' for anyone; may be repeated.
     #[arg(long, value_name = "KEY")]
     writer: Vec<String>,
     /// A member whose nodes get the private values, in addition to the owner: its public key or its .pub file; may be
@@ -68,7 +69,7 @@ impl CreateContainer {
         }
         let key: Vec<_> = parsed.key_columns().map(|column| column.name.clone()).collect();
         let schema = TableSchema::new(columns, &key).map_err(Error::msg)?;
-        let writers = changed_writers(&self.signing.connection, &Writers::default(), &self.writer, &[])?;
+        let (writers, groups) = changed_writers(&self.signing.connection, Vec::new(), &self.writer, &[])?;
         let private = holding::privacy(&schema, list.private, &self.holder)?;
         let options = TableOptions { keep_ms: self.keep.0, insert_only: self.insert_only, writers, private };
         options.check(&schema).map_err(Error::msg)?;
@@ -82,7 +83,7 @@ impl CreateContainer {
                 ));
             }
         }
-        writer.send(out, &writer.payload(&self.name, Verb::Create(schema, options)))
+        writer.send_with(out, (&writer.payload(&self.name, Verb::Create(schema, options)), &groups), &[])
     }
 }
 
@@ -105,13 +106,15 @@ pub(crate) struct AlterContainer {
     /// Expire rows at this age, such as 90d, or keep them `forever`.
     #[arg(long, value_name = "AGE")]
     keep: Option<KeepTime>,
-    /// Add a writer: a public key, a public key file, contract:NAME, or '*' for anyone; may be repeated.
+    /// Add a writer: a public key, a public key file, a name such as alpha/teller-7, contract:NAME, the users of
+    /// member:NAME or member:NAME:ROLE, or '*' for anyone; may be repeated.
     #[arg(long, value_name = "KEY")]
     writer: Vec<String>,
     /// Remove a writer; may be repeated.
     #[arg(long, value_name = "KEY")]
     drop_writer: Vec<String>,
-    /// Transfer the container to a new owner, given as a public key, a public key file or contract:NAME.
+    /// Transfer the container to a new owner, given as a public key, a public key file, a name such as alpha,
+    /// or contract:NAME.
     #[arg(long, value_name = "KEY")]
     owner: Option<String>,
     /// Add a holder, who gets all private values, also the older ones; may be repeated.
@@ -140,7 +143,8 @@ impl AlterContainer {
         }
         let added = self.add.iter().map(|text| new_columns(text));
         let node = &self.signing.connection;
-        let writers = changed_writers(node, &definition.options.writers, &self.writer, &self.drop_writer)?;
+        let (writers, groups) =
+            changed_writers(node, definition.writer_texts(), &self.writer, &self.drop_writer)?;
         let mut alteration = Alteration {
             was: None,
             add: added.collect::<Result<Vec<_>>>()?.concat(),
@@ -178,7 +182,7 @@ impl AlterContainer {
                 Erasure::Expire(&writer, &definition, age_ms).confirm()?;
             }
         }
-        writer.send(out, &writer.payload_for(&definition, Verb::Alter(alteration)))
+        writer.send_with(out, (&writer.payload_for(&definition, Verb::Alter(alteration)), &groups), &[])
     }
 
     /// All holders besides the owner after the alteration, or `None` if none is added or removed.
@@ -289,17 +293,24 @@ fn changed<T: Clone + Ord + std::fmt::Display>(
 
 fn changed_writers(
     node: &Connection,
-    writers: &Writers,
+    present: Vec<String>,
     added: &[String],
     removed: &[String],
-) -> Result<Writers> {
-    let resolve = |texts: &[String], key: &dyn Fn(&str) -> Result<PublicKey>| {
-        let one = |text: &String| if text == "*" { Ok(text.clone()) } else { Ok(key(text)?.to_string()) };
-        texts.iter().map(one).collect::<Result<Vec<_>>>()
+) -> Result<(Writers, Groups)> {
+    let new = |text: &String| match names::new_group(node, text)? {
+        Some(group) => Ok(group.to_string()),
+        None if text == "*" => Ok(text.clone()),
+        None => signer(node, text).map(|key| key.to_string()),
     };
-    let (added, removed) = (resolve(added, &|text| signer(node, text))?, resolve(removed, &public_key)?);
-    Writers::parse(&changed(writers.to_texts(), &added, &removed, "is not among the writers")?)
-        .map_err(Error::msg)
+    let old = |text: &String| match names::group(node, text)? {
+        Some(group) => Ok(group.to_string()),
+        None if text == "*" => Ok(text.clone()),
+        None => public_key(node, text).map(|key| key.to_string()),
+    };
+    let added = added.iter().map(new).collect::<Result<Vec<_>>>()?;
+    let removed = removed.iter().map(old).collect::<Result<Vec<_>>>()?;
+    let texts = changed(present, &added, &removed, "is not among the writers")?;
+    Writers::parse_under(Protocol::NEWEST, &texts).map_err(Error::msg)
 }
 
 /// A key that is to own or write a container. With a mistyped owner, the container would be lost.
@@ -307,17 +318,23 @@ fn signer(node: &Connection, text: &str) -> Result<PublicKey> {
     if let Some(key) = contract_keys::resolve(node, text)? {
         return Ok(key);
     }
-    let key = public_key(text)?;
+    let key = public_key(node, text)?;
     ensure!(key.has_private_key(), "{key} cannot be anybody's public key; is it mistyped?");
     Ok(key)
 }
 
-fn public_key(text: &str) -> Result<PublicKey> {
+fn public_key(node: &Connection, text: &str) -> Result<PublicKey> {
     if let Some(name) = contract_keys::name_in(text) {
         return Ok(ledger_types::contract::signer(name));
+    }
+    ensure!(!text.starts_with(Group::PREFIX), "{text:?} is a group, which can only be a writer");
+    if let Some(key) = names::key(node, text)? {
+        return Ok(key);
     }
     // A private key could be mistaken for a public one, and would then be published on the ledger permanently.
     ensure!(!text.ends_with(".priv"), "{text} is a private key; use the .pub file");
     let key = text.parse().or_else(|_| read_public(Path::new(text)));
-    key.with_context(|| format!("{text:?} is neither a public key nor a public key file"))
+    key.with_context(|| {
+        format!("{text:?} is neither a public key nor a public key file, nor the name of a member or user")
+    })
 }

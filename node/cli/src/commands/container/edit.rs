@@ -9,7 +9,9 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use clap::Args;
 use ledger_types::Address;
 use txfamilies::container::limits::BODY_BYTES;
-use txfamilies::container::{Column, ColumnType, Definition, Identifier, Row, TableSchema, Value, Verb};
+use txfamilies::container::{
+    Column, ColumnType, Definition, Groups, Identifier, Row, TableSchema, Value, Verb,
+};
 
 use super::copies::CopiesFlag;
 use super::erasure::Erasure;
@@ -84,7 +86,7 @@ impl PutRow {
         }
         omission.confirm_losses()?;
         let put = writer.put(&definition, vec![row])?;
-        writer.send_with(out, &put.payload, &put.bodies)?;
+        writer.send_with(out, (&put.payload, &Groups::new()), &put.bodies)?;
         self.copies.confirm(out, &writer, &definition, &put.addresses)
     }
 }

@@ -11,6 +11,7 @@ use txfamilies::container::Identifier;
 
 use super::read::key_text;
 use crate::client::Connection;
+use crate::names::in_column;
 use crate::output::{Cell, List, ListStyle, Row};
 use crate::pages::{Window, read_pages};
 use dgt::clock::utc;
@@ -67,7 +68,9 @@ impl RowHistory {
         let mut list =
             List::named(out, format, OF_CHANGE.into_iter().chain(names()).map(str::to_owned).collect());
         let changes = changes.at_most(window.limit.unwrap_or(u64::MAX));
-        read_pages(&connection, changes, |page| list.print(&Vec::from_iter(page.into_iter().map(cells))))?
-            .finish(list)
+        read_pages(&connection, changes, |page| {
+            list.print(&in_column(&connection, format, 3, page.into_iter().map(cells).collect()))
+        })?
+        .finish(list)
     }
 }

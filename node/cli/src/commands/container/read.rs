@@ -12,6 +12,7 @@ use txfamilies::container::{BodyStatus, COMMITMENT, Identifier, STATUS_COLUMN};
 use super::edit::no_row;
 use crate::client::{Connection, typed};
 use crate::holders::warn_of_unreadable;
+use crate::names::{Names, in_column};
 use crate::output::{
     Cell, Column, DocumentFormat, DocumentStyle, Format, List, ListStyle, Row, print_document, printable,
 };
@@ -44,7 +45,9 @@ fn row(container: &Container) -> Row {
     ]
 }
 
-fn print(out: &mut dyn Write, container: &Container) -> Result<()> {
+fn print(out: &mut dyn Write, connection: &Connection, container: &Container) -> Result<()> {
+    let holders = || container.private.iter().flat_map(|it| &it.holders);
+    let names = Names::of(connection, holders().chain(&container.writers).chain([&container.owner]));
     let mut line = |label: &str, text: &str| writeln!(out, "{label:<8}{}", printable(text));
     let flag = |is_set, text| if is_set { text } else { "" };
     line("name", &container.name)?;
@@ -60,10 +63,10 @@ fn print(out: &mut dyn Write, container: &Container) -> Result<()> {
     }
     line("key", &container.key.join(", "))?;
     line("keep", &keep(container))?;
-    let contract = container.contract.as_ref().map(|name| format!(" (contract:{name}, whose table it is)"));
-    line("owner", &(container.owner.clone() + &contract.unwrap_or_default()))?;
-    container.private.iter().flat_map(|it| &it.holders).try_for_each(|holder| line("holder", holder))?;
-    Ok(container.writers.iter().try_for_each(|writer| line("writer", writer))?)
+    let of_table = |name: &String| format!("{} (contract:{name}, whose table it is)", container.owner);
+    line("owner", &container.contract.as_ref().map_or_else(|| names.beside(&container.owner), of_table))?;
+    holders().try_for_each(|holder| line("holder", &names.beside(holder)))?;
+    Ok(container.writers.iter().try_for_each(|writer| line("writer", &names.beside(writer)))?)
 }
 
 #[derive(Debug, Args)]
@@ -82,7 +85,8 @@ impl ListContainers {
                 .extend(items.iter().map(|container| (container.name.to_ascii_lowercase(), row(container))));
             Ok(())
         })?;
-        List::new(out, self.style.format, CONTAINERS).print_all(&Vec::from_iter(by_name.into_values()))
+        let rows = in_column(&self.connection, self.style.format, 4, by_name.into_values().collect());
+        List::new(out, self.style.format, CONTAINERS).print_all(&rows)
     }
 }
 
@@ -100,7 +104,7 @@ impl ShowContainer {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let answer: Value = self.connection.data(&format!("/containers/{}", self.name), &[])?;
         match self.style.format {
-            DocumentFormat::Default => print(out, &typed(&answer)?),
+            DocumentFormat::Default => print(out, &self.connection, &typed(&answer)?),
             format => print_document(out, format, &answer),
         }
     }

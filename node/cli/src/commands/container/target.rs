@@ -3,7 +3,7 @@
 use std::io::Write;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use ledger_types::TransactionId;
+use ledger_types::{PublicKey, TransactionId};
 use txfamilies::container::{
     Column, Definition, DefinitionSlot, Identifier, TableOptions, TableSchema, Verb,
 };
@@ -12,6 +12,7 @@ use super::holding::similar_container;
 use super::pipeline::BatchPipeline;
 use super::remote;
 use super::writer::ContainerWriter;
+use crate::users;
 
 /// A container that the signing key may write to. It might not exist on the ledger yet.
 pub(super) struct ImportTarget {
@@ -78,8 +79,9 @@ impl ImportTarget {
         if let Some(contract) = &definition.contract {
             bail!("{name} is a table of contract {contract:?}, and only its calls change it");
         }
+        let user = |key: &PublicKey| writer.nodes.retry(|node| users::find(node, key, writer.now_ms()));
         ensure!(
-            definition.may_write(&key),
+            definition.admits(&key, user)?,
             "{key} is not a writer of {name}; see `dgt container show {name}`"
         );
         Ok(Self { definition, exists: true })

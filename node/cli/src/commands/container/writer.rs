@@ -9,7 +9,7 @@ use dgt_client::{Bytes, Client, SealedPut};
 use ledger_types::proto::client as proto;
 use ledger_types::{NetworkId, Protocol, PublicKey, nonce};
 use txfamilies::BatchSigner as _;
-use txfamilies::container::{ColumnType, Definition, Identifier, Payload, Row, Verb};
+use txfamilies::container::{ColumnType, Definition, Groups, Identifier, Payload, Row, Verb};
 
 use super::failover::Failover;
 use super::remote;
@@ -81,9 +81,13 @@ impl ContainerWriter {
     }
 
     pub(super) fn sign(&self, payload: &Payload) -> Result<proto::Batch> {
+        self.sign_with(payload, &Groups::new())
+    }
+
+    fn sign_with(&self, payload: &Payload, groups: &Groups) -> Result<proto::Batch> {
         self.check_types(&payload.verb)?;
         let nonce = nonce::naming(self.network, dgt_client::new_nonce()?);
-        Ok(self.key.sign_batch(&[payload.transaction().with_nonce(nonce)])?)
+        Ok(self.key.sign_batch(&[payload.transaction_with(groups).with_nonce(nonce)])?)
     }
 
     /// Refuses a column type that the network does not have yet. Its rejection would only call the type unknown.
@@ -153,13 +157,19 @@ impl ContainerWriter {
 
     /// Submits one transaction and prints its status.
     pub(super) fn send(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
-        self.send_with(out, payload, &[])
+        self.send_with(out, (payload, &Groups::new()), &[])
     }
 
-    pub(super) fn send_with(&self, out: &mut dyn Write, payload: &Payload, bodies: &[Bytes]) -> Result<()> {
+    /// The groups join the payload's writers.
+    pub(super) fn send_with(
+        &self,
+        out: &mut dyn Write,
+        (payload, groups): (&Payload, &Groups),
+        bodies: &[Bytes],
+    ) -> Result<()> {
         // Check the family's limits locally, to avoid leaving a rejection on the ledger.
-        Payload::decode(&payload.encode()).map_err(Error::msg)?;
+        Payload::decode(&payload.transaction_with(groups).payload).map_err(Error::msg)?;
         let nodes = Connection::of(&self.nodes.client.retrying_for(self.nodes.patience));
-        submit::send(out, &nodes, self.sign(payload)?, bodies, self.wait)
+        submit::send(out, &nodes, self.sign_with(payload, groups)?, bodies, self.wait)
     }
 }

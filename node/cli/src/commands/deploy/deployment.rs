@@ -79,7 +79,9 @@ impl Deployment {
             Self { member, admin_key, network, nodes, settings: Vec::new(), change: None, has_ipv6 };
         match connection.zip(served) {
             Some((connection, served)) => deployment.join(flags, &own, &connection, &served)?,
-            None => deployment.check_founders(&own)?,
+            None => {
+                deployment.check_founders(&own).and_then(|()| check_record(&company, &deployment.network))?
+            }
         }
         Ok(deployment)
     }
@@ -159,6 +161,30 @@ impl Deployment {
         self.settings.extend((!others.is_empty()).then(|| ("network.peers", format_peers(&others))));
         Ok(())
     }
+}
+
+/// Whoever wrote the network file could have given this member's name, or its private values, to somebody else.
+fn check_record(company: &Company, network: &NetworkFile) -> Result<()> {
+    let Company { name, admin_key, nodes } = company;
+    let is_own = |listed: &String| {
+        let mut validators = network.topology().validators().filter(|(_, it)| it.name == *listed);
+        validators.any(|(_, it)| nodes.iter().any(|node| node.net_key == it.net_key))
+    };
+    for member in network.members().iter().filter(|it| it.admin_key == *admin_key || it.name == *name) {
+        ensure!(
+            member.admin_key == *admin_key,
+            "the network file lists {name} with another admin key. If you have replaced it since, pass --join URL"
+        );
+        ensure!(member.name == *name, "the network file lists the admin key of {name} as {}", member.name);
+        if let Some(foreign) = member.nodes.iter().find(|node| !is_own(node)) {
+            bail!(
+                "the network file lets {} get the private values of {name}, whose node it is not. If it was once, pass \
+                 --join URL",
+                printable(foreign)
+            );
+        }
+    }
+    Ok(())
 }
 
 fn selected<'a>(company: &'a Company, names: &[String]) -> Result<Vec<&'a CompanyNode>> {

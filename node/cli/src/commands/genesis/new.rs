@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::{Result, bail};
 use clap::Args;
 use consensus::quorum::faulty;
-use genesis::{NetworkFile, NetworkSettings};
+use genesis::{Founder, NetworkFile, NetworkSettings};
 use ledger_types::PublicKey;
 use ledger_types::topology::{Cluster, Validator};
 
@@ -29,6 +29,9 @@ pub(crate) struct New {
     clusters: usize,
     #[command(flatten)]
     quorum: QuorumChoice,
+    /// Record the members in block 0, and let only them and the users that they enrol write.
+    #[arg(long, requires = "members")]
+    closed: bool,
     /// The network's name [default: "network" with --member, otherwise "lone"].
     #[arg(long)]
     name: Option<String>,
@@ -74,6 +77,7 @@ impl New {
         let threshold = settings.approval_threshold;
         let keys = settings.authorized_keys.len();
         writeln!(out, "settings    can be changed by {threshold} of {keys} admin keys")?;
+        writeln!(out, "writers     {}", super::show::writers(&network))?;
         // Only the files of `dgt init` always have one node and no address.
         if !network.addresses().is_empty() || members.iter().any(|member| member.nodes.len() > 1) {
             print_companies(out, &members)?;
@@ -131,6 +135,8 @@ impl New {
         let settings = self.settings(members)?;
         let name = self.name.as_deref().unwrap_or(name);
         let network = NetworkFile::new(name, clock::wall_ms(), settings, clusters)?;
+        let network =
+            network.with_members(if self.closed { founders(members) } else { Vec::new() }, self.closed)?;
         Ok(self.quorum.apply(network.with_addresses(addresses(&nodes)?)?))
     }
 
@@ -170,6 +176,21 @@ fn print_companies(out: &mut dyn Write, companies: &[Company]) -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// Files with the same admin key are those of one member's nodes.
+fn founders(companies: &[Company]) -> Vec<Founder> {
+    let mut founders: Vec<Founder> = Vec::new();
+    for Company { name, admin_key, nodes } in companies {
+        let nodes = nodes.iter().map(|node| node.name.clone());
+        match founders.iter_mut().find(|founder| founder.admin_key == *admin_key) {
+            Some(founder) => founder.nodes.extend(nodes),
+            None => {
+                founders.push(Founder { name: name.clone(), admin_key: *admin_key, nodes: nodes.collect() })
+            }
+        }
+    }
+    founders
 }
 
 fn addresses(nodes: &[CompanyNode]) -> Result<BTreeMap<String, String>> {

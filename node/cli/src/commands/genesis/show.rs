@@ -35,6 +35,10 @@ pub(super) fn run(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     check_time(network)
 }
 
+pub(super) fn writers(network: &NetworkFile) -> &'static str {
+    if network.is_closed() { "only the members and their users" } else { "any key" }
+}
+
 /// Prints who votes on blocks and on settings, and the settings that give further keys rights.
 fn print_control(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     let topology = network.topology();
@@ -52,7 +56,16 @@ fn print_control(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     let settings = network.settings();
     for key in &settings.authorized_keys {
         writeln!(out, "admin key   {key}")?;
+        if let Some(member) = network.members().iter().find(|member| member.admin_key == *key) {
+            writeln!(
+                out,
+                "            of {}, which runs {}",
+                member.name,
+                printable(&member.nodes.join(" "))
+            )?;
+        }
     }
+    writeln!(out, "writers     {}", writers(network))?;
     let (threshold, keys) = (settings.approval_threshold as usize, settings.authorized_keys.len());
     writeln!(out, "threshold   {threshold} of {keys} admin keys must accept a change")?;
     for (key, value) in &settings.other {

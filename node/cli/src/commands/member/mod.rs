@@ -1,7 +1,12 @@
 //! `dgt member`.
 
+mod admin;
+mod change;
+mod enrol;
 mod init;
 mod record;
+mod request;
+mod users;
 
 use std::io::Write;
 
@@ -16,6 +21,17 @@ pub(super) enum Members {
     Set(record::SetMember),
     /// List the members' records. Any key can record any name.
     List(record::ListMembers),
+    /// Ask to become a member's user: prints a request that your key has signed, for that member's administrator.
+    Request(request::RequestEnrolment),
+    /// Enrol people and programs as your company's users, from their requests or their keys. It needs no vote.
+    #[command(alias = "enroll")]
+    Enrol(enrol::EnrolUsers),
+    /// Change the roles, the expiry or the label of your company's users.
+    Change(change::ChangeUsers),
+    /// Remove users of your company. They have its rights no longer from the next block on.
+    Remove(change::RemoveUsers),
+    /// List the users of one member, or of all.
+    Users(users::ListUsers),
 }
 
 impl Members {
@@ -24,6 +40,11 @@ impl Members {
             Self::Init(init) => init.run(out),
             Self::Set(set) => set.run(out),
             Self::List(list) => list.run(out),
+            Self::Request(request) => request.run(out),
+            Self::Enrol(enrol) => enrol.run(out),
+            Self::Change(change) => change.run(out),
+            Self::Remove(remove) => remove.run(out),
+            Self::Users(users) => users.run(out),
         }
     }
 }

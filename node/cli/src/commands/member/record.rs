@@ -18,7 +18,7 @@ use crate::client::Connection;
 use crate::holders::record_of;
 use crate::output::{Cell, Column, List, ListStyle, printable};
 use crate::pages::{Window, read_values};
-use crate::submit;
+use crate::{submit, users};
 use dgt::home::company::Company;
 use dgt::home::keys::{ADMIN, read_private, read_public};
 
@@ -26,6 +26,7 @@ const COLUMNS: &[Column] = &[
     Column { key: "name", heading: "NAME" },
     Column { key: "nodes", heading: "NODES" },
     Column { key: "key", heading: "KEY" },
+    Column { key: "votes", heading: "VOTES" },
 ];
 
 #[derive(Debug, Args)]
@@ -82,7 +83,9 @@ impl SetMember {
         }
         let nonce = nonce::naming(node.network_id()?, dgt_client::new_nonce()?);
         let batch = key.sign_batch(&[record.transaction().with_nonce(nonce)])?;
-        let what = format!("{} runs: {}", record.name, printable(&names(&record.nodes, &validators)));
+        let runs =
+            if record.nodes.is_empty() { "no node".to_owned() } else { names(&record.nodes, &validators) };
+        let what = format!("{} runs: {}", record.name, printable(&runs));
         submit::post(out, node, batch, &what, Duration::from_secs(self.wait))?;
         if !record.nodes.is_empty() {
             tell(format_args!(
@@ -113,8 +116,15 @@ impl ListMembers {
                 twin.name
             ));
         }
+        let voters = users::members(&self.connection)?.0;
         let row = |it: &MemberRecord| {
-            vec![Cell::shown(&it.name), Cell::Text(names(&it.nodes, &validators)), Cell::shown(&it.key)]
+            let votes = Cell::Json(voters.contains(&it.key).into());
+            vec![
+                Cell::shown(&it.name),
+                Cell::Text(names(&it.nodes, &validators)),
+                Cell::shown(&it.key),
+                votes,
+            ]
         };
         List::new(out, self.style.format, COLUMNS).print_all(&Vec::from_iter(records.iter().map(row)))
     }
@@ -135,7 +145,10 @@ fn records(node: &Connection) -> Result<Vec<MemberRecord>> {
 fn check_not_taken(node: &Connection, old: Option<&MemberRecord>, new: &MemberRecord) -> Result<()> {
     let added = old.map_or_else(|| new.nodes.clone(), |old| &new.nodes - &old.nodes);
     let is_new_name = old.is_none_or(|old| old.name != new.name);
-    for other in records(node)?.iter().filter(|other| other.key != new.key) {
+    // A member that has replaced its admin key takes over the name and the nodes of the old one.
+    let voters = users::members(node)?.0;
+    let counts = |other: &MemberRecord| voters.contains(&other.key) || !voters.contains(&new.key);
+    for other in records(node)?.iter().filter(|other| other.key != new.key && counts(other)) {
         let has_name = is_new_name && other.name == new.name;
         let what = if has_name { "that name" } else { "one of these nodes" };
         ensure!(

@@ -8,6 +8,7 @@ use ledger_types::proto::families::setting_vote::Vote;
 use crate::client::Connection;
 use crate::families::{Review, print_facts};
 use crate::membership::words;
+use crate::names::Names;
 use crate::output::{Cell, Column, Format, List, ListStyle, Row, printable, terminal_width};
 use crate::proposals::open::{self, OpenProposal};
 use crate::proposals::{Voters, change_in, print_notes};
@@ -44,7 +45,7 @@ pub(super) fn run(
     for proposal in open.iter().filter(|_| style.format == Format::Default) {
         let review = Review::of_setting(connection, proposal.key(), proposal.value())?;
         if is_narrow {
-            print_voters(out, proposal)?;
+            print_voters(out, proposal, &voters_of(connection, proposal))?;
             review.print(out)?;
         } else if !review.facts.is_empty() || !review.warnings.is_empty() {
             // Scripts expect one line for each proposal.
@@ -65,8 +66,9 @@ pub(super) fn show(out: &mut dyn Write, connection: &Connection, id: &str) -> Re
         ("setting", format!("{key} = {value}")),
         ("votes", proposal.tally(Voters::read(connection)?.threshold)),
     ];
+    let names = voters_of(connection, &proposal);
     for (vote, label) in [(Vote::Accept, "accepted"), (Vote::Reject, "rejected")] {
-        facts.extend(proposal.voters(vote).iter().map(|key| (label, format!("by {key}"))));
+        facts.extend(proposal.voters(vote).iter().map(|key| (label, format!("by {}", names.beside(key)))));
     }
     facts.extend(change_in(key, value).map(|change| ("change", words::summary(&change))));
     print_facts(out, &facts)?;
@@ -99,12 +101,16 @@ fn row(proposal: &OpenProposal, needed: u64, format: Format) -> Row {
     ]
 }
 
-fn print_voters(out: &mut dyn Write, proposal: &OpenProposal) -> Result<()> {
+fn voters_of(connection: &Connection, proposal: &OpenProposal) -> Names {
+    Names::of(connection, [Vote::Accept, Vote::Reject].into_iter().flat_map(|vote| proposal.voters(vote)))
+}
+
+fn print_voters(out: &mut dyn Write, proposal: &OpenProposal, names: &Names) -> Result<()> {
     writeln!(out, "\n{}", printable(proposal.id()))?;
     for (vote, verb) in [(Vote::Accept, "accepted"), (Vote::Reject, "rejected")] {
         for key in proposal.voters(vote) {
             let verb = if vote == Vote::Accept && key == proposal.proposer() { "proposed" } else { verb };
-            writeln!(out, "  {verb} by {}", printable(key))?;
+            writeln!(out, "  {verb} by {}", printable(&names.beside(key)))?;
         }
     }
     Ok(())

@@ -6,7 +6,6 @@ use tests::user::assert_says;
 
 use crate::docker::companies::company::Company;
 use crate::docker::companies::{commands, found, four_companies, pay};
-use crate::docker::new_batch;
 
 /// The second and the third company accept the open proposal that `dgt proposal list` shows with `words`.
 fn accept(companies: &[Company], words: &str) {
@@ -99,7 +98,12 @@ fn a_fifth_company_joins() {
     // Without delta, the quorum needs the fifth node.
     companies[3].run("docker compose stop");
     let epsilon = &companies[4];
-    epsilon.client(0).commit(&new_batch());
+    epsilon.wait_for("dgt settings list", &keys);
+    epsilon.run("dgt member set epsilon --node e1 --key ../epsilon/admin.priv");
+    for command in commands::<2>("A first user") {
+        epsilon.run(&command);
+    }
+    epsilon.run("dgt bgt set fifth 1");
     epsilon.run(&commands::<3>("Voting")[0]);
     epsilon.check_secrets();
 }

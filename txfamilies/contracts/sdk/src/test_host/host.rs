@@ -8,7 +8,7 @@ use sha3::Keccak256;
 use super::tables::OpenTable;
 use super::{Running, TestHost, events, record, values};
 use crate::host::join_attributes;
-use crate::{Address, Error, Event, Host, Key, Result, hex};
+use crate::{Address, Error, Event, Host, Key, Result, User, hex};
 
 /// Ends the transaction as a node does: the contract does not go on.
 fn refuse(error: Error) -> ! {
@@ -51,6 +51,10 @@ impl TestHost {
 impl Host for TestHost {
     fn signer(&self) -> Key {
         self.signer.clone()
+    }
+
+    fn user_of(&self, key: &Key) -> Option<User> {
+        self.users.get(key.as_str()).map(|text| User::parse(text))
     }
 
     fn contract_key(&self) -> Key {

@@ -40,6 +40,8 @@ pub struct TestHost {
     time_ms: u64,
     version: String,
     settings: BTreeMap<String, String>,
+    /// The node's text for each key that acts for a member.
+    users: BTreeMap<String, String>,
     signatures: BTreeSet<(Key, Vec<u8>, Vec<u8>)>,
     callees: BTreeMap<String, Callee>,
     state: BTreeMap<Address, Vec<u8>>,
@@ -91,6 +93,7 @@ impl TestHost {
             time_ms: 1_893_456_000_000,
             version: "1.0".into(),
             settings: BTreeMap::new(),
+            users: BTreeMap::new(),
             signatures: BTreeSet::new(),
             callees: BTreeMap::new(),
             state: BTreeMap::new(),
@@ -188,6 +191,35 @@ impl TestHost {
         self.settings.insert(key.into(), value.into());
     }
 
+    /// Makes [the key](Self::key) of `name` a member's admin key, and returns it.
+    pub fn add_member(&mut self, name: &str) -> Key {
+        let key = Self::key(name);
+        self.users.insert(key.to_string(), key.to_string());
+        key
+    }
+
+    /// Enrols a user of the member, or replaces its roles, and returns its key. Panics at a label or a role that a node
+    /// would reject.
+    #[track_caller]
+    pub fn enrol(&mut self, member: &Key, label: &str, roles: &[&str]) -> Key {
+        let is_word = |text: &str, most: usize| {
+            let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte));
+            is_plain && (1..=most).contains(&text.len())
+        };
+        assert!(is_word(label, 64), "a label has 1 to 64 characters from A-Z a-z 0-9 _ . -");
+        let is_role = |role: &&str| is_word(role, 32) && role.to_lowercase() == *role;
+        assert!(roles.iter().all(is_role), "a role has 1 to 32 characters from a-z 0-9 _ . -");
+        let key = Self::key(&format!("{member}/{label}"));
+        let words = [member.as_str(), label].into_iter().chain(BTreeSet::from_iter(roles.iter().copied()));
+        self.users.insert(key.to_string(), Vec::from_iter(words).join(" "));
+        key
+    }
+
+    /// Removes a user, or a member with all its users.
+    pub fn remove_user(&mut self, key: &Key) {
+        self.users.retain(|user, text| user != key.as_str() && !text.starts_with(key.as_str()));
+    }
+
     /// Sets the prefixes under which the contract may write, if it is not deployed with the one that its name gives.
     #[track_caller]
     pub fn set_writes(&mut self, prefixes: &[&str]) {
@@ -215,6 +247,7 @@ impl TestHost {
             time_ms: self.time_ms,
             payload: payload.into(),
             settings: self.settings.clone(),
+            users: self.users.clone(),
             reads: values(running.reads.get_mut()),
             calls: mem::take(&mut running.calls),
             outcome,

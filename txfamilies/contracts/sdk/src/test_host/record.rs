@@ -30,6 +30,9 @@ pub(crate) struct Record {
     pub(crate) time_ms: u64,
     pub(crate) payload: Vec<u8>,
     pub(crate) settings: BTreeMap<String, String>,
+    /// For each key that acts for a member: the member, the label and the roles, separated by spaces.
+    #[serde(default)]
+    pub(crate) users: BTreeMap<String, String>,
     /// The values from before the transaction that it read.
     pub(crate) reads: Values,
     pub(crate) calls: Vec<Call>,

@@ -11,7 +11,8 @@ use ledger_types::family::{
     ApplyError, Context, ContextError, DecodedValues, FamilyDescription, FamilyRegistry, TransactionFamily,
 };
 use ledger_types::proto::client::TransactionHeader;
-use ledger_types::{Address, NetworkId, Protocol, Transaction, TransactionId};
+use ledger_types::user::User;
+use ledger_types::{Address, NetworkId, Protocol, PublicKey, Transaction, TransactionId};
 use serde_json::json;
 use txfamilies::container::{Declaration, DefinitionSlot};
 
@@ -180,6 +181,13 @@ impl Context for Ledger<'_> {
 
     fn setting(&mut self, key: &str) -> Result<Option<String>, ContextError> {
         Ok(self.record.settings.get(key).cloned())
+    }
+
+    fn user(&mut self, key: &PublicKey) -> Result<Option<User>, ContextError> {
+        Ok(self.record.users.get(&key.to_string()).and_then(|text| {
+            let mut words = text.split(' ').map(str::to_owned);
+            Some(User { member: words.next()?.parse().ok()?, label: words.next(), roles: words.collect() })
+        }))
     }
 
     fn count_steps(&mut self, _: usize) -> Result<(), ContextError> {

@@ -1,0 +1,41 @@
+//! The names that stand for keys.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::scalars::{U64, words};
+
+/// A key with its name at the node's newest block.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct KeyName {
+    /// A user's expiry, in milliseconds since 1970.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expires_ms: Option<U64>,
+    pub key: String,
+    pub kind: KeyKind,
+    /// The admin key that enrolled a user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub member: Option<String>,
+    /// `MEMBER`, `MEMBER/LABEL` or `contract:NAME`. If a user's member has no name of its own, `MEMBER` is the first
+    /// 16 characters of its key.
+    pub name: String,
+    /// A user's roles.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub roles: Vec<String>,
+}
+
+words! {
+    /// What a key is to the network.
+    KeyKind {
+        /// A member's admin key.
+        Member = "member",
+        User = "user",
+        /// A former user, which its member has removed.
+        Removed = "removed",
+        /// A former user, whose time is over.
+        Expired = "expired",
+        /// A former user, whose member's admin key no longer votes.
+        Void = "void",
+        Contract = "contract",
+    } else Other
+}

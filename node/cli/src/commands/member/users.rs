@@ -1,0 +1,78 @@
+//! `dgt member users`.
+
+use std::collections::BTreeSet;
+use std::io::Write;
+
+use anyhow::Result;
+use clap::Args;
+use ledger_types::user::{Lapse, UserRecord};
+use serde_json::Value;
+
+use crate::client::Connection;
+use crate::names::{self, Names};
+use crate::output::{Cell, Column, Format, List, ListStyle, Row};
+use crate::users;
+use dgt::clock::utc;
+
+const COLUMNS: &[Column] = &[
+    Column { key: "name", heading: "NAME" },
+    Column { key: "status", heading: "STATUS" },
+    Column { key: "roles", heading: "ROLES" },
+    Column { key: "expires", heading: "EXPIRES" },
+    Column { key: "key", heading: "KEY" },
+];
+
+#[derive(Debug, Args)]
+pub(crate) struct ListUsers {
+    /// A member's name, its admin key, or a .pub file with that key [default: all members].
+    member: Option<String>,
+    /// Also list the users that were removed.
+    #[arg(long)]
+    all: bool,
+    #[command(flatten)]
+    connection: Connection,
+    #[command(flatten)]
+    style: ListStyle,
+}
+
+impl ListUsers {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let (node, format) = (&self.connection, self.style.format);
+        let member = self.member.as_deref().map(|text| names::member(node, text)).transpose()?;
+        let is_wanted =
+            |it: &UserRecord| member.is_none_or(|key| key == it.member) && (self.all || !it.removed);
+        let mut records = Vec::new();
+        users::scan(node, u64::MAX, |record| records.extend(Some(record).filter(is_wanted)))?;
+        let (members, now_ms) = (users::members(node)?, node.now_ms()?);
+        let voting = BTreeSet::from_iter(records.iter().map(|it| it.member))
+            .into_iter()
+            .filter(|it| members.0.contains(it));
+        let names = Names::of(node, voting.map(|key| key.to_string()));
+        let row = |record: &UserRecord| -> Row {
+            let member = record.member.to_string();
+            let roles = Vec::from_iter(record.roles.iter().cloned());
+            vec![
+                Cell::Text(format!(
+                    "{}/{}",
+                    names.get(&member).unwrap_or(format!("{member:.16}")),
+                    record.label
+                )),
+                Cell::shown(&match members.lapse(record, now_ms) {
+                    None => "active",
+                    Some(Lapse::Removed) => "removed",
+                    Some(Lapse::Void) => "void",
+                    Some(Lapse::Expired) => "expired",
+                }),
+                match format {
+                    Format::Json | Format::Yaml => Cell::Json(roles.into()),
+                    Format::Default | Format::Csv => Cell::Text(roles.join(",")),
+                },
+                Cell::Json(record.expires_ms.map_or(Value::Null, |ms| utc(ms).into())),
+                Cell::shown(&record.key),
+            ]
+        };
+        let mut rows = Vec::from_iter(records.iter().map(row));
+        rows.sort_by_cached_key(|row| row[0].nullable_text());
+        List::new(out, format, COLUMNS).print_all(&rows)
+    }
+}

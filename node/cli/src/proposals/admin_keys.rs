@@ -1,0 +1,123 @@
+//! What a proposal of `sawtooth.settings.vote.authorized_keys` changes. A member is its admin key, so more than a vote
+//! goes with that key.
+
+use std::collections::BTreeMap;
+
+use anyhow::Result;
+use dgt_client::api::Container;
+use ledger_types::identity::POLICY_PREFIX;
+use ledger_types::proto::families::PolicyList;
+use ledger_types::user::Group;
+use ledger_types::{Protocol, PublicKey};
+use prost::Message as _;
+
+use super::voter::{Voters, split};
+use crate::client::Connection;
+use crate::names::Names;
+use crate::output::printable;
+use crate::pages::{Window, read_list, read_values};
+use crate::users::{self, COUNTED};
+
+/// What depends on one admin key.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+struct Dependents {
+    users: u64,
+    policy_entries: u64,
+    writer_entries: u64,
+    /// The containers that it owns, or whose private values it holds.
+    containers: u64,
+}
+
+/// Shows what a list of keys changes. Nobody sees that in the list itself, which may be older than the present one.
+/// Returns whether it has warned.
+pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
+    let (present, proposed) = (Voters::read(connection)?.keys, split(value));
+    let lacking = |these: &[String], others: &[String]| {
+        Vec::from_iter(these.iter().filter(|it| !others.contains(it)).cloned())
+    };
+    let (added, removed) = (lacking(&proposed, &present), lacking(&present, &proposed));
+    let names = Names::of(connection, added.iter().chain(&removed));
+    let mut counts =
+        BTreeMap::from_iter(added.iter().chain(&removed).map(|key| (key.clone(), Dependents::default())));
+    if connection.protocol()? >= Protocol::V4 && !counts.is_empty() {
+        // The member that is to go can make this slow, and must not be able to stop the vote that way.
+        match count(connection, &mut counts) {
+            Ok(true) => {}
+            Ok(false) => {
+                eprintln!("note: only the first {COUNTED} users, policies and containers were counted")
+            }
+            Err(error) => {
+                eprintln!("warning: not all that depends on these keys could be counted: {error:#}")
+            }
+        }
+    }
+    let mut has_warned = false;
+    for key in &added {
+        eprintln!("note: the proposal adds the admin key {}", printable(&names.beside(key)));
+        if counts[key].users > 0 {
+            eprintln!(
+                "warning: that key was a member before, and its {} would return",
+                counted(counts[key].users, "user")
+            );
+            has_warned = true;
+        }
+    }
+    for key in &removed {
+        eprintln!("note: the proposal removes the admin key {}", printable(&names.beside(key)));
+        let all @ Dependents { users, policy_entries, writer_entries, containers } = counts[key];
+        if all != Dependents::default() {
+            eprintln!(
+                "warning: that voids {}, {policy_entries} of the policies' entries and {writer_entries} of the \
+                 containers' writers, and the key owns or holds {}. docs/operate/users.md#replacing-an-admin-key says \
+                 how to move them",
+                counted(users, "user"),
+                counted(containers, "container")
+            );
+            has_warned = true;
+        }
+    }
+    Ok(has_warned)
+}
+
+/// Returns whether it has seen everything.
+fn count(connection: &Connection, counts: &mut BTreeMap<String, Dependents>) -> Result<bool> {
+    let mut add = |key: &str, field: fn(&mut Dependents) -> &mut u64| {
+        counts.get_mut(key).into_iter().for_each(|it| *field(it) += 1);
+    };
+    let member_in = |text: &str| text.parse::<Group>().ok()?.member.as_ref().map(PublicKey::to_string);
+    let mut seen = [0; 3];
+    seen[0] = users::scan(connection, COUNTED, |record| {
+        if !record.removed {
+            add(&record.member.to_string(), |it| &mut it.users);
+        }
+    })?;
+    read_values(connection, POLICY_PREFIX, &Window::first(COUNTED), |values| {
+        seen[1] += values.len() as u64;
+        let policies = values.iter().filter_map(|value| PolicyList::decode(&value.data.0[..]).ok());
+        let entries = policies.flat_map(|list| list.policies).flat_map(|policy| policy.entries);
+        entries
+            .filter_map(|entry| member_in(&entry.key))
+            .for_each(|key| add(&key, |it| &mut it.policy_entries));
+        Ok(())
+    })?;
+    read_list(connection, "/containers", &[], &Window::first(COUNTED), |containers: Vec<Container>| {
+        seen[2] += containers.len() as u64;
+        for Container { owner, writers, private, .. } in containers {
+            writers
+                .iter()
+                .filter_map(|it| member_in(it))
+                .for_each(|key| add(&key, |it| &mut it.writer_entries));
+            // The holders include the owner.
+            private
+                .map_or(vec![owner], |it| it.holders)
+                .iter()
+                .for_each(|key| add(key, |it| &mut it.containers));
+        }
+        Ok(())
+    })?;
+    Ok(seen.iter().all(|count| *count < COUNTED))
+}
+
+fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
