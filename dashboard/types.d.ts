@@ -66,6 +66,8 @@ interface Family {
   state?: {
     namespace: string;
     title: string;
+    /** Whether the values mention keys, for which lists show names. */
+    hasKeys?: boolean;
     /** Decodes the bytes at an address into [name, value] pairs. */
     entries(bytes: Bytes, address: string): string[][];
     /** The addresses at which an item with this name could be stored. */

@@ -10,6 +10,7 @@ import { addressesOf, describePayload, describeState, movementOf, payloadFields 
 import { accountOf } from '../web/families/dec.js';
 import { outcomeOf } from '../web/families/outcome.js';
 import { readDeeds } from '../web/node/deeds.js';
+import { KeyNames } from '../web/node/keys.js';
 import { RestError } from '../web/node/rest.js';
 import { guarded } from '../web/parts/parties.js';
 import { keccak256 } from '../web/proof/keccak.js';
@@ -47,11 +48,58 @@ test('the record of a member is decoded, and found by its key', () => {
   const text = it => `${String.fromCharCode(0x60 + it.length)}${it}`;
   const record = name =>
     btoa(`\xa3${text('Key')}${text('02ab')}${text('Name')}${text(name)}${text('Nodes')}\x81${text('cd')}`);
-  assert.equal(describePayload('dgt_member', record('alpha')), 'member alpha lists 1 node');
-  assert.equal(describePayload('dgt_member', record('a lists <b>')), 'member "a lists <b>" lists 1 node');
+  assert.equal(describePayload('dgt_member', record('alpha')), 'calls itself alpha, and lists 1 node');
+  assert.equal(describePayload('dgt_member', record('a lists <b>')), 'calls itself "a lists <b>", and lists 1 node');
   const address = `00d001${createHash('sha256').update('02ab').digest('hex')}`;
   assert.ok(addressesOf('02ab').includes(address));
-  assert.deepEqual(describeState({ address, data: record('alpha') }), { name: 'alpha', value: 'key 02ab, 1 node\ncd' });
+  const described = describeState({ address, data: record('alpha') });
+  assert.deepEqual(described, { name: 'calls itself alpha', value: 'key 02ab, 1 node\ncd' });
+});
+
+test('the changes and the record of a user are decoded, and it is found by its key', () => {
+  const text = it => `\x78${String.fromCharCode(it.length)}${it}`;
+  const key = '0123456789abcdef'.repeat(4);
+  const payload = (verb, ...more) =>
+    btoa(`\xbf${['Verb', verb, 'Key', key].map(text).join('')}${text('Sequence')}\x01${more.join('')}\xff`);
+  const terms = [text('Roles'), '\x82', text('audit'), text('teller'), text('Expires'), '\x19\x03\xe8'];
+  for (const [bytes, shown] of [
+    [
+      payload('enrol', text('Label'), text('teller-7'), ...terms),
+      'enrol 0123456789abcdef as teller-7, role audit, role teller, until 1970-01-01T00:00:01.000Z',
+    ],
+    [payload('change', text('Label'), text('a, role b')), 'change 0123456789abcdef to "a, role b"'],
+    [payload('remove'), 'remove 0123456789abcdef'],
+  ]) {
+    assert.equal(describePayload('dgt_user', bytes), shown);
+    const movement = movementOf({ family: 'dgt_user', signer: '02ab', payload: bytes }, []);
+    assert.deepEqual(movement, { from: { key: '02ab' }, to: { key } });
+  }
+  const address = `00d002${createHash('sha256').update(key).digest('hex')}`;
+  assert.ok(addressesOf(key).includes(address));
+  const record = { key, member: '02ab', sequence: 1, label: 'teller-7', roles: ['teller'], expires_ms: null };
+  for (const [removed, verb] of [
+    [false, 'enrolled'],
+    [true, 'removed'],
+  ]) {
+    const described = describeState({ address, data: btoa(JSON.stringify({ ...record, removed })) });
+    assert.deepEqual(described, { name: 'user teller-7', value: `${key}, ${verb} by 02ab, role teller` });
+  }
+});
+
+test('each key is asked for once, 50 at a time, and a failed request costs only its own names', async () => {
+  const keys = Array.from({ length: 120 }, (_, at) => `${at}`);
+  const sizes = [];
+  const get = async (_, { key }) => {
+    if (sizes.push(key.split(',').length) === 2) throw new RestError({ title: 'No answer', message: '' });
+    return { data: key.split(',').map(key => ({ key, name: `n${key}` })) };
+  };
+  const names = await new Promise(resolve => {
+    const it = new KeyNames(get, () => it.waiting.length || resolve(it));
+    for (const key of [...keys, ...keys]) it.ask(key);
+  });
+  for (const key of keys) names.ask(key);
+  assert.deepEqual([sizes, names.waiting], [[50, 50, 20], []]);
+  assert.deepEqual([names.of('0').name, names.of('50'), names.of('119').name], ['n0', undefined, 'n119']);
 });
 
 test('a name cannot pose as an account, a pool or another name', () => {

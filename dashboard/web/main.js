@@ -23,6 +23,7 @@ import { stateBadge } from './parts/health.js';
 import { badge, button, href, link, text, visible } from './parts/inline.js';
 import { shortcuts } from './parts/keys.js';
 import { form, heading, note, notice } from './parts/layout.js';
+import { startNames } from './parts/names.js';
 import { frame as words, labels } from './words/en.js';
 import { duration, fill } from './words/format.js';
 
@@ -61,6 +62,7 @@ function showPage() {
     get: get.bind(null, signal),
     with: changes => href(name, item, { ...query, ...changes }),
   };
+  startNames(visit);
   replace(main, PAGES.get(name)?.(visit) ?? [heading(words.notFound), note(words.noPage)]);
   patch(
     menu,

@@ -11,10 +11,11 @@ import { intkey } from './intkey.js';
 import { member } from './member.js';
 import { settings } from './settings.js';
 import { topology } from './topology.js';
+import { user } from './user.js';
 import { xcert } from './xcert.js';
 import { xo } from './xo.js';
 
-const FAMILIES = [settings, dec, container, bgt, intkey, xo, identity, xcert, topology, member, code, sabre];
+const FAMILIES = [settings, dec, container, bgt, intkey, xo, identity, xcert, topology, member, user, code, sabre];
 
 /** @param {string} name */
 export const familyOf = name => FAMILIES.find(it => it.names.includes(name));

@@ -33,6 +33,7 @@ export const identity = {
   state: {
     namespace,
     title: words.identity.title,
+    hasKeys: true,
     entries: (bytes, address) => new Message(bytes).messages(1).map(it => describe(address.startsWith(POLICIES), it)),
     addresses: name => [POLICIES + shortHash(name, 62), dottedAddress(ROLES, name)],
   },

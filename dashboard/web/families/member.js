@@ -23,7 +23,9 @@ export const member = {
     title: words.member.title,
     entries(bytes) {
       const { Key, Name, Nodes } = decodeCbor(bytes);
-      return [[Name, [fill(words.member.record, Key, count(Nodes)), ...Nodes].join('\n')]];
+      const record = [fill(words.member.record, Key, count(Nodes)), ...Nodes].join('\n');
+      // Any key can record any name.
+      return [[sentence(words.member.name, Name), record]];
     },
     addresses: key => [namespace + shortHash(key, 64)],
   },

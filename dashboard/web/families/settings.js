@@ -44,6 +44,7 @@ export const settings = {
   state: {
     namespace: SETTINGS,
     title: words.settings.title,
+    hasKeys: true,
     entries: bytes =>
       decodeSettings(bytes).map(([key, value]) => [
         key,

@@ -2,8 +2,9 @@
 
 import { findBlock } from '../node/ledger.js';
 import { el } from '../parts/dom.js';
-import { blockLink, href, id, idLink, link, signerLink, text, time, visible } from '../parts/inline.js';
+import { blockLink, href, id, idLink, link, text, time, visible } from '../parts/inline.js';
 import { card, commands, curl, dgt, facts, form, heading, loading, momentForm, note } from '../parts/layout.js';
+import { keyId, signerLink } from '../parts/names.js';
 import { list, pageLink, pager } from '../parts/table.js';
 import { labels, ledger, containers as words } from '../words/en.js';
 import { fill, period } from '../words/format.js';
@@ -60,6 +61,12 @@ async function content(visit) {
   ];
 }
 
+/** @type {(entry: string) => Content} */
+function writer(entry) {
+  if (entry.includes('*')) return entry === '*' ? words.anyone : el('span.id', {}, text(entry));
+  return entry.startsWith('member:') ? keyId(entry) : signerLink(entry);
+}
+
 /** @type {(it: Rest.Container, at?: string) => Content} */
 const details = (it, at) =>
   facts(
@@ -67,10 +74,8 @@ const details = (it, at) =>
     [words.key, text(it.key.join(', '), Infinity)],
     [words.keep, retentionOf(it)],
     [words.owner, signerLink(it.owner)],
-    [
-      words.writers,
-      it.writers.length > 0 && it.writers.map(key => (key === '*' ? words.anyone : [signerLink(key), ' '])),
-    ],
+    [words.writers, it.writers.length > 0 && it.writers.map(key => [writer(key), ' '])],
+    [words.holders, it.private?.holders.map(key => [signerLink(key), ' '])],
     [words.created, idLink('transaction', it.id)],
     [labels.address, id(it.address, href('value', it.address, { at }))],
   );

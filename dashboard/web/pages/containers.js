@@ -1,8 +1,9 @@
 // The Containers page: lists the containers as of a given height or date.
 
 import { findBlock } from '../node/ledger.js';
-import { href, link, signerLink, text } from '../parts/inline.js';
+import { href, link, text } from '../parts/inline.js';
 import { card, commands, curl, dgt, heading, loading, momentForm, note } from '../parts/layout.js';
+import { signerLink } from '../parts/names.js';
 import { pager, records } from '../parts/table.js';
 import { labels, ledger, containers as words } from '../words/en.js';
 import { number } from '../words/format.js';

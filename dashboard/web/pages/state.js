@@ -6,9 +6,10 @@ import { SETTINGS, VOTE, decodeProposals, decodeSettings } from '../families/set
 import { findBlock, valueAt } from '../node/ledger.js';
 import { readDescriber, titleOf } from '../node/names.js';
 import { el } from '../parts/dom.js';
-import { badge, blockLink, href, id, longText, signerLink, time } from '../parts/inline.js';
+import { badge, blockLink, href, id, longText, time } from '../parts/inline.js';
 import { valueList } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, heading, loading, momentForm, note } from '../parts/layout.js';
+import { signerLink } from '../parts/names.js';
 import { ROWS, pager, records } from '../parts/table.js';
 import { labels, ledger as words } from '../words/en.js';
 import { fill } from '../words/format.js';

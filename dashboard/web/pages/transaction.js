@@ -7,9 +7,10 @@ import { accountsOf, deedOf, readAliases } from '../node/deeds.js';
 import { findBlock, valueAt } from '../node/ledger.js';
 import { readDescriber } from '../node/names.js';
 import { deedFacts } from '../parts/deeds.js';
-import { badge, blockLink, href, id, idLink, link, longText, signerLink, text, time } from '../parts/inline.js';
-import { familyLink, valueText } from '../parts/items.js';
+import { badge, blockLink, href, id, idLink, link, longText, text, time } from '../parts/inline.js';
+import { familyLink, namedValue } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
+import { signerLink } from '../parts/names.js';
 import { bytesView, payloadView } from '../parts/payload.js';
 import { list } from '../parts/table.js';
 import { checks, labels, ledger as words } from '../words/en.js';
@@ -85,14 +86,14 @@ function changeList(visit, changes, { parents: [parent] }, describe) {
   /** @type {(address: string) => Content} */
   const before = address =>
     loading({ ...visit, with: query => href('value', address, query) }, async () =>
-      valueText(parent ? describe(await valueAt(visit, address, parent)).value : null),
+      namedValue(address, parent ? describe(await valueAt(visit, address, parent)).value : null),
     );
   return list(
     changes.map(it => ({ ...describe(it), ...it })),
     [
       [labels.name, it => it.name && link(href('value', it.address), text(it.name, 48))],
       [words.before, it => before(it.address), 'wide'],
-      [words.after, it => valueText(it.value), 'wide'],
+      [words.after, it => namedValue(it.address, it.value), 'wide'],
       [labels.address, it => idLink('value', it.address)],
     ],
   );

@@ -1,8 +1,9 @@
 // The Transactions page: the newest transactions, optionally filtered by signer or family.
 
 import { transactionList } from '../parts/deeds.js';
-import { id, link, text } from '../parts/inline.js';
+import { link, text } from '../parts/inline.js';
 import { baseNote, card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
+import { keyId } from '../parts/names.js';
 import { ROWS, pager } from '../parts/table.js';
 import { labels, ledger as words } from '../words/en.js';
 
@@ -14,7 +15,7 @@ export function transactions(visit) {
   return [
     heading(labels.transactions),
     (signer || family) &&
-      card('', facts([labels.signer, signer && id(signer)], [labels.family, family && text(family)])),
+      card('', facts([labels.signer, signer && keyId(signer)], [labels.family, family && text(family)])),
     card(
       '',
       loading(visit, async () => {

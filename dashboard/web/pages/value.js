@@ -5,8 +5,8 @@ import { readDeeds } from '../node/deeds.js';
 import { findBlock, position, valueAt } from '../node/ledger.js';
 import { readDescriber } from '../node/names.js';
 import { el } from '../parts/dom.js';
-import { blockLink, href, id, link, longText, signerLink, text, time } from '../parts/inline.js';
-import { valueText } from '../parts/items.js';
+import { blockLink, href, id, link, longText, text, time } from '../parts/inline.js';
+import { namedValue, valueText } from '../parts/items.js';
 import {
   baseNote,
   card,
@@ -20,6 +20,7 @@ import {
   note,
   redirect,
 } from '../parts/layout.js';
+import { signerLink } from '../parts/names.js';
 import { pager, records } from '../parts/table.js';
 import { checks, labels, ledger as words } from '../words/en.js';
 import { fill } from '../words/format.js';
@@ -110,7 +111,7 @@ async function history(visit, block, describe) {
       [
         [labels.block, it => blockLink(it.block_num)],
         [labels.time, it => time(it.time_ms)],
-        [labels.value, it => valueText(it.value), 'wide'],
+        [labels.value, it => namedValue(address, it.value), 'wide'],
         [
           words.changedBy,
           ({ writers, transactions: { length } }) => [

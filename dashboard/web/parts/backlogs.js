@@ -2,8 +2,9 @@
 
 import { backlogs as words, labels } from '../words/en.js';
 import { duration, number } from '../words/format.js';
-import { signerLink, text } from './inline.js';
+import { text } from './inline.js';
 import { card, note } from './layout.js';
+import { signerLink } from './names.js';
 import { table } from './table.js';
 
 /** @type {(node: NodeStatus) => Content} */

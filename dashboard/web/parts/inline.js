@@ -40,17 +40,15 @@ export const link = (href, ...content) => el('a', { href }, content);
 /** @type {(height: string | bigint) => HTMLElement} */
 export const blockLink = height => link(href('block', `${height}`), number(height));
 
+/** @type {(value: string) => string} */
+export const shortened = value => visible(value.length > 20 ? `${value.slice(0, 10)}…${value.slice(-6)}` : value);
+
 /** @type {(value: string, href?: string) => HTMLElement} */
-export function id(value, href = undefined) {
-  const short = visible(value.length > 20 ? `${value.slice(0, 10)}…${value.slice(-6)}` : value);
-  return el('span.id', {}, el(href ? 'a' : 'span', { href, title: value }, short), copyButton(value));
-}
+export const id = (value, href = undefined) =>
+  el('span.id', {}, el(href ? 'a' : 'span', { href, title: value }, shortened(value)), copyButton(value));
 
 /** @type {(page: string, value: string) => HTMLElement} */
 export const idLink = (page, value) => id(value, href(page, value));
-
-/** @type {(key: string) => HTMLElement} */
-export const signerLink = key => id(key, href('transactions', '', { signer: key }));
 
 /** @type {(value: string) => HTMLElement} */
 export function copyButton(value) {

@@ -5,6 +5,7 @@ import { frame as words } from '../words/en.js';
 import { TIME_ZONE, fill } from '../words/format.js';
 import { el, replace } from './dom.js';
 import { button, copyButton, link, text, visible } from './inline.js';
+import { showNames } from './names.js';
 
 const STATE_NOT_KEPT = 113;
 
@@ -58,6 +59,8 @@ export function loading(visit, load) {
     box.ariaBusy = 'true';
     replace(box);
     replace(box, await load(visit).catch(error => failure(visit, error, run)));
+    // Names may have arrived while the content was not on the page yet.
+    showNames(box);
     box.ariaBusy = null;
   };
   run();

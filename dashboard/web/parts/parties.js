@@ -4,6 +4,7 @@ import { money as words } from '../words/en.js';
 import { fill } from '../words/format.js';
 import { el } from './dom.js';
 import { href, link, visible } from './inline.js';
+import { keyText } from './names.js';
 
 /** @type {(character: string) => string} */
 const escaped = character => `\\u{${character.codePointAt(0)?.toString(16)}}`;
@@ -39,7 +40,9 @@ export function accountLink(account, aliases = undefined, isWhole = false) {
 export function partyLink({ account, pool, key, name, address } = {}, aliases = undefined, isWhole = false) {
   if (account) return accountLink(account, aliases, isWhole);
   if (pool) return link(href('money'), el('em', {}, fill(words.pool, guarded(pool))));
-  if (key) return link(href('transactions', '', { signer: key }), el('em', {}, words.key), ' ', shortId(key));
+  // A proof comes without aliases. It shows no names either, because they are only the node's word.
+  const shown = key && (aliases ? keyText(key) : shortId(key, isWhole));
+  if (key) return link(href('transactions', '', { signer: key }), el('em', {}, words.key), ' ', shown);
   return name !== undefined && link(href('value', address), el('bdi.name', {}, guarded(name.slice(0, 64))));
 }
 

@@ -6,6 +6,7 @@ import { el } from './dom.js';
 import { CLOCK_TOLERANCE_MS, LAG_TOLERANCE_BLOCKS, blocksBehind, hasWrongClock, isLagging } from './health.js';
 import { badge, href, link, visible } from './inline.js';
 import { note } from './layout.js';
+import { keyText } from './names.js';
 import { table } from './table.js';
 
 const LOW_DISK_BYTES = 2 ** 30;
@@ -66,7 +67,7 @@ export function validatorTable(node, validators, views) {
  */
 function membersOf({ members = [] }, { name }) {
   const found = members.filter(it => it.validators.includes(name));
-  const links = found.map((it, index) => [index > 0 && ', ', link(href('search', it.key), visible(it.name))]);
+  const links = found.map((it, index) => [index > 0 && ', ', keyText(it.key, href('search', it.key))]);
   return links.length > 0 ? links : '–';
 }
 

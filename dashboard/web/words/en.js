@@ -8,3 +8,4 @@ export * from './en/money.js';
 export * from './en/network.js';
 export * from './en/processors.js';
 export * from './en/proofs.js';
+export * from './en/settings.js';

@@ -12,6 +12,7 @@ mod large;
 mod login;
 mod lone;
 mod money;
+mod names;
 mod outcomes;
 mod proofs;
 mod proxy;

@@ -77,7 +77,10 @@ fn an_approval_a_payment_and_a_rejection_never_look_alike() {
 
     browser.eval("performance.clearResourceTimings()");
     browser.go("transactions").see(&paid);
-    assert_eq!(browser.eval("performance.getEntriesByType('resource').length"), 3);
+    // The page does not wait for names, so their request may still be open.
+    let requests =
+        "performance.getEntriesByType('resource').filter(it => !it.name.includes('/names?')).length";
+    assert_eq!(browser.eval(requests), 3);
     assert_eq!(browser.count("main i"), 0);
     // The nonce claims the name "bank", which does not have the alias's hash.
     assert_eq!(browser.eval("probe.text().includes('bank')"), false);

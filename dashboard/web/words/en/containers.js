@@ -7,6 +7,7 @@ export const containers = {
   key: 'Key',
   owner: 'Owner',
   writers: 'Other writers',
+  holders: 'Holders',
   anyone: 'anyone',
   keep: 'Retention',
   forever: 'forever',
