@@ -20,6 +20,7 @@ from ._errors import (
 from ._events import Block
 from ._keys import Curve, Key
 from ._money import BalanceChange, Payment, PendingApproval, Wallet, account_of
+from ._names import KeyName
 from ._receipts import Receipt
 from ._simulation import Simulation
 from ._subscription import Event, EventBlock, Selector
@@ -43,6 +44,7 @@ __all__ = [
     "Incomplete",
     "IncompleteWarning",
     "Key",
+    "KeyName",
     "NodeError",
     "OutcomeUnknown",
     "Payment",

@@ -19,6 +19,7 @@ from ._errors import (
     NodeError,
     OutcomeUnknown,
     Rejected,
+    Unsupported,
     WouldBeRejected,
     reading_answer,
     report_unreadable,
@@ -27,6 +28,7 @@ from ._events import Block, follow
 from ._failover import Failover
 from ._http import Deadline, Node, Passing, Token
 from ._keys import Key
+from ._names import KeyName, name_of
 from ._receipts import Receipt, receipt_of
 from ._simulation import Simulation, simulation_of
 from ._subscription import POSITION, EventBlock, Selector, selection_of, subscribe
@@ -40,6 +42,8 @@ _LONGEST_WAIT = 10
 # Anyone can post a rejected call again until it expires.
 _CALL_VALID_SECONDS = 300
 _MOST_DECLARED = 1000
+# They go into one URL, whose length proxies limit.
+_KEYS_IN_REQUEST = 50
 # A payment that is postdated by this much expires while its transfer id still protects it.
 _BELIEVED_AHEAD_MS = 3 * 86_400_000
 
@@ -321,6 +325,24 @@ class Client:
         answer = self.get("/tx_families")
         with reading_answer():
             return {family["name"]: dict(family["contract"]) for family in answer["data"] if "contract" in family}
+
+    def names(self, keys: Iterable[str]) -> dict[str, KeyName]:
+        """The members, users and contracts behind these public keys, by key. Keys without a name are left out.
+
+        A former user keeps its name, so look at `kind` before you rely on one.
+        """
+        wanted = list(dict.fromkeys(checked(key, PUBLIC_KEY) for key in listed(keys)))
+        names: dict[str, KeyName] = {}
+        for at in range(0, len(wanted), _KEYS_IN_REQUEST):
+            try:
+                answer = self.get("/names", {"key": ",".join(wanted[at : at + _KEYS_IN_REQUEST])})
+            except NodeError as error:
+                if (error.status, error.code) == (404, None):
+                    raise Unsupported("the node", "the names of keys") from error
+                raise
+            with reading_answer():
+                names |= {found["key"]: name_of(found) for found in answer["data"]}
+        return names
 
     def simulate(self, signer: str, family: str, version: str, payload: bytes) -> Simulation:
         """What a transaction of the public key `signer` would do now. Raises `WouldBeRejected` if it would fail."""

@@ -110,7 +110,10 @@ class Container:
         keep: timedelta | None = None,
         holders: Iterable[str] = (),
     ) -> None:
-        """Creates the container, owned by the key. `writers` are public keys, or "*". Rows expire at the age `keep`.
+        """Creates the container, owned by the key. Rows expire at the age `keep`.
+
+        `writers` are public keys, "*", or groups: "member:KEY" is that admin key and its users, and "member:KEY:ROLE"
+        its users with that role. In a group, KEY is a public key and not a name, or * for any member.
 
         `holders` are the public keys of the members whose nodes get the private values, besides the owner's.
         """

@@ -1,0 +1,27 @@
+"""The names that stand for keys."""
+
+from dataclasses import dataclass
+from datetime import datetime
+from typing import Any
+
+from ._values import time_of
+
+
+@dataclass(frozen=True)
+class KeyName:
+    """`name` is MEMBER, MEMBER/LABEL or contract:NAME. `kind` is "member", "user" or "contract", or for a former user
+    "removed", "expired" or "void" (its member's admin key no longer votes).
+
+    Only users, also former ones, have `member`, which is the admin key that enrolled them, `roles` and `expires`.
+    """
+
+    name: str
+    kind: str
+    member: str | None = None
+    roles: tuple[str, ...] = ()
+    expires: datetime | None = None
+
+
+def name_of(found: Any) -> KeyName:
+    expires = time_of(int(found["expires_ms"])) if "expires_ms" in found else None
+    return KeyName(found["name"], found["kind"], found.get("member"), tuple(found.get("roles", ())), expires)
