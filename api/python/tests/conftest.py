@@ -117,6 +117,21 @@ def closed_url():
         yield f"http://127.0.0.1:{reserved.getsockname()[1]}"
 
 
+@pytest.fixture
+def connections(monkeypatch):
+    """The sockets that clients open from now on. Those of the proxy are left out."""
+
+    def create_connection(*arguments, create=socket.create_connection):
+        connected = create(*arguments)
+        if "process_request_thread" not in threading.current_thread().name:
+            opened.append(connected)
+        return connected
+
+    opened = []
+    monkeypatch.setattr(socket, "create_connection", create_connection)
+    return opened
+
+
 def intkey_address(name):
     return "1cf126" + hashlib.sha512(name.encode()).hexdigest()[-64:]
 
@@ -162,6 +177,10 @@ class Relay(BaseHTTPRequestHandler):
                         self.wfile.write(line)
         finally:
             upstream.close()
+
+    def forward_as_to_an_old_node(self):
+        self.path = re.sub(r"(verdict|receipts)=\w+", "", self.path)
+        self.forward()
 
     def lose_answer(self):
         self.forward(lambda passed: False)

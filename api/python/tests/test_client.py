@@ -67,7 +67,7 @@ def test_retries_post_the_same_bytes_and_heed_retry_after(client, proxy, key, na
 
 
 def test_an_unknown_outcome_carries_the_batch(client, proxy, key, name):
-    proxy.faults["/batches"] = iter([Relay.lose_answer])
+    proxy.faults["/batches"] = repeat(Relay.lose_answer)
     proxy.faults["/batch_statuses"] = repeat(lambda it: it.reply(502))
     batch = intkey_batch(key, "set", name, 7)
     with pytest.raises(dgt.OutcomeUnknown, match=batch.id) as caught:
@@ -162,7 +162,7 @@ def test_a_request_has_time_while_its_bytes_move(proxy, key, name):
 
     def late(request):
         time.sleep(1.5)
-        request.forward()
+        request.forward_as_to_an_old_node()
 
     client = dgt.Client(proxy.url, timeout=1)
     proxy.faults |= {"/steady": iter([steady]), "/batches": iter([late])}

@@ -10,7 +10,7 @@ from itertools import count, cycle, repeat
 from urllib.request import ProxyHandler, build_opener
 
 import pytest
-from conftest import intkey_address, intkey_batch, intkey_value, started
+from conftest import Relay, intkey_address, intkey_batch, intkey_value, started
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -88,6 +88,7 @@ def test_transfer_ids_that_look_alike_are_refused(payer, payee):
 
 
 def test_only_its_own_receipt_proves_a_payment(proxy, payer, payee):
+    proxy.faults["/batches"] = proxy.faults["/batch_statuses"] = repeat(Relay.forward_as_to_an_old_node)
     for number, (old, new) in enumerate([(payee, payer.account), ('"-1"', '"-2"'), ('"id": "', '"id": "0')]):
         proxy.faults["/receipts"] = iter([replacing(old, new)])
         with pytest.raises(dgt.OutcomeUnknown, match="receipt"):
@@ -188,7 +189,7 @@ def test_a_client_does_not_stay_with_a_broken_node(node, proxy):
         assert client.get("/blocks")["data"]
 
 
-def test_https(tmp_path, key, name):
+def test_https(connections, tmp_path, key, name):
     secret, now = ec.generate_private_key(ec.SECP256R1()), datetime.now(timezone.utc)
     subject, day = x509.Name.from_rfc4514_string("CN=localhost"), timedelta(days=1)
     certificate = (
@@ -205,6 +206,7 @@ def test_https(tmp_path, key, name):
         client = dgt.Client(url, tls=tls)
         client.submit(intkey_batch(key, "set", name, 1))
         assert intkey_value(client, name) == 1
+        assert len(connections) == 1
         with closing(client.events(after=0)) as blocks:
             assert intkey_address(name) in next(blocks).changes
         began = time.monotonic()

@@ -4,6 +4,7 @@ from decimal import Decimal, localcontext
 from itertools import repeat
 
 import pytest
+from conftest import Relay
 
 import dgt
 
@@ -51,6 +52,7 @@ def test_a_transfer_id_pays_once(node, key, payer, payee):
 
 
 def test_a_payment_without_its_receipt_is_unknown(proxy, key, payer, payee):
+    proxy.faults["/batches"] = proxy.faults["/batch_statuses"] = repeat(Relay.forward_as_to_an_old_node)
     proxy.faults["/receipts"] = repeat(lambda it: it.reply(403))
     with pytest.raises(dgt.OutcomeUnknown, match="receipt"):
         dgt.Wallet(dgt.Client(proxy.url), key).pay(payee.account, 5, transfer_id="a")

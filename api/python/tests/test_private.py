@@ -139,7 +139,7 @@ def test_a_retry_posts_the_same_bytes(node, client, proxy, deals, key, name):
     proxy.faults["/private"] = iter([Relay.lose_answer])
     for _ in range(2):
         dgt.Client(proxy.url, token=node.token).submit(batch)
-    posts = [(request.path, request.body) for request in proxy.requests if request.command == "POST"]
+    posts = [(it.path.partition("?")[0], it.body) for it in proxy.requests if it.command == "POST"]
     assert len(posts) > 3
     assert set(posts) == {("/private/batches", posts[0][1])}
     assert deals.get("a", private=True)["price"] == 7

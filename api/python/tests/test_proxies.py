@@ -27,7 +27,7 @@ class Forward(StreamRequestHandler):
         self.server.heads.append(head)
         length = head.partition("Content-Length: ")[2].partition("\r")[0]
         with socket.create_connection(self.server.node) as node, suppress(OSError):
-            node.sendall(f"{head}\r\n".encode() + self.rfile.read(int(length or 0)))
+            node.sendall(f"{head}Connection: close\r\n\r\n".encode() + self.rfile.read(int(length or 0)))
             while piece := node.recv(1 << 16):
                 self.wfile.write(piece)
 

@@ -26,7 +26,7 @@ from ._errors import (
 )
 from ._events import Block, follow
 from ._failover import Failover
-from ._http import Deadline, Node, Passing, Token
+from ._http import Deadline, Node, Passing, Stale, Token
 from ._keys import Key
 from ._names import KeyName, name_of
 from ._receipts import Receipt, receipt_of
@@ -36,6 +36,7 @@ from ._transactions import ADDRESS, ID, PREFIX, PUBLIC_KEY, Batch, Transaction, 
 from ._values import Value, to_parameter, to_query
 
 T = TypeVar("T")
+C = TypeVar("C", bound="Client")
 
 _HEAD_NOT_FOUND, _BATCH_NOT_FOUND, _STATE_NOT_FOUND = 50, 71, 75
 _LONGEST_WAIT = 10
@@ -94,6 +95,17 @@ class Client:
     def __repr__(self) -> str:
         return f"<Client of {', '.join(node.name for node in self._nodes.nodes)}>"
 
+    def __enter__(self: C) -> C:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Closes the idle connections, as garbage collection also does. A later request opens a new one."""
+        for node in self._nodes.nodes:
+            node.pool.close()
+
     def network_id(self) -> str:
         """The network's id, which is read once."""
         return self._nodes.run(self._nodes.network_of)
@@ -120,18 +132,24 @@ class Client:
 
         Raises `Rejected` or `NodeError` if the batch was refused, and `OutcomeUnknown` after any other failure.
         """
+        self._submit(batch, {})
+
+    def _submit(self, batch: Batch, extras: Mapping[str, str]) -> Any:
+        """Returns the status of the committed batch. `extras` are the parameters that ask for more in it."""
         path, content = post_of(batch)
         attempts = 0
         refusal: NodeError | None = None
         # The nodes that have the batch. Posting it again would only fill a slow link.
         takers: set[Node] = set()
 
-        def attempt(node: Node, deadline: Deadline) -> None:
+        def attempt(node: Node, deadline: Deadline) -> Any:
             nonlocal attempts, refusal
             attempts += 1
+            answer = None
             try:
                 if node not in takers:
-                    node.ask(deadline, path, {}, ("application/octet-stream", content))
+                    query = {"verdict": str(_patience(deadline)), **extras}
+                    answer = node.ask(deadline, path, query, ("application/octet-stream", content))
             except NodeError as error:
                 # After an earlier post, or from a proxy, a refusal does not show that no node has the batch.
                 if attempts == 1 and error.code is not None:
@@ -140,18 +158,21 @@ class Client:
             except Passing:
                 # Only a commit counts here. A rejection may be older than the post whose answer was lost.
                 with suppress(Passing, Error):
-                    return self._decision(node, deadline, batch.id, wait=0)
+                    return self._decision(node, deadline, batch.id, extras, wait=0)
                 raise
             takers.discard(node)
             try:
-                return self._decision(node, deadline, batch.id)
+                # Nodes before 0.3.0 ignore `verdict`.
+                if isinstance(answer, dict) and "data" in answer:
+                    return self._committed(node, deadline, batch.id, answer)
+                return self._decision(node, deadline, batch.id, extras)
             except Passing as failure:
-                if str(failure).startswith("PENDING"):
+                if isinstance(failure, Stale) or str(failure).startswith("PENDING"):
                     takers.add(node)
                 raise
 
         try:
-            self._nodes.run(attempt, sent=len(content))
+            return self._nodes.run(attempt, sent=len(content))
         except Error as error:
             if isinstance(error, Rejected) or error is refusal:
                 raise
@@ -161,16 +182,22 @@ class Client:
         """Returns when a batch that was posted before is committed. Raises `Rejected` or `OutcomeUnknown`."""
         checked(batch_id, ID)
         try:
-            self._nodes.run(lambda node, deadline: self._decision(node, deadline, batch_id))
+            self._nodes.run(lambda node, deadline: self._decision(node, deadline, batch_id, {}))
         except Rejected:
             raise
         except Error as error:
             raise OutcomeUnknown(str(error), batch_id) from error
 
-    def _decision(self, node: Node, deadline: Deadline, batch_id: str, wait: int = _LONGEST_WAIT) -> None:
+    def _decision(
+        self, node: Node, deadline: Deadline, batch_id: str, extras: Mapping[str, str], wait: int = _LONGEST_WAIT
+    ) -> Any:
         """Returns only if the batch is committed."""
-        wait = min(wait, math.floor(deadline.left() / 2))
-        answer = node.ask(deadline, "/batch_statuses", {"id": batch_id} | ({"wait": str(wait)} if wait else {}))
+        wait = min(wait, _patience(deadline))
+        query = {"id": batch_id, **extras} | ({"wait": str(wait)} if wait else {})
+        return self._committed(node, deadline, batch_id, node.ask(deadline, "/batch_statuses", query))
+
+    def _committed(self, node: Node, deadline: Deadline, batch_id: str, answer: Any) -> Any:
+        """The status in `answer` if it is COMMITTED. Later reads then see the batch."""
         with reading_answer():
             [found] = answer["data"]
             if found["id"] != batch_id:
@@ -184,11 +211,16 @@ class Client:
             if found["status"] != "COMMITTED":
                 raise Passing(found["status"] + (f": {found['reason']}" if "reason" in found else ""))
         # Commits are reported in any order, so only the height tells which batch a read must wait for.
-        matches = node.ask(deadline, "/find", {"id": batch_id, "after": batch_id})
-        with reading_answer():
-            [height] = (int(match["block_num"]) for match in matches["data"] if match["kind"] == "batch")
+        if "block_num" in found:
+            with reading_answer():
+                height = int(found["block_num"])
+        else:
+            matches = node.ask(deadline, "/find", {"id": batch_id, "after": batch_id})
+            with reading_answer():
+                [height] = (int(match["block_num"]) for match in matches["data"] if match["kind"] == "batch")
         with self._lock:
             self._newest = max(self._newest, (height, batch_id))
+        return found
 
     def get(self, path: str, query: Mapping[str, str | int] | None = None) -> Any:
         """The JSON of any route, such as `get("/blocks", {"limit": 1})`."""
@@ -258,9 +290,7 @@ class Client:
         answer = self.get("/receipts", {"id": checked(transaction_id, ID)})
         with reading_answer():
             [receipt] = answer["data"]
-            if receipt["id"] != transaction_id:
-                raise BadAnswer("the node answered with the receipt of another transaction")
-            return dict(receipt)
+            return _checked_receipt(receipt, transaction_id)
 
     def events(self, prefixes: Iterable[str] = (), *, after: int | None = None) -> Generator[Block, None, None]:
         """Each block once and in order: from the newest at this call, or from the one `after` a height.
@@ -391,11 +421,25 @@ class Client:
         return self._commit(batch, receipt_of)
 
     def _commit(self, batch: Batch, read: Callable[[dict[str, Any]], T]) -> T:
-        self.submit(batch)
+        receipts = self._submit(batch, {"receipts": "true"}).get("receipts")
+        last = batch.transactions[-1].id
         try:
-            return read(self.receipt(batch.transactions[-1].id))
+            with reading_answer():
+                receipt = _checked_receipt(receipts[-1], last) if receipts else None
+            return read(receipt or self.receipt(last))
         except Error as error:
             # Any other error would invite the caller to repeat a call that has taken effect.
             raise OutcomeUnknown(
                 f"it is committed, but reading its receipt failed: {error}", batch.id, batch
             ) from error
+
+
+def _patience(deadline: Deadline) -> int:
+    """The seconds for which a node may hold its answer back until a batch is decided."""
+    return min(_LONGEST_WAIT, math.floor(deadline.left() / 2))
+
+
+def _checked_receipt(receipt: Any, transaction_id: str) -> dict[str, Any]:
+    if receipt["id"] != transaction_id:
+        raise BadAnswer("the node answered with the receipt of another transaction")
+    return dict(receipt)

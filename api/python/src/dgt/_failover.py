@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Sequence
 from typing import TypeVar
 
 from ._errors import BadAnswer, NodeError, Unavailable, reading_answer
-from ._http import Deadline, Node, Passing
+from ._http import Deadline, Node, Passing, Stale
 
 T = TypeVar("T")
 
@@ -42,6 +42,7 @@ class Failover:
         ready = dict.fromkeys([*self.nodes[self._current :], *self.nodes[: self._current]], 0.0)
         pauses = dict.fromkeys(self.nodes, _FIRST_PAUSE)
         failures: dict[str, str] = {}
+        excused: set[Node] = set()
         while True:
             node = min(ready, key=ready.__getitem__)
             pause = max(ready[node] - time.monotonic(), 0.0)
@@ -69,6 +70,10 @@ class Failover:
             # An attempt that the deadline cut short says less than the one before it.
             if node.name not in failures or not deadline.is_over():
                 failures[node.name] = str(failure)
+            # That says nothing about the node, unless it happens again.
+            if isinstance(failure, Stale) and node not in excused:
+                excused.add(node)
+                continue
             ready[node] = time.monotonic() + max(failure.pause, pauses[node] * random.uniform(0.5, 1))
             pauses[node] = min(2 * pauses[node], _LONGEST_PAUSE)
             self.leave(node)

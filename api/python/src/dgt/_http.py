@@ -1,4 +1,4 @@
-"""HTTP with one node. Each request has a connection of its own, a deadline and a size limit, and no redirects."""
+"""HTTP with one node. Each request has a deadline and a size limit, and no redirects."""
 
 import email.utils
 import http.client
@@ -16,6 +16,7 @@ from typing import Any, cast
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._errors import BadAnswer, NodeError
+from ._pool import Pool
 from ._proxy import basic, proxy_for
 
 _LARGEST_ANSWER = 256 << 20
@@ -36,6 +37,10 @@ class Passing(Exception):
     def __init__(self, reason: str, pause: float = 0.0) -> None:
         super().__init__(reason)
         self.pause = pause
+
+
+class Stale(Passing):
+    """A kept connection ended without an answer. It may have been closed for being idle, or the request has arrived."""
 
 
 class Deadline:
@@ -112,7 +117,7 @@ class Node:
         self._tls = (tls or ssl.create_default_context()) if parts.scheme == "https" else None
         self._host, self._port = host, port or (443 if self._tls else 80)
         self._path = quote(parts.path.rstrip("/"), safe="/%")
-        self._headers = {"Connection": "close", "User-Agent": "dgt-client (Python)"}
+        self._headers = {"User-Agent": "dgt-client (Python)"}
         if parts.username is not None:
             self._headers["Authorization"] = basic(parts.username, parts.password)
         self.name = f"{parts.scheme}://{parts.netloc.rpartition('@')[2]}{self._path}"
@@ -125,6 +130,7 @@ class Node:
             # A proxy needs the whole URL, and must not answer from its cache.
             self._path = f"http://{f'[{host}]' if ':' in host else host}:{self._port}{self._path}"
             self._headers |= {**self._proxy.headers, "Cache-Control": "no-cache"}
+        self.pool = Pool()
         self._token = token
         if not callable(token):
             self._login()
@@ -138,20 +144,33 @@ class Node:
             raise ValueError("a token must be the word that `dgt client add` printed, or a JWT")
         return {"Authorization": f"Bearer {token.strip()}"}
 
-    def _connect(self, connection: http.client.HTTPConnection) -> None:
+    def _connect(self, connection: http.client.HTTPConnection, kept: socket.socket | None) -> None:
         if self._tls and self._proxy:
             connection.set_tunnel(self._host, self._port, self._proxy.headers)
-        connection.connect()
         if self._tls:
             connection.default_port = 443
+        if kept:
+            connection.sock = kept
+            return
+        connection.connect()
+        if self._tls:
             # A certificate has its names without the final dot, and `HTTPSConnection` would compare them with it.
             connection.sock = self._tls.wrap_socket(connection.sock, server_hostname=self._host.removesuffix("."))
 
     @contextmanager
     def open(
-        self, deadline: Deadline, path: str, query: Mapping[str, str], headers: Mapping[str, str], body: bytes | None
+        self,
+        deadline: Deadline,
+        path: str,
+        query: Mapping[str, str],
+        headers: Mapping[str, str],
+        body: bytes | None,
+        keep: bool = False,
     ) -> Iterator[http.client.HTTPResponse]:
-        """Sends a request, and gives the answer if it is a success."""
+        """Sends a request, and gives the answer if it is a success.
+
+        With `keep`, the caller reads all of it or raises, so that the connection can serve another request.
+        """
         try:
             headers = {**self._headers, **self._login(), **headers}
         except Exception as error:
@@ -160,8 +179,10 @@ class Node:
         host, port = self._proxy[:2] if self._proxy else (self._host, self._port)
         connection = http.client.HTTPConnection(host, port, timeout=min(deadline.left(), _CONNECT_SECONDS))
         target = self._path + quote(path) + (f"?{urlencode(query, quote_via=quote)}" if query else "")
+        kept = self.pool.take()
+        may_be_stale = kept is not None
         try:
-            self._connect(connection)
+            self._connect(connection, kept)
             connected = cast(socket.socket, connection.sock)
             deadline.count_sent(len(body or b""))
             connected.settimeout(deadline.left())
@@ -171,18 +192,26 @@ class Node:
                 # A node that refuses a large body answers before it has read it.
                 if body is None:
                     raise
+                keep = False
             with http.client.HTTPResponse(cast(socket.socket, _TimedSocket(connected, deadline))) as answer:
                 answer.begin()
+                may_be_stale = False
                 if not 200 <= answer.status < 300:
                     raise _refusal(answer)
                 yield answer
+            if keep and not answer.will_close:
+                connection.sock = None
+                self.pool.keep(connected)
         except ssl.SSLCertVerificationError as error:
             # Waiting does not make a certificate trusted.
             raise Passing(f"its certificate is not trusted: {error.verify_message}; see `tls`", math.inf) from error
         except (OSError, ValueError, http.client.HTTPException) as error:
+            # The idle connections have probably met the same fate, and each would cost another attempt.
+            self.pool.close()
             if type(error) is http.client.BadStatusLine:
                 raise Passing("the answer is not HTTP; is this a REST port, and does it need https://?") from None
-            raise Passing(f"{type(error).__name__}: {error}"[:200]) from error
+            is_stale = may_be_stale and isinstance(error, ConnectionError | ssl.SSLEOFError | ssl.SSLZeroReturnError)
+            raise (Stale if is_stale else Passing)(f"{type(error).__name__}: {error}"[:200]) from error
         finally:
             connection.close()
 
@@ -192,15 +221,15 @@ class Node:
         """Gets JSON. With a `body`, which is a content type and bytes, it posts."""
         headers = {"Content-Type": body[0]} if body else {}
         content = bytearray()
-        with self.open(deadline, path, query, headers, body[1] if body else None) as answer:
+        with self.open(deadline, path, query, headers, body[1] if body else None, keep=True) as answer:
             while piece := answer.read(1 << 16):
                 content += piece
             if answer.length:
                 raise Passing("the answer was cut off")
-        try:
-            return json.loads(content)
-        except (ValueError, RecursionError):
-            raise BadAnswer(f"the answer of {self.name} is not JSON; is this a node's REST port?") from None
+            try:
+                return json.loads(content)
+            except (ValueError, RecursionError):
+                raise BadAnswer(f"the answer of {self.name} is not JSON; is this a node's REST port?") from None
 
 
 def _is_own_machine(host: str) -> bool:

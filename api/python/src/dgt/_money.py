@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from itertools import islice
+from typing import Any
 
 import cbor2
 
@@ -160,15 +161,9 @@ class Wallet:
         to, transfer_id = _checked_account(to), _checked_transfer_id(transfer_id)
         batch = self._sign(to, amount, transfer_id, now)
         try:
-            self._client.submit(batch)
+            return self._client._commit(batch, lambda receipt: self._outcome(receipt, to, Decimal(amount), transfer_id))
         except Rejected as rejection:
             return self._earlier_payment(batch, to, Decimal(amount), transfer_id, rejection)
-        try:
-            return self._outcome(batch.transactions[0].id, to, Decimal(amount), transfer_id)
-        except Error as error:
-            raise OutcomeUnknown(
-                f"it is committed, but reading its receipt failed: {error}", batch.id, batch
-            ) from error
 
     def _sign(self, to: str, amount: Decimal | int, transfer_id: str, now: bool) -> Batch:
         if self._key is None:
@@ -190,8 +185,10 @@ class Wallet:
             self._key, [Transaction.sign(self._key, "dec", "1.0", payload, inputs=inputs, outputs=outputs)]
         )
 
-    def _outcome(self, transaction_id: str, to: str, amount: Decimal, transfer_id: str) -> Payment | PendingApproval:
-        receipt = self._client.receipt(transaction_id)
+    def _outcome(
+        self, receipt: dict[str, Any], to: str, amount: Decimal, transfer_id: str
+    ) -> Payment | PendingApproval:
+        transaction_id = receipt["id"]
         with reading_answer():
             for event in receipt["events"]:
                 fields = {pair["key"]: pair.get("value", "") for pair in event["attributes"]}
