@@ -36,7 +36,7 @@ interface LiveEvents {
   outage: Outage | null;
 }
 
-type ReceiptEvent = { type: string; values: Record<string, string> };
+type ReceiptEvent = Dgt.ProvenEvent;
 /** An account, one of the coin's pools, a public key, or a name with its address in the state. */
 type Party = { account?: string; pool?: string; key?: string; name?: string; address?: string };
 /** The word for a transaction that was executed. */
@@ -75,29 +75,11 @@ interface Family {
   };
 }
 
-/** The values that identify a network, as printed by `dgt genesis show`. */
-type Trust = { network: string; committee: string; genesis: string };
-type Topology = Rest.HistoryAnswer['data']['topology'];
-type Committee = { epoch: bigint; topology: Topology; hash: string; boundary?: Header };
-type Rollback = { height: bigint; block: string; network: string };
-/** A network's original id, its rollbacks (newest first), its proven committees and the trusted id of block 0. */
-type Anchor = { first: string; rollbacks: Rollback[]; committees: Committee[]; genesis?: string };
-type Header = ReturnType<typeof import('./web/proof/header.js').decodeHeader>;
-/** `data` is base64, or null if the address has no value. */
-type StateValue = { address: string; data: string | null };
-type ProvenTransaction = { batch: string; family: string; signer: string; payload: string };
-/** The facts that a proof establishes. */
-interface Claim {
-  header: Header;
-  signers: string[];
-  values?: StateValue[];
-  events?: ReceiptEvent[];
-  /** In base64: the data of each event, then the receipt data. */
-  data?: string[];
-  transactionId?: string;
-  transaction?: ProvenTransaction;
-}
-type Verdict = { result: 'proven' | 'consistent'; claim: Claim } | { result: 'invalid'; reason: string };
+type Trust = Dgt.Trust;
+type StateValue = Dgt.StateValue;
+type ProvenTransaction = Dgt.ProvenTransaction;
+type Claim = Dgt.Claim;
+type Verdict = Dgt.Verdict;
 
 /** A state value in words. `value` is null if there is none. */
 type Described = { name: string; value: string | null };

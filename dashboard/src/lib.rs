@@ -1,12 +1,14 @@
-//! The files of the dashboard. Release builds embed the folder `web`; debug builds read it from disk, so that editing
-//! the page needs no rebuild.
+//! The files of the dashboard. Release builds embed the folder `web` and the core of the JavaScript client; debug builds
+//! read them from disk, so that editing the page needs no rebuild.
+//!
+//! A file's URL has its path in the repository, so an import means the same to the browser, to Node.js and to `tsc`.
 #![forbid(unsafe_code)]
 
 use std::borrow::Cow;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::LazyLock;
 
-use rust_embed::Embed;
+use rust_embed::{Embed, EmbeddedFile};
 
 /// The content security policy: the page runs only its own scripts, connects only to its node, and cannot insert
 /// strings as HTML.
@@ -16,13 +18,27 @@ pub const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self
 
 #[derive(Embed)]
 #[folder = "web"]
+#[prefix = "dashboard/web/"]
 struct WebFolder;
+
+#[derive(Embed)]
+#[folder = "../api/javascript/src/core"]
+#[prefix = "api/javascript/src/core/"]
+struct ClientCore;
+
+fn paths() -> impl Iterator<Item = Cow<'static, str>> {
+    WebFolder::iter().chain(ClientCore::iter())
+}
+
+fn read(path: &str) -> Option<EmbeddedFile> {
+    WebFolder::get(path).or_else(|| ClientCore::get(path))
+}
 
 /// A hash of all the dashboard's files. It is part of each file's URL, so browsers can cache the files forever.
 static VERSION: LazyLock<String> = LazyLock::new(|| {
     let mut hasher = DefaultHasher::new();
-    for path in WebFolder::iter() {
-        (&path, WebFolder::get(&path).map(|file| file.data)).hash(&mut hasher);
+    for path in paths() {
+        (&path, read(&path).map(|file| file.data)).hash(&mut hasher);
     }
     format!("{:016x}", hasher.finish())
 });
@@ -35,11 +51,12 @@ pub struct WebFile {
 /// The HTML page. It preloads all modules, so that the browser fetches them in parallel instead of discovering them one
 /// import at a time.
 pub fn index() -> Option<WebFile> {
-    let modules = WebFolder::iter().filter(|path| path.ends_with(".js"));
+    let modules = paths().filter(|path| path.ends_with(".js"));
     let preloads: String =
         modules.map(|path| format!("<link rel=\"modulepreload\" href=\"{{version}}/{path}\">\n")).collect();
-    let page = String::from_utf8_lossy(&WebFolder::get("index.html")?.data)
+    let page = String::from_utf8_lossy(&read("dashboard/web/index.html")?.data)
         .replace("{preloads}\n", &preloads)
+        .replace("{web}", "{version}/dashboard/web")
         .replace("{version}", &VERSION);
     Some(WebFile { media_type: "text/html; charset=utf-8", content: page.into_bytes().into() })
 }
@@ -53,5 +70,5 @@ pub fn file(address: &str) -> Option<WebFile> {
         "svg" => "image/svg+xml",
         _ => return None,
     };
-    Some(WebFile { media_type, content: WebFolder::get(path)?.data })
+    Some(WebFile { media_type, content: read(path)?.data })
 }

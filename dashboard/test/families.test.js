@@ -4,22 +4,21 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { toHex } from '../web/codec/bytes.js';
+import { keccak256 } from '../../api/javascript/src/core/proof/keccak.js';
+import { accountOfText, toHex } from '../web/client.js';
 import { indented } from '../web/codec/json.js';
 import { addressesOf, describePayload, describeState, movementOf, payloadFields } from '../web/families/all.js';
-import { accountOf } from '../web/families/dec.js';
 import { outcomeOf } from '../web/families/outcome.js';
 import { readDeeds } from '../web/node/deeds.js';
 import { KeyNames } from '../web/node/keys.js';
 import { RestError } from '../web/node/rest.js';
 import { guarded } from '../web/parts/parties.js';
-import { keccak256 } from '../web/proof/keccak.js';
 
 const { keys, scenarios } = JSON.parse(readFileSync(new URL('../../tests/vectors/dec.json', import.meta.url)));
 
 test('accounts are derived as by the legacy client', () => {
   assert.equal(toHex(keccak256('')), 'c5d2460186f7233c927e7db2dcc703c0e500b653ca82273b7bfad8045d85a470');
-  for (const key of keys) assert.equal(accountOf(key.public), key.account);
+  for (const key of keys) assert.equal(accountOfText(key.public), key.account);
 });
 
 test('every committed payload of the legacy client is decoded, with its parties', () => {

@@ -1,7 +1,6 @@
 // Displays bytes of unknown format. Tries text (including JSON) first, then CBOR, and falls back to hex.
 
-import { toHex, toText } from './bytes.js';
-import { decodeCbor } from './cbor.js';
+import { decodeCbor, toHex, toText } from '../client.js';
 
 /** @type {<T>(decode: () => T) => T | undefined} */
 export function attempt(decode) {

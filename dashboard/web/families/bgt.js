@@ -1,7 +1,6 @@
 // The bgt family: wallets of demo tokens.
 
-import { decodeCbor } from '../codec/cbor.js';
-import { Message } from '../codec/protobuf.js';
+import { Message, decodeCbor } from '../client.js';
 import { families as words } from '../words/en.js';
 import { number } from '../words/format.js';
 import { byName, sentence } from './common.js';

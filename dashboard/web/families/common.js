@@ -1,7 +1,6 @@
 // Helpers shared by several families' decoders.
 
-import { toHex } from '../codec/bytes.js';
-import { sha256, sha512 } from '../proof/sha2.js';
+import { sha512, shortHash, toHex } from '../client.js';
 import { fill } from '../words/format.js';
 
 /**
@@ -16,9 +15,6 @@ export const sentence = (template, ...values) =>
 
 /** @type {(namespace: string) => (name: string) => string[]} */
 export const byName = namespace => name => [namespace + toHex(sha512(name)).slice(64)];
-
-/** @type {(text: string, digits: number) => string} */
-export const shortHash = (text, digits) => toHex(sha256(text)).slice(0, digits);
 
 /**
  * The address of a dotted key. The key is split into four parts at its first three dots, and each part is hashed.

@@ -1,15 +1,10 @@
 // The container family. Rows are shown in their stored form, because the column types are only in the definition.
 
-import { decodeCbor } from '../codec/cbor.js';
+import { CONTAINER_NAMESPACE as namespace, containerAddress, decodeCbor } from '../client.js';
 import { notation } from '../codec/guess.js';
 import { labels, containers as words } from '../words/en.js';
 import { fill } from '../words/format.js';
-import { sentence, shortHash } from './common.js';
-
-const namespace = '55621a';
-
-/** @type {(name: string) => string} */
-export const containerAddress = name => (namespace + shortHash(name.toLowerCase(), 16)).padEnd(70, '0');
+import { sentence } from './common.js';
 
 /**
  * The address of the definition of a row's container. Undefined for anything but a row.

@@ -1,9 +1,7 @@
 // The families that store the code of contracts, and that call them for clients of Sawtooth Sabre.
 
-import { toHex } from '../codec/bytes.js';
+import { Message, sha256, toHex } from '../client.js';
 import { guess } from '../codec/guess.js';
-import { Message } from '../codec/protobuf.js';
-import { sha256 } from '../proof/sha2.js';
 import { contracts as words } from '../words/en.js';
 import { fill } from '../words/format.js';
 import { sentence } from './common.js';

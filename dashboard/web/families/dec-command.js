@@ -1,12 +1,11 @@
 // The payloads of the dec family: what a command asks for. Only its receipt says whether that was done.
 
-import { decodeCbor } from '../codec/cbor.js';
+import { COIN, decodeCbor } from '../client.js';
 import { attempt, isMap, notation } from '../codec/guess.js';
 import { decVerbs, families } from '../words/en.js';
 import { fill } from '../words/format.js';
 import { sentence } from './common.js';
 
-export const COIN = '_DEC_EMISSION_KEY_';
 const words = families.dec;
 
 /** @type {(item: any) => any} */

@@ -1,43 +1,19 @@
 // The dec family: the coin, accounts and tokens.
 
-import { Reader, toHex, toInteger, toText } from '../codec/bytes.js';
-import { decodeCbor } from '../codec/cbor.js';
+import { DEC_NAMESPACE, Message, Reader, accountOfText, decAddress, decodeCbor, toInteger, toText } from '../client.js';
 import { notation } from '../codec/guess.js';
-import { Message } from '../codec/protobuf.js';
-import { keccak256 } from '../proof/keccak.js';
-import { sha256 } from '../proof/sha2.js';
 import { families as words } from '../words/en.js';
 import { amount, fill } from '../words/format.js';
-import { shortHash } from './common.js';
-import { COIN, commandFields, commandMovement, describeCommand } from './dec-command.js';
+import { commandFields, commandMovement, describeCommand } from './dec-command.js';
 
-const namespace = 'c2939e';
-const SCOPE = 'did:notary:30563010:000000000';
 /**
  * The tags of the record types that are decoded from protobuf field 6. The legacy client reads field 5 instead, where
  * their values are rounded or omitted.
  */
 const [ACCOUNT, ALIAS, HOLD, TOKEN, HOLDING, ITEM] = [3, 4, 6, 7, 8, 9];
 
-/** @type {(group: string, name: string) => string} */
-const address = (group, name) => namespace + shortHash(group, 2) + shortHash(SCOPE, 22) + shortHash(name, 40);
-
-export const COIN_ADDRESS = address('emissions', COIN);
-
-/** @type {(account: string) => string} */
-export const accountAddress = account => address('accounts', account);
-
 /** @type {(id: string) => string} */
-export const aliasAddress = id => address('aliases', id);
-
-/**
- * The id of a public key's account, or of an alias.
- * @type {(text: string) => string}
- */
-export function accountOf(text) {
-  const hash = toHex(keccak256(text)).slice(24);
-  return `0x${hash}${toHex(sha256(hash, sha256(hash))).slice(0, 4)}`;
-}
+export const aliasAddress = id => decAddress('aliases', id);
 
 /** @type {(text: string) => boolean} */
 export const isAccount = text => /^0x[0-9a-f]{44}$/.test(text);
@@ -87,16 +63,17 @@ export const dec = {
   names: ['dec'],
   payload: describeCommand,
   fields: commandFields,
-  movement: (bytes, signer, events) => commandMovement(bytes, () => accountOf(signer.toLowerCase()), events),
+  movement: (bytes, signer, events) => commandMovement(bytes, () => accountOfText(signer.toLowerCase()), events),
   collectsVotes: true,
   state: {
-    namespace,
+    namespace: DEC_NAMESPACE,
     title: words.dec.title,
     entries: bytes =>
       Object.entries(decodeCbor(bytes)).map(([name, encoded]) => {
         const info = new Message(encoded);
         return [name, describeRecord(new Reader(info.bytes(6))) ?? notation(decodeCbor(info.bytes(5)))];
       }),
-    addresses: name => (isAccount(name) ? ['accounts', 'aliases', 'targets'] : ['tokens']).map(it => address(it, name)),
+    addresses: name =>
+      (isAccount(name) ? ['accounts', 'aliases', 'targets'] : ['tokens']).map(it => decAddress(it, name)),
   },
 };

@@ -1,8 +1,8 @@
 // The sawtooth_identity family: policies that permit or deny keys, and the roles that use those policies.
 
-import { Message } from '../codec/protobuf.js';
+import { Message, shortHash } from '../client.js';
 import { families as words } from '../words/en.js';
-import { dottedAddress, sentence, shortHash } from './common.js';
+import { dottedAddress, sentence } from './common.js';
 
 const namespace = '00001d';
 const [POLICIES, ROLES] = [`${namespace}00`, `${namespace}01`];

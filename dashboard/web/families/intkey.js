@@ -1,6 +1,6 @@
 // The intkey family: named integers.
 
-import { decodeCbor } from '../codec/cbor.js';
+import { decodeCbor } from '../client.js';
 import { families as words } from '../words/en.js';
 import { number } from '../words/format.js';
 import { byName, sentence } from './common.js';

@@ -1,9 +1,9 @@
 // The dgt_member family: each member's name, and the net keys of its nodes.
 
-import { decodeCbor } from '../codec/cbor.js';
+import { decodeCbor, shortHash } from '../client.js';
 import { families as words } from '../words/en.js';
 import { fill } from '../words/format.js';
-import { sentence, shortHash } from './common.js';
+import { sentence } from './common.js';
 
 const namespace = '00d001';
 

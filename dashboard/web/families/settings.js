@@ -1,7 +1,6 @@
 // The sawtooth_settings family: the network's settings, and the votes on them.
 
-import { fromBase64 } from '../codec/bytes.js';
-import { Message } from '../codec/protobuf.js';
+import { Message, fromBase64 } from '../client.js';
 import { families as words } from '../words/en.js';
 import { dottedAddress, sentence } from './common.js';
 

@@ -1,10 +1,9 @@
 // The dgt_user family: the keys that a member has enrolled.
 
-import { toText } from '../codec/bytes.js';
-import { decodeCbor } from '../codec/cbor.js';
+import { decodeCbor, shortHash, toText } from '../client.js';
 import { families as words } from '../words/en.js';
 import { fill } from '../words/format.js';
-import { sentence, shortHash } from './common.js';
+import { sentence } from './common.js';
 
 const namespace = '00d002';
 

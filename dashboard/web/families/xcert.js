@@ -1,8 +1,7 @@
 // The xcert family: X.509 certificates, keyed by owner.
 
-import { decodeCbor } from '../codec/cbor.js';
+import { Message, decodeCbor } from '../client.js';
 import { guess } from '../codec/guess.js';
-import { Message } from '../codec/protobuf.js';
 import { families as words } from '../words/en.js';
 import { byName, sentence } from './common.js';
 

@@ -1,7 +1,6 @@
 // The xo family: games of tic-tac-toe.
 
-import { toHex, toText } from '../codec/bytes.js';
-import { sha512 } from '../proof/sha2.js';
+import { sha512, toHex, toText } from '../client.js';
 import { families as words } from '../words/en.js';
 import { sentence } from './common.js';
 

@@ -1,7 +1,6 @@
 // Reads the names that state values do not carry: those of contracts, and of a row's columns.
 
-import { fromBase64 } from '../codec/bytes.js';
-import { decodeCbor } from '../codec/cbor.js';
+import { decodeCbor, fromBase64 } from '../client.js';
 import { attempt, notation } from '../codec/guess.js';
 import { describeState, stateOf } from '../families/all.js';
 import { definitionAddress } from '../families/container.js';

@@ -1,7 +1,8 @@
 // The Account page: balance, owners, payments, holds and tokens.
 
+import { accountAddress } from '../client.js';
 import { describeState } from '../families/all.js';
-import { accountAddress, isAccount } from '../families/dec.js';
+import { isAccount } from '../families/dec.js';
 import { briefly, doneBy } from '../families/dec-command.js';
 import { completed } from '../families/outcome.js';
 import { readAliases } from '../node/deeds.js';

@@ -1,5 +1,6 @@
 // A bar that lets the user verify the proof for the displayed item, and shows the verdict.
 
+import { verify } from '../client.js';
 import { attempt } from '../codec/guess.js';
 import { describePayload, familyOf, movementOf } from '../families/all.js';
 import { UNPROVEN, outcomeOf } from '../families/outcome.js';
@@ -9,7 +10,6 @@ import { button, href, id, link, longText, text, time } from '../parts/inline.js
 import { valueList } from '../parts/items.js';
 import { command, curl, facts, loading, note, notice } from '../parts/layout.js';
 import { download } from '../parts/table.js';
-import { verify } from '../proof/verify.js';
 import { checks as words, labels, reasons } from '../words/en.js';
 import { number } from '../words/format.js';
 

@@ -1,10 +1,10 @@
 // The Check page, where the user sets the trusted network and verifies proofs from files.
 
+import { parseTrust } from '../client.js';
 import { attempt } from '../codec/guess.js';
 import { el, replace } from '../parts/dom.js';
 import { button, id, text } from '../parts/inline.js';
 import { card, command, facts, heading, loading, note, notice } from '../parts/layout.js';
-import { parseTrust } from '../proof/anchor.js';
 import { checks as words, labels, reasons } from '../words/en.js';
 import { TRUST_KEY, showVerdict, storedTrust, verdictOn, verifyCommand } from './check-bar.js';
 

@@ -1,6 +1,6 @@
 // The Money page: the coin, its accounts, and its newest transactions.
 
-import { COIN_ADDRESS } from '../families/dec.js';
+import { COIN_ADDRESS } from '../client.js';
 import { readAliases } from '../node/deeds.js';
 import { valueAt } from '../node/ledger.js';
 import { transactionList } from '../parts/deeds.js';

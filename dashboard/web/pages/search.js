@@ -1,8 +1,8 @@
 // The Search page: tries every interpretation of the search text, and redirects if just one item matches.
 
+import { accountAddress, accountOfText, containerAddress } from '../client.js';
 import { addressesOf, describeState, stateOf } from '../families/all.js';
-import { containerAddress } from '../families/container.js';
-import { accountAddress, accountOf, aliasAddress, isAccount } from '../families/dec.js';
+import { aliasAddress, isAccount } from '../families/dec.js';
 import { rememberAlias } from '../node/deeds.js';
 import { blockAt, readValidators, valueAt } from '../node/ledger.js';
 import { href, id, link, text } from '../parts/inline.js';
@@ -89,7 +89,7 @@ async function byAddress({ get }, hex) {
 async function bySigner(visit, hex) {
   if (![64, 66].includes(hex.length)) return [];
   const signer = { kind: labels.signer, label: hex, to: href('transactions', '', { signer: hex }) };
-  const account = accountOf(hex);
+  const account = accountOfText(hex);
   const { data } = await valueAt(visit, accountAddress(account));
   return data ? [signer, { kind: labels.account, label: account, to: href('account', account) }] : [signer];
 }
@@ -98,7 +98,7 @@ async function bySigner(visit, hex) {
 async function byAlias(visit) {
   // Only other clients than dgt can make an alias whose name is an account's id. It must not lead away from the account.
   if (isAccount(visit.item)) return [];
-  const id = accountOf(visit.item);
+  const id = accountOfText(visit.item);
   const stored = await valueAt(visit, aliasAddress(id));
   const { value } = describeState(stored);
   if (value === null) return [];

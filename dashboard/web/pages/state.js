@@ -1,6 +1,6 @@
 // The State page: lists the namespaces, and the selected namespace's values. For settings, also shows the voting rules.
 
-import { fromBase64 } from '../codec/bytes.js';
+import { fromBase64 } from '../client.js';
 import { dottedAddress } from '../families/common.js';
 import { SETTINGS, VOTE, decodeProposals, decodeSettings } from '../families/settings.js';
 import { findBlock, valueAt } from '../node/ledger.js';

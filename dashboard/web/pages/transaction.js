@@ -1,6 +1,6 @@
 // The Transaction page: what a transaction does, who signed it, and what it changed.
 
-import { fromBase64 } from '../codec/bytes.js';
+import { fromBase64 } from '../client.js';
 import { describePayload } from '../families/all.js';
 import { eventsOf } from '../families/outcome.js';
 import { accountsOf, deedOf, readAliases } from '../node/deeds.js';

@@ -1,6 +1,6 @@
 // The top of the Network page: whether the network can decide blocks, whether this node is healthy, and what to fix.
 
-import { groupQuorum } from '../proof/committee.js';
+import { groupQuorum } from '../client.js';
 import { network as words } from '../words/en.js';
 import { duration, fill } from '../words/format.js';
 import { el } from './dom.js';

@@ -1,6 +1,6 @@
 // A transaction's payload: its fields, and on request its bytes. Also the other bytes that contracts exchange.
 
-import { fromBase64, toHex, toText } from '../codec/bytes.js';
+import { fromBase64, toHex, toText } from '../client.js';
 import { attempt, guess } from '../codec/guess.js';
 import { indented } from '../codec/json.js';
 import { familyOf, payloadFields } from '../families/all.js';

@@ -6,7 +6,7 @@ import { badge, text, visible } from './inline.js';
 import { note } from './layout.js';
 import { table } from './table.js';
 
-/** @type {(block: Rest.Vertex, certificate: Rest.Certificate, topology: Topology) => Content} */
+/** @type {(block: Rest.Vertex, certificate: Rest.Certificate, topology: Dgt.Topology) => Content} */
 export function signerTable(block, { sections, statement }, { clusters }) {
   const signed = new Set(sections.flatMap(section => section.signers.map(signer => signer.name)));
   const rows = clusters.map(({ name, validators }) => ({ name, all: validators.flatMap(it => it.name || []) }));

@@ -10,6 +10,9 @@ use flate2::write::GzEncoder;
 use tests::binary::run;
 use tests::{tools, workspace};
 
+/// The folders that the page loads.
+const SERVED: [&str; 2] = ["dashboard/web", "api/javascript/src/core"];
+
 fn files(path: &Path) -> Vec<PathBuf> {
     let Ok(entries) = std::fs::read_dir(path) else { return vec![path.to_owned()] };
     let mut all: Vec<_> = entries.flat_map(|entry| files(&entry.unwrap().path())).collect();
@@ -27,14 +30,14 @@ fn gzipped(text: &str) -> usize {
 fn the_files_keep_their_budgets() {
     let mut all = String::new();
     let mut one_by_one = 0;
-    for path in files(&workspace::root().join("dashboard/web")) {
+    for path in SERVED.iter().flat_map(|folder| files(&workspace::root().join(folder))) {
         let text = std::fs::read_to_string(&path).unwrap();
         assert!(text.lines().count() <= 150, "{} has more than 150 lines", path.display());
         one_by_one += gzipped(&text);
         all += &text;
     }
     println!("all files: {} bytes; gzipped together {}, separately {one_by_one}", all.len(), gzipped(&all));
-    assert!(all.len() <= 250_000 && gzipped(&all) <= 72_000);
+    assert!(all.len() <= 250_000 && gzipped(&all) <= 73_000);
 }
 
 #[test]

@@ -61,7 +61,7 @@ fn paths(client: &Client) -> impl Iterator<Item = String> {
 
 fn verdicts(browser: &mut Browser, proofs: &[Proof]) -> Vec<bool> {
     const VERIFY: &str = "async texts => {
-        const [{ verify }, { attempt }] = await Promise.all(['proof/verify.js', 'codec/guess.js'].map(probe.module));
+        const [{ verify }, { attempt }] = await Promise.all(['client.js', 'codec/guess.js'].map(probe.module));
         const network = (await (await fetch('../network')).json()).data;
         const trust = JSON.parse(Object.values(localStorage)[0]);
         const verdicts = await Promise.all(texts.map(text => verify(attempt(() => JSON.parse(text)), network, trust)));

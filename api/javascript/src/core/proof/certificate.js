@@ -11,7 +11,7 @@ const SLICE = 16;
 
 /**
  * Verifies the certificate and returns the signers' names.
- * @type {(base64: string, header: Header, committee: Committee) => Promise<string[]>}
+ * @type {(base64: string, header: Dgt.Header, committee: Dgt.Committee) => Promise<string[]>}
  */
 export async function checkCertificate(base64, header, { epoch, hash, topology }) {
   const reader = new Reader(fromBase64(base64));

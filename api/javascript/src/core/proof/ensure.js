@@ -1,12 +1,12 @@
 // Aborts proof verification with a reason if a condition fails.
 
-import { reasons } from '../words/en.js';
+import { reasons } from './reasons.js';
 
 export class Invalid extends Error {}
 
 /**
  * @param {unknown} condition
- * @param {keyof reasons} reason
+ * @param {keyof typeof reasons} reason
  * @returns {asserts condition}
  */
 export function ensure(condition, reason) {

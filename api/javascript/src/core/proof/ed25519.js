@@ -11,7 +11,7 @@ const D = (-121665n * power(121666n, P - 2n)) % P;
 const ROOT_OF_MINUS_1 = power(2n, (P - 1n) / 4n);
 const NEUTRAL = [0n, 1n, 1n, 0n];
 
-/** @type {(bytes: Bytes) => bigint} */
+/** @type {(bytes: Uint8Array) => bigint} */
 const littleEndian = bytes => toInteger(bytes.slice().reverse());
 
 const BASE = /** @type {Point} */ (decode(fromInteger((4n * power(5n, P - 2n)) % P, 32).reverse()));
@@ -41,7 +41,7 @@ function areEqual([x1, y1, z1], [x2, y2, z2]) {
   return (x1 * z2 - x2 * z1) % P === 0n && (y1 * z2 - y2 * z1) % P === 0n;
 }
 
-/** @type {(bytes: Bytes) => Point | undefined} */
+/** @type {(bytes: Uint8Array) => Point | undefined} */
 function decode(bytes) {
   const y = BigInt.asUintN(255, littleEndian(bytes));
   const [u, v] = [(y * y - 1n) % P, (D * y * y + 1n) % P];
@@ -54,7 +54,7 @@ function decode(bytes) {
   return areEqual(eightfold, NEUTRAL) ? undefined : point;
 }
 
-/** @type {(key: Bytes, message: Bytes, signature: Bytes) => boolean} */
+/** @type {(key: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean} */
 export function isSigned(key, message, signature) {
   const [a, r, s] = [decode(key), decode(signature.subarray(0, 32)), littleEndian(signature.subarray(32))];
   if (!a || !r || s >= ORDER) return false;

@@ -4,7 +4,7 @@ import { Reader, fromBase64, toHex } from '../codec/bytes.js';
 import { ensure } from './ensure.js';
 import { sha512 } from './sha2.js';
 
-/** @param {string} base64 */
+/** @type {(base64: string) => Dgt.Header} */
 export function decodeHeader(base64) {
   const bytes = fromBase64(base64);
   const reader = new Reader(bytes);

@@ -1,16 +1,16 @@
 // Verifies a proof or a certificate by the same rules as `dgt verify-proof` and `dgt verify-certificate`.
 
-import { reasons } from '../words/en.js';
 import { anchorOf, checkFinal } from './anchor.js';
 import { Invalid, ensure } from './ensure.js';
 import { checkInclusion } from './inclusion.js';
+import { reasons } from './reasons.js';
 import { checkState } from './state.js';
 
 /**
  * @param {any} document A node's response, or the output of `dgt transaction proof`.
  * @param {any} network The `data` field of the `/network` response.
- * @param {Trust | undefined} trust
- * @returns {Promise<Verdict>}
+ * @param {Dgt.Trust | undefined} trust
+ * @returns {Promise<Dgt.Verdict>}
  */
 export async function verify(document, network, trust) {
   try {
@@ -28,7 +28,7 @@ export async function verify(document, network, trust) {
   }
 }
 
-/** @type {(anchor: Anchor, answer: any) => Promise<Claim>} */
+/** @type {(anchor: Dgt.Anchor, answer: any) => Promise<Dgt.Claim>} */
 async function checkProof(anchor, answer) {
   const block = await checkFinal(anchor, answer.block);
   return { ...block, ...(typeof answer.root === 'string' ? checkInclusion : checkState)(answer, block.header) };

@@ -9,7 +9,7 @@ import { sha512_256 } from './sha2.js';
 
 /**
  * Reads the output of `dgt genesis show`.
- * @type {(text: string) => Trust | undefined}
+ * @type {(text: string) => Dgt.Trust | undefined}
  */
 export function parseTrust(text) {
   const lines = [
@@ -23,7 +23,7 @@ export function parseTrust(text) {
 
 /**
  * Derives the network id and committee hash from a `/network` response, and checks them against `trust`.
- * @type {(answer: Rest.HistoryAnswer['data'], trust: Trust | undefined) => Anchor}
+ * @type {(answer: Dgt.Lineage, trust: Dgt.Trust | undefined) => Dgt.Anchor}
  */
 export function anchorOf(answer, trust) {
   const committee = committeeOf(0n, answer.topology);
@@ -40,7 +40,7 @@ export function anchorOf(answer, trust) {
 
 /**
  * Checks that the first header belongs to a final block. Each committee vouches for its successor.
- * @type {(anchor: Anchor, evidence: any) => Promise<Claim>}
+ * @type {(anchor: Dgt.Anchor, evidence: any) => Promise<Dgt.Claim>}
  */
 export async function checkFinal(anchor, { certificate, headers, epochs }) {
   const { committees } = anchor;
@@ -55,7 +55,7 @@ export async function checkFinal(anchor, { certificate, headers, epochs }) {
   return checkChain(anchor, headers, certificate);
 }
 
-/** @type {(anchor: Anchor, encoded: string[], certificate?: string) => Promise<Claim>} */
+/** @type {(anchor: Dgt.Anchor, encoded: string[], certificate?: string) => Promise<Dgt.Claim>} */
 async function checkChain(anchor, encoded, certificate) {
   const headers = encoded.map(decodeHeader);
   headers.forEach(header => checkHeader(anchor, header));
@@ -71,7 +71,7 @@ async function checkChain(anchor, encoded, certificate) {
   return { header: headers[0], signers: certificate ? await checkCertificate(certificate, last, committee) : [] };
 }
 
-/** @type {(anchor: Anchor, header: Header) => void} */
+/** @type {(anchor: Dgt.Anchor, header: Dgt.Header) => void} */
 function checkHeader(anchor, { height, id, network, epoch, committee }) {
   ensure(network === (anchor.rollbacks.find(it => it.height < height)?.network ?? anchor.first), 'network');
   ensure(id === (agreedBlock(anchor, height) ?? id), 'network');
@@ -83,7 +83,7 @@ function checkHeader(anchor, { height, id, network, epoch, committee }) {
   ensure(committee === own.hash && hasBegun && !hasEnded, 'committee');
 }
 
-/** @type {(anchor: Anchor, height: bigint) => string | undefined} */
+/** @type {(anchor: Dgt.Anchor, height: bigint) => string | undefined} */
 function agreedBlock({ rollbacks }, height) {
   const newest = rollbacks.find(it => it.height <= height);
   return newest?.height === height ? newest.block : undefined;

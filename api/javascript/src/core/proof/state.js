@@ -8,10 +8,10 @@ const EMPTY = fromText('SPARSE_MERKLE_PLACEHOLDER_HASH__');
 /** Where a proof's path ends: at the address's own leaf, in an empty subtree, or at another leaf. */
 const [PRESENT, VACANT, OTHER] = [0, 1, 2];
 
-/** @type {(bytes: Bytes) => string} */
+/** @type {(bytes: Uint8Array) => string} */
 const bitsOf = bytes => Array.from(bytes, byte => byte.toString(2).padStart(8, '0')).join('');
 
-/** @type {(answer: Rest.StateProof, header: Header) => Partial<Claim>} */
+/** @type {(answer: Dgt.StateProof, header: Dgt.Header) => Partial<Dgt.Claim>} */
 export function checkState({ address, proof, value = null }, header) {
   const reader = new Reader(fromBase64(proof));
   const key = sha256(fromHex(address, 35));
@@ -33,7 +33,7 @@ export function checkState({ address, proof, value = null }, header) {
   return { values: [{ address, data: value }] };
 }
 
-/** @type {(reader: Reader) => Bytes[]} */
+/** @type {(reader: Reader) => Uint8Array[]} */
 function readSiblings(reader) {
   const count = reader.number(2);
   const bitmap = bitsOf(reader.take(Math.ceil(count / 8)));

@@ -22,7 +22,7 @@ const [ROUNDS_256, INITIAL_256] = [ROUNDS_512, INITIAL_512].map(all =>
   Int32Array.from(all, word => Number(word >> 32n)),
 );
 
-/** @type {(bytes: Bytes, block: number) => DataView} */
+/** @type {(bytes: Uint8Array, block: number) => DataView} */
 function padded(bytes, block) {
   const zeros = new Uint8Array(-(bytes.length + 1 + block / 8) & (block - 1));
   return new DataView(concat(bytes, [0x80], zeros, fromInteger(8 * bytes.length, block / 8)).buffer);
@@ -61,7 +61,7 @@ const rotr64 = (word, bits) => (word >> bits) | (word << (64n - bits));
 
 /**
  * BigInt is slow, but the inputs are small: headers, keys, names and votes.
- * @type {(initial: bigint[], bytes: Bytes) => bigint[]}
+ * @type {(initial: bigint[], bytes: Uint8Array) => bigint[]}
  */
 function digest512(initial, bytes) {
   const [input, state, w] = [padded(bytes, 128), BigUint64Array.from(initial), new BigUint64Array(80)];

@@ -5,7 +5,7 @@ import { Message } from '../codec/protobuf.js';
 import { ensure } from './ensure.js';
 import { sha256 } from './sha2.js';
 
-/** @type {(answer: Rest.Inclusion, header: Header) => Partial<Claim>} */
+/** @type {(answer: Dgt.Inclusion, header: Dgt.Header) => Partial<Dgt.Claim>} */
 export function checkInclusion(answer, header) {
   const { domain, root, count, read } = {
     entries_root: { domain: 'dgt-entries', root: header.entriesRoot, count: header.entries, read: readBatch },
@@ -16,7 +16,7 @@ export function checkInclusion(answer, header) {
   return { transactionId: answer.id, ...read(new Reader(content), answer.id) };
 }
 
-/** @type {(node: Bytes, index: number, last: number, path: string[]) => string} */
+/** @type {(node: Uint8Array, index: number, last: number, path: string[]) => string} */
 function rootOf(node, index, last, path) {
   ensure(Number.isInteger(index) && index >= 0 && index <= last, 'root');
   for (const sibling of path.map(hash => fromHex(hash, 32))) {
@@ -30,7 +30,7 @@ function rootOf(node, index, last, path) {
   return toHex(node);
 }
 
-/** @type {(reader: Reader, id: string) => Partial<Claim>} */
+/** @type {(reader: Reader, id: string) => Partial<Dgt.Claim>} */
 function readReceipt(reader, id) {
   ensure(reader.hex(64) === id, 'transaction');
   const change = () => ({ address: reader.hex(35), data: reader.flag() ? toBase64(reader.framed()) : null });
@@ -47,7 +47,7 @@ function readReceipt(reader, id) {
   return { values, events, data };
 }
 
-/** @type {(reader: Reader, id: string) => Partial<Claim>} */
+/** @type {(reader: Reader, id: string) => Partial<Dgt.Claim>} */
 function readBatch(reader, id) {
   // Tag 1 is a rejection. With tag 2, a record follows the batch.
   ensure([0, 2].includes(reader.number(1)), 'transaction');

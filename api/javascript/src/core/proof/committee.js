@@ -4,14 +4,14 @@ import { concat, framed, fromHex, fromInteger, fromText, toHex } from '../codec/
 import { ensure } from './ensure.js';
 import { sha512_256 } from './sha2.js';
 
-/** @type {(name: string) => Bytes} */
+/** @type {(name: string) => Uint8Array} */
 function encodeName(name) {
   // Reject non-strings: an entry named [] would hash like a vacant place (empty name) but count as a validator.
   ensure(typeof name === 'string', 'encoding');
   return framed(fromText(name));
 }
 
-/** @type {(epoch: bigint, topology: Topology) => Committee} */
+/** @type {(epoch: bigint, topology: Dgt.Topology) => Dgt.Committee} */
 export function committeeOf(epoch, topology) {
   const clusters = topology.clusters.map(({ name, validators }) =>
     concat(
@@ -36,7 +36,7 @@ export function committeeOf(epoch, topology) {
 /** @type {(size: number) => number} */
 export const groupQuorum = size => Math.ceil((size + Math.floor((size - 1) / 3) + 1) / 2);
 
-/** @type {(topology: Topology, signers: { cluster: number }[]) => boolean} */
+/** @type {(topology: Dgt.Topology, signers: { cluster: number }[]) => boolean} */
 export function isQuorum({ clusters, quorum }, signers) {
   const sizes = clusters.map(cluster => cluster.validators.filter(validator => validator.name).length);
   const agreeing = sizes.filter(

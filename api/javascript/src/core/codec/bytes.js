@@ -1,18 +1,18 @@
 // Converts bytes to and from hex, base64, text and the ledger's encoding (big-endian integers, length-prefixed bytes).
 
-/** @type {(bytes: Bytes) => string} */
+/** @type {(bytes: Uint8Array) => string} */
 export const toHex = bytes => Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join('');
 
-/** @type {(text: string, length: number) => Bytes} */
+/** @type {(text: string, length: number) => Uint8Array} */
 export function fromHex(text, length) {
   if (text.length !== 2 * length || /[^0-9a-f]/.test(text)) throw new SyntaxError('hex');
   return Uint8Array.from(text.match(/../g) ?? [], pair => parseInt(pair, 16));
 }
 
-/** @type {(bytes: Bytes) => string} */
+/** @type {(bytes: Uint8Array) => string} */
 export const toBase64 = bytes => btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join(''));
 
-/** @type {(text: string) => Bytes} */
+/** @type {(text: string) => Uint8Array} */
 export function fromBase64(text) {
   const binary = atob(text);
   // atob accepts spaces and wrong padding, but the node does not. Re-encode and compare to be equally strict.
@@ -20,19 +20,19 @@ export function fromBase64(text) {
   return new Uint8Array(binary.length).map((_, at) => binary.charCodeAt(at));
 }
 
-/** @type {(text: string) => Bytes} */
+/** @type {(text: string) => Uint8Array} */
 export const fromText = text => new TextEncoder().encode(text);
 
-/** @type {(bytes: Bytes) => string} */
+/** @type {(bytes: Uint8Array) => string} */
 export const toText = bytes => new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
 
-/** @type {(bytes: Bytes) => bigint} */
+/** @type {(bytes: Uint8Array) => bigint} */
 export const toInteger = bytes => bytes.reduce((value, byte) => (value << 8n) | BigInt(byte), 0n);
 
-/** @type {(value: number | bigint, length: number) => Bytes} */
+/** @type {(value: number | bigint, length: number) => Uint8Array} */
 export const fromInteger = (value, length) => fromHex(value.toString(16).padStart(2 * length, '0'), length);
 
-/** @type {(...parts: (Bytes | number[] | string)[]) => Bytes} */
+/** @type {(...parts: (Uint8Array | number[] | string)[]) => Uint8Array} */
 export function concat(...parts) {
   const arrays = parts.map(part => (typeof part === 'string' ? fromText(part) : part));
   const bytes = new Uint8Array(arrays.reduce((sum, part) => sum + part.length, 0));
@@ -44,11 +44,11 @@ export function concat(...parts) {
   return bytes;
 }
 
-/** @type {(bytes: Bytes) => Bytes} */
+/** @type {(bytes: Uint8Array) => Uint8Array} */
 export const framed = bytes => concat(fromInteger(bytes.length, 4), bytes);
 
 export class Reader {
-  /** @param {Bytes} bytes */
+  /** @param {Uint8Array} bytes */
   constructor(bytes) {
     this.rest = bytes;
   }

@@ -6,7 +6,7 @@ const DEPTH = 32;
 const INDEFINITE = 31;
 const BREAK = 0xff;
 
-/** @type {(bytes: Bytes) => any} */
+/** @type {(bytes: Uint8Array) => any} */
 export function decodeCbor(bytes) {
   const reader = new Reader(bytes);
   const value = readItem(reader, 0);
@@ -53,7 +53,7 @@ function untilBreak(reader, read) {
   return items;
 }
 
-/** @type {(bytes: Bytes) => number} */
+/** @type {(bytes: Uint8Array) => number} */
 function toFloat(bytes) {
   const view = new DataView(bytes.buffer, bytes.byteOffset);
   if (bytes.length > 2) return bytes.length === 4 ? view.getFloat32(0) : view.getFloat64(0);

@@ -4,14 +4,14 @@
 import assert from 'node:assert/strict';
 import crypto from 'node:crypto';
 import test from 'node:test';
-import { concat, framed, fromHex, fromInteger, toBase64, toHex, toInteger } from '../web/codec/bytes.js';
-import { committeeOf } from '../web/proof/committee.js';
-import { isSigned } from '../web/proof/ed25519.js';
-import { checkInclusion } from '../web/proof/inclusion.js';
-import { sha256, sha512, sha512_256 } from '../web/proof/sha2.js';
-import { checkState } from '../web/proof/state.js';
-import { verify } from '../web/proof/verify.js';
-import { reasons } from '../web/words/en.js';
+import { concat, framed, fromHex, fromInteger, toBase64, toHex, toInteger } from '../src/core/codec/bytes.js';
+import { committeeOf } from '../src/core/proof/committee.js';
+import { isSigned } from '../src/core/proof/ed25519.js';
+import { checkInclusion } from '../src/core/proof/inclusion.js';
+import { reasons } from '../src/core/proof/reasons.js';
+import { sha256, sha512, sha512_256 } from '../src/core/proof/sha2.js';
+import { checkState } from '../src/core/proof/state.js';
+import { verify } from '../src/core/proof/verify.js';
 
 const zeros = length => new Uint8Array(length);
 const u64 = value => fromInteger(value, 8);

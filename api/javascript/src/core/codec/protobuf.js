@@ -3,12 +3,12 @@
 import { Reader, toText } from './bytes.js';
 
 export class Message {
-  /** @type {Record<number, Bytes[]>} */
+  /** @type {Record<number, Uint8Array[]>} */
   #delimited = {};
   /** @type {Record<number, bigint>} */
   #integers = {};
 
-  /** @param {Bytes} bytes */
+  /** @param {Uint8Array} bytes */
   constructor(bytes) {
     const reader = new Reader(bytes);
     while (reader.rest.length) {

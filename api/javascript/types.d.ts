@@ -1,0 +1,324 @@
+// The data that the client takes and gives. Inside the package, the types are reached as `Dgt.Name`.
+
+export as namespace Dgt;
+
+// Connecting
+
+export interface ClientOptions {
+  /** For how long a request is repeated, on the next node if there is one. 60,000 by default. */
+  timeoutMs?: number;
+  /** Lifts the limit of `Client.now`. */
+  trustChainTime?: boolean;
+  /** Replaces the global `fetch`, for example to use a proxy or a certificate of your own. */
+  fetch?: (url: string, init: RequestInit) => Promise<Response>;
+}
+/** The word that `dgt client add` printed, or a JWT. A function is called for each request. */
+export type Token = string | (() => string | Promise<string>);
+/** A token is sent only to the URL beside it. */
+export type NodeAddress = string | { url: string; token?: Token };
+/** The parameters of a route. Null and undefined are left out. */
+export type Query = Record<string, string | number | bigint | boolean | null | undefined>;
+
+// Signing
+
+/** A `Key`, or anything else that signs with ed25519, such as a wallet or a key service. */
+export interface Signer {
+  /** In lower-case hex. */
+  readonly publicKey: string;
+  sign(message: Uint8Array): Promise<Uint8Array>;
+}
+/** What a transaction asks of a family. A contract is a family, too. */
+export interface Call {
+  family: string;
+  version: string;
+  payload: Uint8Array;
+}
+export interface Draft extends Call {
+  /** The addresses or prefixes that it reads and writes. */
+  inputs: string[];
+  outputs: string[];
+  /** The ids of transactions that must be committed first. */
+  dependencies?: string[];
+  /** With `Client.networkId()`, it is valid on that network only. */
+  network?: string;
+  /** Random by default. */
+  nonce?: string;
+  /** The public key that will sign the batch, if that is not the transaction's signer. */
+  batcher?: string;
+}
+/** Its id is the signature of its header. */
+export interface Transaction {
+  id: string;
+  header: Uint8Array;
+  payload: Uint8Array;
+}
+/** Transactions that take effect together or not at all. However often it is posted, it commits once. */
+export interface Batch {
+  id: string;
+  header: Uint8Array;
+  transactions: Transaction[];
+  /** The private values of the rows that it puts, and the members whose nodes may see them. They are not signed. */
+  private?: { bodies: Uint8Array[]; holders: string[] };
+}
+
+// What transactions do
+
+/** A key can occur in several `attributes`; `Object.fromEntries` keeps the last. */
+export interface LedgerEvent {
+  type: string;
+  attributes: [key: string, value: string][];
+  data: Uint8Array;
+}
+export interface Effects {
+  /** A contract's answers. */
+  data: Uint8Array[];
+  events: LedgerEvent[];
+  /** The new value of each changed address, or null if it was deleted. */
+  changes: Map<string, Uint8Array | null>;
+}
+export interface Receipt extends Effects {
+  transactionId: string;
+}
+/** What a transaction would do after the block `head`. Nothing of it took effect. */
+export interface Simulation extends Effects {
+  head: string;
+  time: Date;
+  fuel: number;
+  needsDeadline: boolean;
+  /** The addresses used. */
+  reads: string[];
+  writes: string[];
+  /** The prefixes that the node advises to declare. */
+  inputs: string[];
+  outputs: string[];
+}
+export interface CallOptions {
+  /** Declares only the addresses used. Such calls run in parallel, but are rejected if they need another by then. */
+  exact?: boolean;
+}
+
+// Events
+
+/** A final `*` in `type` stands for any text. */
+export interface Selector {
+  type: string;
+  /** Attributes that an event must have. */
+  where?: Record<string, string>;
+  /** For each key, a regular expression that must find one of its attributes. */
+  matching?: Record<string, string>;
+}
+export interface SubscribeOptions {
+  /** Continues after the block with this `position`. */
+  after?: string;
+  /** Without `after`, the height of the first block. By default, the next block that is committed. */
+  from?: bigint | number;
+  /** Ends the subscription, which then throws the signal's reason. */
+  signal?: AbortSignal;
+}
+/** The selected events of a block. There may be none. Resume after `position` once they are handled. */
+export interface EventBlock {
+  height: bigint;
+  id: string;
+  time: Date;
+  position: string;
+  events: (LedgerEvent & { transactionId: string })[];
+}
+
+// Rows and SQL
+
+/** A LONG is a bigint, a DECIMAL a string, a TIMESTAMP a Date and a BLOB a Uint8Array. */
+export type Value = boolean | number | bigint | string | Date | Uint8Array | null;
+export type Row = Record<string, Value>;
+/** A key of several columns is an array. */
+export type RowKey = Value | Value[];
+export type ColumnType =
+  | ('BOOL' | 'BYTE' | 'SHORT' | 'INTEGER' | 'LONG' | 'FLOAT' | 'DOUBLE' | 'STRING' | 'BLOB' | 'TIMESTAMP')
+  | `DECIMAL(${number},${number})`;
+export interface Column {
+  name: string;
+  type: ColumnType;
+  notNull?: boolean;
+  indexed?: boolean;
+  /** Its values are not on the ledger, but only on the nodes of the container's holders. */
+  private?: boolean;
+}
+export interface NewContainer {
+  columns: Column[];
+  /** The names of the key's columns. */
+  key: string[];
+  /** Public keys, `*`, or groups: `member:KEY` and `member:KEY:ROLE`. */
+  writers?: string[];
+  insertOnly?: boolean;
+  /** The age at which rows expire. */
+  keepMs?: number;
+  /** The public keys of the members whose nodes get the private values, besides the owner's. */
+  holders?: string[];
+}
+/** A container as of the block `head`. `id` is that of the transaction that created it. */
+export interface Definition {
+  id: string;
+  head: string;
+  /** Those on the ledger, with `commitment` if there are `privateColumns`. */
+  columns: Column[];
+  privateColumns: Column[];
+  key: Column[];
+  owner: string;
+  writers: string[];
+  holders: string[];
+  insertOnly: boolean;
+  keepMs: number | null;
+}
+export interface PrivateOptions {
+  /** Adds the private columns, and to a row `_private`: `ok`, `missing` or `invalid`. */
+  private?: boolean;
+  /** Unless this is false, private values that the node cannot read are error 146 instead of null. */
+  complete?: boolean;
+}
+export interface ReadOptions extends PrivateOptions {
+  /** The id of a past block. */
+  head?: string;
+}
+export interface RangeOptions extends ReadOptions {
+  /** Inclusive bounds of the key's first column. */
+  from?: Value;
+  to?: Value;
+  reverse?: boolean;
+}
+/** What a transaction made of a row. `row` is null if it deleted the row. */
+export interface RowChange {
+  height: bigint;
+  time: Date;
+  transactionId: string;
+  signer: string;
+  row: Row | null;
+}
+export interface PutOptions {
+  /** Allows a public text that looks like private values. */
+  publish?: boolean;
+}
+export interface EraseOptions {
+  /** Needed if the container has private columns: all holders will erase those values, for good. */
+  erase?: boolean;
+}
+export interface HistoryOptions {
+  head?: string;
+  /** Unless this is false, a node that has pruned makes the history end with `Pruned`. */
+  complete?: boolean;
+}
+/** A result has no column types, so decimals, times, blobs (in hex) and integers beyond 2^53 are text. */
+export interface QueryResult {
+  columns: string[];
+  rows: (boolean | number | string | null)[][];
+  height: bigint;
+  head: string;
+  /** Subscribe after this to learn of all that the result lacks. */
+  position: string;
+  /** How many rows of a private query had missing or invalid private values. */
+  unreadableRows: number;
+}
+
+// Money and names
+
+export interface Transfer {
+  /** An account; see `accountOf`. */
+  to: string;
+  /** A decimal, such as '12.50'. */
+  amount: string | bigint;
+  /** From your own records, such as an invoice's number. For 7 days, it makes the payment happen only once. */
+  transferId: string;
+}
+/** Coins have moved. If `isRepeat`, an earlier transaction with this transfer id moved them. */
+export interface Payment {
+  status: 'paid';
+  transactionId: string;
+  isRepeat: boolean;
+}
+/** An approval was counted, and nothing is paid yet. */
+export interface PendingApproval {
+  status: 'pending';
+  transactionId: string;
+  approvals: number;
+  needed: number;
+}
+/** `change` and `balance` are decimals. `other` is the other account, or a pool. */
+export interface BalanceChange {
+  time: Date;
+  change: string;
+  balance: string;
+  verb: string;
+  other: string;
+  transferId: string | null;
+  transactionId: string;
+}
+export interface KeyName {
+  /** MEMBER, MEMBER/LABEL or contract:NAME. */
+  name: string;
+  /** The last three are former users. `void`: its member's admin key no longer votes. */
+  kind: 'member' | 'user' | 'contract' | 'removed' | 'expired' | 'void';
+  /** The admin key that enrolled a user. */
+  member: string | null;
+  roles: string[];
+  expires: Date | null;
+}
+
+// Proofs
+
+/** The values that identify a network, as printed by `dgt genesis show`. */
+export type Trust = { network: string; committee: string; genesis: string };
+export type Topology = {
+  clusters: { name: string; validators: { delegate: boolean; name: string; net_key: string; vote_key: string }[] }[];
+  quorum?: 'nodes';
+};
+/** What the verifier reads of the answers of `/network`, and of the routes that give proofs. */
+export type Lineage = {
+  first_network_id: string;
+  rollbacks: { block_id: string; height: string }[];
+  topology: Topology;
+};
+export type StateProof = { address: string; proof: string; value: string | null };
+export type Inclusion = {
+  content: string;
+  id: string;
+  leaf_index: number;
+  path: string[];
+  root: 'entries_root' | 'receipts_root';
+};
+export type Committee = { epoch: bigint; topology: Topology; hash: string; boundary?: Header };
+export type Rollback = { height: bigint; block: string; network: string };
+/** A network's original id, its rollbacks (newest first), its proven committees and the trusted id of block 0. */
+export type Anchor = { first: string; rollbacks: Rollback[]; committees: Committee[]; genesis?: string };
+export interface Header {
+  id: string;
+  network: string;
+  epoch: bigint;
+  view: bigint;
+  height: bigint;
+  parent: string;
+  proposer: string;
+  /** In milliseconds since 1970. */
+  time: bigint;
+  entries: number;
+  receipts: number;
+  entriesRoot: string;
+  stateRoot: string;
+  receiptsRoot: string;
+  committee: string;
+  nextCommittee: string | false;
+  idsHash: string | false;
+}
+/** `data` is base64, or null if the address has no value. */
+export type StateValue = { address: string; data: string | null };
+export type ProvenEvent = { type: string; values: Record<string, string> };
+export type ProvenTransaction = { batch: string; family: string; signer: string; payload: string };
+/** The facts that a proof establishes. */
+export interface Claim {
+  header: Header;
+  signers: string[];
+  values?: StateValue[];
+  events?: ProvenEvent[];
+  /** In base64: the data of each event, then the receipt data. */
+  data?: string[];
+  transactionId?: string;
+  transaction?: ProvenTransaction;
+}
+export type Verdict = { result: 'proven' | 'consistent'; claim: Claim } | { result: 'invalid'; reason: string };
