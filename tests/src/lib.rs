@@ -14,7 +14,7 @@
 //!   and [`notes`] is a small contract. [`zmtp`] frames messages for the component port.
 //! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`tools`] checks
 //!   that a test has what it needs. [`postgres`] runs a PostgreSQL server, [`processors`] Sawtooth's transaction
-//!   processors, and [`wasm`] the toolchain that builds contracts.
+//!   processors, [`chromium`] a browser, and [`wasm`] the toolchain that builds contracts.
 //!
 //! [`load_generator`] is the implementation of the binary `load`. `fuzz/` and `tests/it/fuzz.rs` run [`fuzz_bodies`].
 #![forbid(unsafe_code)]
@@ -22,6 +22,7 @@
 
 pub mod admin;
 pub mod binary;
+pub mod chromium;
 pub mod client;
 pub mod containers;
 pub mod contract_runs;

@@ -4,10 +4,9 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
+use tests::chromium::{Chromium, HOST};
 use tests::wait::{PATIENCE, wait};
 use tests::workspace;
-
-use super::chromium::{Chromium, HOST};
 
 const SHIFT: u8 = 8;
 const DESKTOP: u64 = 1280;

@@ -3,7 +3,6 @@
 
 mod browser;
 mod calls;
-mod chromium;
 mod containers;
 mod epochs;
 mod files;

@@ -7,21 +7,22 @@ use std::process::{Child, Command, Stdio};
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use tests::tools;
-use tests::wait::{PATIENCE, wait};
 use tokio_tungstenite::tungstenite::{self, WebSocket};
+
+use crate::tools;
+use crate::wait::{PATIENCE, wait};
 
 /// The only host name that the browser can resolve. It maps to the loopback address. Unlike `localhost`, this name does
 /// not give the page a secure context, so the page behaves as if loaded over plain HTTP from another machine.
-pub(crate) const HOST: &str = "node.test";
+pub const HOST: &str = "node.test";
 
-pub(crate) struct Chromium {
+pub struct Chromium {
     socket: WebSocket<TcpStream>,
     session: Value,
     /// The events received while waiting for responses to calls.
-    pub(crate) events: Vec<Value>,
+    pub events: Vec<Value>,
     _process: ProcessGroup,
-    pub(crate) folder: TempDir,
+    pub folder: TempDir,
 }
 
 struct ProcessGroup(Child);
@@ -34,7 +35,7 @@ impl Drop for ProcessGroup {
 }
 
 impl Chromium {
-    pub(crate) fn start() -> Self {
+    pub fn start() -> Self {
         tools::require("chromium");
         let folder = tempfile::tempdir().unwrap();
         let mut command = Command::new("chromium");
@@ -52,7 +53,8 @@ impl Chromium {
             "--no-startup-window",
         ]);
         command.args(["--disable-extensions", "--disable-component-update"]);
-        command.arg(format!("--host-resolver-rules=MAP {HOST} 127.0.0.1, MAP * ~NOTFOUND"));
+        command
+            .arg(format!("--host-resolver-rules=MAP {HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"));
         command.arg(format!("--user-data-dir={}", folder.path().display())).env("TMPDIR", folder.path());
         let process = ProcessGroup(
             command.process_group(0).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap(),
@@ -74,11 +76,11 @@ impl Chromium {
     }
 
     /// Calls a DevTools method on the tab.
-    pub(crate) fn call(&mut self, method: &str, params: &Value) -> Value {
+    pub fn call(&mut self, method: &str, params: &Value) -> Value {
         self.exchange(&json!({"id": 1, "method": method, "params": params, "sessionId": self.session}))
     }
 
-    pub(crate) fn call_browser(&mut self, method: &str, params: &Value) -> Value {
+    pub fn call_browser(&mut self, method: &str, params: &Value) -> Value {
         self.exchange(&json!({"id": 1, "method": method, "params": params}))
     }
 

@@ -1,0 +1,271 @@
+// The client: submits batches and reads the ledger.
+
+import { integerOf, listOf, nameOf, receiptOf, resultOf, simulationOf } from './answers.js';
+import { randomBytes, signBatch, signTransaction } from './batch.js';
+import { fromBase64, toBase64, toHex } from './core/codec/bytes.js';
+import { awaitCommit, post } from './decision.js';
+import { Endpoint } from './endpoint.js';
+import { BadAnswer, Passing, Undecided, WouldBeRejected, hasCode, orUnsupported, reading } from './errors.js';
+import { follow, selectionOf } from './events.js';
+import { Failover } from './failover.js';
+import { ADDRESS, ID, POSITION, PUBLIC_KEY, checked, checkedBytes, checkedInteger } from './forms.js';
+import { encodeJson } from './json.js';
+import { privateQuery } from './private.js';
+import { toParameter } from './values.js';
+
+const [HEAD_NOT_FOUND, BATCH_NOT_FOUND, STATE_NOT_FOUND] = [50, 71, 75];
+const DAY_MS = 86_400_000;
+/** A payment that is postdated by this much expires while its transfer id still protects it. */
+const BELIEVED_AHEAD_MS = 3 * DAY_MS;
+/** Anyone can post a rejected call again until it expires. */
+const CALL_VALID_MS = 300_000;
+const MOST_DECLARED = 1000;
+/** They go into one URL, whose length proxies limit. */
+const KEYS_IN_REQUEST = 50;
+
+/**
+ * Talks to one node, or to several of one network. A request that fails is repeated, on the next node if there is one.
+ * Reads see every batch that this client has seen committed.
+ */
+export class Client {
+  #nodes;
+  #trustsChainTime;
+  /**
+   * The newest batch that this client has seen committed.
+   * @type {{ id?: string, height: bigint }}
+   */
+  #newest = { height: 0n };
+
+  /**
+   * @param {Dgt.NodeAddress | Dgt.NodeAddress[]} nodes
+   * @param {Dgt.ClientOptions} options
+   */
+  constructor(nodes, { timeoutMs = 60_000, trustChainTime = false, fetch = globalThis.fetch, ...unknown } = {}) {
+    if ('token' in unknown) throw new TypeError('a token belongs to one node: new Client({ url, token })');
+    const endpoints = [nodes].flat().map(it => new Endpoint(it, fetch));
+    if (!endpoints.length) throw new RangeError('a client needs the URL of at least one node');
+    if (!(timeoutMs > 0 && timeoutMs <= DAY_MS)) throw new RangeError('the timeout must be above 0, and at most a day');
+    this.#nodes = new Failover(endpoints, Number(timeoutMs));
+    this.#trustsChainTime = trustChainTime;
+  }
+
+  /** The network's id, which is read once. */
+  networkId() {
+    return this.#nodes.run((node, limit) => this.#nodes.networkOf(node, limit));
+  }
+
+  /**
+   * The chain's time in milliseconds, from which deadlines count: the clock, or 1 ms after the newest block if later.
+   * Throws `BadAnswer` if that block is more than 3 days ahead.
+   */
+  async now() {
+    const answer = await this.get('/dag', { limit: 1 });
+    return Math.max(Date.now(), this.#believed(reading(() => Number(integerOf(answer.data[0].time_ms)) + 1)));
+  }
+
+  /**
+   * A time is only the node's word, and what is signed with it can be posted until then.
+   * @param {number} ms
+   */
+  #believed(ms) {
+    if (this.#trustsChainTime || ms - Date.now() <= BELIEVED_AHEAD_MS) return ms;
+    throw new BadAnswer(
+      `the chain's time is ${Math.floor((ms - Date.now()) / 3_600_000)} hours ahead of this machine's clock. ` +
+        'If this clock is right, and other nodes confirm that time, set trustChainTime',
+    );
+  }
+
+  /**
+   * What a transaction of the public key `signer` would do now. Throws `WouldBeRejected` if it would fail.
+   * @param {string} signer
+   * @param {Dgt.Call} call
+   * @returns {Promise<Dgt.Simulation>}
+   */
+  async simulate(signer, { family, version, payload }) {
+    const draft = { family, version, payload: toBase64(checkedBytes(payload)), signer: checked(signer, PUBLIC_KEY) };
+    const [query, body] = [{ after: this.#newest.id }, { type: 'application/json', bytes: encodeJson(draft) }];
+    const policy = { behind: [BATCH_NOT_FOUND], sent: body.bytes.length };
+    const { data } = await this.#nodes.run((node, limit) => node.ask(limit, '/simulate', query, body), policy);
+    const reason = reading(() => data.rejection && [data.rejection.message, data.rejection.detail].filter(Boolean));
+    if (reason) throw new WouldBeRejected(reason.join(': '));
+    return reading(() => simulationOf(data));
+  }
+
+  /**
+   * Simulates a transaction, declares the namespaces that it used, and signs it. It is valid for 5 minutes.
+   * @param {Dgt.Signer} signer
+   * @param {Dgt.Call} call
+   * @param {Dgt.CallOptions} options
+   */
+  async prepare(signer, call, { exact = false } = {}) {
+    const { time, reads, writes, inputs, outputs } = await this.simulate(signer.publicKey, call);
+    const transaction = await signTransaction(signer, {
+      ...call,
+      inputs: exact && reads.length <= MOST_DECLARED ? reads : inputs,
+      outputs: exact && writes.length <= MOST_DECLARED ? writes : outputs,
+      network: await this.networkId(),
+      nonce: `until=${this.#believed(time.getTime()) + CALL_VALID_MS}:${toHex(randomBytes(16))}`,
+    });
+    return signBatch(signer, [transaction]);
+  }
+
+  /**
+   * Posts a batch, and returns when it is committed. It is safe to submit the same batch again.
+   * Throws `Rejected` or `NodeError` if the batch was refused, and `Undecided` after any other failure.
+   * @param {Dgt.Batch} batch
+   */
+  async submit(batch) {
+    this.#saw(batch.id, await post(this.#nodes, batch, false));
+  }
+
+  /**
+   * Like `submit`, and returns what the batch's last transaction did.
+   * @param {Dgt.Batch} batch
+   * @returns {Promise<Dgt.Receipt>}
+   */
+  async commit(batch) {
+    const commit = await post(this.#nodes, batch, true);
+    this.#saw(batch.id, commit);
+    const last = batch.transactions.length - 1;
+    const [{ id }, found] = [batch.transactions[last], commit.receipts?.[last]];
+    try {
+      return found ? reading(() => receiptOf(found, id)) : await this.receipt(id);
+    } catch (error) {
+      // Any other error would invite the caller to repeat a call that has taken effect.
+      throw new Undecided(batch, error, 'it is committed, but reading its receipt failed: ');
+    }
+  }
+
+  /**
+   * Returns when a batch that was posted before is committed. Throws `Rejected` or `Undecided`.
+   * @param {string} batchId
+   */
+  async wait(batchId) {
+    this.#saw(batchId, await awaitCommit(this.#nodes, checked(batchId, ID)));
+  }
+
+  /**
+   * Commits are reported in any order, so only the height tells which batch a read must wait for.
+   * @type {(id: string, commit: { height: bigint }) => void}
+   */
+  #saw(id, { height }) {
+    if (height > this.#newest.height) this.#newest = { id, height };
+  }
+
+  /**
+   * The JSON of any route, such as `get('/blocks', { limit: 1 })`.
+   * @param {string} path
+   * @param {Dgt.Query} [query]
+   * @returns {Promise<any>}
+   */
+  async get(path, query = {}) {
+    // Two dots could lead to another node behind the same proxy, which must not get this one's token.
+    checked(path, [/^(\/(?!(\.|%2e){2}(\/|$))[^/\\?#\s]*)+$/i, 'a path that begins with /, without a query or ..']);
+    const all = { after: this.#newest.id, ...query };
+    // These two codes also come from a node that lacks a block which another one has.
+    const behind = query.head && this.#nodes.nodes.length > 1 ? [HEAD_NOT_FOUND] : [];
+    if (all.after && !path.startsWith('/batches/')) behind.push(BATCH_NOT_FOUND);
+    return this.#nodes.run((node, limit) => node.ask(limit, path, all), { behind });
+  }
+
+  /**
+   * The pages of any list, as of one block. Each has its items in `data`.
+   * @param {string} path
+   * @param {Dgt.Query} [query]
+   * @returns {AsyncGenerator<{ data: any[], [field: string]: any }, void>}
+   */
+  async *pages(path, query = {}) {
+    const starts = new Set([undefined, query.start]);
+    for (let lastItemAt = performance.now(); ; ) {
+      /** @type {any} */
+      const page = await this.get(path, query);
+      const [link, count] = reading(() => [page.paging?.next, listOf(page.data, it => it).length]);
+      yield page;
+      if (!link) return;
+      if (count) lastItemAt = performance.now();
+      // Only the link's query is used. Its host may be wrong behind a proxy, or down by now.
+      query = reading(() => Object.fromEntries(new URLSearchParams(link.slice(link.indexOf('?')))));
+      const isStuck = starts.has(query.start) || performance.now() - lastItemAt > this.#nodes.timeoutMs;
+      if (isStuck) throw new BadAnswer(`the pages of ${path} do not advance`);
+      starts.add(query.start);
+    }
+  }
+
+  /**
+   * The value at an address, or null. `head` is the id of a past block.
+   * @param {string} address
+   * @param {{ head?: string }} options
+   */
+  async state(address, { head } = {}) {
+    try {
+      const { data } = await this.get(`/state/${checked(address, ADDRESS)}`, { head });
+      return reading(() => fromBase64(data));
+    } catch (error) {
+      if (hasCode(error, STATE_NOT_FOUND)) return null;
+      throw error;
+    }
+  }
+
+  /**
+   * What a committed transaction did.
+   * @param {string} transactionId
+   */
+  async receipt(transactionId) {
+    const { data } = await this.get('/receipts', { id: checked(transactionId, ID) });
+    return reading(() => receiptOf(data[0], transactionId));
+  }
+
+  /**
+   * Runs a SELECT on the containers, with a parameter for each `?`.
+   * @param {string} sql
+   * @param {Dgt.Value[]} [parameters]
+   * @param {Dgt.PrivateOptions} [options]
+   */
+  async query(sql, parameters = [], options = {}) {
+    const body = { type: 'application/json', bytes: encodeJson({ sql, parameters: parameters.map(toParameter) }) };
+    const { id: after, height } = this.#newest;
+    /** @type {(node: Endpoint, limit: import('./core/rest.js').TimeLimit) => Promise<Dgt.QueryResult>} */
+    const attempt = async (node, limit) => {
+      const answer = await node.ask(limit, '/query', { after, ...privateQuery(options) }, body);
+      const result = reading(() => resultOf(answer));
+      // Older nodes heed `after` only in a GET.
+      if (result.height < height) throw new Passing(`it is at block ${result.height}, and not yet at ${height}`);
+      return result;
+    };
+    return this.#nodes.run(attempt, { behind: [BATCH_NOT_FOUND], isSlow: true });
+  }
+
+  /**
+   * The members, users and contracts behind these public keys. Keys without a name are left out. A former user keeps
+   * its name, so look at `kind` before you rely on one.
+   * @param {string[]} keys
+   */
+  async names(keys) {
+    const wanted = [...new Set(keys.map(it => checked(it, PUBLIC_KEY)))];
+    /** @type {Map<string, Dgt.KeyName>} */
+    const names = new Map();
+    while (wanted.length) {
+      const { data } = await this.get('/names', { key: wanted.splice(0, KEYS_IN_REQUEST).join() }).catch(error => {
+        throw orUnsupported(error, 'the names of keys');
+      });
+      reading(() => listOf(data, it => names.set(it.key, nameOf(it))));
+    }
+    return names;
+  }
+
+  /**
+   * The events of these types, such as 'contract/token/*', block by block, each once and in order. The first item only
+   * confirms the starting point, unless that is block 0. It never ends by itself, but throws `NodeError` with code 149
+   * if the position was undone and 138 if it was pruned, or `Unavailable` when no node has served it in time.
+   * @param {string | Dgt.Selector | (string | Dgt.Selector)[]} select
+   * @param {Dgt.SubscribeOptions} options
+   */
+  subscribe(select, { after, from, signal } = {}) {
+    const query = {
+      select: selectionOf([select].flat()),
+      position: after === undefined ? undefined : checked(after, POSITION),
+      from: from === undefined ? undefined : checkedInteger(from),
+    };
+    return follow(this.#nodes, query, signal);
+  }
+}

@@ -1,0 +1,209 @@
+// Containers, the tables on the ledger.
+
+import { definitionOf, integerOf, timeOf } from './answers.js';
+import { signBatch, signTransaction } from './batch.js';
+import { containerAddress } from './core/addresses.js';
+import { concat, fromHex } from './core/codec/bytes.js';
+import { decodeCbor } from './core/codec/cbor.js';
+import { encodeCbor } from './encode.js';
+import { Pruned, orUnsupported, reading } from './errors.js';
+import { checked, checkedInteger } from './forms.js';
+import { STATUS, privateQuery } from './private.js';
+import { convertKey, encodeRows, partsOf } from './rows.js';
+import { rowOf, toCell, toKeyText } from './values.js';
+
+/** @type {import('./forms.js').Form} */
+const NAME = [/^[A-Za-z][\w.-]{0,62}$/, 'a name: a letter, and up to 62 characters from A-Z a-z 0-9 _ . -'];
+/** The definition and all rows have addresses that begin with the same 11 bytes. */
+const PREFIX_BYTES = 11;
+/** Anyone can post a rejected batch again until it expires. */
+const VALID_MS = 3_600_000;
+/** With private values, a node refuses more than an hour, and clocks differ. */
+const PRIVATE_VALID_MS = 1_800_000;
+
+/**
+ * A container by its name. `signer` signs the changes; reading needs none. Each call reads the current definition, so
+ * the object stays right when the container is altered.
+ */
+export class Container {
+  #client;
+  #signer;
+  #prefix;
+
+  /**
+   * @param {import('./client.js').Client} client
+   * @param {string} name
+   * @param {Dgt.Signer} [signer]
+   */
+  constructor(client, name, signer) {
+    this.#client = client;
+    this.#signer = signer;
+    /** @readonly */
+    this.name = checked(name, NAME);
+    this.#prefix = containerAddress(name).slice(0, 2 * PREFIX_BYTES);
+  }
+
+  /**
+   * Creates the container, owned by the signer.
+   * @param {Dgt.NewContainer} container
+   */
+  async create({ columns, key, writers = [], insertOnly = false, keepMs, holders }) {
+    const described = (/** @type {boolean} */ isPrivate) =>
+      columns.filter(it => !!it.private === isPrivate).map(it => [it.name, it.type, !!it.notNull, !!it.indexed]);
+    const fields = {
+      Columns: described(false),
+      Key: key,
+      InsertOnly: insertOnly,
+      Writers: writers,
+      Keep: keepMs === undefined ? undefined : checkedInteger(keepMs),
+      Holders: holders?.length ? holders : undefined,
+      Private: described(true).length ? described(true) : undefined,
+    };
+    await this.#submit('create', [fields]);
+  }
+
+  /**
+   * Writes all rows or none. Each replaces the whole row with its key: columns that it lacks become NULL.
+   * @param {Dgt.Row[]} rows
+   * @param {Dgt.PutOptions} options
+   */
+  async put(rows, { publish = false } = {}) {
+    const definition = await this.definition();
+    const rowsPrefix = definition.privateColumns.length ? await this.#rowsPrefix(definition) : undefined;
+    const encoded = encodeRows(definition, rows, { rowsPrefix, publish });
+    const parts = partsOf(encoded.map(it => it.cells)).map(Rows => ({ Of: definition.id, Rows }));
+    const bodies = encoded.flatMap(it => it.body ?? []);
+    await this.#submit('put', parts, rowsPrefix && { bodies, holders: definition.holders });
+  }
+
+  /**
+   * Deletes all these rows or none, and ignores absent ones.
+   * @param {Dgt.RowKey[]} keys
+   * @param {Dgt.EraseOptions} [options]
+   */
+  async delete(keys, options) {
+    const definition = await this.#erasable(options);
+    const cells = keys.map(key => convertKey(definition, key, toCell));
+    const parts = partsOf(cells).map(Keys => ({ Of: definition.id, Keys }));
+    await this.#submit('delete', parts);
+  }
+
+  /**
+   * Removes the container with all its rows.
+   * @param {Dgt.EraseOptions} [options]
+   */
+  async drop(options) {
+    await this.#submit('drop', [{ Of: (await this.#erasable(options)).id }]);
+  }
+
+  /**
+   * The columns and options. Throws `NodeError` with code 121 if there is no such container.
+   * @param {{ head?: string }} options
+   */
+  async definition({ head } = {}) {
+    const answer = await this.#client.get(`/containers/${this.name}`, { head });
+    return reading(() => definitionOf(answer));
+  }
+
+  /**
+   * The row with this key, or null.
+   * @param {Dgt.RowKey} key
+   * @param {Dgt.ReadOptions} [options]
+   */
+  async get(key, options = {}) {
+    const definition = await this.definition(options);
+    for await (const row of this.#read(definition, { key: keyText(definition, key) }, options)) return row;
+    return null;
+  }
+
+  /**
+   * The rows in key order, as of one block.
+   * @param {Dgt.RangeOptions} [options]
+   * @returns {AsyncGenerator<Dgt.Row, void>}
+   */
+  async *rows(options = {}) {
+    const definition = await this.definition(options);
+    const [from, to] = [options.from, options.to].map(it => (it == null ? null : toKeyText(definition.key[0], it)));
+    yield* this.#read(definition, { from, to, limit: 1000, reverse: options.reverse ? '' : null }, options);
+  }
+
+  /**
+   * The changes to the row with this key, newest first, also if it is deleted. They have no private values.
+   * @param {Dgt.RowKey} key
+   * @param {Dgt.HistoryOptions} options
+   * @returns {AsyncGenerator<Dgt.RowChange, void>}
+   */
+  async *history(key, { head, complete = true } = {}) {
+    const definition = await this.definition({ head });
+    const query = { key: keyText(definition, key), head: definition.head };
+    let prunedTo = 0n;
+    try {
+      for await (const page of this.#client.pages(`/containers/${this.name}/history`, query)) {
+        const bases = reading(() => [page.oldest_state, page.paging.base ?? 0].map(integerOf));
+        prunedTo = bases.reduce((highest, base) => (base > highest ? base : highest), prunedTo);
+        yield* reading(() => page.data.map(it => changeOf(definition, it)));
+      }
+    } catch (error) {
+      throw orUnsupported(error, 'the history of rows');
+    }
+    if (prunedTo && complete) throw new Pruned(prunedTo);
+  }
+
+  /** @type {(definition: Dgt.Definition, query: Dgt.Query, options: Dgt.ReadOptions) => AsyncGenerator<Dgt.Row>} */
+  async *#read({ head, columns, privateColumns }, query, options) {
+    const all = options.private ? [...columns, ...privateColumns, STATUS] : columns;
+    const path = `/containers/${this.name}/rows`;
+    for await (const { data } of this.#client.pages(path, { ...query, ...privateQuery(options), head })) {
+      yield* reading(() => data.map(it => rowOf(all, it.values)));
+    }
+  }
+
+  /** @param {Dgt.EraseOptions} [options] */
+  async #erasable(options) {
+    const definition = await this.definition();
+    if (options?.erase || !definition.privateColumns.length) return definition;
+    throw new RangeError(`all holders would erase private values of ${this.name}, for good; to do that, set erase`);
+  }
+
+  /**
+   * Its last byte depends on how often the name was dropped, which only the stored definition says.
+   * @param {Dgt.Definition} definition
+   */
+  async #rowsPrefix({ head }) {
+    const stored = await this.#client.state(containerAddress(this.name), { head });
+    const generation = reading(() => Number(decodeCbor(stored ?? concat()).Drops % 255n) + 1);
+    return concat(fromHex(this.#prefix, PREFIX_BYTES), [generation]);
+  }
+
+  /** @type {(verb: string, parts: object[], secrets?: Dgt.Batch['private']) => Promise<void>} */
+  async #submit(verb, parts, secrets = undefined) {
+    const [client, signer] = [this.#client, this.#signer];
+    if (!signer) throw new TypeError('changing a container needs a key: new Container(client, name, key)');
+    if (!parts.length) return;
+    const Until = BigInt((await client.now()) + (secrets ? PRIVATE_VALID_MS : VALID_MS));
+    const inputs = [this.#prefix];
+    const draft = { family: 'container', version: '1.0', inputs, outputs: inputs, network: await client.networkId() };
+    const signing = parts.map(part =>
+      signTransaction(signer, { ...draft, payload: encodeCbor({ Verb: verb, Name: this.name, Until, ...part }) }),
+    );
+    await client.submit({ ...(await signBatch(signer, await Promise.all(signing))), private: secrets });
+  }
+}
+
+/** @type {(definition: Dgt.Definition, key: Dgt.RowKey) => string} */
+function keyText(definition, key) {
+  const texts = convertKey(definition, key, toKeyText);
+  return texts.length === 1 ? texts[0] : JSON.stringify(texts);
+}
+
+/** @type {(definition: Dgt.Definition, found: any) => Dgt.RowChange} */
+function changeOf({ columns }, { block_num, time_ms, transaction_id, signer, row }) {
+  const values = row && columns.map(it => row[it.name]);
+  return {
+    height: integerOf(block_num),
+    time: timeOf(time_ms),
+    transactionId: transaction_id,
+    signer,
+    row: values && rowOf(columns, values),
+  };
+}

@@ -1,0 +1,61 @@
+// A contract whose calls and answers are JSON, as the SDK makes them.
+
+import { reading } from './errors.js';
+import { decodeJson, encodeJson } from './json.js';
+
+/** A query needs a signer, but no signature. This is the base point of ed25519. */
+const ANYBODY = `58${'66'.repeat(31)}`;
+
+/** A contract by its name. `signer` signs the calls; queries need none. */
+export class Contract {
+  #client;
+  #signer;
+
+  /**
+   * @param {import('./client.js').Client} client
+   * @param {string} name
+   * @param {Dgt.Signer} [signer]
+   */
+  constructor(client, name, signer, { version = '1.0' } = {}) {
+    this.#client = client;
+    this.#signer = signer;
+    /** @readonly */
+    this.name = name;
+    /** @readonly */
+    this.version = version;
+  }
+
+  /**
+   * Executes a command without sending it, and returns the contract's answer, in which each integer is a bigint.
+   * @param {unknown} command
+   * @returns {Promise<any>} Undefined if the contract gave no answer.
+   */
+  async query(command) {
+    const [answer] = (await this.#client.simulate(this.#signer?.publicKey ?? ANYBODY, this.#callOf(command))).data;
+    return answer && reading(() => decodeJson(answer));
+  }
+
+  /**
+   * Signs a command without sending it, for `Client.commit`. Throws `WouldBeRejected` if it would fail now.
+   * @param {unknown} command
+   * @param {Dgt.CallOptions} [options]
+   */
+  async prepare(command, options) {
+    if (!this.#signer) throw new TypeError('a call needs a key: new Contract(client, name, key)');
+    return this.#client.prepare(this.#signer, this.#callOf(command), options);
+  }
+
+  /**
+   * Prepares a command, and returns when it is committed.
+   * @param {unknown} command
+   * @param {Dgt.CallOptions} [options]
+   */
+  async call(command, options) {
+    return this.#client.commit(await this.prepare(command, options));
+  }
+
+  /** @param {unknown} command */
+  #callOf(command) {
+    return { family: this.name, version: this.version, payload: encodeJson(command) };
+  }
+}

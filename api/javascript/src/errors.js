@@ -1,0 +1,124 @@
+// What can go wrong. A bad argument is a `TypeError` or a `RangeError` instead.
+
+/** The base of all errors that come from a node or from the way to it. */
+export class DgtError extends Error {
+  name = this.constructor.name;
+}
+
+/** No node served the request in time. The message has the last failure of each. */
+export class Unavailable extends DgtError {}
+
+/** An answer is malformed or too large, or belongs to another chain. */
+export class BadAnswer extends DgtError {}
+
+/** A node's proof does not show what was asked for. */
+export class InvalidProof extends BadAnswer {}
+
+/** The node runs a version from before this feature. */
+export class Unsupported extends DgtError {
+  /** @param {string} feature */
+  constructor(feature) {
+    super(`the node does not serve ${feature}; that needs dgt 0.3.0 or later`);
+  }
+}
+
+/** A node refused a request. `code` is null if the answer is not one of dgt's, but a proxy's for example. */
+export class NodeError extends DgtError {
+  /**
+   * @param {number} status
+   * @param {number | null} code
+   * @param {string} reason
+   */
+  constructor(status, code, reason) {
+    super(`${reason} (HTTP ${status}${code === null ? '' : `, code ${code}`})`);
+    this.status = status;
+    this.code = code;
+  }
+}
+
+/** The network executed a batch and rejected it. It changed nothing. The message is the network's. */
+export class Rejected extends DgtError {
+  /**
+   * @param {string} reason
+   * @param {{ batchId: string, transactionId: string, blockId: string | null }} ids
+   */
+  constructor(reason, { batchId, transactionId, blockId }) {
+    super(reason);
+    this.batchId = batchId;
+    this.transactionId = transactionId;
+    /** The block that says so, if the node knows it. */
+    this.blockId = blockId;
+  }
+}
+
+/** A simulation was rejected, so nothing was sent. */
+export class WouldBeRejected extends DgtError {}
+
+/** A batch may be committed, now or later. Submit the same `batch` again, or wait for `batchId`. */
+export class Undecided extends DgtError {
+  // It may have private values, which must not reach a log together with the error.
+  #batch;
+
+  /**
+   * @param {Dgt.Batch | string} batch
+   * @param {unknown} cause
+   * @param {string} [context]
+   */
+  constructor(batch, cause, context = '') {
+    const id = typeof batch === 'string' ? batch : batch.id;
+    super(`batch ${id} is undecided: ${context}${messageOf(cause)}`, { cause });
+    this.batchId = id;
+    this.#batch = typeof batch === 'string' ? undefined : batch;
+  }
+
+  /** Undefined after `Client.wait`. */
+  get batch() {
+    return this.#batch;
+  }
+}
+
+/** This call paid nothing: its transfer id is spent, and no equal payment with that id was found. */
+export class TransferIdUsed extends DgtError {}
+
+/** A history may lack its oldest changes, because the node no longer has the blocks up to `height`. */
+export class Pruned extends DgtError {
+  /** @param {bigint} height */
+  constructor(height) {
+    super(`the node no longer has the blocks up to ${height}; ask another one`);
+    this.height = height;
+  }
+}
+
+/** A failure that another node, or the same one after `pauseMs`, may not have. It never reaches the caller. */
+export class Passing extends Error {
+  /** @param {string} reason */
+  constructor(reason, pauseMs = 0) {
+    super(reason);
+    this.pauseMs = pauseMs;
+  }
+}
+
+/** @type {(error: unknown) => string} */
+export const messageOf = error => (error instanceof Error ? error.message : String(error));
+
+/** @type {(error: unknown, ...codes: number[]) => boolean} */
+export const hasCode = (error, ...codes) => error instanceof NodeError && codes.includes(error.code ?? NaN);
+
+/**
+ * A node answers a route that it does not know without a code.
+ * @type {(error: unknown, feature: string) => unknown}
+ */
+export const orUnsupported = (error, feature) =>
+  error instanceof NodeError && error.status === 404 && error.code === null ? new Unsupported(feature) : error;
+
+/**
+ * Turns the failures of code that takes an answer apart into `BadAnswer`.
+ * @type {<T>(read: () => T) => T}
+ */
+export function reading(read) {
+  try {
+    return read();
+  } catch (cause) {
+    throw new BadAnswer(`the node's answer is malformed: ${messageOf(cause).slice(0, 200)}`, { cause });
+  }
+}

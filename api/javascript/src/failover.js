@@ -1,0 +1,111 @@
+// Tries the nodes of one network in turn, until one of them serves a request.
+
+import { BYTES_PER_MS, TimeLimit } from './core/rest.js';
+import { BadAnswer, NodeError, Passing, Unavailable, hasCode, messageOf, reading } from './errors.js';
+import { NETWORK, checked } from './forms.js';
+
+/** @typedef {import('./endpoint.js').Endpoint} Endpoint */
+/**
+ * @typedef {object} Policy
+ * @property {number[]} [behind] The codes of errors that a node also gives because it lacks a block.
+ * @property {boolean} [isSlow] One attempt may take all the time. Otherwise a silent node leaves some for the others.
+ * @property {number} [sent] The bytes to send, whose time is added.
+ * @property {boolean} [namesNetwork] The request lets the node check its network.
+ * @property {AbortSignal} [signal]
+ */
+
+const FIRST_PAUSE_MS = 100;
+const LONGEST_PAUSE_MS = 2000;
+
+/** @type {(ms: number, signal?: AbortSignal) => Promise<void>} */
+export async function pause(ms, signal = undefined) {
+  if (ms > 0) {
+    const limit = new TimeLimit(ms, signal);
+    await new Promise(resume => limit.signal.addEventListener('abort', resume));
+    limit.end();
+  }
+  signal?.throwIfAborted();
+}
+
+/** Stays with a node until it fails. */
+export class Failover {
+  #current = 0;
+  /** @type {Map<Endpoint, string>} */
+  #networks = new Map();
+
+  /**
+   * @param {Endpoint[]} nodes
+   * @param {number} timeoutMs
+   */
+  constructor(nodes, timeoutMs) {
+    this.nodes = nodes;
+    this.timeoutMs = timeoutMs;
+  }
+
+  /**
+   * Repeats `attempt` while it throws `Passing`.
+   * @template T
+   * @param {(node: Endpoint, limit: TimeLimit) => Promise<T>} attempt
+   * @param {Policy} policy
+   * @returns {Promise<T>}
+   */
+  async run(attempt, { behind = [], isSlow, sent = 0, namesNetwork, signal } = {}) {
+    const { nodes, timeoutMs } = this;
+    const end = performance.now() + timeoutMs + sent / BYTES_PER_MS;
+    const share = timeoutMs / (isSlow ? 1 : Math.min(nodes.length, 3)) + sent / BYTES_PER_MS;
+    const order = [...nodes.slice(this.#current), ...nodes.slice(0, this.#current)];
+    const turns = order.map(node => ({ node, readyAt: 0, pauseMs: FIRST_PAUSE_MS, failure: '' }));
+    for (;;) {
+      const turn = turns.reduce((first, other) => (other.readyAt < first.readyAt ? other : first));
+      const { node, readyAt } = turn;
+      if (Math.max(readyAt, performance.now()) >= end) {
+        const failures = turns.filter(it => it.failure).map(it => `${it.node.url}: ${it.failure}`);
+        throw new Unavailable(`no success within ${timeoutMs / 1000} s: ${failures.join('; ')}`);
+      }
+      await pause(readyAt - performance.now(), signal);
+      this.#current = nodes.indexOf(node);
+      const limit = new TimeLimit(Math.min(end - performance.now(), share), signal);
+      try {
+        if (!namesNetwork) await this.networkOf(node, limit);
+        return await attempt(node, limit);
+      } catch (error) {
+        signal?.throwIfAborted();
+        const isPassing = error instanceof Passing || hasCode(error, ...behind);
+        const isNoNode = error instanceof BadAnswer || (error instanceof NodeError && error.code === null);
+        if (isPassing || isNoNode) this.leave(node);
+        if (!isPassing) throw error;
+        // An attempt that the deadline cut short says less than the one before it.
+        if (!turn.failure || performance.now() < end - 1) turn.failure = messageOf(error);
+        const asked = error instanceof Passing ? error.pauseMs : 0;
+        turn.readyAt = performance.now() + Math.max(asked, (turn.pauseMs * (1 + Math.random())) / 2);
+        turn.pauseMs = Math.min(2 * turn.pauseMs, LONGEST_PAUSE_MS);
+      } finally {
+        limit.end();
+      }
+    }
+  }
+
+  /**
+   * Makes the next request begin with the node after this one.
+   * @param {Endpoint} node
+   */
+  leave(node) {
+    this.#current = (this.nodes.indexOf(node) + 1) % this.nodes.length;
+  }
+
+  /**
+   * The id of a node's network. A node of another network than the others would give wrong answers.
+   * @type {(node: Endpoint, limit: TimeLimit) => Promise<string>}
+   */
+  async networkOf(node, limit) {
+    const known = this.#networks.get(node);
+    if (known) return known;
+    const status = await node.ask(limit, '/status');
+    const network = reading(() => checked(status.data.node.network_id, NETWORK));
+    for (const [other, theirs] of this.#networks) {
+      if (theirs !== network) throw new BadAnswer(`${node.url} and ${other.url} belong to different networks`);
+    }
+    this.#networks.set(node, network);
+    return network;
+  }
+}

@@ -1,0 +1,60 @@
+// The forms of texts, for arguments and answers alike.
+
+/** @typedef {[pattern: RegExp, description: string]} Form */
+
+/** @type {Form} */
+export const ID = [/^[0-9a-f]{128}$/, 'an id of 128 lower-case hex characters'];
+/** @type {Form} */
+export const ADDRESS = [/^[0-9a-f]{70}$/, 'an address of 70 lower-case hex characters'];
+/** @type {Form} */
+export const PREFIX = [/^([0-9a-f]{2}){0,35}$/, 'an address or its beginning, in pairs of lower-case hex characters'];
+/** @type {Form} */
+export const PUBLIC_KEY = [/^(0[23])?[0-9a-f]{64}$/, 'a public key of 64 or 66 lower-case hex characters'];
+/** @type {Form} */
+export const NETWORK = [/^[0-9a-f]{64}$/, "a network's id of 64 lower-case hex characters"];
+/** @type {Form} */
+export const POSITION = [/^\d{1,20}:[0-9a-f]{128}(:[0-9a-f]{64})?$/, 'the `position` of a block of events'];
+/** @type {Form} */
+export const DECIMAL = [/^[+-]?\d{1,100}(\.\d{1,100})?$/, "a decimal as a string, such as '10.25'"];
+/** @type {Form} */
+export const INTEGER = [/^-?\d{1,20}$/, 'an integer'];
+/**
+ * An encoder would replace half of a surrogate pair without a word.
+ * @type {Form}
+ */
+export const TEXT = [/^(?![^]*?\p{Surrogate})/u, 'a string of whole Unicode characters'];
+
+/**
+ * Returns `text` if it has the form. The error does not quote it, since it may be a misplaced secret.
+ * @type {(text: unknown, form: Form) => string}
+ */
+export function checked(text, [pattern, description]) {
+  if (typeof text !== 'string' || !pattern.test(text)) throw new TypeError(`expected ${description}`);
+  return text;
+}
+
+/** @type {(value: unknown) => Uint8Array} */
+export function checkedBytes(value) {
+  if (!(value instanceof Uint8Array)) throw new TypeError('expected a Uint8Array');
+  return value;
+}
+
+/**
+ * A number beyond 2^53 may have been rounded already.
+ * @type {(value: unknown, bits?: number) => bigint}
+ */
+export function checkedInteger(value, bits = 64) {
+  if (typeof value !== 'bigint' && !Number.isSafeInteger(value)) {
+    throw new TypeError('expected a bigint, or a whole number below 2^53');
+  }
+  const integer = BigInt(/** @type {bigint | number} */ (value));
+  if (BigInt.asIntN(bits, integer) !== integer) throw new RangeError(`the number does not fit ${bits} bits`);
+  return integer;
+}
+
+/**
+ * Whether it is an object that has nothing but its fields, unlike a Map or a Date.
+ * @param {unknown} value
+ * @returns {value is Record<string, unknown>}
+ */
+export const isRecord = value => Object.prototype.toString.call(value) === '[object Object]';

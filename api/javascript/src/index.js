@@ -1,0 +1,25 @@
+export { decodeBatch, encodeBatch, signBatch, signTransaction } from './batch.js';
+export { decodeCbor } from './core/codec/cbor.js';
+export { parseTrust } from './core/proof/anchor.js';
+export { verify } from './core/proof/verify.js';
+export { Client } from './client.js';
+export { Container } from './container.js';
+export { Contract } from './contract.js';
+export { encodeCbor } from './encode.js';
+export {
+  BadAnswer,
+  DgtError,
+  InvalidProof,
+  NodeError,
+  Pruned,
+  Rejected,
+  TransferIdUsed,
+  Unavailable,
+  Undecided,
+  Unsupported,
+  WouldBeRejected,
+} from './errors.js';
+export { decodeJson, encodeJson } from './json.js';
+export { Key } from './key.js';
+export { proveState, proveTransaction } from './proofs.js';
+export { Wallet, accountOf } from './wallet.js';

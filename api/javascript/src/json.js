@@ -1,0 +1,48 @@
+// JSON with exact integers. The built-in functions round those beyond 2^53, or refuse them.
+
+import { fromText, toText } from './core/codec/bytes.js';
+import { isRecord } from './forms.js';
+
+/** A string, with its colon if it is a key, or a number. */
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"(\s*:)?|-?\d[\d.eE+-]*/g;
+
+/**
+ * Like `JSON.stringify`, as UTF-8. A bigint becomes an integer. What JSON would lose, such as NaN, is refused.
+ * @type {(value: unknown) => Uint8Array}
+ */
+export const encodeJson = value => fromText(textOf(value));
+
+/** @type {(value: any) => string} */
+function textOf(value) {
+  if (typeof value === 'bigint') return `${value}`;
+  // From 10^21 on, a number is written with an exponent, so nobody takes it for an integer.
+  const isRounded = Number.isInteger(value) && !Number.isSafeInteger(value) && Math.abs(value) < 1e21;
+  if (isRounded) throw new RangeError('a number beyond 2^53 may have been rounded; use a bigint');
+  if (value === null || Number.isFinite(value) || ['boolean', 'string'].includes(typeof value)) {
+    return JSON.stringify(value);
+  }
+  if (Array.isArray(value)) return `[${Array.from(value, textOf)}]`;
+  if (typeof value?.toJSON === 'function') return textOf(value.toJSON());
+  if (!isRecord(value)) throw new TypeError(`JSON cannot hold this ${Object.prototype.toString.call(value)}`);
+  const pairs = Object.entries(value).filter(([, item]) => item !== undefined);
+  return `{${pairs.map(([key, item]) => `${JSON.stringify(key)}:${textOf(item)}`)}}`;
+}
+
+/**
+ * Like `JSON.parse`, from UTF-8. Every integer becomes a bigint, so that its type does not depend on its size.
+ * @type {(bytes: Uint8Array) => any}
+ */
+export function decodeJson(bytes) {
+  const text = toText(bytes);
+  // The tokens are found correctly only in valid JSON.
+  JSON.parse(text);
+  // Integers pass the parser as strings, and a first letter tells them from real ones.
+  const marked = text.replace(TOKEN, (token, colon) => {
+    if (token[0] === '"') return colon ? token : `"s${token.slice(1)}`;
+    return /[.eE]/.test(token) ? token : `"i${token}"`;
+  });
+  return JSON.parse(marked, (_, value) => {
+    if (typeof value !== 'string') return value;
+    return value[0] === 'i' ? BigInt(value.slice(1)) : value.slice(1);
+  });
+}

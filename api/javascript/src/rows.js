@@ -1,0 +1,106 @@
+// Turns the caller's rows and keys into those of a payload.
+
+import { toHex } from './core/codec/bytes.js';
+import { encodeCbor } from './encode.js';
+import { isRecord } from './forms.js';
+import { COMMITMENT, STATUS, seal } from './private.js';
+import { slipIn } from './slips.js';
+import { toCell, within } from './values.js';
+
+/** @typedef {import('./values.js').Cell} Cell */
+
+const ROWS_IN_BATCH = 10_000;
+const ROWS_IN_TRANSACTION = 1000;
+/** A payload has at most 1 MiB, and other fields besides its rows. */
+const BYTES_IN_TRANSACTION = 1_000_000;
+
+/**
+ * The cells of each row, and its body if the container has private columns, which need `rowsPrefix`.
+ * @param {Dgt.Definition} definition
+ * @param {Dgt.Row[]} rows
+ * @param {{ rowsPrefix?: Uint8Array, publish: boolean }} options
+ * @returns {{ cells: Cell[], body?: Uint8Array }[]}
+ */
+export function encodeRows(definition, rows, { rowsPrefix, publish }) {
+  const keyNames = definition.key.map(it => it.name);
+  /** @type {Map<string, number>} */
+  const firstWithKey = new Map();
+  return rows.map((row, index) =>
+    within(`rows[${index}]`, () => {
+      const cells = cellsOf(definition, row);
+      const byName = new Map([...cells].map(([{ name }, cell]) => [name, cell]));
+      const pick = (/** @type {Dgt.Column[]} */ columns) => columns.map(it => byName.get(it.name) ?? null);
+      const key = pick(definition.key);
+      if (key.includes(null)) throw new RangeError('it lacks a value of its key');
+      // A node sees this only within one transaction.
+      const keyText = toHex(encodeCbor(key));
+      if (firstWithKey.has(keyText)) throw new RangeError(`it has the same key as rows[${firstWithKey.get(keyText)}]`);
+      firstWithKey.set(keyText, index);
+      if (!rowsPrefix) return { cells: pick(definition.columns) };
+
+      const slip = !publish && slipIn(cells, keyNames);
+      if (slip) throw new RangeError(`${slip}; separate the values, or set publish`);
+      const { body, commitment } = seal({ id: definition.id, rowsPrefix }, key, pick(definition.privateColumns));
+      byName.set(COMMITMENT, commitment);
+      return { cells: pick(definition.columns), body };
+    }),
+  );
+}
+
+/**
+ * The cells that the caller supplies. As in SQL, the case of a name does not matter.
+ * @type {(definition: Dgt.Definition, row: Dgt.Row) => Map<Dgt.Column, Cell>}
+ */
+function cellsOf({ columns, privateColumns }, row) {
+  if (!isRecord(row)) throw new TypeError('expected an object with a field for each column');
+  const values = new Map(Object.entries(row).map(([name, value]) => [name.toLowerCase(), value]));
+  if (values.size < Object.keys(row).length) throw new RangeError('it names a column twice');
+  if (privateColumns.length) {
+    if ((values.get(STATUS.name) ?? 'ok') !== 'ok') {
+      throw new RangeError('it was read without its private values, which it would erase');
+    }
+    const omitted = privateColumns.find(it => values.get(it.name.toLowerCase()) === undefined);
+    if (omitted) throw new RangeError(`it would erase the private column ${omitted.name}; if you mean that, pass null`);
+    [COMMITMENT, STATUS.name].forEach(name => values.delete(name));
+    columns = [...columns.filter(it => it.name !== COMMITMENT), ...privateColumns];
+  }
+  const cells = new Map(columns.map(it => [it, toCell(it, values.get(it.name.toLowerCase()))]));
+  columns.forEach(it => values.delete(it.name.toLowerCase()));
+  if (values.size) throw new RangeError(`there is no column ${JSON.stringify([...values.keys()][0])}`);
+  return cells;
+}
+
+/**
+ * @template T
+ * @param {Dgt.Definition} definition
+ * @param {Dgt.RowKey} key
+ * @param {(column: Dgt.Column, value: Dgt.Value) => T} convert
+ */
+export function convertKey({ key: columns }, key, convert) {
+  const values = Array.isArray(key) ? key : [key];
+  if (values.length !== columns.length || values.some(it => it == null)) {
+    throw new RangeError(`a key has one value for each of: ${columns.map(it => it.name).join(', ')}`);
+  }
+  return columns.map((column, at) => convert(column, values[at]));
+}
+
+/**
+ * Splits rows or keys into as many transactions as they need.
+ * @type {(rows: Cell[][]) => Cell[][][]}
+ */
+export function partsOf(rows) {
+  if (rows.length > ROWS_IN_BATCH) throw new RangeError(`one call changes at most ${ROWS_IN_BATCH} rows`);
+  /** @type {Cell[][][]} */
+  const parts = [];
+  let [part, filled] = [/** @type {Cell[][]} */ ([]), Infinity];
+  for (const row of rows) {
+    const size = encodeCbor(row).length;
+    if (part.length === ROWS_IN_TRANSACTION || filled + size > BYTES_IN_TRANSACTION) {
+      [part, filled] = [[], 0];
+      parts.push(part);
+    }
+    part.push(row);
+    filled += size;
+  }
+  return parts;
+}

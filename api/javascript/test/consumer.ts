@@ -1,0 +1,32 @@
+// What a consumer's compiler must accept and refuse. It is not run.
+
+import { Client, Container, Contract, Key, NodeError, Undecided, Wallet, accountOf, signTransaction } from 'dgt-client';
+import type { Batch, EventBlock, Receipt, Row, Signer } from 'dgt-client';
+
+const client = new Client([{ url: 'https://a.example', token: async () => 'token' }, 'https://b.example']);
+const key: Signer = await Key.generate();
+
+const receipt: Receipt = await new Contract(client, 'token', key).call({ transfer: { amount: 1n } });
+const row: Row | null = await new Container(client, 'prices').get(['tea', new Date()]);
+const payment = await new Wallet(client, key).approve({ to: accountOf(key.publicKey), amount: '1', transferId: 'a' });
+const missing: number = payment.status === 'pending' ? payment.needed - payment.approvals : 0;
+for await (const block of client.subscribe(['dec/*', { type: 'a', where: { b: 'c' } }])) {
+  const copy: EventBlock = block;
+  // @ts-expect-error A height is a bigint.
+  const height: number = block.height;
+}
+const details = (error: unknown): Batch | number | null | undefined =>
+  error instanceof Undecided ? error.batch : error instanceof NodeError ? error.code : null;
+
+// @ts-expect-error An amount is never a float.
+await new Wallet(client, key).pay({ to: '', amount: 12.5, transferId: 'a' });
+// @ts-expect-error A payment needs its id.
+await new Wallet(client, key).pay({ to: '', amount: '12.5' });
+// @ts-expect-error There is no such type.
+await new Container(client, 'prices', key).create({ columns: [{ name: 'a', type: 'TEXT' }], key: ['a'] });
+// @ts-expect-error A payload is bytes.
+await signTransaction(key, { family: 'xo', version: '1.0', payload: 'text', inputs: [], outputs: [] });
+// @ts-expect-error A token belongs to one node.
+new Client('https://a.example', { token: 'token' });
+// @ts-expect-error A batch is no id.
+await client.submit('id');

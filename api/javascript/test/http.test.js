@@ -1,0 +1,67 @@
+// What only a real server can show: connections, redirects, and answers that never end.
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { Readable, pipeline } from 'node:stream';
+import test from 'node:test';
+import { BadAnswer, Client, Unavailable } from 'dgt-client';
+
+const STATUS = JSON.stringify({ data: { node: { network_id: '0'.repeat(64) } } });
+
+/** A server that has a network's id, and leaves all other routes to `answer`. */
+async function serve(context, answer) {
+  const server = createServer(({ url }, response) => (url === '/status' ? response.end(STATUS) : answer(response)));
+  const seen = { connections: 0 };
+  server.on('connection', () => seen.connections++);
+  context.after(() => server.close().closeAllConnections());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return Object.assign(seen, { url: `http://127.0.0.1:${server.address().port}` });
+}
+
+function* forever(piece) {
+  for (;;) yield piece;
+}
+
+test('connections stay open', async context => {
+  const server = await serve(context, response => response.end('{}'));
+  const client = new Client(server.url);
+  for (let count = 0; count < 50; count++) await client.get('/blocks');
+  // `fetch` opens a second one if a request comes before it has taken the first one back.
+  assert(server.connections <= 2, `${server.connections} connections`);
+});
+
+test('a redirect is not followed', async context => {
+  const other = await serve(context, response => response.end('{}'));
+  const { url } = await serve(context, response => response.writeHead(307, { Location: other.url }).end());
+  await assert.rejects(new Client({ url, token: 'secret' }).get('/blocks'), { name: 'NodeError', status: 307 });
+  assert.equal(other.connections, 0);
+});
+
+test('a node that stops in the middle of an answer leaves time for the next', async context => {
+  const silent = await serve(context, response => response.write('{'));
+  const other = await serve(context, response => response.end('{"data":1}'));
+  assert.deepEqual(await new Client([silent.url, other.url], { timeoutMs: 3000 }).get('/blocks'), { data: 1 });
+  await assert.rejects(new Client(silent.url, { timeoutMs: 300 }).get('/blocks'), Unavailable);
+});
+
+test('an answer and a block of events without end are refused', async context => {
+  const { url } = await serve(context, response => {
+    response.setHeader('Content-Type', 'text/event-stream');
+    pipeline(Readable.from(forever(Buffer.alloc(1 << 20, 'x'))), response, () => {});
+  });
+  await assert.rejects(new Client(url).get('/blocks'), BadAnswer);
+  await assert.rejects(new Client(url).subscribe('*').next(), BadAnswer);
+});
+
+test('a subscriber that leaves closes its stream', async context => {
+  let closed;
+  const { url } = await serve(context, response => {
+    const block = { block_id: '0'.repeat(128), block_num: '1', events: [], time_ms: '1' };
+    response.setHeader('Content-Type', 'text/event-stream');
+    response.write(`event: events\ndata: ${JSON.stringify({ ...block, position: `1:${block.block_id}` })}\n\n`);
+    closed = once(response, 'close');
+  });
+  for await (const _ of new Client(url).subscribe('*')) break;
+  await closed;
+});

@@ -1,0 +1,53 @@
+import { Client, Container, Key, encodeCbor } from 'dgt-client';
+import { all, equal, fails, newContainer, watched } from './support.js';
+
+export async function privateValuesAreReadOnlyOnRequest({ nodes, member }) {
+  const client = new Client(nodes[0]);
+  const deals = await newContainer(client, { id: 'LONG', price: 'LONG PRIVATE' }, ['id'], { holders: [member] });
+  await deals.put([{ id: -17, price: 950_000 }]);
+  const [open, whole] = [await deals.get(-17), await deals.get(-17, { private: true })];
+  equal(whole, { id: -17n, commitment: open.commitment, price: 950_000n, _private: 'ok' });
+  equal((await client.query(`SELECT price FROM ${deals.name}`, [], { private: true })).rows, [[950_000]]);
+
+  await fails(deals.put([open]), /would erase the private column price/);
+  await fails(deals.put([{ ...whole, price: null, _private: 'missing' }]), /without its private values/);
+  await fails(deals.delete([-17]), /set erase/);
+  await fails(deals.drop(), /set erase/);
+  await deals.put([whole]);
+  await deals.delete([-17], { erase: true });
+}
+
+export async function anIncompleteResultIsAnError({ nodes, member }) {
+  const [client, key] = [new Client(nodes[0]), await Key.generate()];
+  const options = { holders: [member], writers: ['*'] };
+  const deals = await newContainer(client, { id: 'STRING', price: 'LONG PRIVATE' }, ['id'], options);
+  const payload = encodeCbor({ Verb: 'put', Name: deals.name, Rows: [['a', new Uint8Array(32)]] });
+  await client.submit(await client.prepare(key, { family: 'container', version: '1.0', payload }));
+  const reads = options => [
+    () => deals.get('a', options),
+    () => all(deals.rows(options)),
+    () => client.query(`SELECT price FROM ${deals.name}`, [], options),
+  ];
+  for (const read of reads({ private: true })) await fails(read, /code 146/);
+  const [row, rows, result] = await Promise.all(reads({ private: true, complete: false }).map(read => read()));
+  equal([row._private, rows.length, result.unreadableRows], ['missing', 1, 1]);
+}
+
+export async function slipsAreThoseOfTheVectors({ nodes, member, slips }) {
+  const columns = { id: 'STRING', name: 'STRING', price: 'STRING PRIVATE', v: 'STRING PRIVATE' };
+  const table = await newContainer(new Client(nodes[0]), columns, ['id'], { holders: [member] });
+  const check = async ([[id, name, price, v], words]) => {
+    const put = options => table.put([{ id, name, price, v }], options);
+    if (words) await fails(put(), new RegExp(`RangeError: .*${words}`));
+    await put({ publish: !!words });
+  };
+  equal((await Promise.all(slips.id.map(check))).length > 0, true);
+}
+
+export async function aNodeThatIsNoHolderGetsNoValues({ nodes, member }) {
+  const { client, requests } = watched(nodes[3]);
+  const options = { holders: [member], writers: ['*'] };
+  const { name } = await newContainer(client, { id: 'LONG', price: 'LONG PRIVATE' }, ['id'], options);
+  await fails(new Container(client, name, await Key.generate()).put([{ id: 1, price: 1 }]), /nothing was sent/);
+  equal(requests.filter(it => it.route === 'POST /private/batches').length, 0);
+}

@@ -1,0 +1,32 @@
+// Runs the tests that need a network, in Node.js or in a browser. tests/it/javascript prepares the `site`:
+//
+// nodes      four of { url, token }. They have a login, and the first three hold the private values of `member`
+// genesis    the output of `dgt genesis show`
+// bank       { secret, publicKey } of a key that has coins
+// shared     a public key whose account has coins, and needs the approvals of `bank` and `partner`
+// vectors    tests/vectors/ed25519.json
+// slips      tests/vectors/slips.json
+// kill       a function that has the first node killed soon
+
+import * as contracts from './contracts.js';
+import * as encodings from './encodings.js';
+import * as events from './events.js';
+import * as faults from './faults.js';
+import * as killed from './killed.js';
+import * as money from './money.js';
+import * as privacy from './private.js';
+import * as rows from './rows.js';
+
+/** Each export of a module is a test. The result has a line for each, which begins with `ok` or `FAILED`. */
+export async function run(site) {
+  const outcomeOf = ([name, test]) =>
+    test(site).then(
+      () => `ok ${name}`,
+      error => `FAILED ${name}: ${error.stack}`,
+    );
+  const outcomes = [];
+  for (const module of [encodings, contracts, rows, privacy, money, events, faults, killed]) {
+    outcomes.push(...(await Promise.all(Object.entries(module).map(outcomeOf))));
+  }
+  return outcomes;
+}
