@@ -34,8 +34,8 @@ pub(crate) struct Page<T> {
     items: Vec<T>,
     /// The `start` and `limit` parameters for the response's link: the position of the page and its effective item
     /// limit. In an unpaged response, `start` is empty and `limit` is 0.
-    start: String,
-    limit: usize,
+    pub(crate) start: String,
+    pub(crate) limit: usize,
     next: Option<String>,
     /// The node's base, if the list may lack items because of it.
     base: Option<u64>,

@@ -1,30 +1,34 @@
 //! What the REST interface does for clients, without HTTP. The component port is built on it, so both have the same
 //! checks, limits and audit log.
 
+mod chain;
+mod roots;
+
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use dgt_api_types::{BatchStatus, BlockHeader};
+use dgt_api_types::BatchStatus;
 use ledger::Reader;
 use ledger::reader::{ReadError, StateQuery};
-use ledger_types::{Address, AddressPrefix, BatchId, Block};
+use ledger_types::{Address, AddressPrefix, BatchId, Hash};
 use tokio::sync::OwnedSemaphorePermit;
 
+pub use self::chain::{BlockKey, Chain, ChainPage, ListRequest};
+use self::roots::Roots;
 use crate::audit::{AuditCategory, AuditNote, AuditSink, observe_component};
 pub use crate::closing::Closing;
 pub use crate::committed::ensure_block_kept;
 pub use crate::connection::accept_connections;
 pub use crate::deltas::BlockDelta;
 pub use crate::error::ApiError;
-use crate::error::{ApiResult, ErrorKind};
+use crate::error::ApiResult;
 use crate::limits::ApiLimits;
 pub use crate::metrics::Counted;
-use crate::query::PageRequest;
+use crate::query::{PageRequest, SortOrder};
 use crate::routes::{batches, state, statuses};
 pub use crate::selection::{EXPRESSIONS, FILTER_TEXT_BYTES, FILTERS, SUBSCRIPTIONS, Selection};
-use crate::shapes;
 pub use crate::shapes::NO_PARENT;
 use crate::shared::{ApiContext, ApiState};
 pub use crate::wire::{InvalidMessage, submessages};
@@ -33,23 +37,32 @@ pub use crate::wire::{InvalidMessage, submessages};
 #[derive(Clone)]
 pub struct ClientService {
     shared: Arc<ApiContext>,
+    roots: Arc<Roots>,
     audit: Arc<dyn AuditSink>,
     client: Option<SocketAddr>,
 }
 
-/// Which page of the state a client wants.
+/// Which page of a list a client wants.
 #[derive(Clone, Debug)]
-pub struct StatePageRequest {
-    pub prefix: AddressPrefix,
-    pub height: u64,
+pub struct PageChoice {
     pub reverse: bool,
     pub start: Option<String>,
     pub items: usize,
 }
 
+impl PageChoice {
+    fn request(&self, limits: &ApiLimits) -> PageRequest {
+        PageRequest { start: self.start.clone(), limit: None, items: self.items, bytes: limits.page_bytes }
+    }
+
+    fn order(&self) -> SortOrder {
+        if self.reverse { SortOrder::Reversed } else { SortOrder::Usual }
+    }
+}
+
 impl ClientService {
     pub fn new(state: ApiState, limits: ApiLimits, audit: Arc<dyn AuditSink>) -> Self {
-        Self { shared: Arc::new(ApiContext::new(state, limits)), audit, client: None }
+        Self { shared: Arc::new(ApiContext::new(state, limits)), roots: Arc::default(), audit, client: None }
     }
 
     /// The same service, with an address for the audit log.
@@ -79,6 +92,21 @@ impl ClientService {
             .await
     }
 
+    /// The height and root of the state that a client names by its root, by default the newest. `None` if the node has no
+    /// such state, or does not find it.
+    pub async fn state(&self, root: Option<Hash>) -> Result<Option<(u64, Hash)>, ApiError> {
+        let head = self.node().reader.head();
+        let root = root.unwrap_or(head.state_root);
+        let height = if root == head.state_root {
+            Some(head.height)
+        } else {
+            let (roots, page) = (self.roots.clone(), self.limits().page_max);
+            self.heavy(move |reader| roots.search(reader, root, page)).await?
+        };
+        // The client may ask for the next page when the chain has moved on.
+        Ok(height.inspect(|height| self.roots.note(root, *height)).map(|height| (height, root)))
+    }
+
     pub async fn value(&self, address: Address, height: u64) -> Result<Option<Bytes>, ApiError> {
         let read = async { Ok(self.node().reader.proven_state(&address, height)?) };
         self.audited(AuditCategory::Query, "state get", |_| read).await
@@ -87,23 +115,31 @@ impl ClientService {
     /// A page of values, and the address at which the next one begins.
     pub async fn values(
         &self,
-        request: StatePageRequest,
+        prefix: AddressPrefix,
+        height: u64,
+        page: &PageChoice,
     ) -> Result<(Vec<(Address, Bytes)>, Option<String>), ApiError> {
-        let StatePageRequest { prefix, height, reverse, start, items } = request;
-        let all = StateQuery { prefix, height, start: None, reverse, limit: state::CHUNK + 1 };
-        let page = PageRequest { start, limit: None, items, bytes: self.limits().page_bytes };
+        let all = StateQuery { prefix, height, start: None, reverse: page.reverse, limit: state::CHUNK + 1 };
+        let page = page.request(self.limits());
         let read = move |shared: &ApiContext| Ok(state::page_of_values(shared, &all, &page)?.into_parts());
         self.audited(AuditCategory::Query, "state list", |_| self.shared.clone().heavy(read)).await
     }
 
-    /// A block, and its header in Sawtooth's form.
-    pub async fn block(&self, height: u64) -> Result<(BlockHeader, Block), ApiError> {
-        let read = move |shared: &ApiContext| {
-            let block = shared.api.reader.block(height)?.ok_or(ErrorKind::BlockNotFound)?;
-            let epoch = shared.api.description.epochs.get(block.header.epoch)?;
-            Ok((shapes::block_header(&block, &epoch.topology)?, block))
-        };
-        self.audited(AuditCategory::Query, "block", |_| self.shared.clone().heavy(read)).await
+    /// Reads the chain on a blocking thread. `name` is for the audit log.
+    pub async fn read<T: Send + 'static>(
+        &self,
+        name: &'static str,
+        work: impl FnOnce(&Chain<'_>) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let roots = self.roots.clone();
+        let read = move |shared: &ApiContext| work(&Chain { shared, roots: &roots });
+        self.audited(AuditCategory::Query, name, |_| self.shared.clone().heavy(read)).await
+    }
+
+    /// The addresses of the validators to which the node has a link.
+    pub async fn peers(&self) -> Result<Vec<String>, ApiError> {
+        let read = async { Ok(self.node().status.status().peers().map(str::to_owned).collect()) };
+        self.audited(AuditCategory::Query, "peers", |_| read).await
     }
 
     /// Reserves a slot for a subscriber.
@@ -117,7 +153,12 @@ impl ClientService {
         height: u64,
         encode: impl FnOnce(&BlockDelta) -> Vec<u8> + Send + 'static,
     ) -> Result<(Vec<u8>, OwnedSemaphorePermit), ApiError> {
-        self.shared.block_message(height, encode).await
+        let roots = self.roots.clone();
+        let noting = move |block: &BlockDelta| {
+            roots.note(block.commit().state_root_hash, height);
+            encode(block)
+        };
+        self.shared.block_message(height, noting).await
     }
 
     /// Runs work that would stall the async runtime.

@@ -18,6 +18,11 @@ pub fn opening(minor: u8) -> Vec<u8> {
     [greeting, frame(COMMAND, b"\x05READY\x0bSocket-Type\0\0\0\x06DEALER\x08Identity\0\0\0\x02id")].concat()
 }
 
+/// The greeting of a DEALER in ZMTP 2.0, followed by its identity.
+pub fn opening_2() -> Vec<u8> {
+    [&[0xff, 0, 0, 0, 0, 0, 0, 0, 3, 0x7f, 1, 5][..], &frame(0, b"id")].concat()
+}
+
 pub fn frame(flags: u8, body: &[u8]) -> Vec<u8> {
     match u8::try_from(body.len()) {
         Ok(len) => [&[flags, len], body].concat(),

@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use api::ApiLimits;
-use api::service::{ClientService, StatePageRequest};
+use api::service::{ApiError, ClientService};
 use bytes::Bytes;
 use dgt_api_types::{BatchState, BatchStatus, ErrorKind};
-use ledger::reader::Head;
-use ledger_types::BatchId;
-use prost::Message as _;
+use ledger_types::{BatchId, Hash};
 
-use crate::proto;
+use crate::paging;
+use crate::proto::{self, Outcome};
 
 /// How long a status request waits if it names no time.
 const USUAL_WAIT: Duration = Duration::from_secs(300);
@@ -94,9 +93,10 @@ fn batch_status(batch: BatchStatus) -> proto::BatchStatus {
     }
 }
 
-/// The head, unless the client asks for the state of another block.
-fn head_with_root(service: &ClientService, root: &str) -> Option<Head> {
-    Some(service.node().reader.head()).filter(|head| root.is_empty() || head.state_root.to_string() == root)
+/// The height and root of the state that a client names. An empty root names the newest.
+async fn named_state(service: &ClientService, root: &str) -> Result<(u64, Hash), ErrorKind> {
+    let root = (!root.is_empty()).then(|| root.parse()).transpose().map_err(|_| ErrorKind::StateNotKept)?;
+    service.state(root).await.map_err(|error| error.kind)?.ok_or(ErrorKind::StateNotKept)
 }
 
 pub(crate) async fn state_get(
@@ -105,91 +105,67 @@ pub(crate) async fn state_get(
 ) -> proto::StateGetResponse {
     use proto::state_get_response::Status;
     let answer = async {
-        let head = head_with_root(service, &request.state_root).ok_or(Status::NoRoot)?;
-        let address = request.address.parse().map_err(|_| Status::InvalidAddress)?;
-        let value = service.value(address, head.height).await.map_err(|_| Status::InternalError)?;
-        let value = value.ok_or(Status::NoResource)?;
-        Ok(proto::StateGetResponse {
-            status: Status::Ok.into(),
-            value,
-            state_root: head.state_root.to_string(),
-        })
+        let (height, root) = named_state(service, &request.state_root).await?;
+        let address = request.address.parse().map_err(|_| ErrorKind::InvalidStateAddress)?;
+        let value = service.value(address, height).await?.ok_or(ErrorKind::StateNotFound)?;
+        Ok(proto::StateGetResponse { status: Status::Ok.into(), value, state_root: root.to_string() })
     };
-    let refusal = |status: Status| proto::StateGetResponse { status: status.into(), ..Default::default() };
-    answer.await.unwrap_or_else(refusal)
+    answer.await.unwrap_or_else(|error: ApiError| {
+        let status = match error.kind {
+            ErrorKind::StateNotKept => Status::NoRoot,
+            ErrorKind::InvalidStateAddress => Status::InvalidAddress,
+            ErrorKind::StateNotFound => Status::NoResource,
+            _ => Status::InternalError,
+        };
+        proto::StateGetResponse { status: status.into(), ..Default::default() }
+    })
 }
 
 pub(crate) async fn state_list(
     service: &ClientService,
     request: proto::StateListRequest,
 ) -> proto::StateListResponse {
-    use proto::state_list_response::{Paging, Status};
+    use proto::state_list_response::Status;
     let answer = async {
-        let head = head_with_root(service, &request.state_root).ok_or(Status::NoRoot)?;
-        let prefix = request.address.parse().map_err(|_| Status::InvalidAddress)?;
-        let reverse = match &request.sorting[..] {
-            [] => false,
-            [order] if order.keys.iter().all(|key| key == "default" || key == "address") => order.reverse,
-            _ => return Err(Status::InvalidSort),
-        };
-        let paging = request.paging.unwrap_or_default();
-        let items = match usize::try_from(paging.limit).map_err(|_| Status::InvalidPaging)? {
-            0 => service.limits().page_default,
-            wanted => wanted.min(service.limits().page_max),
-        };
-        let start = Some(paging.start).filter(|start| !start.is_empty());
+        let (height, root) = named_state(service, &request.state_root).await?;
+        let prefix = request.address.parse().map_err(|_| ErrorKind::InvalidStateAddress)?;
         let page =
-            service.values(StatePageRequest { prefix, height: head.height, reverse, start, items }).await;
-        let (values, next) = page.map_err(|error| match error.kind {
-            ErrorKind::PagingInvalid => Status::InvalidPaging,
-            _ => Status::InternalError,
-        })?;
+            paging::choice(request.paging, &request.sorting, &["default", "address"], service.limits())?;
+        let (values, next) = service.values(prefix, height, &page).await?;
         let entry = |(address, data): (ledger_types::Address, _)| proto::StateEntry {
             address: address.to_string(),
             data,
         };
         let entries: Vec<_> = values.into_iter().map(entry).collect();
-        let paging = Paging {
+        let paging = proto::PagePlace {
             next: next.unwrap_or_default(),
             start: entries.first().map(|first| first.address.clone()).unwrap_or_default(),
-            limit: items.try_into().unwrap_or(i32::MAX),
+            limit: page.items.try_into().unwrap_or(i32::MAX),
         };
         let status = if entries.is_empty() { Status::NoResource } else { Status::Ok }.into();
-        Ok(proto::StateListResponse {
-            status,
-            entries,
-            state_root: head.state_root.to_string(),
-            paging: Some(paging),
-        })
+        Ok(proto::StateListResponse { status, entries, state_root: root.to_string(), paging: Some(paging) })
     };
-    let refusal = |status: Status| proto::StateListResponse { status: status.into(), ..Default::default() };
-    answer.await.unwrap_or_else(refusal)
+    answer.await.unwrap_or_else(|error: ApiError| {
+        let status = match error.kind {
+            ErrorKind::StateNotKept => Status::NoRoot,
+            ErrorKind::InvalidStateAddress => Status::InvalidAddress,
+            ErrorKind::SortInvalid => Status::InvalidSort,
+            ErrorKind::PagingInvalid => Status::InvalidPaging,
+            _ => Status::InternalError,
+        };
+        proto::StateListResponse { status: status.into(), ..Default::default() }
+    })
 }
 
-pub(crate) async fn block(service: &ClientService, height: u64) -> proto::BlockResponse {
-    use proto::block_response::Status;
-    let (header, block) = match service.block(height).await {
-        Ok(found) => found,
-        Err(error) => {
-            let status = match error.kind {
-                ErrorKind::BlockNotFound | ErrorKind::HistoryNotKept => Status::NoResource,
-                _ => Status::InternalError,
-            };
-            return proto::BlockResponse { status: status.into(), block: None };
-        }
-    };
-    let header = proto::BlockHeader {
-        block_num: height,
-        previous_block_id: header.previous_block_id,
-        signer_public_key: header.signer_public_key.to_string(),
-        batch_ids: header.batch_ids.iter().map(ToString::to_string).collect(),
-        consensus: header.consensus.0,
-        state_root_hash: header.state_root_hash.to_string(),
-    };
-    let block = proto::Block {
-        header: header.encode_to_vec().into(),
-        header_signature: block.id().to_string(),
-        batches: block.batches().map(|batch| batch.to_proto().encode_to_vec().into()).collect(),
-    };
-    proto::BlockResponse { status: Status::Ok.into(), block: Some(block) }
+pub(crate) async fn peers(service: &ClientService) -> proto::PeersResponse {
+    match service.peers().await {
+        Ok(peers) => proto::PeersResponse { status: Outcome::Ok.into(), peers },
+        Err(_) => proto::PeersResponse { status: Outcome::Refused.into(), peers: Vec::new() },
+    }
+}
+
+pub(crate) async fn status(service: &ClientService) -> proto::StatusResponse {
+    let proto::PeersResponse { status, peers } = peers(service).await;
+    let peers = peers.into_iter().map(|endpoint| proto::status_response::Peer { endpoint }).collect();
+    proto::StatusResponse { status, peers, endpoint: service.node().description.endpoint.clone() }
 }

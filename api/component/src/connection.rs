@@ -268,9 +268,9 @@ impl Connection<'_> {
             },
             Request::StateGet(request) => clients::state_get(service, request).await.encode_to_vec(),
             Request::StateList(request) => clients::state_list(service, request).await.encode_to_vec(),
-            Request::BlockByNumber(request) => {
-                clients::block(service, request.block_num).await.encode_to_vec()
-            }
+            Request::Read(read) => read.answer(service).await,
+            Request::Peers => clients::peers(service).await.encode_to_vec(),
+            Request::Status => clients::status(service).await.encode_to_vec(),
             Request::Subscribe(request) => {
                 let replaced = self.subscription.borrow().clone();
                 match Subscription::open(service, request, replaced).await {

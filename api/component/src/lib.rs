@@ -11,8 +11,11 @@ mod context;
 mod events;
 mod filters;
 pub mod limits;
+mod paging;
+mod reads;
 mod registry;
 mod request;
+mod shapes;
 mod subscription;
 mod zmtp;
 

@@ -18,6 +18,8 @@ pub const REQUEST_BYTES: usize = 256 * 1024;
 pub const INLINE_FRAME_BYTES: usize = 64 * 1024;
 /// A larger answer to a client counts towards `answers_bytes`, and must be read within `write_timeout`.
 pub const SMALL_ANSWER_BYTES: usize = 2 * 1024;
+/// How long a request for the events of several blocks may read. A filter can make its answer small whatever it reads.
+pub const EVENTS_TIME: Duration = Duration::from_secs(2);
 
 /// How many status requests of one connection may wait. Further ones are answered at once.
 pub const WAITING_PER_CONNECTION: usize = 256;

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use api::service::BlockKey;
 use bytes::Bytes;
 use futures_util::FutureExt as _;
 use prost::Message as _;
@@ -10,6 +11,7 @@ use crate::context::{ContextOperation, ContextRequest};
 use crate::filters;
 use crate::limits::{CORRELATION_ID_BYTES, REQUEST_BYTES};
 use crate::proto::{self, MessageType, Outcome};
+use crate::reads::Read;
 use crate::zmtp::{self, FrameHeader, violation};
 
 pub(crate) enum Request {
@@ -23,7 +25,9 @@ pub(crate) enum Request {
     BatchStatus(proto::BatchStatusRequest),
     StateGet(proto::StateGetRequest),
     StateList(proto::StateListRequest),
-    BlockByNumber(proto::BlockByNumberRequest),
+    Read(Read),
+    Peers,
+    Status,
     Subscribe(proto::SubscribeRequest),
     Unsubscribe,
     /// A request of Sawtooth's clients that this port does not serve.
@@ -51,6 +55,9 @@ impl Request {
             )));
         }
         let context = |operation| ContextRequest::decode(&content, operation).map(Self::Context);
+        let block = |key: fn(String) -> BlockKey| {
+            whole(&content).map(|proto::ItemRequest { id }| Self::Read(Read::Block(key(id))))
+        };
         let request = match kind {
             T::Unset | T::Process | T::BlockResponse | T::Events => return Ok(None),
             T::Register => whole(&content).map(Self::Register),
@@ -68,10 +75,24 @@ impl Request {
             T::BatchStatus => whole(&content).map(Self::BatchStatus),
             T::StateGet => whole(&content).map(Self::StateGet),
             T::StateList => whole(&content).map(Self::StateList),
-            T::BlockByNumber => whole(&content).map(Self::BlockByNumber),
+            T::BlockList => whole(&content).map(Read::Blocks).map(Self::Read),
+            T::BatchList => whole(&content).map(Read::Batches).map(Self::Read),
+            T::TransactionList => whole(&content).map(Read::Transactions).map(Self::Read),
+            T::BlockByNumber => whole(&content).map(|proto::BlockByNumberRequest { block_num }| {
+                Self::Read(Read::Block(BlockKey::Height(block_num)))
+            }),
+            T::BlockById => block(BlockKey::Id),
+            T::BlockByBatch => block(BlockKey::Batch),
+            T::BlockByTransaction => block(BlockKey::Transaction),
+            T::BatchGet => whole(&content).map(Read::Batch).map(Self::Read),
+            T::TransactionGet => whole(&content).map(Read::Transaction).map(Self::Read),
+            T::ReceiptGet => whole(&content).map(Read::Receipts).map(Self::Read),
+            T::EventsGet => whole(&content).map(Read::Events).map(Self::Read),
+            T::PeersGet => Ok(Self::Peers),
+            T::StatusGet => Ok(Self::Status),
             T::Subscribe => whole(&content).map(Self::Subscribe),
             T::Unsubscribe => Ok(Self::Unsubscribe),
-            _ => Ok(Self::Unsupported),
+            T::StateCurrent => Ok(Self::Unsupported),
         };
         Ok(Some((Envelope { kind, correlation_id }, request.unwrap_or_else(Self::Malformed))))
     }
@@ -122,8 +143,12 @@ pub fn decode_conversation(mut input: &[u8]) -> bool {
             }
             match Request::decode(body)? {
                 Some((_, Request::Malformed(reason))) => return Err(violation(reason)),
-                Some((_, Request::Subscribe(request))) => {
-                    filters::compile(request.subscriptions).map_err(violation)?;
+                Some((
+                    _,
+                    Request::Subscribe(proto::SubscribeRequest { subscriptions, .. })
+                    | Request::Read(Read::Events(proto::EventsRequest { subscriptions, .. })),
+                )) => {
+                    filters::compile(subscriptions).map_err(violation)?;
                 }
                 _ => {}
             }

@@ -1,4 +1,4 @@
-//! ZeroMQ's wire protocol, ZMTP 3.0, as far as a ROUTER socket with the mechanism NULL needs it.
+//! ZeroMQ's wire protocol, ZMTP 3.0 and 2.0, as far as a ROUTER socket with the mechanism NULL needs it.
 
 use std::fmt::Display;
 use std::io;
@@ -18,6 +18,12 @@ const COMMAND: u8 = 4;
 const GREETING_BYTES: usize = 64;
 /// The signature, the version and the mechanism. The rest of the greeting is zeros.
 const GREETING: &[u8] = b"\xff\0\0\0\0\0\0\0\0\x7f\x03\0NULL";
+/// Up to the byte with the version, all greetings have the same form.
+const VERSION: usize = 10;
+/// The version byte of ZMTP 2.0, which the released Java SDKs speak.
+const VERSION_2: u8 = 1;
+/// What follows the version in ZMTP 2.0: the socket type ROUTER, and a frame with an empty identity.
+const ROUTER_2: &[u8] = b"\x06\0\0";
 const MECHANISM: std::ops::Range<usize> = 12..32;
 /// Commands begin with the length of their name.
 const READY: &[u8] = b"\x05READY";
@@ -30,25 +36,45 @@ pub(crate) fn violation(reason: impl Display) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, reason.to_string())
 }
 
-/// Exchanges greetings and READY commands. The peer's properties, such as its identity, are ignored.
+/// Exchanges greetings and, in ZMTP 3, READY commands. The peer's properties, such as its identity, are ignored.
 pub(crate) async fn greet(
     reader: &mut (impl AsyncRead + Unpin),
     writer: &mut (impl AsyncWrite + Unpin),
 ) -> io::Result<()> {
-    let mut ours = GREETING.to_vec();
-    ours.resize(GREETING_BYTES, 0);
     // libzmq sends the rest of its greeting only when it has seen the beginning of ours.
-    writer.write_all(&ours).await?;
-    // Each piece is checked as it arrives, because a peer that speaks something else may never send 64 bytes.
-    let mut theirs = [0; GREETING_BYTES];
-    if reader.read_u8().await? != GREETING[0] {
+    writer.write_all(&GREETING[..=VERSION]).await?;
+    // Whoever leaves without a byte has only checked that the port is open, which is no violation.
+    let first = reader.read_u8().await?;
+    negotiate(first, reader, writer)
+        .await
+        .map_err(|error| violation(format_args!("the handshake failed: {error}")))
+}
+
+/// Each piece is checked as it arrives, because a peer that speaks something else may never send 64 bytes.
+async fn negotiate(
+    first: u8,
+    reader: &mut (impl AsyncRead + Unpin),
+    writer: &mut (impl AsyncWrite + Unpin),
+) -> io::Result<()> {
+    if first != GREETING[0] {
         return Err(violation("the peer does not speak ZeroMQ's protocol"));
     }
-    reader.read_exact(&mut theirs[1..11]).await?;
-    if theirs[9] & 1 == 0 || theirs[10] < 3 {
-        return Err(violation("the peer speaks a version of ZMTP before 3.0"));
+    let mut theirs = [0; GREETING_BYTES];
+    reader.read_exact(&mut theirs[1..=VERSION]).await?;
+    match (theirs[VERSION - 1] & 1, theirs[VERSION]) {
+        (1, VERSION_2) => {
+            writer.write_all(ROUTER_2).await?;
+            let _socket_type = reader.read_u8().await?;
+            let _identity = FrameHeader::read(reader, COMMAND_BYTES).await?.read_body(reader).await?;
+            return Ok(());
+        }
+        (1, 3..) => {}
+        _ => return Err(violation("the peer speaks neither ZMTP 2.0 nor 3")),
     }
-    reader.read_exact(&mut theirs[11..]).await?;
+    let mut ours = GREETING.to_vec();
+    ours.resize(GREETING_BYTES, 0);
+    writer.write_all(&ours[VERSION + 1..]).await?;
+    reader.read_exact(&mut theirs[VERSION + 1..]).await?;
     if theirs[MECHANISM] != ours[MECHANISM] {
         return Err(violation("the peer wants a login or encryption, and this port has neither"));
     }

@@ -47,7 +47,7 @@ fn shape(shared: &ApiContext, block: Block) -> ApiResult<dgt_api_types::Block> {
 ///
 /// # Errors
 /// `AnswerTooLarge` if the total size of the blocks exceeds the page size limit.
-fn blocks_of_ids(
+pub(crate) fn blocks_of_ids(
     shared: &ApiContext,
     ids: &[BlockId],
     pin: Pin,

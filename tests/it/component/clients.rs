@@ -2,8 +2,9 @@
 
 use component::limits::WAITING_PER_CONNECTION;
 use component::proto::batch_status::Status as State;
-use component::proto::state_list_request::{Paging, Sorting};
-use component::proto::{self, MessageType, batch_status_response, state_get_response, submit_response};
+use component::proto::{
+    self, MessageType, Paging, Sorting, batch_status_response, state_get_response, submit_response,
+};
 use ledger_types::proto::client::{Batch, BatchList};
 use prost::Message as _;
 use tests::load::signed;
@@ -113,7 +114,10 @@ fn state_is_read_at_the_head() {
             (Status::Ok, &[0, 1, 2][..], &root)
         );
     }
-    assert_eq!(get(&old_root, address(1).to_string()).status(), Status::NoRoot);
+    assert_eq!(get(&old_root, address(1).to_string()).status(), Status::NoResource);
+    for unknown in ["abc", &"a".repeat(64)] {
+        assert_eq!(get(unknown, address(1).to_string()).status(), Status::NoRoot);
+    }
     assert_eq!(get("", address(2).to_string()).status(), Status::NoResource);
     assert_eq!(get("", "f111ed".to_owned()).status(), Status::InvalidAddress);
 }

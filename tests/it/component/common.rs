@@ -16,6 +16,7 @@ use parking_lot::Mutex;
 use tempfile::TempDir;
 use tests::client::Client;
 use tests::load::signed;
+use tests::node::{self, Home, Start};
 use tests::zmtp::Peer;
 use txfamilies::{MemoryContext, UnsignedTransaction};
 
@@ -49,6 +50,14 @@ pub(super) fn address(number: u32) -> Address {
 
 pub(super) fn fill(number: u32, size: impl Display) -> UnsignedTransaction {
     UnsignedTransaction::new("fill", "1.0", &[address(number)], format!("{size}").into_bytes())
+}
+
+/// A node in a process of its own, whose log can be read, and the address of its port.
+pub(super) fn separate_node() -> (node::Node, SocketAddr) {
+    let node = Start::new(&Home::new()).arg("--component=tcp://127.0.0.1:0").arg("--log-level=info").serve();
+    let address = node.greeting().iter().find_map(|line| line.split_once("ZeroMQ   tcp://")).unwrap().1;
+    let address = address.parse().unwrap();
+    (node, address)
 }
 
 pub(super) struct Port {

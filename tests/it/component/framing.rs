@@ -2,7 +2,7 @@
 
 use component::limits::{COMMAND_BYTES, CORRELATION_ID_BYTES, REQUEST_BYTES};
 use component::proto::{MessageType, Outcome, PlainResponse, StateGetRequest};
-use tests::zmtp::{COMMAND, Peer, frame, message, opening};
+use tests::zmtp::{COMMAND, Peer, frame, message, opening, opening_2};
 
 use super::common::Port;
 
@@ -17,8 +17,10 @@ fn a_greeting_may_come_in_pieces_and_pings_are_answered() {
         let (mut peer, bytes) = (Peer::silent(port.address), opening(minor));
         // Like libzmq, which waits for our signature and version before it goes on.
         peer.write(&bytes[..10]);
-        assert_eq!(peer.read(64)[10], 3);
-        bytes[10..].iter().for_each(|byte| peer.write(&[*byte]));
+        assert_eq!(peer.read(11)[10], 3);
+        peer.write(&bytes[10..11]);
+        assert_eq!(peer.read(53)[..6], *b"\0NULL\0");
+        bytes[11..].iter().for_each(|byte| peer.write(&[*byte]));
         peer.expect_ready();
         peer.write(
             &[frame(COMMAND, b"\x05OTHER"), frame(0, b""), frame(COMMAND, b"\x04PING\0\x09echo")].concat(),
@@ -26,6 +28,15 @@ fn a_greeting_may_come_in_pieces_and_pings_are_answered() {
         assert_eq!(peer.frame(), (COMMAND, b"\x04PONGecho".to_vec()));
         expect_service(&mut peer);
     }
+}
+
+#[test]
+fn a_peer_of_zmtp_2_is_served_and_its_identity_is_no_request() {
+    let port = Port::open(&[]);
+    let mut peer = Peer::silent(port.address);
+    opening_2().iter().for_each(|byte| peer.write(&[*byte]));
+    assert_eq!(peer.read(14)[9..], *b"\x7f\x03\x06\0\0");
+    expect_service(&mut peer);
 }
 
 #[test]
@@ -40,7 +51,9 @@ fn garbage_and_large_frames_end_the_connection_at_once() {
     curve[12..17].copy_from_slice(b"CURVE");
     for bytes in [
         b"G".to_vec(),
-        b"\xff\0\0\0\0\0\0\0\x01\x7f\x01".to_vec(),
+        b"\xff\0\0\0\0\0\0\0\x01\x7f\0".to_vec(),
+        [&opening_2()[..12], &[2], &(COMMAND_BYTES as u64 + 1).to_be_bytes()].concat(),
+        [&opening_2()[..], &[2], &u64::MAX.to_be_bytes()].concat(),
         curve,
         [&opening(0)[..64], &frame(0, b"\x05READY")].concat(),
         greeted(&[0x80]),
@@ -66,6 +79,9 @@ fn an_idle_connection_stays_but_an_unfinished_greeting_or_frame_loses_its_place(
     settings.push(("api.limits.connections", "2"));
     let port = Port::open(&settings);
     let mut idle = port.connect();
+    let mut nameless = Peer::silent(port.address);
+    nameless.write(&opening_2()[..12]);
+    nameless.expect_end();
     let silent = Peer::silent(port.address);
     // It is accepted only when the silent one has gone.
     let mut halting = port.connect();
@@ -79,14 +95,8 @@ fn an_idle_connection_stays_but_an_unfinished_greeting_or_frame_loses_its_place(
 fn other_and_malformed_requests_get_their_answer_type_with_an_error() {
     let port = Port::open(&[]);
     let mut peer = port.connect();
-    for kind in [102, 104, 106, 108, 110, 112, 114, 122, 125, 127, 128, 129, 505] {
-        assert_eq!(
-            peer.call::<PlainResponse>(kind.try_into().unwrap(), &()).status(),
-            Outcome::Refused,
-            "{kind}"
-        );
-    }
-    for kind in [1, 116, 118, 120, 124, 500] {
+    assert_eq!(peer.call::<PlainResponse>(MessageType::StateCurrent, &()).status(), Outcome::Refused);
+    for kind in [1, 102, 104, 106, 108, 110, 112, 116, 118, 120, 122, 124, 127, 128, 500, 505] {
         assert_eq!(
             peer.call_with::<PlainResponse>(kind.try_into().unwrap(), vec![0xff]).status(),
             Outcome::Refused

@@ -16,13 +16,16 @@ fn the_flag_opens_the_port_and_the_logs_show_its_use() {
     let mut peer = Peer::silent(address.parse().unwrap());
     peer.write(&zmtp::opening(0));
     peer.expect_opening();
-    for kind in [MessageType::PeersGet, MessageType::PeersGet, MessageType::Submit] {
+    for kind in
+        [MessageType::StateCurrent, MessageType::StateCurrent, MessageType::BlockList, MessageType::Submit]
+    {
         peer.call::<PlainResponse>(kind, &());
     }
     let log = node.stop();
     assert!(log.lines().any(|line| line.contains("component port") && line.contains(&address)), "{log}");
     assert_eq!(log.matches("refused a request").count(), 1, "{log}");
     assert!(log.contains(r#""method":"ZMTP","path":"submit","status":400"#), "{log}");
+    assert!(log.contains(r#""method":"ZMTP","path":"block list","status":200"#), "{log}");
 }
 
 #[test]

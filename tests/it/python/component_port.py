@@ -115,7 +115,8 @@ def client(url):
     }
     assert (list(block.batches), header.batch_ids) == ([batch], [batch.header_signature])
     request = blocks.ClientBlockListRequest()
-    call(stream, Message.CLIENT_BLOCK_LIST_REQUEST, request, blocks.ClientBlockListResponse, "INTERNAL_ERROR")
+    page = call(stream, Message.CLIENT_BLOCK_LIST_REQUEST, request, blocks.ClientBlockListResponse)
+    assert block in page.blocks and page.head_id == page.blocks[0].header_signature
     request = subscribe.ClientEventsUnsubscribeRequest()
     call(stream, Message.CLIENT_EVENTS_UNSUBSCRIBE_REQUEST, request, subscribe.ClientEventsUnsubscribeResponse)
     print("done")
