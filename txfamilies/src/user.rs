@@ -15,7 +15,7 @@ use crate::client::UnsignedTransaction;
 use crate::container::codec::TypedReader;
 use crate::container::timestamp;
 
-pub const FAMILY: &str = "dgt_user";
+pub const FAMILY: &str = user::FAMILY;
 pub const VERSION: &str = "1.0";
 /// The steps to verify a signature.
 const CONSENT_STEPS: usize = 100_000;

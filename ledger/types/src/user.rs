@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::hash::sha256;
 use crate::{Address, Protocol, PublicKey, identity, setting};
 
+pub const FAMILY: &str = "dgt_user";
 pub const NAMESPACE: &str = "00d002";
 pub const LABEL_BYTES: usize = 64;
 pub const ROLE_BYTES: usize = 32;

@@ -98,7 +98,8 @@ impl Holder {
             }
             (Some(set), Some(own)) if set == own => Ok(own),
             (Some(_), Some(own)) => Err(PrivateError::NotHolder(format!(
-                "{PRIVATE_FILE} belongs to the member {own}: correct private.member, or move that file away"
+                "{PRIVATE_FILE} belongs to the member {own}: correct private.member, or move that file away. Keep it, \
+                 since it may have the only copy of some values"
             ))),
             (Some(_), None) => Err(PrivateError::Unavailable(
                 progress

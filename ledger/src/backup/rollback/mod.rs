@@ -72,6 +72,8 @@ pub struct Undone {
     pub batches: u64,
     /// The number of transactions in those batches.
     pub transactions: u64,
+    /// How many of them enrol, change or remove a user.
+    pub user_changes: u64,
 }
 
 impl Rollbacks {
@@ -156,11 +158,13 @@ impl Rollbacks {
             self.is_done(file, kind, &after)?;
         }
         let epoch = epochs::after(self.block.newest(), &to)?;
-        let mut undone = Undone { to, epoch, blocks: self.head.height - height, batches: 0, transactions: 0 };
+        let mut undone = Undone { to, epoch, blocks: self.head.height - height, batches: 0, transactions: 0, user_changes: 0 };
         for height in height + 1..=self.head.height {
             let block = self.block.read_block(height)?;
             undone.batches += block.batches().count() as u64;
             undone.transactions += u64::from(block.header.receipt_count);
+            let transactions = block.batches().flat_map(|batch| &batch.transactions);
+            undone.user_changes += transactions.filter(|it| it.header.family_name == ledger_types::user::FAMILY).count() as u64;
         }
         Ok(undone)
     }

@@ -73,6 +73,13 @@ impl Rollback {
                  `--keep` deletes no backup set from before a rollback, so erased values stay there until you delete those"
             );
         }
+        if undone.user_changes > 0 {
+            eprintln!(
+                "warning: this undoes changes of users ({}), so removed ones may return. Afterwards, each member should \
+                 check `dgt member users`",
+                undone.user_changes
+            );
+        }
         if self.dry_run {
             report(out, "would roll", &undone, before, after)?;
             return report_committee(out, committee, &home);

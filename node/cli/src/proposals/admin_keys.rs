@@ -5,14 +5,16 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use dgt_client::api::Container;
-use ledger_types::identity::POLICY_PREFIX;
+use ledger_types::identity::{ALLOWED_KEYS, POLICY_PREFIX};
 use ledger_types::proto::families::PolicyList;
+use ledger_types::setting::CONTAINER_ADMINS;
 use ledger_types::user::Group;
 use ledger_types::{Protocol, PublicKey};
 use prost::Message as _;
 
 use super::voter::{Voters, split};
 use crate::client::Connection;
+use crate::governance::read_setting;
 use crate::names::Names;
 use crate::output::printable;
 use crate::pages::{Window, read_list, read_values};
@@ -64,6 +66,14 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
     }
     for key in &removed {
         eprintln!("note: the proposal removes the admin key {}", printable(&names.beside(key)));
+        for other in [ALLOWED_KEYS, CONTAINER_ADMINS] {
+            if split(&read_setting(connection, other)?.unwrap_or_default()).contains(key) {
+                eprintln!(
+                    "warning: that key keeps its power through {other}, until another vote takes it out there"
+                );
+                has_warned = true;
+            }
+        }
         let all @ Dependents { users, policy_entries, writer_entries, containers } = counts[key];
         if all != Dependents::default() {
             eprintln!(

@@ -16,6 +16,7 @@ use crate::client::Connection;
 use crate::contract_keys;
 use crate::pages::{End, Window, read_values};
 use crate::readable::events_of;
+use crate::users;
 use dgt::home::keys::read_public;
 
 #[derive(Clone, Copy)]
@@ -115,6 +116,9 @@ impl Lookup<'_> {
             None => self.account(name)?,
         };
         self.check_owned(id)?;
+        self.check_not_removed(
+            bare_key.or_else(|| name.ends_with(".pub").then(|| read_public(Path::new(name)).ok())?),
+        )?;
         if let Some(key) = bare_key {
             account_of(&key)?;
             if !self.has_account(id)? {
@@ -126,6 +130,19 @@ impl Lookup<'_> {
             }
         }
         Ok(id)
+    }
+
+    fn check_not_removed(self, key: Option<PublicKey>) -> Result<()> {
+        let record = key.map(|key| users::record(self.0, &key)).transpose()?.flatten();
+        if let Some(removed) = record.filter(|it| it.removed) {
+            tell(format_args!(
+                "warning: this is the key of {}, whom its member has removed. In a closed network it cannot use what \
+                 it is given",
+                removed.label
+            ));
+            confirm("Go on anyway?")?;
+        }
+        Ok(())
     }
 
     pub(super) fn optional_party(self, name: Option<&str>) -> Result<Option<AccountId>> {

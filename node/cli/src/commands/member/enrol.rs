@@ -135,10 +135,8 @@ impl EnrolUsers {
         }
         let text = format!("{}/{present} is enrolled already", admin.name);
         let is_expired = admin.members.lapse(old, admin.now_ms).is_some();
-        ensure!(
-            wanted == present && !is_expired,
-            "{text}; `dgt member change` gives it other roles or a new expiry"
-        );
+        ensure!(!is_expired, "{text}, but has expired; `dgt member change --expires` renews it");
+        ensure!(wanted == present, "{text}; `dgt member change` gives it other roles or a new expiry");
         tell(format_args!("note: {text}"));
         Ok(())
     }

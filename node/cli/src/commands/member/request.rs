@@ -56,7 +56,7 @@ impl Request {
             let [MARK, label, key, member, network, sequence, signature] = words else {
                 bail!(
                     "request {number} is not the 7 words that `dgt member request` prints, beginning with {MARK}; \
-                     a public key alone is not enough"
+                     other text must go, and a public key alone is not enough"
                 );
             };
             super::admin::label(label).map_err(Error::msg).with_context(|| format!("request {number}"))?;
