@@ -140,7 +140,7 @@ fn settings_of_sawtooth_that_have_no_effect_are_reported() {
     let propose = |setting: &str| node.user().ok(&format!("dgt proposal create {setting} --home c1/dgt1"));
     let api = url.replace("http://", "--api ");
     for key in ["sawtooth.validator.batch_injectors", "sawtooth.validator.block_validation_rules"] {
-        propose(&format!("{key}=block_info"));
+        propose(&format!("{key}=other"));
         let found = doctor(&home, &api);
         let finding = found.only("families", "warning", &[key, "has no effect"]);
         assert!(finding.fix.contains(&format!("`dgt proposal create {key}=`")), "{finding:?}");

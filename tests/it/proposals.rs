@@ -66,10 +66,11 @@ fn a_mistyped_key_is_applied_with_a_warning() {
         assert!(warnings(slip).ends_with(&format!("; did you mean {meant}?\n")), "{slip}");
     }
     for key in ["sawtooth.validator.block_validation_rules", "sawtooth.validator.batch_injectors"] {
-        let ran = proposal(&node, &format!("create {key}=block_info"));
-        assert!(ran.stderr.starts_with(&format!("warning: {key} has no effect: ")), "{ran:?}");
+        let ran = proposal(&node, &format!("create {key}=other"));
+        assert!(ran.stderr.starts_with(&format!("warning: {key} has no effect")), "{ran:?}");
     }
     assert_eq!(warnings("sawtooth.validator.batch_injectors="), "");
+    assert_eq!(warnings("sawtooth.validator.batch_injectors=block_info"), "");
     for (setting, reason) in NEW_CHECKS {
         assert!(proposal(&node, &format!("create {setting}")).failed(1).contains(reason), "{setting}");
     }

@@ -18,6 +18,7 @@ use super::batch::Interruption;
 use super::effects::{BatchResult, Effects, ReceiptList};
 use super::executor::{BlockTemplate, CheckError, Executor};
 use super::filling::side_window;
+use super::opening;
 use super::pace::{Pace, Unhurried};
 use super::rules::Rules;
 use super::scope::{Before, BlockScope};
@@ -104,6 +105,7 @@ impl<'a> BlockBuilder<'a> {
             past.require_ids()?;
         }
         let limits = Limits::of(&rules);
+        let effects = opening::effects(past, rules.protocol, template.time_ms)?;
         Ok(Self {
             executor,
             past,
@@ -114,7 +116,7 @@ impl<'a> BlockBuilder<'a> {
             size: BlockSize::default(),
             entries: Vec::new(),
             list: Cow::default(),
-            effects: Effects::default(),
+            effects,
             receipts: ReceiptList::default(),
             decided: HashSet::new(),
         })

@@ -15,6 +15,7 @@ mod executed;
 mod executor;
 mod filling;
 mod network;
+mod opening;
 mod pace;
 mod plan;
 mod route;

@@ -66,7 +66,7 @@ impl Rules {
     /// parent state, so block 0 has neither. A built-in family's name costs neither a read nor a lock, and any other is
     /// read once per block.
     pub(super) fn defined(&self, past: &Past<'_>, name: &str) -> Result<Option<Defined>, StoreError> {
-        if self.protocol < Protocol::V3 || external::check_name(name).is_err() {
+        if self.protocol < Protocol::V3 || external::check_cased_name(name).is_err() {
             return Ok(None);
         }
         let mut known = self.defined.lock();

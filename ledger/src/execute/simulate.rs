@@ -16,6 +16,7 @@ use thiserror::Error;
 use super::answers::Answers;
 use super::batch::{Interruption, Invalid};
 use super::context::Trace;
+use super::opening;
 use super::pace::Unhurried;
 use super::route::not_permitted;
 use super::rules::Rules;
@@ -96,8 +97,13 @@ impl Simulator<'_> {
         let Self { registry, network_id, .. } = *self;
         let scope = BlockScope { registry, rules: &rules, network_id, time_ms, pace: &Unhurried };
         let mut trace = Some(Trace::default());
-        let result =
-            scope.execute_with(&Before { past, block: &[] }, &batch, &mut Answers::Recorded(&[]), &mut trace);
+        let opening = opening::effects(past, rules.protocol, time_ms)?;
+        let result = scope.execute_with(
+            &Before { past, block: &[&opening] },
+            &batch,
+            &mut Answers::Recorded(&[]),
+            &mut trace,
+        );
         let result = result.map_err(|interruption| match interruption {
             Interruption::Fault(error) => SimulationError::Store(error),
             Interruption::Failed(_) => SimulationError::External,

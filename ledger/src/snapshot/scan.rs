@@ -9,7 +9,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 use ledger_types::receipt::Receipt;
-use ledger_types::{Address, BlockHeader};
+use ledger_types::{Address, BlockHeader, block_info};
 
 use super::build::{ChunkWriter, Fan};
 use super::spill::require_room;
@@ -57,7 +57,8 @@ impl<'a> StateScan<'a> {
                 Err(StoreError::NoState { .. }) if reader.head().height > height => continue,
                 page => page?,
             };
-            page.values.iter().try_for_each(|(address, value)| fan.push(address, Some(value)))?;
+            let mut values = page.values.iter().filter(|(address, _)| !block_info::covers(address));
+            values.try_for_each(|(address, value)| fan.push(address, Some(value)))?;
             next = page.next;
         }
         Ok(Self { reader, writer, fan, begin, end: reader.head().height })
@@ -77,6 +78,9 @@ impl<'a> StateScan<'a> {
         }
         if !(self.end..=self.reader.head().height).contains(&height) {
             return Err(SnapshotError::OutOfReach { height });
+        }
+        for (address, value) in block_records(self.reader, height)? {
+            self.fan.push(&address, Some(&value))?;
         }
         for height in self.begin + 1..=height {
             self.writer.check()?;
@@ -130,6 +134,21 @@ impl Page {
         }
         Ok(Self { values, next: Some(from) })
     }
+}
+
+/// The values of `block_info` at a height. No receipt has them, so they are read last, and all at once.
+fn block_records(reader: &Reader, height: u64) -> Result<Vec<(Address, Bytes)>, StoreError> {
+    let config = match reader.state(&block_info::CONFIG, height) {
+        // The rest of the copy needs no kept state. If a record is missing for it, the root tells.
+        Err(StoreError::NoState { .. }) => None,
+        config => config?,
+    };
+    let heights = config.as_deref().and_then(block_info::recorded).into_iter().flatten();
+    let mut values = Vec::from_iter(config.clone().map(|config| (block_info::CONFIG, config)));
+    for address in heights.map(block_info::address) {
+        values.extend(reader.state(&address, height)?.map(|value| (address, value)));
+    }
+    Ok(values)
 }
 
 /// What a block has left at each address that it changed.

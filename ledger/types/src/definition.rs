@@ -119,7 +119,7 @@ macro_rules! read_from_setting {
             /// beside it.
             pub fn read(state_value: &[u8]) -> Option<(String, Self)> {
                 let key = setting::value_of(setting::CHECKED, state_value)?;
-                let name = name_in(&key).filter(|name| check_name(name).is_ok())?;
+                let name = name_in(&key).filter(|name| $crate::definition::check_cased_name(name).is_ok())?;
                 Some((name.to_owned(), Self::parse(&setting::value_of(&key, state_value)?).ok()?))
             }
 
@@ -128,7 +128,7 @@ macro_rules! read_from_setting {
                 name: &str,
                 state: impl FnOnce(&Address) -> Result<Option<bytes::Bytes>, E>,
             ) -> Result<Option<Self>, E> {
-                if check_name(name).is_err() {
+                if $crate::definition::check_cased_name(name).is_err() {
                     return Ok(None);
                 }
                 let found = state(&setting::address(&key(name)))?.and_then(|value| Self::read(&value));
@@ -186,6 +186,15 @@ pub fn check_name(name: &str) -> Result<(), DefinitionError> {
     }
     let is_plain = name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_' | b'-'));
     if is_plain && (1..=NAME_BYTES).contains(&name.len()) { Ok(()) } else { Err(DefinitionError::Name) }
+}
+
+/// Like [`check_name`], but allows capital letters, as an external family's name may have from protocol 4 on. Readers
+/// need no protocol, since only a name that a vote has checked has a definition.
+pub fn check_cased_name(name: &str) -> Result<(), DefinitionError> {
+    if !name.bytes().any(|byte| byte.is_ascii_uppercase()) {
+        return check_name(name);
+    }
+    check_name(&name.to_ascii_lowercase())
 }
 
 /// Parses the field `versions` of a definition.

@@ -3,10 +3,11 @@
 use serde_json::json;
 
 pub use crate::definition::{
-    DefinitionError, LIST_ITEMS, NAME_BYTES, RESERVED_NAMESPACES, check_name, parse_versions, parse_writes,
+    DefinitionError, LIST_ITEMS, NAME_BYTES, RESERVED_NAMESPACES, check_cased_name, check_name,
+    parse_versions, parse_writes,
 };
 use crate::definition::{Fields, defined_by_setting, parse_flag};
-use crate::{Address, AddressPrefix, setting};
+use crate::{Address, AddressPrefix, Protocol, setting};
 
 /// The key of a definition is this, followed by the family's name.
 pub const KEY_PREFIX: &str = "dgt.processor.";
@@ -46,6 +47,14 @@ impl ExternalFamily {
 }
 
 defined_by_setting!(ExternalFamily);
+
+/// Like [`check_setting`], by the rules of `protocol`.
+pub fn check_setting_under(protocol: Protocol, name: &str, value: &str) -> Result<(), DefinitionError> {
+    match protocol >= Protocol::V4 {
+        true => check_setting(&name.to_ascii_lowercase(), value),
+        false => check_setting(name, value),
+    }
+}
 
 /// The one of [`RESERVED_EVENTS`] with which the type begins.
 pub fn reserved_event(event_type: &str) -> Option<&'static str> {

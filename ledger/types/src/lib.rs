@@ -53,6 +53,8 @@ pub use transaction::Transaction;
 #[doc(hidden)]
 pub mod batch_list;
 #[doc(hidden)]
+pub mod block_info;
+#[doc(hidden)]
 pub mod codec;
 #[doc(hidden)]
 pub mod contract;

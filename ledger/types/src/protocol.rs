@@ -38,6 +38,8 @@ pub enum Protocol {
     /// No release has it yet, so changes of execution go here. Adds to V3:
     /// - a final dot in the host of a validator's address.
     /// - [users](crate::user): the family `dgt_user`, groups in policies and writers, and members' records in block 0.
+    /// - [`block_info`](crate::block_info), capital letters in the name of an external family, and Sabre modules that
+    ///   import `invoke_smart_permission`.
     V4,
 }
 

@@ -1,29 +1,42 @@
 //! Finds settings that a network would store although they do not do what their author expects.
 
-use ledger_types::{Protocol, contract, external, identity, setting};
+use genesis::NetworkSettings;
+use ledger_types::{Protocol, block_info, contract, external, identity, setting};
 use txfamilies::settings::{ALGORITHM_NAME, ALGORITHM_VERSION, check_value};
 
 use super::output::printable;
 
-/// Sawtooth's settings that a network stores but does not obey, each with the consequence.
-pub(super) const WITHOUT_EFFECT: [(&str, &str); 2] = [
-    ("sawtooth.validator.batch_injectors", "no batch is injected, so there is no block_info"),
-    ("sawtooth.validator.block_validation_rules", "blocks are not checked against these rules"),
-];
+const VALIDATION_RULES: &str = "sawtooth.validator.block_validation_rules";
+/// Sawtooth's settings that a network stores but may not obey.
+pub(super) const WITHOUT_EFFECT: [&str; 2] = [block_info::SETTING, VALIDATION_RULES];
 
-/// Describes a setting of [`WITHOUT_EFFECT`], unless its value is empty.
-pub(super) fn without_effect(key: &str, value: &str) -> Option<String> {
-    let (_, consequence) =
-        WITHOUT_EFFECT.into_iter().find(|(known, _)| *known == key && !value.is_empty())?;
+/// Describes a setting of [`WITHOUT_EFFECT`] whose value a network with this protocol does not obey.
+pub(super) fn without_effect(key: &str, value: &str, protocol: Protocol) -> Option<String> {
+    let consequence = match key {
+        _ if value.is_empty() => return None,
+        VALIDATION_RULES => "blocks are not checked against these rules",
+        block_info::SETTING if value.split(',').any(|name| name.trim() != block_info::NAME) => {
+            return Some(format!("{key} has no effect, except for the name {}", block_info::NAME));
+        }
+        block_info::SETTING if protocol < Protocol::V4 => "there is no block_info before protocol 4",
+        _ => return None,
+    };
     Some(format!("{key} has no effect: {consequence}"))
+}
+
+/// The protocol that decides what a setting in a network file does. That is the one that stores it, unless only later
+/// blocks read it.
+pub(super) fn judging(settings: &NetworkSettings, key: &str) -> Protocol {
+    let last = settings.protocol.and_then(Protocol::with_number).filter(|_| WITHOUT_EFFECT.contains(&key));
+    last.unwrap_or_else(|| settings.protocol_of(key))
 }
 
 /// Describes the probable mistake in a setting for a network that runs `protocol`. Values that the network rejects are
 /// left to it.
 pub(super) fn slip(key: &str, value: &str, protocol: Protocol) -> Option<String> {
     check_value(key, value, protocol).ok()?;
-    if WITHOUT_EFFECT.iter().any(|(known, _)| *known == key) {
-        return without_effect(key, value);
+    if WITHOUT_EFFECT.contains(&key) {
+        return without_effect(key, value, protocol);
     }
     if key == identity::ALLOWED_KEYS && value.is_empty() {
         return Some(format!("{key} is empty, so no key could change policies and roles"));

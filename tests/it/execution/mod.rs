@@ -9,6 +9,7 @@ mod permissions;
 mod protocol_2;
 mod protocol_3;
 mod rejections;
+mod sawtooth;
 mod users;
 mod vectors;
 mod work;

@@ -129,6 +129,7 @@ const AFTER_PROTOCOL_3: &[&str] = &[
     ": the key that enrolled it is no longer a member",
     ": its enrolment has expired",
     "user takes a public key in hex",
+    "Smart permissions are not offered",
 ];
 
 /// Commits each step in its own block and returns the rejections as lines of the golden file.

@@ -1,5 +1,6 @@
 //! Runs real transaction processors, which use Sawtooth's unmodified SDKs, beside real nodes.
 
+mod block_info;
 mod common;
 mod life;
 mod misbehaving;

@@ -53,7 +53,7 @@ pub fn check_value(key: &str, value: &str, protocol: Protocol) -> Result<(), Str
             return Err(format!("{key} must be auto, direct or relay"));
         }
         if let Some(name) = external::name_in(key) {
-            return external::check_setting(name, value)
+            return external::check_setting_under(protocol, name, value)
                 .map_err(|error| format!("Invalid setting {key}: {error}"));
         }
         if let Some(name) = contract::name_in(key) {

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use ledger_types::{Address, BlockId, Hash};
+use ledger_types::{Address, BlockId, Hash, block_info};
 
 use super::audit::Audit;
 use super::receipts::BlockChanges;
@@ -84,7 +84,8 @@ impl<'a> StateCheck<'a> {
                 return Err(self.differs(address, height));
             }
         }
-        match values.keys().find(|address| !changes.contains_key(*address)) {
+        // Only the state root vouches for the records of `block_info`.
+        match values.keys().find(|address| !changes.contains_key(*address) && !block_info::covers(address)) {
             Some(address) => Err(self.differs(address, height)),
             None => Ok(()),
         }

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use bytes::Bytes;
-use ledger_types::Address;
 use ledger_types::contract::{ContractError, Invocation};
 use ledger_types::limits::RECEIPT_BYTES;
+use ledger_types::{Address, Protocol};
 
 use super::Returns::{I32, Nothing};
 use super::{Host, HostFunction, bad, function};
@@ -18,7 +18,7 @@ type Outcome = Result<i64, ContractError>;
 /// The answer about a pointer that names no value or no list.
 const UNKNOWN: i64 = -1;
 
-pub(super) static FUNCTIONS: [HostFunction; 14] = [
+pub(super) static FUNCTIONS: [HostFunction; 15] = [
     function("get_state", 1, I32, get_state),
     function("set_state", 1, I32, set_state),
     function("delete_state", 1, I32, delete_state),
@@ -33,6 +33,11 @@ pub(super) static FUNCTIONS: [HostFunction; 14] = [
     function("create_collection", 1, I32, create_collection),
     function("log_buffer", 2, Nothing, log),
     function("log_level", 0, I32, log),
+    // The SDK imports it also for contracts that hardly ever call it.
+    function("invoke_smart_permission", 6, I32, |_, _, _| {
+        Err(ContractError::Rejected("Smart permissions are not offered".to_owned()))
+    })
+    .since(Protocol::V4),
 ];
 
 /// A pointer is the offset of a value in the buffer. Even an empty value takes a byte, so pointers are distinct.

@@ -3,7 +3,7 @@
 use genesis::NetworkFile;
 
 use super::report::Finding;
-use crate::setting_slips::without_effect;
+use crate::setting_slips::{judging, without_effect};
 use dgt::config::Settings;
 use dgt::home::Home;
 use dgt::home::keys::{KeyFiles, read_public};
@@ -27,7 +27,11 @@ pub(super) fn control(home: &Home, settings: &Settings, network: &NetworkFile) -
         let what = "one admin key alone can change every setting and replace every validator";
         findings.push(Finding::warning(what, fix));
     }
-    let ignored = network.settings().other.iter().filter_map(|(key, value)| without_effect(key, value));
+    let ignored = network
+        .settings()
+        .other
+        .iter()
+        .filter_map(|(key, value)| without_effect(key, value, judging(network.settings(), key)));
     findings.extend(ignored.map(|what| Finding::warning(what, "do not rely on it")));
     findings
 }

@@ -1,7 +1,7 @@
 //! Checks that a running node has the transaction processors that its network needs.
 
 use dgt_client::api::{NodeState, ProcessorFamily, ProcessorState};
-use ledger_types::external::check_name;
+use ledger_types::external::check_cased_name;
 
 use super::report::Finding;
 use crate::node_status::last_failure;
@@ -66,7 +66,7 @@ fn failed(node: &NodeState, family: &ProcessorFamily) -> Option<Finding> {
 fn idle(family: &ProcessorFamily) -> Option<Finding> {
     let name = &family.name;
     // Only a valid name is safe in a command.
-    let fix = match check_name(name) {
+    let fix = match check_cased_name(name) {
         Ok(()) => format!("run `dgt processor enable {name}`, or stop the processor"),
         Err(error) => format!("stop the processor, or rename its family: {error}"),
     };

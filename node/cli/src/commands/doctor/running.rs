@@ -103,9 +103,11 @@ pub(super) fn not_ready(node: &Connection) -> Option<Finding> {
 }
 
 pub(super) fn settings_without_effect(node: &Connection) -> impl Iterator<Item = Finding> {
-    WITHOUT_EFFECT.into_iter().filter_map(move |(key, _)| {
+    WITHOUT_EFFECT.into_iter().filter_map(move |key| {
         let stored = node.probe(PATIENCE, |node| node.state(&setting::address(key))).ok()??;
-        let what = without_effect(key, &setting::value_of(key, &stored)?)?;
+        let protocol = node.probe(PATIENCE, |node| node.state(&setting::address(setting::PROTOCOL))).ok()?;
+        let protocol = ledger_types::Protocol::read(protocol.as_deref()).ok()?;
+        let what = without_effect(key, &setting::value_of(key, &stored)?, protocol)?;
         Some(Finding::warning(what, format!("do not rely on it; `dgt proposal create {key}=` clears it")))
     })
 }

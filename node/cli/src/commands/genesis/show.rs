@@ -9,7 +9,7 @@ use ledger_types::{Protocol, contract};
 use crate::block_0::execute_block_0;
 use crate::output::printable;
 use crate::quorum::print_quorum;
-use crate::setting_slips::slip;
+use crate::setting_slips::{judging, slip};
 use dgt::clock;
 use dgt::home::network_file::check_time;
 
@@ -77,7 +77,7 @@ fn print_control(out: &mut dyn Write, network: &NetworkFile) -> Result<()> {
     } else if threshold == keys && keys > 1 {
         eprintln!("warning: if one admin key is lost, no setting and no validator can ever be changed");
     }
-    for slip in settings.other.iter().filter_map(|(key, value)| slip(key, value, settings.protocol_of(key))) {
+    for slip in settings.other.iter().filter_map(|(key, value)| slip(key, value, judging(settings, key))) {
         eprintln!("warning: {slip}");
     }
     let defined = settings

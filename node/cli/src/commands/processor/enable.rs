@@ -38,7 +38,7 @@ impl Addition {
             !families.contracts.contains_key(name),
             "{name} is a contract, which would hide an external family of that name; `dgt contract remove {name}` removes it"
         );
-        external::check_name(name).with_context(|| format!("cannot enable {name:?}"))?;
+        external::check_cased_name(name).with_context(|| format!("cannot enable {name:?}"))?;
         let old = families.external.get(name);
         let registered = self.registered(node, old.is_some())?;
         let versions = given_or(&self.versions, registered.iter().map(|it| &it.version));

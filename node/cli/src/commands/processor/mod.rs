@@ -6,12 +6,13 @@ use std::io::Write;
 
 use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
-use ledger_types::external::ExternalFamily;
+use ledger_types::Protocol;
+use ledger_types::external::{ExternalFamily, check_name};
 use serde_json::json;
 
 use self::enable::Addition;
 use crate::client::{Connection, UrlFlag};
-use crate::families::{Definition, Families, suggestion};
+use crate::families::{Definition, Families, require_protocol, suggestion};
 use crate::local_node::HomeFlag;
 use crate::node_status::print_processors;
 use crate::output::{DocumentFormat, Format, ListStyle, print_document};
@@ -64,6 +65,9 @@ impl Processor {
             Command::Enable { what, how } => {
                 let families = Families::with_processors(connection)?;
                 let new = what.definition(&connection.node_state()?, &families)?;
+                if check_name(&what.name).is_err() {
+                    require_protocol(connection, Protocol::V4, "capital letters in a family's name need")?;
+                }
                 if new.paused {
                     let resume = format!("dgt processor resume {}{}", what.name, connection.flag());
                     eprintln!("note: the family stays paused until `{resume}`");
