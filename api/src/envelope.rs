@@ -8,7 +8,7 @@ use axum::http::StatusCode;
 use axum::http::header::{CACHE_CONTROL, ETAG, HeaderValue, VARY};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
-use dgt_api_types::{Accepted, Answer, Data, Pinned};
+use dgt_api_types::{Accepted, Answer, BatchStatus, Data, Pinned};
 use futures_util::{Stream, StreamExt as _};
 use ledger_types::BlockId;
 use serde::Serialize;
@@ -65,6 +65,6 @@ pub(crate) fn unless_known(item: impl Serialize, call: &Call, id: &impl Display)
 }
 
 /// The response to an accepted submission: 202, with a link to the statuses of the batches.
-pub(crate) fn accepted(link: String) -> Response {
-    json::response(StatusCode::ACCEPTED, &Accepted { link })
+pub(crate) fn accepted(link: String, data: Option<Vec<BatchStatus>>) -> Response {
+    json::response(StatusCode::ACCEPTED, &Accepted { data, link })
 }

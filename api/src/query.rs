@@ -156,7 +156,12 @@ impl Query {
     /// How long the client wants to wait: the `wait` parameter in whole seconds, capped at `wait_max`. As in Sawtooth,
     /// an empty or non-integer value means 95% of `wait_max`.
     pub(crate) fn wait(&self, limits: &ApiLimits) -> Option<Duration> {
-        let text = self.get("wait").filter(|text| !text.eq_ignore_ascii_case("false"))?;
+        self.patience("wait", limits)
+    }
+
+    /// The same for another parameter.
+    pub(crate) fn patience(&self, name: &str, limits: &ApiLimits) -> Option<Duration> {
+        let text = self.get(name).filter(|text| !text.eq_ignore_ascii_case("false"))?;
         let wanted = text.trim().parse().map_or(limits.wait_max * 95 / 100, Duration::from_secs);
         Some(wanted.min(limits.wait_max))
     }

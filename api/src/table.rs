@@ -87,15 +87,16 @@ const OF_NAMED_ROWS: &[ErrorKind] =
 #[rustfmt::skip]
 pub(crate) fn routes() -> Vec<Route> { vec![
     route(READ, "/batch_statuses", statuses::by_query, "getBatchStatuses", "The statuses of batches",
-        &[IdsRequired, Wait], json("BatchStatuses", "The statuses in the order of the request."),
+        &[IdsRequired, Wait, Receipts], json("BatchStatuses", "The statuses in the order of the request."),
         &[StatusIdQueryInvalid, InvalidResourceId, TooManyIds]).of_sawtooth(),
-    route(ASK, "/batch_statuses", statuses::by_body, "postBatchStatuses", "The statuses of many batches", &[Wait],
+    route(ASK, "/batch_statuses", statuses::by_body, "postBatchStatuses", "The statuses of many batches",
+        &[Wait, Receipts],
         json("BatchStatuses", "The statuses in the order of the request."),
         &[StatusWrongContentType, StatusBodyInvalid, InvalidResourceId, TooManyIds]).body(ID_LIST).of_sawtooth(),
     route(READ, "/batches", batches::list, "getBatches", "Committed batches, newest block first",
         &[Head, Ids, Start, Limit, Reverse("default"), After], json("BatchList", "A page of batches."), LIST)
         .of_sawtooth(),
-    route(SUBMIT, "/batches", batches::submit, "postBatches", "Submits batches", &[],
+    route(SUBMIT, "/batches", batches::submit, "postBatches", "Submits batches", &[Verdict, Receipts],
         accepted("The batches were admitted. The link points to their statuses."),
         &[SubmittedBatchesInvalid, BatchQueueFull, NoBatchesSubmitted, BadProtobufSubmitted, SubmissionWrongContentType,
             ValidatorNotReady, NodeNotReady, TooManyBatches]).body(BATCH_LIST).of_sawtooth(),
@@ -228,7 +229,7 @@ pub(crate) fn routes() -> Vec<Route> { vec![
     route(READ, "/peers", status::peers, "getPeers", "The endpoints of the connected peers", &[],
         json("Peers", "The endpoints."), &[]).of_sawtooth(),
     route(WRITE, "/private/batches", private::submit, "postPrivateBatches", "Submits batches with their private values",
-        &[], accepted("The bodies are durable on this node, and the batches were admitted."),
+        &[Verdict, Receipts], accepted("The bodies are durable on this node, and the batches were admitted."),
         &[NotHolder, PrivateUnavailable, PrivateInvalid, SubmittedBatchesInvalid, BatchQueueFull, NoBatchesSubmitted,
             BadProtobufSubmitted, SubmissionWrongContentType, ValidatorNotReady, TooManyBatches]).body(PRIVATE_BATCH_LIST),
     route(ASK, "/private/bodies", private::bodies, "postBodies", "The bodies of private rows", &[],

@@ -9,7 +9,7 @@ use std::slice;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use dgt_api_types::{BatchState, BatchStatus, Data};
+use dgt_api_types::{Accepted, BatchState, BatchStatus, Data, Receipt};
 use ledger_types::BatchId;
 use ledger_types::proto::client::Batch;
 use serde::de::DeserializeOwned;
@@ -37,9 +37,44 @@ impl Client {
         self.commit_with(batch, &[], patience)
     }
 
+    /// Like [`Client::commit`], and returns the receipts of the batch's transactions, in order. They usually come with
+    /// the answer to the post.
+    ///
+    /// # Errors
+    /// As [`Client::commit`]. If the batch is committed but its receipts cannot be read, [`Error::Undecided`] too, so
+    /// that no caller takes it for a failure. Committing the same batch again is safe.
+    pub fn commit_for_receipts(&self, batch: &Batch, patience: Duration) -> Result<Vec<Receipt>> {
+        let status = self.decide(batch, &[], patience, true)?;
+        let ids = || batch.transactions.iter().map(|transaction| &transaction.header_signature);
+        let is_whole =
+            |receipts: &Vec<Receipt>| receipts.iter().map(|it| it.id.to_string()).eq(ids().cloned());
+        if let Some(receipts) = status.receipts.filter(is_whole) {
+            return Ok(receipts);
+        }
+        let nodes = self.retrying_for(patience).after(status.id);
+        let receipts = ids().filter_map(|id| id.parse().ok()).map(|id| nodes.receipt(&id));
+        receipts.collect::<Result<_>>().map_err(|error| undecided(batch, Some(error)))
+    }
+
     pub(crate) fn commit_with(&self, batch: &Batch, bodies: &[Bytes], patience: Duration) -> Result<BatchId> {
-        let start = Instant::now();
-        let mut posted = self.retrying_for(patience).post(vec![batch.clone()], bodies)?;
+        self.decide(batch, bodies, patience, false).map(|status| status.id)
+    }
+
+    /// The post itself waits only briefly, so that a node that cannot commit is left almost as soon as without it.
+    fn decide(
+        &self,
+        batch: &Batch,
+        bodies: &[Bytes],
+        patience: Duration,
+        receipts: bool,
+    ) -> Result<BatchStatus> {
+        let (start, batches) = (Instant::now(), vec![batch.clone()]);
+        let wait = SHORT_POLL.min(patience / 2);
+        let mut request = Request::with_bodies(&batches, bodies)
+            .query("verdict", wait.as_secs())
+            .query("receipts", receipts);
+        request.time = TimeLimit::After(wait);
+        let mut posted = self.retrying_for(patience).post_as(&request, batches, bodies)?;
         self.retrying_for(patience.saturating_sub(start.elapsed())).settle(&mut posted, &VecDeque::new())
     }
 
@@ -57,18 +92,25 @@ impl Client {
             let problem = "batches with private rows must be posted one by one".to_owned();
             return Err(Error::InvalidRequest { url: self.url().to_owned(), problem });
         }
-        let request = Request::with_bodies(&batches, bodies);
+        self.post_as(&Request::with_bodies(&batches, bodies), batches, bodies)
+    }
+
+    fn post_as(&self, request: &Request, batches: Vec<Batch>, bodies: &[Bytes]) -> Result<Posted> {
         let mut is_open = false;
-        let taker = self.on_any(|node| {
-            node.deliver(&request).inspect_err(|error| is_open |= error.may_have_arrived())?;
-            Ok(node.url().to_owned())
+        let taken = self.on_any(|node| {
+            let verdicts =
+                node.hand_over(request).inspect_err(|error| is_open |= error.may_have_arrived())?;
+            Ok((node.url().to_owned(), verdicts))
         });
-        let taker = taker.map_err(|error| match batches.first() {
+        let (taker, verdicts) = taken.map_err(|error| match batches.first() {
             Some(batch) if is_open => undecided(batch, Some(error)),
             _ => error,
         })?;
+        let mut verdicts = verdicts.into_iter();
+        let verdict =
+            |batch: &Batch| verdicts.next().filter(|it| it.id.to_string() == batch.header_signature);
         Ok(Posted {
-            statuses: vec![None; batches.len()],
+            statuses: batches.iter().map(verdict).collect(),
             batches,
             bodies: bodies.to_vec(),
             takers: vec![taker],
@@ -100,13 +142,19 @@ impl Client {
 
     /// Sends a [`Request::batches`] once, to the node in use. Only 202 counts as success.
     pub fn deliver(&self, request: &Request) -> Result<()> {
+        self.hand_over(request).map(drop)
+    }
+
+    /// Like [`Self::deliver`], and returns the statuses if the answer has any.
+    fn hand_over(&self, request: &Request) -> Result<Vec<BatchStatus>> {
         let opened = self.node().open(request, None)?;
         if opened.response.status() != StatusCode::ACCEPTED {
             return Err(opened.refuse("202 Accepted"));
         }
-        // The body has only a link. Reading it lets the connection be used again.
-        let _ = opened.read();
-        Ok(())
+        // The batches are accepted whatever the body is. Reading it also lets the connection be used again.
+        let accepted =
+            opened.read().ok().and_then(|answer| serde_json::from_slice::<Accepted>(&answer.body).ok());
+        Ok(accepted.and_then(|accepted| accepted.data).unwrap_or_default())
     }
 
     /// The statuses of up to 1,000 batches, in order. If any is pending, the node delays its response for up to `wait`.
@@ -131,12 +179,12 @@ impl Client {
     }
 
     /// Waits for the one batch of a post. `others` are in flight, too.
-    fn settle(&self, posted: &mut Posted, others: &VecDeque<Posted>) -> Result<BatchId> {
+    fn settle(&self, posted: &mut Posted, others: &VecDeque<Posted>) -> Result<BatchStatus> {
         self.follow(slice::from_mut(posted), others, || POLL, is_decided)?;
         let batch = &posted.batches[0];
         let status = posted.statuses[0].take().ok_or_else(|| undecided(batch, None))?;
         if status.status == BatchState::Committed {
-            return Ok(status.id);
+            return Ok(status);
         }
         let mut reasons = status.invalid_transactions.into_iter().map(|it| it.message);
         let reason = reasons.find(|it| !it.is_empty()).unwrap_or_else(|| "no reason given".to_owned());
@@ -266,7 +314,7 @@ impl Pipeline {
     /// Waits for the oldest batch, and returns it with its outcome. Returns `None` if no batch is in flight.
     pub fn settle(&mut self) -> Option<(Batch, Result<BatchId>)> {
         let mut posted = self.pending.pop_front()?;
-        let outcome = self.client.settle(&mut posted, &self.pending);
+        let outcome = self.client.settle(&mut posted, &self.pending).map(|status| status.id);
         Some((posted.batches.pop()?, outcome))
     }
 }

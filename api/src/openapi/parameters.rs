@@ -28,6 +28,8 @@ pub(crate) enum Parameter {
     Ids,
     IdsRequired,
     Wait,
+    Verdict,
+    Receipts,
     WaitForBlock,
     Prefix,
     Prefixes,
@@ -131,6 +133,21 @@ impl Parameter {
                     schema,
                     "How many seconds to wait for PENDING batches to be decided. The node caps the wait, \
                      and waits at most 3 s for UNKNOWN batches.",
+                )
+            }
+            Verdict => {
+                let description = "How many seconds to wait for the batches to be decided. The answer then has their \
+                                   statuses in `data`. The node caps the wait.";
+                ("query", "verdict", false, json!({"type": "integer", "minimum": 0}), description)
+            }
+            Receipts => {
+                let schema = json!({"type": "string", "enum": ["true", "false"]});
+                (
+                    "query",
+                    "receipts",
+                    false,
+                    schema,
+                    "Add the receipts to the status of each COMMITTED batch.",
                 )
             }
             Prefix => {

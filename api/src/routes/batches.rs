@@ -9,6 +9,7 @@ use ledger_types::proto::client as proto;
 use ledger_types::{Batch, BatchError, BatchId, TransactionId, limits::TRANSACTIONS_PER_BATCH};
 use prost::Message as _;
 
+use super::statuses::verdicts;
 use crate::audit::AuditNote;
 use crate::body::{self, has_content_type};
 use crate::call::Call;
@@ -37,12 +38,19 @@ pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Reque
     let body = body::read(&shared, &parts.headers, body).await?;
     let mark = parts.headers.get(ForwardMark::HEADER).and_then(|it| ForwardMark::parse(it.to_str().ok()?));
     let ids = admit(&shared, body.bytes.clone(), AuditNote::of(&parts.extensions), mark).await?;
-    Ok(accepted(&call, &ids))
+    // Others wait for this memory.
+    drop(body);
+    Ok(accepted(&shared, &call, ids).await)
 }
 
-pub(super) fn accepted(call: &Call, ids: &[BatchId]) -> Response {
-    let ids = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
-    envelope::accepted(call.link_to("/batch_statuses", &[("id", &ids)]))
+/// Waits for the statuses if the request has `verdict`. The batches are admitted, so no failure may look like a refusal.
+pub(super) async fn accepted(shared: &Arc<ApiContext>, call: &Call, ids: Vec<BatchId>) -> Response {
+    let list = ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
+    let statuses = match call.query.patience("verdict", &shared.limits) {
+        Some(wait) => verdicts(shared, call, ids, Some(wait)).await.ok(),
+        None => None,
+    };
+    envelope::accepted(call.link_to("/batch_statuses", &[("id", &list)]), statuses)
 }
 
 /// Gives the batches of a `BatchList` to the node, and returns their ids.

@@ -59,7 +59,9 @@ pub(crate) async fn submit(State(shared): State<Arc<ApiContext>>, request: Reque
         Ok(batches)
     };
     let batches = Arc::clone(&shared).heavy(store).await?;
-    Ok(accepted(&call, &hand_over(&shared, batches, None).await?))
+    let ids = hand_over(&shared, batches, None).await?;
+    drop(body);
+    Ok(accepted(&shared, &call, ids).await)
 }
 
 /// Pairs the private rows that the batches put with the bodies in `list`, and checks both.

@@ -6,8 +6,8 @@ use axum::extract::{Request, State};
 use axum::response::Response;
 use bytes::Bytes;
 use dgt_api_types::{Outcome, U64};
-use ledger_types::TransactionId;
 use ledger_types::receipt::Receipt;
+use ledger_types::{BatchId, TransactionId};
 
 use crate::body;
 use crate::call::Call;
@@ -73,12 +73,31 @@ async fn answer(
         .await
 }
 
+/// The receipts of each of these committed batches, within the limits of one request for receipts.
+pub(super) fn of_batches(
+    shared: &ApiContext,
+    batches: &[BatchId],
+) -> ApiResult<Vec<Vec<dgt_api_types::Receipt>>> {
+    let (mut ids, mut counts, mut read) = (Vec::new(), Vec::new(), 0);
+    for id in batches {
+        let batch = shared.api.reader.batch(id)?.ok_or(ErrorKind::BatchNotFound)?;
+        read += batch.encoded_len();
+        counts.push(batch.transactions.len());
+        ids.extend(batch.transactions.iter().map(|transaction| transaction.id));
+        if ids.len() > shared.limits.ids || read / READ_PAGES > shared.limits.page_bytes {
+            return Err(ErrorKind::AnswerTooLarge.into());
+        }
+    }
+    let mut receipts = receipts(shared, &ids, |receipt| receipt)?.into_iter().map(shapes::receipt);
+    Ok(counts.into_iter().map(|count| receipts.by_ref().take(count).collect()).collect())
+}
+
 /// What `keep` leaves of the receipts of these transactions, in the order requested.
 ///
 /// # Errors
 /// `ReceiptNotFound` if any receipt is missing, `AnswerTooLarge` if their total size exceeds the page size, or
 /// [`READ_PAGES`] times that before `keep`.
-fn receipts(
+pub(crate) fn receipts(
     shared: &ApiContext,
     ids: &[TransactionId],
     keep: impl Fn(Receipt) -> Receipt,

@@ -4,10 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::{Request, State};
-use dgt_api_types::{BatchState, BatchStatus, InvalidTransaction};
+use dgt_api_types::{BatchState, BatchStatus, InvalidTransaction, U64};
 use ledger_types::{BatchId, Rejection};
 use tokio::time::{Instant, timeout_at};
 
+use super::receipts::of_batches;
 use crate::body;
 use crate::call::Call;
 use crate::envelope;
@@ -22,7 +23,7 @@ const ARRIVAL: Duration = Duration::from_secs(3);
 /// `GET /batch_statuses?id=&wait=`.
 pub(crate) async fn by_query(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {
     let ids = call.query.ids(&shared.limits)?.ok_or(ErrorKind::StatusIdQueryInvalid)?;
-    let statuses = await_statuses(&shared, ids, call.query.wait(&shared.limits)).await?;
+    let statuses = asked_by(&shared, &call, ids).await?;
     Ok(envelope::data(statuses, Some(call.link(&[]))))
 }
 
@@ -31,8 +32,39 @@ pub(crate) async fn by_body(State(shared): State<Arc<ApiContext>>, request: Requ
     let wrong_type = ErrorKind::StatusWrongContentType;
     let invalid = ErrorKind::StatusBodyInvalid;
     let (call, ids) = body::read_ids(&shared, request, wrong_type, invalid).await?;
-    let statuses = await_statuses(&shared, ids, call.query.wait(&shared.limits)).await?;
+    let statuses = asked_by(&shared, &call, ids).await?;
     Ok(envelope::data(statuses, None))
+}
+
+async fn asked_by(shared: &Arc<ApiContext>, call: &Call, ids: Vec<BatchId>) -> ApiResult<Vec<BatchStatus>> {
+    let mut statuses = verdicts(shared, call, ids, call.query.wait(&shared.limits)).await?;
+    if !call.query.asks_for("receipts") {
+        // Sawtooth's requests get exactly Sawtooth's fields.
+        statuses.iter_mut().for_each(|status| status.block_num = None);
+    }
+    Ok(statuses)
+}
+
+/// Like [`await_statuses`], with the receipts if the request asks for them.
+pub(super) async fn verdicts(
+    shared: &Arc<ApiContext>,
+    call: &Call,
+    ids: Vec<BatchId>,
+    wait: Option<Duration>,
+) -> ApiResult<Vec<BatchStatus>> {
+    let mut statuses = await_statuses(shared, ids, wait).await?;
+    let is_committed = |status: &BatchStatus| status.status == BatchState::Committed;
+    let committed = Vec::from_iter(statuses.iter().filter(|it| is_committed(it)).map(|it| it.id));
+    if call.query.asks_for("receipts") && !committed.is_empty() {
+        // The verdict stands without them, and `/receipts` says why they are missing.
+        let receipts = Arc::clone(shared).heavy(move |shared| of_batches(shared, &committed)).await;
+        for (status, receipts) in
+            statuses.iter_mut().filter(|it| is_committed(it)).zip(receipts.unwrap_or_default())
+        {
+            status.receipts = Some(receipts);
+        }
+    }
+    Ok(statuses)
 }
 
 /// Returns the statuses once no batch is PENDING, or when `wait` expires. An UNKNOWN batch may be in transit from
@@ -84,7 +116,8 @@ fn status_of(shared: &ApiContext, id: &BatchId) -> ApiResult<BatchStatus> {
     let api = &shared.api;
     let is_pending = api.intake.is_pending(id);
     let mut rejection = None;
-    let status = if api.reader.batch_place(id)?.is_some() {
+    let block_num = api.reader.batch_place(id)?.map(|place| U64(place.height));
+    let status = if block_num.is_some() {
         BatchState::Committed
     } else if is_pending {
         BatchState::Pending
@@ -97,5 +130,5 @@ fn status_of(shared: &ApiContext, id: &BatchId) -> ApiResult<BatchStatus> {
     let invalid =
         |rejection: Rejection| InvalidTransaction { id: rejection.transaction, message: rejection.message };
     let invalid_transactions = rejection.into_iter().map(invalid).collect();
-    Ok(BatchStatus { id: *id, invalid_transactions, reason, status })
+    Ok(BatchStatus { block_num, id: *id, invalid_transactions, reason, receipts: None, status })
 }

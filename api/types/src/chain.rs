@@ -86,12 +86,19 @@ pub struct TransactionHeader {
 /// What has become of a batch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct BatchStatus {
+    /// The block of a COMMITTED batch, if the request had `verdict` or `receipts`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub block_num: Option<U64>,
     #[schemars(with = "Hex<128>")]
     pub id: BatchId,
     pub invalid_transactions: Vec<InvalidTransaction>,
     /// Why the batch is still PENDING, or why it was dropped and is UNKNOWN, if that is known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
+    /// One for each transaction of a COMMITTED batch, if the request had `receipts`. They are left out if the node no
+    /// longer has them, or if those of all batches are too large for one answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub receipts: Option<Vec<Receipt>>,
     pub status: BatchState,
 }
 

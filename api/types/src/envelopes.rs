@@ -4,6 +4,7 @@ use ledger_types::BlockId;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::chain::BatchStatus;
 use crate::scalars::{Hex, U64};
 
 /// Data, and a link to it.
@@ -66,6 +67,9 @@ pub struct Paging {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "Link")]
 pub struct Accepted {
+    /// The statuses of the batches, if the request had `verdict`. Nodes before version 0.3.0 leave them out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub data: Option<Vec<BatchStatus>>,
     /// A link to the statuses of the batches.
     pub link: String,
 }

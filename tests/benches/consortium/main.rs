@@ -11,6 +11,7 @@ mod compare;
 mod contracts;
 mod import;
 mod processors;
+mod requests;
 mod scale;
 mod shaping;
 mod users;
@@ -104,6 +105,8 @@ enum Part {
     Contracts,
     /// Peak throughput of a closed network with 10,000 users, beside that of an open one
     Users,
+    /// CPU time of single transactions whose clients wait with one request, and with two
+    Requests,
     /// Time and CPU for single transactions, and the CPU of idle nodes; meant for large networks
     Scale,
     /// An import behind slow links, and other clients' single writes beside it
@@ -145,13 +148,16 @@ impl Full {
             if self.has(Part::Users) {
                 users::measure(self, *shape, &mut output);
             }
+            if self.has(Part::Requests) {
+                requests::measure(self, *shape, &mut output);
+            }
             if self.has(Part::Scale) {
                 self.scale.measure(*shape, links, runs(), &mut output);
             }
             if self.has(Part::Import) {
                 self.importing.measure(*shape, self.shaping.or(Links::SLOW), runs(), &mut output);
             }
-            let own_network = [Part::Processors, Part::Contracts, Part::Users, Part::Scale, Part::Import];
+            let own_network = [Part::Processors, Part::Contracts, Part::Users, Part::Requests, Part::Scale, Part::Import];
             if self.parts.iter().all(|part| own_network.contains(part)) {
                 continue;
             }
