@@ -6,9 +6,14 @@ use crate::dashboard::browser::Browser;
 use crate::dashboard::lone::lone;
 use crate::dashboard::proxy::{Proxy, Reply};
 
+/// A request of the page that is being left may end on the next one, so [`LOOKUPS`] counts from the change of pages.
+const FROM_NEXT_PAGE: &str =
+    "addEventListener('hashchange', () => (globalThis.since = performance.now()), {once: true})";
+
 /// The requests for names that have ended, as soon as there is one.
 const LOOKUPS: &str = "new Promise(done => new PerformanceObserver(() => {
-    const found = performance.getEntriesByType('resource').filter(it => it.name.includes('/names?'));
+    const found = performance.getEntriesByType('resource')
+        .filter(it => it.name.includes('/names?') && it.startTime >= since);
     if (found.length) done(found);
 }).observe({type: 'resource', buffered: true}))";
 
@@ -56,7 +61,7 @@ fn members_users_and_groups_have_names_and_a_stranger_cannot_take_one() {
     browser.click("alpha").see("Signer alpha ");
     assert!(browser.eval("location.hash").as_str().unwrap().ends_with(&admin));
 
-    browser.eval("performance.clearResourceTimings()");
+    browser.eval(&format!("performance.clearResourceTimings(); {FROM_NEXT_PAGE}"));
     browser.go("transactions").see("key alpha key alpha/teller-7 done enrol");
     assert_eq!(browser.eval(&format!("{LOOKUPS}.then(it => it.length)")), 1);
     assert_eq!(shown_for(&mut browser, &stranger), json!([short(&stranger)]));
@@ -79,7 +84,7 @@ fn members_users_and_groups_have_names_and_a_stranger_cannot_take_one() {
 
     browser.requests_may_fail = true;
     proxy.answer("/names", Reply::Error("404 Not Found", json!({})));
-    browser.eval("performance.clearResourceTimings()");
+    browser.eval(&format!("performance.clearResourceTimings(); {FROM_NEXT_PAGE}"));
     browser.go("containers").eval(&format!("{LOOKUPS}.then(probe.settled)"));
     browser.see(&format!("forever {}", short(&admin)));
 }
