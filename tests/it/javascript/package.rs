@@ -75,13 +75,13 @@ fn prepare(network: &mut Testnet, user: &User, origin: &str) -> Value {
 
     deploy_token(user, "--deadline --key net/keys/admin.priv");
     user.save("coin.toml", COIN);
-    user.ok(r#"for name in alice partner shared; do dgt keygen $name --key-dir .; done
+    user.ok("for name in alice partner shared; do dgt keygen $name --key-dir .; done
         dgt member set alpha --node c1-1 c1-2 c1-3 --key net/keys/admin.priv
         dgt dec emission coin.toml --key net/keys/admin.priv
         dgt dec account open --owners 2 alice.pub partner.pub --key shared.priv
         dgt dec payout minting 100000000000 --to alice.pub --key alice.priv
         dgt dec payout minting 100 --to shared.pub --key alice.priv
-        dgt genesis show net/network.toml >genesis.txt"#);
+        dgt genesis show net/network.toml >genesis.txt");
 
     let key = |name| json!({"secret": user.read(&format!("{name}.priv")), "publicKey": user.read(&format!("{name}.pub"))});
     let vectors = |name| -> Value {
