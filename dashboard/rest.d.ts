@@ -11,7 +11,7 @@ declare namespace Rest {
   type Batch = { header: { signer_public_key: string; transaction_ids: Array<string> }; header_signature: string; trace: boolean; transactions: Array<Transaction> };
   type BatchAnswer = { data: Batch; link: string };
   type BatchList = { data: Array<Batch>; head: string; link: string; paging: Paging };
-  type BatchStatus = { id: string; invalid_transactions: Array<{ id: string; message?: string }>; reason?: string; status: "COMMITTED" | "INVALID" | "PENDING" | "UNKNOWN" };
+  type BatchStatus = { block_num?: string; id: string; invalid_transactions: Array<{ id: string; message?: string }>; reason?: string; receipts?: Array<Receipt>; status: "COMMITTED" | "INVALID" | "PENDING" | "UNKNOWN" };
   type BatchStatuses = { data: Array<BatchStatus>; link?: string };
   type Block = { batches: Array<Batch>; header: { batch_ids: Array<string>; block_num: string; consensus: string; previous_block_id: string; signer_public_key: string; state_root_hash: string }; header_signature: string; time_ms: string };
   type BlockAnswer = { data: Block; link: string };
@@ -47,7 +47,7 @@ declare namespace Rest {
   type KeyName = { expires_ms?: string; key: string; kind: "member" | "user" | "removed" | "expired" | "void" | "contract"; member?: string; name: string; roles?: Array<string> };
   type KeyNames = { data: Array<KeyName>; link: string };
   type LegacyGates = { data: Record<string, { addr: string; cluster?: string; gate?: Validator; this?: boolean }>; link: string };
-  type Link = { link: string };
+  type Link = { data?: Array<BatchStatus>; link: string };
   type LiveBlocks = { blocks: Array<{ block_num: string; children: Array<string>; entries: number; final_ms: number | null; id: string; parents: Array<string>; proposer: string; proposer_name: string | null; state_root_hash: string; time_ms: string; transactions: number; view: string }>; finality_ms: { p50: number | null; p99: number | null }; transactions_total: string };
   type LiveEvent = Node | LiveBlocks | View;
   type Matches = { data: Array<{ block_id: string | null; block_num: string | null; id: string; kind: "block" | "batch" | "transaction" | "rejected" | "pending" }>; link: string };

@@ -12,6 +12,7 @@ use axum::response::{IntoResponse as _, Response};
 use bytes::Bytes;
 use http_body::{Frame, SizeHint};
 
+use crate::envelope::{self, Admitted};
 use crate::error::{ApiError, ErrorKind};
 use crate::shared::ApiContext;
 
@@ -31,7 +32,11 @@ pub(crate) async fn hold(State(shared): State<Arc<ApiContext>>, request: Request
     };
     match shared.reserve_answer(usize::try_from(bytes).unwrap_or(usize::MAX)) {
         Some(memory) => response.map(|body| Body::new(GuardedBody::new(body, memory).in_parts())),
-        None => ApiError::from(ErrorKind::Busy).into_response(),
+        // After an error, a client would believe that its batches have had no effect.
+        None => match response.extensions().get() {
+            Some(Admitted(link)) => envelope::accepted(link.clone(), None),
+            None => ApiError::from(ErrorKind::Busy).into_response(),
+        },
     }
 }
 

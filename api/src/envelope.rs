@@ -66,5 +66,11 @@ pub(crate) fn unless_known(item: impl Serialize, call: &Call, id: &impl Display)
 
 /// The response to an accepted submission: 202, with a link to the statuses of the batches.
 pub(crate) fn accepted(link: String, data: Option<Vec<BatchStatus>>) -> Response {
-    json::response(StatusCode::ACCEPTED, &Accepted { data, link })
+    let mut response = json::response(StatusCode::ACCEPTED, &Accepted { data, link: link.clone() });
+    response.extensions_mut().insert(Admitted(link));
+    response
 }
+
+/// Marks the response to an accepted submission, which no error may replace. It holds the link.
+#[derive(Clone)]
+pub(crate) struct Admitted(pub(crate) String);

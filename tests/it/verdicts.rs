@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use dgt_client::{Client, Error, Request};
 use ledger_types::proto::client as proto;
+use prost::Message as _;
 use serde_json::{Value, json};
 use tests::load::{inc, set, signed};
 use tests::node::{Home, Start};
@@ -60,6 +61,19 @@ fn receipts_that_exceed_the_limits_are_left_out_and_the_client_fetches_them() {
     assert_eq!(client.commit_for_receipts(&batch, PATIENCE).unwrap().len(), 3);
     let status = post(&client, &[batch], &[("verdict", "30"), ("receipts", "true")])["data"][0].take();
     assert_eq!((&status["status"], status.get("receipts")), (&json!("COMMITTED"), None));
+}
+
+#[test]
+#[ignore = "needs curl"]
+fn a_list_with_private_values_is_refused_where_they_would_be_lost() {
+    let node = Home::new().start();
+    let list = proto::BatchList { batches: vec![signed(&[set("a", 1)])], ..Default::default() };
+    std::fs::write(node.user().file("list"), [list.encode_to_vec(), vec![15 * 8 + 2, 1, 0]].concat())
+        .unwrap();
+    let post = "curl -s --data-binary @list -H 'Content-Type: application/octet-stream'";
+    let said = node.user().ok(&format!("{post} {}/batches?verdict=30", node.client().url()));
+    assert!(said.contains("post it to /private/batches"), "{said}");
+    assert_eq!(node.client().head().height, 0);
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use axum::response::Response;
 use bytes::Bytes;
+use dgt_api_types::BODIES_FIELD;
 use ledger_types::proto::client as proto;
 use ledger_types::{Batch, BatchError, BatchId, TransactionId, limits::TRANSACTIONS_PER_BATCH};
 use prost::Message as _;
@@ -60,11 +61,15 @@ pub(crate) async fn admit(
     note: AuditNote,
     mark: Option<ForwardMark>,
 ) -> ApiResult<Vec<BatchId>> {
-    let batches = if list.len() <= INLINE_BODY_BYTES {
-        decode_permitted(shared, list, &note)?
-    } else {
-        Arc::clone(shared).heavy(move |shared| decode_permitted(shared, list, &note)).await?
+    let is_small = list.len() <= INLINE_BODY_BYTES;
+    let decode = move |shared: &ApiContext| {
+        if submessages(list.clone(), BODIES_FIELD).next().is_some_and(|body| body.is_ok()) {
+            let reason = "the list has private values, which would be lost: post it to /private/batches";
+            return Err(ApiError::invalid_batches(reason));
+        }
+        decode_permitted(shared, list, &note)
     };
+    let batches = if is_small { decode(shared)? } else { Arc::clone(shared).heavy(decode).await? };
     hand_over(shared, batches, mark).await
 }
 

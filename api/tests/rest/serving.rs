@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use crate::client;
 use crate::node::Node;
-use crate::signing::batch;
+use crate::signing::{batch, list};
 
 #[tokio::test]
 async fn a_connection_beyond_the_limit_waits_for_a_slot() {
@@ -102,12 +102,12 @@ async fn a_shutdown_drops_waiting_requests_after_the_grace_period() {
 
 #[tokio::test]
 async fn unread_responses_share_a_memory_budget() {
-    let node = Node::with_limits(ApiLimits { answers_bytes: 16 << 20, ..ApiLimits::default() }).await;
+    let node = Node::with_limits(ApiLimits { answers_bytes: 10 << 20, ..ApiLimits::default() }).await;
     // Commit enough data that the response will not fit in the socket buffers. The unread part then stays in the node's
     // memory.
+    let large = |number| batch(number, &[format!("aabbcc{} {}", "0".repeat(64), "x".repeat(900_000))]);
     for number in 0..8 {
-        let payload = format!("aabbcc{} {}", "0".repeat(64), "x".repeat(900_000));
-        node.commit_all(&[&batch(number, &[payload])]).await;
+        node.commit_all(&[&large(number)]).await;
     }
     let socket = TcpSocket::new_v4().unwrap();
     socket.set_recv_buffer_size(4_096).unwrap();
@@ -120,6 +120,9 @@ async fn unread_responses_share_a_memory_budget() {
         "a second large response should exceed the budget"
     );
     assert_eq!(node.get("/status").await.status, 200, "small responses should still be served");
+    let posted =
+        node.post("/batches?verdict=0&receipts=true", "application/octet-stream", &list(&[&large(0)])).await;
+    assert_eq!((posted.status, posted.json().get("data")), (202, None), "an admitted batch is never refused");
     drop(idle);
     let mut answer = node.get("/batches").await;
     while answer.status == 503 {
