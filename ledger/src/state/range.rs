@@ -1,7 +1,7 @@
 //! Range queries over addresses. A query seeks directly from one address to the next, skipping the versions in between.
 //! A scan therefore costs the same whether an address changed once or a million times.
 
-use ledger_types::{Address, AddressPrefix};
+use ledger_types::{Address, AddressPrefix, block_info};
 
 use super::error::StateError;
 use super::presence::{self, KEY_BYTES, PresenceCursor};
@@ -32,7 +32,9 @@ pub fn range(cursor: &dyn PresenceCursor, query: &StateQuery) -> Result<Vec<Addr
         if presence::is_present(cursor, &address, query.height)? {
             found.push(address);
         }
-        next = beyond(cursor, &address, query.reverse)?;
+        // Each block deletes a record of `block_info`. Crossing them one by one would take longer with every block.
+        let (from, to) = block_info::gap(&address, query.height).unwrap_or(address..=address).into_inner();
+        next = beyond(cursor, if query.reverse { &from } else { &to }, query.reverse)?;
     }
     Ok(found)
 }

@@ -39,6 +39,13 @@ pub fn recorded(config: &[u8]) -> Option<RangeInclusive<u64>> {
     Some(oldest_block.max(latest_block.saturating_sub(KEPT - 1))..=latest_block)
 }
 
+/// The addresses around this one that have no record in the state at `height`, because their blocks are too old or too
+/// new.
+pub fn gap(around: &Address, height: u64) -> Option<RangeInclusive<Address>> {
+    let older = height.checked_sub(KEPT + 1).map(|last| address(0)..=address(last));
+    older.into_iter().chain([address(height)..=address(u64::MAX)]).find(|gap| gap.contains(around))
+}
+
 pub fn encode(message: &impl Message) -> Bytes {
     message.encode_to_vec().into()
 }

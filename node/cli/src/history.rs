@@ -4,8 +4,9 @@ use std::io::Write;
 
 use anyhow::{Context as _, Result};
 use clap::Args;
-use dgt_client::api::{Revision, StateChange, Transaction};
+use dgt_client::api::{ChangeKind, Revision, StateChange, Transaction};
 use ledger_types::TransactionId;
+use serde_json::Value;
 use txfamilies::{bgt, describe};
 
 use super::client::Connection;
@@ -50,7 +51,8 @@ pub(super) struct HistoryOptions {
 
 /// A transaction and what it wrote to the address.
 struct Written {
-    transaction: Transaction,
+    /// `None` for the values of `block_info`, which the block itself writes.
+    transaction: Option<Transaction>,
     change: StateChange,
 }
 
@@ -69,7 +71,10 @@ impl HistoryOptions {
         self.print(out, connection, &address.to_string(), OF_WALLET, |Written { transaction, change }| {
             let wallets = bgt::decode_wallets(&change.value.0)?;
             let balance = wallets.get(name).with_context(missing)?.decimals;
-            Ok([Cell::Number(balance.into()), Cell::Text(summary_of(&transaction).unwrap_or_default())])
+            Ok([
+                Cell::Number(balance.into()),
+                Cell::Text(transaction.as_ref().and_then(summary_of).unwrap_or_default()),
+            ])
         })
     }
 
@@ -82,13 +87,17 @@ impl HistoryOptions {
         columns: &'static [Column],
         details: impl Fn(Written) -> Result<[Cell; 2]>,
     ) -> Result<()> {
-        let row = |(revision, id): (&Revision, &TransactionId)| -> Result<Row> {
-            let written = Written::read(connection, id, address)?;
+        let row = |(revision, id): (&Revision, Option<&TransactionId>)| -> Result<Row> {
+            let written = match id {
+                Some(id) => Written::read(connection, id, address)?,
+                None => Written::by_block(revision, address)?,
+            };
+            let signer = written.transaction.as_ref().map(|it| &it.header.signer_public_key);
             let common = [
                 Cell::Number(revision.block_num.0),
                 Cell::Text(utc(revision.time_ms.0)),
-                Cell::id(id),
-                Cell::id(&written.transaction.header.signer_public_key),
+                id.map_or(Cell::Json(Value::Null), Cell::id),
+                signer.map_or(Cell::Json(Value::Null), Cell::id),
             ];
             Ok(common.into_iter().chain(details(written)?).collect())
         };
@@ -96,9 +105,10 @@ impl HistoryOptions {
         let window = Window::starting(self.start, self.limit).printed(self.style.format);
         let mut list = List::new(out, self.style.format, columns);
         let end = read_list(connection, &path, &[], &window, |revisions: Vec<Revision>| {
-            let writers = revisions
-                .iter()
-                .flat_map(|revision| revision.transactions.iter().rev().map(move |id| (revision, id)));
+            let writers = revisions.iter().flat_map(|revision| {
+                let by_block = revision.transactions.is_empty().then_some(None);
+                revision.transactions.iter().rev().map(Some).chain(by_block).map(move |id| (revision, id))
+            });
             list.print(&names::in_column(
                 connection,
                 self.style.format,
@@ -117,6 +127,12 @@ impl Written {
         let mut changes = connection.ask(|node| node.receipt(id))?.state_changes.into_iter();
         let change = changes.find(|change| change.address.to_string() == address);
         let change = change.with_context(|| format!("the receipt of {id} has no change to {address}"))?;
-        Ok(Self { transaction: connection.ask(|node| node.transaction(id))?, change })
+        Ok(Self { transaction: Some(connection.ask(|node| node.transaction(id))?), change })
+    }
+
+    fn by_block(revision: &Revision, address: &str) -> Result<Self> {
+        let kind = if revision.value.is_some() { ChangeKind::Set } else { ChangeKind::Delete };
+        let value = revision.value.clone().unwrap_or_default();
+        Ok(Self { transaction: None, change: StateChange { address: address.parse()?, kind, value } })
     }
 }

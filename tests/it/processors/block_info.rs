@@ -77,6 +77,9 @@ fn four_processors_read_the_same_time_although_one_node_is_pruned_and_one_instal
     assert_eq!(value::<BlockInfo>(&network, oldest).block_num, first);
     assert_eq!(value::<BlockInfoConfig>(&network, config).latest_block, parent.height);
 
+    let history = user.ok(&format!("dgt state history {} -F csv", block_info::address(parent.height)));
+    assert!(history.lines().count() == 2 && history.contains(",,,SET,"), "{history}");
+
     network.start_node(1);
     network.wait_same_head();
     network.stop_all();

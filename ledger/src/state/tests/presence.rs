@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use ledger_types::block_info::{KEPT, address};
 use ledger_types::{Address, AddressPrefix};
 use proptest::prelude::*;
 
@@ -174,6 +175,24 @@ fn a_range_query_does_not_walk_versions() {
         let query = StateQuery { prefix: AddressPrefix::ALL, height, start: None, reverse, limit: 9 };
         assert_eq!(presence::range(&cursor, &query).unwrap().len(), 1);
         assert!(cursor.1.get() <= 5, "{} seeks", cursor.1.get());
+    }
+}
+
+#[test]
+fn a_range_query_does_not_walk_the_deleted_records_of_block_info() {
+    let mut records = BTreeMap::new();
+    for block in 0..3_000 {
+        for (height, is_present) in [(block + 1, 1), (block + 1 + KEPT, 0)] {
+            records.insert(presence::key(&address(block), height).to_vec(), Bytes::from(vec![is_present]));
+        }
+    }
+    for (height, reverse) in [(0, false), (9, true), (KEPT + 1, false), (1_500, false), (1_500, true)] {
+        let cursor = Counting(&records, Cell::new(0));
+        let query = StateQuery { prefix: AddressPrefix::ALL, height, start: None, reverse, limit: 999 };
+        let mut found = presence::range(&cursor, &query).unwrap();
+        found.sort();
+        assert_eq!(found, Vec::from_iter((height.saturating_sub(KEPT)..height).map(address)));
+        assert!(cursor.1.get() <= 2 * found.len() + 5, "{} seeks", cursor.1.get());
     }
 }
 
