@@ -10,8 +10,6 @@
 
 #[path = "../it/dashboard/browser.rs"]
 mod browser;
-#[path = "../it/dashboard/chromium.rs"]
-mod chromium;
 #[path = "../it/dashboard/large.rs"]
 mod large;
 #[path = "../it/dashboard/proxy.rs"]

@@ -79,7 +79,7 @@ pub(super) fn of_signers(node: &Connection, document: &mut Value) {
     visit(document, &mut |_, key| _ = keys.insert(key));
     let names = Names::of(node, keys);
     visit(document, &mut |signed, key| {
-        names.get(&key).into_iter().for_each(|it| signed["signer"] = it.into())
+        names.get(&key).into_iter().for_each(|it| signed["signer"] = it.into());
     });
 }
 

@@ -157,7 +157,8 @@ impl Full {
             if self.has(Part::Import) {
                 self.importing.measure(*shape, self.shaping.or(Links::SLOW), runs(), &mut output);
             }
-            let own_network = [Part::Processors, Part::Contracts, Part::Users, Part::Requests, Part::Scale, Part::Import];
+            let own_network =
+                [Part::Processors, Part::Contracts, Part::Users, Part::Requests, Part::Scale, Part::Import];
             if self.parts.iter().all(|part| own_network.contains(part)) {
                 continue;
             }

@@ -158,13 +158,21 @@ impl Rollbacks {
             self.is_done(file, kind, &after)?;
         }
         let epoch = epochs::after(self.block.newest(), &to)?;
-        let mut undone = Undone { to, epoch, blocks: self.head.height - height, batches: 0, transactions: 0, user_changes: 0 };
+        let mut undone = Undone {
+            to,
+            epoch,
+            blocks: self.head.height - height,
+            batches: 0,
+            transactions: 0,
+            user_changes: 0,
+        };
         for height in height + 1..=self.head.height {
             let block = self.block.read_block(height)?;
             undone.batches += block.batches().count() as u64;
             undone.transactions += u64::from(block.header.receipt_count);
             let transactions = block.batches().flat_map(|batch| &batch.transactions);
-            undone.user_changes += transactions.filter(|it| it.header.family_name == ledger_types::user::FAMILY).count() as u64;
+            undone.user_changes +=
+                transactions.filter(|it| it.header.family_name == ledger_types::user::FAMILY).count() as u64;
         }
         Ok(undone)
     }

@@ -46,10 +46,10 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
         match count(connection, &mut counts) {
             Ok(true) => {}
             Ok(false) => {
-                eprintln!("note: only the first {COUNTED} users, policies and containers were counted")
+                eprintln!("note: only the first {COUNTED} users, policies and containers were counted");
             }
             Err(error) => {
-                eprintln!("warning: not all that depends on these keys could be counted: {error:#}")
+                eprintln!("warning: not all that depends on these keys could be counted: {error:#}");
             }
         }
     }

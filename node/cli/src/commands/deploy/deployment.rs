@@ -80,7 +80,7 @@ impl Deployment {
         match connection.zip(served) {
             Some((connection, served)) => deployment.join(flags, &own, &connection, &served)?,
             None => {
-                deployment.check_founders(&own).and_then(|()| check_record(&company, &deployment.network))?
+                deployment.check_founders(&own).and_then(|()| check_record(&company, &deployment.network))?;
             }
         }
         Ok(deployment)

@@ -186,7 +186,7 @@ fn founders(companies: &[Company]) -> Vec<Founder> {
         match founders.iter_mut().find(|founder| founder.admin_key == *admin_key) {
             Some(founder) => founder.nodes.extend(nodes),
             None => {
-                founders.push(Founder { name: name.clone(), admin_key: *admin_key, nodes: nodes.collect() })
+                founders.push(Founder { name: name.clone(), admin_key: *admin_key, nodes: nodes.collect() });
             }
         }
     }
