@@ -7,7 +7,13 @@ import { createServer, request as forward } from 'node:http';
 import { pipeline } from 'node:stream';
 
 const [nodeUrl = 'http://127.0.0.1:8108', port = '8000'] = process.argv.slice(2);
-if (!nodeUrl.startsWith('http://')) throw new TypeError("the node's URL must look like http://HOST:PORT");
+if (!nodeUrl.startsWith('http://') || !URL.canParse(nodeUrl)) fail("the node's URL must look like http://HOST:PORT");
+if (!/^\d+$/.test(port) || port > 65_535) fail('the port must be a number up to 65535');
+
+function fail(reason) {
+  console.error(`error: ${reason}`);
+  process.exit(1);
+}
 
 const TYPES = { html: 'text/html; charset=utf-8', css: 'text/css', js: 'text/javascript' };
 /** A name has no dot but that of its type, so no path leaves these folders. */
@@ -19,6 +25,8 @@ const [, importMap] = /"importmap">(.*)<\/script>/.exec(await readFile(new URL('
 const POLICY =
   `default-src 'self'; script-src 'self' 'sha256-${createHash('sha256').update(importMap).digest('base64')}'; ` +
   "img-src data:; frame-ancestors 'none'; require-trusted-types-for 'script'";
+/** The node's answers share the origin of the key, so none may run as a page. Lower case replaces the node's own. */
+const INERT = { 'content-security-policy': "sandbox; default-src 'none'", 'x-content-type-options': 'nosniff' };
 
 async function sendFile({ url }, response) {
   const [, isClient, path, type] = FILE.exec(url.replace(/^\/(\?.*)?$/, '/index.html')) ?? [];
@@ -30,13 +38,19 @@ async function sendFile({ url }, response) {
 function passOn(request, response) {
   const { method, headers, url } = request;
   const upstream = forward(nodeUrl, { method, headers, path: url.slice('/node'.length) }, answer =>
-    pipeline(answer, response.writeHead(answer.statusCode, answer.headers), () => {}),
+    pipeline(answer, response.writeHead(answer.statusCode, { ...answer.headers, ...INERT }), () => {}),
   );
-  upstream.on('error', error => (response.headersSent ? response.destroy() : response.writeHead(502).end(`${error}`)));
+  upstream.on('error', error =>
+    response.headersSent ? response.destroy() : response.writeHead(502, INERT).end(`${error}`),
+  );
   request.pipe(upstream);
 }
 
-const server = createServer((request, response) =>
-  (request.url.startsWith('/node/') ? passOn : sendFile)(request, response),
-);
+const server = createServer((request, response) => {
+  // Another site could point its own name at this machine, and so reach the node.
+  const hosts = ['127.0.0.1', 'localhost'].map(name => new URL(`http://${name}:${server.address().port}`).host);
+  if (!hosts.includes(request.headers.host)) response.writeHead(403).end(`Open http://${hosts[0]}/`);
+  else (request.url.startsWith('/node/') ? passOn : sendFile)(request, response);
+});
+server.on('error', error => fail(error.message));
 server.listen(Number(port), '127.0.0.1', () => console.log(`Open http://127.0.0.1:${server.address().port}/`));

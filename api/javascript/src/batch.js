@@ -3,7 +3,7 @@
 import { concat, toHex } from './core/codec/bytes.js';
 import { Message } from './core/codec/protobuf.js';
 import { encodeMessage } from './encode.js';
-import { ID, NETWORK, PREFIX, PUBLIC_KEY, checked, checkedBytes } from './forms.js';
+import { ID, NETWORK, PREFIX, PUBLIC_KEY, checkBatch, checkSigner, checked, checkedBytes } from './forms.js';
 import { subtle } from './key.js';
 
 /** @type {(length: number) => Uint8Array} */
@@ -17,6 +17,7 @@ const idOf = async (signer, header) => checked(toHex(checkedBytes(await signer.s
  * @type {(signer: Dgt.Signer, draft: Dgt.Draft) => Promise<Dgt.Transaction>}
  */
 export async function signTransaction(signer, draft) {
+  checkSigner(signer);
   const { network, dependencies = [], nonce = toHex(randomBytes(16)), batcher = signer.publicKey } = draft;
   // The caller may use its buffer again.
   const payload = concat(checkedBytes(draft.payload));
@@ -39,6 +40,7 @@ export async function signTransaction(signer, draft) {
  * @type {(signer: Dgt.Signer, transactions: Dgt.Transaction[]) => Promise<Dgt.Batch>}
  */
 export async function signBatch(signer, transactions) {
+  checkSigner(signer);
   if (!transactions.length) throw new RangeError('a batch needs at least one transaction');
   if (transactions.some(it => new Message(it.header).text(1) !== signer.publicKey)) {
     throw new RangeError(`each transaction must name the batch's signer as its batcher: ${signer.publicKey}`);
@@ -48,10 +50,16 @@ export async function signBatch(signer, transactions) {
 }
 
 /**
- * A protobuf `BatchList` with this batch, for `POST /batches` or `dgt batch submit`. It has no private values.
+ * A protobuf `BatchList` with this batch, for `POST /batches` or `dgt batch submit`.
+ * It refuses a batch with private values: without them, its rows would commit and never be readable.
  * @type {(batch: Dgt.Batch) => Uint8Array}
  */
-export function encodeBatch({ id, header, transactions }) {
+export function encodeBatch(batch) {
+  checkBatch(batch);
+  if (batch.private?.bodies.length) {
+    throw new TypeError('encoding would lose the private values; store the batch in IndexedDB, or with v8.serialize');
+  }
+  const { id, header, transactions } = batch;
   const encoded = transactions.map(it => encodeMessage({ 1: it.header, 2: it.id, 3: it.payload }));
   return encodeMessage({ 1: encodeMessage({ 1: header, 2: id, 3: encoded }) });
 }

@@ -8,7 +8,17 @@ import { Endpoint } from './endpoint.js';
 import { BadAnswer, Passing, Undecided, WouldBeRejected, hasCode, orUnsupported, reading } from './errors.js';
 import { follow, selectionOf } from './events.js';
 import { Failover } from './failover.js';
-import { ADDRESS, ID, POSITION, PUBLIC_KEY, checked, checkedBytes, checkedInteger } from './forms.js';
+import {
+  ADDRESS,
+  ID,
+  POSITION,
+  PUBLIC_KEY,
+  checkSigner,
+  checked,
+  checkedBytes,
+  checkedInteger,
+  checkedOptions,
+} from './forms.js';
 import { encodeJson } from './json.js';
 import { privateQuery } from './private.js';
 import { toParameter } from './values.js';
@@ -40,8 +50,10 @@ export class Client {
    * @param {Dgt.NodeAddress | Dgt.NodeAddress[]} nodes
    * @param {Dgt.ClientOptions} options
    */
-  constructor(nodes, { timeoutMs = 60_000, trustChainTime = false, fetch = globalThis.fetch, ...unknown } = {}) {
-    if ('token' in unknown) throw new TypeError('a token belongs to one node: new Client({ url, token })');
+  constructor(nodes, options = {}) {
+    if ('token' in Object(options)) throw new TypeError('a token belongs to one node: new Client({ url, token })');
+    checkedOptions(options, 'timeoutMs', 'trustChainTime', 'fetch');
+    const { timeoutMs = 60_000, trustChainTime = false, fetch = globalThis.fetch } = options;
     const endpoints = [nodes].flat().map(it => new Endpoint(it, fetch));
     if (!endpoints.length) throw new RangeError('a client needs the URL of at least one node');
     if (!(timeoutMs > 0 && timeoutMs <= DAY_MS)) throw new RangeError('the timeout must be above 0, and at most a day');
@@ -97,7 +109,9 @@ export class Client {
    * @param {Dgt.Call} call
    * @param {Dgt.CallOptions} options
    */
-  async prepare(signer, call, { exact = false } = {}) {
+  async prepare(signer, call, options = {}) {
+    checkSigner(signer);
+    const { exact = false } = checkedOptions(options, 'exact');
     const { time, reads, writes, inputs, outputs } = await this.simulate(signer.publicKey, call);
     const transaction = await signTransaction(signer, {
       ...call,
@@ -196,7 +210,8 @@ export class Client {
    * @param {string} address
    * @param {{ head?: string }} options
    */
-  async state(address, { head } = {}) {
+  async state(address, options = {}) {
+    const { head } = checkedOptions(options, 'head');
     try {
       const { data } = await this.get(`/state/${checked(address, ADDRESS)}`, { head });
       return reading(() => fromBase64(data));
@@ -222,6 +237,7 @@ export class Client {
    * @param {Dgt.PrivateOptions} [options]
    */
   async query(sql, parameters = [], options = {}) {
+    checkedOptions(options, 'private', 'complete');
     const body = { type: 'application/json', bytes: encodeJson({ sql, parameters: parameters.map(toParameter) }) };
     const { id: after, height } = this.#newest;
     /** @type {(node: Endpoint, limit: import('./core/rest.js').TimeLimit) => Promise<Dgt.QueryResult>} */
@@ -260,7 +276,8 @@ export class Client {
    * @param {string | Dgt.Selector | (string | Dgt.Selector)[]} select
    * @param {Dgt.SubscribeOptions} options
    */
-  subscribe(select, { after, from, signal } = {}) {
+  subscribe(select, options = {}) {
+    const { after, from, signal } = checkedOptions(options, 'after', 'from', 'signal');
     const query = {
       select: selectionOf([select].flat()),
       position: after === undefined ? undefined : checked(after, POSITION),

@@ -7,7 +7,7 @@ import { concat, fromHex } from './core/codec/bytes.js';
 import { decodeCbor } from './core/codec/cbor.js';
 import { encodeCbor } from './encode.js';
 import { Pruned, orUnsupported, reading } from './errors.js';
-import { checked, checkedInteger } from './forms.js';
+import { checkSigner, checked, checkedInteger, checkedOptions } from './forms.js';
 import { STATUS, privateQuery } from './private.js';
 import { convertKey, encodeRows, partsOf } from './rows.js';
 import { rowOf, toCell, toKeyText } from './values.js';
@@ -36,6 +36,7 @@ export class Container {
    * @param {Dgt.Signer} [signer]
    */
   constructor(client, name, signer) {
+    if (signer) checkSigner(signer);
     this.#client = client;
     this.#signer = signer;
     /** @readonly */
@@ -47,7 +48,10 @@ export class Container {
    * Creates the container, owned by the signer.
    * @param {Dgt.NewContainer} container
    */
-  async create({ columns, key, writers = [], insertOnly = false, keepMs, holders }) {
+  async create(container) {
+    checkedOptions(container, 'columns', 'key', 'writers', 'insertOnly', 'keepMs', 'holders');
+    const { columns, key, writers = [], insertOnly = false, keepMs, holders } = container;
+    for (const column of columns) checkedOptions(column, 'name', 'type', 'notNull', 'indexed', 'private');
     const described = (/** @type {boolean} */ isPrivate) =>
       columns.filter(it => !!it.private === isPrivate).map(it => [it.name, it.type, !!it.notNull, !!it.indexed]);
     const fields = {
@@ -67,7 +71,8 @@ export class Container {
    * @param {Dgt.Row[]} rows
    * @param {Dgt.PutOptions} options
    */
-  async put(rows, { publish = false } = {}) {
+  async put(rows, options = {}) {
+    const { publish = false } = checkedOptions(options, 'publish');
     const definition = await this.definition();
     const rowsPrefix = definition.privateColumns.length ? await this.#rowsPrefix(definition) : undefined;
     const encoded = encodeRows(definition, rows, { rowsPrefix, publish });
@@ -100,7 +105,8 @@ export class Container {
    * The columns and options. Throws `NodeError` with code 121 if there is no such container.
    * @param {{ head?: string }} options
    */
-  async definition({ head } = {}) {
+  async definition(options = {}) {
+    const { head } = checkedOptions(options, 'head');
     const answer = await this.#client.get(`/containers/${this.name}`, { head });
     return reading(() => definitionOf(answer));
   }
@@ -111,7 +117,8 @@ export class Container {
    * @param {Dgt.ReadOptions} [options]
    */
   async get(key, options = {}) {
-    const definition = await this.definition(options);
+    const { head } = checkedOptions(options, 'head', 'private', 'complete');
+    const definition = await this.definition({ head });
     for await (const row of this.#read(definition, { key: keyText(definition, key) }, options)) return row;
     return null;
   }
@@ -122,7 +129,8 @@ export class Container {
    * @returns {AsyncGenerator<Dgt.Row, void>}
    */
   async *rows(options = {}) {
-    const definition = await this.definition(options);
+    const { head } = checkedOptions(options, 'from', 'to', 'reverse', 'head', 'private', 'complete');
+    const definition = await this.definition({ head });
     const [from, to] = [options.from, options.to].map(it => (it == null ? null : toKeyText(definition.key[0], it)));
     yield* this.#read(definition, { from, to, limit: 1000, reverse: options.reverse ? '' : null }, options);
   }
@@ -133,7 +141,8 @@ export class Container {
    * @param {Dgt.HistoryOptions} options
    * @returns {AsyncGenerator<Dgt.RowChange, void>}
    */
-  async *history(key, { head, complete = true } = {}) {
+  async *history(key, options = {}) {
+    const { head, complete = true } = checkedOptions(options, 'head', 'complete');
     const definition = await this.definition({ head });
     const query = { key: keyText(definition, key), head: definition.head };
     let prunedTo = 0n;
@@ -159,9 +168,10 @@ export class Container {
   }
 
   /** @param {Dgt.EraseOptions} [options] */
-  async #erasable(options) {
+  async #erasable(options = {}) {
+    const { erase } = checkedOptions(options, 'erase');
     const definition = await this.definition();
-    if (options?.erase || !definition.privateColumns.length) return definition;
+    if (erase || !definition.privateColumns.length) return definition;
     throw new RangeError(`all holders would erase private values of ${this.name}, for good; to do that, set erase`);
   }
 

@@ -1,6 +1,7 @@
 // A contract whose calls and answers are JSON, as the SDK makes them.
 
 import { reading } from './errors.js';
+import { checkSigner, checkedOptions } from './forms.js';
 import { decodeJson, encodeJson } from './json.js';
 
 /** A query needs a signer, but no signature. This is the base point of ed25519. */
@@ -15,8 +16,11 @@ export class Contract {
    * @param {import('./client.js').Client} client
    * @param {string} name
    * @param {Dgt.Signer} [signer]
+   * @param {{ version?: string }} options
    */
-  constructor(client, name, signer, { version = '1.0' } = {}) {
+  constructor(client, name, signer, options = {}) {
+    if (signer) checkSigner(signer);
+    const { version = '1.0' } = checkedOptions(options, 'version');
     this.#client = client;
     this.#signer = signer;
     /** @readonly */

@@ -5,6 +5,7 @@ import { encodeBatch } from './batch.js';
 import { concat } from './core/codec/bytes.js';
 import { encodeMessage } from './encode.js';
 import { BadAnswer, NodeError, Passing, Rejected, Undecided, reading } from './errors.js';
+import { checkBatch } from './forms.js';
 
 /** @typedef {import('./core/rest.js').TimeLimit} TimeLimit */
 /** @typedef {import('./endpoint.js').Endpoint} Endpoint */
@@ -15,15 +16,21 @@ const LONGEST_WAIT_SECONDS = 10;
 const NOT_HOLDER = 143;
 const BODIES_FIELD = 15;
 
-/** @type {(limit: TimeLimit) => number} */
-const waitWithin = limit => Math.max(Math.min(LONGEST_WAIT_SECONDS, Math.floor(limit.left() / 2000)), 0);
+/**
+ * Without any wait, a healthy node answers PENDING, and would be left for the next one.
+ * @type {(nodes: Failover, limit: TimeLimit) => number}
+ */
+const waitWithin = ({ nodes }, limit) =>
+  Math.max(Math.min(LONGEST_WAIT_SECONDS, Math.floor(limit.left() / 2000)), nodes.length > 1 ? 1 : 0);
 
 /**
  * Posts the same bytes until a node has decided. One request is enough, unless the node is old, slow or lost.
  * @type {(nodes: Failover, batch: Dgt.Batch, wantsReceipts: boolean) => Promise<Commit>}
  */
 export async function post(nodes, batch, wantsReceipts) {
-  const bytes = concat(encodeBatch(batch), encodeMessage({ [BODIES_FIELD]: batch.private?.bodies ?? [] }));
+  checkBatch(batch);
+  const bodies = encodeMessage({ [BODIES_FIELD]: batch.private?.bodies ?? [] });
+  const bytes = concat(encodeBatch({ ...batch, private: undefined }), bodies);
   const [path, receipts] = [batch.private ? '/private/batches' : '/batches', wantsReceipts || null];
   /** The nodes that have the batch. Posting it again would only fill a slow link. */
   const takers = new Set();
@@ -36,7 +43,7 @@ export async function post(nodes, batch, wantsReceipts) {
     mayHaveArrived = true;
     try {
       const body = { type: 'application/octet-stream', bytes };
-      return (await node.ask(limit, path, { verdict: waitWithin(limit), receipts }, body)).data?.[0];
+      return (await node.ask(limit, path, { verdict: waitWithin(nodes, limit), receipts }, body)).data?.[0];
     } catch (error) {
       if (isRefusal(error)) mayHaveArrived = hadArrived;
       if (!(error instanceof Passing)) throw error;
@@ -50,7 +57,7 @@ export async function post(nodes, batch, wantsReceipts) {
   /** @type {(node: Endpoint, limit: TimeLimit) => Promise<Commit>} */
   async function attempt(node, limit) {
     let status = takers.delete(node) ? undefined : await send(node, limit);
-    status ??= await statusOf(node, limit, { id: batch.id, wait: waitWithin(limit), receipts });
+    status ??= await statusOf(node, limit, { id: batch.id, wait: waitWithin(nodes, limit), receipts });
     if (status.status === 'PENDING') takers.add(node);
     return commitOf(node, limit, batch.id, status);
   }
@@ -66,7 +73,7 @@ export async function post(nodes, batch, wantsReceipts) {
 export async function awaitCommit(nodes, id) {
   try {
     return await nodes.run(async (node, limit) =>
-      commitOf(node, limit, id, await statusOf(node, limit, { id, wait: waitWithin(limit) })),
+      commitOf(node, limit, id, await statusOf(node, limit, { id, wait: waitWithin(nodes, limit) })),
     );
   } catch (error) {
     throw error instanceof Rejected ? error : new Undecided(id, error);

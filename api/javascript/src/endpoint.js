@@ -1,8 +1,8 @@
 // HTTP with one node. `fetch` keeps the connections open.
 
 import { RestError, readJson } from './core/rest.js';
-import { BadAnswer, NodeError, Passing, messageOf } from './errors.js';
-import { checked } from './forms.js';
+import { BadAnswer, DENIALS, NodeError, Passing, messageOf } from './errors.js';
+import { checked, checkedOptions } from './forms.js';
 
 /** @typedef {import('./core/rest.js').TimeLimit} TimeLimit */
 /** @typedef {{ type: string, bytes: Uint8Array }} Body */
@@ -38,7 +38,7 @@ export class Endpoint {
    * @param {NonNullable<Dgt.ClientOptions['fetch']>} send
    */
   constructor(address, send) {
-    const { url, token } = typeof address === 'string' ? { url: address, token: undefined } : address;
+    const { url, token } = checkedOptions(typeof address === 'string' ? { url: address } : address, 'url', 'token');
     const { protocol, hostname, href } = parseUrl(url);
     this.url = href.replace(/\/+$/, '');
     if (token !== undefined && protocol !== 'https:' && !OWN_MACHINE.test(hostname)) {
@@ -103,7 +103,8 @@ export class Endpoint {
       if (!(error instanceof RestError)) throw lost(error, limit);
       if (response.ok) throw new BadAnswer(`the answer of ${this.url} is too large or not JSON; is this a REST port?`);
       const code = typeof error.code === 'number' ? error.code : null;
-      const refusal = new NodeError(response.status, code, error.message.slice(0, code ? 65_536 : 200));
+      const source = DENIALS.includes(response.status) ? `${this.url}: ` : '';
+      const refusal = new NodeError(response.status, code, source + error.message.slice(0, code ? 65_536 : 200));
       throw PASSING_STATUSES.includes(response.status) ? new Passing(refusal.message, pauseOf(response)) : refusal;
     }
   }

@@ -36,7 +36,10 @@ export class NodeError extends DgtError {
   }
 }
 
-/** The network executed a batch and rejected it. It changed nothing. The message is the network's. */
+/**
+ * The network executed a batch and rejected it. The message is the network's. It has changed nothing so far, but after
+ * a failover, another node's copy may still commit before the batch's deadline.
+ */
 export class Rejected extends DgtError {
   /**
    * @param {string} reason
@@ -103,6 +106,9 @@ export const messageOf = error => (error instanceof Error ? error.message : Stri
 
 /** @type {(error: unknown, ...codes: number[]) => boolean} */
 export const hasCode = (error, ...codes) => error instanceof NodeError && codes.includes(error.code ?? NaN);
+
+/** Each node has its own tokens and roles, so these statuses say nothing about the others. */
+export const DENIALS = [401, 403];
 
 /**
  * A node answers a route that it does not know without a code.

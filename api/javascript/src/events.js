@@ -5,7 +5,7 @@ import { LARGEST_ANSWER, TimeLimit, piecesOf } from './core/rest.js';
 import { lost } from './endpoint.js';
 import { BadAnswer, Passing, Unsupported, hasCode, messageOf, reading } from './errors.js';
 import { pause } from './failover.js';
-import { TEXT, checked } from './forms.js';
+import { TEXT, checked, checkedOptions } from './forms.js';
 
 /** @typedef {import('./endpoint.js').Endpoint} Endpoint */
 /** @typedef {{ kind: string, data: string }} Message A comment, which shows that an idle node lives, has no kind. */
@@ -27,7 +27,7 @@ export function selectionOf(selectors) {
     Object.entries(pairs).map(([key, text]) => ({ filter_type, key, match_string: checked(text, TEXT) }));
   return JSON.stringify(
     selectors
-      .map(it => (typeof it === 'string' ? { type: it } : it))
+      .map(it => (typeof it === 'string' ? { type: it } : checkedOptions(it, 'type', 'where', 'matching')))
       .map(it => ({
         event_type: checked(it.type, TEXT),
         filters: [...filters('SIMPLE_ANY', it.where), ...filters('REGEX_ANY', it.matching)],

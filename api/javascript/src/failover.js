@@ -1,7 +1,7 @@
 // Tries the nodes of one network in turn, until one of them serves a request.
 
 import { BYTES_PER_MS, TimeLimit } from './core/rest.js';
-import { BadAnswer, NodeError, Passing, Unavailable, hasCode, messageOf, reading } from './errors.js';
+import { BadAnswer, DENIALS, NodeError, Passing, Unavailable, hasCode, messageOf, reading } from './errors.js';
 import { NETWORK, checked } from './forms.js';
 
 /** @typedef {import('./endpoint.js').Endpoint} Endpoint */
@@ -72,7 +72,8 @@ export class Failover {
         signal?.throwIfAborted();
         const isPassing = error instanceof Passing || hasCode(error, ...behind);
         const isNoNode = error instanceof BadAnswer || (error instanceof NodeError && error.code === null);
-        if (isPassing || isNoNode) this.leave(node);
+        const isDenied = error instanceof NodeError && DENIALS.includes(error.status);
+        if (isPassing || isNoNode || isDenied) this.leave(node);
         if (!isPassing) throw error;
         // An attempt that the deadline cut short says less than the one before it.
         if (!turn.failure || performance.now() < end - 1) turn.failure = messageOf(error);

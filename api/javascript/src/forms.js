@@ -39,6 +39,31 @@ export function checkedBytes(value) {
   return value;
 }
 
+/** @type {(value: unknown, isRight: boolean, description: string) => void} */
+function expect(value, isRight, description) {
+  if (value instanceof Promise) throw new TypeError(`expected ${description}, but got a Promise; add await`);
+  if (!isRight) throw new TypeError(`expected ${description}`);
+}
+
+/** @type {(signer: Dgt.Signer) => void} */
+export const checkSigner = signer =>
+  expect(signer, typeof signer?.sign === 'function', 'a Key, or an object with publicKey and sign');
+
+/** @type {(batch: Dgt.Batch) => void} */
+export const checkBatch = batch =>
+  expect(batch, Array.isArray(batch?.transactions), 'a batch from prepare, signBatch or decodeBatch');
+
+/**
+ * A misspelt option would be ignored, which for `private` publishes a column.
+ * @type {<T extends object>(options: T, ...names: (keyof T & string)[]) => T}
+ */
+export function checkedOptions(options, ...names) {
+  expect(options, isRecord(options), `an object with the options ${names.join(', ')}`);
+  const unknown = Object.keys(options).find(key => !names.some(name => name === key));
+  if (unknown !== undefined) throw new TypeError(`unknown option ${unknown}; expected ${names.join(', ')}`);
+  return options;
+}
+
 /**
  * A number beyond 2^53 may have been rounded already.
  * @type {(value: unknown, bits?: number) => bigint}

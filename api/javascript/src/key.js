@@ -1,7 +1,7 @@
 // Private keys, held by WebCrypto.
 
 import { concat, fromBase64, fromHex, toHex } from './core/codec/bytes.js';
-import { checked } from './forms.js';
+import { checked, checkedOptions } from './forms.js';
 
 const ED25519 = 'Ed25519';
 /** WebCrypto imports no bare seed. This makes it a PKCS #8 document (RFC 8410). */
@@ -33,7 +33,9 @@ export class Key {
     this.publicKey = publicKey;
   }
 
-  static async generate({ extractable = false } = {}) {
+  /** @param {{ extractable?: boolean }} options */
+  static async generate(options = {}) {
+    const { extractable = false } = checkedOptions(options, 'extractable');
     const pair = await subtle().generateKey(ED25519, extractable, ['sign', 'verify']);
     return Key.fromPair(/** @type {CryptoKeyPair} */ (pair));
   }
@@ -51,6 +53,9 @@ export class Key {
    * @param {string} publicKey
    */
   static async fromHex(secret, publicKey) {
+    if (typeof secret !== 'string' || typeof publicKey !== 'string') {
+      throw new TypeError("expected two strings: NAME.priv and NAME.pub, read as 'utf8'");
+    }
     const seed = checked(secret.trim(), [/^[0-9a-f]{64}$/, 'a private key of 64 lower-case hex characters']);
     const expected = checked(publicKey.trim(), [/^[0-9a-f]{64}$/, 'an ed25519 public key of 64 hex characters']);
     const document = concat(BEFORE_SEED, fromHex(seed, 32));

@@ -3,7 +3,7 @@
 import { fromBase64 } from './core/codec/bytes.js';
 import { verify } from './core/proof/verify.js';
 import { InvalidProof } from './errors.js';
-import { ADDRESS, ID, checked } from './forms.js';
+import { ADDRESS, ID, checked, checkedOptions } from './forms.js';
 
 /** @typedef {import('./client.js').Client} Client */
 
@@ -24,7 +24,8 @@ async function claimOf(client, trust, document) {
  * @param {{ head?: string }} options
  * @returns {Promise<{ value: Uint8Array | null, block: Dgt.Header }>}
  */
-export async function proveState(client, trust, address, { head } = {}) {
+export async function proveState(client, trust, address, options = {}) {
+  const { head } = checkedOptions(options, 'head');
   const { data } = await client.get(`/state/${checked(address, ADDRESS)}`, { proof: true, head });
   const { header, values, transactionId } = await claimOf(client, trust, { data });
   const [found] = values ?? [];

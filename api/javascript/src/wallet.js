@@ -6,7 +6,7 @@ import { COIN_ADDRESS, SCOPE, accountAddress, accountOfText, withChecksum } from
 import { fromText } from './core/codec/bytes.js';
 import { encodeCbor } from './encode.js';
 import { BadAnswer, Pruned, Rejected, TransferIdUsed, Undecided, hasCode, reading } from './errors.js';
-import { DECIMAL, PUBLIC_KEY, TEXT, checked } from './forms.js';
+import { DECIMAL, PUBLIC_KEY, TEXT, checkSigner, checked, checkedOptions } from './forms.js';
 import { decimalOf } from './values.js';
 
 /** @typedef {Dgt.Transfer & { amount: string }} Order A transfer whose fields have been checked. */
@@ -33,7 +33,9 @@ export class Wallet {
    * @param {Dgt.Signer} [signer]
    * @param {{ account?: string }} options
    */
-  constructor(client, signer, { account = signer && accountOf(signer.publicKey) } = {}) {
+  constructor(client, signer, options = {}) {
+    if (signer) checkSigner(signer);
+    const { account = signer && accountOf(signer.publicKey) } = checkedOptions(options, 'account');
     this.#client = client;
     this.#signer = signer;
     /** @readonly */
@@ -56,7 +58,8 @@ export class Wallet {
    * @param {Dgt.HistoryOptions} options
    * @returns {AsyncGenerator<Dgt.BalanceChange, void>}
    */
-  async *history({ head, complete = true } = {}) {
+  async *history(options = {}) {
+    const { head, complete = true } = checkedOptions(options, 'head', 'complete');
     let base;
     try {
       for await (const { data, paging } of this.#client.pages(`/dec/accounts/${this.account}/history`, { head })) {

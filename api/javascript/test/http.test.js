@@ -1,13 +1,16 @@
 // What only a real server can show: connections, redirects, and answers that never end.
 
 import assert from 'node:assert/strict';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, get } from 'node:http';
 import { Readable, pipeline } from 'node:stream';
 import test from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { BadAnswer, Client, Unavailable } from 'dgt-client';
 
 const STATUS = JSON.stringify({ data: { node: { network_id: '0'.repeat(64) } } });
+const EXAMPLE = fileURLToPath(new URL('../example/serve.js', import.meta.url));
 
 /** A server that has a network's id, and leaves all other routes to `answer`. */
 async function serve(context, answer) {
@@ -64,4 +67,51 @@ test('a subscriber that leaves closes its stream', async context => {
   });
   for await (const _ of new Client(url).subscribe('*')) break;
   await closed;
+});
+
+test('a short timeout still lets the first node wait for the commit', async context => {
+  const id = '1'.repeat(128);
+  const answer = response => {
+    const status = /verdict=0/.test(response.req.url) ? 'PENDING' : 'COMMITTED';
+    response.end(JSON.stringify({ data: [{ id, status, block_num: '1' }] }));
+  };
+  const [first, other] = [await serve(context, answer), await serve(context, answer)];
+  const client = new Client([first.url, other.url, other.url], { timeoutMs: 5000 });
+  await client.submit({ id, header: new Uint8Array(), transactions: [] });
+  assert.equal(other.connections, 0);
+});
+
+test('a node that refuses the token is named, and left', async context => {
+  const good = await serve(context, response => response.end('{"data":1}'));
+  for (const status of [401, 403]) {
+    const { url } = await serve(context, it => it.writeHead(status).end('{"error":{"code":136,"message":"No."}}'));
+    const client = new Client([{ url, token: 'secret' }, good.url]);
+    await assert.rejects(client.get('/blocks'), { status, message: `${url}: No. (HTTP ${status}, code 136)` });
+    assert.deepEqual(await client.get('/blocks'), { data: 1 });
+  }
+});
+
+test("the example's server lets no answer of a node run, and serves only its own host", async context => {
+  const headers = { 'Content-Type': 'text/html', 'Content-Security-Policy': 'default-src *' };
+  const node = await serve(context, response => response.writeHead(200, headers).end());
+  const server = spawn(process.execPath, [EXAMPLE, node.url, '0']);
+  context.after(() => server.kill());
+  const [, port] = /:(\d+)/.exec(await once(server.stdout, 'data'));
+  const ask = async (host, path) =>
+    (await once(get({ host: '127.0.0.1', port, path, headers: { host } }), 'response'))[0].resume();
+  const answer = await ask(`localhost:${port}`, '/node/blocks');
+  assert.equal(answer.headers['content-security-policy'], "sandbox; default-src 'none'");
+  assert.equal(answer.headers['x-content-type-options'], 'nosniff');
+  for (const path of ['/', '/node/blocks']) {
+    assert.equal((await ask(`127.0.0.1:${port}`, path)).statusCode, 200);
+    assert.equal((await ask(`other.example:${port}`, path)).statusCode, 403);
+  }
+});
+
+test("the example's server refuses wrong arguments in one line", () => {
+  for (const wrong of [['127.0.0.1:8108'], ['https://127.0.0.1'], ['http://'], ['http://127.0.0.1', 'x']]) {
+    const { status, stderr } = spawnSync(process.execPath, [EXAMPLE, ...wrong], { timeout: 20_000 });
+    assert.equal(status, 1);
+    assert.match(`${stderr}`, /^error: .*\n$/);
+  }
 });
