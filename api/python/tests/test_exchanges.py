@@ -109,6 +109,20 @@ def test_what_an_answer_lacks_is_asked_for(client, proxy, key, name):
             routes_of_commit(batches=status(**{"status": "COMMITTED", "block_num": "1"} | wrong))
 
 
+def test_a_short_timeout_still_lets_the_first_node_wait_for_the_commit(proxy, key, name):
+    dgt.Client([proxy.url] * 3, timeout=5).submit(intkey_batch(key, "set", name, 1))
+    assert proxy.requests[1].path == "/batches?verdict=1"
+
+
+@pytest.mark.parametrize("status", [401, 403])
+def test_a_node_that_refuses_the_token_is_left(node, proxy, status):
+    proxy.faults["/blocks"] = repeat(answering(b'{"error": {"code": 136, "message": "No."}}', status))
+    client = dgt.Client([proxy.url, node.url])
+    with pytest.raises(dgt.NodeError):
+        client.get("/blocks")
+    assert client.get("/blocks")["data"]
+
+
 def test_a_connection_that_was_closed_while_idle_is_not_used(connections, client, proxy, key, name):
     hang_up(proxy.requests[-1])
     connections[0].settimeout(30)

@@ -148,7 +148,7 @@ class Client:
             answer = None
             try:
                 if node not in takers:
-                    query = {"verdict": str(_patience(deadline)), **extras}
+                    query = {"verdict": str(self._patience(deadline)), **extras}
                     answer = node.ask(deadline, path, query, ("application/octet-stream", content))
             except NodeError as error:
                 # After an earlier post, or from a proxy, a refusal does not show that no node has the batch.
@@ -188,11 +188,17 @@ class Client:
         except Error as error:
             raise OutcomeUnknown(str(error), batch_id) from error
 
+    def _patience(self, deadline: Deadline) -> int:
+        """The seconds for which a node may hold its answer back until a batch is decided."""
+        # Without any wait, a healthy node answers PENDING, and would be left for the next one.
+        least = 1 if len(self._nodes.nodes) > 1 else 0
+        return max(least, min(_LONGEST_WAIT, math.floor(deadline.left() / 2)))
+
     def _decision(
         self, node: Node, deadline: Deadline, batch_id: str, extras: Mapping[str, str], wait: int = _LONGEST_WAIT
     ) -> Any:
         """Returns only if the batch is committed."""
-        wait = min(wait, _patience(deadline))
+        wait = min(wait, self._patience(deadline))
         query = {"id": batch_id, **extras} | ({"wait": str(wait)} if wait else {})
         return self._committed(node, deadline, batch_id, node.ask(deadline, "/batch_statuses", query))
 
@@ -416,7 +422,7 @@ class Client:
 
         To survive a crash, store `batch.encode()` of a batch from `prepare` first, and afterwards commit `Batch.decode`
         of that. A batch that is committed already gives the same receipt, and takes no second effect. Never do that
-        with a put of private values: `encode` leaves them out.
+        with a put of private values: `encode` leaves them out, and warns.
         """
         return self._commit(batch, receipt_of)
 
@@ -432,11 +438,6 @@ class Client:
             raise OutcomeUnknown(
                 f"it is committed, but reading its receipt failed: {error}", batch.id, batch
             ) from error
-
-
-def _patience(deadline: Deadline) -> int:
-    """The seconds for which a node may hold its answer back until a batch is decided."""
-    return min(_LONGEST_WAIT, math.floor(deadline.left() / 2))
 
 
 def _checked_receipt(receipt: Any, transaction_id: str) -> dict[str, Any]:

@@ -60,7 +60,8 @@ class Failover:
                 self.leave(node)
                 raise
             except NodeError as error:
-                if error.code is None:
+                # Each node has its own tokens and roles.
+                if error.code is None or error.status in (401, 403):
                     self.leave(node)
                 if error.code not in behind:
                     raise

@@ -3,6 +3,7 @@
 import hashlib
 import re
 import secrets
+import warnings
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
@@ -112,6 +113,12 @@ class Batch:
 
     def encode(self) -> bytes:
         """A protobuf `BatchList` with this batch, for `POST /batches` or `dgt batch submit`. Lists can be joined."""
+        if self.bodies:
+            loss = "encode leaves out the private values, so committing these bytes loses them; store it with pickle"
+            warnings.warn(loss, stacklevel=2)
+        return self._list()
+
+    def _list(self) -> bytes:
         transactions = _repeated(3, (member.encode() for member in self.transactions))
         return _single(1, _single(1, self.header) + _single(2, self.id) + transactions)
 
@@ -133,7 +140,7 @@ class Batch:
 
 def post_of(batch: Batch) -> tuple[str, bytes]:
     """The route that takes a batch, and the bytes to post there."""
-    return "/private/batches" if batch.bodies else "/batches", batch.encode() + _repeated(_BODIES_FIELD, batch.bodies)
+    return "/private/batches" if batch.bodies else "/batches", batch._list() + _repeated(_BODIES_FIELD, batch.bodies)
 
 
 def _fields(message: bytes) -> dict[int, list[bytes]]:
