@@ -49,7 +49,7 @@ public final class TokenClient {
 
     public static void main(String[] args) throws Exception {
         String command = args.length > 1 ? args[1] : "";
-        String token = System.getenv().getOrDefault("API_TOKEN", "");
+        String token = trimmed(System.getenv().getOrDefault("API_TOKEN", ""));
         try {
             if (command.equals("pay") && args.length == 5) {
                 pay(new Node(args[0], token), Path.of(args[2]), args[3], new BigInteger(args[4]));
@@ -73,6 +73,9 @@ public final class TokenClient {
     }
 
     static void pay(Node node, Path keyFile, String to, BigInteger amount) throws Exception {
+        if (!keyFile.toString().endsWith(".priv")) {
+            throw new Failure("the name of the key file must end in .priv");
+        }
         Key key = Files.exists(keyFile) ? Key.load(keyFile) : Key.create(keyFile);
         String call = "{\"transfer\": {\"to\": " + Json.quote(to) + ", \"amount\": " + amount + "}}";
         Batch batch = node.prepare(key, CONTRACT, VERSION, call.getBytes(UTF_8));
@@ -97,6 +100,11 @@ public final class TokenClient {
             }
             System.out.println(line);
         }
+    }
+
+    /** Editors on Windows add a byte order mark and CRLF. */
+    static String trimmed(String text) {
+        return text.replaceFirst("^\uFEFF", "").strip();
     }
 
     /** The messages of Java's own exceptions, such as a bare file name, need their class. */
@@ -332,12 +340,13 @@ public final class TokenClient {
             }
             byte[] seed = ((EdECPrivateKey) pair.getPrivate()).getBytes().orElseThrow();
             Files.writeString(file, HEX.formatHex(seed) + "\n");
+            System.err.println("made a new key: " + file);
             return new Key(pair.getPrivate(), publicKey);
         }
 
         static Key load(Path file) throws IOException, GeneralSecurityException {
-            String seed = Files.readString(file).strip();
-            String publicKey = Files.readString(publicFile(file)).strip();
+            String seed = trimmed(Files.readString(file));
+            String publicKey = trimmed(Files.readString(publicFile(file)));
             if (seed.matches("[0-9a-f]{64}") && publicKey.matches("[0-9a-f]{64}")) {
                 var keys = KeyFactory.getInstance("Ed25519");
                 var secret = new EdECPrivateKeySpec(NamedParameterSpec.ED25519, HEX.parseHex(seed));

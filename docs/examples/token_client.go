@@ -52,7 +52,7 @@ func run(args []string) error {
 	if len(args) < 2 {
 		return usage
 	}
-	node, err := NewNode(args[0], os.Getenv("API_TOKEN"))
+	node, err := NewNode(args[0], trimmed(os.Getenv("API_TOKEN")))
 	if err != nil {
 		return err
 	}
@@ -77,6 +77,9 @@ func run(args []string) error {
 }
 
 func pay(node *Node, keyFile, to string, amount uint64) error {
+	if !strings.HasSuffix(keyFile, ".priv") {
+		return errors.New("the name of the key file must end in .priv")
+	}
 	open := LoadKey
 	if _, err := os.Stat(keyFile); errors.Is(err, os.ErrNotExist) {
 		open = CreateKey
@@ -385,6 +388,11 @@ func (n *Node) open(path, contentType string, body []byte, timeout time.Duration
 	return nil, &answer.Error
 }
 
+// trimmed also removes the byte order mark and the CRLF that editors on Windows add.
+func trimmed(text string) string {
+	return strings.TrimSpace(strings.TrimPrefix(text, "\uFEFF"))
+}
+
 func pause(problem error) {
 	fmt.Fprintln(os.Stderr, "trying again:", problem)
 	time.Sleep(500 * time.Millisecond)
@@ -421,7 +429,11 @@ func CreateKey(file string) (Key, error) {
 	if err := write(publicFile(file), key.Public, 0o644); err != nil {
 		return Key{}, err
 	}
-	return key, write(file, hex.EncodeToString(seed), 0o600)
+	if err := write(file, hex.EncodeToString(seed), 0o600); err != nil {
+		return Key{}, err
+	}
+	fmt.Fprintln(os.Stderr, "made a new key:", file)
+	return key, nil
 }
 
 // LoadKey reads both files, because only the public one tells an ed25519 key from a secp256k1 key.
@@ -431,8 +443,8 @@ func LoadKey(file string) (Key, error) {
 	if err := errors.Join(privateErr, publicErr); err != nil {
 		return Key{}, err
 	}
-	if seed, err := hex.DecodeString(strings.TrimSpace(string(private))); err == nil && len(seed) == ed25519.SeedSize {
-		if key := keyOf(seed); key.Public == strings.TrimSpace(string(public)) {
+	if seed, err := hex.DecodeString(trimmed(string(private))); err == nil && len(seed) == ed25519.SeedSize {
+		if key := keyOf(seed); key.Public == trimmed(string(public)) {
 			return key, nil
 		}
 	}
