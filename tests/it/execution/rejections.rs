@@ -118,6 +118,7 @@ const UNTIL_PROTOCOL_2: [&str; 2] = ["open proposals may be at most ", "writes m
 const AFTER_PROTOCOL_3: &[&str] = &[
     "txfamilies/src/container/declaration.rs",
     "txfamilies/src/container/open_table.rs",
+    "txfamilies/src/user.rs",
     " is a table of contract ",
     " takes only calls that expire",
     "it needs protocol ",
