@@ -1,7 +1,8 @@
 //! The manual's pages, whose commands tests run.
 //!
 //! A `console` block is a *transcript*: commands with what they print. [`User::follow`] checks it. Any other block has
-//! only code, and a test that runs it says itself what must come of it.
+//! only code, and a test that runs it says itself what must come of it. A test finds a block by the name that follows
+//! its language, as in `sh name=back-up`, so a page can be rearranged without changing its tests.
 
 use crate::user::User;
 use crate::workspace;
@@ -35,9 +36,41 @@ impl Page {
         self.text.split("```").step_by(2).collect()
     }
 
-    /// The language and the text of each code block.
+    /// The language, the name and the text of each code block.
+    fn fenced(&self) -> impl Iterator<Item = (&str, Option<&str>, &str)> {
+        let blocks = self.text.split("```").skip(1).step_by(2).filter_map(|block| block.split_once('\n'));
+        blocks.map(|(tag, text)| match tag.split_once(" name=") {
+            Some((language, name)) => (language, Some(name), text),
+            None => (tag, None, text),
+        })
+    }
+
+    /// The language and the text of each code block, for a test that follows the whole page.
     pub fn blocks(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.text.split("```").skip(1).step_by(2).filter_map(|block| block.split_once('\n'))
+        self.fenced().map(|(language, _, text)| (language, text))
+    }
+
+    /// The one code block with this name.
+    #[track_caller]
+    pub fn block(&self, name: &str) -> String {
+        let found = Vec::from_iter(self.fenced().filter(|(_, it, _)| *it == Some(name)));
+        let [(_, _, text)] = found[..] else { panic!("{} blocks have the name {name:?}", found.len()) };
+        text.to_owned()
+    }
+
+    /// The lines of a named block, which must be `N`.
+    #[track_caller]
+    pub fn commands<const N: usize>(&self, name: &str) -> [String; N] {
+        Vec::from_iter(self.block(name).trim().lines().map(str::to_owned)).try_into().unwrap()
+    }
+
+    /// All code blocks of a language as one text. There must be one, or a test of a changed page would run nothing and
+    /// pass.
+    #[track_caller]
+    pub fn all(&self, language: &str) -> String {
+        let text = String::from_iter(self.blocks().filter(|(it, _)| *it == language).map(|(_, text)| text));
+        assert!(!text.is_empty(), "no block of {language:?} in:\n{}", self.text);
+        text
     }
 
     /// The code blocks of a language. There must be one, or a test of a changed page would run nothing and pass.
