@@ -27,8 +27,8 @@ const SECONDS: u32 = 30;
 const WARM_UP: u32 = 5;
 /// The seed from which the accounts are derived. It is separate from the seeds of the runs, which are 1, 2, and so on.
 const ACCOUNTS: u64 = 1_000_000;
-/// The memory limit for transactions signed in advance.
-const SIGNED_BYTES: f64 = 3e9;
+/// The memory limit for transactions signed in advance. A run of ten minutes needs most of it.
+const SIGNED_BYTES: f64 = 6e9;
 /// The approximate size in bytes of a signed transaction with a small payload, including batch overhead.
 const SIGNED_TRANSACTION: u32 = 1_300;
 
@@ -320,6 +320,6 @@ mod tests {
         let small = options("--warm-up 5 --seconds 30 --window 64 --batch-size 100");
         assert_eq!(supply(&small, 1_000.0), 35_000 + 6_400);
         let large = options("--warm-up 5 --seconds 30 --payload-bytes 100000");
-        assert!(supply(&large, 1_000.0) < 30_000);
+        assert!(supply(&large, 2_000.0) < 60_000);
     }
 }
