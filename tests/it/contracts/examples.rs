@@ -12,7 +12,7 @@ const TEST: &str = "$ cd \"$example\" && dgt contract test\nThe module agrees wi
 fn follow_readme(name: &str) {
     let example = workspace::root().join("txfamilies/contracts/examples").join(name);
     let page = Page::read(example.join("README.md"));
-    let set_up = page.code("sh").concat();
+    let set_up = page.block("set-up");
     let before_start = set_up.split_once(CREATE).and_then(|(_, rest)| rest.strip_suffix(START)).unwrap();
     let mut network = Testnet::create(1, 4);
     // Without a URL, so that `--home` can name another node.
@@ -21,7 +21,7 @@ fn follow_readme(name: &str) {
     network.start_all();
     network.wait_linked();
     let user = wasm::equip(user).with("DGT_HOME", network.home(0).path()).with("example", example);
-    user.follow(&(page.code("console").concat() + TEST));
+    user.follow(&(page.all("console") + TEST));
 }
 
 #[test]

@@ -155,7 +155,7 @@ fn the_feed_connects_wherever_psql_does() {
     servers.check(&["Names", "Several hosts", "Services", "Passwords"]);
 
     let port = servers.site.postgres.port().to_string();
-    let recipe = &Page::read("docs/build/postgresql-connections.md").code("sh")[0];
+    let recipe = Page::read("docs/build/postgresql-connections.md").block("production");
     let recipe = recipe.replace("db.example", "localhost").replace("5432", &port);
     let script = format!("cp $KEYS/ca.crt .\n{recipe}connect service=consortium");
     assert_eq!(servers.deviation("main TLSv1.3 feed consortium", &script), None);

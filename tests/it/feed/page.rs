@@ -10,9 +10,10 @@ use tests::testnet::Testnet;
 use tests::user::assert_says;
 use tests::wait::wait;
 
-/// The code blocks of a language in one section.
-fn blocks<const N: usize>(heading: &str, language: &str) -> [String; N] {
-    Page::read("docs/build/postgresql.md").section(heading).code(language).try_into().unwrap()
+/// The code blocks with these names.
+fn blocks<const N: usize>(names: [&str; N]) -> [String; N] {
+    let page = Page::read("docs/build/postgresql.md");
+    names.map(|name| page.block(name))
 }
 
 struct Member<'a> {
@@ -40,7 +41,7 @@ fn four_members_follow_the_page() {
     let network = &Testnet::start(1, 4);
     let postgres = &Postgres::start();
     let members = [0, 1, 2, 3].map(|index| Member { network, postgres, index, name: format!("bank{index}") });
-    let [history, mirror] = blocks("A first mirror", "sh");
+    let [history, mirror] = blocks(["history", "mirror"]);
     run(&mut members[0].shell(&history)).ok();
     // Change the committee. The feeds started below must read the new committee from their databases.
     network.commit(0, &network.rotation(3));
@@ -50,7 +51,7 @@ fn four_members_follow_the_page() {
         assert_eq!(member.sql("SELECT count(*) FROM ledger.epochs"), "1");
     }
 
-    let ([queries], [grants]) = (blocks("Ten queries", "sql"), blocks("For administrators", "sql"));
+    let [queries, grants] = blocks(["queries", "grants"]);
     members[0].sql(&grants);
     let answers = Vec::from_iter(
         queries.split("\n\n").map(|query| members[0].sql(&format!("SET ROLE analyst; {query}"))),
@@ -58,7 +59,7 @@ fn four_members_follow_the_page() {
     assert_eq!(answers.iter().filter(|answer| !answer.is_empty()).count(), 10, "{answers:#?}");
     assert_says(&answers[4], "trans|bob|30");
 
-    let ([create, keygen, feed], [opt_in]) = (blocks("Publishing", "sh"), blocks("Publishing", "sql"));
+    let [create, keygen, feed, opt_in] = blocks(["create", "keygen", "feed", "opt-in"]);
     network.wait_ready();
     run(&mut members[0].shell(&create)).ok();
     network.wait_same_head();
@@ -73,7 +74,7 @@ fn four_members_follow_the_page() {
         member.sql(&opt_in);
     }
     members[2].sql(r#"ALTER TABLE containers."reference.location" ADD CHECK (name <> 'Lisboa')"#);
-    let [insert, outbox] = blocks("For clerks", "sql");
+    let [insert, outbox] = blocks(["insert", "outbox"]);
     members[1].sql(&insert);
     postgres.await_answer(&members[3].name, r#"SELECT count(*) FROM containers."reference.location""#, "2");
     members[3].sql(&opt_in);

@@ -15,8 +15,8 @@ const DEFAULT_TABLE: &str = r#"containers."reference.location""#;
 const KEYS: &str = "Keya KeyK KeyP KeyQ";
 const ODD_KEYS: &str = "K Key0 Key_ Key{ Keyl Keyz Key´ Keyµ KeyÉ Key銀 éééM";
 
-fn page_blocks<const N: usize>(language: &str) -> [String; N] {
-    Page::read("docs/build/partitions.md").code(language).try_into().unwrap()
+fn page_block(name: &str) -> String {
+    Page::read("docs/build/partitions.md").block(name)
 }
 
 /// A user who has saved a configuration.
@@ -32,7 +32,7 @@ fn try_keys(configuration: &str, keys: &str) -> Ran {
 
 /// Runs the partitioning command from docs/build/partitions.md, with `word` replaced by `replacement`.
 fn partition_with(site: &Mirrored, configuration: &str, (word, replacement): (&str, &str)) -> Ran {
-    let script = page_blocks::<1>("sh")[0].replace(word, replacement).replace("consortium", MIRROR);
+    let script = page_block("partition").replace(word, replacement).replace("consortium", MIRROR);
     let user = site.postgres.equip(configured(&site.home, configuration));
     user.with("DGT_PARTITION_PASSWORD", "test'password").run(&script)
 }
@@ -96,7 +96,7 @@ fn one_per_code(count: usize) -> String {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn configurations_are_read_as_people_save_them() {
-    let ([letters, _, _], [transcript]) = (page_blocks("ini"), page_blocks("console"));
+    let [letters, transcript] = ["letters", "try"].map(page_block);
     let utf16 = format!("\u{feff}{letters}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     let texts = ["\n", "\r\n", "\r", "\u{a0}\n\n\t"].map(|end| letters.replace('\n', end).into_bytes());
     for configuration in texts.into_iter().chain([utf16]) {
@@ -109,7 +109,7 @@ fn configurations_are_read_as_people_save_them() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn faulty_configurations_are_rejected_by_name() {
-    let [letters, codes, _] = page_blocks("ini");
+    let [letters, codes] = ["letters", "codes"].map(page_block);
     for (configuration, words) in [
         (letters.replace("= l", "= m"), r#"gap between part_1 and part_2: no partition takes "l""#),
         (letters.replace("= q", "= P"), r#"part_2 and part_3 overlap: both take "p""#),
@@ -130,7 +130,7 @@ fn faulty_configurations_are_rejected_by_name() {
 #[ignore = "needs PostgreSQL"]
 fn postgresql_puts_keys_into_the_partitions_that_the_limits_name() {
     let (site, feed) = start();
-    let [letters, codes, _] = page_blocks("ini");
+    let [letters, codes] = ["letters", "codes"].map(page_block);
     for (configuration, expected) in
         [(letters, "1 1 2 3"), (codes, "2 1 1 1"), (one_per_code(256), "97 75 80 81")]
     {
@@ -150,7 +150,7 @@ fn postgresql_puts_keys_into_the_partitions_that_the_limits_name() {
 #[ignore = "needs PostgreSQL"]
 fn a_members_table_keeps_what_it_has_or_stays_unchanged() {
     let (site, _feed) = start();
-    let [letters, _, _] = &page_blocks("ini");
+    let letters = &page_block("letters");
     site.sql(
         "SELECT ledger.receive('location', 'reference.location');
          CREATE TABLE names (name text PRIMARY KEY); INSERT INTO names VALUES ('old'), ('new');
@@ -212,7 +212,7 @@ fn the_feed_fills_partitions_on_another_disk_and_another_server() {
     );
     second.set_access_rules("host all all all scram-sha-256");
     let disk = site.postgres.create_folder("disk № 2");
-    let configuration = page_blocks::<3>("ini")[2].replace("5432", &second.port().to_string());
+    let configuration = page_block("remote").replace("5432", &second.port().to_string());
     let configuration = configuration
         .replace("db2.example", "127.0.0.1")
         .replace("/mnt/disk2/postgresql", &format!("{}/", disk.display()));

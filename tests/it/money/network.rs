@@ -15,6 +15,10 @@ pub(super) const COIN: &str = include_str!("../../../node/cli/src/commands/dec/c
 /// The index of a node in the second cluster.
 const FAR: usize = 6;
 
+/// The page's transcripts, in the order in which it tells the reader to run them.
+const EXAMPLES: [&str; 10] =
+    ["keys", "issue", "approve", "pay", "repeat", "sell", "hold", "tokens", "exchange", "rejected"];
+
 /// An extra transcript that covers the commands for which docs/build/money.md has no example.
 const OTHER_COMMANDS: &str = "\
 $ dgt dec hold second alice.pub 1 --until 1d --key bob.priv && dgt dec refund second --payer bob.pub --key alice.priv
@@ -68,10 +72,11 @@ $ dgt dec appoint --issuers 1 net/keys/admin.pub --key net/keys/admin.priv
 fn from_the_emission_to_a_sale_and_thousands_of_payments() {
     let mut net = Testnet::start(2, 4);
     let (user, far, page) = (net.user(), net.user_of(FAR), Page::read("docs/build/money.md"));
-    assert_eq!(page.code("toml"), [COIN]);
+    assert_eq!(page.block("terms"), COIN);
     user.save("coin.toml", COIN);
-    assert!(page.code("console").len() > 5);
-    user.follow(&(page.code("console").concat() + OTHER_COMMANDS));
+    let transcript = EXAMPLES.map(|name| page.block(name)).concat();
+    assert_eq!(transcript.len(), page.all("console").len(), "EXAMPLES must name every transcript");
+    user.follow(&(transcript + OTHER_COMMANDS));
     let to_alias = format!("dgt dec send {} 1 --key alice.priv", AccountId::of_text("b@example.org"));
     user.refused(&to_alias, "is the id of an alias");
     check_schemas(net.client(0), user.ok("dgt dec account id bob.pub").trim());

@@ -149,7 +149,7 @@ fn no_object_of_the_mirror_disappears() {
     let network = home.path().join("etc/network.toml");
     home.user().ok(&format!("dgt feed '{database}' --from {url} --network '{}' --once", network.display()));
 
-    let page = read(&source("docs/build/postgresql.md"));
+    let page = read(&source("docs/reference/mirror.md"));
     let words = page.split(|c: char| !c.is_alphanumeric() && !"._".contains(c));
     let named = BTreeSet::from_iter(words.map(|word| word.trim_end_matches('.')));
     let objects = postgres.psql("mirror", OBJECTS);
