@@ -87,7 +87,7 @@ fn the_examples_print_what_the_page_shows() {
     tools::require("curl");
     let home = Home::new();
     let node = filled(&home);
-    let transcript = Page::read("docs/build/sql.md").code("console").concat();
+    let transcript = Page::read("docs/build/sql.md").all("console");
     let examples = node.user().follow(&transcript.replace("http://127.0.0.1:8108", node.client().url()));
     assert!(examples.len() >= 5);
     examples.iter().for_each(|it| assert_eq!(it.printed, it.shown, "{}", it.command));

@@ -26,27 +26,26 @@ fn run_block(user: &User, language: &str, block: &str) -> String {
 fn every_recipe_prints_what_the_page_says() {
     tools::require("rsync");
     let page = Page::read("docs/build/containers.md");
-    let mut blocks = page.blocks();
-    // Skip the first code block, which starts a network. Instead, the harness creates the same network on free ports,
+    let (start, check) = (page.block("start"), page.block("check-copy"));
+    // Skip the code block that starts a network. Instead, the harness creates the same network on free ports,
     // and stops it even if the test fails.
-    assert_eq!(
-        blocks.next().unwrap().1,
-        "dgt testnet create --clusters 1 --nodes 4 --out net\ndgt testnet up net\n"
-    );
+    assert_eq!(start, "dgt testnet create --clusters 1 --nodes 4 --out net\ndgt testnet up net\n");
     let mut network = four_nodes();
     let user = network.user_of(0);
-    let (mut script, mut output) = ("", String::new());
-    for (language, block) in blocks {
-        script = block;
+    let mut checked = String::new();
+    for (language, block) in page.blocks().filter(|(_, block)| *block != start) {
         network.wait_same_head();
         for node in if block.contains(ANY_NODE) { 0..4 } else { 0..1 } {
-            output = run_block(&user, language, &block.replace(ANY_NODE, network.client(node).url()));
+            let output = run_block(&user, language, &block.replace(ANY_NODE, network.client(node).url()));
+            if block == check {
+                checked = output;
+            }
         }
     }
 
-    assert_says(&output, ": OK");
+    assert_says(&checked, ": OK");
     user.ok("echo forged | tee -a blobs/*");
-    user.refused(script, "did NOT match");
+    user.refused(&check, "did NOT match");
 
     network.stop_all();
     assert_says(&user.ok("dgt verify-proof row.json --network net/network.toml"), "20.5");

@@ -20,13 +20,22 @@ const NAMES: [(&str, &str); 7] = [
 fn four_members_follow_the_page() {
     let members = Members::start(4);
     members.at(0).save("contract.pdf", "%PDF\0signed");
-    let run = |script: &String| {
-        members.at(0).ok(&NAMES.iter().fold(script.clone(), |it, (old, new)| it.replace(old, new)))
-    };
-    let outputs = Vec::from_iter(Page::read("docs/build/private.md").code("sh").iter().map(run));
-    let expected = ["950000", "alpha", "", "held by: alpha", "40000", "950000", "COMMITTED", "purged"];
-    assert_eq!(outputs.len(), expected.len());
-    outputs.iter().zip(expected).for_each(|(output, words)| assert_says(output, words));
+    let page = Page::read("docs/build/private.md");
+    let expected = [
+        ("share", "950000"),
+        ("record", "alpha"),
+        ("token", ""),
+        ("copies", "held by: alpha"),
+        ("read", "40000"),
+        ("prove", "950000"),
+        ("change-holders", "COMMITTED"),
+        ("erase", "purged"),
+    ];
+    assert_eq!(page.blocks().filter(|(language, _)| *language == "sh").count(), expected.len());
+    for (name, words) in expected {
+        let script = NAMES.iter().fold(page.block(name), |it, (old, new)| it.replace(old, new));
+        assert_says(&members.at(0).ok(&script), words);
+    }
     members.at(0).ok("cmp copy.pdf contract.pdf; test -s dealer.token");
     for (node, rows) in [1, 1, 0, 1].into_iter().enumerate() {
         members.wait_counts(node, [rows, 0, 0]);

@@ -30,7 +30,7 @@ fn a_sheet_and_what_it_shows_import_alike() {
     let mut dice = Dice(seed);
     let samples: Vec<_> =
         (0..variable("DGT_SHEETS").unwrap_or(200)).map(|_| SampleSheet::new(&mut dice)).collect();
-    let manual = include_str!("../../../../docs/build/import.md");
+    let manual = include_str!("../../../../docs/reference/import-and-sql.md");
     let folder = tempfile::tempdir().unwrap();
     let (mut outcomes, mut faults) = (BTreeMap::new(), Vec::new());
     for samples in samples.chunks(FILES_PER_CALL) {
@@ -44,7 +44,7 @@ fn a_sheet_and_what_it_shows_import_alike() {
             }
             assert!(
                 sample.reason.is_none_or(|it| manual.contains(it)),
-                "import.md lacks {:?}",
+                "import-and-sql.md lacks {:?}",
                 sample.reason
             );
         }

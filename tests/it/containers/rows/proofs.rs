@@ -119,6 +119,6 @@ fn the_recipe_for_auditors_prints_what_the_page_shows() {
     let site = shipments(12.5);
     let user = site.node.user();
     user.ok("cp c1/dgt1/etc/network.toml .");
-    let transcript = Page::read("docs/build/proofs.md").section("Proving a row").code("console").concat();
+    let transcript = Page::read("docs/build/proofs.md").block("prove-row");
     user.follow(&transcript.replace("http://127.0.0.1:8108", site.client().url()));
 }
