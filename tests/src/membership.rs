@@ -40,7 +40,7 @@ pub fn grow(network: &Testnet) -> [(Node, Newcomer); 3] {
         user.ok(&newcomer.join);
         (newcomer.start(), newcomer)
     });
-    let [change] = Page::read("docs/operate/membership.md").section("Larger changes").lines();
+    let [change] = Page::read("docs/operate/membership.md").commands("grow");
     let change = format!("{change} {ADMIN}");
     let refusal = user.fails(&change.replace("--force", ""));
     assert_says_all(

@@ -19,7 +19,7 @@ fn a_reader_moves_an_account_an_admin_key_and_a_vote_key() {
     user.ok("printf '#!/bin/sh\\necho test-passphrase\\n' > askpass; chmod 700 askpass");
     let user = user.with("SSH_ASKPASS", home.scratch("askpass")).with("SSH_ASKPASS_REQUIRE", "force");
 
-    let commands = Page::read("docs/operate/hsm.md").code("sh").concat().replace("\\\n", "");
+    let commands = Page::read("docs/operate/hsm.md").all("sh").replace("\\\n", "");
     let (mut exports, mut printed, mut agents) =
         ("unset SSH_AUTH_SOCK; ".to_owned(), String::new(), Vec::new());
     for line in commands.lines() {

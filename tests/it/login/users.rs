@@ -66,8 +66,7 @@ fn a_feed_mirrors_the_chain() {
 fn the_commands_of_the_page_work() {
     tools::require("curl");
     let node = Closed::start(&["log.level=audit=debug"]);
-    let script =
-        Page::read("docs/operate/login.md").code("sh").concat().replace("http://127.0.0.1:8108", &node.url);
+    let script = Page::read("docs/operate/login.md").all("sh").replace("http://127.0.0.1:8108", &node.url);
     let printed = node.site.home.user().with("DGT_HOME", node.site.home.path()).ok(&script);
     assert_says(&printed, "auditor: removed");
     node.site.audited(&json!({"path": "/batches", "status": 202, "client": "teller"}));

@@ -7,8 +7,8 @@ use tests::page::Page;
 use tests::testnet::{Testnet, free_ports};
 use tests::user::{User, assert_says, assert_says_all, suggested};
 
-fn recipe<const N: usize>(heading: &str) -> [String; N] {
-    Page::read("docs/operate/membership.md").section(heading).lines()
+fn recipe<const N: usize>(name: &str) -> [String; N] {
+    Page::read("docs/operate/membership.md").commands(name)
 }
 
 fn word_after<'a>(text: &'a str, word: &str) -> &'a str {
@@ -28,8 +28,11 @@ fn a_reader_adds_a_fifth_node_rotates_its_key_and_removes_another() {
             .replace(":8105", &format!(":{port}"))
             .replace(":8112", &format!(":{}", port + 7))
     };
-    let [_create, _up, first_status, join, add, start, show, status] =
-        recipe("Adding a node").map(with_ports);
+    let [_create, _up, first_status] = recipe("test-network").map(with_ports);
+    let [join] = recipe("join").map(with_ports);
+    let [add] = recipe("add").map(with_ports);
+    let [start] = recipe("start").map(with_ports);
+    let [show, status] = recipe("check").map(with_ports);
     let joined = user.ok(&join.replace("ID", word_after(&user.ok(&first_status), "network")));
     let add = add
         .replace("VOTE_KEY", word_after(&joined, "--vote-key"))
@@ -48,14 +51,15 @@ fn a_reader_adds_a_fifth_node_rotates_its_key_and_removes_another() {
     network.stop(3);
     network.commit(0, &batch("needs the fifth"));
 
-    let [rotate, forget] = recipe("Rotating a key");
+    let [rotate] = recipe("rotate");
+    let [forget] = recipe("forget");
     user.ok(&rotate);
     assert_says(&user.ok(&forget), "deleted vote-1");
     network.commit(0, &batch("needs the new key"));
     network.start_node(3);
     network.wait_votes_in(2);
 
-    let [remove, status] = recipe("Removing a node").map(with_ports);
+    let [remove, status] = recipe("remove").map(with_ports);
     let removed = user.ok(&remove);
     assert_says(&removed, "c1: c1-1, (vacant), c1-3, c1-4, c1-5");
     assert_says(&removed, "admin key can still propose and vote");

@@ -10,7 +10,7 @@ use super::common::closed;
 #[ignore = "slow"]
 fn the_page_works_word_for_word_on_four_nodes() {
     let (network, user) = closed(4);
-    let transcript = Page::read("docs/operate/users.md").code("console").concat();
+    let transcript = Page::read("docs/operate/users.md").all("console");
     user.follow(&transcript.replace("PROPOSAL", "$(dgt proposal list -F csv | tail -n 1 | cut -d, -f1)"));
     network.wait_same_head();
 }
@@ -21,7 +21,7 @@ fn a_running_network_is_closed_and_commands_warn_of_what_outlasts_a_removal() {
     let node = Home::new().beside("dgt_clust/c1/dgt1").start();
     let (user, first) = (node.user(), node.client().head());
     user.ok("mkdir alpha && cp dgt_clust/c1/dgt1/keys/admin.* alpha && dgt keygen ann --key-dir .");
-    let lines: [String; 4] = Page::read("docs/operate/users.md").section("Closing a running network").lines();
+    let lines: [String; 4] = Page::read("docs/operate/users.md").commands("close");
     user.ok(&lines[..3].join("\n"));
     let replace =
         "dgt proposal create sawtooth.settings.vote.authorized_keys=$(cat ann.pub) --key alpha/admin.priv";
