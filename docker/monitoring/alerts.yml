@@ -1,5 +1,5 @@
 # Alerts with `severity: page` need immediate action; those with `severity: ticket` can wait until the morning.
-# docs/operate/monitoring.md explains the metrics. A test checks that a node exports the metrics and labels used here.
+# docs/reference/metrics.md explains the metrics. A test checks that a node exports the metrics and labels used here.
 groups:
   - name: dgt
     rules:

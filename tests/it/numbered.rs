@@ -18,9 +18,9 @@ use tests::{long_chain, stopped};
 
 const DIGEST: &str = "dgt digest c1/dgt1/data";
 
-/// Returns the first code block under `heading` in docs/operate/large-ledgers.md.
-fn recipe(heading: &str) -> String {
-    Page::read("docs/operate/large-ledgers.md").section(heading).code("").remove(0)
+/// Returns the code block with this name in docs/operate/large-ledgers.md.
+fn recipe(name: &str) -> String {
+    Page::read("docs/operate/large-ledgers.md").block(name)
 }
 
 fn in_data_folder(home: &Home, script: &str) -> String {
@@ -95,7 +95,7 @@ fn nodes_with_different_files_agree_on_duplicates_digests_and_exports() {
     for home in [numbered, single, &replica] {
         assert_eq!(home.digests()[..3], digests[..3]);
         assert_eq!(
-            in_data_folder(home, &recipe("Comparing")),
+            in_data_folder(home, &recipe("compare")),
             format!("{}  -\n{}  -\n", digests[0], digests[2])
         );
     }
@@ -114,7 +114,7 @@ fn a_closed_file_is_dumped_and_moved_under_load() {
     client.commit(&early);
     // /dev/shm stands in for a second disk, because it is a separate file system.
     let disk = tempfile::tempdir_in("/dev/shm").unwrap();
-    let moving = recipe("Moving").replace("/mnt/archive", disk.path().to_str().unwrap());
+    let moving = recipe("move").replace("/mnt/archive", disk.path().to_str().unwrap());
     in_data_folder(&home, &moving);
     assert!(!home.file(BLOCK).is_symlink(), "a file must not be moved while it is written");
     client.commit(&batch("next pair"));

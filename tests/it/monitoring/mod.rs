@@ -129,9 +129,9 @@ fn scrape(network: &Testnet, node: usize) -> Scrape {
     Scrape::read(&answer.text)
 }
 
-/// Asserts that `docs/operate/monitoring.md` documents all the metrics that a node exports, and no others.
+/// Asserts that `docs/reference/metrics.md` documents all the metrics that a node exports, and no others.
 fn check_page(scrape: &Scrape) {
-    let page = Page::read("docs/operate/monitoring.md").text;
+    let page = Page::read("docs/reference/metrics.md").text;
     let without_suffix = |name: &str| {
         let suffix = ["_bucket", "_count", "_sum"].iter().find_map(|suffix| name.strip_suffix(suffix));
         suffix.unwrap_or(name).to_owned()
@@ -140,7 +140,7 @@ fn check_page(scrape: &Scrape) {
     let words = page.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
     let explained: BTreeSet<String> =
         words.filter(|word| word.starts_with("dgt_")).map(str::to_owned).collect();
-    assert_eq!(explained, exported, "left: docs/operate/monitoring.md, right: /metrics");
+    assert_eq!(explained, exported, "left: docs/reference/metrics.md, right: /metrics");
 }
 
 #[test]

@@ -30,9 +30,9 @@ impl TwoMachines {
         Self { network, stats }
     }
 
-    fn recipe<const N: usize>(&self, heading: &str) -> [String; N] {
+    fn recipe<const N: usize>(&self, name: &str) -> [String; N] {
         let source = self.network.client(0).url().replace("http://", "");
-        let lines = Page::read("docs/operate/replicas.md").section(heading).lines();
+        let lines = Page::read("docs/operate/replicas.md").commands(name);
         lines.map(|line| {
             line.replace("127.0.0.1:8108", &source).replace("--api 127.0.0.1:8308", "--api 127.0.0.1:0")
         })
@@ -76,8 +76,10 @@ fn a_first_replica_equals_its_source_and_replaces_a_dead_validator() {
     tools::require("mdb_dump");
     let mut both = TwoMachines::start();
     let user = both.stats.user();
-    let [_create, _up, start, set, show, status, _down, sums @ ..] = both.recipe::<9>("A first replica");
-    let [copy_keys, copy_settings, promote] = both.recipe("Replacing a dead validator");
+    let [start] = both.recipe("start");
+    let [set, show, status] = both.recipe("use");
+    let [_down, sums @ ..] = both.recipe::<3>("compare");
+    let [copy_keys, copy_settings, promote] = both.recipe("promote");
     let replica = both.start_node(&start);
     replica.client().wait_ready();
     for (script, words) in [(set, "COMMITTED"), (show, "100"), (status, "observer, follows")] {
@@ -108,7 +110,8 @@ fn a_replica_follows_through_an_ssh_tunnel() {
     let both = TwoMachines::start();
     let user = both.user_with_ssh();
     let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-    let [tunnel, start] = both.recipe("Over ssh");
+    let [tunnel] = both.recipe("tunnel");
+    let [start] = both.recipe("follow-tunnel");
     let tunnel = tunnel.replace("-R 9108", &format!("-R {port}"));
     let _tunnel = Tunnel(user.command(&tunnel).spawn().unwrap());
     let replica = both.start_node(&start.replace(":9108", &format!(":{port}")));
@@ -121,7 +124,8 @@ fn a_replica_follows_files_that_rsync_moves() {
     tools::require("rsync");
     let both = TwoMachines::start();
     let user = both.user_with_ssh();
-    let [archive, rsync, start] = both.recipe("Through files");
+    let [archive, rsync] = both.recipe("archive");
+    let [start] = both.recipe("follow-files");
     let replica = both.start_node(&start);
     for name in ["second", "third"] {
         both.network.commit(0, &batch(name));

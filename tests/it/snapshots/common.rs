@@ -39,11 +39,11 @@ impl<'a> Operator<'a> {
     }
 }
 
-/// The commands under a heading of docs/operate/snapshots.md, with the URL and the ids of a network's first node.
-pub(super) fn recipe<const N: usize>(heading: &str, network: &Testnet) -> [String; N] {
+/// The commands in a block of docs/operate/snapshots.md, with the URL and the ids of a network's first node.
+pub(super) fn recipe<const N: usize>(name: &str, network: &Testnet) -> [String; N] {
     let (node, id) = (network.client(0), network.lineage(0).current().to_string());
     let block = node.head().id;
-    Page::read("docs/operate/snapshots.md").section(heading).lines().map(|line| {
+    Page::read("docs/operate/snapshots.md").commands(name).map(|line| {
         line.replace("http://127.0.0.1:8108", node.url()).replace("NETWORK", &id).replace("BLOCK", &block)
     })
 }
@@ -55,9 +55,10 @@ pub(super) fn serve_rolled_back(
     (height, block): (u64, &str),
     adapt: impl Fn(&str) -> String,
 ) -> (Node, String) {
-    let lines = Page::read("docs/operate/snapshots.md").section("Rolling back past the horizon").lines();
-    let [extend, start, install] =
-        lines.map(|line| adapt(&line).replace("HEIGHT", &height.to_string()).replace("BLOCK", block));
+    let page = Page::read("docs/operate/snapshots.md");
+    let fill = |line: String| adapt(&line).replace("HEIGHT", &height.to_string()).replace("BLOCK", block);
+    let [extend, start] = page.commands::<2>("serve-rolled-back").map(fill);
+    let [install] = page.commands::<1>("install-rolled-back").map(fill);
     home.user().ok(&extend);
     let replica = start_replica(home, &start, &[]);
     until("the replica has the agreed block", || replica.client().head().id, |head| head == block);

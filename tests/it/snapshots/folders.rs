@@ -20,7 +20,7 @@ fn a_saved_snapshot_is_installed_offline_and_the_node_passes_it_on() {
     let epochs = network.client(0).get("/network")["data"]["epochs"].take();
     let url = network.client(0).url().to_owned();
     let user = network.home(0).user();
-    let [_join, _install, _start, save, install] = recipe("Joining by snapshot", &network);
+    let [save, install] = recipe("offline", &network);
     assert_says(&user.ok(&save), "chunks  2, of which 2 were fetched now");
     network.stop(0);
     assert_says(&user.ok(&save), "chunks  2, of which 0 were fetched now");

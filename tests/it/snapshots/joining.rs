@@ -40,7 +40,7 @@ pub(super) fn join_after(boundaries: u64, height: u64) {
     let crowd = Crowd::of(&network);
     let (join, fifth) = crowd.submit_during(&mut Random::from_env(), || {
         network.wait_height(0, height);
-        let [join, ..] = recipe::<5>("Joining by snapshot", &network);
+        let [join] = recipe("join", &network);
         let join = join.replace(":8105", &format!(":{}", free_ports(15)));
         let joined = user.ok(&join);
         assert_says(&joined, "snapshot  of block");

@@ -131,7 +131,7 @@ fn a_validator_whose_peers_have_pruned_its_next_block_votes_after_a_replacement(
     close_pair(network.client(0));
     add_blocks(network.client(0), KEPT_BLOCKS + 8);
     let head = network.wait_same_head();
-    let [archive, prune] = recipe("Keeping the disk from growing", &network);
+    let [archive, prune] = recipe("prune", &network);
     user.ok(&archive);
     network.stop_all();
     let prune = format!("{} --force", prune.replace("HEIGHT", &head.height.to_string()));
@@ -142,7 +142,7 @@ fn a_validator_whose_peers_have_pruned_its_next_block_votes_after_a_replacement(
     network.start_all();
     network.client(2).wait_for("/status", "dgt snapshot install --replace");
     network.stop(2);
-    let [replace] = recipe("Replacing a node's ledger", &network);
+    let [replace] = recipe("replace", &network);
     user.ok(&replace);
     network.start_node(2);
     network.commit_until_all_vote("back");

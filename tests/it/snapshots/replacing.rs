@@ -20,7 +20,7 @@ fn a_node_that_lost_its_state_votes_again_unless_it_also_lost_votes() {
     let user = home.user();
     let generation = home.path().join("keys/vote-generation");
     std::fs::remove_file(home.file(MERKLE)).unwrap();
-    let [replace] = recipe("Replacing a node's ledger", &network);
+    let [replace] = recipe("replace", &network);
     user.refused(&replace.replace(" --replace", ""), "--replace");
     assert!(!user.ok(&replace).contains("Before you start"));
     network.start_node(2);
@@ -37,7 +37,7 @@ fn a_node_that_lost_its_state_votes_again_unless_it_also_lost_votes() {
     network.wait_same_head();
     network.stop(2);
     std::fs::write(home.file(CONSENSUS), std::fs::read(user.file("votes")).unwrap()).unwrap();
-    let [replace] = recipe("Replacing a node's ledger", &network);
+    let [replace] = recipe("replace", &network);
     assert_says(&user.ok(&replace), "Before you start the node: pbft_consensus-01.lmdb is older");
 
     // Nothing but the guard record tells this folder from that of a node that has never voted.
@@ -64,7 +64,7 @@ fn a_node_whose_base_is_rolled_back_installs_the_agreed_block() {
     let (member, home) = (network.home(0).beside("net/dgt_clust/c1/dgt1"), network.home(0).beside("stats"));
     let url = network.client(0).url().to_owned();
     let undone = Operator::of(&member, network.client(0));
-    let [_join, install, start, _save, _install] = recipe("Joining by snapshot", &network);
+    let [install, start] = recipe("replica", &network);
     home.user().ok(&install);
     Operator { member: &member, block: agreed.id.clone() }.save("undone", &url).ok();
     network.stop(0);

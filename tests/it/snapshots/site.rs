@@ -19,11 +19,11 @@ fn at_company(line: &str) -> String {
     line.replace("net/dgt_clust/c1/dgt1", "node").replace("net/dgt_clust/c1/dgt3", "node")
 }
 
-/// The commands under a heading, with `source` as the running node.
-fn recipe<const N: usize>(heading: &str, source: &Company) -> [String; N] {
+/// The commands in a block, with `source` as the running node.
+fn recipe<const N: usize>(name: &str, source: &Company) -> [String; N] {
     let client = source.client();
     let (head, id) = (client.head().unwrap(), client.status().unwrap().node.network_id);
-    Page::read(PAGE).section(heading).lines().map(|line| {
+    Page::read(PAGE).commands(name).map(|line| {
         at_company(&line)
             .replace("http://127.0.0.1:8108", &source.url())
             .replace("NETWORK", &id.to_string())
@@ -48,7 +48,7 @@ fn every_recipe_works() {
     site.wait_same_head();
     add_nodes(&site);
 
-    let [replace] = recipe("Replacing a node's ledger", &site.beta);
+    let [replace] = recipe("replace", &site.beta);
     site.gamma.stop();
     site.gamma.user().ok(&format!("rm -r node/data; {replace}"));
     site.start_all();
@@ -58,7 +58,7 @@ fn every_recipe_works() {
     let height = site.beta.client().status().unwrap().node.base.unwrap().0 - 1;
     let block = site.alpha.user().json(&format!("dgt block show {height}"))["header_signature"].take();
     let block = block.as_str().unwrap();
-    let [archive, prune] = recipe("Keeping the disk from growing", &site.alpha);
+    let [archive, prune] = recipe("prune", &site.alpha);
     site.alpha.user().ok(&archive);
     site.stop_all();
     assert_says(&site.alpha.user().ok(&format!("{prune} --force")), "deleted the blocks 0 to");
@@ -82,7 +82,9 @@ fn every_recipe_works() {
 /// Delta makes three new nodes, from a source that has pruned.
 fn add_nodes(site: &FullSite) {
     let (user, home) = (site.delta.user(), site.delta.home());
-    let [join, install, start, save, install_saved] = recipe("Joining by snapshot", &site.beta);
+    let [join] = recipe("join", &site.beta);
+    let [install, start] = recipe("replica", &site.beta);
+    let [save, install_saved] = recipe("offline", &site.beta);
     user.ok(&join.replace(":8105", &format!(":{}", free_ports(15))));
     user.ok(&[install, save, install_saved].join("\n"));
     user.ok("dgt verify --home offline");

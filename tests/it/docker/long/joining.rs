@@ -14,15 +14,15 @@ use crate::docker::{Over, new_batch};
 /// the test's ports and project name.
 fn recipe<const N: usize>(network: &Containers, fifth_port: u16) -> (String, [String; N]) {
     let text = Page::read("docs/operate/docker.md")
-        .section("Adding and removing")
         .text
         .replace("http://c1-1:8108", &network.client(0).url().replace("127.0.0.1", "c1-1"))
         .replace(":8112:", &format!(":{fifth_port}:"))
         .replace("1x4_network", &network.project().full_name("network"))
         .replace(" ID ", &format!(" {} ", network.status(0)["network_id"].as_str().unwrap()));
-    let section = Page { text };
-    let commands = Vec::from_iter(section.code("").concat().lines().map(str::to_owned));
-    (section.code("yaml").remove(0), commands.try_into().unwrap())
+    let page = Page { text };
+    let commands =
+        Vec::from_iter(["add", "remove"].map(|name| page.block(name)).concat().lines().map(str::to_owned));
+    (page.block("fifth-node"), commands.try_into().unwrap())
 }
 
 #[test]
