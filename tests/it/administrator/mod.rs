@@ -7,6 +7,15 @@
 //! The [`outfit`] switches a network's features on. [`copies`], [`recipes`], [`deals`], [`board`], [`history`] and
 //! [`replica`] have the steps of one subject each.
 //!
+//! After every step, there is no fork and no double vote, and nothing COMMITTED is gone unless all members went back
+//! together. Each node either commits a write or says why not. If `dgt healthcheck --spare` succeeds on a node, the
+//! others commit while that node is suspended. Each ready node can read every current private value that a ready node
+//! has had, and no file in its `data` has a value that it has purged. Each running node accepts its client's token, and
+//! with a login serves nobody without one.
+//!
+//! Every scenario ends with `mend`, which starts all members and follows their advice until each one votes. Advice that
+//! does not help fails the test, and so does an error whose advice the administrator does not know.
+//!
 //! To add a step, add a variant to [`step::Action`], follow the compiler, and give it a chore in [`draw`].
 
 mod advice;

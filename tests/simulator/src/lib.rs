@@ -2,6 +2,60 @@
 //! optimized even in test builds.
 //!
 //! [`sim`] is the simulator, [`byzantine`] has its faulty validators, and [`twins`] runs one validator twice.
+//!
+//! The core, its codec, its vote store interface, the pool, and the choice and assembly of a block's batches are
+//! production code. Network, disks, clocks, execution, processors and clients are simulated. Execution is a toy with
+//! real Merkle roots. Signatures are a keyed hash of the same size; in one of a hundred seeds they are ed25519.
+//!
+//! # Faults and checks
+//! Networks lose, delay, reorder and cut. Disks lose unsynced writes, fill up and flip bits. Machines are restored, are
+//! slow, or have wrong clocks, and one client posts invalid, large, waiting or slow batches.
+//!
+//! An oracle that shares no code with the cores watches them. After every step, it checks that there is one chain, that
+//! honest nodes keep rules V0 to V6 even across restarts, that nothing leaves a node before it is durable, and that
+//! every commit has a real certificate. After healing, within the fault bounds, there must be a new block within 20
+//! views.
+//!
+//! # Drills
+//! About one seed in 30 is a fixed sequence of restores, moves, rollbacks, damage or backdating in a network without
+//! other faults, so that its checks can be stricter.
+//!
+//! # Processors
+//! About one seed in five has two external families. On some or all nodes, their processors are absent, slow, stuck,
+//! crashing, wrong or not deterministic, for a while or for good. Faulty leaders forge records and withhold FINALIZE
+//! votes.
+//!
+//! An honest node may vote for an uncertified block only after its own processors confirmed it, and no forged record
+//! may be final. After healing, built-in batches must commit as always. So must each family whose working processors
+//! are a quorum, unless a client floods the network with slow batches, and nodes without a processor must follow. While
+//! a run waits only for such a family, the pools' clocks run 21 times as fast, so that rests cost little time.
+//!
+//! # Floods
+//! In about one seed in six, a client floods a contract, a mix of two, or an external family, with one key or many. Its
+//! calls take up to 6 s. After healing, the oracle posts a call with another key. If the flood has one key, the call
+//! goes to the same contract, and honest leaders may serve the flood at most 12 times before it. Otherwise it goes to
+//! another contract, and must commit. No pool may exceed its room, or refuse a change of the committee.
+//!
+//! # Relays
+//! Half of the seeds with several clusters relay. In half of those, some or all arbitrators are silent, slow or
+//! selective for good. The invariants and the demand for progress are the same. `sim traffic` has no oracle and no
+//! disks, so it also runs hundreds of cores.
+//!
+//! # Links
+//! Seeds with limited links have small networks, and no drills or processors. Each node has an uplink of 2 to 100
+//! Mbit/s, on which its peers and their four bounded lanes take turns. A node of version 0.2.0 gets at least 5 Mbit/s
+//! for each peer, which its resends need. Clients import lists of large batches with small ones behind them, and nodes
+//! spread them by the real rules for bulk. Any number of nodes may run version 0.2.0, withhold or invent
+//! acknowledgements, carry nothing, or release at once, only in their own pool, or never.
+//!
+//! The oracle checks L1 to L4. After healing, every live validator must commit every import; its client posts again
+//! only what none of them knows.
+//!
+//! # Changes of the committee
+//! With `--changes`, a seed has one to four changes, and most faults wait for a moment of a boundary. The oracle also
+//! checks E2 to E5 of SPEC 3.16. After healing, each change that is READY must take effect, and each new committee
+//! commit, within 20 views. READY is collected outside the simulated ledger and does not expire. Clocks have only small
+//! errors, and there are no drills.
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test harness fails by panicking")]
 
