@@ -1,10 +1,12 @@
-//! Tests what the first screen says about a network of four. With `DGT_BLESS=1`, the test makes payments for a few
-//! minutes, and saves the picture for the README.
+//! Tests what the first screen says about a network of four. With `DGT_BLESS=1`, the test loads the network for
+//! three minutes, and saves the picture for the README. `.ci/figures picture` does that with optimized nodes.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use clap::Parser as _;
 use serde_json::json;
 use tests::client::Client;
+use tests::load_generator::{self, Options};
 use tests::money::{Payer, batches, emission, pay, payout};
 use tests::random::Random;
 use tests::testnet::Testnet;
@@ -28,11 +30,8 @@ fn the_first_screen_has_the_state_the_validators_and_the_chart() {
     let issue = [emission(voter.account), payout(alice.account, 1_000_000)];
     network.commit(0, &batches(issue.map(|command| voter.gives(command)))[0]);
     let mut random = Random::new(1);
-    let mut pay_some = |count| {
-        let payments = (0..count).map(|_| alice.gives(pay(bob.account, 1 + random.index(9_999) as u64)));
-        network.commit(0, &batches(payments)[0]);
-    };
-    pay_some(5);
+    let payments = (0..5).map(|_| alice.gives(pay(bob.account, 1 + random.index(9_999) as u64)));
+    network.commit(0, &batches(payments)[0]);
 
     browser.open(network.client(0).url());
     let version = network.status(0)["version"].as_str().unwrap().to_owned();
@@ -53,19 +52,30 @@ fn the_first_screen_has_the_state_the_validators_and_the_chart() {
     browser.screenshots("first-screen");
 
     if std::env::var_os("DGT_BLESS").is_some() {
-        let began = Instant::now();
-        while began.elapsed() < Duration::from_secs(170) {
-            pay_some([4, 6, 12, 20, 14, 9, 16][began.elapsed().as_secs() as usize / 13 % 7]);
-            std::thread::sleep(Duration::from_millis(400));
-        }
-        std::fs::write(workspace::root().join("docs/operate/dashboard.png"), browser.picture(1280, 800))
-            .unwrap();
+        save_the_picture(&mut browser, &network);
     }
 
     network.stop(3);
     browser.see("west (place c1-4) unknown unknown unknown c1");
     browser.screenshots("first-screen-down");
     see_a_saturation_come_and_go(&mut browser, network.client(0));
+}
+
+/// The README's caption names this load.
+fn save_the_picture(browser: &mut Browser, network: &Testnet) {
+    let urls = (0..NAMES.len()).flat_map(|node| ["--url", network.client(node).url()]);
+    let load = "--rate 1000 --batch-size 100 --accounts 10000 --seconds 195".split(' ');
+    let options = Options::parse_from(["load"].into_iter().chain(urls).chain(load));
+    let (begin, has_begun) = std::sync::mpsc::channel();
+    std::thread::scope(|scope| {
+        let load = load_generator::run_watched(options, move || begin.send(()).unwrap());
+        scope.spawn(|| tokio::runtime::Runtime::new().unwrap().block_on(load).unwrap());
+        has_begun.recv().unwrap();
+        // The chart spans three minutes.
+        std::thread::sleep(Duration::from_secs(185));
+        std::fs::write(workspace::root().join("docs/operate/dashboard.png"), browser.picture(1280, 800))
+            .unwrap();
+    });
 }
 
 /// A proxy adds it to the node's status. The topic `monitoring` saturates a real link.
