@@ -21,17 +21,17 @@ pub const FILES: [&str; 4] = [BLOCK, MERKLE, RECEIPTS, CONSENSUS];
 
 /// The manual's script that dumps the stopped node in `$DGT_HOME` into its folder `dumps/newest`.
 pub fn dump_loop() -> String {
-    loops().remove(0)
+    script("dump-all")
 }
 
 /// The manual's script that loads `dumps/newest`. `data` must have no LMDB file but the private store.
 pub fn load_loop() -> String {
-    loops().remove(1)
+    script("load-all")
 }
 
-fn loops() -> Vec<String> {
+fn script(name: &str) -> String {
     tools::require("mdb_dump");
-    Page::read("docs/operate/backup.md").section("With LMDB's own tools").code("sh")
+    Page::read("docs/operate/backup.md").block(name)
 }
 
 /// Runs `mdb_dump -n FILE`.

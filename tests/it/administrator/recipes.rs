@@ -1,4 +1,4 @@
-//! Runs the scripts of docs/operate/backup.md, as the page has them.
+//! Runs the scripts of docs/operate/backup.md and docs/operate/recovery.md, as the pages have them.
 
 use std::path::{Path, PathBuf};
 
@@ -12,15 +12,13 @@ use tests::wait::until;
 use super::advice::rollback_in;
 use super::machine::{Machine, cp, remove};
 
-const PAGE: &str = "docs/operate/backup.md";
-
 impl Machine {
     /// Runs the nightly script, always in the same folder, and copies the bundle and the newest set to `copy`.
     pub(super) fn keep(&mut self, copy: &Path) {
         let (backup, folder) = (self.link_backups("nightly"), self.shelf("kept"));
         let now = || self.user.ok("date -u +%Y%m%dT%H%M%S");
         until("the script has a new name for the set", now, |now| !backup.join(now.trim()).exists());
-        let script = Page::read(PAGE).section("What to keep").code("sh").remove(0);
+        let script = Page::read("docs/operate/backup.md").block("back-up");
         self.run(&format!("cd {folder:?}\n{script}")).ok();
         let newest = names(&folder.join("sets")).pop().unwrap();
         cp(&folder.join("sets").join(newest), &copy.join("SET"));
@@ -34,7 +32,7 @@ impl Machine {
         (self.has_old_keys, self.saved_snapshot) = (true, None);
         self.flags.clear();
         cp(network_file, &copy.join("network.toml"));
-        let [import, restore, start] = Page::read(PAGE).section("Coming back").lines();
+        let [import, restore, start] = Page::read("docs/operate/recovery.md").commands("come-back");
         assert_eq!(start, "dgt start");
         self.run(&format!("cd {copy:?}; {import}")).ok();
         self.restore_set(&format!("cd {copy:?}; {restore}"));

@@ -51,7 +51,7 @@ impl<'a> Company<'a> {
 
     /// Runs a script for one of the company's nodes.
     pub(super) fn try_on(&self, node: &str, script: &str) -> Ran {
-        let script = format!("{}{script}", pages::kubernetes("Commands on a stopped node", 0));
+        let script = format!("{}{script}", pages::kubernetes("functions"));
         // Ids are hexadecimal, and may contain the node's name.
         let is_word = |c: char| c.is_ascii_alphanumeric();
         let words = script.split_inclusive(|c| !is_word(c)).map(|part| {
@@ -84,7 +84,7 @@ impl<'a> Company<'a> {
 
     /// Follows the section "With Helm". `network` replaces the page's way to name the network.
     pub(super) fn install(&self, network: &str) {
-        let page = pages::companies("With Helm", 0);
+        let page = pages::companies("helm");
         let (deploy, install) = page.split_once("cd site\n").unwrap();
         self.run(&deploy.replace("--network network.toml --network-id ID", network));
         for node in &self.nodes {
@@ -143,7 +143,7 @@ impl<'a> Company<'a> {
 
     /// Without a login, the one finding is that there is none.
     pub(super) fn check_health(&self) {
-        let report = self.run(&pages::kubernetes("What a release contains", 0));
+        let report = self.run(&pages::kubernetes("health"));
         assert_says(&report, "api.login is off");
         assert_says(&report, "errors: 0, warnings: 1");
     }

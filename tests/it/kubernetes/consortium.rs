@@ -6,9 +6,6 @@ use tests::sites::network_id;
 use super::company::Company;
 use super::pages;
 
-const FOUNDING: &str = "Keys and the network file";
-const USER: &str = "A first user";
-
 pub(super) struct Consortium<'a> {
     pub(super) companies: Vec<Company<'a>>,
     pub(super) id: String,
@@ -23,8 +20,8 @@ impl<'a> Consortium<'a> {
     pub(super) fn found(cluster: &'a Kubernetes, names: &[&'static str], nodes: usize) -> Self {
         let companies = Vec::from_iter(names.iter().map(|name| Company::new(cluster, name, nodes)));
         let commands = match nodes {
-            1 => pages::companies(FOUNDING, 0) + &pages::companies(FOUNDING, 1),
-            _ => pages::companies("Other shapes", 0),
+            1 => pages::companies("init") + &pages::companies("genesis"),
+            _ => pages::companies("two-clusters"),
         };
         let (init, genesis) = commands.split_once('\n').unwrap();
         let first = &companies[0];
@@ -43,11 +40,11 @@ impl<'a> Consortium<'a> {
         companies.iter().for_each(|company| send("network.toml", first, company));
         let network = Self { companies, id };
         network.each(|company| {
-            assert_eq!(network_id(&company.run(&pages::companies(FOUNDING, 2))), network.id);
+            assert_eq!(network_id(&company.run(&pages::companies("show"))), network.id);
             company.install(&format!("--network network.toml --network-id {}", network.id));
         });
         network.each(Company::wait_ready);
-        network.each(|company| _ = company.run(&(pages::companies(USER, 0) + &pages::companies(USER, 1))));
+        network.each(|company| _ = company.run(&(pages::companies("request") + &pages::companies("enrol"))));
         network
     }
 
@@ -57,8 +54,8 @@ impl<'a> Consortium<'a> {
     }
 
     pub(super) fn pay(&self) {
-        self.companies[0].run(&pages::companies("A first payment", 0));
-        self.each(|company| company.wait_for(&pages::companies("A first payment", 1), "bob 30"));
+        self.companies[0].run(&pages::companies("pay"));
+        self.each(|company| company.wait_for(&pages::companies("balance"), "bob 30"));
     }
 
     /// Commits a write through the first company while the last is stopped, so that all others must have voted.

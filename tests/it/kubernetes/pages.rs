@@ -2,19 +2,22 @@
 
 use tests::page::Page;
 
-/// A code block of docs/operate/four-companies.md, by its section and its number there.
-pub(super) fn companies(heading: &str, index: usize) -> String {
-    Page::read("docs/operate/four-companies.md").section(heading).code("sh").remove(index)
+/// A code block of docs/operate/four-companies.md, by its name.
+pub(super) fn companies(name: &str) -> String {
+    Page::read("docs/operate/four-companies.md").block(name)
 }
 
-/// Likewise of docs/operate/kubernetes.md.
-pub(super) fn kubernetes(heading: &str, index: usize) -> String {
-    Page::read("docs/operate/kubernetes.md").section(heading).code("sh").remove(index)
+/// The lines of such a block.
+pub(super) fn commands<const N: usize>(name: &str) -> [String; N] {
+    Page::read("docs/operate/four-companies.md").commands(name)
 }
 
-/// The call of `job` that the page's table has for a task.
-pub(super) fn job(task: &str) -> String {
-    let page = Page::read("docs/operate/kubernetes.md").text;
-    let row = page.lines().find(|line| line.contains(task) && line.contains("| `job ")).unwrap();
-    row.rsplit('`').nth(1).unwrap().to_owned()
+/// A code block of docs/operate/kubernetes.md, by its name.
+pub(super) fn kubernetes(name: &str) -> String {
+    Page::read("docs/operate/kubernetes.md").block(name)
+}
+
+/// The calls of `job` in a code block of that page.
+pub(super) fn jobs<const N: usize>(name: &str) -> [String; N] {
+    Page::read("docs/operate/kubernetes.md").commands(name)
 }

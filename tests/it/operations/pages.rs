@@ -10,9 +10,9 @@ use tests::user::assert_says;
 
 use crate::operations::common::set_in;
 
-/// Runs the `sh` code blocks of a documentation page as one script.
-fn run_recipes(site: &Administered, page: &Page) -> String {
-    let script = page.code("sh").concat().replace("http://127.0.0.1:8115", &site.admin);
+/// Runs code blocks of a documentation page as one script.
+fn run_recipes(site: &Administered, blocks: &str) -> String {
+    let script = blocks.replace("http://127.0.0.1:8115", &site.admin);
     site.home.user().with("DGT_HOME", site.home.path()).with("DGT_ADMIN_URL", &site.admin).ok(&script)
 }
 
@@ -22,10 +22,10 @@ fn the_recipes_for_backups_and_operators_work() {
     tools::require("curl");
     let site = Administered::start();
     assert_says(
-        &run_recipes(&site, &Page::read("docs/operate/backup.md").section("A running node")),
+        &run_recipes(&site, &Page::read("docs/operate/backup.md").block("running-node")),
         "first: deleted",
     );
-    assert_says(&run_recipes(&site, &Page::read("docs/operate/admin-port.md")), "audit=debug");
+    assert_says(&run_recipes(&site, &Page::read("docs/operate/admin-port.md").all("sh")), "audit=debug");
     assert_eq!(names(&set_in(&site.home, "")), ["nightly", "second"]);
     let file = site.home.path().join("etc/operators.toml").metadata().unwrap();
     assert_eq!(file.mode() & 0o777, 0o644, "the node must be able to read the file despite the umask");

@@ -15,8 +15,8 @@ struct Recipes {
     trust: String,
 }
 
-fn block(page: &str, heading: &str, index: usize) -> String {
-    Page::read(format!("docs/operate/{page}.md")).section(heading).code("sh").remove(index)
+fn block(page: &str, name: &str) -> String {
+    Page::read(format!("docs/operate/{page}.md")).block(name)
 }
 
 /// The recipe's last command starts the node, which is left to the site.
@@ -30,8 +30,8 @@ fn without_start(recipe: &str) -> String {
 impl Recipes {
     fn in_folders() -> Self {
         Self {
-            back_up: block("backup", "What to keep", 0),
-            restore: without_start(&block("backup", "Coming back", 0))
+            back_up: block("backup", "back-up"),
+            restore: without_start(&block("recovery", "come-back"))
                 .replace("SET", "$(ls -d sets/* | tail -1)"),
             roll_back: "dgt rollback --to-height HEIGHT --to-block BLOCK; cp node/etc/network.toml ."
                 .to_owned(),
@@ -40,18 +40,17 @@ impl Recipes {
     }
 
     fn with_compose() -> Self {
-        let restore = without_start(&block("four-companies", "Restoring", 0));
+        let restore = without_start(&block("four-companies", "restore"));
         Self {
-            back_up: format!("cd site\n{}", block("four-companies", "Backups", 0)),
+            back_up: format!("cd site\n{}", block("four-companies", "back-up")),
             restore: format!("cp network.toml site; cd site\n{}", restore.replace("SET", "../sets/a1-*.tar")),
-            roll_back: format!("cd site\n{}\ncp network.toml ..", block("four-companies", "If all", 0)),
-            trust: format!("cd site\n{}", block("four-companies", "If all", 1)),
+            roll_back: format!("cd site\n{}\ncp network.toml ..", block("four-companies", "roll-back")),
+            trust: format!("cd site\n{}", block("four-companies", "trust")),
         }
     }
 
     fn with_compose_and_stock_tools() -> Self {
-        let [dump, load] =
-            [0, 1].map(|index| block("docker", "Backup and restore", index).replace("c1-1", "a1"));
+        let [dump, load] = ["dump", "restore-dumps"].map(|name| block("docker", name).replace("c1-1", "a1"));
         let sets = Self::with_compose();
         let (import, _) = sets.restore.rsplit_once('\n').unwrap();
         let restore = format!("{import}\n{}", load.replace("DUMPS", "../dumps/a1-*.tar"));

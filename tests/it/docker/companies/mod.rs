@@ -10,21 +10,21 @@ use tests::page::Page;
 use tests::sites::network_id;
 use tests::user::assert_says;
 
-/// The commands in the page's section with this heading.
-fn commands<const N: usize>(heading: &str) -> [String; N] {
-    Page::read("docs/operate/four-companies.md").section(heading).lines()
+/// The commands in the page's code block with this name.
+fn commands<const N: usize>(name: &str) -> [String; N] {
+    Page::read("docs/operate/four-companies.md").commands(name)
 }
 
 /// Takes the companies from nothing to a running network, and returns its id.
 fn found(companies: &[Company], init: &str, genesis: &str) -> String {
-    let [_, _, show] = commands("Keys and the network file");
+    let [show] = commands("show");
     let first = &companies[0];
     for company in companies {
         company.run(init);
         company.send(&format!("{}.pub", company.name), first, "");
     }
     let id = network_id(&first.run(genesis));
-    let start: [String; 4] = commands("With Compose");
+    let start: [String; 4] = commands("compose");
     std::thread::scope(|scope| {
         for company in companies {
             first.send("network.toml", company, "");
@@ -39,12 +39,13 @@ fn found(companies: &[Company], init: &str, genesis: &str) -> String {
 }
 
 fn pay(companies: &[Company]) {
-    let [open_payer, open_payee, pay, show] = commands("A first payment");
+    let [open_payer, open_payee, pay] = commands("pay");
+    let [show] = commands("balance");
     assert_says(
         &companies[0].run(&format!("! {open_payer} 2>&1")),
         "Ask the administrator of your company (alpha, ",
     );
-    let [request, enrol] = commands("A first user");
+    let ([request], [enrol]) = (commands("request"), commands("enrol"));
     for command in [request, enrol, open_payer, open_payee, pay] {
         companies[0].run(&command);
     }
@@ -54,7 +55,7 @@ fn pay(companies: &[Company]) {
 fn four_companies() -> (Vec<Company>, String) {
     tests::containers::require_docker();
     let companies = Vec::from(["alpha", "beta", "gamma", "delta"].map(|name| Company::new(name, 1)));
-    let [init, genesis, _] = commands("Keys and the network file");
+    let ([init], [genesis]) = (commands("init"), commands("genesis"));
     let id = found(&companies, &init, &genesis);
     (companies, id)
 }
@@ -74,8 +75,8 @@ fn four_projects_commit_a_payment_and_expose_no_key() {
 
 #[test]
 fn a_company_types_at_most_eight_commands() {
-    let first: [String; 3] = commands("Keys and the network file");
-    for tool in ["With Compose", "With Helm"] {
+    let first = ["init", "genesis", "show"].map(commands::<1>);
+    for tool in ["compose", "helm"] {
         assert!(first.len() + commands::<4>(tool).len() <= 8);
     }
 }

@@ -18,12 +18,12 @@ fn clients_need_a_token_but_probes_backups_and_commands_in_the_pod_do_not() {
         r#"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout api.key -out api.crt -subj /CN=test \
              -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:{address}"#
     ));
-    alpha.run(&pages::kubernetes("The login", 0));
+    alpha.run(&pages::kubernetes("login"));
     let write = format!("SSL_CERT_FILE=api.crt dgt bgt set alice 1 --url {url}");
     alpha.wait_for(&write, "token");
     alpha.run(&format!(r#"mkdir -p ~/.dgt; echo "{url} $(cat teller.token)" > ~/.dgt/credentials; {write}"#));
 
-    assert_says(&alpha.run(&pages::kubernetes("Backups", 0)), ": created");
+    assert_says(&alpha.run(&pages::kubernetes("back-up")), ": created");
     assert_says(&alpha.run("kubectl exec a1-0 -- dgt doctor"), "errors: 0, warnings: 0");
     alpha.run("kubectl exec a1-0 -- dgt rotate");
     cluster.stop();

@@ -33,7 +33,7 @@ fn without_a_quorum_reads_and_backups_work_and_no_pod_restarts() {
 
     assert_says(&alpha.run("dgt bgt show bob"), "bob 30");
     assert_says(&alpha.try_on("a1", "dgt bgt inc bob 1 --wait 0").failed(1), "2 of 4 validators");
-    assert_says(&alpha.run(&pages::kubernetes("Backups", 0)), ": created");
+    assert_says(&alpha.run(&pages::kubernetes("back-up")), ": created");
     wait("two more liveness probes", || {
         (probes(alpha, "successful") >= before + 2).then_some(()).ok_or_else(String::new)
     });
@@ -90,7 +90,8 @@ fn three_reverted_data_claims_commit_nothing_until_a_rollback() {
     delta.try_on("d1", "dgt bgt set carol 1 --wait 5").failed(1);
 
     let text = |field: &str| old[field].as_str().unwrap();
-    let rollback = pages::job("roll back").replace("HEIGHT", text("height")).replace("ID", text("head"));
+    let [rollback] = pages::jobs("roll-back");
+    let rollback = rollback.replace("HEIGHT", text("height")).replace("ID", text("head"));
     network.each(|company| drop(company.run(&format!("stop\n{rollback}"))));
     network.each(|company| drop(company.run("start")));
     network.commit_without_last("again");

@@ -37,7 +37,7 @@ fn upgrade(company: &Company<'_>, written: &AtomicU32) {
     for node in &company.nodes {
         let before = written.load(Ordering::Relaxed);
         company.add_values(node, "image: {tag: next}");
-        company.try_on(node, &pages::kubernetes("Upgrading", 0)).ok();
+        company.try_on(node, &pages::kubernetes("upgrade")).ok();
         let printed =
             company.try_on(node, "kubectl get pod a1-0 -o jsonpath={.spec.containers[0].image}").ok();
         assert_says(&printed, ":next");

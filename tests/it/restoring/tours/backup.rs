@@ -28,7 +28,7 @@ fn sets_and_files_are_written_checked_and_restored() {
 
 fn come_back_from_a_fetched_increment(company: &Company) {
     let (user, url) = (company.user(), company.admin_url());
-    for line in lines::<4>("backup", "A running node") {
+    for line in lines::<4>("backup", "running-node") {
         user.ok(&line.replace("http://127.0.0.1:8115", &url));
         takes_part(company);
     }
@@ -52,13 +52,13 @@ fn come_back_from_a_fetched_increment(company: &Company) {
 /// Leaves the nodes stopped.
 fn check_and_export(site: &FullSite) {
     let (height, _) = head(site);
-    let [from_files, from_node] = lines("backup", "Export");
+    let [from_files, from_node] = lines("backup", "export");
     let states =
         site.companies().map(|it| it.user().ok(&from_node.replace("http://127.0.0.1:8108", &it.url())));
     assert!(states.iter().all(|state| *state == states[0]));
     site.stop_all();
     for company in site.companies() {
-        company.user().ok(&lines::<3>("backup", "Checking files").join("\n"));
+        company.user().ok(&lines::<3>("backup", "check").join("\n"));
         company.user().ok(&from_files);
         let exported = company.user().read("transactions.jsonl");
         assert_says(&exported, "board");
@@ -75,7 +75,7 @@ fn check_and_export(site: &FullSite) {
 }
 
 fn dump_and_load_single_files(company: &Company) {
-    let [dump, load] = lines("backup", "Single files");
+    let [dump, load] = lines("backup", "single-file");
     let by_dgt = format!("{dump}; rm merkle-01.lmdb; {load}").replace("merkle-01.lmdb", "$file");
     let as_stock = "dgt mdb dump -n -f $file.dump $file; rm $file; dgt mdb load -n -f $file.dump $file";
     let before = company.user().ok("dgt digest");

@@ -16,20 +16,20 @@ use tests::user::assert_says;
 /// A private value that only beta holds, so that nothing but its own files can bring it back.
 const OWN: &str = "only-here";
 
-fn section(page: &str, heading: &str) -> Page {
-    Page::read(format!("docs/operate/{page}.md")).section(heading)
+fn read(page: &str) -> Page {
+    Page::read(format!("docs/operate/{page}.md"))
 }
 
-/// The commands in a section's code blocks.
+/// The commands in a page's code block with this name.
 #[track_caller]
-fn lines<const N: usize>(page: &str, heading: &str) -> [String; N] {
-    section(page, heading).lines()
+fn lines<const N: usize>(page: &str, name: &str) -> [String; N] {
+    read(page).commands(name)
 }
 
 /// The first code in a section's text or tables that begins with these words.
 #[track_caller]
 fn quoted(page: &str, heading: &str, beginning: &str) -> String {
-    let text = section(page, heading).prose();
+    let text = read(page).section(heading).prose();
     let found = text.split('`').skip(1).step_by(2).find(|code| code.starts_with(beginning));
     found.unwrap_or_else(|| panic!("no `{beginning}` in {page}.md, {heading}")).to_owned()
 }
@@ -95,7 +95,7 @@ fn has_own_value(site: &FullSite) {
 
 /// Gamma and delta accept the open proposal that has these words.
 fn accept(site: &FullSite, words: &str) {
-    let [_, list, vote] = lines("four-companies", "Voting");
+    let [list, vote] = lines("four-companies", "vote");
     for company in [&site.gamma, &site.delta] {
         company.user().wait_for(&list, words);
         let listed = company.user().ok(&format!("{list} -F csv"));
@@ -107,6 +107,6 @@ fn accept(site: &FullSite, words: &str) {
 /// Loses the machine of a node in a folder, and restores a set on an empty one. The node is left stopped.
 fn come_back(company: &Company, set: &str) {
     company.lose_machine();
-    let [import, restore, _] = lines("backup", "Coming back");
+    let [import, restore, _] = lines("recovery", "come-back");
     run(company, &format!("{}\n{restore}", import.replace("node.keys", "alpha/a1.keys")), &[("SET", set)]);
 }

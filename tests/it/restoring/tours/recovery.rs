@@ -12,7 +12,7 @@ use super::{
     accept, come_back, fill, has_own_value, head, id_of, lines, quoted, run, takes_part, write_own_value,
 };
 
-const DIED: &str = "My machine died";
+const DIED: &str = "My disk or machine died";
 const EMPTY_DATA: &str = "find node/data -mindepth 1 ! -name private-01.lmdb -delete";
 
 /// Starts the node with flags. It trusts the site's authority, as a node does that follows a URL.
@@ -42,7 +42,7 @@ fn machines_die_and_something_is_missing() {
         lose_configuration(company);
         run(company, &format!("dgt keys import alpha/a1.keys; {first}"), &[]);
         add_teller(company);
-        let flags = quoted("recovery", DIED, "--restored").replace("FILE", "network.toml");
+        let flags = quoted("recovery", DIED, "dgt start --restored").replace("FILE", "network.toml");
         hand_back(company, start_with(company, &flags));
     }
 
@@ -114,7 +114,7 @@ fn mend_damaged_votes(company: &Company) {
     company.start();
     company.user().wait_for("dgt status", "observes");
     company.stop();
-    let [start] = lines("recovery", "Restored nodes");
+    let [start] = lines("recovery", "damaged-votes");
     hand_back(company, start_with(company, &start));
 }
 
@@ -145,7 +145,7 @@ fn empty_a_halted_node(site: &FullSite) {
 fn rollback_to_head(site: &FullSite) -> String {
     let (height, block) = head(site);
     assert_says(&site.beta.user().ok(&quoted("recovery", "Rolling back", "dgt block list")), &block);
-    let [rollback] = lines("recovery", "Rolling back");
+    let [rollback] = lines("recovery", "roll-back");
     fill(&rollback, &[("120", &height), ("ID", &block), ("DIR", "node")])
 }
 

@@ -9,7 +9,7 @@ use crate::docker::companies::{commands, found, four_companies, pay};
 
 /// The second and the third company accept the open proposal that `dgt proposal list` shows with `words`.
 fn accept(companies: &[Company], words: &str) {
-    let [_, list, vote] = commands("Voting");
+    let [list, vote] = commands("vote");
     for company in &companies[1..3] {
         company.wait_for(&list, words);
         let listed = company.run(&format!("{list} -F csv"));
@@ -22,12 +22,12 @@ fn accept(companies: &[Company], words: &str) {
 #[ignore = "needs Docker"]
 fn the_companies_vote_upgrade_rotate_and_restore() {
     let (companies, id) = four_companies();
-    let [propose, _, _] = commands("Voting");
+    let [propose] = commands("propose");
     companies[0].run(&propose);
     accept(&companies, "max_batches_per_block");
     companies[3].wait_for("dgt settings list", "max_batches_per_block: 500");
 
-    let [deploy, choose, up, _, _] = commands("Upgrading");
+    let [deploy, choose, up] = commands("upgrade-compose");
     let alpha = &companies[0];
     alpha.run_with(&deploy, &[(" ID ", &format!(" {id} "))]);
     alpha.run_with(&choose, &[("=IMAGE", &format!("={}", image(Release::Next)))]);
@@ -35,10 +35,10 @@ fn the_companies_vote_upgrade_rotate_and_restore() {
     alpha.wait_votes_in(0);
     assert_says(&alpha.run("docker inspect $(docker compose ps -q)"), image(Release::Next));
 
-    let [rotate, export, _] = commands("Key bundles");
+    let [rotate, export] = commands("rotate");
     alpha.run(&rotate);
     alpha.run(&export);
-    let [import, restore, up] = commands("Restoring");
+    let [import, restore, up] = commands("restore");
     alpha.run("docker compose down -v");
     alpha.run(&import);
     alpha.run(&restore.replace("backup restore - < SET", "next-start --restored"));
@@ -55,14 +55,14 @@ fn the_companies_vote_upgrade_rotate_and_restore() {
 fn a_company_turns_on_the_login_with_ipv6() {
     let (companies, id) = four_companies();
     let alpha = &companies[0];
-    let page = Page::read("docs/operate/four-companies.md").section("The login");
+    let page = Page::read("docs/operate/four-companies.md");
     alpha.run(
         "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout api.key -out api.crt -subj /CN=test \
          -addext basicConstraints=CA:FALSE -addext subjectAltName=DNS:localhost",
     );
-    alpha.run(&page.code("sh")[0]);
-    alpha.run(&format!("cat > docker-compose.override.yml <<END\n{}END", page.code("yaml")[0]));
-    let [deploy, _, up, _, _] = commands("Upgrading");
+    alpha.run(&page.block("login"));
+    alpha.run(&format!("cat > docker-compose.override.yml <<END\n{}END", page.block("login-settings")));
+    let [deploy, _, up] = commands("upgrade-compose");
     alpha.run_with(&deploy, &[(" ID ", &format!(" {id} --ipv6 "))]);
     alpha.run("docker compose down");
     alpha.run(&up);
@@ -81,7 +81,8 @@ fn a_fifth_company_joins() {
     pay(&companies);
     companies[0].publish_api();
     companies[0].wait_votes_in(0);
-    let [init, deploy, cd, import, up, propose, authorize] = commands("A fifth company");
+    let [init, deploy, cd, import, up] = commands("join");
+    let ([propose], [authorize]) = (commands("propose-node"), commands("propose-admin"));
     let epsilon = Company::new("epsilon", 1);
     epsilon.run(&init);
     let deploy = deploy.replace("http://dgt.alpha.example:8108", companies[0].client(0).url());
@@ -100,11 +101,11 @@ fn a_fifth_company_joins() {
     let epsilon = &companies[4];
     epsilon.wait_for("dgt settings list", &keys);
     epsilon.run("dgt member set epsilon --node e1 --key ../epsilon/admin.priv");
-    for command in commands::<2>("A first user") {
+    for [command] in ["request", "enrol"].map(commands::<1>) {
         epsilon.run(&command);
     }
     epsilon.run("dgt bgt set fifth 1");
-    epsilon.run(&commands::<3>("Voting")[0]);
+    epsilon.run(&commands::<1>("propose")[0]);
     epsilon.check_secrets();
 }
 
@@ -113,7 +114,7 @@ fn a_fifth_company_joins() {
 fn two_companies_with_four_nodes_each_commit_a_payment() {
     tests::containers::require_docker();
     let companies = ["alpha", "beta"].map(|name| Company::new(name, 4));
-    let [init, genesis] = commands("Other shapes");
+    let [init, genesis] = commands("two-clusters");
     found(&companies, &init, &genesis);
     pay(&companies);
     companies.iter().for_each(Company::check_secrets);

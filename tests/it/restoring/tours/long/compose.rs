@@ -9,7 +9,7 @@ use tests::testnet::free_ports;
 use tests::user::{User, assert_says};
 
 use crate::restoring::tours::{
-    accept, fill, has_own_value, head, id_of, lines, quoted, run, section, takes_part, write_own_value,
+    accept, fill, has_own_value, head, id_of, lines, quoted, read, run, takes_part, write_own_value,
 };
 
 const PAGE: &str = "four-companies";
@@ -22,15 +22,14 @@ fn in_site(company: &Company, script: &str, placeholders: &[(&str, &str)]) -> St
 
 /// The commands that make a set, and those that restore it.
 fn backup_recipes() -> (String, [String; 3]) {
-    let restore = lines(PAGE, "Restoring").map(|line| line.replace("SET", "../sets/a1-*.tar"));
-    (section(PAGE, "Backups").code("sh").remove(0), restore)
+    let restore = lines(PAGE, "restore").map(|line| line.replace("SET", "../sets/a1-*.tar"));
+    (read(PAGE).block("back-up"), restore)
 }
 
 /// The commands of "The login" that store the certificate and its key, and the one that adds the teller.
 fn login_recipes() -> (String, String) {
-    let script = section(PAGE, "The login").code("sh").remove(0);
-    let (certificate, client) = script.trim().rsplit_once('\n').unwrap();
-    (certificate.to_owned(), client.to_owned())
+    let [certificate, key, client] = lines(PAGE, "login");
+    (format!("{certificate}\n{key}"), client)
 }
 
 #[test]
@@ -39,10 +38,11 @@ fn with_compose_the_companies_vote_renew_upgrade_and_rotate() {
     let site = FullSite::start(Form::Compose);
     let FullSite { alpha, beta, gamma, delta, .. } = &site;
     write_own_value(&site);
-    let [open_payer, open_payee, pay, show] = lines(PAGE, "A first payment");
+    let [open_payer, open_payee, pay] = lines(PAGE, "pay");
+    let [show] = lines(PAGE, "balance");
     alpha.user().ok(&[open_payer, open_payee, pay].join("\n"));
     delta.user().wait_for(&show, "30");
-    in_site(alpha, &lines::<3>(PAGE, "Voting")[0], &[]);
+    in_site(alpha, &read(PAGE).block("propose"), &[]);
     accept(&site, "max_batches_per_block");
     beta.user().wait_for("dgt settings list", "max_batches_per_block: 500");
 
@@ -69,7 +69,7 @@ fn renew_the_certificate(site: &FullSite, company: &Company) {
 
 fn upgrade(company: &Company) {
     let spare = quoted(PAGE, "Upgrading", "dgt healthcheck");
-    let [deploy, choose, up, _, _] = lines(PAGE, "Upgrading");
+    let [deploy, choose, up] = lines(PAGE, "upgrade-compose");
     let script = format!("docker compose exec -T a1 {spare}\n{deploy}\n{choose}\n{up}");
     in_site(company, &script, &[("ID", &id_of(company)), ("IMAGE", image(Release::Next))]);
     takes_part(company);
@@ -79,7 +79,7 @@ fn upgrade(company: &Company) {
 /// The set is from before the rotation.
 fn rotate_and_restore(company: &Company) {
     let (back_up, restore) = backup_recipes();
-    let [rotate, export, _] = lines(PAGE, "Key bundles");
+    let [rotate, export] = lines(PAGE, "rotate");
     in_site(company, &format!("{back_up}\ncp ../alpha/a1.keys outdated.keys\n{rotate}\n{export}"), &[]);
     let imported = in_site(company, "docker compose exec -T a1 dgt keys import - < outdated.keys 2>&1", &[]);
     assert_says(&imported, "outdated");
@@ -140,7 +140,7 @@ fn set_up_the_login_again(company: &Company) {
 }
 
 fn come_back_without_a_set(company: &Company) {
-    let [import, restore, up] = lines(PAGE, "Restoring");
+    let [import, restore, up] = lines(PAGE, "restore");
     let declare = restore.replace("backup restore - < SET", &quoted(PAGE, "Restoring", "next-start"));
     company.lose_machine();
     in_site(company, &format!("{import}\n{declare}"), &[]);
@@ -166,7 +166,10 @@ fn let_reach_alpha(site: &FullSite, user: &User, node: &str) {
 
 /// The commands of "A fifth company", with alpha's real URL and id.
 fn joining(site: &FullSite, address: &str) -> [String; 7] {
-    lines(PAGE, FIFTH).map(|line| {
+    let [init, deploy, cd, import, up] = lines(PAGE, "join");
+    let [propose] = lines(PAGE, "propose-node");
+    let [authorize] = lines(PAGE, "propose-admin");
+    [init, deploy, cd, import, up, propose, authorize].map(|line| {
         let line = line.replace("dgt.epsilon.example:8101", address);
         fill(
             &line.replace("http://dgt.alpha.example:8108", &site.alpha.url()),
@@ -239,5 +242,5 @@ fn admit_a_fifth_company(site: &FullSite) {
     delta.stop();
     takes_part(alpha);
     epsilon.wait_for("dgt settings list", &epsilon.read("epsilon/admin.pub"));
-    epsilon.ok(&fill(&format!("{cd}\n{}", lines::<3>(PAGE, "Voting")[0]), &[("alpha", "epsilon")]));
+    epsilon.ok(&fill(&format!("{cd}\n{}", read(PAGE).block("propose")), &[("alpha", "epsilon")]));
 }

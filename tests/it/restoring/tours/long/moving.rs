@@ -55,7 +55,7 @@ fn move_to_new_machine(company: &Company, settings: &str) {
 
 fn try_with_real_data(site: &FullSite) {
     let (height, block) = head(site);
-    let [import, restore, _] = lines("backup", "Coming back");
+    let [import, restore, _] = lines("recovery", "come-back");
     let [flag, roll_back] = ["--no-private", "dgt rollback"].map(|it| quoted("backup", "A trial", it));
     let script = format!(
         "dgt backup create node/backup/trial {flag}
