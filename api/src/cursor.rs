@@ -2,6 +2,14 @@
 //!
 //! A message has a whole block, and the position after it. The first one confirms where the subscriber is, and has no
 //! events. So whoever resumes from the last position gets each event once, or an error.
+//!
+//! A cursor reads committed blocks and has no queue, so the node keeps nothing for a subscriber that is away.
+//!
+//! **T5** A subscriber that resumes from its last position gets each event exactly once, or an error if that block was
+//! pruned or undone. `tests/it/events` checks this.
+//!
+//! A position has the network's id besides the block's height and id. After a rollback, a node can be below an undone
+//! block for a long time, and only the network's id tells it from a node that is behind.
 
 use std::sync::Arc;
 use std::time::Duration;

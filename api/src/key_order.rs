@@ -3,6 +3,9 @@
 //! A group is indexed when it is first read, by the requests that read it. The index has every key that the group has in
 //! any kept state, so it serves all heights, and a key never has to be removed. It is in a file without a name, which
 //! ends with the process: no backup, rollback or upgrade has to know of it.
+//!
+//! Pages of rows come from the state, so they work without the SQL file. But the state orders only the first 8 bytes of
+//! a key. A *group* is the rows that tie in those.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;

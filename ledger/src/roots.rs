@@ -1,5 +1,8 @@
 //! Merkle roots of a block's entries and receipts. The trees follow RFC 6962 with SHA-256, and each kind of list has
 //! its own domain separator.
+//!
+//! A proof against an RFC 6962 root needs the number of leaves. So a header also has the numbers of entries and of
+//! receipts.
 
 use ledger_types::codec::Encoder;
 use ledger_types::hash::sha256;

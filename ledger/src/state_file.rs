@@ -1,4 +1,9 @@
 //! Reads and writes the state store: tree nodes, values and presence records.
+//!
+//! Values are stored by height, then by address, and the leaves of the tree tell the height of each. So a block's
+//! writes go to one place at the end of the file, and not to a random page for each update. In return, each read goes
+//! through the tree, which also proves it. Scans in address order need the presence records, which are written only
+//! when an address gains or loses its value.
 
 mod prune;
 mod stale;

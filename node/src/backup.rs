@@ -1,5 +1,8 @@
 //! The parts of backup and restore that need the node: copying a running node's vote store, the runs in incremental
 //! sets, and the node's configuration. `ledger::backup` does the rest.
+//!
+//! The dump of a running node's vote store is not an exact copy: it gets another incarnation, since the node keeps
+//! voting under its own. That also protects a node that is restored with `mdb_load`.
 
 pub mod configuration;
 mod seal;

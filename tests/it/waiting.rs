@@ -1,5 +1,5 @@
 //! How long clients wait beside a flood, in simulated networks of four with the real pool. Each test fails without one
-//! of the rules in docs/internals/pool.md.
+//! of the rules in ledger/src/pool.
 
 use consensus::Timing;
 use simulator::sim::Callee::{BothContracts, BuiltIn, ContractC, ContractD, FamilyA, FamilyB};

@@ -1,5 +1,8 @@
 //! dgt_member 1.0: each member's record of its name and its validators. A member is a public key, and only that key
 //! can change its record. The record decides which nodes get the member's private values, so no vote can.
+//!
+//! The one exception is block 0. There another key can write a member's record, since the derived keys sign for the
+//! network file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

@@ -2,6 +2,9 @@
 //!
 //! A key has one record, and stays with its member as long as that is one. So no other member can change the record,
 //! or bring a removed key back. Each change has the record's next sequence number, so none can be replayed.
+//!
+//! A key signs its own enrolment, so no member can take or block another's user by enrolling it first. This is no
+//! governance family, because enrolments would crowd the votes' room in the pool.
 
 use std::collections::BTreeSet;
 use std::fmt;

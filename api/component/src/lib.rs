@@ -3,6 +3,8 @@
 //!
 //! [`serve`] runs the port. It answers clients through [`api::service`], and enters processors into a [`Registry`],
 //! through which the node asks them about transactions.
+//!
+//! Each connection has one task, which translates Sawtooth's messages into calls of the service.
 #![forbid(unsafe_code)]
 
 mod clients;

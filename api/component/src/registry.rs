@@ -2,6 +2,9 @@
 //!
 //! The thread that executes a block owns the context, so it waits in [`Registry::process`] while the connection's task
 //! passes it the processor's messages. A connection has at most one request open.
+//!
+//! The registry implements `Processors`, and lasts as long as the node. Each id that it gives out has a random part, so
+//! none recurs after a restart.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, RandomState};

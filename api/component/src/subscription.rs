@@ -1,4 +1,7 @@
 //! A subscriber: a cursor on the ledger that moves as fast as the peer reads.
+//!
+//! It is only a height and its filters. A message that the peer does not read within a second is freed, and built again
+//! when the socket has room.
 
 use std::io;
 use std::sync::Arc;

@@ -1,4 +1,11 @@
 //! The login of the REST interface: one layer around all routes, which refuses whatever it does not know to be allowed.
+//!
+//! A route that somebody forgets must not be open. So a method or path that the layer does not know needs the role
+//! `write`, or `read` for GET.
+//!
+//! The layer asks the node whose a token is, and trusts the answer for a second. While a request lasts, a task asks
+//! again every second, and cuts the socket when the answer changes. So no handler has to know about tokens, not even a
+//! stream's.
 
 mod clients;
 mod sessions;

@@ -1,5 +1,9 @@
 //! The node's Prometheus metrics. Requests and transaction stages are recorded as they happen. All other values are
 //! read from the node at scrape time.
+//!
+//! No decision depends on a measurement. Events are counted where they occur, through `Pipeline`, which also keeps the
+//! records of the last 256 views. `docker/monitoring` has the configuration for Prometheus and Grafana, and a test
+//! compares every name there with a real node.
 
 mod common;
 mod component;

@@ -3,6 +3,12 @@
 //!
 //! Work runs on the caller's thread and on a dedicated thread pool. If it used the global thread pool, execution would
 //! queue behind signature verification and delay the votes on the block.
+//!
+//! Planning does not always pay. A block of fewer than 50 transactions is executed sequentially. So is one whose
+//! transactions declare more than 16 inputs, outputs and dependencies on average. After a block in which all batches
+//! conflicted, up to 4 more are executed sequentially, because their batches probably conflict, too.
+//!
+//! The tests in `ledger/src/execute/tests` compare parallel with sequential execution.
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;

@@ -1,4 +1,18 @@
 //! Where the effects of an external transaction come from: a processor, or the block's record of what one answered.
+//!
+//! The rules of an external family run in a processor, a program beside the node. The state must follow from the blocks
+//! alone, even if that program is absent or has changed. So processors are asked only before a vote, and the receipts
+//! that result are stored in the batch's entry as its *record*.
+//!
+//! - A leader that builds a block gives its processors `processor_ms` for each batch, and starts no external batch
+//!   after 100 ms. If they fail, it leaves out the batch and the family's later ones.
+//! - A voter that checks the block asks its own processors, for twice `processor_ms` in all. Receipts and rejections
+//!   must equal the leader's, except for the text of a processor's rejection. No verdict is a *failure*, and a
+//!   different one a *disagreement*. Neither proves the block invalid.
+//! - A replay applies the record. If that goes wrong, the block is invalid.
+//!
+//! A batch with an external transaction is executed alone, between the parallel runs of the others. If its record does
+//! not fit into the block, it waits for the next.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;

@@ -1,5 +1,9 @@
 //! The context of an external transaction. Code outside the node is not trusted to stay in its namespaces, or to stop
 //! when it is refused.
+//!
+//! A processor and a record both act through this context. So even a record that a quorum signed cannot leave the
+//! family's `writes` or the transaction's outputs, or add a reserved event. It must also equal the receipts that
+//! applying it gives.
 
 use bytes::Bytes;
 use ledger_types::external::{self, ExternalFamily};

@@ -1,4 +1,11 @@
 //! Finds the contract for which a transaction is meant, and its module, in the parent's state.
+//!
+//! A contract's rules are a module in the state (docs/reference/contract-rules.md). Every node executes it, also in a
+//! replay, so its batches need no record and run in parallel like any others. The ledger knows the engine only as the
+//! trait `ContractEngine`, which `txfamilies/contracts` implements.
+//!
+//! A module is stored in *parts*, each by one transaction. Once per block, the parent's state must have all of them.
+//! Only then is the engine's cache asked, because it may know code from a block that never became final.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;

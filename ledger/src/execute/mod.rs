@@ -1,5 +1,24 @@
 //! Turns batches into a block's entries, state changes, receipts and roots. Deterministic: the same parent state
 //! and batches give the same bytes on every node.
+//!
+//! A leader *builds* a block. A voter *checks* it, which includes executing the batches that the leader has rejected. A
+//! certified block is *replayed*, without those. All three share the same code.
+//!
+//! # The protocol
+//!
+//! All nodes must change their rules at the same block. So the setting `dgt.protocol` in the parent's state selects the
+//! version of the rules. Any change to the result of a block needs a new version, even a reworded rejection.
+//! `tests/vectors` has the results of every released protocol. Block 0 has no parent: each of its batches runs under
+//! the protocol that the batches before it have set.
+//!
+//! # What a batch sees
+//!
+//! Before a batch is executed, `permissions` checks its signers against the roles in the parent's state, and reads each
+//! role or policy once per block. Families read settings with `Context::setting`, also as the parent block left them.
+//! No input needs to declare them, so batches that read settings do not conflict with those that change them.
+//!
+//! `plan` and `ahead` explain parallel execution, and `work` the limits on a batch. `contracts` and `answers` explain
+//! the families whose rules are not built in.
 
 mod ahead;
 mod answers;

@@ -1,4 +1,7 @@
 //! What a block changes before its first batch: the records of [`block_info`].
+//!
+//! No receipt has these changes. So `dgt verify` and the copy for a snapshot, which otherwise follow the receipts,
+//! treat that namespace apart.
 
 use ledger_types::block_info::{self, CONFIG, KEPT, TOLERANCE_SECONDS, address, encode};
 use ledger_types::proto::families::{BlockInfo, BlockInfoConfig};

@@ -1,4 +1,11 @@
 //! Decides whose rules apply to a transaction.
+//!
+//! The family's name, or the one in a payload of `sabre`, is looked up in the parent's state. That happens once per
+//! block, and never for a built-in family. A contract hides an external family of the same name. Block 0 has no parent,
+//! so it has no external transactions.
+//!
+//! The engine remembers a module by its hashes alone. So it is checked here that the block's protocol has the module's
+//! imports.
 
 use std::sync::Arc;
 

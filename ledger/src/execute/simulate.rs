@@ -1,4 +1,7 @@
 //! Executes an unsigned transaction on the head, as a block would, and discards its effects.
+//!
+//! This is `POST /simulate`. A trace takes the place of declared addresses. Simulations share the engine's cache with
+//! blocks.
 
 use std::collections::BTreeSet;
 use std::slice;

@@ -1,6 +1,18 @@
 //! Measures the work of executing batches: state accesses and, from protocol 3 on, steps and fuel. The block size
 //! limit alone does not bound this work: an 8 MiB block of small rows would cause 400,000 state changes, and a small
 //! transaction can make a family decode and rewrite a large value.
+//!
+//! From protocol 2 on, a batch is rejected if it exceeds the limits on state changes
+//! (docs/reference/container-rules.md), and a block that has reached them takes no further batch. Rejected batches
+//! count, and each transaction counts as at least one change. Dependencies are checked before a batch is executed, so a
+//! waiting batch does not count.
+//!
+//! From protocol 3 on, computation is limited in the same way (docs/reference/limits.md). Its unit is the *step*, about
+//! a nanosecond. The context counts the bytes of payloads and state at the family's rate, and a family adds what bytes
+//! do not show with `Context::count_steps`. A batch stops in the transaction that passes the limit.
+//!
+//! A contract's fuel is added to its batch's work, whatever the outcome. Of an external transaction only the recorded
+//! writes count, because a replay cannot know what a processor read, or wrote in a rejected batch.
 
 use std::ops::AddAssign;
 

@@ -6,6 +6,17 @@
 //!
 //! The log is only appended to. To find a key in it, the node has the newest keys in memory, and the others in
 //! *segments*: sorted plain files that follow from the log.
+//!
+//! Each segment has a filter, and a key that is found in memory or in a segment is confirmed in the log. A commit
+//! therefore writes no random pages of ids.
+//!
+//! Duplicates and dependencies are decided by keys alone, also against blocks that are not committed yet. So the
+//! verdict cannot depend on how much history a node has. The newest block that a node lacks is its *base*
+//! (docs/operate/snapshots.md). A read at or below it fails with `StoreError::Pruned`, which is an answer and never a
+//! fault.
+//!
+//! Blocks before protocol 3 also write `index`, so that their files equal those of released nodes. After an upgrade,
+//! the log is computed from the blocks in the background, and the first block of protocol 3 waits until it is complete.
 
 mod chunk;
 mod key;

@@ -5,6 +5,9 @@
 //! record. Instead, the ids are divided into slices, which take turns: each block writes the records that one slice has
 //! accumulated since its last turn. This way, many records share a page. Records that are not written yet exist only in
 //! memory ([`Recent`]) and in the blocks.
+//!
+//! There are 64 slices, so a start reads the newest 64 blocks, and a record stays in memory for up to 127 blocks. What
+//! a block writes follows from its height alone, so the files of all nodes stay equal.
 
 mod id;
 mod prefix;

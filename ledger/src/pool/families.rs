@@ -1,4 +1,8 @@
 //! Assigns batches to the side queues of external families and contracts, and keeps the figures of each family.
+//!
+//! The head's settings decide a batch's queue, and batches move when these change. For example, a contract's calls
+//! count as built-in until the vote that deploys or resumes it is committed. A transaction of a paused family or an
+//! unlisted version is rejected at no cost, so only the transactions before it decide the queue.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

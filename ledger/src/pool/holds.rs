@@ -1,5 +1,16 @@
 //! Keeps bulk out of blocks until its sender says that the validators have it. Otherwise a proposal would overtake its
-//! batches on a slow link, and every voter would request them again. docs/internals/bulk.md explains the rules.
+//! batches on a slow link, and every voter would request them again.
+//!
+//! `node/src/batches/bulk.rs` explains the terms, the way of a parcel, and the invariants L1 to L4.
+//!
+//! A release may never come, but every hold must end:
+//!
+//! - If the link to the sender fails, its peers release what they hold.
+//! - If peers do not acknowledge, or the sender does not release, each node releases a batch by itself. It does so when
+//!   none of that sender's bulk has been spread for 30 s, and after 2 minutes in any case.
+//! - A peer may pose as the sender of somebody else's batch. So any copy that comes another way, from a client or a
+//!   peer, ends the hold.
+//! - If the peers' held batches take half of a budget, those of the sender with the most are released.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 

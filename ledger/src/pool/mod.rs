@@ -1,9 +1,65 @@
 //! The pool of batches that wait for a block. A batch stays in it until a committed block contains or rejects it, so
 //! none is lost if a proposed block does not become final.
 //!
-//! Built-in batches that can run are in the main queue, or in that of governance. All others are in side queues, where they
-//! neither take the room of these nor hold up their blocks. The queues affect only progress, and a restart may forget
-//! them. docs/internals/pool.md explains the rules.
+//! Any key that may write can post batches that are large, slow or stuck. The pool must keep one client's batches from
+//! holding up another's, both when it gives out room and when it chooses batches for a block that its node leads.
+//!
+//! Its rules are local to a node and change no outcome, so they protect networks on every protocol. They bind only
+//! honest leaders: a leader of 0.2.0 takes a contract's calls in their order of arrival. A restart forgets everything,
+//! and clients then post again.
+//!
+//! # Queues
+//!
+//! Batches that can be stuck for the same reason share a queue. A *budget* is room for 20,000 batches and 64 MiB.
+//!
+//! - The *main* queue has the built-in batches that can run, and a budget of its own.
+//! - The queue of *governance* has a quarter of a budget. It is for batches that have only governance transactions, of
+//!   keys that the head knows.
+//! - A *call* is a batch that needs a contract. Each contract has a queue for its calls, and so have `sabre` and mixes
+//!   of these. Together they have one budget.
+//! - An *external* batch needs a processor. Each external family has a queue, and there is one for mixes of such a
+//!   family with another family or a contract.
+//! - Batches that wait for a dependency have a queue, and so have the built-in ones that *failed*, because they made
+//!   this node late as leader. These two queues share one budget with the external ones.
+//!
+//! All queues but main and governance are *side queues*. What waits there neither takes the room of those two nor holds
+//! up their blocks.
+//!
+//! A batch *can run* if each of its dependencies is committed, or is in a batch of the same queue that can run, is not
+//! held and has not failed. For this, main and governance count as one queue. A batch is a *candidate* for the next
+//! block if it can run, is not held as bulk, does not wait after a failure, and has its processors on this node.
+//!
+//! `families` assigns batches to queues, `room` divides the room, and `order` orders a queue. `turns` chooses among the
+//! queues, and `holds` keeps bulk back. Each begins with its rules.
+//!
+//! # Resending
+//!
+//! A node whose pool is empty arms no timer, so it would never vote to replace an idle leader. A batch that too few
+//! nodes have could then wait for ever. So while nothing is committed, each node resends its built-in batches and calls
+//! that can run and have not failed there. It sends the first 100, or 128 KiB, every 2 s, except to peers that have
+//! them as bulk.
+//!
+//! Failed and external batches may never be decided. Only the node whose client posted one resends it, or the nodes
+//! would return each dropped copy to each other for ever.
+//!
+//! # Invariants
+//!
+//! - **Q1** While one key floods with batches that can be decided within a view, another key's batch, of any family, is
+//!   decided within a few turns. But a batch that hangs a processor rests its whole family. And many keys starve the
+//!   queue that they flood, even the main one; roles prevent that (docs/build/permissions.md).
+//! - **Q2** In a network that stands still, every node resends its built-in batches and calls that can run and have not
+//!   failed. But peers may be full, and bulk that was spread waits 10 s.
+//! - **Q3** However many keys call one contract or family, other queues keep their turns, and built-in batches their
+//!   room.
+//! - **Q4** A quiet pool executes a list in its order. But a batch that waits or is slow may be overtaken.
+//! - **Q5** Every penalty ends with time, and a family's also with a change of its definition.
+//! - **Q6** The node says truthfully why a batch waits there, and whose a backlog is. It does not know the other nodes'
+//!   reasons.
+//! - **Q7** Memory is bounded, and governance always has room.
+//!
+//! The simulator checks Q1, Q3 and Q7 in every seed with a flood. `tests/it/waiting.rs` has a scenario for each rule,
+//! and `.ci/test waiting::a_flood --no-capture` prints how long another client waits beside each kind of flood.
+//! `tests/it/fairness` repeats the main scenarios on real nodes, and checks Q6.
 
 mod assembly;
 mod backlog;

@@ -1,4 +1,10 @@
 //! Orders the candidates of a queue, so that no signer keeps the others waiting. All queues use the same rules.
+//!
+//! Candidates keep their order of arrival until one in their queue has waited a second. From then on, a signer that a
+//! block has served goes to the end of that queue's line, and governance, clients and peers alternate. So a key with a
+//! thousand waiting batches does not make another key's one batch wait for them all.
+//!
+//! One signer's batches keep their order. A batch that overtakes its dependency waits for that one's commit.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};

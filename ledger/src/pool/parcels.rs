@@ -1,4 +1,9 @@
 //! Decides how long a node waits for the peers to which it has sent bulk, as its sender or as a carrier.
+//!
+//! The node waits for all of them, but one slow peer must not hold up the rest for long. So once two thirds have
+//! acknowledged a parcel, the others get as long again as that took. They get at most 25 s, or 1 s if they have
+//! acknowledged nothing meanwhile. For example, if two thirds took 3 s, the wait ends after 6 s at the latest. A peer
+//! whose link fails is no longer waited for.
 
 use std::collections::BTreeMap;
 

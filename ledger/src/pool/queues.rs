@@ -1,4 +1,8 @@
 //! Keeps each batch in the queue that fits its state, and moves it when that state changes.
+//!
+//! A batch that must move to a full side queue keeps its old room for a minute, and is then dropped. No batch stays in
+//! a side queue for ever: after 20 minutes on this node it is dropped, or rejected if it waits for a dependency. The
+//! pool remembers why it dropped the last 1,000.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 use std::sync::Arc;

@@ -2,6 +2,9 @@
 //!
 //! One rule applies at both levels: whoever holds as much as is still free gets no more. So one signer takes about half
 //! of a budget, two take a third each, and some room always remains for the next.
+//!
+//! The levels are a side queue within its budget, and a signer within its queue. Peers fill only three quarters of a
+//! budget, which leaves the rest to this node's clients. Another node's proposal adds nothing to the side queues.
 
 use std::collections::{BTreeMap, HashMap};
 

@@ -1,4 +1,60 @@
 //! Decides which queues a leader serves, and whom it blames for a slow or lost view.
+//!
+//! A *turn* is the part of one block that a queue, or a signer in it, gets. During a *rest*, this leader leaves a queue
+//! alone, and the queue's candidates do not arm the timers of consensus. A view is *lost* if it gave no block to build
+//! on, although its leader is reachable.
+//!
+//! # Suspects
+//!
+//! A slow batch delays its whole block. So its signer becomes a *suspect*, whose batches go only into blocks that
+//! nobody else needs. That lasts ten times as long as the batch took, of which at most 2.5 s count: 8 s after a call of
+//! 800 ms. A call is slow after 100 ms, not counting the longest loading of a module, and a built-in batch after 0.5 s.
+//! Each node measures for itself, when it builds or checks the block.
+//!
+//! After a slow built-in batch, this concerns the signer's built-in batches, except in the queues of governance and of
+//! failed batches. After a slow call, it concerns its calls and external batches, so its payments go on.
+//!
+//! # Turns
+//!
+//! Many keys that flood one contract or family look like many honest users, so suspects do not help against them.
+//! Instead, the queues take turns:
+//!
+//! - A block begins with the side queue that was served longest ago. That gets 100 ms, 2,000 transactions, or half of
+//!   any limit of a block. The main queue follows, and the leader starts no batch after 0.5 s.
+//! - If the main queue has candidates, it gets every other block of a leader for itself, and every block after a lost
+//!   view. After three views in a row that are not final, side queues get a turn only if the main queue is empty and
+//!   the parent final.
+//! - A leader that has passed over the side queues three times while blocks were committed serves one anyway. Otherwise
+//!   a faulty leader could keep them out by losing its views.
+//!
+//! The leader executes a side queue in growing windows, each sized by what the earlier ones cost, because parallel
+//! execution loses the results behind a batch that it did not start.
+//!
+//! Turns would reorder a client's list even where nobody competes. So a *quiet* pool puts the candidates of all queues
+//! into one block, in their order of arrival. It is quiet if nobody is a suspect and it has at most 100 candidates,
+//! none of which has failed or waited a second.
+//!
+//! # Failures and penalties
+//!
+//! One batch must not keep stalling the network. If a leader's view ends without a notarization, its external batches
+//! *fail*, and so do others that took more than 100 ms. So does a batch on which the leader's processor or engine
+//! fails. Another node's proposal makes nothing fail. A failed batch waits 1 s, and four times as long after each
+//! further failure. It is then its block's only batch from a side queue.
+//!
+//! There is also a penalty, which lasts ten times what all validators together would lose. With four validators and 1 s
+//! lost, that is 40 s.
+//!
+//! - For a slow batch of the main queue, or a slow call, the signer is a suspect. At most 2.5 s count as lost.
+//! - For a batch in the queue of failed batches or of dependencies, that queue rests. At most 2.5 s count.
+//! - For an external batch, its queue rests, unless several such queues shared the block. At most five times
+//!   `dgt.consensus.processor_ms` count.
+//!
+//! A change of a family's definition ends its rest and the waits of its failed batches. A vote that raises
+//! `processor_ms` does so for all external families.
+//!
+//! If no leader finishes a batch, only the one that tried learns which it is. So after a lost view, leaders leave out
+//! the signer with the most candidates in a queue, unless the queue has no other. After each further lost view they
+//! leave out the next signer instead, until a block is final.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,5 +1,9 @@
 //! A cache of the top levels of the newest committed tree. Nearly every update changes most nodes in these levels. A
 //! cached node does not need to be checked again, because this process either wrote it or checked it when reading it.
+//!
+//! Five levels stay in memory. They take 100 to 150 MB from a million addresses on, and at most some 220 MB, whatever
+//! addresses clients choose. With less than 1.5 GiB for the process, four levels stay, which take some 8 MB. A commit
+//! copies over the old nodes, because freeing and allocating memory all over the heap costs more.
 
 use std::sync::Arc;
 

@@ -2,6 +2,10 @@
 //! version expire, the version is pruned in the write transaction that stores that block's state. The chain alone
 //! determines what is pruned and when, so the state stores of all nodes stay identical. The exception is a rollback,
 //! after which nodes may temporarily keep different numbers of old versions.
+//!
+//! `dgt.state.keep_versions` says how many stay. The newest 64 always do, because after a power loss a start executes
+//! the last blocks again and needs their parents' states. Each block removes at most two versions, so after the setting
+//! was lowered, it takes many blocks until the old ones are gone.
 
 use std::num::NonZeroU64;
 

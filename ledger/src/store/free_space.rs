@@ -1,4 +1,6 @@
 //! Free space on the disk. Writes are refused before the disk is full, so that no write fails halfway.
+//!
+//! That is when less than 32 MiB are free, or less than the next write may take.
 
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,4 +1,10 @@
 //! Grows a file's memory map as the file grows, while other threads read and write.
+//!
+//! LMDB can resize a map only while no transaction of the process uses it. So new reads may have to wait for up to
+//! 0.1 s, until the current ones have ended. To keep that rare, each write tries to enlarge the map once the file fills
+//! a quarter of it. A write that still finds the map full is repeated after the map has grown.
+//!
+//! The check for damaged pages reads the file without the map, so it never delays a resize.
 
 use std::path::Path;
 

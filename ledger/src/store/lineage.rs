@@ -1,4 +1,8 @@
 //! The rollbacks recorded in a block store (`ledger/FORMAT.md`). They determine each block's network id.
+//!
+//! The network's ids are both here and in the network file, and a node does not start unless the two agree. The network
+//! file is what an emptied node and an auditor have. The block store is written last in a rollback, so a start notices
+//! one that did not finish.
 
 use ledger_types::codec::{CodecError, Decoder, Encoder};
 use ledger_types::{BlockId, Lineage, NetworkId, Rollback};

@@ -1,5 +1,8 @@
 //! The encodings of the keys and small values in the five stores (`ledger/FORMAT.md`). Each key is a tag byte that
 //! selects a table, followed by the key within that table. Integers are big-endian.
+//!
+//! Blocks are stored by height, with a second record from the id to the height. So writes go to the end of the B-tree,
+//! and walking the chain needs one lookup per block. Reading a block by its id takes two.
 
 use std::ops::{Deref, Range};
 

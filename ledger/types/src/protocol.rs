@@ -1,5 +1,10 @@
 //! Versions of the rules by which blocks are executed. All nodes switch at the same block, after a vote on a
 //! setting.
+//!
+//! A number above 2 counts only with the entry `dgt.protocol.before` beside it. The first release stores any value that
+//! members vote for, so a number alone does not prove that a newer program agreed to it. Under that release's rules, no
+//! vote can write the second entry. So block 0 of a new network sets 2 in its first batch, and raises the number by
+//! ordinary votes in further batches.
 
 use std::fmt;
 

@@ -1,6 +1,12 @@
 //! Users: the keys that a member has enrolled, from protocol 4 on. A *member* is a key that votes on settings.
 //!
 //! [`Members::standing`] decides whose user a key is, for admission, policies, containers and contracts alike.
+//!
+//! The family `dgt_user` keeps one record for each enrolled key (docs/operate/users.md). Execution reads it from the
+//! parent's state without a declaration, so the plan for parallel execution is unaffected.
+//!
+//! **T4** A removed user, and a user of a removed member, has no right from the next block on. An expired user has none
+//! in any block after its time. `tests/it/execution/users.rs` and `tests/it/users` check this.
 
 use std::collections::BTreeSet;
 use std::fmt;

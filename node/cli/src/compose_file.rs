@@ -1,4 +1,7 @@
 //! What all Compose files share. Both docker-compose 1.29 and Compose v2 can read them.
+//!
+//! Docker's `init` is process 1 in each Docker container. If the node were, the kernel would ignore a signal that comes
+//! while it is still starting.
 
 /// The file name used for Compose files. docker-compose 1.29 does not always accept the newer name `compose.yaml`.
 pub(super) const FILE: &str = "docker-compose.yml";

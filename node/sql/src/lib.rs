@@ -3,6 +3,11 @@
 //!
 //! [`QueryFile`] is the file's only writer, and [`select`] runs a query against the file. This crate starts no threads
 //! or processes.
+//!
+//! A row of a container is a value in the state, and the *SQL file*, `query.sqlite`, has a copy of it
+//! (docs/build/sql.md). The node's thread `query` writes the file. Each of its transactions applies whole blocks, and
+//! then does a portion of the slow work: copying tables from the state, building indexes, and deleting expired and
+//! dropped rows. The node runs queries in child processes.
 #![forbid(unsafe_code)]
 
 mod catalog;

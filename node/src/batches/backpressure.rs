@@ -1,4 +1,7 @@
 //! Bounds the memory of clients' batches that wait for verification, and each signer's part of it.
+//!
+//! At most 4 MiB of one signer, or one list, wait for verification. When the pool is crowded, its room is checked
+//! before the signatures are verified.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};

@@ -1,5 +1,66 @@
 //! Sends bulk in parcels, collects their acknowledgements, and releases the bulk once the validators have it.
-//! docs/internals/bulk.md explains the rules.
+//!
+//! A proposal names its batches by their ids, so it is small and overtakes them on a slow link. Voters would then
+//! request the batches again, views would time out, and every node that has them would resend them. So large lists are
+//! spread first, and proposed afterwards.
+//!
+//! These rules change no block and no vote, so they apply on every protocol. This module does the I/O, `holds.rs` and
+//! `parcels.rs` in `ledger/src/pool` decide, and SPEC 3.18 has the frames.
+//!
+//! # Terms
+//!
+//! *Bulk* is a posted list of 32 KiB or more. So is a list that follows its signer's bulk at that node, while any of
+//! that is held or a large list is pending. Governance is never held. The *sender* is the node whose client posted the
+//! bulk. It gives the batches rising numbers, and sender and number are a batch's *stamp*. A *parcel* is a frame of
+//! bulk, of about 1 MiB at most.
+//!
+//! A *held* batch is in the pool, but no candidate for a block. It arms no timer and is not resent, and batches that
+//! depend on it wait. Bulk is *spread* when it is in the pools of two thirds of the linked validators.
+//!
+//! # The way of a parcel
+//!
+//! 1. The sender admits and holds the batches, and sends the parcel on the stream for bulk. Small batches and votes
+//!    overtake it.
+//! 2. Each peer verifies, admits and holds them, and *acknowledges* the parcel. If it has no room, it says so, since
+//!    waiting would not help.
+//! 3. The sender waits for all peers, but only for a limited time once the parcel is spread.
+//! 4. The sender tells all peers up to which number its bulk is *released*. Everywhere, the batches become candidates
+//!    in the order of their numbers.
+//!
+//! Each release makes a block, and on busy cores many small blocks take the time that verification needs. So while a
+//! sender has several parcels under way and one has waited 100 ms, it releases only at every quarter second of its
+//! clock. Senders whose clocks agree then share blocks.
+//!
+//! Where the network relays (SPEC 3.17), a *carrier* passes the parcel on to its cluster. It waits for the cluster by
+//! the same rule, and then acknowledges for all of it.
+//!
+//! A peer of version 0.2.0 refuses the stream. It gets the batches with the small ones and counts as having them. When
+//! it leads, it proposes them at once, and voters that lack them request them.
+//!
+//! # Resends and answers
+//!
+//! A slow link should carry each byte once. So for 10 s, spread bulk is resent only over links that are newer than it.
+//! Other nodes than its sender count that time from the last commit. No resend queues behind earlier small batches, and
+//! no answer with entries or blocks queues behind an equal one.
+//!
+//! For the same reason, a node that catches up does not ask the next peer while a run is arriving. It waits twice as
+//! long as its last run took: at least 5 s, and at most 60 s.
+//!
+//! # Invariants
+//!
+//! - **L1** A hold affects only when a batch is proposed, never a vote.
+//! - **L2** No acknowledgement cancels a first transmission or an answer. A peer that acknowledges what it lacks must
+//!   request it.
+//! - **L3** Every hold ends, and keeps the order of what a signer posts to one node. One faulty peer at most doubles
+//!   the wait. But a faulty carrier whose cluster is more than a third of the network can use up the whole 2 minutes
+//!   that a hold may last.
+//! - **L4** Held batches count against the pool's budget. Acknowledgements and releases take no memory of their own,
+//!   and a node waits for at most 4,096 parcels of a sender.
+//!
+//! One node's bulk travels in one line, so a large list waits for the bulk that other clients have posted there before.
+//! What a link cannot carry within the 2 minutes is proposed all the same, and crosses more than once.
+//!
+//! The simulator checks L1 to L4, and `tests/it/links` counts the bytes of real nodes behind slow links.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;

@@ -1,5 +1,8 @@
 //! What a frame of batches says beside its list: its way through a carrier (SPEC 3.17), and the stamps and notes of bulk
 //! (SPEC 3.18).
+//!
+//! The list has the batches as they are stored, one after the other and without a protobuf `BatchList`, so nothing has
+//! to be encoded again. Clients and nodes therefore use different formats for the same list.
 
 use bytes::Bytes;
 use ledger::pool::{BulkRelease, BulkSender, Stamp};

@@ -1,4 +1,18 @@
 //! Decides by which rule, and in which groups, the signatures of batches are verified.
+//!
+//! Verifying is most of what a batch costs, so a client's ed25519 signatures are verified together. From protocol 3 on,
+//! the rule has the cofactor, and up to 128 signatures share one weighted sum. A sum spans the batches that wait
+//! together, up to 16 KiB. Before protocol 3, each signature needs an equation of its own, and 32 share an inversion.
+//! `ledger/types/src/verifying/equation.rs` has both rules.
+//!
+//! A sum that fails does not say which signature is wrong. Each of its batches is then verified by itself, and so are
+//! those of the next eight sums.
+//!
+//! The pool has the rule of the head, and a block that of its parent. A batch that is verified under a later rule than
+//! the head's does not enter the pool. A peer that sends one is not at fault.
+//!
+//! Blocks that a quorum has certified, in runs and in files, are taken without verifying their clients' signatures
+//! again.
 
 use std::sync::atomic::Ordering::{Relaxed, SeqCst};
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};

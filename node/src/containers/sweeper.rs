@@ -1,4 +1,7 @@
 //! Implements the setting `containers.sweep`: a thread that submits sweeps as a client would, one batch at a time.
+//!
+//! It looks for expired and dropped rows every 10 s. It signs with a key of its own, because a policy must be able to
+//! name the key, while vote keys rotate and replicas have none. That key has no rights, so losing it does no harm.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;

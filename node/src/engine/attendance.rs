@@ -1,5 +1,8 @@
 //! Detects missed votes. If a view reaches a quorum but this node receives no vote from a validator, that validator
 //! counts as having missed the vote. While the network relays, that holds only for this node's own cluster.
+//!
+//! Of other clusters, arbitrators leave out the votes that are not needed. A node also skips the views in which it did
+//! not hear a quorum, because it may itself have been cut off.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -2,6 +2,9 @@
 //!
 //! A leader stops starting batches when its time is up. But it executes many of them in parallel, and loses the results
 //! of those that come after an unfinished one. So it tries only as many as it can expect to finish.
+//!
+//! A proposal is full at 2,000 transactions, or after 0.5 s. After a block that took this node longer to build or
+//! check, the limit is what would have fitted into that time. Faster blocks raise it again.
 
 use std::time::Duration;
 

@@ -1,4 +1,11 @@
 //! The commit thread: writes final blocks, publishes the new head, and syncs the files from time to time.
+//!
+//! Under load, several blocks share a transaction in each file. The block store is synced at every commit. The other
+//! files can be computed from it, so they are synced only every 32 blocks, and 0.2 s after the last one. Only then does
+//! the vote store drop its copies of these blocks.
+//!
+//! A slow disk must not fill the memory. Execution waits while 128 final blocks, or 128 MiB of them, are not written
+//! yet.
 
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender};

@@ -1,5 +1,8 @@
 //! Limits what a peer can make a slow vote key sign. Each GUARD_REQUEST gets a signed answer, and the core admits 16 per
 //! delta, which would keep an HSM busy. An honest peer asks once in two deltas, and repeats a question that is lost.
+//!
+//! So with an agent, the driver takes one request from a peer per delta. If 20 times the signing time is longer, it
+//! takes one in that time, which counts up to 1 s. To the core, the others are lost messages.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,5 +1,20 @@
-//! The core's signer. The core cannot handle a failure, so a vote key that fails gives zeros from then on, and the
-//! driver stops before any of them is stored or sent. To the core and its peers, that is a crash.
+//! The core's signer, and the rules for a vote key that is in an agent (docs/operate/hsm.md).
+//!
+//! A key file gives a `SigningKey`: a secret, or the socket of an agent. An agent can fail. Commands, the feed and
+//! declarations sign through the trait `BatchSigner`, which returns that failure. The core's `Signer` cannot, so the
+//! node turns the failure into what the core and its peers already tolerate: a crash.
+//!
+//! - **K1** If the agent fails or is silent for 1 s, this signer records that, and gives zeros from then on. The driver
+//!   checks after every call into the core, and then stores and sends nothing more.
+//! - **K2** The supervisor stops the engine, tries the agent every second, and starts a new engine as after a crash.
+//!   Reads continue. If the node has `vote.next`, a follower copies blocks meanwhile, because one of them may put that
+//!   key in force. A node also starts without its agent; `--restored` and `--trust-vote-store` then apply to the first
+//!   engine that can sign.
+//! - **K3** Every signature of an agent is verified before use. Each connection first signs a test message twice, and
+//!   is refused if the results differ.
+//! - **K4** The agent of a vote key offers no other key. The supervisor checks that every second.
+//!
+//! The names of the tests in `tests/it/hsm` begin with these labels.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,5 +1,9 @@
 //! Maintains a replica's vote store as if it belonged to a validator that never voted. This lets the replica prove to
 //! other nodes that its blocks are final, and later become a validator.
+//!
+//! That vote store is guarded from the start. A replica that gets a validator's keys has none of that validator's
+//! votes, and safety must not depend on the operator remembering `--restored`. In a network with no node to spare, a
+//! promotion therefore needs `--trust-vote-store` or a rollback.
 
 use std::sync::Arc;
 

@@ -2,6 +2,8 @@
 //!
 //! A source may forward them in turn, and sources may list each other. So a submission has a [`ForwardMark`], and a
 //! node refuses one that it has seen, which makes the sender try its next source.
+//!
+//! Each submission is posted by a thread `forward`. Up to 16 run for each number of hops.
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -2,6 +2,15 @@
 //!
 //! The `fetch` thread requests and verifies the next run while the `follow` thread executes and commits the previous
 //! one. Client batches are forwarded to a source.
+//!
+//! A replica has the same ledger and REST interface as a validator. The follower replaces engine, links and pool, and
+//! `role` is the interface that both implement. A node without a seat follows in the same way.
+//!
+//! `fetch` asks the sources in turn. `runs` checks certificate, headers, entries and receipts, and is the only code
+//! that creates a `VerifiedRun`. `dgt archive` and `dgt feed` use the same reader.
+//!
+//! `follow` first syncs a run's certificate and the floor to the vote store. It then executes the blocks and commits
+//! them, at the latest whenever they take 32 MiB. At most two runs are in memory.
 
 mod apply;
 mod certificates;

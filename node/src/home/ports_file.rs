@@ -2,6 +2,10 @@
 //!
 //! The settings cannot tell a command that. It does not see the node's flags and variables, and the certificate's file
 //! may be unreadable for it, or hold another certificate than the node serves.
+//!
+//! So the node writes its addresses and the SHA-256 of its certificates here. A command's `Credentials` carry them as
+//! `Pins`, which the client asks at each connection. Every request of a command, also to a source, then trusts that
+//! certificate at that address and nowhere else.
 
 use std::net::SocketAddr;
 use std::os::unix::fs::MetadataExt as _;

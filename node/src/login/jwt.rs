@@ -2,6 +2,11 @@
 //!
 //! A token names its algorithm and key, but only a key of the provider can verify it, with an algorithm that the key
 //! allows. Headers that bring or locate a key have no effect.
+//!
+//! The node verifies three algorithms and a few claims, and signs nothing, so it uses no library for this.
+//! `jsonwebtoken` would need our own verifiers over `ring` anyway, or a second library of cryptography. It also
+//! installs them for the whole process, which a program that embeds the node may need for itself. In return, each
+//! further algorithm is our own work.
 
 use std::sync::Arc;
 

@@ -1,6 +1,9 @@
 //! Ensures that only one process at a time uses each key. Every process picks a random id at startup. While one process
 //! is linked, others with the same key are refused. The rollback guard handles the cases that this check misses (SPEC
 //! 3.10).
+//!
+//! A process exits if it is refused for 7 s by so many peers that at least one must be honest. Two processes with one
+//! key are detected only when both reach the same peer at once, so both may vote during a partition (SPEC 3.14).
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,8 @@
 //! The part of the network code that runs inside libp2p. It decides who may connect, and opens streams on the
 //! connections.
+//!
+//! Streams are opened here, and not by `libp2p-stream`, because that keeps a sender for every connection that ever
+//! existed.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::IpAddr;

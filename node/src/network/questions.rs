@@ -2,6 +2,9 @@
 //!
 //! A link stays up if the stream fails, or if the peer refuses it, as earlier versions do. Each message is its length
 //! in 4 bytes, big-endian, and its content.
+//!
+//! The stream is `/dgt/private/1`. A question asks for bodies or for a report, and has at most 128 KiB. An answer has
+//! at most 5 MiB, and a peer gets 8 MB per second.
 
 use std::io;
 use std::sync::Arc;

@@ -3,6 +3,9 @@
 //!
 //! Only the status depends on the values. A link stays up if the stream fails, or if the peer refuses it, as version 0.1.0 does.
 //! A report has a fixed size and any bytes are a report, so the stream knows no protocol violation.
+//!
+//! The stream is `/dgt/vitals/1`. A node reports every 2 s, or up to 8 s if it has many peers. The reasons not to count
+//! a node are that its processor is outvoted, that its vote store is damaged, and that it hears no quorum.
 
 use std::io;
 use std::path::PathBuf;

@@ -1,4 +1,42 @@
-//! The values of private columns on a holder's node. ARCHITECTURE.md has the rules P1 to P8.
+//! The values of private columns on a holder's node (docs/build/private.md).
+//!
+//! A block can never be erased, and every node has it. So a row with private columns has only a *commitment* in the
+//! state. Its *body*, the salt and the values, is in the *private store* of each holder's nodes. The family
+//! `dgt_member` says which nodes these are. That is not a setting, so that no majority can vote itself into a member's
+//! data.
+//!
+//! # The way of a body
+//!
+//! 1. `POST /private/batches` checks writer, types and commitments. The bodies are synced as *drafts*, and then the
+//!    batches go the usual way. A draft ends when its transaction is committed, or when a block is later than its
+//!    `Until`.
+//! 2. The thread `private` follows the receipts, and compares each changed row with the state. A row without its body
+//!    is queued as missing.
+//! 3. `fetch` asks the holders' nodes in turn. A row waits 1 s after a failure, doubled up to 60 s.
+//! 4. A private query asks the node for pages of bodies. They stay in memory, so the SQL file needs no erasing.
+//! 5. A *purge* replaces the store's file with a copy of its records, because LMDB leaves deleted values in free pages.
+//!
+//! # Invariants
+//!
+//! - **P1** Execution and consensus neither read the private store nor wait for it. If it is damaged, or less than
+//!   1 GiB is free, the node takes and fetches no bodies, and keeps voting.
+//! - **P2** A node sends a body to a peer only while it is ready, and only if a holder's record lists the peer's net
+//!   key at its own head. The row must have that commitment there, or at the block of the question if the peer was
+//!   listed then, too (P8). Only listed peers get reports.
+//! - **P3** A body is stored, kept and sent only if it matches the commitment, which also binds it to the container's
+//!   id. A body is found by row and commitment, never by the commitment alone, which anyone can copy into another row.
+//! - **P4** The body of a row that is not committed never leaves the node.
+//! - **P5** Only a committed block or a rollback erases a body, never the node's clock or a setting. The store records
+//!   the newest block that it has seen, and erases nothing while the ledger is below it.
+//! - **P6** A missing or invalid body delays no other row. New rows and retries lead the passes over the missing rows
+//!   alternately, and containers with new rows take turns. A node is asked for about as many rows as it sends in a
+//!   second, and in each pass gets no more questions after 1 s. One that is slow and delivers nothing is left out for
+//!   20 s.
+//! - **P7** No private value is in a log, a receipt, an event or a run. Private requests need a token with that right,
+//!   are always audited, without their SQL, and are answered with `Cache-Control: no-store`.
+//! - **P8** A read gets the bodies of its block, or says that they are missing. A committed body that leaves the store
+//!   stays in memory for a bounded time (`replaced`), and no reported purge includes it. A read that lacks bodies asks
+//!   the other holders and runs again. An empty question tells them that a read goes on.
 
 mod answers;
 mod chain;

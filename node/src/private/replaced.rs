@@ -1,5 +1,8 @@
 //! The bodies that blocks have replaced or deleted a moment ago. A read sees one block, so it may still need them (P8).
 //! They are only in memory: no file or backup has them, and a restart ends them.
+//!
+//! A holder may never fetch a value that the next block replaces, so it must be able to ask for that one, too. The
+//! price is that a holder can read an erased value for up to 15 minutes, unless its operator purges.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, Instant};

@@ -1,4 +1,8 @@
 //! Sends a READY declaration for each agreed change whose new committee includes this node.
+//!
+//! A committed READY also proves that a newcomer has lost no votes. The process signed it with a random nonce before
+//! the next epoch began, so no earlier process can have voted there. Sending it proves nothing, because a source can
+//! show an emptied node an old state. A node that crashes just then waits up to two seconds before its first vote.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

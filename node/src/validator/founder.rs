@@ -2,6 +2,10 @@
 //!
 //! Such a node needs nobody's vote, so the rollback guard has nobody to ask. If its network has grown since its files were
 //! saved, each block that it confirms forks the chain. It cannot tell that case from a move, so it looks for signs.
+//!
+//! The node starts unless it finds a sign, because scripts move such networks without a flag. If it has a peer address,
+//! the search makes that start, and the later ones in the same epoch, 5 s longer. A first node that no validator
+//! reaches in that time can still fork the chain.
 
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};

@@ -1,5 +1,9 @@
 //! Serves final blocks to peers that are in another epoch or outside the committee. The core cannot serve these peers
 //! (SPEC 3.16 E6).
+//!
+//! A lagging node is sent the finalization that ended its epoch. It can verify that, and then catches up as after any
+//! finalization that it missed. A mere claim of a later epoch would need its own state and limits in the core. So a
+//! node that missed several epochs learns of them one at a time.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

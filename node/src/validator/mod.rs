@@ -3,6 +3,23 @@
 //! The links, the pool and admission last as long as the process. The component that adds blocks lasts for only one
 //! epoch (a [`Term`]), and the [`Supervisor`] replaces it at each boundary. That component is the engine if the
 //! committee lists one of this node's vote keys, and a follower otherwise.
+//!
+//! # A change of the committee
+//!
+//! The committee is a value in the state (docs/operate/membership.md), and SPEC 3.16 has the rules for replacing it. A
+//! *change* is a modification of it on which the members vote, and a *newcomer* is a node that a change brings in.
+//!
+//! 1. The members accept a change, in `txfamilies::settings`. It waits in the state.
+//! 2. All nodes accept links from its newcomers (`roster`).
+//! 3. The newcomers send READY once they have the blocks and the links. Then the other nodes of the next committee do
+//!    (`declarer`).
+//! 4. The READY that completes a quorum replaces the committee, in `txfamilies::topology`. Execution puts the new
+//!    committee's hash into the header, which makes the block a boundary.
+//! 5. Consensus builds nothing on that block. Its commit is the last effect of the core.
+//! 6. The engine stops, which syncs the block. A new one starts on the ledger's head, as after a crash. A node without
+//!    a seat gets a follower instead (`supervisor`).
+//!
+//! Links, pool and REST keep running meanwhile. They reach the current engine through `term`.
 
 mod agent_watch;
 mod backlogs;

@@ -1,5 +1,18 @@
 //! Decides whether a write to this node can be committed now, and if not, why. Probes, refused writes, `/status`,
 //! metrics and the log all get their answer from here.
+//!
+//! They have no rules of their own. The reason why a write cannot be committed is called an *obstacle*
+//! (docs/operate/troubleshooting.md), and a replica's follower decides in the same way. The decision never waits for
+//! the engine's threads, so it also reports a stall in which one of them hangs.
+//!
+//! Three modules say who counts:
+//!
+//! - `turnout` knows from the core and the links who is heard and allowed to vote. It decides whether writes are
+//!   refused. A validator is *heard* if a message from it arrived in the last 5 s and its link is up. This node always
+//!   hears itself.
+//! - `reports` knows each peer's height, and whether it keeps up. It reads heartbeats of any epoch, which released
+//!   nodes send, too. It decides the final height that a node in a past epoch shows.
+//! - `voters` combines both with the vitals, and decides every figure of health.
 
 use std::sync::Arc;
 

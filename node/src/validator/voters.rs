@@ -1,4 +1,11 @@
 //! Which validators can vote now. Every figure of health comes from here.
+//!
+//! A validator can be heard and still not count as voting. It is *behind* if it lacks many final blocks, or one for
+//! 10 s; that time keeps the figures from flapping. It is *outvoted* if its processor has contradicted a block that a
+//! quorum then confirmed.
+//!
+//! `/spare` grants no such time. It counts only peers whose next heartbeat has the newest block and a clock near this
+//! node's. They must also hear a quorum, and must not have asked for their vote history for three times `delta_max_ms`.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

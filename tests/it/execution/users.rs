@@ -1,4 +1,4 @@
-//! Members and their users. T4 is the invariant in ARCHITECTURE.md.
+//! Members and their users. T4 is the invariant in ledger/types/src/user.rs.
 
 use std::slice::from_ref;
 

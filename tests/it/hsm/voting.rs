@@ -1,4 +1,4 @@
-//! A node whose vote key is in an agent that fails. The names begin with the rules of ARCHITECTURE.md, Keys in an agent.
+//! A node whose vote key is in an agent that fails. The names begin with the rules of node/src/engine/signer.rs.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! Private columns, on real networks. ARCHITECTURE.md has the rules P1 to P8.
+//! Private columns, on real networks. node/src/private/mod.rs has the rules P1 to P8.
 
 mod backups;
 mod common;

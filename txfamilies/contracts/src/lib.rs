@@ -3,6 +3,15 @@
 //!
 //! Outcome and fuel depend only on the WebAssembly specification and on docs/reference/contract-rules.md. The numbers in
 //! [`limits`] and [`prices`] belong to protocol 3, and those for tables to protocol 4.
+//!
+//! `Families` is the registry that has this engine. When the cache lacks a module, one pass validates it and copies it
+//! with two counters, for fuel and for the stack, and `wasmi` compiles the copy. Each transaction then gets a fresh
+//! instance, which runs on the transaction's ordinary context.
+//!
+//! The parser and the engine can change between versions, so none of their texts or limits reaches a block. An error of
+//! the engine that the specification does not call a trap, such as a failed allocation, is a fault of the node. So is a
+//! panic while it loads a module. A leader then leaves the batch out and a voter abstains, as when a processor fails. A
+//! bug that all nodes share therefore cannot keep the members from pausing the contract.
 #![forbid(unsafe_code)]
 
 mod cache;

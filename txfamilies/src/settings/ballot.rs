@@ -2,6 +2,9 @@
 //! `SettingCandidates` message in base64.
 //!
 //! The first vote on a proposal is its proposer's.
+//!
+//! A withdrawal is the proposer's vote to reject, because that needs no new payload, so Sawtooth's clients can send and
+//! display it. A proposer therefore cannot vote against its proposal and leave it open.
 
 use data_encoding::BASE64;
 use ledger_types::family::{ApplyError, Context};

@@ -2,6 +2,9 @@
 //!
 //! The results must match the header, and the resulting records must equal the stored ones. The preceding verification
 //! step has already shown that the stores contain no extra records.
+//!
+//! No second ledger has to be built for this. In return, blocks below the oldest state that is kept are checked, but
+//! not executed.
 
 use std::sync::Arc;
 

@@ -1,4 +1,7 @@
 //! Verification without doublings, for keys that sign again and again.
+//!
+//! Those are the validators' keys, whose signatures must hold exactly, as for `verify_strict`. A table takes 215 KiB,
+//! so only the committee's first 256 keys get one.
 
 use std::sync::LazyLock;
 

@@ -3,6 +3,8 @@
 //! rustls applies the Web PKI rules. These rules exclude three kinds of certificate that libpq accepts and that are
 //! common on database servers: self-signed certificates, X.509 version 1 certificates, and certificates that have the
 //! host name only in their common name. This module adds support for all three, and leaves everything else to rustls.
+//!
+//! Refusing them would make users turn verification off.
 
 use std::sync::{Arc, LazyLock};
 

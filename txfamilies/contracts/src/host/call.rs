@@ -1,4 +1,7 @@
 //! A contract's calls of built-in families. The contract acts as itself, never as the signer of the transaction.
+//!
+//! A call of `dec` or `container` applies that family to the same context, with the contract's key as the signer. A
+//! call of `container` also adds the event `dgt/call`, from which the SQL file and the feed learn its rows.
 
 use std::collections::BTreeMap;
 

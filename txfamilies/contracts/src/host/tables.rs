@@ -1,4 +1,7 @@
 //! The functions of `dgt1` for a contract's own tables, from protocol 4 on.
+//!
+//! A table is set up by the call that opens it, because a vote neither reads the module nor declares containers'
+//! addresses. `container::Declaration` decides what that takes, for the node and for `dgt contract deploy`.
 
 use std::rc::Rc;
 

@@ -2,6 +2,17 @@
 //!
 //! The `fetch` thread verifies runs and converts them to rows. The main thread (module `follow`) owns the database
 //! connection. The `post` thread sends the member's batches, so that a slow node never delays the mirror.
+//!
+//! The feed is a follower in a process of its own, and all its state is in the database (docs/build/postgresql.md).
+//!
+//! `fetch` verifies runs as a replica does, and encodes their rows for COPY, in parts of about 1 MiB. It waits while
+//! 4 MiB of them are not stored yet.
+//!
+//! The main thread writes up to four parts in one transaction: cursor, outbox, history, journal and tables. The cursor
+//! moves only from the block that this feed has read. This thread also signs the outbox's rows, always to the same
+//! transactions.
+//!
+//! `post` sends the next batch only when the mirror has the verdict on the last one, so transactions keep their order.
 
 mod fetch;
 mod follow;

@@ -2,6 +2,9 @@
 //!
 //! One invalid submission makes its whole batch fail. The next batches then end before it, until it is sent alone and
 //! gets a verdict of its own.
+//!
+//! That takes a few blocks, and leaves up to three rejections on the ledger. Declared dependencies would also keep the
+//! order, but one rejected transaction would then hold up all later ones.
 
 use std::time::{Duration, Instant};
 

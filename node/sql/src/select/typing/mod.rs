@@ -4,6 +4,9 @@
 //!
 //! Whatever is wrong apart from syntax and types is left for SQLite to report. This module plays no part in restricting
 //! what a query may do.
+//!
+//! It has its own parser, because columns are named after their text in the statement, which the syntax trees of
+//! libraries do not keep.
 
 mod expression;
 mod functions;

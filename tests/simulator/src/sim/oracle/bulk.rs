@@ -1,4 +1,4 @@
-//! Checks the rules for bulk, L1 to L4 of docs/internals/bulk.md.
+//! Checks the rules for bulk, L1 to L4 of node/src/batches/bulk.rs.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
