@@ -160,15 +160,14 @@ fn mistakes_are_explained() {
 
 #[test]
 fn the_recipe_in_the_manual_works() {
-    let scripts = Page::read("docs/build/permissions.md").code("");
-    let [authorize, restrict, try_guest, add_guest, open] = &scripts[..] else { panic!("{scripts:?}") };
+    let page = Page::read("docs/build/permissions.md");
     let node = start();
     let user = node.user();
-    user.ok(authorize);
-    user.ok(restrict);
-    user.refused(try_guest, "is not permitted by policy \"clients\" of role \"transactor\"");
-    assert!(user.ok(add_guest).ends_with("transactor  clients\n"));
-    user.ok(open);
+    user.ok(&page.block("authorize"));
+    user.ok(&page.block("restrict"));
+    user.refused(&page.block("try-guest"), "is not permitted by policy \"clients\" of role \"transactor\"");
+    assert!(user.ok(&page.block("add-guest")).ends_with("transactor  clients\n"));
+    user.ok(&page.block("open"));
     node.client().commit(&by("stranger", "a"));
     node.stop();
 }

@@ -108,7 +108,7 @@ fn await_health(network: &Testnet) {
 
 /// The manual's examples are one program. Comments that begin with `prints` show its output.
 fn run_manual(user: &User, site: &Value) {
-    let program = Page::read("api/javascript/README.md").code("js").concat();
+    let program = Page::read("api/javascript/README.md").all("js");
     user.save("app/manual.js", program.replace("'http://127.0.0.1:8108'", &site["nodes"].to_string()));
     let shown = Vec::from_iter(program.lines().filter_map(|line| Some(line.split_once("// prints ")?.1)));
     assert_eq!(Vec::from_iter(user.ok("node app/manual.js").lines()), shown);

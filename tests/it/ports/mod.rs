@@ -36,7 +36,7 @@ fn the_java_client_pays_queries_and_follows() {
         r#"javac -Xlint:all -Werror -d . "$root"/{docs/examples/TokenClient,tests/it/ports/Vectors}.java"#,
     );
     vectors::assert_reproduced_by(&user, "java -cp . Vectors");
-    check(&site, &user.with("client", "java -XX:TieredStopAtLevel=1 -cp . TokenClient"), "java ");
+    check(&site, &user.with("client", "java -XX:TieredStopAtLevel=1 -cp . TokenClient"), "java");
 }
 
 /// Compiling Go's standard library takes a minute of CPU.
@@ -53,12 +53,12 @@ mod long {
         assert_eq!(user.ok("gofmt -d *.go"), "");
         user.ok("go build -o client token_client.go; go build -o vectors *.go");
         vectors::assert_reproduced_by(&user, "./vectors");
-        check(&site, &user.with("client", "./client"), "go run ");
+        check(&site, &user.with("client", "./client"), "go");
     }
 }
 
-/// `launcher` begins the program's line in the manual. The parts share one contract, because building it takes longest.
-fn check(site: &Closed, user: &User, launcher: &str) {
+/// `block` names the program's command in the manual. The parts share one contract, because building it takes longest.
+fn check(site: &Closed, user: &User, block: &str) {
     deploy(site);
     user.refused(&format!("$client $DGT_API_URL balance {PAYEE}"), "error: HTTP 401, code 136: ");
     let token = site.add("teller", "write");
@@ -70,8 +70,8 @@ fn check(site: &Closed, user: &User, launcher: &str) {
     says_what_is_wrong(site, user);
     works_with_the_previous_release(user);
 
-    let page = Page::read("docs/build/clients.md").text.replace("http://127.0.0.1:8108", &site.url);
-    let line = page.lines().find(|line| line.starts_with(launcher)).unwrap();
+    let [line] = Page::read("docs/build/clients.md").commands(block);
+    let line = line.replace("http://127.0.0.1:8108", &site.url);
     assert_says(&user.ok(&format!(r#"ln -s "$root/docs"; PAYEE=$payee; {line}"#)), "COMMITTED");
 }
 
@@ -79,8 +79,8 @@ fn check(site: &Closed, user: &User, launcher: &str) {
 fn deploy(site: &Closed) {
     let developer = wasm::equip(site.user().with("DGT_HOME", site.site.home.path()));
     developer.ok("dgt contract new token");
-    let tutorial = Page::read("docs/start/first-contract.md").text;
-    let emit = &tutorial.lines().find(|line| line.contains("host.emit")).unwrap()[1..];
+    let [_, added, _] = Page::read("docs/start/first-contract.md").commands("emit");
+    let emit = added.strip_prefix('+').unwrap();
     let last = "    Wallet { balance: payee";
     let source = developer.read("token/src/lib.rs").replace(last, &format!("{emit}\n{last}"));
     developer.save("token/src/lib.rs", source.replace("1_000_000", &OPENING_BALANCE.to_string()));

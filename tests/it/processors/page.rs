@@ -19,11 +19,9 @@ struct Reader {
     component: String,
 }
 
-/// The page's first command that begins with these words, in a code block or in the text.
-fn line(beginning: &str) -> String {
-    let page = Page::read("docs/build/sawtooth.md");
-    let line = page.text.split(['\n', '`']).find(|line| line.starts_with(beginning));
-    line.unwrap_or_else(|| panic!("the page has no command {beginning}")).replace("NAME", TALLY)
+/// The commands of one of the page's blocks.
+fn commands<const N: usize>(name: &str) -> [String; N] {
+    Page::read("docs/build/sawtooth.md").commands(name)
 }
 
 impl Reader {
@@ -31,13 +29,14 @@ impl Reader {
         let home = Home::within(&node::folder(), "dgt_clust/c1/dgt1");
         std::os::unix::fs::symlink(workspace::root().join("docs"), home.scratch("docs")).unwrap();
         let component = format!("tcp://127.0.0.1:{}", free_ports(1));
-        let start = line("dgt start").replace(COMPONENT, &component);
+        let ([start], [processor, enable, _]) = (commands("start"), commands("tally"));
+        let start = start.replace(COMPONENT, &component);
         let node = start.split(' ').skip(2).fold(Start::new(&home), Start::arg).serve();
         let mut reader = Self { processor: None, node, component };
-        let mut processor = reader.command(&line("python docs/examples/tally_processor.py"));
+        let mut processor = reader.command(&processor);
         reader.processor = Some(Processor::start(&mut processor));
         wait_registered(reader.node.client(), TALLY, true);
-        reader.run("dgt processor enable").ok();
+        reader.run(&enable).ok();
         reader
     }
 
@@ -49,27 +48,27 @@ impl Reader {
         self.node.user().with_programs(tools::python_with_sdk().parent().unwrap()).command(&line)
     }
 
-    fn run(&self, beginning: &str) -> Ran {
-        run(&mut self.command(&line(beginning)))
+    fn run(&self, line: &str) -> Ran {
+        run(&mut self.command(line))
     }
 }
 
 #[test]
 #[ignore = "needs Sawtooth's SDK"]
 fn a_reader_commits_pauses_and_carries_data_over() {
-    const CLIENT: &str = "python docs/examples/tally_client.py";
+    let ([_, _, client], [pause, resume]) = (commands("tally"), commands("pause"));
     let (old, new) = (Reader::new(), Reader::new());
-    assert_eq!(old.run(CLIENT).ok(), "alice has 1\n");
+    assert_eq!(old.run(&client).ok(), "alice has 1\n");
 
-    old.run("dgt processor pause").ok();
-    let refusal = old.run(CLIENT).failed(1);
+    old.run(&pause).ok();
+    let refusal = old.run(&client).failed(1);
     assert_says_all(&refusal, &["INVALID", "paused"]);
-    old.run("dgt processor resume").ok();
-    assert_eq!(old.run(CLIENT).ok(), "alice has 2\n");
+    old.run(&resume).ok();
+    assert_eq!(old.run(&client).ok(), "alice has 2\n");
 
     // The second run finds everything committed, and changes nothing.
-    let carry =
-        line("python docs/examples/carry_over.py").replace("tcp://old-validator:4004", &old.component);
+    let [carry] = commands("carry-over");
+    let carry = carry.replace("tcp://old-validator:4004", &old.component);
     for _ in 0..2 {
         let report = run(&mut new.command(&carry)).ok();
         assert!(report.starts_with("2 batches are committed"), "{report}");
