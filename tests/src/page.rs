@@ -72,22 +72,6 @@ impl Page {
         assert!(!text.is_empty(), "no block of {language:?} in:\n{}", self.text);
         text
     }
-
-    /// The code blocks of a language. There must be one, or a test of a changed page would run nothing and pass.
-    #[track_caller]
-    pub fn code(&self, language: &str) -> Vec<String> {
-        let blocks = self.blocks().filter(|(tag, _)| *tag == language);
-        let blocks = Vec::from_iter(blocks.map(|(_, text)| text.to_owned()));
-        assert!(!blocks.is_empty(), "no block of {language:?} in:\n{}", self.text);
-        blocks
-    }
-
-    /// The lines of all code blocks, which must be `N`.
-    #[track_caller]
-    pub fn lines<const N: usize>(&self) -> [String; N] {
-        let lines = self.blocks().flat_map(|(_, text)| text.trim().lines());
-        Vec::from_iter(lines.map(str::to_owned)).try_into().unwrap()
-    }
 }
 
 /// A command of a transcript.

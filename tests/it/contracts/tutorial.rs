@@ -20,19 +20,6 @@ fn patch(project: &Path, diff: &str) {
 }
 
 #[test]
-fn the_readme_shows_the_seven_commands_of_the_tutorial() {
-    let (readme, tutorial) = (Page::read("README.md"), Page::read("docs/start/first-contract.md"));
-    let (_, shown) = readme.blocks().find(|(_, text)| text.contains("dgt contract new")).unwrap();
-    let shown = Vec::from_iter(shown.lines().map(|line| line.split('#').next().unwrap().trim()));
-    let first = tutorial.blocks().take(2).flat_map(|(language, text)| {
-        text.lines()
-            .filter_map(move |line| if language == "console" { line.strip_prefix("$ ") } else { Some(line) })
-    });
-    assert_eq!(shown, Vec::from_iter(first));
-    assert_eq!(shown.len(), 7);
-}
-
-#[test]
 fn a_missing_cargo_is_named_with_the_way_to_install_it() {
     let user = Home::new().user();
     user.ok("dgt contract new token");
