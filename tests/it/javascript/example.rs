@@ -23,7 +23,7 @@ struct Server(Child);
 impl Server {
     /// Runs the command of the example's README, with other ports. Returns the page's URL.
     fn start(user: &User, node_url: &str) -> (Self, String) {
-        let [command] = Page::read("api/javascript/example/README.md").lines();
+        let [command] = Page::read("api/javascript/example/README.md").commands("serve");
         let command = format!("{} {node_url} 0", command.replace("api/javascript", "app"));
         let mut server = Self(user.command(&command).stdout(Stdio::piped()).spawn().unwrap());
         let greeting = BufReader::new(server.0.stdout.take().unwrap()).lines().next().unwrap().unwrap();
