@@ -1,5 +1,5 @@
 //! Measures how costs scale: `cargo bench --bench growth [-- PARTS..] [--large]`. The parts are `accounts`,
-//! `nodes`, `payloads`, `sync`, `replica`, `epochs` and `history`; `docs/internals/benchmark.md` explains them and their figures.
+//! `nodes`, `payloads`, `sync`, `replica`, `epochs` and `history`; `docs/internals/benchmark.md` explains the figures.
 #![allow(
     clippy::print_stdout,
     clippy::panic,
