@@ -32,7 +32,7 @@ fn version_and_help_succeed_and_invalid_arguments_give_exit_code_2() {
         assert!(help.contains(&format!("\n  {command}")), "{command} is missing from {help}");
     }
     assert!(help.contains("\n\nRun a node:\n  start ") && !help.contains("Commands:"), "{help}");
-    for same in [home.user().ok("dgt help"), home.user().ok("dgt -h"), home.dgt([""; 0]).stderr] {
+    for same in [home.user().ok("dgt help"), home.user().ok("dgt -h")] {
         assert_eq!(same, help);
     }
     for wrong in ["dgt nonsense", "dgt", "dgt start --no-such", "dgt bgt set alice", "dgt bgt set a -1"] {

@@ -1,6 +1,15 @@
 //! Groups the commands in `dgt help` by audience. clap itself has only one list of them.
 
+mod common;
+mod guesses;
+mod neighbours;
+
 use clap::Command;
+use clap::builder::{StyledStr, Styles};
+
+use self::common::{COMMON, FIRST_STEPS};
+pub(super) use self::guesses::with_tips;
+use self::neighbours::NEIGHBOURS;
 
 /// The most columns that help takes.
 pub(super) const WIDTH: usize = 100;
@@ -23,21 +32,74 @@ pub(super) const GROUPS: [(&str, &str); 6] = [
 
 /// Replaces the list of commands in the help of `program` with the groups.
 pub(super) fn grouped(program: Command) -> Command {
-    let style = *program.get_styles().get_header();
-    let group = |(heading, names): (&str, &'static str)| {
-        let commands = names.split(' ').filter_map(|name| {
-            Some(Command::new(name).about(program.find_subcommand(name)?.get_about()?.clone()))
-        });
-        // A program that has only these commands lets clap align and wrap them. It adds `help` by itself.
-        let mut part = Command::new("dgt")
-            .subcommands(commands)
-            .disable_help_subcommand(!names.split(' ').any(|name| name == "help"))
-            .max_term_width(WIDTH)
-            .help_template(format!("{style}{heading}:{style:#}\n{{subcommands}}"));
-        part.render_help().ansi().to_string()
-    };
-    let groups = GROUPS.map(group).join("\n");
-    program.before_help(groups.trim_end().to_owned()).help_template(format!(
-        "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{{before-help}}{style}Options:{style:#}\n{{options}}"
+    let groups = GROUPS.map(|(title, names)| group(&program, title, names.split(' '))).join("\n\n");
+    program.before_help(groups).help_template(format!(
+        "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{{before-help}}{}\n{{options}}",
+        heading("Options")
     ))
+}
+
+/// Replaces the help of `program` with what a new user needs.
+pub(super) fn for_beginners(program: Command) -> Command {
+    let steps = shell_lines("To begin", FIRST_STEPS);
+    let common = group(&program, "Common commands", COMMON.iter().map(|(name, _)| *name));
+    program.help_template(format!(
+        "{{about}}\n\n{{usage-heading}} {{usage}}\n\n{steps}\n\n{common}\n\n\
+         `dgt --help` lists all commands, and `dgt help COMMAND` explains one."
+    ))
+}
+
+/// Ends the help of each command with its examples, and with how it differs from its neighbours.
+pub(super) fn annotated(program: Command) -> Command {
+    let neighbours = NEIGHBOURS.map(|set| {
+        let entries = set.iter().map(|&(name, difference)| (name, difference.into()));
+        (set, listing("Similar commands", entries))
+    });
+    program.mut_subcommands(|command| {
+        let name = command.get_name();
+        let own = command.get_after_help().map(ToString::to_string);
+        let examples = COMMON.iter().find(|(it, _)| *it == name).map(|(_, it)| shell_lines("Examples", it));
+        let similar = neighbours.iter().find(|(set, _)| set.iter().any(|(it, _)| *it == name));
+        let parts = Vec::from_iter(own.into_iter().chain(examples).chain(similar.map(|(_, it)| it.clone())));
+        if parts.is_empty() { command } else { command.after_help(parts.join("\n\n")) }
+    })
+}
+
+fn heading(title: &str) -> String {
+    let style = *Styles::default().get_header();
+    format!("{style}{title}:{style:#}")
+}
+
+fn shell_lines(title: &str, lines: &[&str]) -> String {
+    format!("{}\n  {}", heading(title), lines.join("\n  "))
+}
+
+/// Lists some commands of `program`, with their descriptions.
+fn group(program: &Command, title: &str, names: impl Iterator<Item = &'static str>) -> String {
+    let about = |name| match name {
+        // clap adds this command only when it parses.
+        "help" => Some("Print this message or the help of the given subcommand(s)".into()),
+        _ => program.find_subcommand(name)?.get_about().cloned(),
+    };
+    listing(title, names.filter_map(|name| Some((name, about(name)?))))
+}
+
+fn listing(title: &str, entries: impl Iterator<Item = (&'static str, StyledStr)>) -> String {
+    // A program that has only these commands lets clap align and wrap them.
+    let mut part = Command::new("dgt")
+        .subcommands(entries.map(|(name, about)| Command::new(name).about(about)))
+        .disable_help_subcommand(true)
+        .max_term_width(WIDTH)
+        .help_template(format!("{}\n{{subcommands}}", heading(title)));
+    part.render_help().ansi().to_string().trim_end().to_owned()
+}
+
+/// Every command that the tips and the lists of neighbours name, and every guess, without `dgt`.
+#[cfg(test)]
+pub(super) fn named_and_guessed() -> (Vec<&'static str>, Vec<&'static str>) {
+    let neighbours = NEIGHBOURS.into_iter().flatten();
+    let texts = guesses::GUESSES.iter().chain(neighbours.clone()).map(|(_, text)| *text);
+    let quoted = texts.flat_map(|text| text.split('`').filter_map(|part| part.strip_prefix("dgt ")));
+    let named = quoted.chain(neighbours.map(|(name, _)| *name)).chain(COMMON.map(|(name, _)| name));
+    (named.collect(), guesses::GUESSES.iter().flat_map(|(guesses, _)| guesses.split(", ")).collect())
 }

@@ -3,6 +3,7 @@
 
 mod batches;
 mod config;
+mod help;
 mod homes;
 mod permissions;
 mod processors;

@@ -90,13 +90,13 @@ enum Command {
     /// Export a node's secret keys as one file, and import them into a node's folder.
     #[command(subcommand)]
     Keys(keys::Keys),
-    /// Create the keys of a company that takes part in a network, record its nodes, and enrol its users.
+    /// Create a member's keys, record its nodes, and enrol its users.
     #[command(subcommand)]
     Member(member::Members),
     /// Create and inspect network files, which define a network and its block 0.
     #[command(subcommand)]
     Genesis(genesis::Genesis),
-    /// Write the files with which a company runs its nodes, for Docker Compose or Helm.
+    /// Write the files with which a member runs its nodes, for Docker Compose or Helm.
     #[command(subcommand)]
     Deploy(deploy::Deploy),
     /// Run a whole test network on this machine.
@@ -147,7 +147,7 @@ enum Command {
     /// Create, update and list wallets that hold demo tokens.
     #[command(subcommand)]
     Bgt(bgt::Bgt),
-    /// Create tables on the ledger, and write, import, read and export their rows.
+    /// Create containers (tables), and write, import, read and export their rows.
     #[command(subcommand)]
     Container(Box<ContainerCommand>),
     /// Show who has the values of private columns, and purge erased ones from a node's files.
@@ -213,7 +213,7 @@ pub(crate) fn run() -> ExitCode {
     let command = match mdb::Mdb::named(&program, words.collect()) {
         Some(tool) => Command::Mdb(tool),
         // On invalid usage, --help or --version, clap exits here with its own exit code.
-        None => parse().unwrap_or_else(|error| without_passwords(error).exit()).command,
+        None => parse().unwrap_or_else(|error| without_passwords(help::with_tips(error)).exit()).command,
     };
     let mut out = Stdout::new();
     let done = execute(command, &mut out).and_then(|()| Ok(out.flush()?));
@@ -231,7 +231,11 @@ pub(crate) fn run() -> ExitCode {
 }
 
 fn parse() -> Result<Cli, clap::Error> {
-    let mut program = help::grouped(Cli::command());
+    let mut program = match std::env::args_os().len() {
+        // clap prints the help as an error if the command is missing.
+        ..=1 => help::for_beginners(Cli::command()),
+        _ => help::grouped(help::annotated(Cli::command())),
+    };
     let mut matches = program.try_get_matches_from_mut(std::env::args_os())?;
     crate::credentials::note_home(&matches);
     Cli::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut program))
@@ -308,7 +312,7 @@ fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
         Command::Healthcheck(healthcheck) => healthcheck.run(out),
         Command::Doctor(doctor) => doctor.run(out),
         Command::Completions(completions) => completions.run(out, Cli::command()),
-        Command::Man(man) => man.run(out, Cli::command()),
+        Command::Man(man) => man.run(out, help::annotated(Cli::command())),
         Command::Version => Ok(writeln!(out, "dgt {}", env!("CARGO_PKG_VERSION"))?),
     }
 }
@@ -318,7 +322,7 @@ mod tests {
     use clap::CommandFactory as _;
 
     use super::Cli;
-    use crate::help::GROUPS;
+    use crate::help::{GROUPS, named_and_guessed};
 
     #[test]
     fn each_visible_command_is_in_exactly_one_group_of_the_help() {
@@ -329,5 +333,29 @@ mod tests {
         visible.sort_unstable();
         grouped.sort_unstable();
         assert_eq!(grouped, visible);
+    }
+
+    /// Whether the words are a command, which its flags may follow.
+    fn exists(program: &clap::Command, words: &str) -> bool {
+        let found = words.split(' ').try_fold(program, |command, word| match word.strip_prefix("--") {
+            Some(flag) => command.get_arguments().any(|it| it.get_long() == Some(flag)).then_some(command),
+            None => command.find_subcommand(word),
+        });
+        found.is_some()
+    }
+
+    #[test]
+    fn tips_and_neighbours_name_real_commands_and_no_guess_is_one() {
+        let program = Cli::command();
+        let (named, guessed) = named_and_guessed();
+        assert!(named.contains(&"backup restore") && guessed.contains(&"restore"));
+        for command in named {
+            assert!(exists(&program, command), "there is no `dgt {command}`");
+        }
+        for guess in guessed {
+            assert!(!exists(&program, guess), "`dgt {guess}` exists, so its tip never shows");
+            let parent = guess.rsplit_once(' ').map(|(parent, _)| parent);
+            assert!(parent.is_none_or(|it| exists(&program, it)), "`dgt {guess}` fails at an earlier word");
+        }
     }
 }

@@ -32,7 +32,7 @@ pub(crate) struct EnrolUsers {
     files: Vec<PathBuf>,
     #[command(flatten)]
     terms: TermFlags,
-    /// Your company's former admin key, or its .pub file. Its users keep their labels, roles and expiries.
+    /// Your member's former admin key, or its .pub file. Its users keep their labels, roles and expiries.
     #[arg(long, value_name = "KEY")]
     from: Option<String>,
     /// Also enrol keys that you have removed, or that a former member had enrolled.

@@ -19,7 +19,7 @@ use dgt::home::network_file::{write_whole, write_with_mode};
 
 #[derive(Debug, Args)]
 pub(crate) struct MemberInit {
-    /// The company's name. Its secrets go into the folder NAME, and its public keys into NAME.pub.
+    /// The member's name. Its secrets go into the folder NAME, and its public keys into NAME.pub.
     #[arg(value_parser = parse_label)]
     name: String,
     /// A node's name, and the address at which the other members reach it. Can be repeated.

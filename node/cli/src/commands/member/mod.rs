@@ -15,7 +15,7 @@ use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Members {
-    /// Create a company's admin key, a key bundle for each of its nodes, and NAME.pub for the other members.
+    /// Create a member's admin key, a key bundle for each of its nodes, and NAME.pub for the other members.
     Init(init::MemberInit),
     /// Record a member's name and nodes on the ledger. These nodes can get the private values that it holds.
     Set(record::SetMember),
@@ -23,12 +23,12 @@ pub(super) enum Members {
     List(record::ListMembers),
     /// Ask to become a member's user: prints a request that your key has signed, for that member's administrator.
     Request(request::RequestEnrolment),
-    /// Enrol people and programs as your company's users, from their requests or their keys. It needs no vote.
+    /// Enrol people and programs as your member's users, from their requests or their keys. It needs no vote.
     #[command(alias = "enroll")]
     Enrol(enrol::EnrolUsers),
-    /// Change the roles, the expiry or the label of your company's users.
+    /// Change the roles, the expiry or the label of your member's users.
     Change(change::ChangeUsers),
-    /// Remove users of your company. They have its rights no longer from the next block on.
+    /// Remove users of your member. They lose its rights from the next block on.
     Remove(change::RemoveUsers),
     /// List the users of one member, or of all.
     Users(users::ListUsers),

@@ -34,7 +34,7 @@ pub(crate) struct SetMember {
     /// The name under which others see the member.
     name: String,
     /// A node that may fetch the member's private values: a validator's name, a net key, or a .pub file with one or with
-    /// a company's nodes. Name all, because the list replaces the earlier one.
+    /// a member's nodes. Name all, because the list replaces the earlier one.
     #[arg(long = "node", num_args = 1.., value_name = "NODE", required_unless_present = "no_nodes")]
     nodes: Vec<String>,
     /// List no node.

@@ -83,7 +83,7 @@ impl fmt::Display for Request {
 
 #[derive(Debug, Args)]
 pub(crate) struct RequestEnrolment {
-    /// Your company: its name, its admin key, or a .pub file with that key.
+    /// The member: its name, its admin key, or a .pub file with that key.
     member: String,
     /// What the ledger calls you, such as teller-7. It stays there for ever, so avoid a person's name.
     #[arg(value_parser = label)]

@@ -1,0 +1,128 @@
+//! Tests how `dgt` guides someone who does not know its commands yet.
+
+use tests::node::Home;
+use tests::user::{assert_says, assert_says_all};
+
+/// The entries below a heading of a help text, without the lines that continue them.
+#[track_caller]
+fn below<'a>(help: &'a str, heading: &str) -> Vec<&'a str> {
+    assert_says(help, heading);
+    let lines = help.lines().skip_while(|line| *line != heading).skip(1).take_while(|line| !line.is_empty());
+    lines.filter_map(|line| line.strip_prefix("  ")).filter(|line| !line.starts_with(' ')).collect()
+}
+
+/// The commands that are listed below a heading.
+#[track_caller]
+fn names<'a>(help: &'a str, heading: &str) -> Vec<&'a str> {
+    below(help, heading).into_iter().filter_map(|line| line.split("  ").next()).collect()
+}
+
+/// What a command that is refused as invalid usage says.
+#[track_caller]
+fn usage_error(home: &Home, command: &str) -> String {
+    let ran = home.user().run(command);
+    assert_eq!(ran.stdout, "", "{command}");
+    ran.failed(2)
+}
+
+#[test]
+fn without_arguments_dgt_shows_first_steps_that_work() {
+    let home = Home::new();
+    let front = usage_error(&home, "dgt");
+    assert_says_all(&front, &["Usage: dgt <COMMAND>", "`dgt --help` lists all commands"]);
+    assert!(front.lines().count() <= 30 && !front.contains("next-start"), "{front}");
+    let [start, write, read] = below(&front, "To begin:")[..] else { panic!("{front}") };
+    assert_eq!(start.split('#').next().unwrap().trim(), "dgt start");
+    let node = home.start();
+    assert_says(&node.user().ok(write), "COMMITTED");
+    assert_eq!(node.user().ok(read), "alice 100\n");
+    node.stop();
+}
+
+#[test]
+fn the_dozen_common_commands_have_examples_with_valid_arguments() {
+    let home = Home::new();
+    let user = home.user();
+    let front = usage_error(&home, "dgt");
+    let common = names(&front, "Common commands:");
+    assert_eq!(common.len(), 12, "{front}");
+    for command in common {
+        let help = user.ok(&format!("dgt {command} --help"));
+        let examples = below(&help, "Examples:");
+        assert!(examples.iter().any(|line| line.starts_with(&format!("dgt {command}"))), "{help}");
+        for example in examples.into_iter().filter(|line| line.starts_with("dgt ")) {
+            // With `--help` at the end, nothing runs, but an unknown command or flag is still refused.
+            user.ok(&format!("{} --help", example.split('#').next().unwrap()));
+        }
+    }
+    assert_says(&user.ok("dgt dec --help"), "An account is given as");
+}
+
+#[test]
+fn the_examples_of_containers_and_queries_run() {
+    let node = Home::new().start();
+    let user = node.user();
+    user.save("march.csv", "id,amount\n1,20\n");
+    let help = user.ok("dgt container --help");
+    assert_says(&user.ok(&below(&help, "Examples:").join("\n")), "Bolt");
+    for example in below(&user.ok("dgt query --help"), "Examples:") {
+        user.wait_for(example, "Bolt");
+    }
+    node.stop();
+}
+
+#[test]
+fn a_guessed_word_is_an_error_that_leads_to_the_right_command() {
+    let home = Home::new();
+    for (guess, command) in [
+        ("restore", "backup restore"),
+        ("table", "container"),
+        ("pay", "dec send"),
+        ("sql", "query"),
+        ("SELECT", "query"),
+        ("vote", "proposal vote"),
+        ("user", "member enrol"),
+        ("token", "dec token"),
+        ("token", "client add"),
+        ("deploy contract", "contract deploy"),
+        ("dec transfer", "dec send"),
+    ] {
+        let unknown = format!("error: unrecognized subcommand '{}'", guess.rsplit(' ').next().unwrap());
+        for line in [format!("dgt {guess}"), format!("dgt {guess} more --flag"), format!("dgt help {guess}")]
+        {
+            let error = usage_error(&home, &line);
+            assert_says_all(&error, &[&unknown, &format!("`dgt {command}`"), "Usage:"]);
+            assert!(!error.contains("similar"), "{line}: {error}");
+        }
+    }
+}
+
+#[test]
+fn other_unknown_words_get_no_tip_and_a_typo_gets_the_similar_command() {
+    let home = Home::new();
+    assert_says_all(&usage_error(&home, "dgt bakup"), &["similar", "'backup'"]);
+    assert_says_all(&usage_error(&home, "dgt backup restor"), &["similar", "'restore'"]);
+    // A guess counts only in its own place.
+    for line in ["dgt xyzzy", "dgt block pay", "dgt help block pay"] {
+        let error = usage_error(&home, line);
+        assert!(!error.contains("`dgt "), "{line}: {error}");
+    }
+}
+
+#[test]
+fn neighbouring_commands_say_how_they_differ() {
+    let user = Home::new().user();
+    for set in [
+        "config settings",
+        "keygen keys",
+        "operator client identity member",
+        "backup snapshot archive dump export",
+    ] {
+        for command in set.split(' ') {
+            let help = user.ok(&format!("dgt {command} --help"));
+            let similar = names(&help, "Similar commands:");
+            assert!(set.split(' ').all(|other| similar.contains(&other)), "{help}");
+        }
+    }
+    assert_says_all(&user.ok("dgt man pages; cat pages/dgt-backup.1"), &["Examples:", "Similar commands:"]);
+}
