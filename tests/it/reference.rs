@@ -1,5 +1,6 @@
 //! Generates the manual's reference of commands and routes. `DGT_BLESS=1` updates the pages.
 
+use std::collections::BTreeMap;
 use std::process::Command;
 
 use serde_json::Value;
@@ -7,6 +8,9 @@ use tests::binary::{self, run};
 use tests::workspace;
 
 const NOTE: &str = "<!-- Generated: DGT_BLESS=1 cargo test -p dgt --test it reference:: -->";
+
+/// An option that this many commands have is described only once.
+const SHARED_BY: usize = 3;
 
 fn compare(page: &str, expected: &str) {
     let path = workspace::root().join(page);
@@ -33,29 +37,155 @@ fn listed(help: &str, is_top: bool) -> Vec<&str> {
     names
 }
 
-/// The help of a command, followed by that of all commands below it.
-fn sections(command: &[&str]) -> String {
-    // The help shows the values of variables, and is wrapped at `COLUMNS`.
-    let help = run(Command::new(binary::dgt()).env_clear().arg("help").args(command)).ok();
-    let mut text = match command.len() {
-        0 => String::new(),
-        1 => format!("\n## dgt {}\n", command.join(" ")),
-        _ => format!("\n### dgt {}\n", command.join(" ")),
-    };
-    let lines: Vec<&str> = help.trim_end().lines().map(str::trim_end).collect();
-    text += &format!("```text\n{}\n```\n", lines.join("\n"));
-    for name in listed(&help, command.is_empty()) {
-        text += &sections(&[command, &[name]].concat());
+/// A line at the margin of a help text, and the indented lines below it.
+struct Paragraph {
+    /// All lines before the first option.
+    text: String,
+    /// The lines of each option.
+    options: Vec<String>,
+}
+
+/// The help of one command.
+struct Help {
+    /// Such as `dgt block list`.
+    command: String,
+    paragraphs: Vec<Paragraph>,
+}
+
+impl Help {
+    fn parse(command: String, help: &str) -> Self {
+        let mut paragraphs = Vec::<Paragraph>::new();
+        for line in help.lines().map(str::trim_end) {
+            let indent = line.len() - line.trim_start().len();
+            if indent == 0 && !line.is_empty() {
+                paragraphs.push(Paragraph { text: String::new(), options: Vec::new() });
+            }
+            let Paragraph { text, options } = paragraphs.last_mut().unwrap();
+            // Descriptions are indented further than any option.
+            if (1..=6).contains(&indent) && line.trim_start().starts_with('-') {
+                options.push(String::new());
+            }
+            options.last_mut().unwrap_or(text).extend([line, "\n"]);
+        }
+        Self { command, paragraphs }
     }
-    text
+
+    fn options(&self) -> impl Iterator<Item = &str> {
+        self.paragraphs.iter().flat_map(|it| &it.options).map(|option| option.trim_end())
+    }
+}
+
+fn help_of(command: &[&str]) -> String {
+    // The help shows the values of variables, and is wrapped at `COLUMNS`.
+    run(Command::new(binary::dgt()).env_clear().arg("help").args(command)).ok()
+}
+
+/// The help of all commands below `command`, whose own help is `help`.
+fn below(command: &[&str], help: &str) -> Vec<Help> {
+    let mut all = Vec::new();
+    for name in listed(help, command.is_empty()) {
+        let command = [command, &[name]].concat();
+        let help = help_of(&command);
+        all.push(Help::parse(format!("dgt {}", command.join(" ")), &help));
+        all.extend(below(&command, &help));
+    }
+    all
+}
+
+/// An option's text without its layout, which depends on the command's other options.
+fn words(option: &str) -> Vec<&str> {
+    option.split_whitespace().collect()
+}
+
+fn flag(option: &str) -> &str {
+    option.split_whitespace().find(|word| word.starts_with("--")).unwrap()
+}
+
+/// A link to a heading of the same page.
+fn link(text: &str, heading: &str) -> String {
+    format!("[`{text}`](#{})", heading.replace(['`', ','], "").replace(' ', "-"))
+}
+
+/// An option that many commands describe in the same words.
+struct Shared<'a> {
+    option: &'a str,
+    heading: String,
+}
+
+/// The shared options, in the order of their flags.
+fn shared(helps: &[Help]) -> Vec<Shared<'_>> {
+    let mut uses = BTreeMap::<_, Vec<_>>::new();
+    for help in helps {
+        for option in help.options().filter(|option| flag(option) != "--help") {
+            uses.entry((flag(option), words(option))).or_default().push((option, &help.command));
+        }
+    }
+    let firsts = Vec::from_iter(uses.values().filter(|it| it.len() >= SHARED_BY).map(|it| it[0]));
+    let named = firsts.iter().map(|&(option, command)| {
+        let name = flag(option);
+        let has_namesake = firsts.iter().filter(|(other, _)| flag(other) == name).count() > 1;
+        let heading = if has_namesake { format!("`{name}`, as in {command}") } else { format!("`{name}`") };
+        Shared { option, heading }
+    });
+    named.collect()
+}
+
+/// A command's help, with links in place of what another section has.
+fn section(help: &Help, all: &[Help], shared: &[Shared<'_>]) -> String {
+    let find = |option: &str| shared.iter().find(|it| words(it.option) == words(option));
+    let mut text = String::new();
+    let mut links = String::new();
+    let options = help.options().filter_map(find).map(|it| link(flag(it.option), &it.heading));
+    let options = Vec::from_iter(options).join(", ");
+    if !options.is_empty() {
+        links += &format!("\nShared options: {options}.\n");
+    }
+    for paragraph in &help.paragraphs {
+        if paragraph.text.starts_with("Similar commands:") {
+            let first = all.iter().find(|it| it.paragraphs.iter().any(|it| it.text == paragraph.text));
+            if let Some(first) = first.filter(|it| it.command != help.command) {
+                links += &format!("\nSimilar commands: see {}.\n", link(&first.command, &first.command));
+                continue;
+            }
+        }
+        let own = paragraph.options.iter().filter(|it| flag(it) != "--help" && find(it).is_none());
+        let own = String::from_iter(own.map(String::as_str));
+        if paragraph.options.is_empty() {
+            text += &paragraph.text;
+        } else if !own.is_empty() {
+            text += &format!("{}{}\n\n", paragraph.text, own.trim_end());
+        }
+    }
+    let level = if help.command.split(' ').count() == 2 { "##" } else { "###" };
+    format!("\n{level} {}\n```text\n{}\n```\n{links}", help.command, text.trim_end())
 }
 
 #[test]
 fn the_page_of_commands_matches_the_help() {
-    let page = format!("# Commands\n\n{NOTE}\n\nThis is what `dgt help` prints.\n\n{}", sections(&[]));
+    let top = help_of(&[]);
+    let helps = below(&[], &top);
+    let shared = shared(&helps);
+    let mut page = format!(
+        "# Commands\n\n{NOTE}\n\nThis is what `dgt help` prints, for the program and for each command. Options that \
+         many commands have are described once, under [Shared options](#shared-options), and each command links to \
+         its own. `-h` and `--help` are left out: all commands have them, except the tools of `dgt mdb`.\n\n\
+         ```text\n{}\n```\n",
+        Vec::from_iter(top.trim_end().lines().map(str::trim_end)).join("\n")
+    );
+    page.extend(helps.iter().map(|help| section(help, &helps, &shared)));
+    page += "\n## Shared options\nWhere commands describe a flag differently, each description has its own heading.\n";
+    for Shared { option, heading } in &shared {
+        page += &format!("\n### {heading}\n```text\n{option}\n```\n");
+    }
+
     for command in ["start", "version", "dec token mint"] {
         assert!(page.contains(&format!("# dgt {command}\n")), "the walk missed `dgt {command}`");
     }
+    let all_words = words(&page).join(" ");
+    for option in helps.iter().flat_map(Help::options).filter(|option| flag(option) != "--help") {
+        assert!(all_words.contains(&words(option).join(" ")), "the page lacks {option}");
+    }
+    assert_eq!(all_words.matches("else http://127.0.0.1:8108] [env: DGT_API_URL]").count(), 1);
     compare("docs/reference/commands.md", &page);
 }
 
