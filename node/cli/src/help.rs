@@ -1,4 +1,5 @@
-//! Groups the commands in `dgt help` by audience. clap itself has only one list of them.
+//! Leads people to the right command: a short page for `dgt` alone, groups in `dgt help`, examples and tips. clap itself
+//! has only one list of commands.
 
 mod common;
 mod guesses;
