@@ -92,6 +92,13 @@ fn commands_and_replicas_use_https_only_with_a_trusted_certificate() {
     let replica = Start::under(&replica_home, &trusting).arg("--follow").arg(url);
     let replica = replica.arg("--network").arg(home.path().join("etc/network.toml")).serve();
     until("the replica has copied the block", || replica.client().head(), |head| head.height > 0);
+
+    // The node takes up a certificate that is marked as an authority, as OpenSSL makes it by default.
+    home.user().ok(
+        "openssl req -x509 -key node.key -subj /CN=dgt-test -addext subjectAltName=IP:127.0.0.1 -out next.pem; \
+         mv next.pem node.pem",
+    );
+    node.user().wait_for("! SSL_CERT_FILE=node.pem dgt block list 2>&1", "basicConstraints=CA:FALSE");
 }
 
 #[test]

@@ -234,6 +234,17 @@ impl Connection {
     }
 }
 
+/// A line to append to a failure that the TLS library words in its own terms.
+pub(super) fn certificate_hint(failure: &str) -> &'static str {
+    // A database's certificate fails in the same terms, but not as a request to a node.
+    if failure.contains("no answer") && failure.contains("CaUsedAsEndEntity") {
+        "\nhint: the node's certificate is marked as an authority. Make it with basicConstraints=CA:FALSE, which \
+         `openssl req` takes after -addext"
+    } else {
+        ""
+    }
+}
+
 /// A 404 response that has no JSON error body means that the URL does not point to a node's REST interface.
 fn explained(error: Error, client: &Client) -> anyhow::Error {
     let Error::Http { url, status: StatusCode::NOT_FOUND, .. } = error else { return error.into() };

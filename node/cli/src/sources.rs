@@ -7,6 +7,7 @@ use clap::Args;
 use genesis::Genesis;
 use ledger_types::BlockId;
 
+use super::client::certificate_hint;
 use super::place::read_network;
 use dgt::clock::wall_ms;
 use dgt::home::Home;
@@ -69,7 +70,7 @@ impl SourceTracker {
         if let Err(trouble) = &result
             && before != self.results[source]
         {
-            eprintln!("warning: {}: {trouble}", self.sources[source]);
+            eprintln!("warning: {}: {trouble}{}", self.sources[source], certificate_hint(trouble));
         }
         self.requests_without_blocks += 1;
         let run = result.ok()?.run?;

@@ -88,11 +88,20 @@ fn databases_and_sources_are_checked() {
             feed_command(&stranger, other.client().url(), &postgres.url(MIRROR)),
             "the mirror belongs to network",
         ),
+        (feed_command(&stranger, other.client().url(), &postgres.url(MIRROR)), "in a new database"),
         (feed_command(&site.home, other.client().url(), &postgres.url(MIRROR)), "another history"),
     ] {
         assert_says(&run(feed.arg("--once")).failed(1), words);
     }
     assert_eq!(digest(postgres, MIRROR), before);
+
+    // A wrong network file does not bind an empty database, however often it is tried.
+    site.sql("CREATE DATABASE fresh");
+    for _ in 0..2 {
+        let wrong = run(feed_command(&stranger, site.client.url(), &postgres.url("fresh")).arg("--once"));
+        assert_says(&wrong.failed(1), "correct --network or --from");
+    }
+    run(site.feed("fresh").arg("--once")).ok();
 }
 
 #[test]

@@ -4,7 +4,7 @@ use tests::load::batch;
 use tests::membership::{ADMIN, Newcomer};
 use tests::node::Start;
 use tests::testnet::Testnet;
-use tests::user::{assert_says, suggested};
+use tests::user::{assert_says, assert_says_all, suggested};
 
 use crate::membership::common::{SECOND_ADMIN, require_two_votes};
 
@@ -16,7 +16,8 @@ fn two_members_replace_a_machine_and_the_old_one_is_told_when_it_returns() {
     require_two_votes(&user);
     network.kill(2);
     let newcomer = Newcomer::new(&network, "c1-3", "new");
-    let joined = user.ok(&newcomer.join);
+    let joined = user.ok(&format!("{} 2>&1", newcomer.join));
+    assert!(!joined.contains("was retired"), "{joined}");
     let replace = suggested(&joined, "dgt topology replace c1-3");
     let node = newcomer.start();
     let proposed = user.ok(&format!("{replace} {ADMIN}"));
@@ -44,6 +45,7 @@ fn two_members_replace_a_machine_and_the_old_one_is_told_when_it_returns() {
 fn a_machine_with_saved_keys_needs_no_vote_even_after_a_rotation() {
     let mut network = Testnet::start(1, 4);
     let user = network.user();
+    user.ok("dgt keys export old.keys --home net/dgt_clust/c1/dgt3");
     user.ok("dgt rotate --home net/dgt_clust/c1/dgt3");
     network.wait_votes_in(1);
     network.commit(0, &batch("rotated"));
@@ -59,4 +61,20 @@ fn a_machine_with_saved_keys_needs_no_vote_even_after_a_rotation() {
     node.client().wait_votes_in(1);
     network.stop(3);
     network.commit(0, &batch("needs the new one"));
+
+    // The bundle from before the rotation would bring the retired key back.
+    let stale = Newcomer::new(&network, "c1-3", "stale");
+    user.ok("dgt keys import old.keys --home stale");
+    let declined = user.at_terminal(&stale.join, "n\n");
+    assert_says_all(&declined.stdout, &["Join with the retired key?", "cancelled"]);
+    require_two_votes(&user);
+    let warned = |command: &str| {
+        let ran = user.run(command);
+        assert_eq!(ran.code, Some(0), "{ran:?}");
+        assert_says_all(&ran.stderr, &["c1-3 was retired after epoch 0", "newer key bundle", "empty folder"]);
+        ran.stdout
+    };
+    let joined = warned(&stale.join);
+    let proposed = warned(&format!("{} {ADMIN}", suggested(&joined, "dgt topology replace c1-3")));
+    warned(&format!("{} {SECOND_ADMIN}", suggested(&proposed, "dgt proposal vote")));
 }

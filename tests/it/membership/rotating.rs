@@ -2,7 +2,7 @@
 
 use tests::load::batch;
 use tests::testnet::Testnet;
-use tests::user::assert_says;
+use tests::user::{assert_says, assert_says_all};
 
 #[test]
 fn all_nodes_rotate_at_the_same_time() {
@@ -30,7 +30,10 @@ fn no_key_is_lost_that_the_committee_lists_or_may_list() {
     let next = "07".repeat(32);
     std::fs::write(keys.join("vote.next.priv"), &next).unwrap();
     assert_says(&user.ok(&forget), "no retired keys");
-    assert_says(&user.ok(ROTATE), "dgt1/keys again");
+    assert_says_all(
+        &user.ok(ROTATE),
+        &["dgt keys export FILE", "delete the older bundles", "Never put a copy"],
+    );
     assert_eq!(std::fs::read_to_string(keys.join("vote.priv")).unwrap().trim(), next);
     user.refused(ROTATE, "already rotated");
     assert!(!keys.join("vote.next.priv").exists());

@@ -18,6 +18,14 @@ fn the_fourth_member_learns_nothing_and_an_auditor_checks_one_row() {
     let query = "dgt query --private -F csv 'SELECT id, note, _private FROM deals'";
     assert_eq!(members.at(1).ok(query), format!("id,note,_private\nD-17,{MARKER},ok\n"));
     members.at(1).refused("dgt query 'SELECT note FROM deals'", "note");
+    for sql in ["SELECT id, note FROM deals", "SELECT d.NOTE FROM Deals d"] {
+        members.at(1).refused(&format!("dgt query '{sql}'"), "needs --private");
+    }
+    for sql in ["SELECT nothing_such FROM deals", "SELECT note"] {
+        assert!(!members.at(1).fails(&format!("dgt query '{sql}'")).contains("--private"), "{sql}");
+    }
+    members.at(1).refused("dgt container rows deals id=D-17", "its value only");
+    assert_says(&members.at(1).ok("dgt container history deals id=D-17 2>&1"), "its value only");
     members.at(2).ok("dgt container rows deals D-17 --private --raw contract > copy; cmp copy contract.pdf");
     members.at(2).ok("dgt container rows deals D-17 --private --proof > deal.json");
     assert_eq!(members.at(1).ok("dgt private status deals -F csv").matches(",1,0,0,").count(), 3);

@@ -222,7 +222,8 @@ pub(crate) fn run() -> ExitCode {
         Err(error) if out.is_closed() && !error.is::<NotCommitted>() => ExitCode::SUCCESS,
         Err(error) => {
             let advice = in_flight::advice().map(|advice| format!("\n{advice}")).unwrap_or_default();
-            log::last_words(&format!("error: {}{advice}", reason(&error)));
+            let reason = reason(&error);
+            log::last_words(&format!("error: {reason}{}{advice}", crate::client::certificate_hint(&reason)));
             ExitCode::FAILURE
         }
     };

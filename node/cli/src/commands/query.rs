@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::io::Write;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, anyhow};
 use clap::{Args, Subcommand};
 use dgt_client::Client;
 use dgt_client::api::ResultSet;
@@ -66,10 +66,35 @@ impl Query {
         let answer = self.connection.ask(|node| match self.complete {
             true => query(&node.complete(), &sql, &parameters),
             false => query(node, &sql, &parameters),
+        });
+        let answer = answer.map_err(|error| {
+            if self.private || !lacks_private_column(&self.connection, &sql, &error.to_string()) {
+                return error;
+            }
+            anyhow!("{error}; it is a private column, which needs --private")
         })?;
         warn_of_unreadable(answer.unreadable_rows.unwrap_or(0));
         print(answer, self.style.format, out)
     }
+}
+
+/// Whether the failure is about a missing column that is private in a container which the statement names.
+fn lacks_private_column(connection: &Connection, sql: &str, failure: &str) -> bool {
+    fn names(text: &str) -> impl Iterator<Item = &str> {
+        text.split(|it: char| !it.is_ascii_alphanumeric() && !"_.-".contains(it)).filter(|it| !it.is_empty())
+    }
+    let missing = failure.split_once("no such column: ").and_then(|(_, rest)| names(rest).next());
+    let Some(missing) = missing else { return false };
+    // The name may follow that of a table.
+    let missing = format!(".{}", missing.to_ascii_lowercase());
+    let Ok(client) = connection.client() else { return false };
+    client
+        .containers()
+        .map_while(Result::ok)
+        .filter(|container| names(sql).any(|name| name.eq_ignore_ascii_case(&container.name)))
+        .filter_map(|container| container.private)
+        .flat_map(|private| private.columns)
+        .any(|column| missing.ends_with(&format!(".{}", column.name.to_ascii_lowercase())))
 }
 
 /// Parses a parameter as JSON, falling back to text. A number stays text if parsing would change its digits, as with

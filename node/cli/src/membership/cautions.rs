@@ -1,9 +1,10 @@
-//! Warns of slips in a committee change: confusing a validator's name with a place, and counting on validators that
-//! do not vote.
+//! Warns of slips in a committee change: confusing a validator's name with a place, bringing a retired key back,
+//! and counting on validators that do not vote.
 
 use std::io::Write;
 
 use anyhow::{Result, bail};
+use dgt_client::proof::NetworkHistory;
 use ledger_types::{Quorum, Topology};
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
@@ -46,6 +47,36 @@ pub(crate) fn confusable(change: &TopologyChange, current: &Topology, next: &Top
         })
     };
     change.steps.iter().filter_map(ChangeStep::name).filter_map(warning).collect()
+}
+
+/// A warning for each vote key in the change that an earlier committee had, and the present one does not. There is none
+/// if the epochs cannot be read.
+pub(crate) fn retired_keys(connection: &Connection, change: &TopologyChange) -> Vec<String> {
+    let machines = Vec::from_iter(change.steps.iter().filter_map(|step| match step {
+        ChangeStep::Add { name, vote_key, .. } | ChangeStep::Replace { name, vote_key, .. } => {
+            Some((name, vote_key))
+        }
+        _ => None,
+    }));
+    if machines.is_empty() {
+        return Vec::new();
+    }
+    let history = connection.network_id().and_then(|id| connection.ask(|node| node.history(id)));
+    let Ok(NetworkHistory { anchor, .. }) = history else { return Vec::new() };
+    let present = anchor.newest().number;
+    let warning = |(name, key): (&String, _)| {
+        let mut epochs = (0..=present).rev().filter_map(|number| anchor.epoch(number));
+        let last = epochs.find(|epoch| epoch.topology.find(key).is_some())?.number;
+        (last < present).then(|| {
+            format!(
+                "the vote key for {} was retired after epoch {last}, and may have leaked. This change makes it valid \
+                 again. Unless a removed node is meant to return with its keys, its operator should import a newer key \
+                 bundle (`dgt keys import --replace`), or join with an empty folder",
+                printable(name)
+            )
+        })
+    };
+    machines.into_iter().filter_map(warning).collect()
 }
 
 /// Prints which of the remaining validators do not vote now, as the node sees them, and what that leaves of the margin.

@@ -93,7 +93,11 @@ impl Source {
         let anchor = Anchor::of(file.genesis().context("invalid network file")?);
         let found = anchor.network_id();
         let wanted = self.network_id;
-        ensure!(wanted.is_none_or(|wanted| wanted == found), "the network file belongs to network {found}");
+        ensure!(
+            wanted.is_none_or(|wanted| wanted == found),
+            "the network file belongs to network {found}, which is not the network that you trust. Do not copy that id \
+             from here: confirm the right one with the members"
+        );
         Ok(anchor)
     }
 }

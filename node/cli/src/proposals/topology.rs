@@ -24,11 +24,11 @@ pub(super) fn review(
     change: &TopologyChange,
     allow_false_evidence: bool,
 ) -> Result<()> {
-    let is_confusable = describe(out, connection, change, allow_false_evidence)?;
-    if is_confusable { confirm("Is that what you mean?") } else { Ok(()) }
+    let has_warned = describe(out, connection, change, allow_false_evidence)?;
+    if has_warned { confirm("Is that what you mean?") } else { Ok(()) }
 }
 
-/// Checks and prints a change. Returns whether it has a name that looks like another validator's place.
+/// Checks and prints a change. Returns whether it has a retired key, or a name that looks like another validator's place.
 ///
 /// # Errors
 /// If the ledger would reject the change, or if its evidence is invalid and `allow_false_evidence` is not set.
@@ -58,9 +58,10 @@ pub(super) fn describe(
         let keys = setting::AUTHORIZED_KEYS;
         writeln!(out, "The member's admin key can still propose and vote, until it is removed from {keys}.")?;
     }
-    let confusable = cautions::confusable(change, &membership.committee, &next);
-    confusable.iter().for_each(|warning| eprintln!("warning: {warning}"));
-    Ok(!confusable.is_empty())
+    let mut warnings = cautions::confusable(change, &membership.committee, &next);
+    warnings.extend(cautions::retired_keys(connection, change));
+    warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
+    Ok(!warnings.is_empty())
 }
 
 /// Prints what a newly agreed change is still waiting for.

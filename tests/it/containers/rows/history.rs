@@ -38,6 +38,9 @@ fn a_history_has_every_transaction_with_the_names_and_types_of_the_columns() {
     assert_eq!(printed, "_change,k,v,at\ndelete,,,\nput,-1,13,2024-03-01T08:00:00.000Z\nput,-1,12,\n");
     user.refused("dgt container history t 1 2", "one value for each column of the key: k");
     user.refused("dgt container history t x", "k: ");
+    for command in ["history", "rows", "delete"] {
+        user.refused(&format!("dgt container {command} t k=2"), "give the key as its value only");
+    }
     for (query, code) in [("", 123), ("key=1&start=0x1.x", 54), ("key=1&start=0xffff", 54)] {
         let answer = node.client().try_get(&format!("/containers/t/history?{query}")).unwrap();
         assert_eq!(answer.json()["error"]["code"], code, "{query}");

@@ -21,6 +21,8 @@ use super::remote;
 use super::writer::ContainerWriter;
 use crate::signing::Signing;
 
+pub(super) const VALUE_ONLY: &str = "give the key as its value only, without COLUMN=";
+
 #[derive(Debug, Args)]
 pub(crate) struct PutRow {
     /// The container's name.
@@ -146,7 +148,14 @@ impl DeleteRow {
 }
 
 pub(super) fn no_row(name: &Identifier, key: &[String]) -> String {
-    format!("{name} has no row with the key {key:?}")
+    let advice =
+        if key.iter().any(|text| names_column(text)) { format!("; {VALUE_ONLY}") } else { String::new() };
+    format!("{name} has no row with the key {key:?}{advice}")
+}
+
+/// Whether a key's value is written as for `put`. A STRING may really have that form.
+pub(super) fn names_column(text: &str) -> bool {
+    pair::<Identifier, String>(text).is_ok_and(|(_, value)| !value.trim_matches('=').is_empty())
 }
 
 pub(super) fn key(schema: &TableSchema, texts: &[String]) -> Result<Row> {
@@ -156,7 +165,11 @@ pub(super) fn key(schema: &TableSchema, texts: &[String]) -> Result<Row> {
         "expected one value for each column of the key: {}",
         names.join(", ")
     );
-    schema.key_columns().zip(texts).map(|(column, text)| value(column, text)).collect()
+    let parse = |(column, text): (&Column, &String)| {
+        ensure!(column.kind == ColumnType::String || !names_column(text), "{text:?}: {VALUE_ONLY}");
+        value(column, text)
+    };
+    schema.key_columns().zip(texts).map(parse).collect()
 }
 
 fn value(column: &Column, text: &str) -> Result<Value> {

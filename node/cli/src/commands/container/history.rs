@@ -9,6 +9,7 @@ use dgt_client::api::{Container, Pinned, RowChange};
 use serde_json::Value;
 use txfamilies::container::Identifier;
 
+use super::edit::{VALUE_ONLY, names_column};
 use super::read::key_text;
 use crate::client::Connection;
 use crate::names::in_column;
@@ -68,9 +69,15 @@ impl RowHistory {
         let mut list =
             List::named(out, format, OF_CHANGE.into_iter().chain(names()).map(str::to_owned).collect());
         let changes = changes.at_most(window.limit.unwrap_or(u64::MAX));
+        let mut is_empty = true;
         read_pages(&connection, changes, |page| {
+            is_empty &= page.is_empty();
             list.print(&in_column(&connection, format, 3, page.into_iter().map(cells).collect()))
         })?
-        .finish(list)
+        .finish(list)?;
+        if is_empty && row.iter().any(|text| names_column(text)) {
+            eprintln!("note: no change has the key {row:?}; {VALUE_ONLY}");
+        }
+        Ok(())
     }
 }

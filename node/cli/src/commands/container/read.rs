@@ -9,7 +9,7 @@ use dgt_client::api::{self, Container, Pinned};
 use serde_json::Value;
 use txfamilies::container::{BodyStatus, COMMITMENT, Identifier, STATUS_COLUMN};
 
-use super::edit::no_row;
+use super::edit::{VALUE_ONLY, names_column, no_row};
 use crate::client::{Connection, typed};
 use crate::holders::warn_of_unreadable;
 use crate::names::{Names, in_column};
@@ -302,6 +302,10 @@ pub(super) fn key_text(container: &Container, values: &[String]) -> Result<Strin
         "expected one value for each column of the key: {}",
         names.join(", ")
     );
+    for (name, text) in names.iter().zip(values) {
+        let is_string = container.columns.iter().any(|it| it.name == *name && it.kind == "STRING");
+        ensure!(is_string || !names_column(text), "{text:?}: {VALUE_ONLY}");
+    }
     Ok(if let [only] = values { only.clone() } else { serde_json::to_string(values)? })
 }
 

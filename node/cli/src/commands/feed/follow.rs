@@ -44,6 +44,10 @@ async fn keep_following(plan: &FeedPlan, report: &mut FeedReport<'_>) -> Result<
     // Install the schema only at startup. If the database is empty after a reconnect, someone is about to restore it
     // from a dump, so it must stay empty.
     let is_new = mirror::install(&mut session.client).await?;
+    // Opening an empty mirror binds it to the network for good. It also reports why the cursor is unreadable.
+    if let Ok(None) = session.client.query_typed_opt("SELECT 1 FROM ledger.cursor", &[]).await {
+        plan.check_network()?;
+    }
     report.line(
         "database",
         format!("{}{}", session.description, if is_new { "; schema ledger created" } else { "" }),
@@ -156,7 +160,10 @@ impl<'a, 'out> Following<'a, 'out> {
         let MirrorCursor { network, height, block } = self.mirror.cursor();
         let current = self.plan.lineage.current();
         let cursor = Cursor { height, block }.rewound(network, &self.plan.lineage).with_context(|| {
-            format!("the mirror belongs to network {network}, but the network file belongs to {current}")
+            format!(
+                "the mirror belongs to network {network}, but the network file belongs to {current}: pass the newest \
+                 file of the mirror's network, or start another mirror in a new database"
+            )
         })?;
         if network != current {
             self.mirror

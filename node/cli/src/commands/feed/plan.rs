@@ -1,15 +1,22 @@
 //! The configuration of a feed, which does not change while the feed runs.
 
-use anyhow::{Context as _, Result};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
+use dgt_client::api::History;
 use genesis::Genesis;
 use ledger_types::{Epoch, Lineage};
 use mirror::connect::Destination;
 use mirror::{MirrorScope, RunRows};
 
 use crate::block_0::with_block_0;
+use crate::client::Connection;
 use dgt::home::signing_key::SigningKey;
 use dgt::runs::{ChainSource, Cursor};
+
+/// How long a source that does not tell its network may delay the first start.
+const CHECK_PATIENCE: Duration = Duration::from_secs(3);
 
 pub(super) struct FeedPlan {
     pub(super) destination: Destination,
@@ -22,6 +29,25 @@ pub(super) struct FeedPlan {
     pub(super) key: Option<SigningKey>,
     pub(super) once: bool,
     pub(super) strict: bool,
+}
+
+impl FeedPlan {
+    /// Fails if every source says that it belongs to another network. A folder, or a node that is down, may be right.
+    pub(super) fn check_network(&self) -> Result<()> {
+        let is_foreign = |source: &ChainSource| {
+            let ChainSource::Node(url) = source else { return false };
+            let client = Connection::new(url.clone()).client_with(|builder| builder.timeout(CHECK_PATIENCE));
+            let history = client.and_then(|client| Connection::of(&client).data::<History>("/network", &[]));
+            history.is_ok_and(|history| history.first_network_id != self.lineage.first())
+        };
+        ensure!(
+            !self.sources.iter().all(is_foreign),
+            "the network file belongs to network {}, but no source does: correct --network or --from. The mirror is \
+             still empty",
+            self.lineage.current()
+        );
+        Ok(())
+    }
 }
 
 /// Derives the first epoch and block 0 from the network file, because no run contains them.

@@ -14,10 +14,11 @@ use txfamilies::topology::TopologyChange;
 pub(super) use self::flags::Join;
 use self::folder::MachineKeys;
 use self::snapshot::Beginning;
+use crate::ask::confirm;
 use crate::client::Connection;
 use crate::joining::{NewValidator, ServedNetwork};
 use crate::local_node::Port;
-use crate::membership::{check_addresses, read_changeable};
+use crate::membership::{cautions, check_addresses, read_changeable};
 use crate::node_flags::settings_of;
 use crate::output::printable;
 use dgt::home::Home;
@@ -34,6 +35,10 @@ impl Join {
         let keys = MachineKeys::read_or_make(&home)?;
         let change = self.change(&network.committee, &keys)?;
         change.iter().try_for_each(|change| check_addresses(&connection, change))?;
+        for warning in change.iter().flat_map(|change| cautions::retired_keys(&connection, change)) {
+            eprintln!("warning: {warning}");
+            confirm("Join with the retired key?")?;
+        }
         let beginning = Beginning::choose(&home, &self, &network)?;
         folder::write(&home, &self, &network, &keys, change.as_ref())?;
 

@@ -71,14 +71,14 @@ impl Rotate {
         }
         let key = rotate(&home, &connection, &signer, to.as_ref(), Duration::from_secs(self.wait))?;
         writeln!(out, "{} now votes with the key {key}", signer.name())?;
-        let keys = home.keys();
-        writeln!(out, "Save all files in {} again, except vote-generation.", keys.display())?;
         let home = shell_word(&self.home.to_string_lossy());
+        writeln!(out, "Save a new key bundle, because the older ones can no longer vote:")?;
+        writeln!(out, "  dgt keys export FILE --home {home}")?;
         writeln!(
             out,
-            "If the keys come from a bundle, as in a Kubernetes Secret, replace it with a new one from"
+            "Then delete the older bundles, and in Kubernetes replace the Secret. Never put a copy of the folder `keys` \
+             back."
         )?;
-        writeln!(out, "  dgt keys export FILE --home {home}")?;
         writeln!(out, "The old key is kept for a rollback, and for older backups. To delete it, run")?;
         let url =
             self.url.map(|url| format!(" --url {}", shell_word(&without_password(&url)))).unwrap_or_default();
