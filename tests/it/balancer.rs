@@ -1,9 +1,7 @@
 //! Tests for clients that connect through a load balancer. The balancer assigns connections to the nodes round-robin,
 //! so reads and writes reach different nodes.
 
-use tests::client::{Client, Outcome};
-use tests::load::{set, signed};
-use tests::measure::number_from_env;
+use tests::client::Client;
 use tests::testnet::Testnet;
 use tests::{tools, workspace};
 use tokio::io::copy_bidirectional;
@@ -46,24 +44,6 @@ impl Balancer {
 }
 
 #[test]
-#[ignore = "slow"]
-fn every_batch_commits_and_is_readable_on_every_node() {
-    let network = Testnet::start(1, 4);
-    let balancer = Balancer::start(&network);
-    for number in 0..number_from_env("DGT_BALANCER_BATCHES", 200_u32) {
-        let name = number.to_string();
-        let batch = signed(&[set(&name, 7)]);
-        balancer.client().submit(std::slice::from_ref(&batch));
-        let id = batch.header_signature;
-        let outcomes = balancer.client().try_outcomes(std::slice::from_ref(&id), 30).unwrap();
-        assert_eq!(outcomes, [Outcome::Committed], "{name}");
-        let address = txfamilies::intkey::address(&name);
-        let value = balancer.client().get(&format!("/state/{address}?after={id}"));
-        assert!(value["data"].is_string(), "{name}: {value}");
-    }
-}
-
-#[test]
 #[ignore = "needs Sawtooth's SDK"]
 fn the_documented_example_works_behind_a_balancer() {
     let network = Testnet::start(1, 4);
@@ -74,5 +54,31 @@ fn the_documented_example_works_behind_a_balancer() {
         let printed =
             network.user().ok(&format!("'{}' -B '{}' {}", python.display(), script.display(), balancer.url));
         assert!(printed.trim().ends_with(" is 42"));
+    }
+}
+
+mod long {
+    use tests::client::Outcome;
+    use tests::load::{set, signed};
+    use tests::measure::number_from_env;
+
+    use super::{Balancer, Testnet};
+
+    #[test]
+    #[ignore = "slow"]
+    fn every_batch_commits_and_is_readable_on_every_node() {
+        let network = Testnet::start(1, 4);
+        let balancer = Balancer::start(&network);
+        for number in 0..number_from_env("DGT_BALANCER_BATCHES", 200_u32) {
+            let name = number.to_string();
+            let batch = signed(&[set(&name, 7)]);
+            balancer.client().submit(std::slice::from_ref(&batch));
+            let id = batch.header_signature;
+            let outcomes = balancer.client().try_outcomes(std::slice::from_ref(&id), 30).unwrap();
+            assert_eq!(outcomes, [Outcome::Committed], "{name}");
+            let address = txfamilies::intkey::address(&name);
+            let value = balancer.client().get(&format!("/state/{address}?after={id}"));
+            assert!(value["data"].is_string(), "{name}: {value}");
+        }
     }
 }

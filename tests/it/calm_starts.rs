@@ -4,7 +4,6 @@ use tests::load::{set, signed};
 use tests::node::{Home, Start};
 use tests::testnet::{Testnet, free_ports};
 use tests::user::assert_says;
-use tests::wait::wait;
 
 #[track_caller]
 fn assert_calm(log: &str) {
@@ -65,24 +64,6 @@ fn a_first_start_and_a_restore_beside_voting_peers_raise_no_alarm() {
 
 #[test]
 #[ignore = "slow"]
-fn members_that_wait_long_for_their_first_quorum_are_not_told_to_roll_back() {
-    let mut network = Testnet::create(1, 4);
-    (0..2).for_each(|index| network.start_node(index));
-    // After 15 s, each takes the other's unanswered questions for a sign of lost votes.
-    wait("the first node doubts the second", || {
-        let status = network.status(0);
-        (status["links"][0]["is_voting"] == false && status["heard"] == 2)
-            .then_some(())
-            .ok_or(status.to_string())
-    });
-    network.start_node(2);
-    network.wait_ready();
-    network.commit(0, &signed(&[set("first", 1)]));
-    (0..3).for_each(|index| assert_calm(&network.stop(index)));
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_restore_says_which_keys_and_sets_fit_across_a_rotation() {
     let home = Home::new();
     let node = home.start();
@@ -110,4 +91,28 @@ fn a_restore_says_which_keys_and_sets_fit_across_a_rotation() {
     assert_says(&advice, "run `dgt rollback` with its newest block");
     folder.on_folder(&head.rollback()).ok();
     folder.start().client().commit(&signed(&[set("again", 1)]));
+}
+
+mod long {
+    use tests::wait::wait;
+
+    use super::{Testnet, assert_calm, set, signed};
+
+    #[test]
+    #[ignore = "slow"]
+    fn members_that_wait_long_for_their_first_quorum_are_not_told_to_roll_back() {
+        let mut network = Testnet::create(1, 4);
+        (0..2).for_each(|index| network.start_node(index));
+        // After 15 s, each takes the other's unanswered questions for a sign of lost votes.
+        wait("the first node doubts the second", || {
+            let status = network.status(0);
+            (status["links"][0]["is_voting"] == false && status["heard"] == 2)
+                .then_some(())
+                .ok_or(status.to_string())
+        });
+        network.start_node(2);
+        network.wait_ready();
+        network.commit(0, &signed(&[set("first", 1)]));
+        (0..3).for_each(|index| assert_calm(&network.stop(index)));
+    }
 }

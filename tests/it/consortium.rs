@@ -16,12 +16,10 @@ use tests::crowd::Crowd;
 use tests::lmdb;
 use tests::load::{batch, dec, inc, signed};
 use tests::measure::number_from_env;
-use tests::membership::ADMIN;
 use tests::node::copy_files;
 use tests::random::Random;
 use tests::testnet::{Testnet, check_stopped};
 use tests::user::assert_says_all;
-use tests::wait::until;
 
 /// The longest time between two failures.
 const LONGEST_PEACE_MS: u64 = 700;
@@ -72,49 +70,6 @@ fn a_batch_submitted_to_any_of_four_nodes_commits_once_on_all() {
 #[ignore = "slow"]
 fn a_batch_submitted_to_any_node_commits_once_in_two_clusters() {
     check_committed_once(2, 4);
-}
-
-/// The arbitrators of the newest view that has begun, as node 15 sees them. That node is no delegate.
-fn arbitrators(network: &Testnet) -> Vec<usize> {
-    let views = network.client(15).get("/views?limit=1");
-    let named = views["data"][0]["arbitrators"].as_array().cloned().unwrap_or_default();
-    (0..network.len()).filter(|index| named.contains(&network.name(*index).into())).collect()
-}
-
-fn counted(network: &Testnet, metric: &str) -> f64 {
-    network.running().into_iter().map(|index| network.client(index).metric(metric)).sum()
-}
-
-#[test]
-#[ignore = "slow"]
-fn four_clusters_keep_committing_while_their_arbitrators_are_killed() {
-    let mut random = Random::from_env();
-    let mut network = Testnet::start(4, 4);
-    let crowd = Crowd::of(&network);
-    crowd.submit_during(&mut random, || {
-        for round in 0..number_from_env("DGT_NETWORK_KILLS", 6_u64).div_ceil(6) {
-            let victims =
-                until("an arbitrator in each cluster", || arbitrators(&network), |found| found.len() == 4);
-            assert!(victims.iter().all(|index| index % 4 < 2), "only delegates arbitrate: {victims:?}");
-            victims.iter().for_each(|index| drop(network.kill(*index)));
-            (0..3).for_each(|number| network.client(15).commit(&batch(&format!("{round} {number}"))));
-            network.start_all();
-            network.wait_linked();
-        }
-    });
-    network.wait_same_head();
-    eprintln!("{:?}", crowd.check());
-    assert!(
-        counted(&network, "dgt_relay_sections_total") > 0.0
-            && counted(&network, "dgt_relay_fallbacks_total") > 0.0
-    );
-
-    let route = |way: &str| format!("dgt proposal create dgt.consensus.routing={way} {ADMIN}");
-    network.user().refused(&route("relayed"), "must be auto, direct or relay");
-    network.user().ok(&route("direct"));
-    (0..3).for_each(|number| network.commit(0, &batch(&format!("direct {number}"))));
-    assert_eq!(arbitrators(&network), [0; 0]);
-    check_stopped(network);
 }
 
 /// Causes one failure: kills a node, or pauses the leader.
@@ -330,4 +285,57 @@ fn the_checks_of_stopped_networks_detect_violations() {
     copy_files(&older, &network.home(0).data());
     let differ = catch_unwind(AssertUnwindSafe(|| network.check_same_files())).is_err();
     assert!(differ, "the check did not detect that the nodes' files differ");
+}
+
+mod long {
+    use tests::membership::ADMIN;
+    use tests::wait::until;
+
+    use super::{Crowd, Random, Testnet, batch, check_stopped, number_from_env};
+
+    /// The arbitrators of the newest view that has begun, as node 15 sees them. That node is no delegate.
+    fn arbitrators(network: &Testnet) -> Vec<usize> {
+        let views = network.client(15).get("/views?limit=1");
+        let named = views["data"][0]["arbitrators"].as_array().cloned().unwrap_or_default();
+        (0..network.len()).filter(|index| named.contains(&network.name(*index).into())).collect()
+    }
+
+    fn counted(network: &Testnet, metric: &str) -> f64 {
+        network.running().into_iter().map(|index| network.client(index).metric(metric)).sum()
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn four_clusters_keep_committing_while_their_arbitrators_are_killed() {
+        let mut random = Random::from_env();
+        let mut network = Testnet::start(4, 4);
+        let crowd = Crowd::of(&network);
+        crowd.submit_during(&mut random, || {
+            for round in 0..number_from_env("DGT_NETWORK_KILLS", 6_u64).div_ceil(6) {
+                let victims = until(
+                    "an arbitrator in each cluster",
+                    || arbitrators(&network),
+                    |found| found.len() == 4,
+                );
+                assert!(victims.iter().all(|index| index % 4 < 2), "only delegates arbitrate: {victims:?}");
+                victims.iter().for_each(|index| drop(network.kill(*index)));
+                (0..3).for_each(|number| network.client(15).commit(&batch(&format!("{round} {number}"))));
+                network.start_all();
+                network.wait_linked();
+            }
+        });
+        network.wait_same_head();
+        eprintln!("{:?}", crowd.check());
+        assert!(
+            counted(&network, "dgt_relay_sections_total") > 0.0
+                && counted(&network, "dgt_relay_fallbacks_total") > 0.0
+        );
+
+        let route = |way: &str| format!("dgt proposal create dgt.consensus.routing={way} {ADMIN}");
+        network.user().refused(&route("relayed"), "must be auto, direct or relay");
+        network.user().ok(&route("direct"));
+        (0..3).for_each(|number| network.commit(0, &batch(&format!("direct {number}"))));
+        assert_eq!(arbitrators(&network), [0; 0]);
+        check_stopped(network);
+    }
 }

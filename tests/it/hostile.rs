@@ -12,20 +12,16 @@ use ledger_types::{Batch, batch_list};
 use simulator::byzantine::Casting;
 use tests::client::Outcome;
 use tests::hostile::Acts;
-use tests::hostile::liar::{Liar, doors, network_file};
+use tests::hostile::liar::Liar;
 use tests::hostile::link::{Ears, say};
 use tests::hostile::members::Member;
 use tests::hostile::siege::{Outcomes, Siege, phase};
-use tests::hostile::strangers::Stranger;
 use tests::load::batch;
 use tests::testnet::Testnet;
 use tests::wait::until;
 use tokio::time::timeout;
 
 const MIB: u64 = 1 << 20;
-/// How much extra memory an honest node may use under attack by outsiders. The limit is low because pending handshakes
-/// are few and small.
-const STRANGERS_BYTES: u64 = 64 * MIB;
 /// How much extra memory an honest node may use because of a faulty validator. This covers the honest node's outbound
 /// queues (16 + 32 + 32 MiB, plus the same amount in transit), its inbound queue (32 MiB), three partly read frames,
 /// and the faulty validator's batches in the pool (64 MiB).
@@ -88,22 +84,6 @@ fn three_nodes_and_a_faulty_validator() -> (Trial, Arc<Liar>) {
     network.wait_ready();
     let siege = Siege::of(network, Member::Passive.attack(liar.clone(), Acts::default()));
     (Trial::of(siege), liar)
-}
-
-#[test]
-#[ignore = "needs the LMDB tools"]
-fn outsiders_do_not_stop_a_network() {
-    let network = Testnet::start(1, 4);
-    let doors = doors(&network);
-    let id = network_file(&network).network_id();
-    let mut trial = Trial::of(Siege::of(network, async {}));
-    let most_ms = trial.most_ms();
-    for attack in [Stranger::Floods, Stranger::StopsHalfway, Stranger::HasNoKey, Stranger::IsOfAnotherNetwork]
-    {
-        let outcomes = trial.siege.under(phase(), |acts| attack.attack(doors.clone(), id, acts));
-        trial.judge(attack, &outcomes, STRANGERS_BYTES, most_ms);
-    }
-    trial.end();
 }
 
 #[test]
@@ -188,4 +168,32 @@ fn a_carrier_of_forged_batches_is_ignored_but_not_banned() {
     send(&[], batch("its own"));
     until("the peer's own batch is taken", || outcome("its own"), |it| *it == Outcome::Pending);
     assert_eq!(outcome("ignored"), Outcome::Unknown);
+}
+
+mod long {
+    use tests::hostile::liar::{doors, network_file};
+    use tests::hostile::strangers::Stranger;
+
+    use super::{MIB, Siege, Testnet, Trial, phase};
+
+    /// How much extra memory an honest node may use under attack by outsiders. The limit is low because pending handshakes
+    /// are few and small.
+    const STRANGERS_BYTES: u64 = 64 * MIB;
+
+    #[test]
+    #[ignore = "needs the LMDB tools"]
+    fn outsiders_do_not_stop_a_network() {
+        let network = Testnet::start(1, 4);
+        let doors = doors(&network);
+        let id = network_file(&network).network_id();
+        let mut trial = Trial::of(Siege::of(network, async {}));
+        let most_ms = trial.most_ms();
+        for attack in
+            [Stranger::Floods, Stranger::StopsHalfway, Stranger::HasNoKey, Stranger::IsOfAnotherNetwork]
+        {
+            let outcomes = trial.siege.under(phase(), |acts| attack.attack(doors.clone(), id, acts));
+            trial.judge(attack, &outcomes, STRANGERS_BYTES, most_ms);
+        }
+        trial.end();
+    }
 }

@@ -50,21 +50,6 @@ fn check(mut network: Testnet) {
     network.check_votes();
 }
 
-#[test]
-#[ignore = "timed"]
-fn nodes_replaced_one_after_the_other_vote_again_without_help() {
-    let mut network = Testnet::start(1, 4);
-    let backups = back_up(&mut network);
-    for (index, backup) in backups.iter().enumerate() {
-        network.stop(index);
-        replace(&network, index, backup);
-        network.start_node(index);
-        let took = wait_until_it_votes(&network, index);
-        assert!(took < Duration::from_secs(10), "{} took {took:?} to resume voting", network.name(index));
-    }
-    check(network);
-}
-
 /// Submits batches one after the other, and returns the ids of those reported as committed.
 fn keep_posting(client: &Client, name: &str, stop: &AtomicBool) -> Vec<String> {
     let mut committed = Vec::new();
@@ -108,21 +93,6 @@ fn replacing_nodes_under_load_loses_no_committed_batch() {
     check(network);
 }
 
-#[test]
-#[ignore = "slow"]
-fn every_node_recommends_a_rollback_when_too_many_are_replaced_at_once() {
-    let mut network = Testnet::start(1, 4);
-    let backups = back_up(&mut network);
-    for index in [0, 1] {
-        network.stop(index);
-        replace(&network, index, &backups[index]);
-    }
-    network.start_all();
-    (0..network.len()).for_each(|index| drop(network.client(index).wait_refusal("dgt rollback")));
-    network.stop_all();
-    network.check_votes();
-}
-
 /// Replaces all nodes one after the other, without waiting for each replacement to start voting.
 fn replace_all_in_haste(is_under_load: bool) {
     let mut network = Testnet::start(1, 4);
@@ -160,4 +130,38 @@ fn replace_all_in_haste(is_under_load: bool) {
 fn nodes_replaced_without_waiting_recover_or_all_name_the_command_that_helps() {
     replace_all_in_haste(false);
     replace_all_in_haste(true);
+}
+
+mod long {
+    use super::{Duration, Testnet, back_up, check, replace, wait_until_it_votes};
+
+    #[test]
+    #[ignore = "timed"]
+    fn nodes_replaced_one_after_the_other_vote_again_without_help() {
+        let mut network = Testnet::start(1, 4);
+        let backups = back_up(&mut network);
+        for (index, backup) in backups.iter().enumerate() {
+            network.stop(index);
+            replace(&network, index, backup);
+            network.start_node(index);
+            let took = wait_until_it_votes(&network, index);
+            assert!(took < Duration::from_secs(10), "{} took {took:?} to resume voting", network.name(index));
+        }
+        check(network);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn every_node_recommends_a_rollback_when_too_many_are_replaced_at_once() {
+        let mut network = Testnet::start(1, 4);
+        let backups = back_up(&mut network);
+        for index in [0, 1] {
+            network.stop(index);
+            replace(&network, index, &backups[index]);
+        }
+        network.start_all();
+        (0..network.len()).for_each(|index| drop(network.client(index).wait_refusal("dgt rollback")));
+        network.stop_all();
+        network.check_votes();
+    }
 }

@@ -287,47 +287,6 @@ fn check_killed_rollbacks(layout: Layout) {
 }
 
 #[test]
-#[ignore = "slow"]
-fn nodes_recommend_a_rollback_when_too_many_are_restored() {
-    let mut network = Testnet::start(1, 4);
-    network.commit(0, &batch("before the copy"));
-    let old = network.wait_same_head();
-    network.stop_all();
-    let copy = |index: usize| network.home(index).scratch(&format!("older {index}"));
-    (0..3).for_each(|index| copy_files(&network.home(index).data(), &copy(index)));
-    let copies: Vec<_> = (0..3).map(copy).collect();
-    network.start_all();
-    network.wait_ready();
-    for number in 0..3 {
-        network.commit(number, &batch(&format!("lost {number}")));
-    }
-    network.stop_all();
-    for (index, copied) in copies.iter().enumerate() {
-        copy_files(copied, &network.home(index).data());
-    }
-    network.start_all();
-    for index in 0..4 {
-        let client = network.client(index);
-        client.wait_refusal("dgt rollback");
-        let fault = network.status(index)["fault"].to_string();
-        assert!(fault.contains("dgt rollback"), "/status: {fault}");
-        let refused = client.try_submit(&[batch("refused")]).unwrap();
-        assert!(refused.status == 503 && refused.text.contains("dgt rollback"), "{refused:?}");
-    }
-    let status = network.user_of(3).ok("dgt status");
-    assert_says(&status, "\nstate      WAIT\nquorum     not reached: 4 of 4 heard, ");
-    assert_says(&status, " of 4 can vote, 3 must vote");
-    assert!(network.stop(0).contains("dgt rollback"), "the log must also recommend `dgt rollback`");
-    network.stop_all();
-
-    roll_all_back(&network, 0..4, (old.height, &old.id));
-    network.start_all();
-    network.wait_ready();
-    network.commit_until_all_vote("after");
-    check_stopped(&mut network);
-}
-
-#[test]
 #[ignore = "needs the LMDB tools"]
 fn a_network_can_be_moved_and_a_rolled_back_copy_is_a_separate_network() {
     let mut network = Testnet::start(1, 4);
@@ -355,4 +314,49 @@ fn a_network_can_be_moved_and_a_rolled_back_copy_is_a_separate_network() {
     moved.commit_until_all_vote("meant");
     check_stopped(&mut trial);
     check_stopped(&mut moved);
+}
+
+mod long {
+    use super::{Testnet, assert_says, batch, check_stopped, copy_files, roll_all_back};
+
+    #[test]
+    #[ignore = "slow"]
+    fn nodes_recommend_a_rollback_when_too_many_are_restored() {
+        let mut network = Testnet::start(1, 4);
+        network.commit(0, &batch("before the copy"));
+        let old = network.wait_same_head();
+        network.stop_all();
+        let copy = |index: usize| network.home(index).scratch(&format!("older {index}"));
+        (0..3).for_each(|index| copy_files(&network.home(index).data(), &copy(index)));
+        let copies: Vec<_> = (0..3).map(copy).collect();
+        network.start_all();
+        network.wait_ready();
+        for number in 0..3 {
+            network.commit(number, &batch(&format!("lost {number}")));
+        }
+        network.stop_all();
+        for (index, copied) in copies.iter().enumerate() {
+            copy_files(copied, &network.home(index).data());
+        }
+        network.start_all();
+        for index in 0..4 {
+            let client = network.client(index);
+            client.wait_refusal("dgt rollback");
+            let fault = network.status(index)["fault"].to_string();
+            assert!(fault.contains("dgt rollback"), "/status: {fault}");
+            let refused = client.try_submit(&[batch("refused")]).unwrap();
+            assert!(refused.status == 503 && refused.text.contains("dgt rollback"), "{refused:?}");
+        }
+        let status = network.user_of(3).ok("dgt status");
+        assert_says(&status, "\nstate      WAIT\nquorum     not reached: 4 of 4 heard, ");
+        assert_says(&status, " of 4 can vote, 3 must vote");
+        assert!(network.stop(0).contains("dgt rollback"), "the log must also recommend `dgt rollback`");
+        network.stop_all();
+
+        roll_all_back(&network, 0..4, (old.height, &old.id));
+        network.start_all();
+        network.wait_ready();
+        network.commit_until_all_vote("after");
+        check_stopped(&mut network);
+    }
 }

@@ -22,9 +22,6 @@ const JOBS: usize = 2;
 /// once the generator changes.
 const STORED: &str = include_str!("../vectors/scenarios.jsonl");
 
-/// An event that is too rare for [`SEEDS`] seeds. The stored scenario in line [`RARE_LINE`] makes it likely.
-const RARE: &str = "rule: built on a block that was abandoned";
-const RARE_LINE: usize = 7;
 /// The events that the stored scenarios with external families must reach, from line [`EXTERNAL_LINE`] on.
 const EXTERNAL: [&[&str]; 6] = [
     &["forged a record with a cluster certificate", "processor: did not confirm"],
@@ -257,18 +254,7 @@ fn stored_scenarios_pass() {
     }
 }
 
-/// Any further message changes the course of a run, so this test tries the scenario with further seeds if its own fails.
-#[test]
-#[ignore = "slow"]
-fn a_stored_scenario_reaches_a_rare_event() {
-    let stored: Scenario = STORED.lines().nth(RARE_LINE - 1).unwrap().parse().unwrap();
-    let mut outcomes =
-        (stored.seed..).take(2_000).map(|seed| run(&Scenario { seed, ..stored.clone() }, Verbosity::Figures));
-    let outcome = outcomes.find(|outcome| outcome.counters.contains_key(RARE)).expect(RARE);
-    assert!(outcome.violation.is_none(), "seed {}: {:?}", outcome.seed, outcome.violation);
-}
-
-/// Like the test above, this one tries further seeds. None of them may violate the protocol.
+/// Any further message changes the course of a run, so this test tries further seeds. None may violate the protocol.
 #[test]
 fn stored_scenarios_with_external_families_reach_their_events() {
     for (line, wanted) in (EXTERNAL_LINE..).zip(EXTERNAL) {
@@ -446,5 +432,22 @@ mod long {
         println!("{BEYOND_SEEDS} seeds with too many faults: {forked} forked, {halted} halted a node");
         assert_eq!(summary.violations.len(), 0, "{summary}");
         assert!(forked > 0 && halted > 0, "too many faulty validators must be able to fork the chain");
+    }
+
+    /// An event that is too rare for [`SEEDS`] seeds. The stored scenario in line [`RARE_LINE`] makes it likely.
+    const RARE: &str = "rule: built on a block that was abandoned";
+    const RARE_LINE: usize = 7;
+
+    /// Any further message changes the course of a run, so this test tries the scenario with further seeds if its own
+    /// fails.
+    #[test]
+    #[ignore = "slow"]
+    fn a_stored_scenario_reaches_a_rare_event() {
+        let stored: Scenario = STORED.lines().nth(RARE_LINE - 1).unwrap().parse().unwrap();
+        let mut outcomes = (stored.seed..)
+            .take(2_000)
+            .map(|seed| run(&Scenario { seed, ..stored.clone() }, Verbosity::Figures));
+        let outcome = outcomes.find(|outcome| outcome.counters.contains_key(RARE)).expect(RARE);
+        assert!(outcome.violation.is_none(), "seed {}: {:?}", outcome.seed, outcome.violation);
     }
 }

@@ -88,18 +88,6 @@ fn crowd(victim: &Victim, group: usize) -> Answers {
 
 #[test]
 #[ignore = "slow"]
-fn ten_thousand_simultaneous_connections_are_all_served() {
-    // Allow enough connections for all clients, and a header timeout long enough for all of them to connect.
-    let mut victim = Victim::start(&["api.limits.connections=12000", "api.limits.header_timeout_ms=120000"]);
-    let answers = crowd(&victim, CROWD);
-    assert_eq!(answers.of("200"), CROWD, "{answers:?}");
-    victim.add(&answers);
-    victim.survived("ten thousand connections");
-    victim.stop();
-}
-
-#[test]
-#[ignore = "slow"]
 fn ten_thousand_clients_share_the_available_connections() {
     let mut victim = Victim::start(&[]);
     let answers = crowd(&victim, 1);
@@ -216,4 +204,21 @@ fn slow_clients_are_disconnected() {
     victim.add(&answers);
     victim.survived("slow clients");
     victim.stop();
+}
+
+mod long {
+    use super::{CROWD, Victim, crowd};
+
+    #[test]
+    #[ignore = "slow"]
+    fn ten_thousand_simultaneous_connections_are_all_served() {
+        // Allow enough connections for all clients, and a header timeout long enough for all of them to connect.
+        let mut victim =
+            Victim::start(&["api.limits.connections=12000", "api.limits.header_timeout_ms=120000"]);
+        let answers = crowd(&victim, CROWD);
+        assert_eq!(answers.of("200"), CROWD, "{answers:?}");
+        victim.add(&answers);
+        victim.survived("ten thousand connections");
+        victim.stop();
+    }
 }

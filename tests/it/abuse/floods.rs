@@ -172,16 +172,6 @@ fn withstand(mut network: Testnet, floods: &[Flood]) {
     network.kill_all();
 }
 
-#[test]
-#[ignore = "timed"]
-fn others_can_write_while_one_key_floods_all_nodes() {
-    use Flood::{Forbidden, Invalid, LargeAndInvalid, LargeAndSlow, LargeAndWaiting, Waiting};
-    withstand(
-        Testnet::create(1, 4),
-        &[Forbidden, Waiting, LargeAndWaiting, LargeAndInvalid, Invalid, LargeAndSlow],
-    );
-}
-
 mod long {
     use super::*;
 
@@ -190,5 +180,15 @@ mod long {
     #[ignore = "needs the second release"]
     fn slow_batches_do_not_stop_a_network_on_protocol_2() {
         withstand(Testnet::create_by(&SECOND.dgt(), 1, 4), &[Flood::LargeAndSlow]);
+    }
+
+    #[test]
+    #[ignore = "timed"]
+    fn others_can_write_while_one_key_floods_all_nodes() {
+        use Flood::{Forbidden, Invalid, LargeAndInvalid, LargeAndSlow, LargeAndWaiting, Waiting};
+        withstand(
+            Testnet::create(1, 4),
+            &[Forbidden, Waiting, LargeAndWaiting, LargeAndInvalid, Invalid, LargeAndSlow],
+        );
     }
 }

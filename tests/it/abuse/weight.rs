@@ -120,19 +120,6 @@ fn a_small_batch_does_not_wait_behind_large_bodies_that_never_come() {
     victim.stop();
 }
 
-#[test]
-#[ignore = "slow"]
-fn the_largest_pages_are_served_or_answered_with_503() {
-    const CLIENTS: usize = 30;
-    let mut victim = victim_with_large_pages(&[]);
-    let answers = send_at_once(victim.address(), CLIENTS, request("GET /batches", "", b"").leak());
-    assert_eq!(answers.of("200") + answers.of("503/105"), CLIENTS, "{answers:?}");
-    assert!(answers.of("200") > 0, "{answers:?}");
-    victim.add(&answers);
-    victim.survived("concurrent requests for pages of maximum size");
-    victim.stop();
-}
-
 mod long {
     use super::*;
 
@@ -184,6 +171,19 @@ mod long {
         assert!(answers.of("200") > 0 && answers.of("503") > 0, "{answers:?}");
         victim.add(&answers);
         victim.survived("unread responses");
+        victim.stop();
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_largest_pages_are_served_or_answered_with_503() {
+        const CLIENTS: usize = 30;
+        let mut victim = victim_with_large_pages(&[]);
+        let answers = send_at_once(victim.address(), CLIENTS, request("GET /batches", "", b"").leak());
+        assert_eq!(answers.of("200") + answers.of("503/105"), CLIENTS, "{answers:?}");
+        assert!(answers.of("200") > 0, "{answers:?}");
+        victim.add(&answers);
+        victim.survived("concurrent requests for pages of maximum size");
         victim.stop();
     }
 }

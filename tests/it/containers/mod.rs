@@ -6,8 +6,10 @@ mod expiry;
 mod files;
 mod formats;
 mod griddb;
-mod kills;
 mod omitted;
 mod page;
 mod rows;
 mod types;
+mod long {
+    mod kills;
+}

@@ -8,8 +8,7 @@ use tests::replicas::follow;
 use txfamilies::{bgt, identity, xcert, xo};
 
 use crate::dashboard::browser::Browser;
-use crate::dashboard::proxy::{Proxy, Reply};
-use crate::dashboard::sample::{Sample, game, genesis, pay, signer, wallet};
+use crate::dashboard::sample::{Sample, game, pay, signer, wallet};
 
 /// A single-node network whose dashboard is open in the browser.
 pub(crate) fn lone() -> (Browser, Node) {
@@ -71,45 +70,6 @@ fn markup_control_characters_and_a_mebibyte_of_text_stay_text() {
     client.submit(&flood);
     browser.open(client.url());
     browser.see(&format!("rejected {}…", &alice().public_key().to_string()[..10]));
-}
-
-#[test]
-#[ignore = "needs Chromium"]
-fn a_node_that_lies_or_hangs_is_shown_as_such() {
-    let (mut browser, node) = lone();
-    let client = node.client();
-    let sample = Sample::commit(client);
-    let proxy = Proxy::to(client.url());
-    browser.open(&proxy.url);
-    browser.go("check").fill("textarea", "network 12").click("Trust").see("Paste the whole output");
-    browser.trust(&genesis(node.home()).replace('\n', "\r\n"));
-
-    // The proofs are genuine, but the proxy makes the page show a wrong value, and then a wrong signer.
-    let mismatch = "Invalid. The proof does not match what the node shows";
-    proxy.answer("/state", Reply::Json(client.get(&format!("/state?address={}", bgt::address("bob")))));
-    browser.go(&format!("value/{}", bgt::address("alice"))).click("Check").see(mismatch);
-    let path = format!("/transactions/{}", sample.payment);
-    let mut transaction = client.get(&path);
-    transaction["data"]["header"]["signer_public_key"] = json!("11".repeat(32));
-    proxy.answer(&path, Reply::Json(transaction));
-    browser.go(&format!("transaction/{}", sample.payment)).click("Check payload").see(mismatch);
-
-    let mut network = client.get("/network");
-    network["data"]["topology"]["clusters"][0]["validators"][0]["vote_key"] = json!(signer());
-    proxy.answer("/network", Reply::Json(network));
-    browser.go("block/1").click("Check").see("Invalid. This node’s network does not match your network file");
-
-    proxy.answer("/dag", Reply::Events);
-    browser.go("blocks").eval("Promise.all(document.getAnimations().map(it => it.finished))");
-    browser.screenshots("loading");
-    browser.see("did not answer within 10 seconds");
-    proxy.forward_all();
-    browser.click("Try again").see("Leader View Id");
-    browser.requests_may_fail = true;
-    browser
-        .go(&format!("transaction/{}", "0".repeat(128)))
-        .until("/Transaction Not Found There is no.*code 72/.test(probe.text())");
-    browser.screenshots("error");
 }
 
 #[test]
@@ -218,4 +178,52 @@ fn the_network_page_shows_which_member_runs_a_validator() {
     browser
         .click("Network")
         .until("document.querySelector('td[data-label=Member] a')?.textContent === 'alpha'");
+}
+
+mod long {
+    use super::{Sample, bgt, json, lone, signer};
+    use crate::dashboard::proxy::{Proxy, Reply};
+    use crate::dashboard::sample::genesis;
+
+    #[test]
+    #[ignore = "needs Chromium"]
+    fn a_node_that_lies_or_hangs_is_shown_as_such() {
+        let (mut browser, node) = lone();
+        let client = node.client();
+        let sample = Sample::commit(client);
+        let proxy = Proxy::to(client.url());
+        browser.open(&proxy.url);
+        browser.go("check").fill("textarea", "network 12").click("Trust").see("Paste the whole output");
+        browser.trust(&genesis(node.home()).replace('\n', "\r\n"));
+
+        // The proofs are genuine, but the proxy makes the page show a wrong value, and then a wrong signer.
+        let mismatch = "Invalid. The proof does not match what the node shows";
+        proxy.answer("/state", Reply::Json(client.get(&format!("/state?address={}", bgt::address("bob")))));
+        browser.go(&format!("value/{}", bgt::address("alice"))).click("Check").see(mismatch);
+        let path = format!("/transactions/{}", sample.payment);
+        let mut transaction = client.get(&path);
+        transaction["data"]["header"]["signer_public_key"] = json!("11".repeat(32));
+        proxy.answer(&path, Reply::Json(transaction));
+        browser.go(&format!("transaction/{}", sample.payment)).click("Check payload").see(mismatch);
+
+        let mut network = client.get("/network");
+        network["data"]["topology"]["clusters"][0]["validators"][0]["vote_key"] = json!(signer());
+        proxy.answer("/network", Reply::Json(network));
+        browser
+            .go("block/1")
+            .click("Check")
+            .see("Invalid. This node’s network does not match your network file");
+
+        proxy.answer("/dag", Reply::Events);
+        browser.go("blocks").eval("Promise.all(document.getAnimations().map(it => it.finished))");
+        browser.screenshots("loading");
+        browser.see("did not answer within 10 seconds");
+        proxy.forward_all();
+        browser.click("Try again").see("Leader View Id");
+        browser.requests_may_fail = true;
+        browser
+            .go(&format!("transaction/{}", "0".repeat(128)))
+            .until("/Transaction Not Found There is no.*code 72/.test(probe.text())");
+        browser.screenshots("error");
+    }
 }

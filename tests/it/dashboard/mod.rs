@@ -4,7 +4,6 @@
 mod browser;
 mod calls;
 mod containers;
-mod epochs;
 mod files;
 mod first_screen;
 mod large;
@@ -20,4 +19,5 @@ mod sample;
 mod long {
     mod busy;
     mod consortium;
+    mod epochs;
 }

@@ -2,9 +2,9 @@
 
 mod companies;
 mod limits;
-mod members;
 mod long {
     mod joining;
+    mod members;
     mod trouble;
     mod upgrade;
 }

@@ -1,7 +1,6 @@
 //! `dgt feed`, with real nodes and PostgreSQL servers.
 
 mod amounts;
-mod connecting;
 mod faults;
 mod history;
 mod page;
@@ -11,3 +10,6 @@ mod queries;
 mod refusals;
 mod rollback;
 mod tables;
+mod long {
+    mod connecting;
+}

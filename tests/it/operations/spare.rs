@@ -6,7 +6,7 @@ use tests::binary::Ran;
 use tests::load::batch;
 use tests::pruning::{self, KEPT_BLOCKS, PRUNE_ALL, add_blocks, close_pair};
 use tests::testnet::Testnet;
-use tests::user::{assert_says, assert_says_all};
+use tests::user::assert_says;
 use tests::wait::{until, wait};
 
 fn spare(network: &Testnet, index: usize) -> Ran {
@@ -65,39 +65,6 @@ fn one_of_four_can_be_spared_only_while_all_vote() {
     wait_for(&network, 0, "can spare this node");
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_validator_that_is_stuck_below_its_pruned_peers_counts_nowhere() {
-    let mut network = pruning::start(4);
-    network.stop(3);
-    leave_behind(&mut network);
-    // Also while the status still gives it time to catch up.
-    until("the stuck node is heard", || network.status(0), |status| status["heard"] == 4);
-    spare(&network, 0).failed(1);
-
-    (0..4).for_each(|index| drop(wait_not_counted(&network, index, "behind")));
-    assert_says(&spare(&network, 1).failed(1), "3 can vote");
-    let words = ["UNSTABLE, 0 more may fail", "3 of 4 can vote", "it does not vote: it is behind"];
-    assert_says_all(&network.user().ok("dgt status"), &words);
-    assert_says(
-        &network.home(0).on_folder("doctor").stdout,
-        "c1-4 is linked, but does not vote: it is behind",
-    );
-    let lines = ["dgt_validators_voting 3", "dgt_peer_votes{validator=\"c1-4\",name=\"c1-4\"} 0"];
-    assert_says_all(&network.client(0).metrics(), &lines);
-    assert_says_all(&network.client(3).metrics(), &["dgt_votes 0", "dgt_obstacle{kind=\"behind\"} 1"]);
-
-    network.stop(0);
-    let refusal = network.client(1).wait_refusal("c1-4 cannot vote");
-    assert!(!refusal.contains("accept"), "{refusal}");
-    assert_eq!(network.status(1)["network_state"], "WAIT");
-    let waiting = batch("waiting");
-    network.client(1).submit(std::slice::from_ref(&waiting));
-    network.start_node(0);
-    network.stop(3);
-    network.wait_committed(&[waiting.header_signature]);
-}
-
 mod long {
     use std::net::TcpListener;
     use std::time::{Duration, Instant};
@@ -106,6 +73,7 @@ mod long {
     use tests::membership::ADMIN;
     use tests::testnet::free_ports;
     use tests::tools::at_another_time;
+    use tests::user::assert_says_all;
     use tests::{pairs, released};
 
     use super::*;
@@ -216,5 +184,38 @@ mod long {
             let status = network.status(index);
             assert!(status["is_ready"] == true && !status.to_string().contains("\"behind\""), "{status}");
         }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_validator_that_is_stuck_below_its_pruned_peers_counts_nowhere() {
+        let mut network = pruning::start(4);
+        network.stop(3);
+        leave_behind(&mut network);
+        // Also while the status still gives it time to catch up.
+        until("the stuck node is heard", || network.status(0), |status| status["heard"] == 4);
+        spare(&network, 0).failed(1);
+
+        (0..4).for_each(|index| drop(wait_not_counted(&network, index, "behind")));
+        assert_says(&spare(&network, 1).failed(1), "3 can vote");
+        let words = ["UNSTABLE, 0 more may fail", "3 of 4 can vote", "it does not vote: it is behind"];
+        assert_says_all(&network.user().ok("dgt status"), &words);
+        assert_says(
+            &network.home(0).on_folder("doctor").stdout,
+            "c1-4 is linked, but does not vote: it is behind",
+        );
+        let lines = ["dgt_validators_voting 3", "dgt_peer_votes{validator=\"c1-4\",name=\"c1-4\"} 0"];
+        assert_says_all(&network.client(0).metrics(), &lines);
+        assert_says_all(&network.client(3).metrics(), &["dgt_votes 0", "dgt_obstacle{kind=\"behind\"} 1"]);
+
+        network.stop(0);
+        let refusal = network.client(1).wait_refusal("c1-4 cannot vote");
+        assert!(!refusal.contains("accept"), "{refusal}");
+        assert_eq!(network.status(1)["network_state"], "WAIT");
+        let waiting = batch("waiting");
+        network.client(1).submit(std::slice::from_ref(&waiting));
+        network.start_node(0);
+        network.stop(3);
+        network.wait_committed(&[waiting.header_signature]);
     }
 }

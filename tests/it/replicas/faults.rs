@@ -1,19 +1,15 @@
 //! Tests how replicas cope with killed processes, truncated responses and forked chains.
 
-use std::io::{self, Write as _};
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::mpsc::channel;
 use std::time::Duration;
 
 use tests::crowd::Crowd;
-use tests::front::{serve, serve_at};
 use tests::load::batch;
 use tests::measure::number_from_env;
 use tests::node::{Home, Start};
 use tests::random::Random;
 use tests::replicas::follow;
 use tests::testnet::Testnet;
-use tests::wait::{PATIENCE, until};
+use tests::wait::until;
 
 use crate::replicas::common::assert_equal;
 
@@ -51,36 +47,6 @@ fn source_and_replica_are_equal_after_kills_under_load() {
 
 #[test]
 #[ignore = "needs the LMDB tools"]
-fn a_connection_that_is_cut_after_any_byte_does_no_harm() {
-    let [home, replica_home] = std::array::from_fn(|_| Home::new());
-    let node = home.start();
-    node.client().commit(&batch("small"));
-    let (url, cuts) = (node.client().url().to_owned(), AtomicUsize::new(0));
-    let (uncut, was_uncut) = channel();
-    // Each response has one byte more than the one before. A replica that accepted a part would never get the whole.
-    let proxy = serve(move |request| {
-        if !request.target().starts_with("/runs/1?") {
-            return Vec::new();
-        }
-        let (mut response, limit) = (request.pass_to(&url), cuts.fetch_add(1, Ordering::Relaxed));
-        if limit >= response.len() {
-            let _ = uncut.send(limit);
-        }
-        response.truncate(limit);
-        response
-    });
-    // A replica retries a failing source only four times a second, so list the proxy 100 times to speed the test up.
-    let sources = vec![proxy.replace("http://", ""); 100].join(",");
-    let replica = follow(&replica_home, &home, &sources).serve();
-    replica.client().wait_same_head(node.client());
-    assert!(was_uncut.try_recv().expect("the replica accepted a truncated response") > 1_000);
-    replica.stop();
-    node.stop();
-    assert_equal(&replica_home, &home);
-}
-
-#[test]
-#[ignore = "needs the LMDB tools"]
 fn a_fork_with_valid_signatures_is_named_and_not_applied() {
     let [home, twin_home, replica_home] = std::array::from_fn(|_| Home::new());
     home.start().stop();
@@ -110,22 +76,63 @@ fn a_fork_with_valid_signatures_is_named_and_not_applied() {
     assert_equal(&replica_home, &home);
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_source_that_trickles_bytes_does_not_hold_the_replica_back() {
-    let [home, replica_home] = std::array::from_fn(|_| Home::new());
-    let node = home.start();
-    node.client().commit(&batch("first"));
-    let (asked, connections) = channel();
-    let slow = serve_at("127.0.0.1:0", move |_, client| asked.send(client).map_err(io::Error::other));
-    let sources = format!("{slow},{}", node.client().url());
-    let replica = follow(&replica_home, &home, &sources).serve();
-    let mut connection = connections.recv_timeout(PATIENCE).unwrap();
-    connection.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 99999\r\n\r\n\0\x01\0\0").unwrap();
-    let is_dropped = (0..60).any(|_| {
-        std::thread::sleep(Duration::from_secs(1));
-        connection.write_all(b"x").is_err()
-    });
-    assert!(is_dropped, "the replica did not drop the slow connection");
-    replica.client().wait_same_head(node.client());
+mod long {
+    use std::io::{self, Write as _};
+    use std::sync::atomic::{AtomicUsize, Ordering};
+    use std::sync::mpsc::channel;
+
+    use tests::front::{serve, serve_at};
+    use tests::wait::PATIENCE;
+
+    use super::{Duration, Home, assert_equal, batch, follow};
+
+    #[test]
+    #[ignore = "needs the LMDB tools"]
+    fn a_connection_that_is_cut_after_any_byte_does_no_harm() {
+        let [home, replica_home] = std::array::from_fn(|_| Home::new());
+        let node = home.start();
+        node.client().commit(&batch("small"));
+        let (url, cuts) = (node.client().url().to_owned(), AtomicUsize::new(0));
+        let (uncut, was_uncut) = channel();
+        // Each response has one byte more than the one before. A replica that accepted a part would never get the whole.
+        let proxy = serve(move |request| {
+            if !request.target().starts_with("/runs/1?") {
+                return Vec::new();
+            }
+            let (mut response, limit) = (request.pass_to(&url), cuts.fetch_add(1, Ordering::Relaxed));
+            if limit >= response.len() {
+                let _ = uncut.send(limit);
+            }
+            response.truncate(limit);
+            response
+        });
+        // A replica retries a failing source only four times a second, so list the proxy 100 times to speed the test up.
+        let sources = vec![proxy.replace("http://", ""); 100].join(",");
+        let replica = follow(&replica_home, &home, &sources).serve();
+        replica.client().wait_same_head(node.client());
+        assert!(was_uncut.try_recv().expect("the replica accepted a truncated response") > 1_000);
+        replica.stop();
+        node.stop();
+        assert_equal(&replica_home, &home);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_source_that_trickles_bytes_does_not_hold_the_replica_back() {
+        let [home, replica_home] = std::array::from_fn(|_| Home::new());
+        let node = home.start();
+        node.client().commit(&batch("first"));
+        let (asked, connections) = channel();
+        let slow = serve_at("127.0.0.1:0", move |_, client| asked.send(client).map_err(io::Error::other));
+        let sources = format!("{slow},{}", node.client().url());
+        let replica = follow(&replica_home, &home, &sources).serve();
+        let mut connection = connections.recv_timeout(PATIENCE).unwrap();
+        connection.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 99999\r\n\r\n\0\x01\0\0").unwrap();
+        let is_dropped = (0..60).any(|_| {
+            std::thread::sleep(Duration::from_secs(1));
+            connection.write_all(b"x").is_err()
+        });
+        assert!(is_dropped, "the replica did not drop the slow connection");
+        replica.client().wait_same_head(node.client());
+    }
 }

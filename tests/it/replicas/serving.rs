@@ -1,6 +1,5 @@
 //! How a replica behaves towards clients and operators.
 
-use rustix::process::Signal;
 use tests::client::Outcome;
 use tests::load::batch;
 use tests::node::{Home, Start};
@@ -80,26 +79,6 @@ fn a_replica_of_a_replica_serves_reads_and_forwards_writes() {
 }
 
 #[test]
-#[ignore = "slow"]
-fn replicas_that_are_cut_off_are_not_ready_but_those_of_an_idle_network_are() {
-    let [home, near_home, far_home] = std::array::from_fn(|_| Home::new());
-    let node = home.start();
-    let near = follow(&near_home, &home, node.client().url()).serve();
-    let far = follow(&far_home, &home, near.client().url()).serve();
-    far.client().wait_ready();
-    node.signal(Signal::STOP);
-    for (replica, cause) in [(&near, node.client().url()), (&far, "its sources are behind too")] {
-        let reason = replica.client().wait_for("/readyz", "more than 30 s behind");
-        assert_says(&reason, cause);
-        assert_eq!(replica.client().try_get("/readyz").unwrap().status, 503);
-        assert_eq!(replica.client().try_submit(&[batch("late")]).unwrap().status, 503);
-    }
-    node.signal(Signal::CONT);
-    far.client().wait_ready();
-    assert_eq!(far.client().head().height, 0, "the replica must become ready without a new block");
-}
-
-#[test]
 fn useless_sources_are_named_and_the_next_one_is_asked() {
     let [home, foreign_home, replica_home] = std::array::from_fn(|_| Home::new());
     let foreign = foreign_home.start();
@@ -145,4 +124,30 @@ fn a_promoted_replica_knows_that_it_lacks_votes_even_without_the_flag() {
     network.start_with(1, &["--trust-vote-store"]);
     network.start_node(0);
     network.commit(1, &batch("needs both votes"));
+}
+
+mod long {
+    use rustix::process::Signal;
+
+    use super::{Home, assert_says, batch, follow};
+
+    #[test]
+    #[ignore = "slow"]
+    fn replicas_that_are_cut_off_are_not_ready_but_those_of_an_idle_network_are() {
+        let [home, near_home, far_home] = std::array::from_fn(|_| Home::new());
+        let node = home.start();
+        let near = follow(&near_home, &home, node.client().url()).serve();
+        let far = follow(&far_home, &home, near.client().url()).serve();
+        far.client().wait_ready();
+        node.signal(Signal::STOP);
+        for (replica, cause) in [(&near, node.client().url()), (&far, "its sources are behind too")] {
+            let reason = replica.client().wait_for("/readyz", "more than 30 s behind");
+            assert_says(&reason, cause);
+            assert_eq!(replica.client().try_get("/readyz").unwrap().status, 503);
+            assert_eq!(replica.client().try_submit(&[batch("late")]).unwrap().status, 503);
+        }
+        node.signal(Signal::CONT);
+        far.client().wait_ready();
+        assert_eq!(far.client().head().height, 0, "the replica must become ready without a new block");
+    }
 }

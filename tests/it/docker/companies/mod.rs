@@ -1,9 +1,6 @@
 //! Runs the commands of docs/operate/four-companies.md, with a folder and a Compose project for each company.
 
 mod company;
-mod long {
-    mod years;
-}
 
 use self::company::Company;
 use tests::page::Page;
@@ -61,22 +58,28 @@ fn four_companies() -> (Vec<Company>, String) {
 }
 
 #[test]
-#[ignore = "needs Docker"]
-fn four_projects_commit_a_payment_and_expose_no_key() {
-    let (companies, _) = four_companies();
-    pay(&companies);
-    let addresses = companies[1].client(0).get("/network")["data"]["addresses"].take();
-    for company in &companies {
-        assert_eq!(addresses[&company.nodes[0]], company.address(0));
-        company.check_secrets();
-    }
-    assert_says(&companies[0].run("docker compose exec -T a1 dgt doctor"), "errors: 0");
-}
-
-#[test]
 fn a_company_types_at_most_eight_commands() {
     let first = ["init", "genesis", "show"].map(commands::<1>);
     for tool in ["compose", "helm"] {
         assert!(first.len() + commands::<4>(tool).len() <= 8);
+    }
+}
+
+mod long {
+    mod years;
+
+    use super::{assert_says, four_companies, pay};
+
+    #[test]
+    #[ignore = "needs Docker"]
+    fn four_projects_commit_a_payment_and_expose_no_key() {
+        let (companies, _) = four_companies();
+        pay(&companies);
+        let addresses = companies[1].client(0).get("/network")["data"]["addresses"].take();
+        for company in &companies {
+            assert_eq!(addresses[&company.nodes[0]], company.address(0));
+            company.check_secrets();
+        }
+        assert_says(&companies[0].run("docker compose exec -T a1 dgt doctor"), "errors: 0");
     }
 }
