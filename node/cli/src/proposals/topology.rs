@@ -74,8 +74,8 @@ pub(super) fn print_awaited(out: &mut dyn Write, connection: &Connection, id: &s
             writeln!(out, "If the first node has no network.address yet, set it and restart the node.")?;
             writeln!(
                 out,
-                "Once the change is in force, save the first node's folder `keys` again and delete all older copies of \
-                 it. A node that is started from one of them takes itself for the whole network, and can fork the chain."
+                "Once the change is in force, export a new key bundle of the first node, and delete all older copies of \
+                 its keys. A node that is started from one of them takes itself for the whole network, and can fork the chain."
             )?;
         }
     }
