@@ -6,7 +6,7 @@ use std::io::Write;
 use anyhow::{Context as _, Result, anyhow};
 use clap::{Args, Subcommand};
 use dgt_client::Client;
-use dgt_client::api::ResultSet;
+use dgt_client::api::{Container, ResultSet};
 use serde_json::Value;
 use txfamilies::container::{Identifier, timestamp};
 
@@ -87,10 +87,10 @@ fn lacks_private_column(connection: &Connection, sql: &str, failure: &str) -> bo
     let Some(missing) = missing else { return false };
     // The name may follow that of a table.
     let missing = format!(".{}", missing.to_ascii_lowercase());
-    let Ok(client) = connection.client() else { return false };
-    client
-        .containers()
-        .map_while(Result::ok)
+    // One page must do for a hint, because a node can make up pages without end.
+    let page = connection.data::<Vec<Container>>("/containers", &[("limit", "1000")]);
+    page.unwrap_or_default()
+        .into_iter()
         .filter(|container| names(sql).any(|name| name.eq_ignore_ascii_case(&container.name)))
         .filter_map(|container| container.private)
         .flat_map(|private| private.columns)
