@@ -6,7 +6,7 @@ use ledger_types::proto::client as proto;
 use prost::Message as _;
 use tests::client::Outcome;
 use tests::load::batch;
-use tests::node::Home;
+use tests::node::{Home, folder};
 use tests::page::Page;
 use tests::user::assert_says_all;
 use tests::{tools, workspace};
@@ -18,6 +18,14 @@ fn example(program: &str, name: &str) -> String {
     let printed = node.user().ok(&format!("{program} '{}' $DGT_API_URL", script.display()));
     node.stop();
     printed
+}
+
+#[test]
+fn the_first_examples_print_what_the_pages_show() {
+    // Where `dgt start` puts it.
+    let node = Home::within(&folder(), "dgt_clust/c1/dgt1").start();
+    node.user().follow(&Page::read("README.md").block("example"));
+    node.user().follow(&Page::read("docs/start/first-transaction.md").block("transfer"));
 }
 
 #[test]
