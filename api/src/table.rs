@@ -232,7 +232,7 @@ pub(crate) fn routes() -> Vec<Route> { vec![
         &[Verdict, Receipts], accepted("The bodies are durable on this node, and the batches were admitted."),
         &[NotHolder, PrivateUnavailable, PrivateInvalid, SubmittedBatchesInvalid, BatchQueueFull, NoBatchesSubmitted,
             BadProtobufSubmitted, SubmissionWrongContentType, ValidatorNotReady, TooManyBatches]).body(PRIVATE_BATCH_LIST),
-    route(ASK, "/private/bodies", private::bodies, "postBodies", "The bodies of private rows", &[],
+    route(ASK, "/private/bodies", private::bodies, "postBodies", "The private values of rows", &[],
         json("Bodies", "A body or null for each row. A large answer ends early: ask again for the rest."),
         OF_NAMED_ROWS).body(NAMED_ROWS),
     route(ASK, "/private/reports", private::reports, "postReports", "What the holders of a container have", &[Dropped],

@@ -1,4 +1,4 @@
-//! Checks that the tests detect every mutant. Only the gate builds this program: see the feature `gate`.
+//! Checks that the tests detect every mutant. Only `.ci/long` builds this program: see the feature `long`.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stdout, reason = "the tests print how each mutant was detected")]
 

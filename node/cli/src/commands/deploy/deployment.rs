@@ -235,6 +235,6 @@ fn warn_of_outdated_bundle(flags: &DeployFlags, node: &CompanyNode, committee: &
 
 fn warn_of_loopback(url: &str, shown: &str) {
     if is_own_machine(url) {
-        eprintln!("warning: in a container, {} leads to that container itself", printable(shown));
+        eprintln!("warning: in a Docker container, {} leads to that container itself", printable(shown));
     }
 }
