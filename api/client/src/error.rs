@@ -47,7 +47,7 @@ pub enum Error {
     #[error(transparent)]
     Refused(Refusal),
     /// An HTTP error that is not a node's: from a proxy, say, or for a route that does not exist.
-    #[error("{url}: {status}: {}", if *status == StatusCode::NOT_FOUND { NO_ROUTE } else { text })]
+    #[error("{url}: {status}: {}", if *status == StatusCode::NOT_FOUND { NO_ROUTE.to_owned() } else { escaped(text) })]
     Http { url: String, status: StatusCode, text: String },
     /// The response is not what the route promises.
     #[error("{url}: {problem}")]
@@ -138,13 +138,25 @@ impl Refusal {
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.message.contains(REASON) || self.code == ErrorKind::ValidatorNotReady.code() {
-            true => f.write_str(self.reason()),
-            false => write!(f, "{}: {}", self.title, self.message),
+            true => f.write_str(&escaped(self.reason())),
+            false => write!(f, "{}: {}", escaped(&self.title), escaped(&self.message)),
         }
     }
 }
 
 impl std::error::Error for Refusal {}
+
+/// A server's text, which must not control the terminal that shows the error. It keeps its lines.
+fn escaped(text: &str) -> String {
+    let mut shown = String::with_capacity(text.len());
+    for character in text.replace("\r\n", "\n").chars() {
+        match character.is_control() && !matches!(character, '\n' | '\t') {
+            true => shown.extend(character.escape_default()),
+            false => shown.push(character),
+        }
+    }
+    shown
+}
 
 /// A failure of the connection, of TLS or of HTTP itself.
 #[derive(Debug, thiserror::Error)]
