@@ -14,6 +14,7 @@ use tests::load::signed;
 use tests::load_generator::{self, Options, make_accounts};
 use tests::measure::{Output, number_from_env, settled, words};
 use tests::node::{Home, Start, folder};
+use tests::process::Process;
 use tokio::runtime::Runtime;
 
 #[derive(Debug, Parser)]
@@ -116,7 +117,6 @@ fn watch(command: &mut Command) -> Result<(f64, f64)> {
 
 /// `None` once the process has ended.
 fn anonymous_mib(pid: u32) -> Option<f64> {
-    let status = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
-    let kib = status.lines().find_map(|line| line.strip_prefix("RssAnon:"))?.trim().strip_suffix(" kB")?;
-    Some(kib.parse::<f64>().ok()? / 1024.0)
+    let status = Process::new(pid.try_into().ok()?).ok()?.status().ok()?;
+    Some(status.rssanon? as f64 / 1024.0)
 }

@@ -8,6 +8,7 @@ use tests::binary::Ran;
 use tests::load::signed;
 use tests::node::{Home, Node, Start};
 use tests::page::Page;
+use tests::process::{children, stat};
 use tests::tables::act;
 use tests::tools;
 use tests::user::assert_says;
@@ -44,29 +45,12 @@ fn select(node: &Node, sql: &str) -> Ran {
     node.user().with("SQL", sql).run(r#"dgt query "$SQL""#)
 }
 
-/// The fields of `/proc/PID/stat` that follow the process name, or `None` if the process has exited.
-fn stat(pid: i32) -> Option<Vec<String>> {
-    let text = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    Some(text.rsplit_once(") ")?.1.split(' ').map(str::to_owned).collect::<Vec<_>>())
-        .filter(|fields| fields[0] != "Z")
-}
-
 /// Waits until a child process of the node runs at idle priority and has used some CPU time. Returns its PID.
 fn busy_worker(node: &Node) -> i32 {
-    const SCHED_IDLE: &str = "5";
-    let parent = 1;
-    let user_ticks = 11;
-    let policy = 38;
-    let is_busy = |fields: Vec<String>| {
-        fields[parent] == node.pid().to_string()
-            && fields[policy] == SCHED_IDLE
-            && fields[user_ticks].parse::<u32>().unwrap() > 5
-    };
+    const SCHED_IDLE: u32 = 5;
     wait("a busy worker", || {
-        let mut pids = std::fs::read_dir("/proc")
-            .unwrap()
-            .filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
-        pids.find(|pid| stat(*pid).is_some_and(is_busy)).ok_or_else(String::new)
+        let busy = children(node.pid()).find(|it| it.policy == Some(SCHED_IDLE) && it.utime > 5);
+        busy.map(|it| it.pid).ok_or_else(String::new)
     })
 }
 

@@ -1,7 +1,8 @@
-//! A server in front of a node, whose behaviour a test chooses. It takes one request per connection.
+//! A server in front of a node, whose behaviour a test chooses. It takes one request per connection, or [`forward`]s
+//! whole connections.
 
 use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
-use std::net::{TcpListener, TcpStream};
+use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -84,6 +85,36 @@ pub fn serve_at(
         }
     });
     url
+}
+
+/// Passes each connection on to the address that `target` returns, and returns its own address. `before_sending` gets
+/// the length of each piece, in either direction, and may delay it.
+pub fn forward(
+    mut target: impl FnMut() -> String + Send + 'static,
+    before_sending: impl Fn(usize) + Clone + Send + 'static,
+) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    std::thread::spawn(move || {
+        for near in listener.incoming().flatten() {
+            let Ok(far) = TcpStream::connect(target()) else { continue };
+            for (from, to) in [(near.try_clone().unwrap(), far.try_clone().unwrap()), (far, near)] {
+                let before_sending = before_sending.clone();
+                std::thread::spawn(move || pass(from, to, before_sending));
+            }
+        }
+    });
+    address
+}
+
+fn pass(mut from: TcpStream, mut to: TcpStream, before_sending: impl Fn(usize)) -> io::Result<()> {
+    to.set_nodelay(true)?;
+    let mut buffer = [0; 16 << 10];
+    while let Ok(length @ 1..) = from.read(&mut buffer) {
+        before_sending(length);
+        to.write_all(&buffer[..length])?;
+    }
+    to.shutdown(Shutdown::Write)
 }
 
 /// Stands for a network in which the first batches are accepted, but then take so long that later ones overtake them.

@@ -56,6 +56,7 @@ pub mod page;
 pub mod pairs;
 pub mod postgres;
 pub mod probe;
+pub mod process;
 pub mod processors;
 pub mod pruning;
 pub mod refusals;

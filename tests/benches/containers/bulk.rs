@@ -88,10 +88,7 @@ pub(crate) fn aggregates(network: &Testnet, rows: u32) -> [f64; 2] {
 }
 
 fn with_children(pid: i32) -> Vec<i32> {
-    let threads = std::fs::read_dir(format!("/proc/{pid}/task")).unwrap().flatten();
-    let children: String =
-        threads.flat_map(|thread| std::fs::read_to_string(thread.path().join("children"))).collect();
-    children.split_whitespace().map(|child| child.parse().unwrap()).chain([pid]).collect()
+    tests::process::children(pid).map(|child| child.pid).chain([pid]).collect()
 }
 
 fn median_ms(sql: &str, times: impl Iterator<Item = f64>) -> f64 {

@@ -6,11 +6,10 @@ use dgt_client::Client;
 use dgt_client::api::SimulationRequest;
 use ledger_types::contract::Contract;
 use ledger_types::signature::Curve;
-use procfs_core::FromRead as _;
-use procfs_core::process::Stat;
 use tests::load::key;
 use tests::login::Closed;
 use tests::notes::{NOTES, define, definition, deploy, module, note};
+use tests::process::threads;
 use tests::processors::address;
 use tests::testnet::Testnet;
 use tests::wait::until;
@@ -65,9 +64,7 @@ impl Flood {
 
 /// The niceness of a process's threads that have this name.
 fn niceness(pid: i32, name: &str) -> Vec<i64> {
-    let threads = std::fs::read_dir(format!("/proc/{pid}/task")).unwrap();
-    let stats = threads.filter_map(|thread| Stat::from_file(thread.ok()?.path().join("stat")).ok());
-    stats.filter(|it| it.comm == name).map(|it| it.nice).collect()
+    threads(pid).filter(|it| it.comm == name).map(|it| it.nice).collect()
 }
 
 #[test]

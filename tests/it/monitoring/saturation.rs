@@ -1,7 +1,5 @@
 //! What a node and its commands say while a link is too slow for the load.
 
-use std::io::{self, Read as _, Write as _};
-use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
@@ -11,6 +9,7 @@ use std::time::Duration;
 use ledger_types::proto::client as proto;
 use prost::Message as _;
 use tests::client::Outcome;
+use tests::front;
 use tests::load::{inc, set, signed, signed_by};
 use tests::testnet::Testnet;
 use tests::user::assert_says;
@@ -21,30 +20,12 @@ const PER_BYTE: Duration = Duration::from_micros(5);
 
 /// Returns an address that leads to `target`, slowly while `is_slow` is set.
 fn throttled(target: String, is_slow: Arc<AtomicBool>) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    thread::spawn(move || {
-        for near in listener.incoming().flatten() {
-            let Ok(far) = TcpStream::connect(&target) else { continue };
-            for (from, to) in [(near.try_clone().unwrap(), far.try_clone().unwrap()), (far, near)] {
-                let is_slow = is_slow.clone();
-                thread::spawn(move || pass(from, to, &is_slow));
-            }
-        }
-    });
-    address
-}
-
-fn pass(mut from: TcpStream, mut to: TcpStream, is_slow: &AtomicBool) -> io::Result<()> {
-    to.set_nodelay(true)?;
-    let mut buffer = [0; 16 << 10];
-    while let Ok(length @ 1..) = from.read(&mut buffer) {
+    let delay = move |length: usize| {
         if is_slow.load(Relaxed) {
             thread::sleep(PER_BYTE * u32::try_from(length).unwrap());
         }
-        to.write_all(&buffer[..length])?;
-    }
-    to.shutdown(Shutdown::Both)
+    };
+    front::forward(move || target.clone(), delay)
 }
 
 /// Either node may dial, so both get a throttled address.

@@ -3,7 +3,6 @@
 mod vectors;
 
 use std::io::{self, Write as _};
-use std::net::{Shutdown, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -122,23 +121,13 @@ fn posts(log: &Log) -> Vec<Vec<u8>> {
 
 /// Forwards connections to the node, and counts them.
 fn counting(site: &Closed) -> (String, Arc<AtomicUsize>) {
-    let (listener, count) = (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::new(AtomicUsize::new(0)));
-    let url = format!("http://{}", listener.local_addr().unwrap());
+    let count = Arc::new(AtomicUsize::new(0));
     let (address, counted) = (site.url.replace("http://", ""), Arc::clone(&count));
-    std::thread::spawn(move || {
-        for client in listener.incoming().flatten() {
-            counted.fetch_add(1, Ordering::SeqCst);
-            let node = TcpStream::connect(&address).unwrap();
-            for (mut from, mut to) in
-                [(client.try_clone().unwrap(), node.try_clone().unwrap()), (node, client)]
-            {
-                std::thread::spawn(move || {
-                    io::copy(&mut from, &mut to).and_then(|_| to.shutdown(Shutdown::Write))
-                });
-            }
-        }
-    });
-    (url, count)
+    let target = move || {
+        counted.fetch_add(1, Ordering::SeqCst);
+        address.clone()
+    };
+    (format!("http://{}", front::forward(target, drop)), count)
 }
 
 fn pays_with_one_post_on_one_connection(site: &Closed, user: &User) {

@@ -4,9 +4,8 @@
 use std::sync::mpsc::{TryRecvError, channel};
 
 use dgt_client::{Error, SealedPut};
-use procfs_core::FromRead as _;
-use procfs_core::process::{Io, Stat};
 use tests::measure::number_from_env;
+use tests::process::{Process, children};
 use tests::user::{assert_says, assert_says_all};
 use tests::wait::{now_ms, until};
 use txfamilies::container::Value;
@@ -183,9 +182,7 @@ fn every_form_of_an_incomplete_result_says_so_or_fails_on_request() {
 
 /// How often the SQL workers of a node have written to it.
 fn worker_requests(node: i32) -> u64 {
-    let processes = std::fs::read_dir("/proc").unwrap().map(|entry| entry.unwrap().path());
-    let workers = processes.filter(|it| Stat::from_file(it.join("stat")).is_ok_and(|stat| stat.ppid == node));
-    workers.filter_map(|worker| Io::from_file(worker.join("io")).ok()).map(|io| io.syscw).sum()
+    children(node).flat_map(|worker| Process::new(worker.pid)?.io()).map(|io| io.syscw).sum()
 }
 
 #[test]

@@ -15,6 +15,7 @@ use crate::client::Outcome;
 use crate::lmdb::{self, BLOCK, MERKLE, RECEIPTS};
 use crate::load::{key, set};
 use crate::memory;
+use crate::process::Process;
 use crate::testnet::Testnet;
 
 /// The interval between resource samples. Also the pause before a refused batch is resubmitted.
@@ -97,8 +98,7 @@ impl fmt::Display for Latency {
 
 impl Held {
     fn of(pid: i32) -> Self {
-        let files =
-            std::fs::read_dir(format!("/proc/{pid}/fd")).expect("listing the node's open files").count();
+        let files = Process::new(pid).and_then(|it| it.fd_count()).expect("counting the node's open files");
         Self { anonymous: memory::of(pid).anonymous, files: files as u64 }
     }
 

@@ -24,8 +24,7 @@ impl CpuTimes {
         let process = Process::new(pid).expect("finding the process");
         let total = name_and_seconds(&process.stat().expect("reading the process's stat file")).1;
         let mut times = Self { total, ..Self::default() };
-        // A thread may exit while they are listed.
-        for stat in process.tasks().expect("listing the process's threads").flat_map(|task| task?.stat()) {
+        for stat in crate::process::threads(pid) {
             let (name, seconds) = name_and_seconds(&stat);
             *times.threads.entry(name.to_owned()).or_default() += seconds;
             times.singles.insert(stat.pid, (name.to_owned(), seconds));

@@ -85,6 +85,5 @@ impl Drop for Postmaster {
 }
 
 fn children(parent: Pid) -> impl Iterator<Item = Pid> {
-    let all = procfs::process::all_processes().expect("listing processes").flat_map(|it| it?.stat());
-    all.filter(move |stat| stat.ppid == parent.as_raw_pid()).filter_map(|stat| Pid::from_raw(stat.pid))
+    crate::process::children(parent.as_raw_pid()).filter_map(|stat| Pid::from_raw(stat.pid))
 }

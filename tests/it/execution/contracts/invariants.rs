@@ -17,6 +17,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tests::contract_runs::{Recorder, call, deployment};
 use tests::contract_vectors::{Vector, parse};
 use tests::load::signed_by;
+use tests::process::Process;
 use txfamilies::settings::propose;
 use txfamilies::{UnsignedTransaction, code};
 
@@ -275,9 +276,7 @@ fn a_failed_allocation_is_a_fault_of_the_node() {
         "name buffer; module %sabre; run (drop (call $alloc #16000000)) #1",
     ]
     .map(|keys| Sample::deployed(&mut chain, keys).batch(0));
-    let status = std::fs::read_to_string("/proc/self/status").unwrap();
-    let used_kib: u64 =
-        status.split_once("VmData:").unwrap().1.split_whitespace().next().unwrap().parse().unwrap();
+    let used_kib = Process::myself().unwrap().status().unwrap().vmdata.unwrap();
     let before = getrlimit(Resource::Data);
     setrlimit(Resource::Data, Rlimit { current: Some((used_kib + 8 * 1024) * 1024), ..before }).unwrap();
     let slot = chain.slot(chain.header().time_ms + 1);
