@@ -14,6 +14,7 @@ mod admin_key;
 mod ask;
 mod attempt;
 mod block_0;
+mod claimed_history;
 mod client;
 mod commands;
 mod compose_file;

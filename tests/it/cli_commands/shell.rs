@@ -5,6 +5,7 @@ use std::net::TcpListener;
 use std::process::Stdio;
 
 use tests::binary::{Ran, run};
+use tests::front;
 use tests::load::signed;
 use tests::node::{Home, Node};
 use tests::testnet::Testnet;
@@ -42,6 +43,15 @@ fn the_url_can_omit_the_scheme_and_end_with_a_slash() {
     let node = Home::new().start();
     let address = node.client().url().strip_prefix("http://").unwrap().to_owned() + "/";
     node.home().user().ok(&format!("dgt block list --url {address}; dgt block --url {address} list"));
+}
+
+#[test]
+fn the_text_of_an_error_cannot_control_the_terminal() {
+    let refusal = r#"{"error": {"code": 10, "title": "Title", "message": "a\u001b[2Jb"}}"#;
+    for body in [refusal, "a\x1b[2Jb"] {
+        let url = front::serve(move |_| front::response_with("400 Bad Request", body));
+        Home::new().user().refused(&format!("dgt block list --url {url}"), r"a\u{1b}[2Jb");
+    }
 }
 
 /// Runs a command with the proxy environment variables pointing to a closed port.

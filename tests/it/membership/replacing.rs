@@ -1,5 +1,6 @@
 //! Tests for moving an existing validator to a new machine.
 
+use tests::front;
 use tests::load::batch;
 use tests::membership::{ADMIN, Newcomer};
 use tests::node::Start;
@@ -76,5 +77,14 @@ fn a_machine_with_saved_keys_needs_no_vote_even_after_a_rotation() {
     };
     let joined = warned(&stale.join);
     let proposed = warned(&format!("{} {ADMIN}", suggested(&joined, "dgt topology replace c1-3")));
-    warned(&format!("{} {SECOND_ADMIN}", suggested(&proposed, "dgt proposal vote")));
+    let url = network.client(0).url().to_owned();
+    let withholding = front::serve(move |request| match request.target().starts_with("/network") {
+        true => front::response("404 Not Found"),
+        false => request.pass_to(&url),
+    });
+    let vote = suggested(&proposed, "dgt proposal vote");
+    let id = vote.split(' ').nth(3).unwrap();
+    let shown = user.ok(&format!("dgt proposal show {id} --url {withholding} 2>&1"));
+    assert_says(&shown, "cannot check whether a vote key was retired");
+    warned(&format!("{vote} {SECOND_ADMIN}"));
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, Result, ensure};
-use dgt_client::proof::NetworkHistory;
+use dgt_client::proof::{Anchor, NetworkHistory};
 use genesis::NetworkFile;
 use ledger_types::{BlockId, NetworkId, Topology};
 
@@ -11,6 +11,7 @@ use crate::client::Connection;
 use dgt::runs::{Checkpoint, Cursor};
 
 pub(crate) struct ServedNetwork {
+    pub(crate) anchor: Anchor,
     pub(crate) file: NetworkFile,
     pub(crate) epoch: u64,
     pub(crate) committee: Topology,
@@ -40,6 +41,7 @@ impl ServedNetwork {
             committee: newest.topology.clone(),
             checkpoint,
             addresses: answer.addresses,
+            anchor,
         })
     }
 }

@@ -4,14 +4,18 @@
 use std::io::Write;
 
 use anyhow::{Result, bail};
-use dgt_client::proof::NetworkHistory;
-use ledger_types::{Quorum, Topology};
+use dgt_client::proof::Anchor;
+use ledger_types::{Quorum, Topology, VoteKey};
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
+use crate::claimed_history;
 use crate::client::Connection;
 use crate::output::printable;
 use dgt::config::parse_validator;
 use dgt::home::names;
+
+pub(crate) const NEWER_KEYS: &str =
+    "import a newer key bundle (`dgt keys import --replace`), or join with an empty folder";
 
 /// Fails if the change has a place where it needs a name.
 pub(crate) fn refuse_places(change: &TopologyChange, current: &Topology) -> Result<()> {
@@ -49,34 +53,44 @@ pub(crate) fn confusable(change: &TopologyChange, current: &Topology, next: &Top
     change.steps.iter().filter_map(ChangeStep::name).filter_map(warning).collect()
 }
 
-/// A warning for each vote key in the change that an earlier committee had, and the present one does not. There is none
-/// if the epochs cannot be read.
-pub(crate) fn retired_keys(connection: &Connection, change: &TopologyChange) -> Vec<String> {
-    let machines = Vec::from_iter(change.steps.iter().filter_map(|step| match step {
-        ChangeStep::Add { name, vote_key, .. } | ChangeStep::Replace { name, vote_key, .. } => {
-            Some((name, vote_key))
-        }
-        _ => None,
-    }));
-    if machines.is_empty() {
-        return Vec::new();
-    }
-    let history = connection.network_id().and_then(|id| connection.ask(|node| node.history(id)));
-    let Ok(NetworkHistory { anchor, .. }) = history else { return Vec::new() };
+/// A warning for each vote key in the change that an earlier committee had, and the present one does not. `remedy`
+/// says how the node's operator gets another key.
+pub(crate) fn retired_keys(anchor: &Anchor, change: &TopologyChange, remedy: &str) -> Vec<String> {
     let present = anchor.newest().number;
-    let warning = |(name, key): (&String, _)| {
+    let warning = |(name, key): (&String, &VoteKey)| {
         let mut epochs = (0..=present).rev().filter_map(|number| anchor.epoch(number));
         let last = epochs.find(|epoch| epoch.topology.find(key).is_some())?.number;
         (last < present).then(|| {
             format!(
                 "the vote key for {} was retired after epoch {last}, and may have leaked. This change makes it valid \
-                 again. Unless a removed node is meant to return with its keys, its operator should import a newer key \
-                 bundle (`dgt keys import --replace`), or join with an empty folder",
+                 again. Unless a removed node is meant to return with its keys, its operator should {remedy}",
                 printable(name)
             )
         })
     };
-    machines.into_iter().filter_map(warning).collect()
+    vote_keys(change).filter_map(warning).collect()
+}
+
+/// [`retired_keys`], by the epochs that this node tells. If it tells none, the voter learns that nothing was checked.
+pub(crate) fn retired_keys_at(node: &Connection, change: &TopologyChange) -> Vec<String> {
+    if vote_keys(change).next().is_none() {
+        return Vec::new();
+    }
+    match claimed_history::anchor(node) {
+        Ok(anchor) => retired_keys(&anchor, change, NEWER_KEYS),
+        Err(error) => {
+            vec![format!("cannot check whether a vote key was retired: {}", printable(&format!("{error:#}")))]
+        }
+    }
+}
+
+fn vote_keys(change: &TopologyChange) -> impl Iterator<Item = (&String, &VoteKey)> {
+    change.steps.iter().filter_map(|step| match step {
+        ChangeStep::Add { name, vote_key, .. } | ChangeStep::Replace { name, vote_key, .. } => {
+            Some((name, vote_key))
+        }
+        _ => None,
+    })
 }
 
 /// Prints which of the remaining validators do not vote now, as the node sees them, and what that leaves of the margin.

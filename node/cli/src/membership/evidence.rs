@@ -9,6 +9,7 @@ use ledger_types::Topology;
 use ledger_types::codec::Decoder;
 use txfamilies::topology::{ChangeStep, TopologyChange};
 
+use crate::claimed_history;
 use crate::client::Connection;
 use crate::output::printable;
 
@@ -39,8 +40,7 @@ pub(crate) fn verify_all(
 fn verify(connection: &Connection, current: &Topology, name: &str, proof: &str) -> Result<String> {
     let (epoch, evidence) =
         decode(proof).context("the proof is not EPOCH:HEX, where HEX encodes two conflicting statements")?;
-    let network = connection.network_id()?;
-    let anchor = connection.ask(|node| node.history(network))?.anchor;
+    let anchor = claimed_history::anchor(connection)?;
     let proven = anchor.epoch(epoch).with_context(|| format!("epoch {epoch} is unknown to the node"))?;
     let lineage = &anchor.genesis().lineage;
     // The statements may have been signed before a rollback, so try every id that the network has had.

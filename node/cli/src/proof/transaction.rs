@@ -4,13 +4,14 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, bail};
 use dgt_client::api::{Batch, History};
-use dgt_client::proof::{Anchor, NetworkHistory};
+use dgt_client::proof::Anchor;
 use genesis::NetworkFile;
 use ledger_types::NetworkId;
 use serde_json::{Value, json};
 
 use super::claim::{proven_document, warn_unless_executed};
 use super::source::{NETWORK, RECEIPT};
+use crate::claimed_history;
 use crate::client::{Connection, typed};
 use crate::pages::path_of;
 use dgt::text_file::read_text_file;
@@ -61,7 +62,7 @@ fn all_epochs(node: &Connection, network: NetworkId) -> Result<Vec<Value>> {
         epochs.extend(page["epochs"].as_array().into_iter().flatten().cloned());
         typed(&page)
     };
-    NetworkHistory::of_pages(page, network)?;
+    claimed_history::of_pages(page, network)?;
     Ok(epochs)
 }
 

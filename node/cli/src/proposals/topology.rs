@@ -28,7 +28,7 @@ pub(super) fn review(
     if has_warned { confirm("Is that what you mean?") } else { Ok(()) }
 }
 
-/// Checks and prints a change. Returns whether it has a retired key, or a name that looks like another validator's place.
+/// Checks and prints a change. Returns whether it has warned of a key or of a name.
 ///
 /// # Errors
 /// If the ledger would reject the change, or if its evidence is invalid and `allow_false_evidence` is not set.
@@ -59,7 +59,7 @@ pub(super) fn describe(
         writeln!(out, "The member's admin key can still propose and vote, until it is removed from {keys}.")?;
     }
     let mut warnings = cautions::confusable(change, &membership.committee, &next);
-    warnings.extend(cautions::retired_keys(connection, change));
+    warnings.extend(cautions::retired_keys_at(connection, change));
     warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
     Ok(!warnings.is_empty())
 }

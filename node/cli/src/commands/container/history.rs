@@ -75,7 +75,7 @@ impl RowHistory {
             list.print(&in_column(&connection, format, 3, page.into_iter().map(cells).collect()))
         })?
         .finish(list)?;
-        if is_empty && row.iter().any(|text| names_column(text)) {
+        if is_empty && window.start.is_none() && row.iter().any(|text| names_column(text)) {
             eprintln!("note: no change has the key {row:?}; {VALUE_ONLY}");
         }
         Ok(())

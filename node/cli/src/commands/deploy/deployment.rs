@@ -11,7 +11,7 @@ use txfamilies::topology::TopologyChange;
 use super::flags::DeployFlags;
 use crate::client::Connection;
 use crate::joining::{NewValidator, ServedNetwork, peers};
-use crate::membership::{check_addresses, read_changeable};
+use crate::membership::{cautions, check_addresses, read_changeable};
 use crate::output::printable;
 use dgt::config::format_peers;
 use dgt::home::company::{Company, CompanyNode, parse_label};
@@ -148,6 +148,10 @@ impl Deployment {
         }
         if !change.steps.is_empty() {
             check_addresses(connection, &change)?;
+            let remedy = "make new keys with `dgt member init` and another name for the node";
+            for warning in cautions::retired_keys(&served.anchor, &change, remedy) {
+                eprintln!("warning: {warning}");
+            }
             if let Err(reason) = read_changeable(connection)?.check(&change) {
                 eprintln!("warning: as it stands, the change will be refused. {}", printable(&reason));
             }

@@ -36,7 +36,8 @@ impl FeedPlan {
     pub(super) fn check_network(&self) -> Result<()> {
         let is_foreign = |source: &ChainSource| {
             let ChainSource::Node(url) = source else { return false };
-            let client = Connection::new(url.clone()).client_with(|builder| builder.timeout(CHECK_PATIENCE));
+            let client = Connection::new(url.clone())
+                .client_with(|builder| builder.timeout(CHECK_PATIENCE).no_redirects());
             let history = client.and_then(|client| Connection::of(&client).data::<History>("/network", &[]));
             history.is_ok_and(|history| history.first_network_id != self.lineage.first())
         };

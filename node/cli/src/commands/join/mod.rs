@@ -35,7 +35,8 @@ impl Join {
         let keys = MachineKeys::read_or_make(&home)?;
         let change = self.change(&network.committee, &keys)?;
         change.iter().try_for_each(|change| check_addresses(&connection, change))?;
-        for warning in change.iter().flat_map(|change| cautions::retired_keys(&connection, change)) {
+        let retired = |change| cautions::retired_keys(&network.anchor, change, cautions::NEWER_KEYS);
+        for warning in change.iter().flat_map(retired) {
             eprintln!("warning: {warning}");
             confirm("Join with the retired key?")?;
         }

@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use dgt_client::api::{History, U64};
 use dgt_client::proof::NetworkHistory;
 use ledger_types::certificate::{Candidate, Certified};
 use ledger_types::{BlockHeader, BlockId, NetworkId, Topology};
@@ -9,6 +10,7 @@ use serde_json::{Value, json};
 
 use super::super::answer::final_block;
 use super::network::{ANCHOR, GENESIS, certificate_in, header};
+use crate::claimed_history;
 use crate::client::typed;
 
 /// The committee of an epoch. Epoch 0 has both clusters. Later epochs alternate between the two clusters, so that from
@@ -90,7 +92,7 @@ fn every_epoch_must_be_proven_by_the_one_before() {
 #[test]
 fn a_history_is_read_page_by_page_and_must_have_the_trusted_id() {
     let id = GENESIS.lineage.current();
-    let page = |from| {
+    let page = |from| -> anyhow::Result<History> {
         typed(&json!({
             "addresses": {}, "cfg_hash": GENESIS.cfg_hash, "epoch": "3", "epochs": [proof(from)], "first_network_id": id,
             "network_file": GENESIS.file.to_toml(), "network_id": id, "rollbacks": [], "topology": GENESIS.topology,
@@ -103,4 +105,9 @@ fn a_history_is_read_page_by_page_and_must_have_the_trusted_id() {
     assert!(foreign.to_string().starts_with("the node belongs to network"), "{foreign}");
     let stuck = NetworkHistory::of_pages(|_| page(1), id).err().unwrap();
     assert_eq!(stuck.to_string(), "the node sent no proof of epoch 2");
+
+    assert!(claimed_history::of_pages(page, id).is_ok());
+    let endless = |from| page(from).map(|page| History { epoch: U64(u64::MAX), ..page });
+    let endless = claimed_history::of_pages(endless, id).err().unwrap();
+    assert!(endless.to_string().contains("does not end"), "{endless}");
 }
