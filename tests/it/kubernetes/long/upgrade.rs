@@ -3,10 +3,11 @@
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 
 use ledger_types::proto::client::BatchList;
+use ledger_types::signature::Curve;
 use prost::Message as _;
 use tests::containers::Release;
 use tests::kubernetes::Kubernetes;
-use tests::load::{set, signed_by};
+use tests::load::{fresh, set};
 use tests::user::assert_says;
 use tests::wait::wait;
 
@@ -16,7 +17,10 @@ use crate::kubernetes::pages;
 
 /// Submits a batch until it is committed. Returns its id, and how many attempts failed.
 fn write(company: &Company<'_>, url: &str, number: u32) -> (String, u32) {
-    let batch = signed_by("client", &[set(&format!("n{number}"), number)]);
+    // The network is closed, and the company has enrolled this key.
+    let key = std::fs::read_to_string(company.file(".dgt/keys/default.priv")).unwrap();
+    let batch =
+        fresh(&dgt_client::parse_key(Curve::Ed25519, &key).unwrap(), [set(&format!("n{number}"), number)]);
     let id = batch.header_signature.clone();
     let list = BatchList { batches: vec![batch], ..BatchList::default() };
     std::fs::write(company.file("batch"), list.encode_to_vec()).unwrap();
