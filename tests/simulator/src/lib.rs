@@ -54,8 +54,8 @@
 //! # Changes of the committee
 //! With `--changes`, a seed has one to four changes, and most faults wait for a moment of a boundary. The oracle also
 //! checks E2 to E5 of SPEC 3.16. After healing, each change that is READY must take effect, and each new committee
-//! commit, within 20 views. READY is collected outside the simulated ledger and does not expire. Clocks have only small
-//! errors, and there are no drills.
+//! commit, within 20 views, or 40 if both the main queue and a side queue are flooded. READY is collected outside the
+//! simulated ledger and does not expire. Clocks have only small errors, and there are no drills.
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test harness fails by panicking")]
 

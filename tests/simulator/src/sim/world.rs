@@ -427,8 +427,11 @@ impl World {
         let current = self.live().filter(|shell| shell.epoch == self.common.epoch());
         let views = current.filter_map(|shell| Some(shell.core.as_ref()?.status().view)).max().unwrap_or(0);
         let views = views.saturating_sub(self.common.waits_from);
+        // The new batch waits behind older ones, and a flood of a side queue takes every other block from them.
+        let is_shared = scenario.flood.is_some() && scenario.clients.iter().any(|it| it.rounds.is_none());
+        let most_views = if is_shared { 2 * VIEWS_TO_PROGRESS } else { VIEWS_TO_PROGRESS };
         match self.common.progress {
-            None if views > VIEWS_TO_PROGRESS || waited_ms > PATIENCE_MS => {
+            None if views > most_views || waited_ms > PATIENCE_MS => {
                 let text = format!("no progress in {views} views and {waited_ms} ms after the faults ended");
                 self.common.oracle.violate(text);
             }
