@@ -14,7 +14,7 @@
 //! An oracle that shares no code with the cores watches them. After every step, it checks that there is one chain, that
 //! honest nodes keep rules V0 to V6 even across restarts, that nothing leaves a node before it is durable, and that
 //! every commit has a real certificate. After healing, within the fault bounds, there must be a new block within 20
-//! views.
+//! views (40 if the main queue and a side queue are both flooded).
 //!
 //! # Drills
 //! About one seed in 30 is a fixed sequence of restores, moves, rollbacks, damage or backdating in a network without
@@ -54,8 +54,8 @@
 //! # Changes of the committee
 //! With `--changes`, a seed has one to four changes, and most faults wait for a moment of a boundary. The oracle also
 //! checks E2 to E5 of SPEC 3.16. After healing, each change that is READY must take effect, and each new committee
-//! commit, within 20 views, or 40 if both the main queue and a side queue are flooded. READY is collected outside the
-//! simulated ledger and does not expire. Clocks have only small errors, and there are no drills.
+//! commit, within 20 views. READY is collected outside the simulated ledger and does not expire. Clocks have only small
+//! errors, and there are no drills.
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test harness fails by panicking")]
 
