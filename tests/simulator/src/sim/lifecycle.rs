@@ -100,13 +100,6 @@ impl Shell {
             common.recorder.count("fault: files of an earlier epoch restored");
         }
         self.disk.restore(copy, to);
-        // The operator must declare the node restored if the node would otherwise mistake the old vote store for the
-        // current one (SPEC 3.14). That happens when `vote-generation` is missing, and either the store contains
-        // nothing but its incarnation record or the node had no peers when the copy was made.
-        let looks_new = self.disk.store.live() <= 1 || !self.has_peers(common);
-        if common.scenario.has_changes() && self.disk.file.is_none() && looks_new {
-            self.operator = Operator::Restored;
-        }
         self.is_restored = true;
         self.is_watched &= to != Return::Snapshot || common.scenario.drill.is_some();
         common.recorder.tell(|| format!("{}: files restored at height {}", self.place, self.height()));
@@ -164,6 +157,14 @@ impl Shell {
 
     fn has_peers(&self, common: &Common) -> bool {
         common.roster(self.disk.epoch()).nodes() != 1 << self.node
+    }
+
+    /// Whether the node cannot tell that its files were restored, so that the operator must say so (SPEC 3.14). That
+    /// happens when `vote-generation` is missing, and either the store contains nothing but its incarnation record or
+    /// the node had no peers when the copy was made.
+    fn is_restore_hidden(&self, common: &Common) -> bool {
+        let looks_new = self.disk.store.live() <= 1 || !self.has_peers(common);
+        self.is_restored && self.disk.file.is_none() && looks_new
     }
 
     pub(super) fn host(&mut self, common: &Common) -> Host {
@@ -230,6 +231,9 @@ impl Shell {
     /// Writes a new incarnation to the vote store and to `vote-generation`. Returns `None` if the process stops.
     fn begin_incarnation(&mut self, common: &mut Common) -> Option<(Start, Vec<Record>)> {
         let host = self.host(common);
+        if self.is_restore_hidden(common) {
+            self.operator = Operator::Restored;
+        }
         let operator = std::mem::take(&mut self.operator);
         let (start, loaded) = match begin(&mut self.disk.store, &host, operator) {
             Ok(begun) => begun,

@@ -186,6 +186,8 @@ impl World {
                     shell.halt_process(common);
                     shell.disk.roll_back(height);
                     (shell.epoch, shell.copy, shell.operator) = (shell.disk.epoch(), None, Operator::Silent);
+                    // Votes that a restore lost are void under the new id.
+                    shell.is_restored = false;
                     shell.stop(common, None, self.random.below(1..100));
                 }
             }
