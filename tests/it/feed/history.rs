@@ -3,6 +3,7 @@
 use tests::binary::run;
 use tests::client::Outcome;
 use tests::feed::{MIRROR, Mirrored, digest, feed_command};
+use tests::front;
 use tests::load::{inc, set};
 use tests::money::{Payer, emission, payout};
 use tests::node::Home;
@@ -101,6 +102,17 @@ fn databases_and_sources_are_checked() {
         let wrong = run(feed_command(&stranger, site.client.url(), &postgres.url("fresh")).arg("--once"));
         assert_says(&wrong.failed(1), "correct --network or --from");
     }
+    // A source cannot send the feed elsewhere.
+    let (sender, asked) = std::sync::mpsc::channel();
+    let elsewhere = front::serve(move |request| {
+        sender.send(request.target().to_owned()).unwrap();
+        front::response("404 Not Found")
+    });
+    let moved =
+        front::serve(move |_| front::response(&format!("302 Found\r\nLocation: {elsewhere}/network")));
+    site.sql("CREATE DATABASE moved");
+    run(feed_command(&site.home, &moved, &postgres.url("moved")).arg("--once")).failed(1);
+    assert_eq!(asked.try_recv().ok(), None);
     run(site.feed("fresh").arg("--once")).ok();
 }
 
