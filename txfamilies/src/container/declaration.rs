@@ -37,9 +37,14 @@ pub struct TableChange {
 }
 
 impl Declaration {
-    /// A declaration is the payload of a `create`.
+    /// Decodes by the newest rules, for clients. Execution must use [`Self::decode_under`].
     pub fn decode(bytes: &[u8]) -> Result<Self, String> {
-        let (payload, groups) = Payload::decode_with_groups(Protocol::NEWEST, bytes)
+        Self::decode_under(Protocol::NEWEST, bytes)
+    }
+
+    /// A declaration is the payload of a `create`.
+    pub fn decode_under(protocol: Protocol, bytes: &[u8]) -> Result<Self, String> {
+        let (payload, groups) = Payload::decode_with_groups(protocol, bytes)
             .map_err(|reason| format!("invalid declaration of a table: {reason}"))?;
         let Payload { name, verb: Verb::Create(schema, options), until_ms: None, .. } = payload else {
             return Err("the declaration of a table must be a create without Until".to_owned());

@@ -32,7 +32,8 @@ impl OpenTable {
         by: Opener<'_>,
         is_open: impl Fn(&Identifier) -> bool,
     ) -> Result<(Self, Option<Payload>), ApplyError> {
-        let declaration = Declaration::decode(declaration).map_err(ApplyError::Invalid)?;
+        let declaration =
+            Declaration::decode_under(context.protocol(), declaration).map_err(ApplyError::Invalid)?;
         let (name, address) = (&declaration.name, declaration.name.address());
         if is_open(name) {
             return Err(ApplyError::Invalid(format!("table {name}: it is open already")));

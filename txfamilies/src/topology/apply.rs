@@ -43,14 +43,14 @@ impl TransactionFamily for TopologyFamily {
                 if protocol >= Protocol::V3 {
                     membership.keep_ready_of(network_id);
                 }
-                membership.ready(node, &change, until_ms, now_ms)
+                membership.ready(protocol, node, &change, until_ms, now_ms)
             }
             Declaration::Rotate { vote_key, proof } => {
                 let signed = Declaration::rotation_bytes(network_id, node);
                 let verified = PublicKey::Ed25519(vote_key.0).verify(&signed, &proof);
                 verified
                     .map_err(|_| "The proof was not signed with the new vote key, or not for this network")?;
-                membership.rotate(node, vote_key, now_ms)
+                membership.rotate(protocol, node, vote_key, now_ms)
             }
             Declaration::Address(address) => {
                 membership.set_address(protocol, node, address).map(|()| Vec::new())

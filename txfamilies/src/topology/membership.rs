@@ -160,6 +160,7 @@ impl Membership {
     /// Records that a node is ready for a change, and applies the change once enough nodes are ready.
     pub(super) fn ready(
         &mut self,
+        protocol: Protocol,
         node: VoteKey,
         id: &str,
         until_ms: u64,
@@ -170,7 +171,7 @@ impl Membership {
             format!("Change {id} is not waiting: it has taken effect, was dropped, or was never accepted")
         })?;
         let agreed = &mut self.agreed[index];
-        let next = agreed.change.apply_to(&self.committee)?;
+        let next = agreed.change.apply_under(protocol, &self.committee)?;
         if next.find(&node).is_none() {
             return Err(format!("{node} is not a vote key of the next committee"));
         }
@@ -192,11 +193,12 @@ impl Membership {
         // Nodes declared themselves ready for a particular committee. The remaining changes now lead to different
         // committees, so those declarations are void.
         self.agreed.iter_mut().for_each(|other| other.ready.clear());
-        Ok(self.install(next))
+        Ok(self.install(protocol, next))
     }
 
     pub(super) fn rotate(
         &mut self,
+        protocol: Protocol,
         old: VoteKey,
         new: VoteKey,
         now_ms: u64,
@@ -221,7 +223,7 @@ impl Membership {
             change.keys().any(|key| key == old.0).then(|| format!("{name} has rotated its key"))
         });
         self.rotated_ms.insert(name, now_ms);
-        dropped.extend(self.install(next));
+        dropped.extend(self.install(protocol, next));
         Ok(dropped)
     }
 
@@ -246,11 +248,11 @@ impl Membership {
 
     /// Replaces the committee. Removes the addresses and rotation times of departed validators, and drops any agreed
     /// change that is no longer valid.
-    fn install(&mut self, next: Topology) -> Vec<DroppedChange> {
+    fn install(&mut self, protocol: Protocol, next: Topology) -> Vec<DroppedChange> {
         let is_listed = |name: &String| next.validators().any(|(_, validator)| validator.name == *name);
         self.addresses.retain(|name, _| is_listed(name));
         self.rotated_ms.retain(|name, _| is_listed(name));
-        let dropped = self.drop_changes(|change| change.apply_to(&next).err());
+        let dropped = self.drop_changes(|change| change.apply_under(protocol, &next).err());
         self.committee = next;
         dropped
     }

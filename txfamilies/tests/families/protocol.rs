@@ -1,7 +1,9 @@
 //! Tests the rules that depend on the network's protocol version.
 
+use ledger_types::contract::Tables;
 use ledger_types::setting::{AUTHORIZED_KEYS, PROPOSALS, PROTOCOL, TRANSACTION_FAMILIES, address, value_of};
-use ledger_types::{Protocol, UnknownProtocol};
+use ledger_types::{Protocol, TransactionId, UnknownProtocol};
+use txfamilies::container::{Column, OpenTable, Opener, Payload, TableOptions, TableSchema, Verb};
 use txfamilies::settings::propose;
 use txfamilies::{MemoryContext, UnsignedTransaction, bgt, intkey};
 
@@ -60,6 +62,26 @@ fn from_protocol_2_on_a_vote_can_only_raise_it_by_one() {
     propose_protocol(&mut context, "5").unwrap();
     assert_eq!(protocol(&context), Err(UnknownProtocol { needed: 5 }));
     assert_eq!(context.begin_block(), Err(UnknownProtocol { needed: 5 }));
+}
+
+/// A later protocol will accept more in a declaration, as protocol 3 did with DECIMAL.
+#[test]
+fn a_table_is_declared_by_the_rules_of_the_block() {
+    let column = |(name, kind): (&str, &str)| Column::new(name.parse().unwrap(), kind.parse().unwrap());
+    let columns = [("k", "LONG"), ("price", "DECIMAL(4,2)")].map(column);
+    let schema = TableSchema::new(columns.into(), &["k".parse().unwrap()]).unwrap();
+    let declaration =
+        Payload::new("t".parse().unwrap(), Verb::Create(schema, TableOptions::default())).encode();
+    let mut context = governed();
+    let [second, third] = ["2", "3"].map(|number| {
+        propose_protocol(&mut context, number).unwrap();
+        context.begin_block().unwrap();
+        let by =
+            Opener { contract: "c", tables: &Tables::default(), transaction: TransactionId::ZERO, now_ms: 0 };
+        OpenTable::open(&mut context, &declaration, by, |_| true).err().unwrap().to_string()
+    });
+    assert!(second.starts_with("invalid declaration of a table: "), "{second}");
+    assert_eq!(third, "table t: it is open already");
 }
 
 #[test]
