@@ -14,10 +14,16 @@ pub struct Released(&'static str);
 pub const FIRST: Released = Released("a5cff18");
 /// The release of protocol 2 and formats 5 and 6. Only `.ci/long` builds it.
 pub const SECOND: Released = Released("4a284ffc");
-/// Version 0.2.0, the release of protocol 3 and format 7.
-pub const PREVIOUS: Released = Released("2ccdc383");
+/// Version 0.2.0, the release of protocol 3 and format 7. Only `.ci/long` builds it.
+pub const THIRD: Released = Released("2ccdc383");
+/// Version 0.3.0, the release of protocol 4.
+pub const PREVIOUS: Released = Released("69ff6575");
 
 impl Released {
+    pub fn commit(self) -> &'static str {
+        self.0
+    }
+
     pub fn dgt(self) -> PathBuf {
         tools::installed(&format!("dgt-{}", self.0))
     }

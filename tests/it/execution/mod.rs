@@ -8,6 +8,7 @@ mod external;
 mod permissions;
 mod protocol_2;
 mod protocol_3;
+mod protocol_4;
 mod rejections;
 mod sawtooth;
 mod users;

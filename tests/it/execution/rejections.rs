@@ -43,6 +43,9 @@ const SOURCES_3: [&str; 6] = [
     "txfamilies/contracts/src/host/call.rs",
 ];
 
+/// The source files that define rejection messages only since protocol version 4.
+const SOURCES_4: [&str; 2] = ["ledger/types/src/user.rs", "txfamilies/contracts/src/host/tables.rs"];
+
 /// Source files whose code produces no rejections.
 const NO_RULES: [&str; 4] = ["client.rs", "describe.rs", "memory.rs", "registry.rs"];
 
@@ -115,13 +118,25 @@ const UNTIL_PROTOCOL_2: [&str; 2] = ["open proposals may be at most ", "writes m
 
 /// Rejection messages that no released protocol can produce. An entry is a part of a string literal, or the path of a
 /// source file or folder, such as `txfamilies/src/weather`, whose code runs only under the later versions.
-const AFTER_PROTOCOL_3: &[&str] = &[
+const AFTER_PROTOCOL_4: &[&str] = &[];
+
+/// String literals in the code of protocol version 4 that no rejection contains.
+const NO_REJECTION_4: &[&str] = &[
+    // Details, which only a simulation shows.
+    "it needs protocol ",
+    "no table with this number is open",
+    // The reasons why code is unreachable.
+    "a dropped table is created again",
+    "an open table is live",
+];
+
+/// Like [`AFTER_PROTOCOL_4`], for the messages that protocol version 4 has added.
+const SINCE_PROTOCOL_4: &[&str] = &[
     "txfamilies/src/container/declaration.rs",
     "txfamilies/src/container/open_table.rs",
     "txfamilies/src/user.rs",
     " is a table of contract ",
     " takes only calls that expire",
-    "it needs protocol ",
     "tables must list up to ",
     "adopt must list up to ",
     "a group can only be permitted",
@@ -129,8 +144,6 @@ const AFTER_PROTOCOL_3: &[&str] = &[
     ": its member has removed it",
     ": the key that enrolled it is no longer a member",
     ": its enrolment has expired",
-    "user takes a public key in hex",
-    "Smart permissions are not offered",
 ];
 
 /// Commits each step in its own block and returns the rejections as lines of the golden file.
@@ -192,13 +205,13 @@ fn is_made_from(message: &str, format: &str) -> bool {
 }
 
 /// Lists the files in `sources` that can define a rejection message of a released protocol.
-fn rule_files(sources: &[&str]) -> Vec<PathBuf> {
+fn rule_files(sources: &[&str], exempt: &[&str]) -> Vec<PathBuf> {
     let sources = sources.iter().map(|source| workspace::root().join(source));
     let mut files: Vec<_> =
         sources.flat_map(|path| if path.is_dir() { workspace::sources(&path) } else { vec![path] }).collect();
     files.retain(|path| !NO_RULES.iter().chain(&NO_RULES_2).any(|name| path.ends_with(name)));
-    files
-        .retain(|path| !AFTER_PROTOCOL_3.iter().any(|later| path.starts_with(workspace::root().join(later))));
+    let later = [exempt, AFTER_PROTOCOL_4].concat();
+    files.retain(|path| !later.iter().any(|later| path.starts_with(workspace::root().join(later))));
     files
 }
 
@@ -211,7 +224,7 @@ fn missing_texts(path: &Path, exempt: &[&str], rejections: &[String]) -> Vec<Str
         source = source.lines().map(str::trim).filter(is_message).collect();
     }
     let mut texts = texts(&source);
-    let exempt = [exempt, NO_REJECTION_3, AFTER_PROTOCOL_3].concat();
+    let exempt = [exempt, NO_REJECTION_3, NO_REJECTION_4, AFTER_PROTOCOL_4].concat();
     texts.retain(|text| !exempt.iter().any(|other| text.contains(other)));
     texts.retain(|text| !rejections.iter().any(|line| is_made_from(line, text)));
     texts
@@ -231,39 +244,46 @@ fn own_results(protocol: u64) -> Vec<String> {
 fn missing_in(results: &[String], sources: &[&str], exempt: &[&str]) -> Vec<String> {
     let mut exempt = [&NO_REJECTION, NO_REJECTION_2, exempt].concat();
     exempt.retain(|text| !SINCE_PROTOCOL_2.contains(text));
-    rule_files(sources).iter().flat_map(|path| missing_texts(path, &exempt, results)).collect()
+    rule_files(sources, &exempt).iter().flat_map(|path| missing_texts(path, &exempt, results)).collect()
 }
 
 #[test]
 fn the_golden_file_covers_every_message() {
     let golden = std::fs::read_to_string(workspace::root().join(GOLDEN)).unwrap();
     let rejections: Vec<_> = golden.lines().map(str::to_owned).chain(own_results(3)).collect();
-    let mut files = rule_files(&SOURCES);
+    let exempt = [&NO_REJECTION, SINCE_PROTOCOL_4].concat();
+    let mut files = rule_files(&SOURCES, &exempt);
     files.retain(|path| {
         !LATER_FAMILIES.iter().any(|name| path.ancestors().take(3).any(|folder| folder.ends_with(name)))
     });
     let missing: Vec<_> =
-        files.iter().flat_map(|path| missing_texts(path, &NO_REJECTION, &rejections)).collect();
+        files.iter().flat_map(|path| missing_texts(path, &exempt, &rejections)).collect();
     assert!(missing.is_empty(), "{GOLDEN} has no rejection with these texts: {missing:#?}");
+}
+
+#[track_caller]
+fn assert_covered(results: &[String], sources: &[&[&str]], exempt: &[&[&str]]) {
+    let missing = missing_in(results, &sources.concat(), &exempt.concat());
+    assert!(missing.is_empty(), "these texts are neither in the vectors nor in AFTER_PROTOCOL_4: {missing:#?}");
+}
+
+fn all_results(protocol: u64) -> Vec<String> {
+    results(vectors::names(protocol).iter().flat_map(|name| vectors::lines(protocol, name)))
 }
 
 #[test]
 fn the_golden_files_of_protocol_2_cover_every_message() {
-    let missing = missing_in(&[2, 3].map(own_results).concat(), &[&SOURCES[..], &SOURCES_2].concat(), &[]);
-    assert!(
-        missing.is_empty(),
-        "these texts are neither in the vectors nor in AFTER_PROTOCOL_3: {missing:#?}"
-    );
+    assert_covered(&[2, 3].map(own_results).concat(), &[&SOURCES, &SOURCES_2], &[SINCE_PROTOCOL_4]);
 }
 
 #[test]
 fn the_golden_files_of_protocol_3_cover_every_message() {
-    let results = results(vectors::names(3).iter().flat_map(|name| vectors::lines(3, name)));
-    let missing = missing_in(&results, &[&SOURCES[..], &SOURCES_2, &SOURCES_3].concat(), &UNTIL_PROTOCOL_2);
-    assert!(
-        missing.is_empty(),
-        "these texts are neither in the vectors nor in AFTER_PROTOCOL_3: {missing:#?}"
-    );
+    assert_covered(&all_results(3), &[&SOURCES, &SOURCES_2, &SOURCES_3], &[&UNTIL_PROTOCOL_2, SINCE_PROTOCOL_4]);
+}
+
+#[test]
+fn the_golden_files_of_protocol_4_cover_every_message() {
+    assert_covered(&all_results(4), &[&SOURCES, &SOURCES_2, &SOURCES_3, &SOURCES_4], &[&UNTIL_PROTOCOL_2]);
 }
 
 #[test]

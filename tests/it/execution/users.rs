@@ -101,7 +101,7 @@ impl Site {
     }
 
     fn deploy(&mut self) {
-        let code = module(include_str!("user.wat"));
+        let code = module(include_str!("../../vectors/protocol-4/user.wat"));
         self.ok("admin", code::parts(&code).remove(0).1);
         self.ok("admin", propose(&contract::key("who"), &definition("who", &code).to_json(), ""));
     }

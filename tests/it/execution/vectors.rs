@@ -5,7 +5,10 @@ use ledger_types::hash::sha256;
 use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use tests::load::key;
+use tests::node::Home;
 use tests::refusals::Step;
+use tests::released::Released;
+use tests::user::assert_says;
 use tests::vectors::{self, Script};
 use tests::wait::now_ms;
 
@@ -61,6 +64,11 @@ pub(super) fn check(protocol: u64, name: &str, lines: &[String]) -> Chain {
             chain.roll_back();
             script.network_id = chain.slot(0).network_id;
         }
+        for skipped in 0..line.strip_prefix("skip ").map_or(0, |count| count.parse().unwrap()) {
+            let signer = format!("key{skipped}");
+            let block = script.read(&signer).unwrap();
+            chain.commit_at(block.time_ms, &block.batches);
+        }
         let Some(block) = script.read(line) else { continue };
         let rules = chain.ledger().protocol_after(&chain.head().id).unwrap();
         assert!(rules.number() <= protocol, "{name}.txt:{number} would run under protocol {rules}");
@@ -73,6 +81,21 @@ pub(super) fn check(protocol: u64, name: &str, lines: &[String]) -> Chain {
     }
     assert!(differences.is_empty(), "the results of protocol {protocol} are frozen, but:\n{differences}");
     chain
+}
+
+/// The release has no family `probe`, so each chain ends before its first use.
+pub(super) fn check_with_release(protocol: u64, release: Released) {
+    let user = Home::new().user().using(&release.dgt());
+    for name in vectors::names(protocol) {
+        let mut lines = vectors::lines(protocol, &name);
+        let is_probe = |line: &String| line.contains(" probe ") || line.starts_with("more ");
+        lines.truncate(lines.iter().position(is_probe).unwrap_or(usize::MAX));
+        let mut chain = check(protocol, &name, &lines);
+        let copy = chain.copy();
+        let verified = user.ok(&format!("dgt verify '{}'", copy.path().display()));
+        assert_says(&verified, &format!("{} {}\n", chain.head().height, chain.head().id));
+        assert_says(&verified, "executed again yes");
+    }
 }
 
 /// Defines a test for each of these chains.

@@ -16,7 +16,7 @@ use crate::wait::now_ms;
 use crate::workspace;
 
 /// The files whose first part a running network can take, in the order in which it must.
-const FOR_RUNNING: [&str; 11] = [
+const FOR_RUNNING: [&str; 13] = [
     "topology",
     "identity",
     "xcert",
@@ -26,6 +26,8 @@ const FOR_RUNNING: [&str; 11] = [
     "private",
     "contracts",
     "external",
+    "tables",
+    "users",
     "governance",
     "nonces",
 ];

@@ -6,8 +6,9 @@ use ledger_types::setting;
 use txfamilies::dec::AccountId;
 use txfamilies::settings::proposal_id;
 
-use super::cbor::unhex;
+use super::cbor::{encode, unhex};
 use super::script::Script;
+use crate::workspace;
 
 pub(super) fn expand(script: &Script, text: &str) -> String {
     let mut expanded = String::new();
@@ -62,6 +63,16 @@ fn value(script: &Script, placeholder: &str) -> String {
         ("ms", offset) => time_ms(offset).to_string(),
         ("seconds", offset) => seconds(time_ms(offset)),
         ("wasm", fields) => HEXLOWER.encode(&wat::parse_str(format!("(module {fields})")).unwrap()),
+        ("module", name) => {
+            let path = workspace::root().join(format!("tests/vectors/protocol-4/{name}.wat"));
+            HEXLOWER.encode(&wat::parse_file(path).unwrap())
+        }
+        ("part", words) => {
+            let (letter, json) = words.split_once(' ').unwrap();
+            let bytes = encode(&serde_json::from_str(json).unwrap());
+            let length = u16::try_from(bytes.len()).unwrap().to_le_bytes();
+            HEXLOWER.encode(&[letter.as_bytes(), &length, &bytes].concat())
+        }
         ("hex", text) => HEXLOWER.encode(text.as_bytes()),
         ("sha256", hex) => sha256(&[&unhex(hex)]).to_string(),
         ("network", _) => script.network_id.to_string(),

@@ -53,7 +53,7 @@ impl Script {
     /// Returns `None` if the line describes no block.
     pub fn read<'a>(&mut self, line: &'a str) -> Option<Block<'a>> {
         match line.split_once(' ').unwrap_or((line, "")) {
-            ("" | "#" | "begin" | "rollback", _) => {}
+            ("" | "#" | "begin" | "rollback" | "skip", _) => {}
             ("wait", ms) => self.now_ms += ms.parse::<u64>().unwrap(),
             ("let", definition) => {
                 let (name, text) = definition.split_once(" = ").unwrap();

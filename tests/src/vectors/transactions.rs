@@ -2,7 +2,7 @@
 //! which begins to read or write another address changes a result.
 
 use ledger_types::proto::families::policy::EntryType;
-use ledger_types::{PublicKey, VoteKey, setting};
+use ledger_types::{PublicKey, VoteKey, setting, user};
 use serde_json::{Value, json};
 use txfamilies::container::Identifier;
 use txfamilies::dec::AccountId;
@@ -58,6 +58,7 @@ pub(super) fn transaction(script: &Script, signer: &PublicKey, text: &str) -> Un
         }
         ("dec", _) => dec_command(script, signer, verb, arguments),
         ("container", _) => container_command(verb, arguments),
+        ("user", _) => user_command(script, signer, verb, arguments),
         ("probe", "put") => put(words[0].parse().unwrap(), &unhex(words[1])),
         _ => panic!("unknown command in {text}"),
     }
@@ -150,4 +151,18 @@ fn container_command(verb: &str, arguments: &str) -> UnsignedTransaction {
     let payload = encode(&merged(json!({"Verb": verb, "Name": name}), objects(json).first()));
     let prefix = Vec::from_iter(name.parse().map(|name: Identifier| name.prefix().to_string()));
     UnsignedTransaction { inputs: prefix.clone(), outputs: prefix, ..anywhere("container", payload) }
+}
+
+fn user_command(script: &Script, member: &PublicKey, verb: &str, arguments: &str) -> UnsignedTransaction {
+    let (name, rest) = first_word(arguments);
+    let (sequence, json) = first_word(rest);
+    let (private, sequence) = (script.key(name), sequence.parse::<u64>().unwrap());
+    let key = private.public_key();
+    let mut payload = json!({"Verb": verb, "Key": key.to_string(), "Sequence": sequence});
+    if verb == "enrol" {
+        let consent = format!("dgt-enrol:{}:{member}:{key}:{sequence}", script.network_id);
+        payload["Consent"] = private.sign(consent.as_bytes()).to_string().into();
+    }
+    let payload = encode(&merged(payload, objects(json).first()));
+    UnsignedTransaction::new(user::FAMILY, "1.0", &[user::address(&key)], payload)
 }

@@ -71,7 +71,7 @@ impl Site {
 
     fn under(protocol: u64, engine: Arc<Recorder>) -> Self {
         let mut chain = Chain::with_families(&network_with(Some(protocol), &[]).unwrap(), engine.clone());
-        let code = module(include_str!("tables.wat"));
+        let code = module(include_str!("../../../vectors/protocol-4/tables.wat"));
         commit_all(&mut chain, &[code::parts(&code).remove(0).1]);
         Self { chain, engine, contract: definition("c", &code).into(), last: TransactionId::ZERO }
     }

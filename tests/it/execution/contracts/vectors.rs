@@ -1,5 +1,5 @@
-//! Runs the files in `tests/vectors/contracts`. Their outcomes and fuel are hashed into blocks, so after the release of
-//! protocol 3 none may change.
+//! Runs the files in `tests/vectors/contracts`. Their outcomes and fuel are hashed into blocks, so none may change
+//! under a released protocol.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,7 +11,9 @@ use ledger_types::receipt::Receipt;
 use ledger_types::{Address, Hash, Rejection, TransactionId, contract};
 use tests::contract_runs::{Notes, Recorder, call, deployment};
 use tests::contract_vectors::{Vector, parse};
-use tests::load::{set, signed_by};
+use tests::load::{key, set, signed_by};
+use tests::vectors::Script;
+use ledger_types::signature::Curve;
 use tests::money::{emission, pay, payout};
 use tests::probe::put;
 use tests::workspace;
@@ -22,8 +24,8 @@ use txfamilies::container::{
 use txfamilies::dec::{self, AccountId, RecordName};
 use txfamilies::sign_batch;
 
-use super::{admin, chain_with, commit_all};
-use crate::execution::chain::Chain;
+use super::{admin, commit_all};
+use crate::execution::chain::{Chain, network_with};
 
 const TIME_MS: u64 = 0x0200_0000_0001;
 /// A block with fewer transactions is executed sequentially.
@@ -67,15 +69,30 @@ fn calls() {
     check("calls", |chain| [issue_coins(chain), create_containers(chain)].concat());
 }
 
+#[test]
+fn tables() {
+    check_under(4, "tables", |_| Keys::new());
+}
+
+#[test]
+fn users() {
+    check_under(4, "users", enrol_clerk);
+}
+
 fn check(file: &str, prepare: fn(&mut Chain) -> Keys) {
+    (3..=4).for_each(|protocol| check_under(protocol, file, prepare));
+}
+
+fn check_under(protocol: u64, file: &str, prepare: fn(&mut Chain) -> Keys) {
     let path = workspace::root().join(format!("tests/vectors/contracts/{file}.txt"));
     let mut vectors = parse(&std::fs::read_to_string(path).unwrap());
     assert!(!vectors.is_empty());
     let recorder = Arc::new(Recorder::default());
-    let mut chain = chain_with(recorder.clone());
+    let mut chain = Chain::with_families(&network_with(Some(protocol), &[]).unwrap(), recorder.clone());
     let keys = prepare(&mut chain);
     let signer = admin();
     let (mut parts, mut deployments, mut calls) = (Vec::new(), Vec::new(), Vec::new());
+    let mut earlier = Vec::new();
     for (vector, number) in vectors.iter_mut().zip(0..) {
         keys.iter().for_each(|(key, value)| vector.set(key, value));
         let (hashes, transactions) = deployment(vector, number);
@@ -84,11 +101,16 @@ fn check(file: &str, prepare: fn(&mut Chain) -> Keys) {
         vector.set("signer", &signer.public_key().to_string());
         vector.set("network", &chain.header().network_id.to_string());
         vector.set("key", &contract::signer(&vector.text("name")).to_string());
+        vector.set("rules", &protocol.to_string());
+        if !vector.text("repeated").is_empty() {
+            earlier.push(call(vector).with_nonce("earlier"));
+        }
         parts.push(hashes);
         deployments.extend(transactions);
         calls.push(batch);
     }
     commit_all(&mut chain, &deployments);
+    commit_all(&mut chain, &earlier);
     let calls = chain.candidates(&calls, true);
 
     for (is_cold, is_parallel) in [(true, false), (false, true), (true, true), (false, false)] {
@@ -100,7 +122,7 @@ fn check(file: &str, prepare: fn(&mut Chain) -> Keys) {
         let differences =
             vectors.iter().zip(&parts).filter_map(|(it, parts)| difference(it, parts, &verdicts, &notes));
         let differences = differences.collect::<Vec<_>>().join("\n");
-        assert!(differences.is_empty(), "cold: {is_cold}, parallel: {is_parallel}\n{differences}");
+        assert!(differences.is_empty(), "protocol {protocol}, cold: {is_cold}, parallel: {is_parallel}\n{differences}");
         assert_eq!(notes.parts_read > 0, is_cold);
     }
 }
@@ -179,6 +201,16 @@ fn store_values(chain: &mut Chain) -> Keys {
         &[put(at("aaaa01"), b"value"), put(at("aaaa04"), b""), put(at("aaaa03"), &vec![0; 1_000_000])],
     );
     Keys::new()
+}
+
+fn enrol_clerk(chain: &mut Chain) -> Keys {
+    let mut script = Script::new(&admin(), chain.header().network_id, chain.header().time_ms + 1);
+    let block = script.read(r#"admin user enrol clerk 1 {"Label":"anna","Roles":["sell","audit"]}"#).unwrap();
+    chain.commit_at(block.time_ms, &block.batches);
+    let [member, clerk, stranger] =
+        ["admin", "clerk", "stranger"].map(|name| key(Curve::Ed25519, name).public_key().to_string());
+    let member_hex = HEXLOWER.encode(member.as_bytes());
+    vec![("member", member), ("member_hex", member_hex), ("clerk", clerk), ("stranger", stranger)]
 }
 
 fn size_at(chain: &Chain, address: Address) -> String {
