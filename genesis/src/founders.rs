@@ -35,7 +35,9 @@ pub(crate) struct Founders {
 impl Founders {
     pub(crate) fn check(&self, settings: &NetworkSettings, topology: &Topology) -> Result<(), String> {
         if *self != Self::default() && settings.protocol < Some(Protocol::V4.number()) {
-            return Err("recorded members and a closed network need settings.protocol = 4".to_owned());
+            return Err(
+                "recorded members and a closed network need settings.protocol = 4 or later".to_owned()
+            );
         }
         let (mut keys, mut claimed) = (BTreeSet::new(), BTreeSet::new());
         let records = self.records(topology);

@@ -8,7 +8,7 @@ use tests::client::Outcome;
 use tests::load::{inc, set, signed_by};
 use tests::membership::{ADMIN, grow};
 use tests::notes::module;
-use tests::released::PREVIOUS;
+use tests::released::THIRD;
 use tests::testnet::Testnet;
 use tests::tools::at_another_time;
 use tests::user::{User, assert_says, assert_says_all};
@@ -114,9 +114,9 @@ mod long {
     use super::*;
 
     #[test]
-    #[ignore = "needs faketime and the previous release"]
+    #[ignore = "needs faketime and the third release"]
     fn a_released_node_tells_the_time_too() {
-        let network = ahead(Testnet::create_by(&PREVIOUS.dgt(), 1, 1), "+2h", &PREVIOUS.instead());
+        let network = ahead(Testnet::create_by(&THIRD.dgt(), 1, 1), "+2h", &THIRD.instead());
         write_all_that_expires(&network.user());
     }
 

@@ -9,7 +9,7 @@ use tests::load::{batch, set, signed};
 use tests::node::{Home, Start};
 use tests::page::Page;
 use tests::pairs::{self, Layout, filling};
-use tests::released::{FIRST, PREVIOUS, Released, SECOND};
+use tests::released::{FIRST, PREVIOUS, Released, SECOND, THIRD};
 use tests::replicas::follow;
 use tests::testnet::Testnet;
 use tests::user::assert_says;
@@ -50,11 +50,15 @@ fn with_a_second_pair(release: Released) -> (Home, HeadBlock) {
     (home, head)
 }
 
+fn check_read_by(release: Released) {
+    let (home, head) = with_a_second_pair(release);
+    assert_eq!(Start::under(&home, &release.instead()).serve().client().head().height, head.height + 1);
+}
+
 #[test]
 #[ignore = "needs the previous release"]
 fn a_released_folder_gets_a_second_pair_which_the_previous_release_reads() {
-    let (home, head) = with_a_second_pair(PREVIOUS);
-    assert_eq!(Start::under(&home, &PREVIOUS.instead()).serve().client().head().height, head.height + 1);
+    check_read_by(PREVIOUS);
 }
 
 #[test]
@@ -193,10 +197,15 @@ mod long {
     use super::*;
 
     #[test]
+    #[ignore = "needs the third release"]
+    fn a_released_folder_gets_a_second_pair_which_the_third_release_reads() {
+        check_read_by(THIRD);
+    }
+
+    #[test]
     #[ignore = "needs the second release"]
     fn a_released_folder_gets_a_second_pair_which_the_second_release_reads() {
-        let (home, head) = with_a_second_pair(SECOND);
-        assert_eq!(Start::under(&home, &SECOND.instead()).serve().client().head().height, head.height + 1);
+        check_read_by(SECOND);
     }
 
     #[test]

@@ -12,7 +12,7 @@ use tests::load::{Load, batch, set, signed};
 use tests::node::{Home, Start};
 use tests::random::Random;
 use tests::refusals::{self, Step};
-use tests::released::{FIRST, PREVIOUS, Released, SECOND};
+use tests::released::{FIRST, PREVIOUS, Released, SECOND, THIRD};
 use tests::replicas::follow;
 use tests::testnet::Testnet;
 use tests::user::{assert_says, assert_says_all, suggested};
@@ -212,22 +212,22 @@ const TWO_CLUSTERS: &str = include_str!("../../genesis/networks/example-2x4.toml
 
 #[test]
 #[ignore = "needs the previous release"]
-fn the_previous_release_is_upgraded_under_load_and_adopts_protocol_4() {
-    let network = Upgrade::of(PREVIOUS, |upgrade| upgrade.adopt_after(3, "0.2.0", Some("0.2.0")));
-    assert_refuses(PREVIOUS, network.home(0), "dgt.protocol is 4, but this dgt supports only up to 3");
+fn the_previous_release_is_upgraded_under_load_and_adopts_protocol_5() {
+    let network = Upgrade::of(PREVIOUS, |upgrade| upgrade.adopt_after(4, "0.3.0", Some("0.3.0")));
+    assert_refuses(PREVIOUS, network.home(0), "dgt.protocol is 5, but this dgt supports only up to 4");
 }
 
 #[test]
 #[ignore = "needs the previous release"]
 fn a_node_of_the_previous_release_stops_at_the_vote_and_continues_after_its_upgrade() {
-    forget_a_node(PREVIOUS, "4");
+    forget_a_node(PREVIOUS, "5");
 }
 
 #[test]
 #[ignore = "needs the previous release"]
 fn a_vote_for_a_protocol_names_the_validators_that_may_not_know_it() {
-    const OLD: &str = "does not support dgt.protocol=4 will stop: c1-3 has 0.2.0\n";
-    const UNKNOWN: &str = "unknown whether these validators support dgt.protocol=4: c1-4.";
+    const OLD: &str = "does not support dgt.protocol=5 will stop: c1-3 has 0.3.0\n";
+    const UNKNOWN: &str = "unknown whether these validators support dgt.protocol=5: c1-4.";
     let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 4);
     network.run_under(2, PREVIOUS.instead());
     network.start_all();
@@ -242,17 +242,17 @@ fn a_vote_for_a_protocol_names_the_validators_that_may_not_know_it() {
     let known = |status: &serde_json::Value| [0, 1, 2].map(|at| status["links"][at]["version"].is_string());
     until("two versions are known", || network.status(0), |status| known(status) == [true, true, false]);
 
-    let create = "dgt proposal create dgt.protocol=4 --key net/keys/admin.priv";
-    assert_says_all(&user.at_terminal(create, "n\n").stdout, &["c1-3 has 0.2.0", "anyway?", "cancelled"]);
+    let create = "dgt proposal create dgt.protocol=5 --key net/keys/admin.priv";
+    assert_says_all(&user.at_terminal(create, "n\n").stdout, &["c1-3 has 0.3.0", "anyway?", "cancelled"]);
     let created = user.run(create);
     assert_says_all(&created.stderr, &[OLD, UNKNOWN, "there is no quorum"]);
     let vote = format!("{} --key second.priv", suggested(&created.stdout, "dgt proposal vote"));
     let show = format!("dgt proposal show {}", vote.split(' ').nth(3).unwrap());
     assert_eq!(user.run(&show).stderr, created.stderr);
-    assert_says_all(&user.at_terminal(&vote, "n\n").stdout, &["c1-3 has 0.2.0", "anyway?", "cancelled"]);
+    assert_says_all(&user.at_terminal(&vote, "n\n").stdout, &["c1-3 has 0.3.0", "anyway?", "cancelled"]);
 
     let (status, own) = (user.ok("dgt status"), env!("CARGO_PKG_VERSION"));
-    for (name, version) in [("version", own), ("c1-2", own), ("c1-3", "0.2.0"), ("c1-4", "unknown")] {
+    for (name, version) in [("version", own), ("c1-2", own), ("c1-3", "0.3.0"), ("c1-4", "unknown")] {
         assert_says(suggested(&status, name), &format!("  {version}"));
     }
 
@@ -267,42 +267,81 @@ fn a_vote_for_a_protocol_names_the_validators_that_may_not_know_it() {
     until("all versions are known", || network.status(0), |status| known(status) == [true; 3]);
     let voted = user.run(&vote);
     assert!(voted.stderr.ends_with(OLD) && voted.stderr.lines().count() == 1, "{voted:?}");
-    assert_eq!(voted.ok(), "applied dgt.protocol = 4\n");
+    assert_eq!(voted.ok(), "applied dgt.protocol = 5\n");
+}
+
+/// For a release that has external families.
+fn check_network_files(release: Released) {
+    // Under protocol 1 this is a value like any other, and must not select protocol 3.
+    let with_a_number = ONE_NODE.replace("[settings]", "[settings]\nother = { \"dgt.protocol\" = \"3\" }");
+    for text in [ONE_NODE, TWO_CLUSTERS, &with_a_number] {
+        assert_same_block_0(release, text);
+    }
+    let network = Testnet::create_by(&release.dgt(), 2, 4);
+    let written = std::fs::read_to_string(network.home(0).path().join("etc/network.toml")).unwrap();
+    // Block 0 stores a family's definition only after it has reached protocol 3.
+    let family = r#"other = { "dgt.processor.jar" = '{"versions":["1.0"],"writes":["a4d219"]}' }"#;
+    for text in [&written, &written.replace("[settings]", &format!("[settings]\n{family}"))] {
+        assert_same_block_0(release, text);
+    }
+}
+
+fn check_refuses_a_new_network(release: Released) {
+    let network = Testnet::create(1, 1);
+    assert_says(
+        &Start::under(network.home(0), &release.instead()).refusal(),
+        "settings.protocol: 5 is invalid",
+    );
 }
 
 #[test]
 #[ignore = "needs the previous release"]
 fn network_files_of_the_previous_release_give_the_same_block_0() {
-    // Under protocol 1 this is a value like any other, and must not select protocol 3.
-    let with_a_number = ONE_NODE.replace("[settings]", "[settings]\nother = { \"dgt.protocol\" = \"3\" }");
-    for text in [ONE_NODE, TWO_CLUSTERS, &with_a_number] {
-        assert_same_block_0(PREVIOUS, text);
-    }
-    let network = Testnet::create_by(&PREVIOUS.dgt(), 2, 4);
-    let written = std::fs::read_to_string(network.home(0).path().join("etc/network.toml")).unwrap();
-    // Block 0 stores a family's definition only after it has reached protocol 3.
-    let family = r#"other = { "dgt.processor.jar" = '{"versions":["1.0"],"writes":["a4d219"]}' }"#;
-    for text in [&written, &written.replace("[settings]", &format!("[settings]\n{family}"))] {
-        assert_same_block_0(PREVIOUS, text);
-    }
+    check_network_files(PREVIOUS);
+    let home = Home::new();
+    let founder = home.user().using(&PREVIOUS.dgt());
+    founder.ok("for name in alpha beta; do dgt member init $name --node $name-1=$name.invalid:8101; done
+        dgt genesis new --name banks --closed --member alpha.pub beta.pub --out network.toml");
+    assert_same_block_0(PREVIOUS, &founder.read("network.toml"));
 }
 
 #[test]
 #[ignore = "needs the previous release"]
 fn the_previous_release_refuses_the_file_of_a_new_network() {
-    let network = Testnet::create(1, 1);
-    assert_says(
-        &Start::under(network.home(0), &PREVIOUS.instead()).refusal(),
-        "settings.protocol: 4 is invalid",
-    );
+    check_refuses_a_new_network(PREVIOUS);
 }
 
 mod long {
     use super::*;
 
     #[test]
+    #[ignore = "needs the third release"]
+    fn the_third_release_is_upgraded_under_load_and_adopts_protocol_4() {
+        let network = Upgrade::of(THIRD, |upgrade| upgrade.adopt_after(3, "0.2.0", Some("0.2.0")));
+        assert_refuses(THIRD, network.home(0), "dgt.protocol is 4, but this dgt supports only up to 3");
+    }
+
+    #[test]
+    #[ignore = "needs the third release"]
+    fn a_node_of_the_third_release_stops_at_the_vote_and_continues_after_its_upgrade() {
+        forget_a_node(THIRD, "4");
+    }
+
+    #[test]
+    #[ignore = "needs the third release"]
+    fn network_files_of_the_third_release_give_the_same_block_0() {
+        check_network_files(THIRD);
+    }
+
+    #[test]
+    #[ignore = "needs the third release"]
+    fn the_third_release_refuses_the_file_of_a_new_network() {
+        check_refuses_a_new_network(THIRD);
+    }
+
+    #[test]
     #[ignore = "needs the second release"]
-    fn the_previous_release_is_upgraded_under_load_and_adopts_protocol_3() {
+    fn the_second_release_is_upgraded_under_load_and_adopts_protocol_3() {
         // This release refuses the stream of vitals, and its links stay up.
         let network = Upgrade::of(SECOND, |upgrade| upgrade.adopt_after(2, "0.1.0", None));
         assert_refuses(SECOND, network.home(0), "format version 7 is not supported");
@@ -328,11 +367,7 @@ mod long {
     #[test]
     #[ignore = "needs the second release"]
     fn the_second_release_refuses_the_file_of_a_new_network() {
-        let network = Testnet::create(1, 1);
-        assert_says(
-            &Start::under(network.home(0), &SECOND.instead()).refusal(),
-            "settings.protocol: 4 is invalid",
-        );
+        check_refuses_a_new_network(SECOND);
     }
 
     #[test]

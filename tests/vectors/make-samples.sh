@@ -9,6 +9,7 @@ set -euo pipefail
 # Date the chain in the past. On a machine whose clock is behind the last block, new transactions would have expired.
 day=2024-06-01
 [ -n "${FAKETIME:-}" ] || FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1 exec faketime "$day" bash "$0" "$@"
+tables=$(realpath "$(dirname "$0")/protocol-4/tables.wat")
 binary=$(realpath "$1") tarball=$(realpath "$2") port=${PORT:-32100} work=$(mktemp -d) pid=
 trap '[ -z "$pid" ] || kill "$pid"; rm -rf "$work"' EXIT
 # Commands run at the top of the sample, as they do in the tests, and with relative paths, which the files may record.
@@ -42,6 +43,7 @@ record() {
     answers "/blocks/$(newest)" /dec /dec/accounts "/dec/accounts/$alice" "/dec/accounts/$alice/history" /containers \
         /containers/{goods,deals}/rows '/containers/goods/rows?key=1&proof=true' "/transactions/$payment" \
         "/batch_statuses?id=$rejected" "/receipts?id=$payment" "/receipts?id=$call" /state\?address={000000,00001d} \
+        /containers/{tills,shelf}/rows /state\?address={00d002,00b10c01} "dgt member users alpha -F json" \
         "dgt contract call diary --binary expected/call.cbor --dry-run --key $keys/bob.priv -F json" \
         "dgt query -F csv 'SELECT sum(cost), max(entry) FROM goods, entries'" |
         # A simulation has the time of day.
@@ -76,7 +78,7 @@ expected    what the release answered
 test-keys   the keys of the clients, and the member's: its first key bundle, and one from the end of the chain
 END
 echo 'SELECT *, price * stock AS worth FROM goods ORDER BY id' >expected/query.sql
-for name in alice bob bank consortium; do dgt keygen "$name" --key-dir $keys; done
+for name in alice bob bank consortium clerk former; do dgt keygen "$name" --key-dir $keys; done
 dgt keygen carol --key-type secp256k1 --key-dir $keys
 alice=$(dgt dec account id $keys/alice.pub)
 
@@ -153,6 +155,20 @@ entry first | as bob contract call diary --binary -
 call=$(get '/transactions?limit=1' | jq -r '.data[0].header_signature')
 
 as admin member set alpha --node a1
+as admin member enrol $keys/{clerk,former}.priv --role teller --expires 2999-12-31
+as admin member remove former
+as alice container create tills "id LONG PRIMARY KEY" --writer member:alpha:teller
+as clerk container put tills id=1
+wat2wasm "$tables" -o ../shop.wasm
+as admin contract deploy ../shop.wasm --name shop
+as admin proposal create "dgt.contract.shop=$(jq -nc --arg code "$(sha256sum <../shop.wasm | cut -c1-64)" \
+    '{code: [$code], versions: ["1.0"], writes: [], tables: ["shelf"], deadline: true}')"
+# Opens the table shelf, which has only the key k, and puts the row $1.
+shelve() { printf 'o\x30\0\xa4dVerbfcreatedNameeshelfcKey\x81akgColumns\x81\x82akdLONGp\x02\0\x81%b' "\\x0$1"; }
+shelve 2 >expected/table.bin
+shelve 1 | as bob contract call shop --binary -
+as admin proposal create sawtooth.validator.batch_injectors=block_info
+
 as admin container create deals "id STRING PRIMARY KEY, amount DECIMAL(12,2) PRIVATE, terms STRING PRIVATE"
 as admin proposal create "sawtooth.identity.allowed_keys=$(cat $keys/admin.pub)" dgt.state.keep_versions=64
 as admin identity policy create clients "DENY_KEY $(cat $keys/consortium.pub)" "PERMIT_KEY *"

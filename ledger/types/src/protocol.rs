@@ -40,12 +40,14 @@ pub enum Protocol {
     /// - private columns of containers, and the family `dgt_member`.
     /// - the [ids hash](crate::BlockHeader::ids_hash) in headers.
     V3,
-    /// No release has it yet, so changes of execution go here. Adds to V3:
+    /// Adds to V3:
     /// - a final dot in the host of a validator's address.
     /// - [users](crate::user): the family `dgt_user`, groups in policies and writers, and members' records in block 0.
     /// - [`block_info`](crate::block_info), capital letters in the name of an external family, and Sabre modules that
     ///   import `invoke_smart_permission`.
     V4,
+    /// No release has it yet, so changes of execution go here. So far it has the rules of V4.
+    V5,
 }
 
 /// The network uses newer rules than this program supports.
@@ -61,7 +63,7 @@ pub struct UnknownProtocol {
 
 impl Protocol {
     /// The newest version of the execution rules that this program supports.
-    pub const NEWEST: Self = Self::V4;
+    pub const NEWEST: Self = Self::V5;
 
     /// The version number that selects these rules in the `dgt.protocol` setting.
     pub const fn number(self) -> u64 {
@@ -70,12 +72,15 @@ impl Protocol {
             Self::V2 => 2,
             Self::V3 => 3,
             Self::V4 => 4,
+            Self::V5 => 5,
         }
     }
 
     /// The rules that have this version number, if this program supports them.
     pub fn with_number(number: u64) -> Option<Self> {
-        [Self::V1, Self::V2, Self::V3, Self::V4].into_iter().find(|protocol| protocol.number() == number)
+        [Self::V1, Self::V2, Self::V3, Self::V4, Self::V5]
+            .into_iter()
+            .find(|protocol| protocol.number() == number)
     }
 
     /// Determines the rules for a block from `state_value`, the value at the setting's address in the parent's state.
@@ -143,12 +148,13 @@ mod tests {
         let voted = |before, now| read(&[(PROTOCOL, now), (PROTOCOL_BEFORE, before)]);
         assert_eq!(voted("2", "3"), Ok(Protocol::V3));
         assert_eq!(voted("3", "4"), Ok(Protocol::V4));
-        assert_eq!(voted("4", "5"), Err(UnknownProtocol { needed: 5 }));
+        assert_eq!(voted("4", "5"), Ok(Protocol::V5));
+        assert_eq!(voted("5", "6"), Err(UnknownProtocol { needed: 6 }));
         assert_eq!(voted("8", "9"), Err(UnknownProtocol { needed: 9 }));
         for (before, now) in [("1", "3"), ("2", "4"), ("0", "1"), ("18446744073709551615", "0")] {
             assert_eq!(voted(before, now), Ok(Protocol::V1), "{before} {now}");
         }
-        let message = UnknownProtocol { needed: 5 }.to_string();
-        assert!(message.contains("dgt.protocol is 5") && message.contains("up to 4"), "{message}");
+        let message = UnknownProtocol { needed: 6 }.to_string();
+        assert!(message.contains("dgt.protocol is 6") && message.contains("up to 5"), "{message}");
     }
 }

@@ -5,7 +5,7 @@ use dgt_client::api::{ErrorKind, EventSelector, Position};
 use dgt_client::{Client, Error, EventSubscription};
 use tests::node::Home;
 use tests::pruning::{add_blocks, installed};
-use tests::released::PREVIOUS;
+use tests::released::THIRD;
 use tests::replicas::follow;
 use tests::testnet::{Testnet, free_ports};
 use tests::user::assert_says;
@@ -108,16 +108,20 @@ fn a_node_that_is_pruned_behind_or_down_is_left_for_one_that_has_the_blocks() {
     assert_eq!(texts(subscribe(&[pruned, behind, down, full]).after(old), &network), "bc");
 }
 
-#[test]
-#[ignore = "needs the previous release"]
-fn a_released_node_is_named_as_too_old() {
-    let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 1);
-    network.run_under(0, PREVIOUS.instead());
-    network.start_all();
-    let url = network.client(0).url();
-    let error = subscribe(&[url]).starting_at(0).next().unwrap().unwrap_err();
-    assert!(matches!(error, Error::Unsupported { .. }), "{error}");
-    network.wait_ready();
-    network.user().ok("dgt container create t 'k LONG PRIMARY KEY'");
-    network.user().refused("dgt container history t 1", "the history of rows; that needs dgt 0.3.0");
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs the third release"]
+    fn a_released_node_is_named_as_too_old() {
+        let mut network = Testnet::create_by(&THIRD.dgt(), 1, 1);
+        network.run_under(0, THIRD.instead());
+        network.start_all();
+        let url = network.client(0).url();
+        let error = subscribe(&[url]).starting_at(0).next().unwrap().unwrap_err();
+        assert!(matches!(error, Error::Unsupported { .. }), "{error}");
+        network.wait_ready();
+        network.user().ok("dgt container create t 'k LONG PRIMARY KEY'");
+        network.user().refused("dgt container history t 1", "the history of rows; that needs dgt 0.3.0");
+    }
 }

@@ -256,15 +256,17 @@ fn the_golden_file_covers_every_message() {
     files.retain(|path| {
         !LATER_FAMILIES.iter().any(|name| path.ancestors().take(3).any(|folder| folder.ends_with(name)))
     });
-    let missing: Vec<_> =
-        files.iter().flat_map(|path| missing_texts(path, &exempt, &rejections)).collect();
+    let missing: Vec<_> = files.iter().flat_map(|path| missing_texts(path, &exempt, &rejections)).collect();
     assert!(missing.is_empty(), "{GOLDEN} has no rejection with these texts: {missing:#?}");
 }
 
 #[track_caller]
 fn assert_covered(results: &[String], sources: &[&[&str]], exempt: &[&[&str]]) {
     let missing = missing_in(results, &sources.concat(), &exempt.concat());
-    assert!(missing.is_empty(), "these texts are neither in the vectors nor in AFTER_PROTOCOL_4: {missing:#?}");
+    assert!(
+        missing.is_empty(),
+        "these texts are neither in the vectors nor in AFTER_PROTOCOL_4: {missing:#?}"
+    );
 }
 
 fn all_results(protocol: u64) -> Vec<String> {
@@ -278,7 +280,11 @@ fn the_golden_files_of_protocol_2_cover_every_message() {
 
 #[test]
 fn the_golden_files_of_protocol_3_cover_every_message() {
-    assert_covered(&all_results(3), &[&SOURCES, &SOURCES_2, &SOURCES_3], &[&UNTIL_PROTOCOL_2, SINCE_PROTOCOL_4]);
+    assert_covered(
+        &all_results(3),
+        &[&SOURCES, &SOURCES_2, &SOURCES_3],
+        &[&UNTIL_PROTOCOL_2, SINCE_PROTOCOL_4],
+    );
 }
 
 #[test]

@@ -83,13 +83,15 @@ pub(super) fn check(protocol: u64, name: &str, lines: &[String]) -> Chain {
     chain
 }
 
-/// The release has no family `probe`, so each chain ends before its first use.
+/// The release has no family `probe`, so each chain ends before its first use, and before the next protocol.
 pub(super) fn check_with_release(protocol: u64, release: Released) {
     let user = Home::new().user().using(&release.dgt());
     for name in vectors::names(protocol) {
         let mut lines = vectors::lines(protocol, &name);
         let is_probe = |line: &String| line.contains(" probe ") || line.starts_with("more ");
-        lines.truncate(lines.iter().position(is_probe).unwrap_or(usize::MAX));
+        let raising = format!("dgt.protocol {} |", protocol + 1);
+        let end = lines.iter().position(|line| is_probe(line) || line.contains(&raising));
+        lines.truncate(end.unwrap_or(usize::MAX));
         let mut chain = check(protocol, &name, &lines);
         let copy = chain.copy();
         let verified = user.ok(&format!("dgt verify '{}'", copy.path().display()));

@@ -20,7 +20,7 @@ fn an_import_reaches_each_peer_once_while_other_writes_commit() {
 
 mod long {
     use tests::measure::Shape;
-    use tests::released::PREVIOUS;
+    use tests::released::THIRD;
 
     use super::*;
 
@@ -29,18 +29,18 @@ mod long {
     }
 
     fn with_release_at(node: usize) -> Import {
-        Import { other: Some((node, PREVIOUS.dgt())), ..Import::of(10.0, Links::SLOW) }
+        Import { other: Some((node, THIRD.dgt())), ..Import::of(10.0, Links::SLOW) }
     }
 
     #[test]
-    #[ignore = "needs iproute2, root and the previous release"]
+    #[ignore = "needs iproute2, root and the third release"]
     fn a_released_node_receives_an_import() {
         // It resends what waits in its pool, and requests what a proposal has overtaken.
         assert_few_views_lost(&check(&with_release_at(3), 3.0, 6.0));
     }
 
     #[test]
-    #[ignore = "needs iproute2, root and the previous release"]
+    #[ignore = "needs iproute2, root and the third release"]
     fn a_released_node_imports() {
         // It announces no bulk, so nothing is held, and there is no bound.
         check(&with_release_at(0), 3.0, f64::INFINITY);

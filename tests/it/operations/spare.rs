@@ -144,11 +144,11 @@ mod long {
     }
 
     #[test]
-    #[ignore = "needs the previous release"]
-    fn a_stuck_validator_of_the_previous_release_does_not_count_either() {
-        let mut network = Testnet::create_by(&released::PREVIOUS.dgt(), 1, 4);
+    #[ignore = "needs the third release"]
+    fn a_stuck_validator_of_the_third_release_does_not_count_either() {
+        let mut network = Testnet::create_by(&released::THIRD.dgt(), 1, 4);
         (0..4).for_each(|index| pairs::close_at_every_mib(network.home(index)));
-        network.run_under(3, released::PREVIOUS.instead());
+        network.run_under(3, released::THIRD.instead());
         network.start_all();
         network.wait_linked();
         wait("a released peer is proof enough", || {

@@ -15,7 +15,7 @@ use tests::front::{self, Request, response, response_with};
 use tests::login::Closed;
 use tests::node::{Home, Start};
 use tests::page::Page;
-use tests::released::PREVIOUS;
+use tests::released::{PREVIOUS, Released};
 use tests::user::{User, assert_says, assert_says_all};
 use tests::wait::now_ms;
 use tests::{tools, wasm, workspace};
@@ -28,6 +28,11 @@ const HOUR_MS: u64 = 3_600_000;
 #[test]
 #[ignore = "needs a JDK, the WebAssembly target and the previous release"]
 fn the_java_client_pays_queries_and_follows() {
+    check_java();
+}
+
+/// Returns a user who has the client.
+fn check_java() -> (Closed, User) {
     tools::require("javac");
     let site = Closed::start(&[]);
     let user = site.user().with("root", workspace::root());
@@ -35,15 +40,30 @@ fn the_java_client_pays_queries_and_follows() {
         r#"javac -Xlint:all -Werror -d . "$root"/{docs/examples/TokenClient,tests/it/ports/Vectors}.java"#,
     );
     vectors::assert_reproduced_by(&user, "java -cp . Vectors");
-    check(&site, &user.with("client", "java -XX:TieredStopAtLevel=1 -cp . TokenClient"), "java");
+    let user = user.with("client", "java -XX:TieredStopAtLevel=1 -cp . TokenClient");
+    check(&site, &user, "java");
+    (site, user)
 }
 
 /// Compiling Go's standard library takes a minute of CPU.
 mod long {
-    use super::{Closed, check, tools, vectors, workspace};
+    use tests::released::THIRD;
+
+    use super::{Closed, User, check, check_java, pays_on, tools, vectors, workspace};
+
+    fn works_with_the_third_release(user: &User) {
+        pays_on(THIRD, user, |user| user.refused("$client $DGT_API_URL follow", "version 0.3.0"));
+    }
 
     #[test]
-    #[ignore = "needs Go, the WebAssembly target and the previous release"]
+    #[ignore = "needs a JDK, the WebAssembly target, and the third and the previous release"]
+    fn the_java_client_works_with_the_third_release() {
+        let (_site, user) = check_java();
+        works_with_the_third_release(&user);
+    }
+
+    #[test]
+    #[ignore = "needs Go, the WebAssembly target, and the third and the previous release"]
     fn the_go_client_pays_queries_and_follows() {
         let site = Closed::start(&[]);
         let user = site.user().with_programs(tools::installed("go/bin")).with("root", workspace::root());
@@ -52,7 +72,9 @@ mod long {
         assert_eq!(user.ok("gofmt -d *.go"), "");
         user.ok("go build -o client token_client.go; go build -o vectors *.go");
         vectors::assert_reproduced_by(&user, "./vectors");
-        check(&site, &user.with("client", "./client"), "go");
+        let user = user.with("client", "./client");
+        check(&site, &user, "go");
+        works_with_the_third_release(&user);
     }
 }
 
@@ -67,7 +89,7 @@ fn check(site: &Closed, user: &User, block: &str) {
     posts_the_same_batch_until_it_is_decided(site, user);
     counts_from_the_chains_time(site, user, &token);
     says_what_is_wrong(site, user);
-    works_with_the_previous_release(user);
+    pays_on(PREVIOUS, user, |_| ());
 
     let [line] = Page::read("docs/build/clients.md").commands(block);
     let line = line.replace("http://127.0.0.1:8108", &site.url);
@@ -285,14 +307,14 @@ fn says_what_is_wrong(site: &Closed, user: &User) {
     user.refused(&format!("$client {url} balance $payee"), "only over https");
 }
 
-fn works_with_the_previous_release(user: &User) {
+fn pays_on(release: Released, user: &User, also: fn(&User)) {
     let home = Home::new();
-    let node = Start::under(&home, &PREVIOUS.instead()).serve();
-    let admin = node.user().using(&PREVIOUS.dgt()).with("DGT_HOME", home.path());
+    let node = Start::under(&home, &release.instead()).serve();
+    let admin = node.user().using(&release.dgt()).with("DGT_HOME", home.path());
     let module = workspace::root().join("tests/vectors/promise/token.wasm");
     admin.with("module", module).ok(r#"dgt contract deploy "$module" --name token"#);
-    let user = user.clone().asking(node.client()).with("API_TOKEN", "");
+    let user = user.clone().asking(node.client()).with("API_TOKEN", "").with("payee", PAYEE);
     assert_says(&user.ok("$client $DGT_API_URL pay made.priv $payee 25"), "balance 999975\n");
-    user.refused("$client $DGT_API_URL follow", "version 0.3.0");
+    also(&user);
     node.stop();
 }

@@ -1,4 +1,4 @@
-//! Runs the examples of 0.2.0, unchanged, against today's libraries and node.
+//! Runs the examples of 0.2.0 and 0.3.0, unchanged, against today's libraries and node.
 
 use std::process::Command;
 
@@ -8,13 +8,15 @@ use dgt_client::types::signature::Curve;
 use dgt_client::{Client, new_key, sign};
 use tests::node::{Home, Start};
 use tests::processors::{Processor, TALLY, wait_registered};
+use tests::released::{PREVIOUS, Released, THIRD};
 use tests::testnet::free_ports;
 use tests::user::{User, assert_says, assert_says_all};
 use tests::{binary, tools, wasm, workspace};
 
 use super::{read, stored};
 
-const RELEASE: &str = "2ccdc383";
+/// Both have the same examples in Rust, for Python and in the manual, but for those that the later one has added.
+const RELEASES: [Released; 2] = [THIRD, PREVIOUS];
 
 #[allow(dead_code, reason = "a test does not call an example's `main`")]
 #[path = "../../vectors/promise/examples"]
@@ -26,12 +28,12 @@ mod released {
 }
 
 /// A user whose folder has these paths of the release.
-fn with_released(home: &Home, paths: &str) -> User {
+fn with_released(home: &Home, release: Released, paths: &str) -> User {
     tools::require("git");
     // With the user's `HOME`, git would lack the settings that let it read somebody else's clone.
     let mut git = Command::new("git");
     git.current_dir(workspace::root()).args(["archive", "--output"]).arg(home.scratch("release.tar"));
-    binary::run(git.arg(RELEASE).args(paths.split(' '))).ok();
+    binary::run(git.arg(release.commit()).args(paths.split(' '))).ok();
     let user = home.user().with("today", workspace::root());
     user.ok("tar -xmf release.tar");
     user
@@ -40,10 +42,13 @@ fn with_released(home: &Home, paths: &str) -> User {
 #[test]
 #[ignore = "needs git"]
 fn the_stored_examples_are_those_of_the_release() {
-    let user = with_released(&Home::new(), "api/client/examples node/examples");
-    for (package, name) in [("node", "notary"), ("api/client", "submit"), ("api/client", "verify_proof")] {
-        let path = format!("examples/{name}.rs");
-        assert_eq!(read(&stored(&path)), read(&user.file(&format!("{package}/{path}"))));
+    for release in RELEASES {
+        let user = with_released(&Home::new(), release, "api/client/examples node/examples");
+        for (package, name) in [("node", "notary"), ("api/client", "submit"), ("api/client", "verify_proof")]
+        {
+            let path = format!("examples/{name}.rs");
+            assert_eq!(read(&stored(&path)), read(&user.file(&format!("{package}/{path}"))));
+        }
     }
 }
 
@@ -80,14 +85,17 @@ fn the_embedded_node_runs_its_own_family() {
 #[test]
 #[ignore = "needs git and Python"]
 fn the_python_client_pays_writes_rows_and_follows() {
-    let user = with_released(&Home::new(), "api/python/README.md api/python/examples api/python/tests")
-        .with_programs(tools::installed("python-client/bin"))
-        .with("PYTHONPATH", workspace::root().join("api/python/src"))
-        .with("PYTHONDONTWRITEBYTECODE", "1")
-        .with("DGT_BINARY", binary::dgt());
-    let report =
-        user.ok("python -m pytest --basetemp temp api/python/tests/test_examples.py -k 'not version'");
-    assert_says(&report, "4 passed");
+    for release in RELEASES {
+        let user =
+            with_released(&Home::new(), release, "api/python/README.md api/python/examples api/python/tests")
+                .with_programs(tools::installed("python-client/bin"))
+                .with("PYTHONPATH", workspace::root().join("api/python/src"))
+                .with("PYTHONDONTWRITEBYTECODE", "1")
+                .with("DGT_BINARY", binary::dgt());
+        let report =
+            user.ok("python -m pytest --basetemp temp api/python/tests/test_examples.py -k 'not version'");
+        assert_says(&report, "4 passed");
+    }
 }
 
 #[test]
@@ -97,7 +105,7 @@ fn the_scripts_of_the_manual_write_read_audit_and_carry_over() {
     let sites = [Home::new(), Home::new()].map(|home| {
         let component = format!("tcp://127.0.0.1:{}", free_ports(1));
         let node = Start::new(&home).arg("--component").arg(&component).serve();
-        let user = with_released(&home, "docs/examples").asking(node.client());
+        let user = with_released(&home, PREVIOUS, "docs/examples").asking(node.client());
         let user = user.with_programs(tools::installed("sawtooth-sdk/bin")).with("DGT_HOME", home.path());
         let processor = format!("python docs/examples/tally_processor.py {component}");
         let processor = Processor::start(&mut user.command(&processor));
@@ -121,21 +129,25 @@ fn the_scripts_of_the_manual_write_read_audit_and_carry_over() {
 
 #[test]
 fn a_module_that_the_release_built_is_deployed_and_called() {
+    ["token.wasm", "token-0.3.0.wasm"].into_iter().for_each(deploy_and_call);
+}
+
+fn deploy_and_call(module: &str) {
     let home = Home::new();
     let node = home.start();
     let user = home.user().asking(node.client()).with("DGT_HOME", home.path());
-    user.clone().with("module", stored("token.wasm")).ok(r#"dgt contract deploy "$module" --name token"#);
+    user.clone().with("module", stored(module)).ok(r#"dgt contract deploy "$module" --name token"#);
     let payee = "1".repeat(64);
     user.ok(&format!(r#"dgt contract call token '{{"transfer": {{"to": "{payee}", "amount": 25}}}}'"#));
     assert_says(&user.ok(r#"dgt contract call token '{"balance": {}}' --dry-run"#), "999975");
 }
 
-/// Runs `command` in the release's two projects, after `prepare` in the folder that has them and their SDK.
-fn in_contract_projects(prepare: &str, command: &str) -> [String; 2] {
-    let user = wasm::equip(with_released(&Home::new(), "txfamilies/contracts"));
+/// Runs `command` in the release's template and some `examples`, after `prepare` in the folder that has them and their SDK.
+fn in_contract_projects(release: Released, examples: &str, prepare: &str, command: &str) -> Vec<String> {
+    let user = wasm::equip(with_released(&Home::new(), release, "txfamilies/contracts"));
     user.ok(&format!("cd txfamilies/contracts; {prepare}"));
-    ["template", "examples/spare-parts"]
-        .map(|it| user.ok(&format!("cd txfamilies/contracts/{it}; {command}")))
+    let projects = user.ok(&format!("ls -d txfamilies/contracts/{{template,examples/{examples}}}"));
+    projects.lines().map(|project| user.ok(&format!("cd {project}; {command}"))).collect()
 }
 
 const TODAYS_SDK: &str = r#"rm -r sdk; cp -R "$today/txfamilies/contracts/sdk" ."#;
@@ -143,20 +155,24 @@ const TODAYS_SDK: &str = r#"rm -r sdk; cp -R "$today/txfamilies/contracts/sdk" .
 #[test]
 #[ignore = "needs git and the WebAssembly target"]
 fn the_contracts_pass_their_tests_with_todays_sdk() {
-    let [token, parts] = in_contract_projects(TODAYS_SDK, "cargo test --lib");
-    assert_says(&token, "ok. 4 passed");
-    assert_says(&parts, "ok. 5 passed");
+    for (release, counts) in [(THIRD, [5, 4]), (PREVIOUS, [4, 4])] {
+        let reports = in_contract_projects(release, "spare-parts", TODAYS_SDK, "cargo test --lib");
+        assert_says(&reports[0], &format!("ok. {} passed", counts[0]));
+        assert_says(&reports[1], &format!("ok. {} passed", counts[1]));
+    }
 }
 
 mod long {
-    use super::{TODAYS_SDK, assert_says, in_contract_projects};
+    use super::{RELEASES, TODAYS_SDK, assert_says, in_contract_projects};
 
     /// A project has its own copy of the SDK, which its author may keep or replace.
     #[test]
     #[ignore = "needs git and the WebAssembly target"]
     fn the_contracts_build_and_run_with_either_sdk() {
         for prepare in ["", TODAYS_SDK] {
-            for report in in_contract_projects(prepare, "dgt contract test") {
+            for report in
+                RELEASES.map(|it| in_contract_projects(it, "*", prepare, "dgt contract test")).concat()
+            {
                 assert_says(&report, "The module agrees with the tests");
             }
         }

@@ -166,6 +166,28 @@ fn a_holders_set_is_restored_and_extended() {
     }
 }
 
+/// The token that reads the private values is in the set's configuration.
+#[test]
+fn a_set_with_settings_restores_a_holder_on_an_empty_machine() {
+    for sample in Sample::each(4..) {
+        sample.home.on_folder("keys import test-keys/alpha/a1.newest.keys").ok();
+        sample.home.on_folder("backup restore backups/holder --network sites/compose/network.toml").ok();
+        sample.user.ok("for file in dgt.toml clients.toml; do cmp holder/etc/$file node/etc/$file; done");
+        sample.run_in_full("holder", Sample::assert_private_values);
+    }
+}
+
+#[test]
+fn released_users_and_tables_are_extended() {
+    read_and_extend_folder(4.., "plain", |_, node| {
+        let user = node.user();
+        user.ok("dgt container put tills id=2 --key test-keys/clerk.priv");
+        user.refused("dgt container put tills id=3 --key test-keys/former.priv", "is not a writer");
+        user.ok(&format!("dgt contract call shop --binary expected/table.bin {ALICE}"));
+        assert_eq!(user.ok("dgt query -F csv 'SELECT k FROM shelf ORDER BY k'"), "k\n1\n2\n");
+    });
+}
+
 #[test]
 fn a_released_snapshot_is_installed_and_extended() {
     for sample in Sample::each(3..) {

@@ -28,9 +28,10 @@ pub(super) struct Release {
     pub(super) last: &'static str,
 }
 
-const RELEASES: [Release; 2] = [
+const RELEASES: [Release; 3] = [
     Release { commit: "4a284ffc", protocol: 2, early: "format-5", last: "format-6" },
     Release { commit: "2ccdc383", protocol: 3, early: "plain", last: "holder" },
+    Release { commit: "69ff6575", protocol: 4, early: "plain", last: "holder" },
 ];
 
 /// The owner of the containers.

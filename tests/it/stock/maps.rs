@@ -6,7 +6,7 @@ use tests::client::Client;
 use tests::lmdb::{self, IDS};
 use tests::load::{alice, batch, fresh, inc};
 use tests::node::Home;
-use tests::released::PREVIOUS;
+use tests::released::THIRD;
 
 /// Commits so many hundred transactions, which enlarge the id store but not the state.
 fn add_ids(client: &Client, hundreds: usize) {
@@ -34,25 +34,25 @@ fn a_file_that_was_loaded_into_a_tight_map_goes_through_the_stock_tools() {
     }
 }
 
-#[test]
-#[ignore = "needs the LMDB tools and the previous release"]
-fn a_start_enlarges_a_map_that_the_previous_release_left_too_small() {
-    let home = Home::new();
-    let node = home.start();
-    add_ids(node.client(), 30);
-    node.stop();
-    let ids = home.file(IDS);
-    let release = home.user().using(&PREVIOUS.dgt());
-    release.ok(&format!("dgt dump {ids:?} | sed 's/^mapsize=.*/mapsize=32768/' > dump"));
-    release.ok(&format!("dgt load -f dump {ids:?} --replace"));
-    release.refused(&format!("mdb_dump -n {ids:?} > dump; mdb_load -n -f dump copy"), "MDB_MAP_FULL");
-    home.start().stop();
-    lmdb::load(&lmdb::dump(&ids), &ids);
-    home.on_folder("verify --quick").ok();
-}
-
 mod long {
     use super::*;
+
+    #[test]
+    #[ignore = "needs the LMDB tools and the third release"]
+    fn a_start_enlarges_a_map_that_the_third_release_left_too_small() {
+        let home = Home::new();
+        let node = home.start();
+        add_ids(node.client(), 30);
+        node.stop();
+        let ids = home.file(IDS);
+        let release = home.user().using(&THIRD.dgt());
+        release.ok(&format!("dgt dump {ids:?} | sed 's/^mapsize=.*/mapsize=32768/' > dump"));
+        release.ok(&format!("dgt load -f dump {ids:?} --replace"));
+        release.refused(&format!("mdb_dump -n {ids:?} > dump; mdb_load -n -f dump copy"), "MDB_MAP_FULL");
+        home.start().stop();
+        lmdb::load(&lmdb::dump(&ids), &ids);
+        home.on_folder("verify --quick").ok();
+    }
 
     #[test]
     #[ignore = "needs the LMDB tools"]

@@ -8,7 +8,8 @@ use crate::membership::read_membership;
 use dgt::home::names;
 
 /// The version that each release reports, and the newest protocol that it supports. Two releases report 0.1.0.
-const RELEASES: [(&str, Protocol); 2] = [("0.1.0", Protocol::V2), ("0.2.0", Protocol::V3)];
+const RELEASES: [(&str, Protocol); 3] =
+    [("0.1.0", Protocol::V2), ("0.2.0", Protocol::V3), ("0.3.0", Protocol::V4)];
 const OWN: &str = env!("CARGO_PKG_VERSION");
 
 /// Whether a version of dgt supports the protocol with this number. `None` if this version cannot tell.

@@ -8,14 +8,14 @@ use data_encoding::HEXLOWER;
 use ledger::execute::PendingBatch;
 use ledger_types::block::RejectionReason;
 use ledger_types::receipt::Receipt;
+use ledger_types::signature::Curve;
 use ledger_types::{Address, Hash, Rejection, TransactionId, contract};
 use tests::contract_runs::{Notes, Recorder, call, deployment};
 use tests::contract_vectors::{Vector, parse};
 use tests::load::{key, set, signed_by};
-use tests::vectors::Script;
-use ledger_types::signature::Curve;
 use tests::money::{emission, pay, payout};
 use tests::probe::put;
+use tests::vectors::Script;
 use tests::workspace;
 use txfamilies::container::{
     self, Alteration, Column, ColumnType, DefinitionSlot, Identifier, RowSuffix, TableOptions, TableSchema,
@@ -122,7 +122,10 @@ fn check_under(protocol: u64, file: &str, prepare: fn(&mut Chain) -> Keys) {
         let differences =
             vectors.iter().zip(&parts).filter_map(|(it, parts)| difference(it, parts, &verdicts, &notes));
         let differences = differences.collect::<Vec<_>>().join("\n");
-        assert!(differences.is_empty(), "protocol {protocol}, cold: {is_cold}, parallel: {is_parallel}\n{differences}");
+        assert!(
+            differences.is_empty(),
+            "protocol {protocol}, cold: {is_cold}, parallel: {is_parallel}\n{differences}"
+        );
         assert_eq!(notes.parts_read > 0, is_cold);
     }
 }
