@@ -7,6 +7,8 @@ use regex_automata::Input;
 use regex_automata::dfa::{Automaton as _, StartKind, dense};
 use regex_automata::nfa::thompson;
 use regex_automata::util::syntax;
+use regex_syntax::ast::parse::Parser;
+use regex_syntax::ast::{Ast, Flag, Flags};
 
 /// The subscriptions of one connection.
 pub const SUBSCRIPTIONS: usize = 64;
@@ -107,6 +109,10 @@ impl Filter {
 
 impl Pattern {
     fn expression(text: &str) -> Result<Self, String> {
+        let refusal = |cause: &str| format!("the regular expression {text:?} cannot be used: {cause}");
+        if Parser::new().parse(text).is_ok_and(|ast| folds_unicode(&ast, &mut [false; 2])) {
+            return Err(refusal("the flags i and u cannot be combined"));
+        }
         let limit = Some(AUTOMATON_BYTES);
         let automaton = dense::Config::new().start_kind(StartKind::Unanchored).accelerate(false);
         let built = dense::Builder::new()
@@ -120,7 +126,7 @@ impl Pattern {
             let cause = causes.last().map(ToString::to_string).unwrap_or_default();
             let advice =
                 if error.is_size_limit_exceeded() { "; begin it with ^, or simplify it" } else { "" };
-            format!("the regular expression {text:?} cannot be used: {cause}{advice}")
+            refusal(&(cause + advice))
         })
     }
 
@@ -130,6 +136,44 @@ impl Pattern {
             Self::Expression(automaton) => {
                 matches!(automaton.try_search_fwd(&Input::new(value).earliest(true)), Ok(Some(_)))
             }
+        }
+    }
+}
+
+/// Whether a part ignores case by Unicode's tables. That takes milliseconds for each class, before the automaton's size
+/// limit applies. `flags` says whether `i` and `u` are on.
+fn folds_unicode(ast: &Ast, flags: &mut [bool; 2]) -> bool {
+    let changed = |[i, u]: [bool; 2], by: &Flags| {
+        [by.flag_state(Flag::CaseInsensitive).unwrap_or(i), by.flag_state(Flag::Unicode).unwrap_or(u)]
+    };
+    match ast {
+        Ast::Flags(set) => {
+            *flags = changed(*flags, &set.flags);
+            false
+        }
+        Ast::Group(group) => {
+            folds_unicode(&group.ast, &mut group.flags().map_or(*flags, |by| changed(*flags, by)))
+        }
+        Ast::Repetition(repetition) => folds_unicode(&repetition.ast, flags),
+        Ast::Concat(parts) => parts.asts.iter().any(|part| folds_unicode(part, flags)),
+        Ast::Alternation(parts) => parts.asts.iter().any(|part| folds_unicode(part, flags)),
+        Ast::Literal(_) | Ast::ClassUnicode(_) | Ast::ClassBracketed(_) => *flags == [true; 2],
+        Ast::Empty(_) | Ast::Dot(_) | Ast::Assertion(_) | Ast::ClassPerl(_) => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Pattern;
+
+    #[test]
+    fn case_is_ignored_only_in_ascii() {
+        for text in ["(?iu)[ -\u{10ffff}]", "(?i)a(?u:b+)", "(?u)a|(?i)b|c"] {
+            let refusal = Pattern::expression(text).err().unwrap();
+            assert!(refusal.ends_with("the flags i and u cannot be combined"), "{refusal}");
+        }
+        for text in ["(?i)k(?u-i:ä)", "(?u:ä)(?i)SE", "((?i)k)(?u)ä", "(?iu)^.+$"] {
+            assert!(Pattern::expression(text).unwrap().matches("Käse"), "{text}");
         }
     }
 }
