@@ -152,11 +152,29 @@ fn libraries_are_used_only_by_permitted_crates() {
     }
 }
 
+/// What `cargo tree` prints: a line for each crate, with its features.
+fn tree(selection: &[&str]) -> String {
+    let mut tree = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    tree.args(["tree", "--prefix", "none", "--format", "{p} {f}"]).args(selection);
+    run(tree.current_dir(workspace::root())).ok().replace(" (*)", "")
+}
+
+/// Otherwise the README's second command would compile again what the first has built.
+#[test]
+fn the_tests_turn_on_no_feature_that_the_program_lacks() {
+    let [program, tested] = [tree(&["--edges", "normal,build"]), tree(&["--workspace"])];
+    let tested: BTreeSet<&str> = tested.lines().collect();
+    let rebuilt: BTreeSet<&str> =
+        program.lines().filter(|line| !line.is_empty() && !tested.contains(line)).collect();
+    assert!(
+        program.starts_with("dgt ") && rebuilt.is_empty(),
+        "add features in node/cli/Cargo.toml: {rebuilt:#?}"
+    );
+}
+
 #[test]
 fn the_client_brings_no_heavy_library() {
-    let mut tree = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    tree.args(["tree", "--package", "dgt-client", "--edges", "normal,no-proc-macro", "--prefix", "none"]);
-    let tree = run(tree.current_dir(workspace::root())).ok();
+    let tree = tree(&["--package", "dgt-client", "--edges", "normal,no-proc-macro"]);
     let used: BTreeSet<&str> = tree.lines().filter_map(|line| line.split(' ').next()).collect();
     assert!(used.contains("ureq"), "{tree}");
     for heavy in ["anyhow", "clap", "hyper", "libp2p", "libsqlite3-sys", "lmdb-master-sys", "tokio", "wasmi"]

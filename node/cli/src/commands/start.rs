@@ -163,6 +163,9 @@ fn greet(out: &mut dyn Write, started: &Started<'_>) -> std::io::Result<()> {
     if let Some(component) = started.component {
         writeln!(out, "  ZeroMQ   tcp://{component}")?;
     }
+    if cfg!(debug_assertions) {
+        writeln!(out, "  build    not optimized; for full speed, use `cargo run --release -- start`")?;
+    }
     writeln!(out)?;
     if started.has_dashboard {
         writeln!(out, "Dashboard: {scheme}://{}/dashboard/", reached(*api))?;
