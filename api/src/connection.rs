@@ -22,8 +22,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::timeout;
 
-use crate::answers::GuardedBody;
 use crate::closing::Closing;
+use crate::guarded::GuardedBody;
 use crate::limits::ApiLimits;
 use crate::socket::{ClientSocket, RequestCounter};
 use crate::tls::{OverTls, Tls};

@@ -26,6 +26,7 @@ mod envelope;
 mod epochs;
 mod error;
 mod finality;
+mod guarded;
 mod heights;
 mod intake;
 mod json;

@@ -1,5 +1,6 @@
 //! The node's description and status, and the traits through which it reports them.
 
+use std::time::Duration;
 use std::time::Instant;
 
 use dgt_api_types::{
@@ -12,8 +13,6 @@ use ledger_types::certificate::Certificate;
 use ledger_types::external::ExternalFamily;
 use ledger_types::family::FamilyDescription;
 use ledger_types::{Lineage, ValidatorId};
-
-use crate::metrics::Pipeline;
 
 /// The properties of a node that do not change while it runs, and a handle for reading its epochs.
 #[derive(Clone)]
@@ -224,8 +223,8 @@ pub struct Vitals {
 }
 
 impl Vitals {
-    pub fn own(pipeline: &Pipeline, disk_free_bytes: Option<u64>) -> Self {
-        let uptime_seconds = pipeline.uptime().as_secs().try_into().unwrap_or(u32::MAX);
+    pub fn own(uptime: Duration, disk_free_bytes: Option<u64>) -> Self {
+        let uptime_seconds = uptime.as_secs().try_into().unwrap_or(u32::MAX);
         Self {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             uptime_seconds,

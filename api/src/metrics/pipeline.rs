@@ -210,7 +210,7 @@ impl Pipeline {
         &self.views
     }
 
-    pub(crate) fn uptime(&self) -> Duration {
+    pub fn uptime(&self) -> Duration {
         self.started.elapsed()
     }
 

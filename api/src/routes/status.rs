@@ -50,7 +50,7 @@ fn node_state(status: &NodeStatus, api: &ApiState) -> NodeState {
     let description = &api.description;
     let epoch = description.epochs.current();
     let validators = epoch.topology.validators().count();
-    let vitals = Vitals::own(&api.metrics.pipeline(), api.status.disk_free_bytes());
+    let vitals = Vitals::own(api.metrics.pipeline().uptime(), api.status.disk_free_bytes());
     let (backlogs, rejected) = api.status.backlogs();
     NodeState {
         backlogs,

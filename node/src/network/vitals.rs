@@ -75,7 +75,11 @@ pub(crate) async fn measure_vitals(
         let data = data.clone();
         let free = spawn_blocking(move || ledger::store::free_bytes(&data).ok()).await.ok().flatten();
         let (abstention, lacks_quorum) = (abstention(), lacks_quorum());
-        own.send_replace(Some(encode(&Vitals { abstention, lacks_quorum, ..Vitals::own(&pipeline, free) })));
+        own.send_replace(Some(encode(&Vitals {
+            abstention,
+            lacks_quorum,
+            ..Vitals::own(pipeline.uptime(), free)
+        })));
         sleep(RAREST.min(EVERY * u32::try_from(1 + peers() / 8).unwrap_or(1))).await;
     }
 }
