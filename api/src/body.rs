@@ -15,10 +15,10 @@ use dgt_api_types::transfer::extended;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, timeout_at};
 
-use crate::call::Call;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::query::parse_ids;
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::query::parse_ids;
+use crate::reading::shared::ApiContext;
 
 /// A body, and the memory reserved for it. Keep this value alive until the content has been passed on.
 pub(crate) struct HeldBody {
@@ -111,7 +111,7 @@ mod tests {
     use futures_util::{StreamExt as _, stream};
 
     use super::{Duration, Instant, collect};
-    use crate::error::ErrorKind;
+    use crate::http::error::ErrorKind;
 
     #[tokio::test]
     async fn a_body_has_time_while_it_arrives_at_the_least_rate() {

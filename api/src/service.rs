@@ -17,21 +17,21 @@ use tokio::sync::OwnedSemaphorePermit;
 
 pub use self::chain::{BlockKey, Chain, ChainPage, ListRequest};
 use self::roots::Roots;
-use crate::audit::{AuditCategory, AuditNote, AuditSink, observe_component};
-pub use crate::closing::Closing;
-pub use crate::committed::ensure_block_kept;
-pub use crate::connection::accept_connections;
-pub use crate::deltas::BlockDelta;
-pub use crate::error::ApiError;
-use crate::error::ApiResult;
-use crate::limits::ApiLimits;
+use crate::http::audit::{AuditCategory, AuditNote, AuditSink, observe_component};
+pub use crate::http::closing::Closing;
+pub use crate::http::connection::accept_connections;
+pub use crate::http::error::ApiError;
+use crate::http::error::ApiResult;
+use crate::http::limits::ApiLimits;
+use crate::http::query::{PageRequest, SortOrder};
+pub use crate::http::wire::{InvalidMessage, submessages};
 pub use crate::metrics::Counted;
-use crate::query::{PageRequest, SortOrder};
+pub use crate::reading::committed::ensure_block_kept;
+pub use crate::reading::deltas::BlockDelta;
+pub use crate::reading::selection::{EXPRESSIONS, FILTER_TEXT_BYTES, FILTERS, SUBSCRIPTIONS, Selection};
+pub use crate::reading::shapes::NO_PARENT;
+use crate::reading::shared::{ApiContext, ApiState};
 use crate::routes::{batches, state, statuses};
-pub use crate::selection::{EXPRESSIONS, FILTER_TEXT_BYTES, FILTERS, SUBSCRIPTIONS, Selection};
-pub use crate::shapes::NO_PARENT;
-use crate::shared::{ApiContext, ApiState};
-pub use crate::wire::{InvalidMessage, submessages};
 
 /// Serves the clients of one port. Its budgets are as large as those of the REST interface, but separate from them.
 #[derive(Clone)]

@@ -7,10 +7,10 @@ use axum::extract::{MatchedPath, Request};
 use axum::handler::Handler as _;
 use axum::http::{Method, Uri};
 
-use crate::error::ErrorKind::{self, *};
-use crate::openapi::Parameter::*;
-use crate::private::requests::asks_for_private;
-use crate::query::Query;
+use crate::http::error::ErrorKind::{self, *};
+use crate::http::private::asks_for_private;
+use crate::http::query::Query;
+use crate::route::Parameter::*;
 use crate::route::{
     ASK, Body, PAGE, PROBE, READ, Route, SCRAPE, STREAM, SUBMIT, SuccessResponse, Terms, Verb, WRITE,
     accepted, json, route, text,

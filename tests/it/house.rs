@@ -221,12 +221,14 @@ fn files_do_not_import_each_other_in_a_loop() {
 }
 
 #[test]
-fn the_folders_of_the_node_do_not_import_each_other_in_a_loop() {
-    let modules = Modules::of("node/src");
-    let imports = modules.imports_between_parts();
-    assert!(imports.contains(&("wiring", "home")), "{imports:?}");
-    let parts = import_loop(imports);
-    assert!(parts.is_empty(), "import cycle in node/src (each imports the next one): {parts:?}");
+fn the_folders_of_the_node_and_of_the_api_do_not_import_each_other_in_a_loop() {
+    for (sources, example) in [("node/src", ("wiring", "home")), ("api/src", ("reading", "http"))] {
+        let modules = Modules::of(sources);
+        let imports = modules.imports_between_parts();
+        assert!(imports.contains(&example), "{imports:?}");
+        let parts = import_loop(imports);
+        assert!(parts.is_empty(), "import cycle in {sources} (each imports the next one): {parts:?}");
+    }
 }
 
 #[test]

@@ -11,9 +11,9 @@ use dgt_api_types::{OperatorAccount, OperatorRole};
 
 use super::context::AdminContext;
 use super::services::{AdminError, AdminServices, Authentication};
-use crate::audit::AuditNote;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::tls::{is_confidential, is_from_loopback};
+use crate::http::audit::AuditNote;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::tls::{is_confidential, is_from_loopback};
 
 /// Passes a request on only if its sender has the required role.
 pub(super) async fn require(
@@ -109,7 +109,7 @@ mod tests {
     use axum::extract::ConnectInfo;
 
     use super::*;
-    use crate::tls::OverTls;
+    use crate::http::tls::OverTls;
 
     fn request(client: &str, path: &str) -> Request {
         let client = ConnectInfo(SocketAddr::new(client.parse().unwrap(), 1));

@@ -9,9 +9,9 @@ use serde::Deserialize;
 use tokio::sync::oneshot;
 
 use super::context::{AdminContext, invalid};
-use crate::audit::AuditNote;
-use crate::envelope;
-use crate::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::audit::AuditNote;
+use crate::http::envelope;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
 
 /// A file is sent in parts, so that each request has a limit on its time and memory.
 const PART_BYTES: u64 = 4 << 20;

@@ -8,8 +8,8 @@ use serde::de::DeserializeOwned;
 
 use super::services::{AdminError, AdminServices};
 use crate::body;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::shared::ApiContext;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::reading::shared::ApiContext;
 
 #[derive(Clone)]
 pub(super) struct AdminContext {

@@ -5,10 +5,10 @@ use axum::response::Response;
 use dgt_api_types::LogFilter;
 
 use super::context::AdminContext;
-use crate::audit::AuditNote;
 use crate::body;
-use crate::envelope;
-use crate::error::{ApiError, ApiResult};
+use crate::http::audit::AuditNote;
+use crate::http::envelope;
+use crate::http::error::{ApiError, ApiResult};
 
 /// `GET /log`.
 pub(super) async fn show(State(admin): State<AdminContext>) -> Response {

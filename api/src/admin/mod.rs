@@ -21,10 +21,10 @@ use axum::routing::{delete, get, post, put};
 use dgt_api_types::OperatorRole;
 use tower_http::catch_panic::CatchPanicLayer;
 
-use crate::error;
-use crate::limits::ApiLimits;
+use crate::http::error;
+use crate::http::limits::ApiLimits;
+use crate::reading::shared::{ApiContext, ApiState};
 use crate::routes::{health, metrics};
-use crate::shared::{ApiContext, ApiState};
 use context::AdminContext;
 
 /// The size limit of a request body.

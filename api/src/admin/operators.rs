@@ -4,9 +4,9 @@ use axum::extract::{Path, Request, State};
 use dgt_api_types::{OperatorAccount, OperatorToken};
 
 use super::context::{AdminContext, invalid};
-use crate::audit::AuditNote;
-use crate::envelope;
-use crate::error::ApiResult;
+use crate::http::audit::AuditNote;
+use crate::http::envelope;
+use crate::http::error::ApiResult;
 
 /// `GET /operators`.
 pub(super) async fn list(State(admin): State<AdminContext>) -> ApiResult {

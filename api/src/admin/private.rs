@@ -4,8 +4,8 @@ use axum::extract::State;
 
 use super::context::AdminContext;
 use super::services::AdminError;
-use crate::envelope;
-use crate::error::ApiResult;
+use crate::http::envelope;
+use crate::http::error::ApiResult;
 
 pub(super) async fn purge(State(admin): State<AdminContext>) -> ApiResult {
     let no_store = || AdminError::Conflict("this node has no private store".to_owned());

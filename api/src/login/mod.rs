@@ -7,7 +7,6 @@
 //! again every second, and cuts the socket when the answer changes. So no handler has to know about tokens, not even a
 //! stream's.
 
-mod clients;
 mod sessions;
 
 use std::sync::Arc;
@@ -20,17 +19,15 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use data_encoding::BASE64;
 
-use crate::audit::AuditNote;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::limits::Cors;
-use crate::private::requests::PrivateRight;
-use crate::socket::RequestCounter;
+use crate::http::audit::AuditNote;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::limits::Cors;
+use crate::http::private::PrivateRight;
+use crate::http::socket::RequestCounter;
+use crate::http::tls::is_confidential;
+use crate::http::turns::Claimant;
+use crate::node::clients::{Anonymous, ClientDirectory, LoginError, Rights};
 use crate::table::{is_private, terms_of};
-use crate::tls::is_confidential;
-use crate::turns::Claimant;
-pub(crate) use clients::Anonymous;
-use clients::Rights;
-pub use clients::{ClientDirectory, ClientRole, KnownClient, LoginError};
 use sessions::Sessions;
 
 /// With Basic, a browser asks for the token and sends it with all requests of the dashboard.

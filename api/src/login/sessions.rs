@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::clients::{ClientDirectory, KnownClient, LoginError, Rights};
+use crate::node::clients::{ClientDirectory, KnownClient, LoginError, Rights};
 
 /// How long the directory's answer is used, from the moment that it was asked.
 const TRUSTED: Duration = Duration::from_secs(1);

@@ -27,7 +27,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::histogram::Histogram;
 use prometheus_client::registry::{Registry, Unit};
 
-use crate::node::{NodeDescription, StatusSource};
+use crate::node::status::{NodeDescription, StatusSource};
 use common::{PREFIX, durations};
 use component::ComponentMetrics;
 pub use component::Counted;

@@ -16,8 +16,8 @@ use prometheus_client::registry::{Registry, Unit};
 
 use super::common::{PREFIX, ValidatorLabels};
 use super::processors;
-use crate::node::{Link, LinkTraffic, NodeDescription, NodeStatus, StatusSource};
-use crate::processors::families;
+use crate::node::processors::families;
+use crate::node::status::{Link, LinkTraffic, NodeDescription, NodeStatus, StatusSource};
 
 /// The node's state at the time of a scrape.
 struct NodeState {

@@ -2,16 +2,14 @@
 //! compare it with `tests/golden/openapi.json`, and check that every path is served and responds as described.
 
 mod components;
-mod parameters;
 
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
 
-use crate::error::ErrorKind::{self, BodyIncomplete, BodyTooLarge, Busy};
-use crate::route::{Body, Route, Verb};
+use crate::http::error::ErrorKind::{self, BodyIncomplete, BodyTooLarge, Busy};
+use crate::route::{Body, Parameter, Route, Verb};
 use components::reference;
-pub(crate) use parameters::Parameter;
 
 const LOGIN: &str = "A client's token or a JWT. A node with `api.login` needs one for every route except /healthz and \
                      /readyz, and otherwise answers with error 136 (401), 129 (403) or 137 (503). Private values \

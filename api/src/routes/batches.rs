@@ -11,17 +11,17 @@ use ledger_types::{Batch, BatchError, BatchId, TransactionId, limits::TRANSACTIO
 use prost::Message as _;
 
 use super::statuses::verdicts;
-use crate::audit::AuditNote;
 use crate::body::{self, has_content_type};
-use crate::call::Call;
-use crate::envelope;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::intake::{ForwardMark, IntakeError};
-use crate::listing::{page_of_chain, page_of_ids};
-use crate::members::advice;
-use crate::shapes;
-use crate::shared::ApiContext;
-use crate::wire::submessages;
+use crate::http::audit::AuditNote;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::wire::submessages;
+use crate::node::intake::{ForwardMark, IntakeError};
+use crate::reading::listing::{page_of_chain, page_of_ids};
+use crate::reading::members::advice;
+use crate::reading::shapes;
+use crate::reading::shared::ApiContext;
 
 /// A body up to this size takes less than a millisecond to decode, so it is decoded directly on the async runtime.
 const INLINE_BODY_BYTES: usize = 64 * 1024;
@@ -218,7 +218,7 @@ mod tests {
     use prost::Message as _;
 
     use super::decode;
-    use crate::error::ErrorKind;
+    use crate::http::error::ErrorKind;
 
     /// A well-formed protobuf batch list with the given number of empty transactions.
     fn list(transactions: usize) -> Vec<u8> {

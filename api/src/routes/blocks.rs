@@ -6,15 +6,15 @@ use axum::extract::State;
 use ledger_types::receipt::Record;
 use ledger_types::{Block, BlockId, Entry};
 
-use crate::call::Call;
-use crate::committed::{block_at, oldest_block};
-use crate::envelope;
-use crate::error::{ApiResult, ErrorKind};
-use crate::heights::page_of_heights;
-use crate::paging::{Listed, Page};
-use crate::query::PageRequest;
-use crate::shapes;
-use crate::shared::{ApiContext, Pin};
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::http::paging::{Listed, Page};
+use crate::http::query::PageRequest;
+use crate::reading::committed::{block_at, oldest_block};
+use crate::reading::heights::page_of_heights;
+use crate::reading::shapes;
+use crate::reading::shared::{ApiContext, Pin};
 
 /// `GET /blocks`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

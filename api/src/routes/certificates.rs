@@ -7,12 +7,12 @@ use dgt_api_types::{self as shape, CastVote, Epoch, Statement, U64, Vote};
 use ledger_types::certificate::{Certificate, CertificateVote, Section, VoteKind};
 use ledger_types::{BlockHeader, Topology, ValidatorId};
 
-use crate::call::Call;
-use crate::envelope;
-use crate::epochs;
-use crate::error::{ApiResult, ErrorKind};
-use crate::finality::FinalityProof;
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::reading::epochs;
+use crate::reading::finality::FinalityProof;
+use crate::reading::shared::ApiContext;
 
 /// `GET /blocks/{id}/certificate`.
 pub(crate) async fn of_block(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

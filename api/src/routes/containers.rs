@@ -14,18 +14,18 @@ use axum::response::Response;
 use dgt_api_types::{Base64, Row, RowProof, RowStatus};
 use txfamilies::container::{BodyStatus, Definition, RowClaim, Value, parse_key_value, row_claim};
 
-use crate::call::Call;
-use crate::committed::StateAtHeight;
-use crate::envelope;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::paging::Page;
-use crate::private::access::PrivateAccess;
-use crate::private::reading::{BodyReader, Reading};
-use crate::private::requests::{asks_for_private, check_complete};
-use crate::private::store::PrivateError;
-use crate::query::SortOrder;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::paging::Page;
+use crate::http::private::{asks_for_private, check_complete};
+use crate::http::query::SortOrder;
+use crate::node::private::PrivateError;
+use crate::reading::access::PrivateAccess;
+use crate::reading::committed::StateAtHeight;
+use crate::reading::private::{BodyReader, Reading};
+use crate::reading::shared::{ApiContext, Pin};
 use crate::routes::proofs::{final_block, proven_value};
-use crate::shared::{ApiContext, Pin};
 use range::{Progress, RowRange};
 
 /// How long a request works on the index of its rows before it answers with an empty page.

@@ -10,14 +10,14 @@ use dgt_api_types::{U64, Vertex};
 use ledger::reader::ReadError;
 use ledger_types::{BlockHeader, BlockId};
 
-use crate::call::Call;
-use crate::committed::{ensure_header_kept, header_at, oldest_header};
-use crate::envelope;
-use crate::error::{ApiResult, ErrorKind};
-use crate::heights::page_of_heights;
-use crate::paging::{Listed, Page};
-use crate::query::PageRequest;
-use crate::shared::{ApiContext, Pin};
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::http::paging::{Listed, Page};
+use crate::http::query::PageRequest;
+use crate::reading::committed::{ensure_header_kept, header_at, oldest_header};
+use crate::reading::heights::page_of_heights;
+use crate::reading::shared::{ApiContext, Pin};
 
 /// How many characters of the block id a vertex label shows.
 const LABEL_CHARS: usize = 8;

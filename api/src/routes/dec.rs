@@ -11,13 +11,13 @@ use ledger::reader::ReadError;
 use ledger_types::TransactionId;
 use txfamilies::dec::{AccountId, BalanceChange, RecordGroup};
 
-use crate::call::Call;
-use crate::committed::{StateAtHeight, header_at, missing};
-use crate::envelope;
-use crate::error::{ApiResult, ErrorKind};
-use crate::paging::{Listed, Page};
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::http::paging::{Listed, Page};
+use crate::reading::committed::{StateAtHeight, header_at, missing};
+use crate::reading::shared::ApiContext;
 use crate::routes::state::page_under;
-use crate::shared::ApiContext;
 
 /// The approximate size of one entry in an account's history.
 const ENTRY_BYTES: usize = 400;

@@ -6,8 +6,9 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde_json::Value;
 
+use crate::http::json;
+use crate::openapi;
 use crate::route::Route;
-use crate::{json, openapi};
 
 static DOCUMENT: OnceLock<Value> = OnceLock::new();
 

@@ -4,7 +4,7 @@
 //! - Otherwise each block produces a `block-commit` and then a `state-delta`, whose id is the block's height.
 //!
 //! A client that reconnects with the last id in `Last-Event-ID` resumes at the next block, so it misses nothing. A
-//! stream ends after [`ApiLimits::wait_max`](crate::limits::ApiLimits::wait_max), and clients reconnect automatically.
+//! stream ends after [`ApiLimits::wait_max`](crate::http::limits::ApiLimits::wait_max), and clients reconnect automatically.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,15 +19,15 @@ use ledger::Reader;
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 
-use crate::call::Call;
-use crate::closing::Closing;
-use crate::committed::{ensure_block_kept, oldest_block};
-use crate::cursor::{EventCursor, EventMessage, Framing};
-use crate::envelope;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::json::to_line;
-use crate::query::Query;
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::closing::Closing;
+use crate::http::envelope;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::json::to_line;
+use crate::http::query::Query;
+use crate::reading::committed::{ensure_block_kept, oldest_block};
+use crate::reading::cursor::{EventCursor, EventMessage, Framing};
+use crate::reading::shared::ApiContext;
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 /// How far `Last-Event-ID` may be above this node's head. A client may reconnect to a node that lags behind the one it

@@ -8,10 +8,10 @@ use ledger_types::contract::{self, ContractSetting};
 use ledger_types::family::FamilyDescription;
 use ledger_types::{Protocol, setting};
 
-use crate::call::Call;
-use crate::envelope;
-use crate::error::ApiResult;
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::ApiResult;
+use crate::reading::shared::ApiContext;
 
 /// `GET /tx_families`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

@@ -8,10 +8,10 @@ use ledger::Reader;
 use ledger::reader::{IdPrefix, ItemId, ReadError};
 use ledger_types::BatchId;
 
-use crate::call::Call;
-use crate::envelope;
-use crate::error::{ApiResult, ErrorKind};
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::reading::shared::ApiContext;
 
 const MATCHES: usize = 10;
 

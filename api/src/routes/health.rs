@@ -8,10 +8,10 @@ use axum::extract::State;
 use axum::response::Response;
 use dgt_api_types::Health;
 
-use crate::envelope;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::login::Anonymous;
-use crate::shared::ApiContext;
+use crate::http::envelope;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::node::clients::Anonymous;
+use crate::reading::shared::ApiContext;
 
 /// How long `/spare` waits for the other validators to show that they vote. Released commands wait 5 s for the answer.
 const SPARE_PATIENCE: Duration = Duration::from_secs(4);

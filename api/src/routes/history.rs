@@ -8,11 +8,11 @@ use axum::extract::State;
 use dgt_api_types::{History, Rollback, U64};
 use ledger_types::{Topology, setting};
 
-use crate::call::Call;
-use crate::envelope;
-use crate::epochs;
-use crate::error::ApiResult;
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::ApiResult;
+use crate::reading::epochs;
+use crate::reading::shared::ApiContext;
 
 /// `GET /network?from_epoch=`.
 pub(crate) async fn network(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

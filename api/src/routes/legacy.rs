@@ -9,10 +9,10 @@ use dgt_api_types::{Answer, Gate, LegacyGate};
 use txfamilies::dec::AccountId;
 
 use super::network::{CommitteeState, gate_shape};
-use crate::call::Call;
-use crate::envelope;
-use crate::error::ApiResult;
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::ApiResult;
+use crate::reading::shared::ApiContext;
 
 /// `GET /legacy/gates`: the delegates and this node, keyed by name.
 pub(crate) async fn gates(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

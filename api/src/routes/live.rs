@@ -14,10 +14,10 @@ use futures_util::stream::{iter, unfold};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, watch};
 
-use crate::closing::Closing;
-use crate::envelope;
-use crate::error::ApiResult;
-use crate::shared::ApiContext;
+use crate::http::closing::Closing;
+use crate::http::envelope;
+use crate::http::error::ApiResult;
+use crate::reading::shared::ApiContext;
 use sampler::LiveEvents;
 
 /// A weak reference to the channel on which the encoding task publishes events. The channel closes when the last

@@ -8,7 +8,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
 use tokio::time::Instant;
 
-use crate::shared::ApiContext;
+use crate::reading::shared::ApiContext;
 
 /// The label for requests that match no route.
 const NO_ROUTE: &str = "none";

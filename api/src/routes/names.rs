@@ -8,11 +8,11 @@ use dgt_api_types::{KeyKind, KeyName, U64};
 use ledger_types::user::{Lapse, Standing, UserRecord};
 use ledger_types::{PublicKey, contract};
 
-use crate::call::Call;
-use crate::envelope;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::members::{MemberNames, shown_member};
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::reading::members::{MemberNames, shown_member};
+use crate::reading::shared::ApiContext;
 
 /// `GET /names`.
 pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

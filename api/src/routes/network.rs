@@ -9,10 +9,10 @@ use ledger_types::limits::VALIDATORS_PER_CLUSTER;
 use ledger_types::topology::Validator;
 use ledger_types::{Topology, ValidatorId};
 
-use crate::call::Call;
-use crate::envelope;
-use crate::error::ApiResult;
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::ApiResult;
+use crate::reading::shared::ApiContext;
 
 /// `GET /topology`: a tree of clusters and their validators.
 pub(crate) async fn topology(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

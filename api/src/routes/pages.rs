@@ -13,8 +13,8 @@ use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use dashboard::WebFile;
 
-use crate::error::not_found;
-use crate::shared::ApiContext;
+use crate::http::error::not_found;
+use crate::reading::shared::ApiContext;
 
 const REVALIDATE: &str = "no-cache";
 /// The `Cache-Control` value for the dashboard's assets. Debug builds require revalidation because they read the files

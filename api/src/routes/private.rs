@@ -14,18 +14,18 @@ use txfamilies::container::{
 
 use super::batches::{accepted, decode_permitted, hand_over};
 use super::containers::records;
-use crate::audit::AuditNote;
 use crate::body::{self, has_content_type};
-use crate::call::Call;
-use crate::committed::StateAtHeight;
-use crate::envelope;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::private::access::{PrivateAccess, invalid};
-use crate::private::reading::Reading;
-use crate::private::store::{Draft, RowVersion};
-use crate::scan::damaged;
-use crate::shared::ApiContext;
-use crate::wire::submessages;
+use crate::http::audit::AuditNote;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::wire::submessages;
+use crate::node::private::{Draft, RowVersion};
+use crate::reading::access::{PrivateAccess, invalid};
+use crate::reading::committed::StateAtHeight;
+use crate::reading::private::Reading;
+use crate::reading::scan::damaged;
+use crate::reading::shared::ApiContext;
 
 /// How far `Until` may be ahead. A body whose row is never committed stays until then.
 const AHEAD_MS: u64 = 3_600_000;

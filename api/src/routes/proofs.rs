@@ -11,12 +11,12 @@ use ledger::reader::{Inclusion, ReadError};
 use ledger::roots::{ENTRIES, RECEIPTS};
 use ledger_types::{Address, TransactionId};
 
-use crate::call::Call;
-use crate::envelope;
-use crate::epochs;
-use crate::error::{ApiResult, ErrorKind};
-use crate::finality::FinalityProof;
-use crate::shared::{ApiContext, Pin};
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::reading::epochs;
+use crate::reading::finality::FinalityProof;
+use crate::reading::shared::{ApiContext, Pin};
 
 /// `GET /transactions/{id}/proof`.
 pub(crate) async fn of_transaction(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

@@ -10,12 +10,12 @@ use ledger_types::receipt::Receipt;
 use ledger_types::{BatchId, TransactionId};
 
 use crate::body;
-use crate::call::Call;
-use crate::committed::{header_at, missing};
-use crate::envelope;
-use crate::error::{ApiResult, ErrorKind};
-use crate::shapes;
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::reading::committed::{header_at, missing};
+use crate::reading::shapes;
+use crate::reading::shared::ApiContext;
 
 /// A request may read this many times the bytes that it may return. That suffices for the receipts of a page of
 /// transactions, unless they wrote far more than their own size.

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use axum::extract::State;
 use dgt_api_types::Rejection;
 
-use crate::call::Call;
-use crate::committed::block_at;
-use crate::envelope;
-use crate::error::{ApiResult, ErrorKind};
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::reading::committed::block_at;
+use crate::reading::shared::ApiContext;
 
 /// `GET /blocks/{id}/rejections`.
 pub(crate) async fn of_block(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

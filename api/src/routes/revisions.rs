@@ -8,14 +8,14 @@ use ledger::Reader;
 use ledger::reader::ReadError;
 use ledger_types::{Address, TransactionId};
 
-use crate::call::Call;
-use crate::committed::header_at;
-use crate::envelope;
-use crate::error::{ApiResult, ErrorKind};
-use crate::heights::start_height;
-use crate::paging::{Listed, Page};
-use crate::query::SortOrder;
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::http::paging::{Listed, Page};
+use crate::http::query::SortOrder;
+use crate::reading::committed::header_at;
+use crate::reading::heights::start_height;
+use crate::reading::shared::ApiContext;
 
 pub(super) const DEFAULT_REVISIONS: usize = 20;
 /// The maximum number of revisions per page. It is lower than for other lists, because building each revision requires

@@ -9,11 +9,11 @@ use axum::response::{AppendHeaders, IntoResponse as _};
 use dgt_api_types::run_headers;
 use tokio::time::{Instant, timeout_at};
 
-use crate::call::Call;
-use crate::closing::Closing;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::runs::RunError;
-use crate::shared::{ApiContext, ApiState};
+use crate::http::call::Call;
+use crate::http::closing::Closing;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::node::runs::RunError;
+use crate::reading::shared::{ApiContext, ApiState};
 
 /// `GET /runs/{height}?wait=`.
 pub(crate) async fn fetch(

@@ -9,11 +9,13 @@ use dgt_api_types::{SimulatedRejection, SimulationRequest, U64};
 use ledger::execute::{Draft, Invalid, Simulation, SimulationError, Simulator};
 use ledger_types::{AddressPrefix, limits};
 
-use crate::audit::AuditNote;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::shared::ApiContext;
-use crate::turns::Claimant;
-use crate::{body, envelope, shapes};
+use crate::body;
+use crate::http::audit::AuditNote;
+use crate::http::envelope;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::turns::Claimant;
+use crate::reading::shapes;
+use crate::reading::shared::ApiContext;
 
 /// Room for the largest payload in base64, even from a JSON writer that escapes slashes.
 const BODY_BYTES: usize = 2 * limits::PAYLOAD_BYTES;

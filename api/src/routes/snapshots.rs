@@ -6,11 +6,11 @@ use axum::extract::State;
 use axum::http::header::{CACHE_CONTROL, HeaderValue, RETRY_AFTER};
 use axum::response::IntoResponse as _;
 
-use crate::call::Call;
-use crate::envelope;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::shared::ApiContext;
-use crate::snapshots::{ChunkName, SnapshotRefusal};
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::node::snapshots::{ChunkName, SnapshotRefusal};
+use crate::reading::shared::ApiContext;
 
 /// A rollback can change what a height stands for.
 const NO_STORE: HeaderValue = HeaderValue::from_static("no-store");

@@ -7,15 +7,15 @@ use axum::http::header::ACCEPT;
 use axum::response::IntoResponse as _;
 use dgt_api_types::{SqlRequest, UNREADABLE_ROWS_HEADER, run_headers};
 
-use crate::audit::AuditNote;
 use crate::body;
-use crate::call::Call;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::private::access::PrivateAccess;
-use crate::private::requests::{asks_for_private, check_complete};
-use crate::shared::ApiContext;
-use crate::sql::SqlFormat;
-use crate::turns::Claimant;
+use crate::http::audit::AuditNote;
+use crate::http::call::Call;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::private::{asks_for_private, check_complete};
+use crate::http::turns::Claimant;
+use crate::node::sql::SqlFormat;
+use crate::reading::access::PrivateAccess;
+use crate::reading::shared::ApiContext;
 
 /// `POST /query`.
 pub(crate) async fn select(State(shared): State<Arc<ApiContext>>, request: Request) -> ApiResult {

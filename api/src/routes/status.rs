@@ -6,13 +6,13 @@ use axum::extract::State;
 use dgt_api_types::{Following, NetworkState, NodeState, ObstacleKind, Peer, PeerLink, Status, U64};
 use ledger_types::{Topology, ValidatorId};
 
-use crate::call::Call;
-use crate::envelope;
-use crate::error::ApiResult;
-use crate::members;
-use crate::node::{Link, NodeStatus, Vitals};
-use crate::processors;
-use crate::shared::{ApiContext, ApiState};
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::ApiResult;
+use crate::node::processors;
+use crate::node::status::{Link, NodeStatus, Vitals};
+use crate::reading::members;
+use crate::reading::shared::{ApiContext, ApiState};
 
 /// `GET /peers`.
 pub(crate) async fn peers(State(shared): State<Arc<ApiContext>>, call: Call) -> ApiResult {

@@ -10,10 +10,10 @@ use tokio::time::{Instant, timeout_at};
 
 use super::receipts::of_batches;
 use crate::body;
-use crate::call::Call;
-use crate::envelope;
-use crate::error::{ApiResult, ErrorKind};
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::reading::shared::ApiContext;
 
 /// Up to this many ids are looked up directly on the async runtime. Longer lists are looked up on a blocking thread.
 const INLINE_IDS: usize = 16;

@@ -19,12 +19,12 @@ use serde_json::{Map, Value, json};
 use tokio::sync::{OwnedSemaphorePermit, watch};
 use tokio::time::{Instant, interval_at, timeout};
 
-use crate::closing::Closing;
-use crate::committed::{ensure_block_kept, oldest_block};
-use crate::cursor::{EventCursor, EventMessage, Framing};
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::json::to_line;
-use crate::shared::ApiContext;
+use crate::http::closing::Closing;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::json::to_line;
+use crate::reading::committed::{ensure_block_kept, oldest_block};
+use crate::reading::cursor::{EventCursor, EventMessage, Framing};
+use crate::reading::shared::ApiContext;
 
 /// `GET /subscriptions`.
 pub(crate) async fn upgrade(

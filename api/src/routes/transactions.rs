@@ -6,13 +6,13 @@ use std::time::Duration;
 use axum::extract::State;
 use ledger_types::{Transaction, TransactionId};
 
-use crate::call::Call;
-use crate::envelope;
-use crate::error::{ApiResult, ErrorKind};
-use crate::listing::{page_of_chain, page_of_ids};
-use crate::paging::ListFilter;
-use crate::shapes;
-use crate::shared::ApiContext;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::http::paging::ListFilter;
+use crate::reading::listing::{page_of_chain, page_of_ids};
+use crate::reading::shapes;
+use crate::reading::shared::ApiContext;
 
 /// The time limit for one request that filters by signer or family. Neither field is indexed, so filtering is a scan.
 const SEARCH_TIME: Duration = Duration::from_millis(100);

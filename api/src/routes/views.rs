@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 use axum::extract::State;
 use dgt_api_types::{U64, View, ViewOutcome};
 
-use crate::call::Call;
-use crate::envelope;
-use crate::error::ApiResult;
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::ApiResult;
 use crate::metrics::ViewRecord;
-use crate::shared::ApiContext;
+use crate::reading::shared::ApiContext;
 
 const DEFAULT_VIEWS: usize = 32;
 

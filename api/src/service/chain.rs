@@ -9,16 +9,16 @@ use ledger_types::{Batch, Block, BlockId, Transaction};
 
 use super::PageChoice;
 use super::roots::Roots;
-use crate::committed::{block_at, oldest_block};
-use crate::deltas::BlockDelta;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::heights::page_of_heights;
-use crate::listing::{InBlock, page_of_chain, page_of_ids};
-use crate::paging::Page;
-use crate::query::{parse_id, parse_ids};
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::paging::Page;
+use crate::http::query::{parse_id, parse_ids};
+use crate::reading::committed::{block_at, oldest_block};
+use crate::reading::deltas::BlockDelta;
+use crate::reading::heights::page_of_heights;
+use crate::reading::listing::{InBlock, page_of_chain, page_of_ids};
+use crate::reading::shapes;
+use crate::reading::shared::{ApiContext, Pin};
 use crate::routes::{blocks, receipts};
-use crate::shapes;
-use crate::shared::{ApiContext, Pin};
 
 /// The committed chain. Its methods block.
 pub struct Chain<'a> {

@@ -10,7 +10,7 @@ use ledger::reader::ReadError;
 use ledger_types::Hash;
 use parking_lot::Mutex;
 
-use crate::committed::{header_at, oldest_header};
+use crate::reading::committed::{header_at, oldest_header};
 
 /// A root is remembered at least until this many others have been shown.
 const REMEMBERED: usize = 32 * 1024;

@@ -13,15 +13,15 @@ use txfamilies::container::{Definition, StoredRow, find_row, row_to_json};
 
 use super::page::response_bytes;
 use super::records;
-use crate::call::Call;
-use crate::committed::{block_at, missing};
-use crate::envelope;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::heights::parse_height;
-use crate::paging::{Listed, Page};
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::paging::{Listed, Page};
+use crate::reading::committed::{block_at, missing};
+use crate::reading::heights::parse_height;
+use crate::reading::scan::damaged;
+use crate::reading::shared::ApiContext;
 use crate::routes::revisions::{DEFAULT_REVISIONS, MOST_REVISIONS};
-use crate::scan::damaged;
-use crate::shared::ApiContext;
 
 /// A change, and how many later ones its block has. Several pages can share a block.
 struct PlacedChange {

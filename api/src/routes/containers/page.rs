@@ -4,8 +4,8 @@ use dgt_api_types::Row;
 use ledger_types::Address;
 use serde_json::Value;
 
-use crate::paging::Page;
-use crate::query::PageRequest;
+use crate::http::paging::Page;
+use crate::http::query::PageRequest;
 
 /// The maximum number of state values that one request examines.
 pub(super) const EXAMINED_VALUES: usize = 10_000;

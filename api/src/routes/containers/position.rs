@@ -6,7 +6,7 @@ use std::str::FromStr;
 use data_encoding::HEXLOWER;
 use ledger_types::Address;
 
-use crate::error::ErrorKind;
+use crate::http::error::ErrorKind;
 
 pub(super) struct Position {
     /// The first address of a group that a scan in the page's direction finds.

@@ -15,13 +15,15 @@ use txfamilies::container::{Definition, StoredRow, Value, row_group};
 use super::page::{EXAMINED_VALUES, PageBuilder, row_bytes};
 use super::position::{Position, Within};
 use super::records::row_shape;
-use crate::committed::StateAtHeight;
-use crate::error::{ApiResult, ErrorKind};
-use crate::key_order::{KeyOrder, Keys, sort_key, sort_keys_between};
-use crate::paging::Page;
-use crate::private::reading::BodyReader;
-use crate::query::PageRequest;
-use crate::scan::{ALL_ADDRESSES, ScannedState, ScannedValue, adjacent, ascending, damaged, descending};
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::http::paging::Page;
+use crate::http::query::PageRequest;
+use crate::reading::committed::StateAtHeight;
+use crate::reading::key_order::{KeyOrder, Keys, sort_key, sort_keys_between};
+use crate::reading::private::BodyReader;
+use crate::reading::scan::{
+    ALL_ADDRESSES, ScannedState, ScannedValue, adjacent, ascending, damaged, descending,
+};
 
 /// A larger group gets an index.
 const SMALL_GROUP: Budget = Budget { values: 1_000, bytes: 4 << 20 };

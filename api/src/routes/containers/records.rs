@@ -10,12 +10,12 @@ use txfamilies::container::{
 };
 
 use super::page::{EXAMINED_VALUES, PageBuilder, response_bytes};
-use crate::committed::StateAtHeight;
-use crate::error::{ApiError, ApiResult, ErrorKind};
-use crate::paging::Page;
-use crate::private::reading::BodyReader;
-use crate::query::PageRequest;
-use crate::scan::{ScannedState, damaged, slots};
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::paging::Page;
+use crate::http::query::PageRequest;
+use crate::reading::committed::StateAtHeight;
+use crate::reading::private::BodyReader;
+use crate::reading::scan::{ScannedState, damaged, slots};
 
 pub(super) fn list(state: StateAtHeight<'_>, request: &PageRequest) -> ApiResult<Page<Container>> {
     let start =

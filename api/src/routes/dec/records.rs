@@ -7,8 +7,8 @@ use txfamilies::dec::{
     RecordName, TokenKind,
 };
 
-use crate::committed::StateAtHeight;
-use crate::error::{ApiResult, ErrorKind};
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::reading::committed::StateAtHeight;
 
 /// The response for an account lists at most this many holds and this many tokens. A limit is needed because anyone can
 /// send an account any number of different tokens.

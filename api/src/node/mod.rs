@@ -1,0 +1,10 @@
+//! What the node implements for the API: its traits, and the types that they exchange.
+
+pub(crate) mod clients;
+pub(crate) mod intake;
+pub(crate) mod private;
+pub(crate) mod processors;
+pub(crate) mod runs;
+pub(crate) mod snapshots;
+pub(crate) mod sql;
+pub(crate) mod status;

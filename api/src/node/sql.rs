@@ -1,0 +1,69 @@
+//! The interface through which the API runs SQL on containers.
+
+use std::future::Future;
+use std::pin::Pin;
+
+use dgt_api_types::SqlRequest;
+use ledger_types::BlockId;
+use serde::{Deserialize, Serialize};
+
+use super::private::PrivateError;
+use crate::http::error::{ApiError, ErrorKind};
+use crate::http::turns::Claimant;
+
+pub type SqlFuture<'a, T> = Pin<Box<dyn Future<Output = Result<T, SqlError>> + Send + 'a>>;
+
+pub trait SqlSource: Send + Sync + 'static {
+    /// Runs a query against data that includes at least the blocks up to `height`. Dropping the future aborts the
+    /// query. With `private`, it sees the private columns that this node holds.
+    fn select(
+        &self,
+        claimant: Claimant,
+        request: SqlRequest,
+        format: SqlFormat,
+        private: bool,
+        height: u64,
+    ) -> SqlFuture<'_, SqlAnswer>;
+
+    /// Builds the indexes that were too large to build automatically, and returns their names.
+    fn reindex(&self) -> SqlFuture<'_, Vec<String>>;
+
+    /// The height of the newest block in the SQL file, or `None` if the file is unavailable.
+    fn height(&self) -> Option<u64>;
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub enum SqlFormat {
+    Json,
+    Csv,
+}
+
+#[derive(Debug)]
+pub struct SqlAnswer {
+    pub height: u64,
+    pub head: BlockId,
+    /// Of a private query: in how many rows the private values were missing or invalid.
+    pub unreadable_rows: Option<u64>,
+    pub body: Vec<u8>,
+}
+
+#[derive(Debug)]
+pub enum SqlError {
+    Invalid(String),
+    /// The query exceeds a limit.
+    Aborted(String),
+    /// A temporary failure: the same query may succeed later.
+    Unavailable(String),
+    Private(PrivateError),
+}
+
+impl From<SqlError> for ApiError {
+    fn from(error: SqlError) -> Self {
+        match error {
+            SqlError::Invalid(reason) => Self::with_reason(ErrorKind::SqlInvalid, reason),
+            SqlError::Aborted(reason) => Self::with_reason(ErrorKind::SqlAborted, reason),
+            SqlError::Unavailable(reason) => Self::with_reason(ErrorKind::SqlUnavailable, reason),
+            SqlError::Private(error) => error.into(),
+        }
+    }
+}

@@ -1,0 +1,226 @@
+//! A subscriber's place in the events of receipts, for `/events` and the WebSocket alike.
+//!
+//! A message has a whole block, and the position after it. The first one confirms where the subscriber is, and has no
+//! events. So whoever resumes from the last position gets each event once, or an error.
+//!
+//! A cursor reads committed blocks and has no queue, so the node keeps nothing for a subscriber that is away.
+//!
+//! **T5** A subscriber that resumes from its last position gets each event exactly once, or an error if that block was
+//! pruned or undone. `tests/it/events` checks this.
+//!
+//! A position has the network's id besides the block's height and id. After a rollback, a node can be below an undone
+//! block for a long time, and only the network's id tells it from a node that is behind.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use dgt_api_types::{EmittedEvent, EventBlock, EventRequest, Position, U64};
+use ledger_types::{BlockId, Lineage};
+use tokio::sync::OwnedSemaphorePermit;
+use tokio::time::Instant;
+
+use super::committed::{ensure_block_kept, header_at};
+use super::deltas::BlockDelta;
+use super::selection::Selection;
+use super::shapes;
+use super::shared::ApiContext;
+use crate::http::error::{ApiError, ApiResult, ErrorKind};
+use crate::http::json::line_bytes;
+
+/// While a subscriber catches up, it is told of a block without selected events only this often.
+const REPORT_EVERY: Duration = Duration::from_secs(1);
+
+pub(crate) struct EventCursor {
+    shared: Arc<ApiContext>,
+    selection: Arc<Selection>,
+    next: Step,
+    reported: Instant,
+}
+
+#[derive(Clone, Copy)]
+enum Step {
+    /// Confirm the block that the subscriber has, which must have this id.
+    Confirm(u64, Option<BlockId>),
+    Send(u64),
+}
+
+/// What surrounds the JSON of an [`EventBlock`].
+#[derive(Clone, Copy)]
+pub(crate) enum Framing {
+    ServerSent,
+    WebSocket,
+}
+
+pub(crate) struct EventMessage {
+    pub(crate) text: String,
+    pub(crate) memory: OwnedSemaphorePermit,
+}
+
+impl EventCursor {
+    /// Refuses a request as far as the node can judge it yet. The caller must hold a slot for a subscriber.
+    pub(crate) async fn open(shared: &Arc<ApiContext>, request: EventRequest) -> ApiResult<Self> {
+        let open = move |shared: &ApiContext| {
+            let EventRequest { from, position, select } = request;
+            let invalid = |reason: &str| ApiError::with_reason(ErrorKind::SubscriptionInvalid, reason);
+            if select.is_empty() {
+                return Err(invalid("'select' names no event type"));
+            }
+            let selection = Selection::compile(select).map_err(|reason| invalid(&reason))?.with_wildcards();
+            let next = match (position, from) {
+                (Some(position), _) => {
+                    check_network(&shared.api.description.lineage, &position)?;
+                    Step::Confirm(position.height, Some(position.block))
+                }
+                (None, Some(0)) => Step::Send(0),
+                (None, Some(first)) => Step::Confirm(first - 1, None),
+                (None, None) => Step::Confirm(shared.api.reader.head().height, None),
+            };
+            next.check(shared)?;
+            Ok((selection, next))
+        };
+        let (selection, next) = Arc::clone(shared).heavy(open).await?;
+        // A stream that ends at an unreadable block says nothing, so the request that follows must fail.
+        if let Step::Confirm(height, _) = next
+            && height < shared.api.reader.head().height
+        {
+            let _turn = shared.turn_to_build().await;
+            shared.delta(height + 1).await?;
+        }
+        Ok(Self {
+            shared: Arc::clone(shared),
+            selection: Arc::new(selection),
+            next,
+            reported: Instant::now(),
+        })
+    }
+
+    /// The height that the node must have reached before [`Self::advance`].
+    pub(crate) fn awaited(&self) -> u64 {
+        let (Step::Confirm(height, _) | Step::Send(height)) = self.next;
+        height
+    }
+
+    /// Whether the node lacks the block that the subscriber already has.
+    pub(crate) fn is_ahead(&self) -> bool {
+        matches!(self.next, Step::Confirm(height, _) if height > self.shared.api.reader.head().height)
+    }
+
+    /// Passes one block, and returns its message unless that can be left out. If it is cancelled, it has passed none.
+    pub(crate) async fn advance(&mut self, framing: Framing) -> ApiResult<Option<EventMessage>> {
+        let (shared, height, step) = (Arc::clone(&self.shared), self.awaited(), self.next);
+        let _turn = shared.turn_to_build().await;
+        let header = move |shared: &ApiContext| {
+            step.check(shared)?;
+            Ok(header_at(&shared.api.reader, height)?)
+        };
+        let header = Arc::clone(&shared).heavy(header).await?;
+        let delta = match step {
+            Step::Confirm(..) => None,
+            Step::Send(_) => Some(shared.delta(height).await?),
+        };
+        let is_due = delta.is_none()
+            || height == shared.api.reader.head().height
+            || self.reported.elapsed() >= REPORT_EVERY;
+        let selection = Arc::clone(&self.selection);
+        let select = move |shared: &ApiContext| {
+            let events = delta.map(|block| selected(&block, &selection)).unwrap_or_default();
+            let network = Some(shared.api.description.lineage.current());
+            let position = Position { height, block: header.id(), network };
+            let (block_num, time_ms) = (U64(height), U64(header.time_ms));
+            let block = EventBlock { block_id: position.block, block_num, events, position, time_ms };
+            Ok((is_due || !block.events.is_empty()).then(|| (line_bytes(&block), block)))
+        };
+        let mut message = None;
+        // JSON can be many times as large as the receipts, so its memory is reserved first.
+        if let Some((bytes, block)) = Arc::clone(&shared).heavy(select).await? {
+            let memory = shared.reserve_message(bytes).await?;
+            let text = Arc::clone(&shared).heavy(move |_| Ok(framing.around(&block, bytes))).await?;
+            (message, self.reported) = (Some(EventMessage { text, memory }), Instant::now());
+        }
+        self.next = Step::Send(height + 1);
+        Ok(message)
+    }
+}
+
+impl Framing {
+    /// `bytes` is the length of the JSON.
+    fn around(self, block: &EventBlock, bytes: usize) -> String {
+        let (before, after) = match self {
+            Self::ServerSent => (format!("id: {}\nevent: events\ndata: ", block.position), "\n\n"),
+            Self::WebSocket => (String::new(), ""),
+        };
+        let mut text = before.into_bytes();
+        text.reserve_exact(bytes + after.len());
+        serde_json::to_writer(&mut text, block).expect("invariant: its length was counted this way");
+        text.extend_from_slice(after.as_bytes());
+        String::from_utf8(text).expect("invariant: JSON is UTF-8")
+    }
+}
+
+impl Step {
+    /// Fails if the node lacks the next block to send, or has another block than the subscriber.
+    fn check(self, shared: &ApiContext) -> ApiResult<()> {
+        let reader = &shared.api.reader;
+        let (height, id) = match self {
+            Self::Send(height) => return Ok(ensure_block_kept(reader, height)?),
+            Self::Confirm(height, id) => (height, id),
+        };
+        ensure_block_kept(reader, height.saturating_add(1))?;
+        match (id, reader.block_id(height)?) {
+            (Some(wanted), Some(found)) if wanted != found => Err(ApiError::with_reason(
+                ErrorKind::PositionUndone,
+                format_args!("block {height} has another id: it was undone, or belongs to another network"),
+            )),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// After a rollback, the head can stay below an undone block for a long time. Waiting for it would hide every event
+/// in between, so the network's id decides.
+fn check_network(lineage: &Lineage, position: &Position) -> ApiResult<()> {
+    let Some(network) = position.network else { return Ok(()) };
+    let foreign = || ApiError::with_reason(ErrorKind::PositionForeign, lineage.current());
+    let known = lineage.as_of(network).ok_or_else(foreign)?.rollbacks().len();
+    let lowest = lineage.rollbacks().iter().skip(known).map(|(rollback, _)| rollback.height).min();
+    match lowest.filter(|lowest| *lowest < position.height) {
+        None => Ok(()),
+        Some(lowest) => Err(ApiError::with_reason(
+            ErrorKind::PositionUndone,
+            format_args!("block {} was undone by a rollback to block {lowest}", position.height),
+        )),
+    }
+}
+
+fn selected(block: &BlockDelta, selection: &Selection) -> Vec<EmittedEvent> {
+    let events = block.events.iter().filter(|(_, it)| selection.selects(&it.event_type, &it.attributes));
+    events
+        .map(|(id, event)| EmittedEvent { event: shapes::event(event.clone()), transaction_id: *id })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use ledger_types::{NetworkId, Rollback};
+
+    use super::{BlockId, ErrorKind, Lineage, Position, check_network};
+
+    #[test]
+    fn only_a_later_rollback_to_a_lower_block_undoes_a_position() {
+        let block = BlockId([1; 64]);
+        let lineage = Lineage::new(NetworkId([7; 32]), [10, 30].map(|height| Rollback { height, block }));
+        let after = |rollbacks| Some(lineage.up_to(rollbacks).current());
+        for (network, height, expected) in [
+            (after(0), 10, None),
+            (after(0), 11, Some(ErrorKind::PositionUndone)),
+            (after(1), 30, None),
+            (after(1), 31, Some(ErrorKind::PositionUndone)),
+            (after(2), 31, None),
+            (None, 31, None),
+            (Some(NetworkId([8; 32])), 0, Some(ErrorKind::PositionForeign)),
+        ] {
+            let refusal = check_network(&lineage, &Position { height, block, network }).err();
+            assert_eq!(refusal.map(|it| it.kind), expected, "{height} in {network:?}");
+        }
+    }
+}

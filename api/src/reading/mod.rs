@@ -1,0 +1,20 @@
+//! How handlers read the ledger, and the state that they share for it.
+
+pub(crate) mod access;
+pub(crate) mod aliases;
+pub(crate) mod committed;
+pub(crate) mod cursor;
+pub(crate) mod deltas;
+pub(crate) mod epochs;
+pub(crate) mod finality;
+pub(crate) mod heights;
+pub(crate) mod key_order;
+pub(crate) mod listing;
+pub(crate) mod members;
+pub(crate) mod modules;
+pub(crate) mod private;
+pub mod render;
+pub mod scan;
+pub(crate) mod selection;
+pub(crate) mod shapes;
+pub(crate) mod shared;

@@ -1,0 +1,109 @@
+//! What a route is: its handler, its description, and the terms on which it is served.
+
+mod parameters;
+
+use std::sync::Arc;
+
+use axum::handler::Handler;
+use axum::routing::{MethodRouter, get, post};
+
+use crate::http::audit::AuditCategory::{self, Connect, Query};
+use crate::http::error::ErrorKind;
+use crate::node::clients::ClientRole;
+use crate::reading::shared::ApiContext;
+pub(crate) use parameters::Parameter;
+
+pub(crate) struct Route {
+    pub(crate) terms: Terms,
+    pub(crate) path: &'static str,
+    pub(crate) handler: MethodRouter<Arc<ApiContext>>,
+    pub(crate) id: &'static str,
+    pub(crate) summary: &'static str,
+    pub(crate) parameters: &'static [Parameter],
+    pub(crate) body: Option<Body>,
+    pub(crate) answer: SuccessResponse,
+    /// Without those that any route, or any body, can cause.
+    pub(crate) errors: &'static [ErrorKind],
+    /// Sawtooth's routes are also served under `/legacy`.
+    pub(crate) is_of_sawtooth: bool,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Verb {
+    Get,
+    Post,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Terms {
+    pub(crate) method: Verb,
+    /// The least role that a login asks for. `None` if the route is open to all.
+    pub(crate) role: Option<ClientRole>,
+    /// How a request is audited, unless it is private.
+    pub(crate) audit: Option<AuditCategory>,
+    /// Whether `after` delays a request even if the route does not list that parameter.
+    pub(crate) waits: bool,
+}
+
+pub(crate) const READ: Terms =
+    Terms { method: Verb::Get, role: Some(ClientRole::Read), audit: Some(Query), waits: true };
+pub(crate) const PAGE: Terms = Terms { waits: false, ..READ };
+pub(crate) const STREAM: Terms = Terms { audit: Some(Connect), ..READ };
+pub(crate) const SCRAPE: Terms = Terms { audit: None, ..READ };
+pub(crate) const PROBE: Terms = Terms { role: None, ..SCRAPE };
+/// Only reads, although it takes a body.
+pub(crate) const ASK: Terms = Terms { method: Verb::Post, waits: false, ..READ };
+pub(crate) const WRITE: Terms = Terms { role: Some(ClientRole::Write), ..ASK };
+pub(crate) const SUBMIT: Terms = Terms { audit: Some(AuditCategory::Write), ..WRITE };
+
+#[derive(Clone, Copy)]
+pub(crate) struct Body {
+    pub(crate) media: &'static str,
+    pub(crate) schema: &'static str,
+    pub(crate) description: &'static str,
+}
+
+/// The successful response. If `media` is empty, the response has no body. If `schema` is empty, the body is text.
+pub(crate) struct SuccessResponse {
+    pub(crate) status: u16,
+    pub(crate) media: &'static str,
+    pub(crate) schema: &'static str,
+    pub(crate) description: &'static str,
+}
+
+pub(crate) const fn json(schema: &'static str, description: &'static str) -> SuccessResponse {
+    SuccessResponse { status: 200, media: "application/json", schema, description }
+}
+
+pub(crate) const fn text(media: &'static str, description: &'static str) -> SuccessResponse {
+    SuccessResponse { status: 200, media, schema: "", description }
+}
+
+pub(crate) const fn accepted(description: &'static str) -> SuccessResponse {
+    SuccessResponse { status: 202, ..json("Link", description) }
+}
+
+#[allow(clippy::too_many_arguments, reason = "they are the columns of the table")]
+pub(crate) fn route<T: 'static>(
+    terms: Terms,
+    path: &'static str,
+    handler: impl Handler<T, Arc<ApiContext>>,
+    id: &'static str,
+    summary: &'static str,
+    parameters: &'static [Parameter],
+    answer: SuccessResponse,
+    errors: &'static [ErrorKind],
+) -> Route {
+    let handler = if terms.method == Verb::Get { get(handler) } else { post(handler) };
+    Route { terms, path, handler, id, summary, parameters, body: None, answer, errors, is_of_sawtooth: false }
+}
+
+impl Route {
+    pub(crate) fn body(self, body: Body) -> Self {
+        Self { body: Some(body), ..self }
+    }
+
+    pub(crate) fn of_sawtooth(self) -> Self {
+        Self { is_of_sawtooth: true, ..self }
+    }
+}

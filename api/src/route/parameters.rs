@@ -1,0 +1,230 @@
+//! The parameters of routes.
+
+use serde_json::{Value, json};
+
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Parameter {
+    PathId,
+    PathAccount,
+    PathAddress,
+    PathChunk,
+    /// A height with this description.
+    PathHeight(&'static str),
+    PathName,
+    /// A text parameter with this name and description.
+    Text(&'static str, &'static str),
+    RowKey,
+    Head,
+    Start,
+    Limit,
+    /// A `limit` parameter with a route-specific default and maximum. The string is its description, which must state
+    /// both values.
+    OwnLimit(&'static str),
+    IdPrefix,
+    Keys,
+    Signer,
+    Family,
+    Reverse(&'static str),
+    Ids,
+    IdsRequired,
+    Wait,
+    Verdict,
+    Receipts,
+    WaitForBlock,
+    Prefix,
+    Prefixes,
+    Private,
+    Complete,
+    Dropped,
+    Proof,
+    Height,
+    FromEpoch,
+    LastEventId,
+    After,
+}
+
+use Parameter::*;
+
+impl Parameter {
+    pub(crate) fn describe(&self) -> Value {
+        let id = json!({"type": "string", "pattern": "^[0-9a-f]{128}$"});
+        let text = |pattern: &str| json!({"type": "string", "pattern": pattern});
+        let (place, name, required, schema, description) = match self {
+            PathId => ("path", "id", true, id, "The id: 128 lower-case hex characters."),
+            PathAccount => ("path", "account", true, text("^0x[0-9a-f]{44}$"), "The account."),
+            PathAddress => {
+                let schema = text("^[0-9a-f]{70}$");
+                ("path", "address", true, schema, "The address: 70 lower-case hex characters.")
+            }
+            PathChunk => {
+                let schema = text("^(root|[0-9a-f]{1,64})$");
+                ("path", "path", true, schema, "The chunk's path in the state manifest.")
+            }
+            PathHeight(description) => ("path", "height", true, text("^[0-9]+$"), *description),
+            PathName => {
+                let schema = text("^[A-Za-z][A-Za-z0-9_.-]{0,62}$");
+                ("path", "name", true, schema, "The container's name (case-insensitive).")
+            }
+            Text(name, description) => ("query", *name, false, json!({"type": "string"}), *description),
+            RowKey => {
+                let description = "The row's key. Give a composite key as a JSON array, any other as text.";
+                ("query", "key", true, json!({"type": "string"}), description)
+            }
+            WaitForBlock => {
+                let schema = json!({"type": "integer", "minimum": 0});
+                ("query", "wait", false, schema, "How many seconds to wait for the block. The default is 0.")
+            }
+            Head => ("query", "head", false, id, "Read as of this block. Defaults to the newest block."),
+            Start => (
+                "query",
+                "start",
+                false,
+                json!({"type": "string"}),
+                "The position of the first item, inclusive.",
+            ),
+            Limit => {
+                let schema = json!({"type": "integer", "minimum": 1, "maximum": u64::MAX});
+                (
+                    "query",
+                    "limit",
+                    false,
+                    schema,
+                    "The maximum number of items on a page. The default is 100, the maximum 1,000.",
+                )
+            }
+            OwnLimit(description) => {
+                let schema = json!({"type": "integer", "minimum": 1, "maximum": u64::MAX});
+                ("query", "limit", false, schema, *description)
+            }
+            IdPrefix => {
+                ("query", "id", true, text("^[0-9a-f]{8,128}$"), "An id, or at least its first 8 characters.")
+            }
+            Keys => {
+                let schema = text("^([0-9a-f]{2}){32,33}(,([0-9a-f]{2}){32,33})*$");
+                ("query", "key", true, schema, "Public keys, separated by commas.")
+            }
+            Signer => {
+                let description = "Return only transactions signed by this key. The search stops after 100 ms, \
+                                   so a page may be short or empty and still have `paging.next`.";
+                ("query", "signer", false, text("^[0-9a-fA-F]{64}([0-9a-fA-F]{2})?$"), description)
+            }
+            Family => {
+                let description = "Return only transactions of this family. Paging works as for `signer`.";
+                ("query", "family", false, json!({"type": "string"}), description)
+            }
+            Reverse(key) => {
+                let schema = json!({"type": "string", "enum": ["", "false", key]});
+                ("query", "reverse", false, schema, "Reverses the order of the list.")
+            }
+            Ids => (
+                "query",
+                "id",
+                false,
+                ids(),
+                "Comma-separated ids. Only the items with these ids are returned.",
+            ),
+            IdsRequired => ("query", "id", true, ids(), "The ids, separated by commas."),
+            Wait => {
+                let schema = json!({"type": "integer", "minimum": 0});
+                (
+                    "query",
+                    "wait",
+                    false,
+                    schema,
+                    "How many seconds to wait for PENDING batches to be decided. The node caps the wait, \
+                     and waits at most 3 s for UNKNOWN batches.",
+                )
+            }
+            Verdict => {
+                let description = "How many seconds to wait for the batches to be decided. The answer then has their \
+                                   statuses in `data`. The node caps the wait.";
+                ("query", "verdict", false, json!({"type": "integer", "minimum": 0}), description)
+            }
+            Receipts => {
+                let schema = json!({"type": "string", "enum": ["true", "false"]});
+                (
+                    "query",
+                    "receipts",
+                    false,
+                    schema,
+                    "Add the receipts to the status of each COMMITTED batch.",
+                )
+            }
+            Prefix => {
+                let schema = text("^([0-9a-f]{2}){0,35}$");
+                (
+                    "query",
+                    "address",
+                    false,
+                    schema,
+                    "Return only addresses with this prefix, given as whole bytes in lower-case hex.",
+                )
+            }
+            Prefixes => {
+                let schema = text("^(([0-9a-f]{2}){1,35}(,([0-9a-f]{2}){1,35})*)?$");
+                (
+                    "query",
+                    "address",
+                    false,
+                    schema,
+                    "Return only addresses that start with one of these comma-separated prefixes.",
+                )
+            }
+            Private => {
+                let schema = json!({"type": "string", "enum": ["true", "false"]});
+                let description =
+                    "Add the private columns, and `_private`. It needs a token with the right to them.";
+                ("query", "private", false, schema, description)
+            }
+            Complete => {
+                let schema = json!({"type": "string", "enum": ["true", "false"]});
+                let description =
+                    "Fail instead of answering with private values that are missing or invalid.";
+                ("query", "complete", false, schema, description)
+            }
+            Dropped => {
+                let schema = json!({"type": "string", "enum": ["true", "false"]});
+                let description =
+                    "Add the nodes of dropped holders that have not purged since, each with `trouble`.";
+                ("query", "dropped", false, schema, description)
+            }
+            Proof => {
+                let schema = json!({"type": "string", "enum": ["true", "false"]});
+                ("query", "proof", false, schema, "Return a proof, even if there is no value.")
+            }
+            Height => {
+                let schema = text("^[0-9]+$");
+                (
+                    "query",
+                    "height",
+                    false,
+                    schema,
+                    "The block's height in decimal. The default is the newest block.",
+                )
+            }
+            FromEpoch => {
+                let description =
+                    "Omit the proofs of epochs before this one. A long list of epochs is truncated.";
+                ("query", "from_epoch", false, text("^[0-9]+$"), description)
+            }
+            After => {
+                ("query", "after", false, id, "Wait up to 10 s for this batch to be committed on the node.")
+            }
+            LastEventId => {
+                let schema = text("^[0-9]+(:[0-9a-f]{128}(:[0-9a-f]{64})?)?$");
+                (
+                    "header",
+                    "Last-Event-ID",
+                    false,
+                    schema,
+                    "The id of the last event that the client received.",
+                )
+            }
+        };
+        json!({"in": place, "name": name, "required": required, "schema": schema, "description": description})
+    }
+}
+
+fn ids() -> Value {
+    json!({"type": "string", "pattern": "^[0-9a-f]{128}(,[0-9a-f]{128})*$"})
+}

@@ -1,0 +1,77 @@
+//! Serves the table of routes, and puts the layers around it.
+
+mod after;
+mod answers;
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::Request;
+use axum::middleware::from_fn_with_state;
+use tower_http::CompressionLevel;
+use tower_http::catch_panic::CatchPanicLayer;
+use tower_http::compression::CompressionLayer;
+
+use crate::http::audit::{self, AuditCategory, AuditSink, AuditedPort};
+use crate::http::error;
+use crate::http::limits::ApiLimits;
+use crate::login::{self, Login};
+use crate::node::clients::ClientDirectory;
+use crate::reading::shared::{ApiContext, ApiState};
+use crate::route::Parameter;
+use crate::routes::{metrics, pages};
+use crate::table;
+
+/// Builds the router for a node's API. Every GET route also supports HEAD. With `clients`, some or all requests need a
+/// login.
+pub fn router(state: ApiState, limits: ApiLimits, clients: Option<Arc<dyn ClientDirectory>>) -> Router {
+    let cors = limits.cors.layer(clients.is_some());
+    let login = clients.map(|clients| Arc::new(Login::new(clients, &limits.cors)));
+    let shared = Arc::new(ApiContext::new(state, limits));
+    let (mut router, mut legacy) = (Router::new(), Router::new());
+    for route in table::routes() {
+        let handler = match route.terms.waits || route.parameters.contains(&Parameter::After) {
+            true => route.handler.route_layer(from_fn_with_state(Arc::clone(&shared), after::wait)),
+            false => route.handler,
+        };
+        if route.is_of_sawtooth {
+            legacy = legacy.route(route.path, handler.clone());
+        }
+        router = router.route(route.path, handler);
+    }
+    let router = router
+        .nest("/legacy", legacy)
+        .merge(pages::routes(shared.limits.dashboard))
+        .fallback(pages::elsewhere)
+        .method_not_allowed_fallback(error::not_allowed)
+        .with_state(Arc::clone(&shared))
+        .layer(from_fn_with_state(Arc::clone(&shared), answers::hold))
+        .layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
+        .layer(CatchPanicLayer::custom(error::of_panic));
+    // Routes go above this point. Only CORS is outside, because browsers send no token with a preflight.
+    let router = match login {
+        Some(login) => router.layer(from_fn_with_state(login, login::require)),
+        None => router,
+    };
+    let router = match cors {
+        Some(cors) => router.layer(cors),
+        None => router,
+    };
+    router.layer(from_fn_with_state(shared, metrics::count))
+}
+
+/// Reports a router's requests to the audit log.
+pub fn audited(router: Router, port: AuditedPort, sink: Arc<dyn AuditSink>) -> Router {
+    let category_of: fn(&Request) -> _ = match port {
+        AuditedPort::Rest => |request| match table::is_private(request.uri()) {
+            true => Some(AuditCategory::Private),
+            false => table::terms_of(request).audit,
+        },
+        // This port serves the same health checks and metrics, and one check of its own.
+        AuditedPort::Admin => |request| match request.uri().path() {
+            "/spare" | "/legacy/spare" => None,
+            _ => table::terms_of(request).audit.and(Some(AuditCategory::Admin)),
+        },
+    };
+    audit::observed(router, category_of, sink)
+}
