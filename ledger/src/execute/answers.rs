@@ -24,6 +24,7 @@ use ledger_types::{BatchId, Transaction, TransactionId};
 use thiserror::Error;
 
 use super::confined::Confined;
+use super::outcome::Outcome;
 use super::pace::Pace;
 
 /// A batch on which a processor or the engine of contracts gave no verdict. This says nothing about the batch.
@@ -56,7 +57,7 @@ impl Answers<'_> {
         transaction: &Transaction,
         mut context: Confined<'_, '_>,
         pace: &dyn Pace,
-    ) -> Result<Result<(), ApplyError>, ProcessorFailure> {
+    ) -> Outcome {
         let answer = match self {
             Self::Asked { processors, left_ms } => {
                 let began_ms = pace.elapsed_ms();
@@ -64,7 +65,7 @@ impl Answers<'_> {
                 *left_ms = left_ms.saturating_sub(pace.elapsed_ms().saturating_sub(began_ms));
                 answer
             }
-            Self::Recorded(receipts) => Ok(match receipts.split_off_first() {
+            Self::Recorded(receipts) => Outcome::from(match receipts.split_off_first() {
                 Some(receipt) if receipt.transaction == transaction.id => {
                     repeat(receipt, &mut context).map_err(ApplyError::from)
                 }
@@ -73,7 +74,10 @@ impl Answers<'_> {
         };
         match (context.into_violation(), answer) {
             // Sawtooth's SDKs report an internal error when an event or receipt data is refused.
-            (Some(violation), Ok(_) | Err(ProcessorFailure::Internal(_))) => Ok(Err(violation.into())),
+            (
+                Some(violation),
+                Outcome::Applied | Outcome::Rejected(_) | Outcome::Unanswered(ProcessorFailure::Internal(_)),
+            ) => Outcome::Rejected(ApplyError::from(violation).into()),
             (_, answer) => answer,
         }
     }
@@ -84,17 +88,18 @@ fn ask(
     transaction: &Transaction,
     context: &mut dyn Context,
     within_ms: u64,
-) -> Result<Result<(), ApplyError>, ProcessorFailure> {
+) -> Outcome {
     if within_ms == 0 {
-        return Err(ProcessorFailure::Silent);
+        return Outcome::Unanswered(ProcessorFailure::Silent);
     }
     let process = || processors.process(transaction, context, Duration::from_millis(within_ms));
     // Unlike a family's panic, this one need not happen on other nodes, so it is no verdict.
     let panicked = |_| Err(ProcessorFailure::Internal("the node's code for processors panicked".to_owned()));
-    Ok(match catch_unwind(AssertUnwindSafe(process)).unwrap_or_else(panicked)? {
-        ProcessorVerdict::Valid => Ok(()),
-        ProcessorVerdict::Invalid(message) => Err(ApplyError::Invalid(message)),
-    })
+    match catch_unwind(AssertUnwindSafe(process)).unwrap_or_else(panicked) {
+        Ok(ProcessorVerdict::Valid) => Outcome::Applied,
+        Ok(ProcessorVerdict::Invalid(message)) => Outcome::Rejected(ApplyError::Invalid(message).into()),
+        Err(failure) => Outcome::Unanswered(failure),
+    }
 }
 
 /// Makes the requests that lead to this receipt.

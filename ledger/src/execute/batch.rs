@@ -4,8 +4,7 @@ use std::collections::HashSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use ledger_types::block::RejectionReason;
-use ledger_types::contract::ContractError;
-use ledger_types::family::{ApplyError, ContextError, DecodedValues};
+use ledger_types::family::DecodedValues;
 use ledger_types::processor::ProcessorFailure;
 use ledger_types::receipt::Receipt;
 use ledger_types::{Batch, Hash, Protocol, Rejection, Transaction, TransactionId, limits};
@@ -13,8 +12,8 @@ use ledger_types::{Batch, Hash, Protocol, Rejection, Transaction, TransactionId,
 use super::answers::{Answers, FailedBatch};
 use super::confined::{Confined, oversized_record};
 use super::context::{BadPrefix, BatchScope, Family, Trace, TransactionContext};
-use super::contracts::Deployed;
 use super::effects::{Answered, BatchEffects, BatchResult, ReceiptList, StateChanges};
+use super::outcome::{Invalid, Outcome};
 use super::scope::{Before, BlockScope};
 use super::work::WorkMeter;
 use crate::store::StoreError;
@@ -32,30 +31,6 @@ struct Execution<'a, 'b> {
     loading_ms: u64,
 }
 
-/// Why a transaction, and with it the batch, is invalid.
-pub struct Invalid {
-    pub reason: RejectionReason,
-    pub message: String,
-    /// The engine's own words. They may differ between nodes, so they never reach a block.
-    pub detail: Option<String>,
-}
-
-impl Invalid {
-    pub(super) fn new(reason: RejectionReason, message: impl Into<String>) -> Self {
-        Self { reason, message: message.into(), detail: None }
-    }
-
-    pub(super) fn because(self, detail: String) -> Self {
-        Self { detail: Some(detail), ..self }
-    }
-}
-
-impl From<ApplyError> for Invalid {
-    fn from(error: ApplyError) -> Self {
-        Self::new(reason_of(&error), error.to_string())
-    }
-}
-
 /// Why a batch got no verdict.
 pub(super) enum Interruption {
     Fault(StoreError),
@@ -68,8 +43,9 @@ impl From<StoreError> for Interruption {
     }
 }
 
-pub(super) enum Stop {
-    Invalid(Invalid),
+/// Why a transaction ends early. For a batch, the cause is its [`Rejection`].
+pub(super) enum Stop<Cause = Invalid> {
+    Invalid(Cause),
     Interrupted(Interruption),
 }
 
@@ -79,7 +55,7 @@ impl From<Invalid> for Stop {
     }
 }
 
-impl From<StoreError> for Stop {
+impl<Cause> From<StoreError> for Stop<Cause> {
     fn from(error: StoreError) -> Self {
         Self::Interrupted(error.into())
     }
@@ -129,10 +105,14 @@ impl BlockScope<'_> {
         // may not fit into the cache together.
         self.pace.executed(&batch.id, self.pace.elapsed_ms().saturating_sub(began_ms + run.loading_ms));
         *trace = run.batch.trace;
-        let applied = applied?;
-        let work =
-            if applied.is_ok() { run.batch.meter.done() } else { run.batch.meter.done_without_record() };
-        let verdict = applied.map(|()| BatchEffects { changes: run.batch.changes, receipts: run.receipts });
+        let (verdict, work) = match applied {
+            Ok(()) => (
+                Ok(BatchEffects { changes: run.batch.changes, receipts: run.receipts }),
+                run.batch.meter.done(),
+            ),
+            Err(Stop::Invalid(rejection)) => (Err(rejection), run.batch.meter.done_without_record()),
+            Err(Stop::Interrupted(interruption)) => return Err(interruption),
+        };
         Ok(BatchResult { verdict, work, answered: run.answered })
     }
 
@@ -143,24 +123,21 @@ impl BlockScope<'_> {
 }
 
 impl Execution<'_, '_> {
-    fn apply_all(&mut self, batch: &Batch) -> Result<Result<(), Box<Rejection>>, Interruption> {
+    fn apply_all(&mut self, batch: &Batch) -> Result<(), Stop<Box<Rejection>>> {
         if batch.encoded_len() + 1 > self.scope.rules.max_bytes {
             let message = format!("The batch exceeds the {} bytes of a block", self.scope.rules.max_bytes);
             // An empty batch cannot exceed the limit, so the fallback to the zero id is never used.
             let first = batch.transactions.first().map_or(TransactionId::ZERO, |first| first.id);
-            return Ok(Err(reject(batch, first, Invalid::new(RejectionReason::Limit, message))));
+            return Err(reject(batch, first, Invalid::new(RejectionReason::Limit, message)));
         }
         if let Some(denial) = self.scope.rules.denial(self.before.past, batch, self.scope.time_ms)? {
             let invalid = Invalid::new(RejectionReason::SignerNotPermitted, denial.message);
-            return Ok(Err(reject(batch, denial.transaction, invalid)));
+            return Err(reject(batch, denial.transaction, invalid));
         }
         // Check all dependencies before executing anything. A batch with a missing dependency may be deferred to a
         // later block, in which case it must add nothing to this block's work.
-        if self.scope.rules.protocol >= Protocol::V2
-            && let Err(rejection) =
-                for_each_transaction(batch, |earlier, next| self.check_dependencies(earlier, next))?
-        {
-            return Ok(Err(rejection));
+        if self.scope.rules.protocol >= Protocol::V2 {
+            for_each_transaction(batch, |earlier, next| self.check_dependencies(earlier, next))?;
         }
         for_each_transaction(batch, |earlier, next| {
             let applied = self.apply(batch, earlier, next).map_err(|stop| self.survive(batch, next, stop));
@@ -202,39 +179,27 @@ impl Execution<'_, '_> {
                 let message = format!("Invalid address in inputs or outputs: '{text}'");
                 Invalid::new(RejectionReason::BadAddress, message)
             })?;
-        let applied = match family {
+        let outcome = match family {
             // A panic makes the transaction invalid but never stops the node. Any partial changes are dropped with the
             // context.
-            Family::Native(family) => {
-                Ok(catch_unwind(AssertUnwindSafe(|| Ok(context.apply(family, transaction)?))))
-            }
-            Family::Contract(target, module) => match context.run((target, module), transaction) {
-                Ok(Ok(())) => Ok(Ok(Ok(()))),
-                Ok(Err(error)) => Ok(Ok(Err(invalid_for(&target.deployed, &error)?))),
-                Err(panic) => Ok(Err(panic)),
-            },
+            Family::Native(family) => catch_unwind(AssertUnwindSafe(|| context.apply(family, transaction)))
+                .map_or(Outcome::Panicked, Outcome::from),
+            Family::Contract(target, module) => context.run((target, module), transaction)?,
             Family::External(family) => {
                 self.answered.last_asked = Some(transaction.id);
                 let confined = Confined::new(&mut context, family, self.scope.record_room(batch));
-                self.answers
-                    .apply(transaction, confined, self.scope.pace)
-                    .map(|applied| Ok(applied.map_err(Invalid::from)))
+                self.answers.apply(transaction, confined, self.scope.pace)
             }
         };
         if let Some(fault) = context.take_fault() {
             return Err(fault.into());
         }
-        let applied = match applied {
-            Ok(applied) => applied,
-            Err(cause) => return Err(self.failure(batch, transaction, cause)),
-        };
-        if let Some(message) = context.settle_work() {
-            return Err(Invalid::new(RejectionReason::Limit, message).into());
-        }
-        let (changes, receipt) = match applied {
-            Ok(Ok(())) => context.finish(transaction),
-            Ok(Err(invalid)) => return Err(invalid.into()),
-            Err(_) => {
+        let (changes, receipt) = match (outcome, context.settle_work()) {
+            (Outcome::Unanswered(cause), _) => return Err(self.failure(batch, transaction, cause)),
+            (_, Some(excess)) => return Err(Invalid::new(RejectionReason::Limit, excess).into()),
+            (Outcome::Applied, None) => context.finish(transaction),
+            (Outcome::Rejected(invalid), None) => return Err(invalid.into()),
+            (Outcome::Panicked, None) => {
                 let name = &transaction.header.family_name;
                 let version = &transaction.header.family_version;
                 tracing::error!(transaction = %transaction.id, family = name, "the family panicked");
@@ -317,44 +282,21 @@ impl Execution<'_, '_> {
 fn for_each_transaction(
     batch: &Batch,
     mut step: impl FnMut(&[Transaction], &Transaction) -> Result<(), Stop>,
-) -> Result<Result<(), Box<Rejection>>, Interruption> {
+) -> Result<(), Stop<Box<Rejection>>> {
     for (index, transaction) in batch.transactions.iter().enumerate() {
         match step(&batch.transactions[..index], transaction) {
             Ok(()) => {}
-            Err(Stop::Invalid(invalid)) => return Ok(Err(reject(batch, transaction.id, invalid))),
-            Err(Stop::Interrupted(interruption)) => return Err(interruption),
+            Err(Stop::Invalid(invalid)) => return Err(reject(batch, transaction.id, invalid)),
+            Err(Stop::Interrupted(interruption)) => return Err(Stop::Interrupted(interruption)),
         }
     }
-    Ok(Ok(()))
+    Ok(())
 }
 
-fn reason_of(error: &ApplyError) -> RejectionReason {
-    match error {
-        ApplyError::Invalid(_) => RejectionReason::Family,
-        ApplyError::Context(ContextError::Limit { .. }) => RejectionReason::Limit,
-        ApplyError::Context(_) => RejectionReason::Unauthorized,
-    }
-}
-
-/// Fails if the error is a fault of this node.
-fn invalid_for(deployed: &Deployed, error: &ContractError) -> Result<Invalid, StoreError> {
-    let invalid = |reason| Invalid::new(reason, error.message(&deployed.name));
-    Ok(match error {
-        ContractError::OutOfFuel | ContractError::TooDeep => invalid(RejectionReason::Limit),
-        ContractError::MayNotWrite(_) | ContractError::MayNotCall(_) => {
-            invalid(RejectionReason::Unauthorized)
-        }
-        ContractError::Apply(error) => invalid(reason_of(error)),
-        ContractError::Rejected(_) | ContractError::Returned(_) => invalid(RejectionReason::Family),
-        ContractError::Failed(detail) => invalid(RejectionReason::Family).because(detail.clone()),
-        ContractError::Fault(reason) => return Err(deployed.fault(reason.clone())),
-    })
-}
-
-fn reject(batch: &Batch, transaction: TransactionId, invalid: Invalid) -> Box<Rejection> {
+fn reject(batch: &Batch, transaction: TransactionId, invalid: Invalid) -> Stop<Box<Rejection>> {
     let mut message = invalid.message;
     shorten(&mut message);
-    Box::new(Rejection { batch: batch.id, transaction, reason: invalid.reason, message })
+    Stop::Invalid(Box::new(Rejection { batch: batch.id, transaction, reason: invalid.reason, message }))
 }
 
 fn shorten(message: &mut String) {

@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::thread;
 
 use bytes::Bytes;
-use ledger_types::contract::{ContractError, ContractModule, Invocation};
+use ledger_types::contract::{ContractModule, Invocation};
 use ledger_types::external::ExternalFamily;
 use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, TransactionFamily};
 use ledger_types::ids::ParseIdError;
@@ -16,6 +15,7 @@ use ledger_types::{Address, AddressPrefix, NetworkId, Protocol, PublicKey, Trans
 
 use super::contracts::{Deployed, Target};
 use super::effects::StateChanges;
+use super::outcome::{Outcome, invalid_for};
 use super::scope::{Before, BlockScope};
 use super::work::WorkMeter;
 use crate::store::StoreError;
@@ -120,7 +120,7 @@ impl<'a> TransactionContext<'a> {
         &mut self,
         (target, module): (&Target, &dyn ContractModule),
         transaction: &Transaction,
-    ) -> thread::Result<Result<(), ContractError>> {
+    ) -> Result<Outcome, StoreError> {
         let Deployed { name, contract, .. } = &*target.deployed;
         let Target { version, payload, .. } = target;
         let families = self.scope.registry;
@@ -133,7 +133,11 @@ impl<'a> TransactionContext<'a> {
             trace.own.clone_from(&contract.writes);
             trace.needs_deadline = contract.deadline;
         }
-        run.map(|run| run.outcome)
+        Ok(match run.map(|run| run.outcome) {
+            Ok(Ok(())) => Outcome::Applied,
+            Ok(Err(error)) => Outcome::Rejected(invalid_for(&target.deployed, &error)?),
+            Err(_) => Outcome::Panicked,
+        })
     }
 
     /// What this transaction has done to the address so far.

@@ -15,9 +15,10 @@ use ledger_types::external::ExternalFamily;
 use ledger_types::family::TransactionFamily;
 use ledger_types::{Protocol, Transaction, nonce};
 
-use super::batch::{Invalid, Stop};
+use super::batch::Stop;
 use super::context::Family;
 use super::contracts::Target;
+use super::outcome::Invalid;
 use super::rules::Defined;
 use super::scope::BlockScope;
 use super::view::Past;

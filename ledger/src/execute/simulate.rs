@@ -17,9 +17,10 @@ use ledger_types::{
 use thiserror::Error;
 
 use super::answers::Answers;
-use super::batch::{Interruption, Invalid};
+use super::batch::Interruption;
 use super::context::Trace;
 use super::opening;
+use super::outcome::Invalid;
 use super::pace::Unhurried;
 use super::route::not_permitted;
 use super::rules::Rules;
