@@ -8,11 +8,11 @@
 #![allow(clippy::disallowed_methods, reason = "the list in node/clippy.toml is for the node's own code")]
 #![allow(dead_code, reason = "the benchmark uses only a part of the tests' browser")]
 
-#[path = "../it/dashboard/browser.rs"]
+#[path = "../it/operate/dashboard/browser.rs"]
 mod browser;
-#[path = "../it/dashboard/large.rs"]
+#[path = "../it/operate/dashboard/large.rs"]
 mod large;
-#[path = "../it/dashboard/proxy.rs"]
+#[path = "../it/operate/dashboard/proxy.rs"]
 mod proxy;
 
 use std::time::{Duration, Instant};

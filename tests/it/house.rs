@@ -244,23 +244,29 @@ fn no_file_imports_from_another_command() {
     assert!(borrowed.is_empty(), "move what commands share into a module beside `commands`: {borrowed:#?}");
 }
 
+/// A topic is a module in one of the folders of `tests/it`, such as `backup::dumps`. It may use that folder's `mod.rs`.
 #[test]
 fn no_topic_of_these_tests_imports_another() {
-    let folder = workspace::root().join("tests/it");
-    let topic = |file: &Path| Path::new(file.iter().next().unwrap()).with_extension("").display().to_string();
-    let files = workspace::sources(&folder);
-    let topics: BTreeSet<_> = files.iter().map(|file| topic(file.strip_prefix(&folder).unwrap())).collect();
+    let topic = |file: &Path| {
+        let path = PathBuf::from_iter(file.strip_prefix("tests/it").unwrap().iter().take(2));
+        path.with_extension("").display().to_string().replace('/', "::")
+    };
+    let is_foreign = |(from, to): &(String, String)| {
+        from != to && to.split_once("::") != from.split_once("::").map(|(folder, _)| (folder, "mod"))
+    };
+    let files = workspace::sources(&workspace::root().join("tests/it"));
+    let topic_of = |file: &PathBuf| topic(file.strip_prefix(workspace::root()).unwrap());
+    let topics: BTreeSet<_> = files.iter().map(topic_of).collect();
+    assert!(topics.contains("backup::dumps"), "{topics:?}");
     let modules = Modules::of("tests/it");
-    let mut imports = BTreeSet::from_iter(
-        modules.imports_between_parts().into_iter().map(|(from, to)| (from.to_owned(), to.to_owned())),
-    );
+    let mut imports = BTreeSet::from_iter(modules.imports().map(|(from, to)| (topic(from), topic(to))));
     // A path can also stand in the code, without a `use`.
     for file in &files {
-        let (own, text) =
-            (topic(file.strip_prefix(&folder).unwrap()), std::fs::read_to_string(file).unwrap());
-        let others = topics.iter().filter(|it| **it != own && text.contains(&format!("crate::{it}::")));
-        imports.extend(others.map(|other| (own.clone(), other.clone())));
+        let text = std::fs::read_to_string(file).unwrap();
+        let named = topics.iter().filter(|it| text.contains(&format!("crate::{it}::")));
+        imports.extend(named.map(|other| (topic_of(file), other.clone())));
     }
+    imports.retain(is_foreign);
     assert!(imports.is_empty(), "move what topics share into tests/src: {imports:?}");
 }
 

@@ -1,5 +1,7 @@
 //! A single node with an admin port and an audit log.
 
+use std::path::PathBuf;
+
 use std::process::Command;
 
 use serde_json::Value;
@@ -76,4 +78,9 @@ pub fn exchange(url: &str, route: &str, headers: &[(&str, &str)], body: &str) ->
     let response = agent.run(request.body(body).unwrap()).unwrap();
     let is_stream = response.body().mime_type() == Some("text/event-stream");
     response.map(|mut body| if is_stream { String::new() } else { body.read_to_string().unwrap() })
+}
+
+/// Where a node keeps its backup set of this name.
+pub fn set_in(home: &Home, name: &str) -> PathBuf {
+    home.path().join("backup").join(name)
 }

@@ -92,7 +92,7 @@ impl FullSite {
     fn vacant(form: Form) -> Self {
         if form == Form::Compose {
             crate::tools::require_root();
-            crate::containers::require_docker();
+            crate::docker::require_docker();
         }
         // The ports of the nodes are interleaved.
         let first = free_ports(4 + 2 * u64::from(company::PORT_STEP));

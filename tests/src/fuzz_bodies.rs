@@ -1,5 +1,5 @@
 //! Fuzz bodies: one function for every decoder of untrusted bytes. Two drivers run
-//! them: `tests/it/fuzz.rs` on stable Rust, and cargo-fuzz (`fuzz/`).
+//! them: `tests/it/faults/fuzz.rs` on stable Rust, and cargo-fuzz (`fuzz/`).
 //!
 //! A body decodes arbitrary bytes and returns whether they were accepted. It panics if:
 //! - the code under test panics,

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use tempfile::TempDir;
 
 use crate::binary::run;
-use crate::containers::{Release, image};
+use crate::docker::{Release, image};
 use crate::{node, tools, workspace};
 
 pub struct Kubernetes {

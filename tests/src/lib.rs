@@ -4,7 +4,7 @@
 //! - Every test: [`user`] types commands, [`client`] calls the REST interface, [`load`] signs batches, [`wait`] waits for
 //!   a state, [`page`] runs the manual's commands, and [`front`] is a mock HTTP server.
 //! - Running nodes: [`binary`] finds `dgt`, [`node`] runs it in its own folder, [`stopped`] provides a stopped node
-//!   with data, [`testnet`] runs a plain network and [`full_site`] one with every feature. [`containers`] runs a network
+//!   with data, [`testnet`] runs a plain network and [`full_site`] one with every feature. [`docker`] runs a network
 //!   in Docker, [`kubernetes`] starts a cluster for the chart, and [`released`] provides the binaries of releases.
 //! - Nodes with one feature: [`admin`], [`epochs`], [`governance`], [`login`], [`membership`], [`pruning`], [`replicas`]
 //!   and [`tls`]. [`sites`] reads what `dgt deploy` writes.
@@ -16,7 +16,7 @@
 //!   that a test has what it needs. [`postgres`] runs a PostgreSQL server, [`processors`] Sawtooth's transaction
 //!   processors, [`chromium`] a browser, and [`wasm`] the toolchain that builds contracts.
 //!
-//! [`load_generator`] is the implementation of the binary `load`. `fuzz/` and `tests/it/fuzz.rs` run [`fuzz_bodies`].
+//! [`load_generator`] is the implementation of the binary `load`. `fuzz/` and `tests/it/faults/fuzz.rs` run [`fuzz_bodies`].
 #![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test harness fails by panicking")]
 
@@ -24,11 +24,11 @@ pub mod admin;
 pub mod binary;
 pub mod chromium;
 pub mod client;
-pub mod containers;
 pub mod contract_runs;
 pub mod contract_vectors;
 pub mod control_group;
 pub mod crowd;
+pub mod docker;
 pub mod epochs;
 pub mod faults;
 pub mod feed;

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Pins what a release writes: make-samples.sh RELEASE_BINARY release-COMMIT.tar.gz
-# Run it once for each release, and add the tarball to tests/it/samples/sample.rs. Never make a pinned tarball again.
+# Run it once for each release, and add the tarball to tests/it/releases/samples/sample.rs. Never make a pinned tarball again.
 #
 # Needs curl, jq, faketime, wat2wasm, mdb_dump, GNU tar, the ports $PORT and $PORT + 7, and PG* variables that name an
 # empty database. Use the oldest supported PostgreSQL, whose dumps load on all later ones. The mirror records the name

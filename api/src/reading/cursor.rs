@@ -6,7 +6,7 @@
 //! A cursor reads committed blocks and has no queue, so the node keeps nothing for a subscriber that is away.
 //!
 //! **T5** A subscriber that resumes from its last position gets each event exactly once, or an error if that block was
-//! pruned or undone. `tests/it/events` checks this.
+//! pruned or undone. `tests/it/clients/events` checks this.
 //!
 //! A position has the network's id besides the block's height and id. After a rollback, a node can be below an undone
 //! block for a long time, and only the network's id tells it from a node that is behind.

@@ -1,4 +1,4 @@
-//! `/simulate` on a ledger of protocol 1. tests/it/contracts/simulation.rs has contracts.
+//! `/simulate` on a ledger of protocol 1. tests/it/applications/contracts/simulation.rs has contracts.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;

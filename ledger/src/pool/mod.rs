@@ -57,9 +57,9 @@
 //!   reasons.
 //! - **Q7** Memory is bounded, and governance always has room.
 //!
-//! The simulator checks Q1, Q3 and Q7 in every seed with a flood. `tests/it/waiting.rs` has a scenario for each rule,
-//! and `.ci/test waiting::a_flood --no-capture` prints how long another client waits beside each kind of flood.
-//! `tests/it/fairness` repeats the main scenarios on real nodes, and checks Q6.
+//! The simulator checks Q1, Q3 and Q7 in every seed with a flood. `tests/it/simulated/floods.rs` has a scenario for each rule,
+//! and `.ci/test simulated::floods::a_flood --no-capture` prints how long another client waits beside each kind of flood.
+//! `tests/it/faults/fairness` repeats the main scenarios on real nodes, and checks Q6.
 
 mod assembly;
 mod backlog;

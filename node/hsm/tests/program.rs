@@ -1,4 +1,4 @@
-//! What `dgt-hsm` refuses before it reaches a device. The tests with SoftHSM are in `tests/it/hsm`, and rely on this
+//! What `dgt-hsm` refuses before it reaches a device. The tests with SoftHSM are in `tests/it/operate/hsm`, and rely on this
 //! file: it makes cargo build the program.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 

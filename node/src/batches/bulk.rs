@@ -60,7 +60,7 @@
 //! One node's bulk travels in one line, so a large list waits for the bulk that other clients have posted there before.
 //! What a link cannot carry within the 2 minutes is proposed all the same, and crosses more than once.
 //!
-//! The simulator checks L1 to L4, and `tests/it/links` counts the bytes of real nodes behind slow links.
+//! The simulator checks L1 to L4, and `tests/it/faults/slow_links` counts the bytes of real nodes behind slow links.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;

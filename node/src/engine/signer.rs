@@ -14,7 +14,7 @@
 //!   is refused if the results differ.
 //! - **K4** The agent of a vote key offers no other key. The supervisor checks that every second.
 //!
-//! The names of the tests in `tests/it/hsm` begin with these labels.
+//! The names of the tests in `tests/it/operate/hsm` begin with these labels.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 use parking_lot::Mutex;
 
 use super::{Company, Form};
-use crate::containers::USER;
+use crate::docker::USER;
 use crate::tools;
 use crate::user::User;
 use crate::wait::wait;

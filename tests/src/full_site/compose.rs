@@ -9,9 +9,7 @@ use tempfile::TempDir;
 use super::agent;
 use super::company::{Company, Machine};
 use crate::binary::Ran;
-use crate::containers::{
-    HOME, Project, Release, USER, compose_program, docker, host_address, image, try_docker,
-};
+use crate::docker::{HOME, Project, Release, USER, compose_program, docker, host_address, image, try_docker};
 use crate::user::User;
 
 pub(super) struct Compose(Project);

@@ -1,4 +1,4 @@
-// Runs the tests that need a network, in Node.js or in a browser. tests/it/javascript prepares the `site`:
+// Runs the tests that need a network, in Node.js or in a browser. tests/it/clients/javascript prepares the `site`:
 //
 // nodes      four of { url, token }. They have a login, and the first three hold the private values of `member`
 // genesis    the output of `dgt genesis show`

@@ -1,4 +1,4 @@
-//! Covers cases that the tests in `tests/it/feed` cannot. Those tests compare the feed with psql over real
+//! Covers cases that the tests in `tests/it/applications/mirror` cannot. Those tests compare the feed with psql over real
 //! connections, so they must avoid the default addresses.
 
 use super::conninfo;

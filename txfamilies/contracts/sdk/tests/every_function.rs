@@ -1,4 +1,4 @@
-//! A contract that uses every function of its host. These tests check `TestHost`. tests/it/contracts/tutorial.rs makes
+//! A contract that uses every function of its host. These tests check `TestHost`. tests/it/applications/contracts/tutorial.rs makes
 //! this file the `lib.rs` of a project, so that `dgt contract test` compares the module with it.
 
 use std::hint::black_box;

@@ -1,4 +1,4 @@
-//! Compares the wrappers with the real families, which have written ledger.json (tests/it/contracts/wrappers.rs).
+//! Compares the wrappers with the real families, which have written ledger.json (tests/it/applications/contracts/wrappers.rs).
 
 use dgt_contract_sdk::container::Container;
 use dgt_contract_sdk::dec::{self, Account, Amount};

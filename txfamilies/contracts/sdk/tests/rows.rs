@@ -1,4 +1,4 @@
-//! A contract with a column of every type. These tests check `TestHost`. tests/it/contracts/tutorial.rs makes this file
+//! A contract with a column of every type. These tests check `TestHost`. tests/it/applications/contracts/tutorial.rs makes this file
 //! the `lib.rs` of a project, so that `dgt contract test` compares the node's tables with it.
 
 use dgt_contract_sdk::dec::Amount;

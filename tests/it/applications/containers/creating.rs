@@ -1,0 +1,99 @@
+//! From a file to a table in one command, and files that must not be imported as they are.
+
+use tests::user::assert_says;
+
+use crate::applications::containers::common::lone;
+
+#[test]
+fn a_file_without_a_key_becomes_a_table_once() {
+    let (user, node) = lone();
+    let march =
+        "Kontoauszug\n\nDatum;From;Größe;Betrag\n31.03.2024;007;3;1.234,50 €\n31.03.2024;007;3;1.234,50 €\n";
+    user.save("march.csv", march);
+    user.save("bad.csv", format!("{march}01.04.2024;008;drei;5,00-\n"));
+    user.save("april.csv", "Datum;From;Größe;Betrag\n30.04.2024;008;4;5,00-\n");
+    let columns = "row_no LONG, datum TIMESTAMP, from STRING, groesse LONG, betrag DECIMAL(18,2), PRIMARY KEY (row_no)\n";
+    let head = node.client().head();
+    assert_eq!(user.ok("dgt container import t march.csv --create --dry-run"), columns);
+    user.refused("dgt container import t bad.csv --create", "line 6, groesse: \"drei\" is not a valid LONG");
+    user.refused("dgt container import t march.csv", "--create");
+    assert_eq!(node.client().head(), head);
+
+    let ran = user.run("dgt container import t march.csv --create");
+    assert_says(&ran.stderr, "the heading \"Größe\" becomes the column groesse");
+    assert_eq!(ran.ok(), format!("{columns}t: created\nt: 2 rows written\n"));
+    // This is what an interruption leaves.
+    user.ok("dgt container delete t 1");
+    assert_says(&user.ok("dgt container import t march.csv --create"), "t: 1 row written, 1 unchanged\n");
+
+    let head = node.client().head();
+    user.refused("dgt container import t april.csv", "--first-row 3");
+    user.refused("dgt container import t april.csv --create", "--first-row 3");
+    assert_eq!(
+        user.ok("dgt container import t april.csv --first-row 3 --dry-run"),
+        "t: 1 row would be written\n"
+    );
+    assert_eq!(node.client().head(), head);
+    user.ok("dgt container import t april.csv --first-row 3");
+    assert_eq!(
+        user.ok("dgt container export t"),
+        "row_no,datum,from,groesse,betrag\n1,2024-03-31T00:00:00.000Z,007,3,1234.50\n\
+         2,2024-03-31T00:00:00.000Z,007,3,1234.50\n3,2024-04-30T00:00:00.000Z,008,4,-5.00\n"
+    );
+
+    user.ok(r#"dgt container create u "$(dgt container import u march.csv --create --dry-run)""#);
+    assert_eq!(user.ok("dgt container import u march.csv"), "u: 2 rows written\n");
+}
+
+#[test]
+fn a_doubtful_number_or_date_writes_nothing() {
+    let (user, node) = lone();
+    user.ok("dgt container create t 'id LONG PRIMARY KEY, qty DOUBLE, price DOUBLE, ts TIMESTAMP'");
+    let head = node.client().head();
+    for (file, flag) in [
+        ("id;price\n1;1,200\n2;3,400\n3;15,000\n4;2.5\n", "--decimal comma"),
+        ("id;ts\n1;01.02.2024\n2;01.03.2024\n3;01.04.2024\n4;01.13.2024\n", "--dates dmy"),
+        ("id,qty\n1,N/A\n", "--null 'N/A'"),
+        ("id,Größe,Farbe\n1,2,3\n", "\"Größe\", \"Farbe\""),
+        ("id,qty,price\n1,1.200,\"3,50\"\n", "--decimal comma"),
+    ] {
+        user.save("t.csv", file);
+        user.refused("dgt container import t t.csv", flag);
+    }
+    assert_eq!(node.client().head(), head);
+    user.ok("dgt container import t t.csv --decimal comma");
+    assert_eq!(user.ok("dgt container export t"), "id,qty,price,ts\n1,1200.0,3.5,\n");
+}
+
+#[test]
+fn a_second_header_writes_nothing_and_a_total_gets_a_warning() {
+    let (user, _node) = lone();
+    user.ok("dgt container create t 'code STRING PRIMARY KEY, name STRING'");
+    for (file, flags) in [
+        ("code,name,remark\na,Leeds,old\nb,York,old\n\ncode,name\nc,Bath\n", "--ignore remark"),
+        ("\u{feff}code,name\na,Leeds\n\u{feff}code,name\nb,York\n", ""),
+        ("code,name\na,Leeds\n", "--columns code,name"),
+    ] {
+        user.save("t.csv", file);
+        user.refused(&format!("dgt container import t t.csv {flags}"), "header");
+    }
+    assert_eq!(user.ok("dgt container export t"), "code,name\n");
+    user.save("t.csv", "code,name\na,3\nTotal,3\n");
+    assert_says(&user.ok("dgt container import t t.csv 2>&1"), "warning: \"Total\" in line 3 may be a total");
+}
+
+#[test]
+fn readings_are_imported_across_the_clock_change() {
+    let (user, _node) = lone();
+    user.ok("dgt container create t 'ts TIMESTAMP PRIMARY KEY, price LONG'");
+    user.save(
+        "t.csv",
+        "ts;price\n27.10.2024 01:00;1\n27.10.2024 02:00;2\n27.10.2024 02:00;3\n27.10.2024 03:00;4\n",
+    );
+    user.refused("dgt container import t t.csv --timezone Europe/Berlin", "--times-in-order");
+    user.ok("dgt container import t t.csv --timezone Europe/Berlin --times-in-order");
+    assert_says(
+        &user.ok("dgt container export t"),
+        "2024-10-27T00:00:00.000Z,2\n2024-10-27T01:00:00.000Z,3\n",
+    );
+}

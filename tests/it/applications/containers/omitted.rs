@@ -1,0 +1,111 @@
+//! Writing only some columns of existing rows.
+
+use tests::user::{User, assert_says};
+
+use crate::applications::containers::common::with_container;
+
+const COLUMNS: &str = "'id LONG PRIMARY KEY, name STRING, price DOUBLE, remark STRING'";
+const ROWS: &str = "id,name,price,remark\n1,Bolt,1.0,\n2,,2.0,\n";
+/// Ways to set the price of row 1 without supplying its name.
+const WRITES: [&str; 4] = [
+    "import t prices.csv",
+    "import t all.csv --ignore name",
+    "import t bare.csv --columns id,price",
+    "put t id=1 price=5",
+];
+
+fn save_files(user: &User) {
+    user.save("rows.csv", ROWS);
+    user.save("prices.csv", "id,price\n1,5\n");
+    user.save("all.csv", "id,name,price\n1,Nut,5\n");
+    user.save("bare.csv", "1,5\n");
+}
+
+#[test]
+#[ignore = "slow"]
+fn omitted_values_are_kept_or_erased_as_the_flag_says_and_a_script_is_warned() {
+    let (user, _node) = with_container(COLUMNS);
+    save_files(&user);
+    for write in WRITES {
+        for (flag, row, warns) in
+            [("", "1,,5.0,", true), ("--replace", "1,,5.0,", false), ("--merge", "1,Bolt,5.0,", false)]
+        {
+            user.ok("dgt container import t rows.csv");
+            let ran = user.run(&format!("dgt container {write} {flag}"));
+            let warning = "warning: this erases the values of name in 1 existing row of t; add --merge";
+            assert_eq!(ran.stderr.contains(warning), warns, "{write} {flag}: {ran:?}");
+            ran.ok();
+            assert_eq!(user.ok("dgt container export t"), ROWS.replace("1,Bolt,1.0,", row), "{write} {flag}");
+        }
+    }
+    assert_eq!(user.ok("dgt container import t prices.csv --merge"), "t: 0 rows written, 1 unchanged\n");
+}
+
+#[test]
+fn there_is_no_warning_unless_a_value_is_lost() {
+    let (user, _node) = with_container(COLUMNS);
+    save_files(&user);
+    user.ok("dgt container import t rows.csv");
+    user.save("others.csv", "id,price\n2,7\n3,7\n");
+    let quiet = |script: &str| {
+        let ran = user.run(script);
+        assert!(!ran.stderr.contains("warning"), "{ran:?}");
+        ran.ok();
+    };
+    quiet("dgt container import t others.csv && dgt container put t id=2 price=8");
+    // The rows of a dropped container stay in the state, but are neither lost nor kept.
+    user.ok("dgt container drop t");
+    user.ok(&format!("dgt container create t {COLUMNS}"));
+    quiet("dgt container import t prices.csv --merge && dgt container put t id=3 --merge");
+    assert_eq!(user.ok("dgt container export t"), "id,name,price,remark\n1,,5.0,\n3,,,\n");
+}
+
+#[test]
+fn each_json_object_omits_the_keys_that_it_lacks() {
+    let (user, _node) = with_container(COLUMNS);
+    save_files(&user);
+    user.save("changes.jsonl", r#"{"id": 1, "price": null} {"id": 2, "name": "Nut"}"#.replace("} ", "}\n"));
+    user.ok("dgt container import t rows.csv");
+    let warning = user.run("dgt container import t changes.jsonl --dry-run").stderr;
+    assert_says(&warning, "erases the values of name, price in 2 existing rows");
+    user.ok("dgt container import t changes.jsonl --merge");
+    assert_eq!(user.ok("dgt container export t"), "id,name,price,remark\n1,Bolt,,\n2,Nut,2.0,\n");
+}
+
+#[test]
+fn merging_needs_a_required_column_only_for_new_rows() {
+    let (user, node) =
+        with_container("'id LONG PRIMARY KEY, n LONG NOT NULL, remark STRING, name STRING NOT NULL'");
+    user.ok("dgt container put t id=1 n=1 remark=old name=Bolt");
+    let head = node.client().head();
+    user.refused(
+        r"dgt container import t <(printf 'id,n\n1,2\n2,2') --merge",
+        "line 3 is a new row, so it needs the column name",
+    );
+    user.refused(r"dgt container import t <(printf 'id,n\n1,') --merge", "line 2, n: NULL is not allowed");
+    user.refused("dgt container put t id=2 n=2 --merge", "name: NULL is not allowed");
+    assert_eq!(node.client().head(), head);
+    user.ok(r"dgt container import t <(printf 'id,remark\n1,') --merge");
+    user.ok("dgt container put t id=1 n=3 --merge");
+    assert_eq!(user.ok("dgt container export t"), "id,n,remark,name\n1,3,,Bolt\n");
+}
+
+#[test]
+#[ignore = "needs script"]
+fn a_terminal_is_asked_before_a_value_is_erased() {
+    let (user, node) = with_container(COLUMNS);
+    save_files(&user);
+    user.ok("dgt container import t rows.csv");
+    let answer = |answer: &str, write: &str| {
+        user.at_terminal(&format!("dgt container {write}"), &format!("{answer}\n"))
+    };
+    let head = node.client().head();
+    for write in WRITES {
+        let ran = answer("n", write);
+        assert_says(&ran.stdout, "Erase them? [y/N]");
+        ran.failed(1);
+    }
+    assert_eq!(node.client().head(), head);
+    answer("y", WRITES[0]).ok();
+    assert_says(&user.ok("dgt container export t"), "\n1,,5.0,\n");
+}

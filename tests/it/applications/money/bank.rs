@@ -1,0 +1,68 @@
+//! A node with a coin, and a user at its shell.
+
+use tests::binary::Ran;
+use tests::testnet::Testnet;
+use txfamilies::dec::AccountId;
+
+use crate::applications::money::network::COIN;
+
+pub(super) struct Bank(pub(super) Testnet);
+
+impl Bank {
+    /// Issues the coin of docs/build/money.md, and gives alice 1,000.
+    pub(super) fn new() -> Self {
+        let bank = Self(Testnet::start(1, 1));
+        bank.0.user().save("coin.toml", COIN);
+        bank.says(
+            "for name in bank1 bank2 bank3 admin consortium alice bob; do dgt keygen $name --key-dir .; done
+            dgt dec emission coin.toml --key net/keys/admin.priv
+            for bank in 1 2; do dgt dec payout sale 1000 --to alice.pub --tid first --key bank$bank.priv; done",
+        );
+        bank
+    }
+
+    pub(super) fn run(&self, line: &str) -> Ran {
+        self.0.user().run(line)
+    }
+
+    /// The standard error of a command that must succeed.
+    pub(super) fn says(&self, line: &str) -> String {
+        let ran = self.run(line);
+        assert_eq!(ran.code, Some(0), "{line}: {ran:?}");
+        self.named(&ran.stderr)
+    }
+
+    /// The standard error of a command that must fail.
+    pub(super) fn fails(&self, line: &str) -> String {
+        self.named(&self.run(line).failed(1))
+    }
+
+    /// The error of a command that must fail without posting anything.
+    pub(super) fn refuses(&self, line: &str) -> String {
+        let ran = self.run(line);
+        assert_eq!(ran.stdout, "", "{line}: {ran:?}");
+        self.named(&ran.failed(1))
+    }
+
+    pub(super) fn balance(&self, name: &str) -> String {
+        self.run(&format!("dgt dec balance {name}.pub")).ok().trim().to_owned()
+    }
+
+    pub(super) fn key(&self, name: &str) -> String {
+        self.0.user().read(&format!("{name}.pub"))
+    }
+
+    pub(super) fn account(&self, name: &str) -> AccountId {
+        AccountId::of_text(&self.key(name))
+    }
+
+    /// Replaces the account of each key file with `<NAME>`.
+    pub(super) fn named(&self, text: &str) -> String {
+        let files = std::fs::read_dir(self.0.home(0).scratch("")).unwrap();
+        let names =
+            files.filter_map(|file| Some(file.ok()?.file_name().to_str()?.strip_suffix(".pub")?.to_owned()));
+        names.fold(text.to_owned(), |text, name| {
+            text.replace(&self.account(&name).to_string(), &format!("<{name}>"))
+        })
+    }
+}

@@ -1,0 +1,12 @@
+//! Tests the `dec` family at three levels: in blocks, on a node and in a network. The family's rules are tested in
+//! isolation in `txfamilies`.
+
+mod bank;
+mod blocks;
+mod interruptions;
+mod network;
+mod outcomes;
+mod rest;
+#[path = "../../../../txfamilies/tests/families/dec/vectors.rs"]
+mod vectors;
+mod wallet;

@@ -1,0 +1,127 @@
+//! Runs the examples in docs/build/money.md on two clusters of four nodes, then puts the network under load.
+
+use serde_json::Value;
+use tests::measure::number_from_env;
+use tests::money::{Payer, batches, commit_everywhere, pay};
+use tests::page::Page;
+use tests::random::Random;
+use tests::testnet::Testnet;
+use txfamilies::dec::{AccountId, Decimal};
+
+use crate::applications::money::rest::check_schemas;
+use crate::applications::money::vectors::{list, text};
+
+pub(super) const COIN: &str = include_str!("../../../../node/cli/src/commands/dec/coin.toml");
+/// The index of a node in the second cluster.
+const FAR: usize = 6;
+
+/// The page's transcripts, in the order in which it tells the reader to run them.
+const EXAMPLES: [&str; 10] =
+    ["keys", "issue", "approve", "pay", "repeat", "sell", "hold", "tokens", "exchange", "rejected"];
+
+/// An extra transcript that covers the commands for which docs/build/money.md has no example.
+const OTHER_COMMANDS: &str = "\
+$ dgt dec hold second alice.pub 1 --until 1d --key bob.priv && dgt dec refund second --payer bob.pub --key alice.priv
+$ dgt dec hold third alice.pub 1 --until 1d --key bob.priv && dgt dec account show bob.pub
+...name: third...
+...token: GOLD...
+$ dgt dec sell $(cat bicycle.id) 1 --key bob.priv && dgt dec sell $(cat bicycle.id) --withdraw --key bob.priv
+$ dgt dec buy $(cat bicycle.id) 1 --key alice.priv
+error: ...The target is not for sale...
+$ dgt dec exchange accept offer.txt GOLD 2.5 --price 20 --key bob.priv
+error: ...already been transferred...
+$ dgt dec exchange settle offer.txt GOLD 2.5 --price 20 --key alice.priv
+error: ...not the output of `dgt dec exchange accept`...
+$ dgt dec exchange offer GOLD 1 --to bob.pub --price 2 --key alice.priv > cheap.txt
+$ dgt dec exchange accept cheap.txt GOLD 5 --price 2 --key bob.priv
+error: ...the offer is for 1 of GOLD, not 5 of GOLD...
+$ dgt dec exchange accept cheap.txt GOLD 1 --price 1 --key bob.priv
+error: ...the offer's price is 2, not 1...
+$ dgt dec exchange accept cheap.txt GOLD 1.0 --price 2 --key bob.priv 2>&1 > paid.txt
+the payment is valid until 2...; its transfer id is ...
+$ dgt dec exchange settle paid.txt GOLD 1 --price 9 --key alice.priv
+error: ...the offer's price is 2, not 9...
+$ dgt dec exchange settle paid.txt IRON 1 --price 2 --key alice.priv
+error: ...the offer is for 1 of GOLD, not 1 of IRON...
+$ dgt dec send $(cat bicycle.id) 1 --key alice.priv
+error: ...is a target, not an account...
+$ dgt dec token burn GOLD 1 --key bob.priv && dgt dec token show GOLD -F json && dgt dec token list -F csv
+GOLD,fungible,99,...
+$ dgt dec token transfer DEED --item plot-7 --to alice.pub --key bob.priv && dgt dec token list DEED
+plot-7...0x...
+$ dgt dec alias b@example.org bob.pub --key admin.priv && dgt dec govern b@example.org --freeze --key admin.priv
+$ dgt dec account set --status off --key alice.priv && dgt dec account list
+...frozen...
+$ dgt dec account list
+...off...
+$ dgt dec alias b@example.org --disable --key admin.priv && dgt dec balance b@example.org
+error: ...is disabled...
+$ dgt dec cancel void --key alice.priv && dgt dec send bob.pub 1 --tid void --key alice.priv
+error: ...has already been used...
+$ dgt dec faucet bob.pub 1 --key bob.priv
+error: ...has no faucet...
+$ dgt dec account open --owners 2 alice.pub bob.pub --key bank3.priv && dgt dec account show bank3.pub
+...needed: 2...
+$ dgt dec burn 5 --tid B --key bank1.priv && dgt dec burn 5 --tid B --key bank3.priv && dgt dec supply -F json
+...burnt...5...
+$ dgt dec appoint --issuers 1 net/keys/admin.pub --key net/keys/admin.priv
+";
+
+#[test]
+#[ignore = "slow"]
+fn from_the_emission_to_a_sale_and_thousands_of_payments() {
+    let mut net = Testnet::start(2, 4);
+    let (user, far, page) = (net.user(), net.user_of(FAR), Page::read("docs/build/money.md"));
+    assert_eq!(page.block("terms"), COIN);
+    user.save("coin.toml", COIN);
+    let transcript = EXAMPLES.map(|name| page.block(name)).concat();
+    assert_eq!(transcript.len(), page.all("console").len(), "EXAMPLES must name every transcript");
+    user.follow(&(transcript + OTHER_COMMANDS));
+    let to_alias = format!("dgt dec send {} 1 --key alice.priv", AccountId::of_text("b@example.org"));
+    user.refused(&to_alias, "is the id of an alias");
+    check_schemas(net.client(0), user.ok("dgt dec account id bob.pub").trim());
+
+    let issuer = Payer::voter_of(&net);
+    let payers = Vec::from_iter((0..150).map(Payer::numbered));
+    commit_everywhere(
+        &net,
+        &batches(payers.iter().map(|it| issuer.gives(tests::money::payout(it.account, 1_000)))),
+    );
+    let mut random = Random::new(1);
+    let pairs = Vec::from_iter(
+        (0..number_from_env("DGT_PAYMENTS", 2_000_u32)).map(|_| [(); 2].map(|()| random.index(payers.len()))),
+    );
+    let payments =
+        pairs.iter().map(|[from, to]| payers[*from].gives(pay(payers[*to].account, random.below(1..500))));
+    commit_everywhere(&net, &batches(payments));
+    assert_eq!(
+        far.ok("dgt dec supply --check"),
+        "total 10000000 = accounts 154999 + holds 1 + pools 9844995 + burnt 5\n"
+    );
+
+    let ask = format!("dgt dec history {} -F json", payers[0].account);
+    let history = user.ok(&ask);
+    let balance = far.ok(&format!("dgt dec balance {}", payers[0].account));
+    let changes = 1 + pairs.iter().filter(|[from, to]| (*from == 0) != (*to == 0)).count();
+    assert_eq!(add_up(&serde_json::from_str(&history).unwrap()), (changes, cents(balance.trim())));
+    net.wipe(FAR);
+    net.start_node(FAR);
+    net.wait_height(FAR, net.client(0).head().height);
+    assert_eq!(far.ok(&ask), history);
+    net.stop_all();
+    net.check_chain(FAR - 1);
+}
+
+fn cents(amount: &str) -> i64 {
+    let size = amount.trim_start_matches('-').parse::<Decimal>().unwrap().units(2).unwrap().cast_signed();
+    if amount.starts_with('-') { -size } else { size }
+}
+
+/// Checks the running balance in each history entry. Returns the number of balance changes and their sum.
+fn add_up(history: &Value) -> (usize, i64) {
+    let sum = list(history).iter().rev().fold(0, |before, entry| {
+        assert_eq!(before + cents(text(&entry["change"])), cents(text(&entry["balance"])), "{entry}");
+        cents(text(&entry["balance"]))
+    });
+    (list(history).len(), sum)
+}

@@ -1,0 +1,315 @@
+//! What `dgt dec` says, and the slips that it stops.
+
+use std::io::{Read as _, Write as _};
+use std::process::Stdio;
+
+use ledger_types::signature::Curve;
+use ledger_types::{PrivateKey, PublicKey};
+use tests::binary::Ran;
+use tests::load::key;
+use tests::money::{Payer, batches, commit_everywhere, pay};
+use tests::tools;
+use tests::user::{assert_says, assert_says_all, suggested};
+use tests::wait::now_ms;
+use txfamilies::dec::Payload;
+
+use crate::applications::money::bank::Bank;
+
+impl Bank {
+    /// Opens an account with 100 coins, for which two of the three banks sign.
+    fn open_joint(&self, name: &str) {
+        self.says(&format!(
+            "dgt keygen {name} --key-dir .
+            dgt dec account open --owners 2 bank1.pub bank2.pub bank3.pub --key {name}.priv
+            dgt dec send {name}.pub 100 --key alice.priv"
+        ));
+    }
+
+    /// Runs a command in a terminal. When it asks, runs `meanwhile`, and then answers.
+    fn asked(&self, line: &str, meanwhile: &str, answer: &str) -> Ran {
+        tools::require("script");
+        let mut script =
+            self.0.user().command(&format!("script --quiet --return --command '{line}' /dev/null"));
+        let mut child = script.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        let (mut keyboard, mut screen) = (child.stdin.take().unwrap(), child.stdout.take().unwrap());
+        let mut shown = Vec::new();
+        while !shown.ends_with(b"[y/N] ") {
+            let read = (&mut screen).take(1).read_to_end(&mut shown).unwrap();
+            assert_eq!(read, 1, "no question in {}", String::from_utf8_lossy(&shown));
+        }
+        self.says(meanwhile);
+        writeln!(keyboard, "{answer}").unwrap();
+        screen.read_to_end(&mut shown).unwrap();
+        let stdout = self.named(&String::from_utf8_lossy(&shown));
+        Ran { code: child.wait().unwrap().code(), stdout, stderr: String::new() }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn every_command_says_who_paid_whom_how_much() {
+    let bank = Bank::new();
+    for (command, key, words) in [
+        ("send bob.pub 100.5 --tid T", "alice", "\npaid 100.5 from <alice> to <bob>, transfer id T\n"),
+        ("send bob.pub 1", "alice", "\npaid 1 from <alice> to <bob>, transfer id auto-"),
+        ("send bob.pub 1", "alice", "\npaid 1 from <alice> to <bob>, transfer id auto-"),
+        ("send alice.pub 1", "alice", "\nnothing was paid: <alice> is both payer and payee"),
+        (
+            "hold H bob.pub 7 --until 1d --arbiter bank1.pub",
+            "alice",
+            "\nheld 7 from <alice> for <bob> as H until 2",
+        ),
+        ("release H --payer alice.pub", "bank1", "\npaid 7 of the hold H from <alice> to <bob>"),
+        ("hold H bob.pub 8 --until 1d", "alice", "Z, no arbiter"),
+        ("refund H --payer alice.pub", "bob", "\nrefunded 8 of the hold H for <bob> to <alice>"),
+        (
+            "buy $(dgt dec sell bike 2 --key bob.priv | tail -1) 2",
+            "alice",
+            "\npaid 2 from <alice> to <bob> for the",
+        ),
+        ("token define GOLD", "bank1", "posting batch"),
+        ("token mint GOLD 9 --to bob.pub", "bank1", "\nminted 9 of GOLD from its issuer <bank1> to <bob>"),
+        ("token transfer GOLD 2 --to alice.pub", "bob", "\npaid 2 of GOLD from <bob> to <alice>"),
+        ("token burn GOLD 1", "bob", "\nburnt 1 of GOLD from <bob>"),
+        ("exchange offer GOLD 3 --to alice.pub --price 4 > offer", "bob", "nothing was paid yet"),
+        ("exchange accept offer GOLD 3 --price 4 > deal", "alice", "nothing was paid yet"),
+        (
+            "exchange settle deal GOLD 3 --price 4",
+            "bob",
+            "\npaid 3 of GOLD from <bob> to <alice>\npaid 4 from <alice>",
+        ),
+        ("burn 5 --tid B", "bank1", "\napproval 1 of 2, nothing paid yet: burn 5 from the foundation pool"),
+        ("approve B", "bank2", "\nburnt 5 from the foundation pool"),
+        ("payout minting 6 --to bob.pub --tid P", "bank1", "\n  dgt dec approve P --payout"),
+        ("approve P", "bank3", "\npaid 6 from the minting pool to <bob>, transfer id P"),
+        ("send bank1.pub 1 --wait 0", "alice", "nothing is paid or changed until the batch is committed"),
+    ] {
+        assert_says(&bank.says(&format!("dgt dec {command} --key {key}.priv")), words);
+    }
+    assert_eq!(bank.balance("bob"), "121.5");
+    assert_says(
+        &bank.fails("dgt dec send bob.pub 5000 --key alice.priv"),
+        "nothing was paid; to pay at most once",
+    );
+    assert_says(
+        &bank.fails("dgt dec payout minting 1 --to bob.pub --key bank1.priv"),
+        "choose an id with --tid",
+    );
+    let bgt = bank.says("dgt bgt set anna 9; dgt bgt set boris 0; dgt bgt trans anna boris 4");
+    assert_says(&bgt, "\npaid 4 from anna to boris\n");
+
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+    let mut unread = bank.0.user().command("dgt dec send bob.pub 5000 --key alice.priv");
+    assert_says(&tests::binary::run(unread.stdout(writer)).failed(1), "INVALID");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_co_signer_who_forgets_the_account_pays_nothing() {
+    let bank = Bank::new();
+    bank.open_joint("joint");
+    bank.says(
+        "dgt dec send bank2.pub 500 --key alice.priv
+        for bank in 1 2; do dgt dec payout foundation 5000 --tid P1 --key bank$bank.priv; done
+        dgt dec payout minting 30 --to bob.pub --tid P2 --key bank1.priv",
+    );
+    // The consortium's account begins with a spend period of 1 s, and a fast machine pays twice within it.
+    bank.says(
+        "for bank in 1 2; do
+            dgt dec account set --spend-period 0 --by consortium.pub --tid period --key bank$bank.priv
+        done",
+    );
+    for (account, tid) in [("consortium", "S1"), ("joint", "S2")] {
+        bank.says(&format!("dgt dec send bob.pub 30 --by {account}.pub --tid {tid} --key bank1.priv"));
+        let slip = format!("dgt dec send bob.pub 30 --tid {tid} --key bank2.priv");
+        let missing = format!("--by <{account}> is missing");
+        assert_says(&bank.refuses(&slip), &missing);
+        assert_says(
+            &bank.refuses(&format!("dgt dec hold H bob.pub 3 --until 1d --tid {tid} --key bank2.priv")),
+            &missing,
+        );
+        assert_says(&bank.says(&format!("dgt dec cancel {tid} --key bank1.priv")), &missing);
+        let approve = format!("{} --key bank3.priv", suggested(&bank.run(&slip).stderr, "dgt dec approve"));
+        assert_says(&bank.says(&approve), &format!("\npaid 30 from <{account}> to <bob>"));
+        assert_says(&bank.refuses(&slip), "that account has already done this");
+    }
+    assert_says(
+        &bank.refuses("dgt dec send bob.pub 30 --tid P2 --key bank2.priv"),
+        "dgt dec approve P2 --payout",
+    );
+    assert_eq!([bank.balance("bank2"), bank.balance("bob")], ["500", "60"]);
+    // Payers may still share an id.
+    bank.says(
+        "dgt dec send bob.pub 1 --tid P2 --key alice.priv
+        dgt dec send bob.pub 1 --tid P2 --by bank2.pub --key bank2.priv
+        dgt dec send bob.pub 1 --tid S1 --key bank2.priv",
+    );
+    assert_eq!(bank.balance("bob"), "63");
+
+    bank.says("dgt dec send bob.pub 7 --by consortium.pub --tid S3 --key bank1.priv");
+    for slip in ["--tid s3", ""] {
+        assert_says(
+            &bank.says(&format!("dgt dec send bob.pub 7 {slip} --key bank2.priv")),
+            "the same payment is pending",
+        );
+    }
+    assert_says(
+        &bank.run("dgt dec send bob.pub 7 --tid 's3 ' --key bank2.priv").failed(2),
+        "end with a space",
+    );
+    assert_says(&bank.fails("dgt dec cancel s3 --key bank2.priv"), "too late to cancel: already paid");
+}
+
+#[test]
+#[ignore = "slow"]
+fn approve_finds_the_one_command_or_says_why_not() {
+    let bank = Bank::new();
+    bank.open_joint("one");
+    bank.open_joint("two");
+    let approve = |rest: &str, key: &str| format!("dgt dec approve {rest} --key {key}.priv");
+    let first = bank.run("dgt dec send bob.pub 10 --by one.pub --tid=\"-it's 1\" --key bank1.priv");
+    assert_says(&bank.named(&first.stderr), "approval 1 of 2, nothing paid yet: pay 10 from <one> to <bob>");
+    let odd = suggested(&first.stderr, "dgt dec approve").replace(" -- ", " --key bank2.priv -- ");
+    assert_says(&bank.says(&odd), "\npaid 10 from <one> to <bob>");
+
+    bank.says("dgt dec send bob.pub 1 --by one.pub --tid S --key bank1.priv");
+    assert_says(&bank.refuses(&approve("S", "bank1")), "this key has already approved S");
+    assert_says(&bank.refuses(&approve("S", "alice")), "is not one of its signers");
+    assert_says(&bank.refuses(&approve("s", "bank2")), "no command with the transfer id s is pending");
+    bank.says("dgt dec send bob.pub 2 --by two.pub --tid S --key bank1.priv");
+    let both = bank.refuses(&approve("S", "bank2"));
+    assert_says_all(&both, &["pay 1 from <one>", "pay 2 from <two>", "approve S --by <two>"]);
+    assert_says(&bank.says(&approve("S --by two.pub", "bank2")), "\npaid 2 from <two> to <bob>");
+    assert_says(&bank.refuses(&approve("S --by two.pub", "bank3")), "already paid at 2");
+
+    let listed = bank.0.user().json("dgt dec approvals S");
+    let checked = format!("S --transaction {}", listed[0]["transaction"].as_str().unwrap());
+    assert_says(&bank.says("dgt dec cancel S --by one.pub --key bank1.priv"), "S is not pending for <one>");
+    assert_says(&bank.refuses(&approve("S --by one.pub", "bank2")), "was cancelled");
+    bank.says("dgt dec send bank1.pub 80 --by one.pub --tid S --key bank1.priv");
+    assert_says(&bank.refuses(&approve(&checked, "bank2")), "S is now another command");
+
+    bank.says(
+        "dgt dec payout minting 1 --to bob.pub --tid P --key bank1.priv
+        dgt dec appoint --issuers 2 bank2.pub bank3.pub --key net/keys/admin.priv",
+    );
+    assert_says(&bank.refuses(&approve("P", "bank2")), "the approvals of P for the pools have lapsed");
+
+    // Nobody could retype the end of this hold.
+    bank.says("dgt dec hold H bob.pub 5 --until 14d --by two.pub --tid H1 --key bank1.priv");
+    assert_says(&bank.says(&approve("H1", "bank2")), "\nheld 5 from <two> for <bob>");
+    bank.says("dgt dec release H --by two.pub --tid H2 --key bank1.priv");
+    assert!(bank.says(&approve("H2", "bank2")).starts_with("pay 5 of the hold H from <two> to <bob>"));
+    assert_eq!([bank.balance("bob"), bank.balance("bank1")], ["17", "0"]);
+}
+
+#[test]
+#[ignore = "needs script"]
+fn a_person_approves_only_what_was_shown() {
+    let bank = Bank::new();
+    bank.open_joint("joint");
+    bank.says("dgt dec send bob.pub 1 --by joint.pub --tid S --key bank1.priv");
+    let approve = "dgt dec approve S --key bank2.priv";
+    let declined = bank.asked(approve, "true", "");
+    assert!(
+        declined.code == Some(1) && declined.stdout.contains("pay 1 from <joint> to <bob>"),
+        "{declined:?}"
+    );
+    let swap = "dgt dec cancel S --by joint.pub --key bank1.priv
+        dgt dec send bank1.pub 99 --by joint.pub --tid S --key bank1.priv";
+    let cheated = bank.asked(approve, swap, "y");
+    assert!(cheated.code == Some(1) && cheated.stdout.contains("a different pending command"), "{cheated:?}");
+    assert_eq!(bank.balance("joint"), "100");
+    assert_says(&bank.asked(approve, "true", "y").ok(), "paid 99 from <joint> to <bank1>");
+
+    let pay = format!("dgt dec send {} 1 --key alice.priv", bank.key("bob"));
+    assert_says(&bank.asked(&pay, "true", "n").stdout, "has no account yet; it would be <bob>");
+    assert_eq!(bank.balance("bob"), "0");
+    assert_says(&bank.asked(&pay, "true", "y").ok(), "paid 1 from <alice> to <bob>");
+}
+
+/// The keys that differ from `key` in one hex digit.
+fn typos(key: &PrivateKey) -> Vec<PublicKey> {
+    let right = key.public_key().to_string();
+    let typo = |at: usize, digit| format!("{}{digit:x}{}", &right[..at], &right[at + 1..]);
+    let all = (0..right.len()).flat_map(|at| (0..16).map(move |digit| typo(at, digit)));
+    all.filter(|typo| *typo != right).map(|typo| typo.parse().unwrap()).collect()
+}
+
+#[test]
+#[ignore = "slow"]
+fn what_cannot_be_anybodys_key_is_refused_in_every_role() {
+    let bank = Bank::new();
+    let [edwards, koblitz] = [Curve::Ed25519, Curve::Secp256k1].map(|curve| typos(&key(curve, "typos")));
+    let passing =
+        |keys: &[PublicKey]| keys.iter().filter(|key| key.has_private_key()).count() * 100 / keys.len();
+    assert!((4..9).contains(&passing(&edwards)) && (42..56).contains(&passing(&koblitz)));
+    let no_point = |keys: &[PublicKey]| keys.iter().find(|key| !key.is_usable()).unwrap().to_string();
+    let mixed_order =
+        edwards.iter().find(|key| key.is_usable() && !key.has_private_key()).unwrap().to_string();
+    let small_order = format!("01{}", "00".repeat(31));
+    bank.says(&format!("echo {mixed_order} > typo.pub"));
+    for wrong in
+        [no_point(&edwards), no_point(&koblitz), mixed_order.to_uppercase(), small_order, "typo.pub".into()]
+    {
+        assert_says(
+            &bank.refuses(&format!("dgt dec send {wrong} 1 --key alice.priv")),
+            "cannot be anybody's",
+        );
+    }
+    assert_says(&bank.refuses("dgt dec account id typo.pub"), "cannot be anybody's");
+    let network = bank.0.status(0)["network_id"].as_str().unwrap().to_owned();
+    for command in [
+        "send KEY 1",
+        "hold H KEY 1 --until 1d",
+        "hold H bob.pub 1 --until 1d --arbiter KEY",
+        "faucet KEY 1",
+        "payout sale 1 --to KEY",
+        "token mint GOLD 1 --to KEY",
+        "token transfer GOLD 1 --to KEY",
+        "exchange offer GOLD 1 --price 1 --to KEY",
+        "sell bike 1 --customer KEY",
+        "account open --owners 1 bob.pub KEY",
+        "appoint --admin KEY",
+        "appoint --signers 1 KEY",
+        "alias name KEY",
+    ] {
+        for (wrong, cause) in [(&mixed_order, "cannot be anybody's"), (&network, "the network's id")] {
+            assert_says(
+                &bank.refuses(&format!("dgt dec {} --key alice.priv", command.replace("KEY", wrong))),
+                cause,
+            );
+        }
+    }
+    let emission =
+        "sed s/admin.pub/typo.pub/ coin.toml > typo.toml; dgt dec emission typo.toml --key alice.priv";
+    assert_says(&bank.refuses(emission), "cannot be anybody's");
+    assert_eq!(bank.balance("alice"), "1000");
+
+    let pay = format!("dgt dec send {} 1 --key alice.priv", bank.key("bob"));
+    assert_says(&bank.says(&pay), "has no account yet; it would be <bob>");
+    assert!(!bank.says(&pay).contains("warning"));
+    assert_eq!(bank.balance("bob"), "2");
+}
+
+#[test]
+#[ignore = "slow"]
+fn random_transfer_ids_leave_room_for_chosen_ones() {
+    let bank = Bank::new();
+    let alice = Payer::of(dgt_client::parse_key(Curve::Ed25519, &bank.0.user().read("alice.priv")).unwrap());
+    let payments = (0..99).map(|tid| {
+        let tid = Some(tid.to_string().parse().unwrap());
+        (
+            &alice,
+            Payload { tid, ..Payload::new(pay(bank.account("bob"), 100), now_ms()) }
+                .transaction(alice.account),
+        )
+    });
+    commit_everywhere(&bank.0, &batches(payments));
+    let send = "dgt dec send bob.pub 1 --key alice.priv";
+    assert_says(&bank.says(send), "to <bob>, transfer id auto-");
+    assert_says(&bank.says(send), "\npaid 1 from <alice> to <bob>\n");
+    assert_says(&bank.fails(&format!("{send} --tid 7")), "already paid");
+    assert_eq!(bank.balance("bob"), "101");
+}

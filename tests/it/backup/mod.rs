@@ -1,0 +1,20 @@
+//! A node's files: backups, restores and rollbacks, and the ways to keep a large ledger.
+
+mod data_files;
+mod dumps;
+mod large_ledgers;
+mod mdb_commands;
+mod new_machines;
+mod old_committees;
+mod old_folders;
+mod pruning;
+mod replayed_batches;
+mod restoring;
+mod rollback;
+mod running_nodes;
+mod serving_snapshots;
+mod sets;
+mod snapshots;
+mod start_messages;
+mod stock_tools;
+mod vote_store;

@@ -1,0 +1,246 @@
+//! docs/operate/four-companies.md, and those tasks of docs/operate/docker.md that are not about test networks.
+
+use serde_json::Value;
+use tests::docker::{Project, Release, host_address, image};
+use tests::full_site::{Company, Form, FullSite};
+use tests::node::{self, Home};
+use tests::postgres::Certificate;
+use tests::testnet::free_ports;
+use tests::user::{User, assert_says};
+
+use crate::backup::restoring::tours::{
+    accept, fill, has_own_value, head, id_of, lines, quoted, read, run, takes_part, write_own_value,
+};
+
+const PAGE: &str = "four-companies";
+const FIFTH: &str = "A fifth company";
+
+#[track_caller]
+fn in_site(company: &Company, script: &str, placeholders: &[(&str, &str)]) -> String {
+    run(company, &format!("cd site\n{script}"), placeholders)
+}
+
+/// The commands that make a set, and those that restore it.
+fn backup_recipes() -> (String, [String; 3]) {
+    let restore = lines(PAGE, "restore").map(|line| line.replace("SET", "../sets/a1-*.tar"));
+    (read(PAGE).block("back-up"), restore)
+}
+
+/// The commands of "The login" that store the certificate and its key, and the one that adds the teller.
+fn login_recipes() -> (String, String) {
+    let [certificate, key, client] = lines(PAGE, "login");
+    (format!("{certificate}\n{key}"), client)
+}
+
+#[test]
+#[ignore = "needs Docker, root, openssl and ssh-agent"]
+fn with_compose_the_companies_vote_renew_upgrade_and_rotate() {
+    let site = FullSite::start(Form::Compose);
+    let FullSite { alpha, beta, gamma, delta, .. } = &site;
+    write_own_value(&site);
+    let [open_payer, open_payee, pay] = lines(PAGE, "pay");
+    let [show] = lines(PAGE, "balance");
+    alpha.user().ok(&[open_payer, open_payee, pay].join("\n"));
+    delta.user().wait_for(&show, "30");
+    in_site(alpha, &read(PAGE).block("propose"), &[]);
+    accept(&site, "max_batches_per_block");
+    beta.user().wait_for("dgt settings list", "max_batches_per_block: 500");
+
+    renew_the_certificate(&site, delta);
+    upgrade(gamma);
+    rotate_and_restore(beta);
+    has_own_value(&site);
+    // Its key is in an agent.
+    assert_says(&gamma.on_node("rotate").failed(1), "--to");
+    replace_damaged_files(beta);
+    do_the_tasks(beta);
+    has_own_value(&site);
+}
+
+fn renew_the_certificate(site: &FullSite, company: &Company) {
+    let [file, key] = ["authority.crt", "authority.key"].map(|name| site.alpha.user().file(name));
+    let names = format!("subjectAltName=IP:{}", host_address());
+    Certificate { file, key }.issue(&company.user().file("site/api"), "renewed", &[&names]);
+    in_site(company, &login_recipes().0, &[]);
+    let served = format!("openssl s_client -connect {} < /dev/null", company.url().replace("https://", ""));
+    company.user().wait_for(&served, "renewed");
+    takes_part(company);
+}
+
+fn upgrade(company: &Company) {
+    let spare = quoted(PAGE, "Upgrading", "dgt healthcheck");
+    let [deploy, choose, up] = lines(PAGE, "upgrade-compose");
+    let script = format!("docker compose exec -T a1 {spare}\n{deploy}\n{choose}\n{up}");
+    in_site(company, &script, &[("ID", &id_of(company)), ("IMAGE", image(Release::Next))]);
+    takes_part(company);
+    assert_says(&in_site(company, "docker inspect $(docker compose ps -q)", &[]), image(Release::Next));
+}
+
+/// The set is from before the rotation.
+fn rotate_and_restore(company: &Company) {
+    let (back_up, restore) = backup_recipes();
+    let [rotate, export] = lines(PAGE, "rotate");
+    in_site(company, &format!("{back_up}\ncp ../alpha/a1.keys outdated.keys\n{rotate}\n{export}"), &[]);
+    let imported = in_site(company, "docker compose exec -T a1 dgt keys import - < outdated.keys 2>&1", &[]);
+    assert_says(&imported, "outdated");
+    in_site(company, &quoted("docker", "Tasks", "docker-compose down"), &[]);
+    in_site(company, &restore.join("\n"), &[]);
+    takes_part(company);
+}
+
+fn replace_damaged_files(company: &Company) {
+    let (_, [_, restore, up]) = backup_recipes();
+    let place = format!("place=$(docker volume inspect -f '{{{{.Mountpoint}}}}' {})", volume(company));
+    in_site(company, &quoted(PAGE, "Restoring", "docker compose stop"), &[]);
+    company.user().ok(&format!("{place}; truncate -cs 10000 $place/data/merkle-01.lmdb"));
+    company.on_node("verify").failed(1);
+    in_site(company, &format!("{}\n{up}", restore.replace("restore", "restore --replace")), &[]);
+    takes_part(company);
+}
+
+fn volume(company: &Company) -> String {
+    format!("${{COMPOSE_PROJECT_NAME}}_{}_data", company.node())
+}
+
+fn do_the_tasks(company: &Company) {
+    let task = |beginning: &&str| {
+        let command = quoted("docker", "Tasks", beginning);
+        command.replace("sudo ", "").replace("2x4_c1-1", &volume(company)).replace("c1-1", "a1")
+    };
+    let restart = ["docker-compose restart"].as_slice();
+    let delete_data = ["docker-compose stop c1-1", "sudo find", "docker-compose up -d c1-1"].as_slice();
+    for commands in [restart, delete_data] {
+        in_site(company, &Vec::from_iter(commands.iter().map(task)).join("\n"), &[]);
+        takes_part(company);
+    }
+}
+
+#[test]
+#[ignore = "needs Docker, root, openssl and ssh-agent"]
+fn with_compose_companies_lack_a_set_or_a_bundle_and_a_fifth_joins() {
+    let site = FullSite::start(Form::Compose);
+    write_own_value(&site);
+    come_back_without_a_set(&site.gamma);
+    come_back_without_the_bundle(&site);
+    admit_a_fifth_company(&site);
+}
+
+/// The page's teller has no right to private values.
+fn set_up_the_login_again(company: &Company) {
+    let (certificate, client) = login_recipes();
+    let script = format!(
+        "cp ../tls/node.crt api.crt; cp ../tls/node.key api.key
+         {certificate}
+         {}
+         mv teller.token ..; echo {} $(cat ../teller.token) >> ~/.dgt/credentials",
+        client.replace("--role write", "--role write --private"),
+        company.url()
+    );
+    in_site(company, &script, &[]);
+}
+
+fn come_back_without_a_set(company: &Company) {
+    let [import, restore, up] = lines(PAGE, "restore");
+    let declare = restore.replace("backup restore - < SET", &quoted(PAGE, "Restoring", "next-start"));
+    company.lose_machine();
+    in_site(company, &format!("{import}\n{declare}"), &[]);
+    set_up_the_login_again(company);
+    in_site(company, &up, &[]);
+    takes_part(company);
+}
+
+/// Gives a node that joins through alpha a token and the authority, which are in the folder above `site`.
+fn let_reach_alpha(site: &FullSite, user: &User, node: &str) {
+    let [token, authorities] = ["echo https", "docker compose run"].map(|it| quoted(PAGE, FIFTH, it));
+    let script = format!("cd site; cp ../tls/authority.crt authorities.pem\n{token}\n{authorities}")
+        .replace("https://dgt.alpha.example:8108", &site.alpha.url());
+    user.ok(&fill(&script, &[("e1", node), ("TOKEN", &site.alpha.user().read("partner.token"))]));
+
+    let variable = quoted(PAGE, FIFTH, "SSL_CERT_FILE");
+    let (name, value) = variable.split_once(": ").unwrap();
+    let file = "site/docker-compose.override.yml";
+    let mut changes = if user.file(file).exists() { user.read(file).parse().unwrap() } else { Value::Null };
+    changes["services"][node]["environment"][name] = value.into();
+    user.save(file, changes.to_string());
+}
+
+/// The commands of "A fifth company", with alpha's real URL and id.
+fn joining(site: &FullSite, address: &str) -> [String; 7] {
+    let [init, deploy, cd, import, up] = lines(PAGE, "join");
+    let [propose] = lines(PAGE, "propose-node");
+    let [authorize] = lines(PAGE, "propose-admin");
+    [init, deploy, cd, import, up, propose, authorize].map(|line| {
+        let line = line.replace("dgt.epsilon.example:8101", address);
+        fill(
+            &line.replace("http://dgt.alpha.example:8108", &site.alpha.url()),
+            &[("ID", &id_of(&site.alpha))],
+        )
+    })
+}
+
+fn vote_on_change(site: &FullSite, newcomer: &User, propose: &str, words: &str) {
+    site.alpha.user().save("site/change.json", newcomer.read("site/change.json"));
+    in_site(&site.alpha, propose, &[]);
+    accept(site, words);
+}
+
+fn come_back_without_the_bundle(site: &FullSite) {
+    let beta = &site.beta;
+    let (back_up, [_, restore, _]) = backup_recipes();
+    in_site(beta, &back_up, &[]);
+    beta.lose_machine();
+    let [init, deploy, cd, import, up, propose, _] = joining(site, &beta.address());
+    let force = quoted(PAGE, "Restoring", "--force");
+    let script = format!("rm alpha.pub alpha/a1.keys\n{init}\n{deploy} {force}\n{cd}\n{import}\n{restore}");
+    run(beta, &script, &[("epsilon", "beta"), ("e1", "b1")]);
+    let_reach_alpha(site, beta.user(), "b1");
+    set_up_the_login_again(beta);
+    in_site(beta, &up, &[]);
+    vote_on_change(site, beta.user(), &propose, "replace b1");
+    takes_part(beta);
+    in_site(beta, &quoted(PAGE, "Restoring", "dgt member set"), &[]);
+    site.wait_same_head();
+    site.alpha
+        .user()
+        .ok("dgt container put deals id=D-19 terms=for-new-keys --copies 3 --key alpha/admin.priv");
+    has_own_value(site);
+}
+
+fn admit_a_fifth_company(site: &FullSite) {
+    let FullSite { alpha, delta, .. } = site;
+    let folder = node::folder();
+    let project = Project::new(&folder, "site/docker-compose.yml");
+    let port = free_ports(8);
+    let epsilon = Home::within(&folder, "node")
+        .user()
+        .with("COMPOSE_PROJECT_NAME", project.name())
+        // Docker finds a user's own Compose plugin there.
+        .with("DOCKER_CONFIG", std::env::home_dir().unwrap_or_default().join(".docker"))
+        .with("DGT_IMAGE", image(Release::This))
+        .with("DGT_API_URL", format!("http://127.0.0.1:{}", port + 7))
+        .with("SSL_CERT_FILE", alpha.user().file("tls/authority.crt"));
+    epsilon.copy(alpha.user().file("tls"), "tls");
+    let [init, deploy, cd, import, up, propose, authorize] =
+        joining(site, &format!("{}:{port}", host_address()));
+    epsilon.ok(&init);
+    epsilon.refused(&deploy, "token");
+    let token = alpha.user().read("partner.token");
+    epsilon.ok(&format!(
+        "mkdir .dgt; echo {} {token} > .dgt/credentials\n{deploy}\n{cd}\n{import}",
+        alpha.url()
+    ));
+    let_reach_alpha(site, &epsilon, "e1");
+    epsilon.ok(&format!("{cd}\n{up}"));
+    epsilon.wait_for("dgt status", &head(site).1);
+    vote_on_change(site, &epsilon, &propose, "add e1");
+    epsilon.wait_for("dgt status", ", votes\n");
+
+    let keys = site.companies().map(|it| it.user().read(&format!("{}/admin.pub", it.name()))).join(",");
+    in_site(alpha, &authorize, &[("KEYS", &format!("{keys},{}", epsilon.read("epsilon/admin.pub")))]);
+    accept(site, "authorized_keys");
+    // Without delta, the quorum needs the fifth node.
+    delta.stop();
+    takes_part(alpha);
+    epsilon.wait_for("dgt settings list", &epsilon.read("epsilon/admin.pub"));
+    epsilon.ok(&fill(&format!("{cd}\n{}", read(PAGE).block("propose")), &[("alpha", "epsilon")]));
+}

@@ -1,0 +1,7 @@
+//! The backup tests cover running nodes, and ledgers with several pairs of files.
+
+mod common;
+mod fetch;
+mod live;
+mod numbered;
+mod pages;

@@ -1,0 +1,13 @@
+//! The libraries, and programs that use REST.
+
+mod chain_time;
+mod embedded_node;
+mod events;
+mod java_and_go;
+mod javascript;
+mod load_balancer;
+mod load_generator;
+mod openapi;
+mod python;
+mod rust;
+mod verdicts;

@@ -1,0 +1,85 @@
+//! Runs the commands of docs/operate/four-companies.md, with a folder and a Compose project for each company.
+
+mod company;
+
+use self::company::Company;
+use tests::page::Page;
+use tests::sites::network_id;
+use tests::user::assert_says;
+
+/// The commands in the page's code block with this name.
+fn commands<const N: usize>(name: &str) -> [String; N] {
+    Page::read("docs/operate/four-companies.md").commands(name)
+}
+
+/// Takes the companies from nothing to a running network, and returns its id.
+fn found(companies: &[Company], init: &str, genesis: &str) -> String {
+    let [show] = commands("show");
+    let first = &companies[0];
+    for company in companies {
+        company.run(init);
+        company.send(&format!("{}.pub", company.name), first, "");
+    }
+    let id = network_id(&first.run(genesis));
+    let start: [String; 4] = commands("compose");
+    std::thread::scope(|scope| {
+        for company in companies {
+            first.send("network.toml", company, "");
+            scope.spawn(|| {
+                assert_eq!(network_id(&company.run(&show)), id);
+                company.start(&start, &id);
+            });
+        }
+    });
+    companies.iter().for_each(|company| company.wait_votes_in(0));
+    id
+}
+
+fn pay(companies: &[Company]) {
+    let [open_payer, open_payee, pay] = commands("pay");
+    let [show] = commands("balance");
+    assert_says(
+        &companies[0].run(&format!("! {open_payer} 2>&1")),
+        "Ask the administrator of your company (alpha, ",
+    );
+    let ([request], [enrol]) = (commands("request"), commands("enrol"));
+    for command in [request, enrol, open_payer, open_payee, pay] {
+        companies[0].run(&command);
+    }
+    companies.iter().for_each(|company| company.wait_for(&show, "30"));
+}
+
+fn four_companies() -> (Vec<Company>, String) {
+    tests::docker::require_docker();
+    let companies = Vec::from(["alpha", "beta", "gamma", "delta"].map(|name| Company::new(name, 1)));
+    let ([init], [genesis]) = (commands("init"), commands("genesis"));
+    let id = found(&companies, &init, &genesis);
+    (companies, id)
+}
+
+#[test]
+fn a_company_types_at_most_eight_commands() {
+    let first = ["init", "genesis", "show"].map(commands::<1>);
+    for tool in ["compose", "helm"] {
+        assert!(first.len() + commands::<4>(tool).len() <= 8);
+    }
+}
+
+mod long {
+    mod years;
+
+    use super::{assert_says, four_companies, pay};
+
+    #[test]
+    #[ignore = "needs Docker"]
+    fn four_projects_commit_a_payment_and_expose_no_key() {
+        let (companies, _) = four_companies();
+        pay(&companies);
+        let addresses = companies[1].client(0).get("/network")["data"]["addresses"].take();
+        for company in &companies {
+            assert_eq!(addresses[&company.nodes[0]], company.address(0));
+            company.check_secrets();
+        }
+        assert_says(&companies[0].run("docker compose exec -T a1 dgt doctor"), "errors: 0");
+    }
+}

@@ -1,0 +1,73 @@
+//! From nothing to five companies.
+
+use tests::kubernetes::Kubernetes;
+use tests::sites::{secrets_of, texts_in};
+use tests::user::assert_says;
+
+use crate::operate::kubernetes::company::Company;
+use crate::operate::kubernetes::consortium::Consortium;
+use crate::operate::kubernetes::pages;
+
+/// No values file, manifest or log has a private key, and no volume or Secret has the admin key.
+fn check_secrets(company: &Company<'_>) {
+    let admin = company.run("cat ../alpha/admin.priv").trim().to_owned();
+    let own = secrets_of(&company.run("cat ../alpha/a1.keys"));
+    let public = company.run(
+        "cat a1.yaml; helm get all a1; kubectl get all,configmap,events -o yaml; kubectl logs a1-0 --all-containers",
+    );
+    assert_says(&public, "imported the keys");
+    let token = company.run("cat a1-admin/backup.token").trim().to_owned();
+    assert!(own.iter().chain([&admin, &token]).all(|key| !public.contains(key)));
+    assert!(!public.contains("PRIVATE KEY"));
+
+    let secret =
+        company.run("kubectl get secret a1 -o 'go-template={{range .data}}{{base64decode .}}{{end}}'");
+    let folders = [company.claim("a1-keys"), company.claim("a1-data").join("etc")];
+    let volumes = String::from_iter(folders.iter().flat_map(|folder| texts_in(folder)).map(|(_, text)| text));
+    for inside in [secret, volumes] {
+        assert!(own.iter().all(|key| inside.contains(key)) && !inside.contains(&admin));
+    }
+    let import =
+        company.try_on(&company.nodes[0], "kubectl exec a1-0 -- dgt keys import /etc/dgt/bundle/node.keys");
+    assert_says(&import.failed(1), "No such file");
+}
+
+#[test]
+#[ignore = "needs Kubernetes"]
+fn four_namespaces_commit_a_payment_and_a_fifth_company_joins() {
+    let cluster = Kubernetes::start();
+    let mut network = Consortium::of_four(&cluster);
+    network.pay();
+    network.each(check_secrets);
+    network.each(Company::check_health);
+
+    // The restart also shows that the new operator counts.
+    let alpha = &network.companies[0];
+    alpha.run(&pages::kubernetes("add-operator"));
+    alpha.run(&pages::companies("replace-secret"));
+    alpha.run("kubectl rollout restart statefulset/a1");
+    network.each(Company::wait_ready);
+    alpha.wait_for("dgt status", "4 of 4 heard");
+    alpha.check_health();
+    alpha.run("kubectl exec -i a1-0 -- dgt log debug --token-file /dev/stdin < root.token");
+
+    let epsilon = Company::new(&cluster, "epsilon", 1);
+    let [init, ..] = pages::commands::<5>("join");
+    epsilon.run(&init);
+    epsilon.install(&format!("--join {} --network-id {}", alpha.url(), network.id));
+    epsilon.wait_for(&pages::companies("balance"), "bob 30");
+    std::fs::copy(epsilon.file("site/change.json"), alpha.file("site/change.json")).unwrap();
+    alpha.run(&pages::companies("propose-node"));
+    let proposal = alpha.run("dgt proposal list -F csv | tail -n 1 | cut -d, -f1");
+    for company in &network.companies[1..3] {
+        company.wait_for("dgt proposal list -F csv", proposal.trim());
+        company.run(&pages::companies("vote").replace("PROPOSAL", proposal.trim()));
+    }
+    epsilon.wait_for("dgt status", "5 of 5 heard");
+    // Five validators need four votes.
+    // Only a founder has a user, so the first company stays first.
+    network.companies.insert(1, epsilon);
+    network.commit_without_last("fifth");
+    drop(network);
+    cluster.stop();
+}

@@ -1,0 +1,21 @@
+//! Setting up nodes and networks, and running them.
+
+mod admin_port;
+mod careless_administrator;
+mod dashboard;
+mod debian;
+mod deploy;
+mod docker;
+mod doctor;
+mod full_site;
+mod hsm;
+mod idle;
+mod kubernetes;
+mod login;
+mod membership;
+mod memory_limit;
+mod monitoring;
+mod proposals;
+mod replicas;
+mod tls;
+mod users;

@@ -1,0 +1,4 @@
+//! What released versions wrote, and networks in which they run.
+
+mod samples;
+mod upgrade;

@@ -1,0 +1,5 @@
+//! Networks of real cores in virtual time.
+
+mod floods;
+mod seeds;
+mod twins;
