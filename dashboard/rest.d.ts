@@ -1,4 +1,4 @@
-// Generated from /openapi.json by `DGT_BLESS=1 cargo test -p dgt-api`.
+// Generated from /openapi.json by `DGT_BLESS=1 cargo test --workspace --test rest`.
 declare namespace Rest {
   type Account = { account: string; address: string; balance: string; frozen: boolean; holds: Array<{ amount: string; arbiter: string | null; name: string; payee: string; until_ms: string }>; limit: string; on: boolean; owners: Signers; spend_period: number; tokens: Array<{ amount: string; kind: "fungible" | "unique"; token: string }>; truncated: boolean };
   type AccountAnswer = { data: Account; head: string; link: string };

@@ -10,7 +10,7 @@
     reason = "a benchmark prints its results and panics on failure"
 )]
 
-#[path = "../it/execution/chain.rs"]
+#[path = "../quick/execution/chain.rs"]
 #[allow(dead_code, reason = "only the tests need the rest")]
 mod chain;
 

@@ -1,6 +1,6 @@
-//! The tests from outside, in one program. It is a test of the package `dgt`, so cargo builds the binary first.
+//! The tests from outside that the README's command leaves to the gate. `.ci/test` runs them.
 //!
-//! A test that needs a tool or takes long is ignored with that reason, and the gate runs it.
+//! A test that needs a tool or takes long is ignored with that reason.
 //! See docs/internals/testing.md.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "tests print their seeds and measurements")]
@@ -10,12 +10,8 @@ mod applications;
 mod backup;
 mod clients;
 mod commands;
-mod execution;
 mod faults;
-mod house;
 mod operate;
-mod promise;
-mod reference;
 mod releases;
 mod sawtooth;
 mod simulated;

@@ -1,5 +1,6 @@
-//! The test harness. The tests in `tests/it` use it to run the `dgt` binary from outside, as an operator or client
-//! would. On failure, the harness panics with a description of the problem. What two topics need belongs here.
+//! The test harness. The tests in `tests/quick` and `tests/it` use it to run the `dgt` binary from outside, as an
+//! operator or client would. On failure, the harness panics with a description of the problem. What two topics need
+//! belongs here.
 //!
 //! - Every test: [`user`] types commands, [`client`] calls the REST interface, [`load`] signs batches, [`wait`] waits for
 //!   a state, [`page`] runs the manual's commands, and [`front`] is a mock HTTP server.

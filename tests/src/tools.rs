@@ -1,7 +1,7 @@
 //! What tests need besides Rust and a C compiler. Tests never install: `.ci/setup` does. A test that uses this module
 //! must be ignored with the reason, and fails if it is run without its tool.
 //!
-//! `DGT_TOOLS=none` hides all tools. The gate sets it for the README's command, so a test that should be ignored fails
+//! `DGT_TOOLS=none` hides all tools. The gate sets it for tests that are not ignored, so one that should be fails
 //! there, and not first on a newcomer's machine.
 
 use std::ffi::OsString;

@@ -10,7 +10,7 @@ use crate::node::Node;
 async fn the_types_of_the_dashboard_match_the_description() {
     let document = Node::start().await.get("/openapi.json").await.json();
     let mut found = String::from(
-        "// Generated from /openapi.json by `DGT_BLESS=1 cargo test -p dgt-api`.\ndeclare namespace Rest {\n",
+        "// Generated from /openapi.json by `DGT_BLESS=1 cargo test --workspace --test rest`.\ndeclare namespace Rest {\n",
     );
     for (name, schema) in document["components"]["schemas"].as_object().unwrap() {
         found += &format!("  type {name} = {};\n", type_of(schema));

@@ -6,7 +6,7 @@
 //! parent's state without a declaration, so the plan for parallel execution is unaffected.
 //!
 //! **T4** A removed user, and a user of a removed member, has no right from the next block on. An expired user has none
-//! in any block after its time. `tests/it/execution/users.rs` and `tests/it/operate/users` check this.
+//! in any block after its time. `tests/quick/execution/users.rs` and `tests/it/operate/users` check this.
 
 use std::collections::BTreeSet;
 use std::fmt;

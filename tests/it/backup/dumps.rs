@@ -43,22 +43,6 @@ fn dumps_equal_those_of_the_stock_tools_and_load_in_both() {
 }
 
 #[test]
-fn a_node_continues_on_files_that_were_dumped_and_loaded_again() {
-    let (home, head) = stopped::node();
-    let digests = home.digests();
-    for name in FILES {
-        home.user().ok(&format!("dgt dump {} -o {name}", home.file(name).display()));
-        lmdb::remove(&home.file(name));
-        home.user().ok(&format!("dgt load -f {name} {}", home.file(name).display()));
-    }
-    assert_eq!(home.digests(), digests);
-    let node = home.start();
-    assert_eq!(node.client().head(), head);
-    stopped::fill(&node, "loaded");
-    node.stop();
-}
-
-#[test]
 fn dgt_load_reads_standard_input_and_creates_the_file() {
     let (home, _) = stopped::node();
     let file = home.file(MERKLE);

@@ -2,7 +2,6 @@
 
 mod committee_changes;
 mod crafted_signatures;
-mod crash;
 mod damage;
 mod disks;
 mod durability;

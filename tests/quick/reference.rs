@@ -7,7 +7,7 @@ use serde_json::Value;
 use tests::binary::{self, run};
 use tests::workspace;
 
-const NOTE: &str = "<!-- Generated: DGT_BLESS=1 cargo test -p dgt --test it reference:: -->";
+const NOTE: &str = "<!-- Generated: DGT_BLESS=1 cargo test --workspace reference:: -->";
 
 /// An option that this many commands have is described only once.
 const SHARED_BY: usize = 3;
