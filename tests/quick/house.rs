@@ -209,9 +209,10 @@ fn every_dependency_is_explained_in_the_architecture() {
 
 #[test]
 fn files_do_not_import_each_other_in_a_loop() {
+    let mut parsed = BTreeMap::new();
     for folder in WITHOUT_LOOPS {
         let sources = PRODUCTION.iter().find(|sources| folder.starts_with(*sources)).unwrap();
-        let modules = Modules::of(sources);
+        let modules = parsed.entry(sources).or_insert_with(|| Modules::of(sources));
         let is_inside = |(from, to): &(&Path, &Path)| from.starts_with(folder) && to.starts_with(folder);
         let imports: BTreeSet<_> = modules.imports().filter(is_inside).collect();
         assert!(!imports.is_empty(), "expected at least one import between the files in {folder}");

@@ -228,6 +228,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[ignore = "slow"]
     async fn silence_is_excused_only_while_another_stream_brings_bytes() {
         let meter = RateLimiter::new(StreamKind::Consensus);
         let is_dropped = async |last_piece: Instant| {

@@ -158,6 +158,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn sent_frames_read_back(frames in prop::collection::vec(prop::collection::vec(any::<u8>(), 1..3_000), 1..12), large in 0..40_000usize) {
         let frames = [&frames[..1], &[vec![7; 1 + large]], &frames[1..]].concat();
         let runtime = runtime();

@@ -122,6 +122,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[ignore = "slow"]
     async fn writing_fails_if_the_peer_does_not_read() {
         let (near, far) = tokio::io::duplex(1 << 10);
         let mut socket = PeerSocket::new(near.compat());

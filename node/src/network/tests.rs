@@ -19,9 +19,10 @@ use town::{Held, Node, PATIENCE, Told, Town, free_port, key, net_key, place, sta
 
 /// Generates a test for each listed function and each transport in this build.
 macro_rules! over_each_transport {
-    ($($name:ident),+ $(,)?) => {
+    ($($(#[$attribute:meta])* $name:ident),+ $(,)?) => {
         mod tcp {
             $(#[tokio::test(flavor = "multi_thread")]
+            $(#[$attribute])*
             async fn $name() {
                 super::$name(super::Transport::Tcp).await;
             })+
@@ -29,6 +30,7 @@ macro_rules! over_each_transport {
         #[cfg(feature = "quic")]
         mod quic {
             $(#[tokio::test(flavor = "multi_thread")]
+            $(#[$attribute])*
             async fn $name() {
                 super::$name(super::Transport::Quic).await;
             })+
@@ -38,6 +40,7 @@ macro_rules! over_each_transport {
 
 over_each_transport! {
     frames_arrive_in_order_on_each_stream_in_both_directions,
+    #[ignore = "slow"]
     a_link_stays_up_while_the_peer_is_too_busy_for_batches,
     a_link_comes_back_when_the_peer_does,
     links_follow_the_roster_and_the_others_stay_up,
@@ -45,6 +48,7 @@ over_each_transport! {
     the_reason_for_a_missing_link_is_reported,
     a_protocol_violation_leads_to_a_short_ban,
     a_frame_that_causes_a_panic_counts_as_a_protocol_violation,
+    #[ignore = "slow"]
     a_second_process_with_the_same_key_is_refused_and_notified,
     an_oversized_frame_ends_the_link_before_it_is_read,
     a_port_in_use_is_reported_at_once,

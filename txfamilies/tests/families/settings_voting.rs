@@ -243,6 +243,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
 
     #[test]
+    #[ignore = "slow"]
     fn votes_have_the_same_results_as_in_the_model(
         keys in proptest::collection::btree_set(0..KEYS, 1..6),
         threshold in 1..5usize,

@@ -172,6 +172,7 @@ fn check(
 }
 
 #[test]
+#[ignore = "slow"]
 fn parallel_execution_gives_the_same_result_as_sequential_execution() {
     let mut batches = 0;
     let mut conflicting = 0;

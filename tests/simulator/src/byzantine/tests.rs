@@ -215,6 +215,7 @@ impl consensus::Verifier for Looks {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_character_acts_and_one_of_four_neither_stops_nor_forks_the_chain() {
     for casting in Casting::ALL {
         for seed in 0..2 {

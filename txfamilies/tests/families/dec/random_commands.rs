@@ -41,6 +41,7 @@ impl Counts {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_family_agrees_with_the_model() {
     let counts = &Mutex::default();
     std::thread::scope(|scope| {

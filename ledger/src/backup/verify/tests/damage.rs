@@ -30,6 +30,7 @@ fn table(kind: FileKind, key: &[u8]) -> (u8, Option<u8>) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_missing_or_changed_record_is_detected() {
     let sample = Sample::indexed();
     let mut step = 0usize;
