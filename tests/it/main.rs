@@ -2,15 +2,16 @@
 //!
 //! A test that needs a tool or takes long is ignored with that reason.
 //! See docs/internals/testing.md.
+#![forbid(unsafe_code)]
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "tests print their seeds and measurements")]
-#![allow(clippy::disallowed_methods, reason = "the list in node/clippy.toml is for the node's own code")]
 
 mod applications;
 mod backup;
 mod clients;
 mod commands;
 mod faults;
+mod hostile;
 mod operate;
 mod releases;
 mod sawtooth;

@@ -32,11 +32,15 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("node", "types ledger txfamilies contracts consensus genesis api api-types client component sql agent"),
     (
         "dgt",
-        "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror node simulator tests agent",
+        "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror node tests",
     ),
     (
         "tests",
-        "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror simulator agent",
+        "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror agent",
+    ),
+    (
+        "it",
+        "types ledger txfamilies contracts consensus genesis client component sql node simulator tests agent",
     ),
     ("simulator", "types ledger consensus"),
     ("mutants", "types ledger mutated-consensus"),
@@ -53,12 +57,12 @@ const BELONG_TO: [(&[&str], &[&str]); 9] = [
     (&["wasmi", "wasmparser"], &["contracts"]),
     (&["rusqlite"], &["sql", "import", "api"]),
     (&["tokio-postgres"], &["mirror", "tests"]),
-    (&["tokio"], &["dgt", "node", "api", "component", "mirror", "tests"]),
+    (&["tokio"], &["dgt", "node", "api", "component", "mirror", "tests", "it"]),
     (&["heed", "rs_merkle", "jmt"], &["ledger"]),
-    (&["hyper", "hyper-util", "tokio-tungstenite", "tokio-util"], &["dgt", "node", "api", "tests"]),
+    (&["hyper", "hyper-util", "tokio-tungstenite", "tokio-util"], &["dgt", "node", "api", "tests", "it"]),
     (&["axum", "tower-http"], &["dgt", "node", "api"]),
     // The tests need libp2p because their simulated attacker must speak the nodes' link protocol.
-    (&["libp2p"], &["node", "tests"]),
+    (&["libp2p"], &["node", "it"]),
 ];
 
 /// The only file that may use `unsafe`, which is needed to open a memory map.
@@ -245,7 +249,8 @@ fn no_file_imports_from_another_command() {
     assert!(borrowed.is_empty(), "move what commands share into a module beside `commands`: {borrowed:#?}");
 }
 
-/// A topic is a module in one of the folders of `tests/it`, such as `backup::dumps`. It may use that folder's `mod.rs`.
+/// A topic is a module in one of the folders of `tests/it`, such as `backup::dumps`. It may use that folder's `mod.rs`,
+/// and `hostile`.
 #[test]
 fn no_topic_of_these_tests_imports_another() {
     let topic = |file: &Path| {
@@ -253,7 +258,9 @@ fn no_topic_of_these_tests_imports_another() {
         path.with_extension("").display().to_string().replace('/', "::")
     };
     let is_foreign = |(from, to): &(String, String)| {
-        from != to && to.split_once("::") != from.split_once("::").map(|(folder, _)| (folder, "mod"))
+        from != to
+            && !to.starts_with("hostile::")
+            && to.split_once("::") != from.split_once("::").map(|(folder, _)| (folder, "mod"))
     };
     let files = workspace::sources(&workspace::root().join("tests/it"));
     let topic_of = |file: &PathBuf| topic(file.strip_prefix(workspace::root()).unwrap());
@@ -309,7 +316,7 @@ fn unsafe_code_is_confined_to_one_file() {
                 with_unsafe.push(path.strip_prefix(workspace::root()).unwrap().display().to_string());
             }
         }
-        let root = ["src/lib.rs", "src/main.rs"].map(|name| member.join(name));
+        let root = ["src/lib.rs", "src/main.rs", "main.rs"].map(|name| member.join(name));
         let root = std::fs::read_to_string(root.iter().find(|path| path.exists()).unwrap()).unwrap();
         let level =
             if member.ends_with("ledger") { "#![deny(unsafe_code)]" } else { "#![forbid(unsafe_code)]" };

@@ -10,7 +10,7 @@
 //! - Nodes with one feature: [`admin`], [`epochs`], [`governance`], [`login`], [`membership`], [`pruning`], [`replicas`]
 //!   and [`tls`]. [`sites`] reads what `dgt deploy` writes.
 //! - Fault injection: [`control_group`] limits nodes' resources, [`namespaces`] cuts their network, [`lab`] slows it,
-//!   [`faults`] breaks their disks, and [`hostile`] attacks them from another process. [`crowd`] submits batches meanwhile.
+//!   and [`faults`] breaks their disks. [`crowd`] submits batches meanwhile.
 //! - Transactions: [`refusals`] has one for each kind of rejection, [`vectors`] reads those of the released protocols,
 //!   and [`notes`] is a small contract. [`zmtp`] frames messages for the component port.
 //! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`tools`] checks
@@ -37,7 +37,6 @@ pub mod front;
 pub mod full_site;
 pub mod fuzz_bodies;
 pub mod governance;
-pub mod hostile;
 pub mod kubernetes;
 pub mod lab;
 pub mod lmdb;
@@ -60,6 +59,9 @@ pub mod probe;
 pub mod process;
 pub mod processors;
 pub mod pruning;
+// Not from the crate, which the README's command would then have to build.
+#[path = "../simulator/src/random.rs"]
+pub mod random;
 pub mod refusals;
 pub mod released;
 pub mod replicas;
@@ -79,5 +81,3 @@ pub mod wait;
 pub mod wasm;
 pub mod workspace;
 pub mod zmtp;
-
-pub use simulator::random;

@@ -11,15 +11,16 @@ use std::time::Duration;
 use ledger_types::{Batch, batch_list};
 use simulator::byzantine::Casting;
 use tests::client::Outcome;
-use tests::hostile::Acts;
-use tests::hostile::liar::Liar;
-use tests::hostile::link::{Ears, say};
-use tests::hostile::members::Member;
-use tests::hostile::siege::{Outcomes, Siege, phase};
 use tests::load::batch;
 use tests::testnet::Testnet;
 use tests::wait::until;
 use tokio::time::timeout;
+
+use crate::hostile::Acts;
+use crate::hostile::liar::Liar;
+use crate::hostile::link::{Ears, say};
+use crate::hostile::members::Member;
+use crate::hostile::siege::{Outcomes, Siege, phase};
 
 const MIB: u64 = 1 << 20;
 /// How much extra memory an honest node may use because of a faulty validator. This covers the honest node's outbound
@@ -171,8 +172,8 @@ fn a_carrier_of_forged_batches_is_ignored_but_not_banned() {
 }
 
 mod long {
-    use tests::hostile::liar::{doors, network_file};
-    use tests::hostile::strangers::Stranger;
+    use crate::hostile::liar::{doors, network_file};
+    use crate::hostile::strangers::Stranger;
 
     use super::{MIB, Siege, Testnet, Trial, phase};
 

@@ -4,13 +4,13 @@
 use std::ops::Range;
 use std::time::Instant;
 
+use simulator::random::Random;
 use simulator::sim::traffic::{Plan, measure};
 use simulator::sim::{
     Delay, Family, Import, LimitedNode, Limits, Load, Manner, Model, Outcome, Scenario, Share, Signatures,
     Step, Summary, Verbosity, play, run,
 };
 use tests::measure::number_from_env;
-use tests::random::Random;
 
 /// The default number of seeds, and the fewest in which every wanted event occurs. `DGT_SIM_SEEDS` can raise it.
 const SEEDS: u64 = 1_000;

@@ -5,8 +5,6 @@ use std::time::Duration;
 use dgt_client::{Request, SealedPut, confirmed_members};
 use ledger::private::PrivateFile;
 use ledger_types::Address;
-use tests::hostile::liar::Liar;
-use tests::hostile::link::{Ears, PRIVATE, say};
 use tests::load::fresh;
 use tests::user::assert_says;
 use tests::wait::{until, wait};
@@ -15,6 +13,8 @@ use tokio::runtime::Runtime;
 use txfamilies::container::{Definition, Payload, TableSchema, Value, Verb};
 
 use super::common::{MARKER, Members, sealed};
+use crate::hostile::liar::Liar;
+use crate::hostile::link::{Ears, PRIVATE, say};
 
 const NOT_LISTED: [u8; 2] = [0, 2];
 const NO_BODY: [u8; 9] = [1, 0, 0, 0, 1, 0, 0, 0, 0];

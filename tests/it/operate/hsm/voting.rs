@@ -5,8 +5,6 @@ use std::time::{Duration, Instant};
 use consensus::{Message, Record};
 use ledger_types::Signature;
 use rustix::process::{Pid, Signal, kill_process};
-use tests::hostile::liar::Liar;
-use tests::hostile::link::{Ears, say};
 use tests::load::batch;
 use tests::testnet::{Testnet, check_stopped};
 use tests::user::assert_says;
@@ -14,6 +12,8 @@ use tests::wait::PATIENCE;
 
 use super::common::{Agent, ssh_add};
 use super::mock::{ALL, Defect, FINALIZE, GUARD_ANSWER, MockAgent, NOTARIZE, PROPOSE};
+use crate::hostile::liar::Liar;
+use crate::hostile::link::{Ears, say};
 
 const HOME: &str = "--home net/dgt_clust/c1/dgt1";
 

@@ -22,14 +22,14 @@ use tokio_util::compat::{Compat, FuturesAsyncReadCompatExt as _};
 use super::dial::{self, Secured};
 
 /// The protocol name of the multiplexer.
-pub const YAMUX: &str = "/yamux/1.0.0";
+pub(crate) const YAMUX: &str = "/yamux/1.0.0";
 /// The protocol name of the stream for consensus messages.
-pub const CONSENSUS: &str = "/dgt/consensus/1";
+pub(crate) const CONSENSUS: &str = "/dgt/consensus/1";
 /// The protocol name of the stream for entries and block ranges.
-pub const BLOCKS: &str = "/dgt/blocks/1";
-pub const BATCHES: &str = "/dgt/batches/1";
+pub(crate) const BLOCKS: &str = "/dgt/blocks/1";
+pub(crate) const BATCHES: &str = "/dgt/batches/1";
 /// The protocol name of the stream for private values.
-pub const PRIVATE: &str = "/dgt/private/1";
+pub(crate) const PRIVATE: &str = "/dgt/private/1";
 /// The handshake reply that tells a peer that its process has been accepted.
 const WELCOME: u8 = 1;
 /// The capacity of the queue of received frames. Frames are dropped while the queue is full.
@@ -37,11 +37,11 @@ const HEARD: usize = 4_096;
 /// The maximum size of a frame.
 const FRAME_BYTES: usize = consensus::message::MESSAGE_BYTES;
 
-pub type Stream = Compat<yamux::Stream>;
+pub(crate) type Stream = Compat<yamux::Stream>;
 type Muxer = yamux::Muxer<Secured>;
 
 /// A connection with its streams. Dropping it closes all of them.
-pub struct Link {
+pub(crate) struct Link {
     opens: mpsc::Sender<oneshot::Sender<yamux::Stream>>,
     heard: mpsc::Receiver<Bytes>,
     _tasks: JoinSet<()>,
@@ -49,7 +49,7 @@ pub struct Link {
 
 /// Whether this side reads the messages that the node sends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Ears {
+pub(crate) enum Ears {
     Open,
     /// Streams that the node opens are accepted but never read.
     Closed,
@@ -58,18 +58,18 @@ pub enum Ears {
 }
 
 /// The three streams for sending to a node.
-pub struct Ways {
+pub(crate) struct Ways {
     /// The stream for votes, certificates, proposals and requests.
-    pub consensus: Stream,
+    pub(crate) consensus: Stream,
     /// The stream for entries and block ranges.
-    pub blocks: Stream,
-    pub batches: Stream,
+    pub(crate) blocks: Stream,
+    pub(crate) batches: Stream,
 }
 
 impl Link {
     /// # Errors
     /// If the node refuses the connection.
-    pub async fn dial(
+    pub(crate) async fn dial(
         (from, to): (Ipv4Addr, SocketAddr),
         network: NetworkId,
         key: &Keypair,
@@ -92,7 +92,7 @@ impl Link {
     ///
     /// # Errors
     /// If the connection is closed.
-    pub async fn open(&self) -> io::Result<Stream> {
+    pub(crate) async fn open(&self) -> io::Result<Stream> {
         let (give, given) = oneshot::channel();
         let gone = |_| io::Error::from(io::ErrorKind::BrokenPipe);
         self.opens.send(give).await.map_err(|_| io::Error::from(io::ErrorKind::BrokenPipe))?;
@@ -103,7 +103,7 @@ impl Link {
     ///
     /// # Errors
     /// If the node refuses the stream.
-    pub async fn open_way(&self, name: &str) -> io::Result<Stream> {
+    pub(crate) async fn open_way(&self, name: &str) -> io::Result<Stream> {
         let mut stream = self.open().await?;
         dial::propose(&mut stream, name).await?;
         Ok(stream)
@@ -113,7 +113,7 @@ impl Link {
     ///
     /// # Errors
     /// If the node refuses the link, for example because it already has a link to another process with this key.
-    pub async fn introduce(&self, process: [u8; 16]) -> io::Result<Ways> {
+    pub(crate) async fn introduce(&self, process: [u8; 16]) -> io::Result<Ways> {
         let mut consensus = self.open_way(CONSENSUS).await?;
         consensus.write_all(&process).await?;
         consensus.flush().await?;
@@ -127,7 +127,7 @@ impl Link {
     }
 
     /// The next frame from the node on any stream. `None` if the connection is closed.
-    pub async fn heard(&mut self) -> Option<Bytes> {
+    pub(crate) async fn heard(&mut self) -> Option<Bytes> {
         self.heard.recv().await
     }
 }
@@ -136,7 +136,7 @@ impl Link {
 ///
 /// # Errors
 /// If the stream is closed.
-pub async fn say(stream: &mut Stream, frame: &[u8]) -> io::Result<()> {
+pub(crate) async fn say(stream: &mut Stream, frame: &[u8]) -> io::Result<()> {
     stream.write_u32(u32::try_from(frame.len()).map_err(io::Error::other)?).await?;
     stream.write_all(frame).await?;
     stream.flush().await

@@ -11,6 +11,7 @@ use consensus::message::Entries;
 use ledger_types::codec::Encoder;
 use ledger_types::signature::Curve;
 use ledger_types::{Batch, BlockId};
+use tests::load::{key, set};
 use tokio::io::AsyncWriteExt as _;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -21,7 +22,6 @@ use super::dial::proposal;
 use super::liar::{Door, HOME, Liar};
 use super::link::{BLOCKS, CONSENSUS, Ears, say};
 use super::raw::{self, CREDIT, Raw, Said};
-use crate::load::{key, set};
 
 /// How long one action may take before the attack moves on to the next connection.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -54,7 +54,7 @@ const SECOND: u32 = 3;
 
 /// The attacks of a faulty validator. Each is repeated continuously.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Member {
+pub(crate) enum Member {
     /// Sends only heartbeats and keep-alives. This is the harmless control case. It never acknowledges bulk.
     Passive,
     /// Sends acknowledgements and releases of bulk that does not exist, as fast as possible.
@@ -79,7 +79,7 @@ pub enum Member {
 }
 
 impl Member {
-    pub async fn attack(self, liar: Arc<Liar>, acts: Acts) {
+    pub(crate) async fn attack(self, liar: Arc<Liar>, acts: Acts) {
         let count = if matches!(self, Self::SaysUseless | Self::IsDeaf) { USELESS } else { 0 };
         let useless: Arc<[Bytes]> = liar.useless(count).into();
         let mut all = JoinSet::new();

@@ -25,7 +25,7 @@ const PATIENCE: Duration = Duration::from_secs(2);
 
 /// The attacks that an outsider can make. Each is repeated continuously.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stranger {
+pub(crate) enum Stranger {
     /// Connects and disconnects.
     Floods,
     /// Connects and then sends either nothing, an incomplete handshake, or garbage.
@@ -38,7 +38,7 @@ pub enum Stranger {
 
 impl Stranger {
     /// Attacks the given nodes, using a new source address for each connection.
-    pub async fn attack(self, doors: Vec<Door>, network: NetworkId, acts: Acts) {
+    pub(crate) async fn attack(self, doors: Vec<Door>, network: NetworkId, acts: Acts) {
         let next = Arc::new(AtomicU64::new(0));
         let mut all = JoinSet::new();
         for door in doors {

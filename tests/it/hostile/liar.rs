@@ -16,17 +16,17 @@ use ledger_types::certificate::Statement;
 use ledger_types::signature::Curve;
 use ledger_types::{BlockHeader, NetworkId, PrivateKey, Signature, ValidatorId};
 use libp2p::identity::{Keypair, ed25519};
+use simulator::byzantine::{Casting, Character, Stage, cast};
+use simulator::random::Random;
+use tests::testnet::Testnet;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use super::Acts;
 use super::link::{Ears, Link, Ways, say};
-use crate::random::Random;
-use crate::testnet::Testnet;
-use simulator::byzantine::{Casting, Character, Stage, cast};
 
 /// The source address of the faulty validator's connections. Honest nodes use the same one.
-pub const HOME: Ipv4Addr = Ipv4Addr::LOCALHOST;
+pub(crate) const HOME: Ipv4Addr = Ipv4Addr::LOCALHOST;
 /// The interval between calls to a strategy's `on_tick`.
 const TICK: Duration = Duration::from_millis(20);
 /// How often a keep-alive is sent.
@@ -40,21 +40,21 @@ const MAP_BYTES: usize = 1 << 28;
 
 /// A node under attack.
 #[derive(Clone, Copy, Debug)]
-pub struct Door {
-    pub validator: ValidatorId,
+pub(crate) struct Door {
+    pub(crate) validator: ValidatorId,
     /// The address on which the node accepts links.
-    pub address: SocketAddr,
+    pub(crate) address: SocketAddr,
 }
 
 /// A validator's keys, together with the addresses of the other nodes.
-pub struct Liar {
-    pub network: NetworkId,
+pub(crate) struct Liar {
+    pub(crate) network: NetworkId,
     /// The net key.
-    pub key: Keypair,
+    pub(crate) key: Keypair,
     /// The identifier that this process presents on its links.
-    pub process: [u8; 16],
+    pub(crate) process: [u8; 16],
     /// How to reach each of the other nodes.
-    pub doors: Vec<Door>,
+    pub(crate) doors: Vec<Door>,
     own: ValidatorId,
     vote_key: PrivateKey,
     committee: Arc<Committee>,
@@ -62,7 +62,7 @@ pub struct Liar {
 }
 
 /// The nodes of a network with their addresses, in order.
-pub fn doors(network: &Testnet) -> Vec<Door> {
+pub(crate) fn doors(network: &Testnet) -> Vec<Door> {
     let file = network_file(network);
     let door = |(index, (validator, _)): (usize, _)| {
         let path = network.home(index).path().join("etc/dgt.toml");
@@ -76,14 +76,14 @@ pub fn doors(network: &Testnet) -> Vec<Door> {
     file.topology().validators().enumerate().map(door).collect()
 }
 
-pub fn network_file(network: &Testnet) -> NetworkFile {
+pub(crate) fn network_file(network: &Testnet) -> NetworkFile {
     let text = std::fs::read_to_string(network.path().join("network.toml")).expect("reading network.toml");
     NetworkFile::parse(&text).expect("parsing network.toml")
 }
 
 impl Liar {
     /// Impersonates the node at `index`. That node must not be running.
-    pub fn instead_of(network: &Testnet, index: usize) -> Self {
+    pub(crate) fn instead_of(network: &Testnet, index: usize) -> Self {
         let file = network_file(network);
         let genesis = genesis_header(&file);
         let topology = file.topology().clone();
@@ -113,7 +113,7 @@ impl Liar {
     ///
     /// # Errors
     /// If the node refuses the link.
-    pub async fn link(&self, door: Door, ears: Ears) -> io::Result<(Link, Ways)> {
+    pub(crate) async fn link(&self, door: Door, ears: Ears) -> io::Result<(Link, Ways)> {
         let link = self.dial(door, ears).await?;
         let ways = link.introduce(self.process).await?;
         Ok((link, ways))
@@ -123,7 +123,7 @@ impl Liar {
     ///
     /// # Errors
     /// If the node refuses the connection.
-    pub async fn dial(&self, door: Door, ears: Ears) -> io::Result<Link> {
+    pub(crate) async fn dial(&self, door: Door, ears: Ears) -> io::Result<Link> {
         Link::dial((HOME, door.address), self.network, &self.key, ears).await
     }
 
@@ -158,7 +158,7 @@ impl Liar {
     }
 
     /// Creates validly signed but useless messages: votes for distant views, requests, early proposals.
-    pub fn useless(&self, count: usize) -> Vec<Bytes> {
+    pub(crate) fn useless(&self, count: usize) -> Vec<Bytes> {
         let mut random = Random::new(5);
         let mut flooder = cast(Casting::Flooder, &random.fork());
         let mut words: Vec<Bytes> = Vec::new();
@@ -178,7 +178,7 @@ impl Liar {
     }
 
     /// Creates a heartbeat, which is harmless.
-    pub fn heartbeat(&self) -> Bytes {
+    pub(crate) fn heartbeat(&self) -> Bytes {
         let is_heartbeat = |word: &Bytes| matches!(Message::decode(word.clone()), Ok(Message::Heartbeat(_)));
         let words = self.useless(400);
         words.into_iter().find(is_heartbeat).expect("the useless messages should include a heartbeat")
@@ -186,7 +186,7 @@ impl Liar {
 
     /// Runs a strategy against all nodes indefinitely. `acts` counts the actions that the strategy reports. It also
     /// counts every message sent, because some strategies rarely report an action.
-    pub async fn play(self: Arc<Self>, casting: Casting, acts: Acts) {
+    pub(crate) async fn play(self: Arc<Self>, casting: Casting, acts: Acts) {
         let (tell, told) = sync_channel(WAITING);
         let mut carriers = JoinSet::new();
         let mut outs = Vec::new();

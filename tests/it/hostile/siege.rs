@@ -7,23 +7,23 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
 use ledger_types::signature::Curve;
+use tests::client::Outcome;
+use tests::lmdb::{self, BLOCK, MERKLE, RECEIPTS};
+use tests::load::{key, set};
+use tests::memory;
+use tests::process::Process;
+use tests::testnet::Testnet;
 use tokio::runtime::Runtime;
 use txfamilies::sign_batch;
 
 use super::Acts;
-use crate::client::Outcome;
-use crate::lmdb::{self, BLOCK, MERKLE, RECEIPTS};
-use crate::load::{key, set};
-use crate::memory;
-use crate::process::Process;
-use crate::testnet::Testnet;
 
 /// The interval between resource samples. Also the pause before a refused batch is resubmitted.
 const LOOK_EVERY: Duration = Duration::from_millis(20);
 /// The default duration of each measurement phase (the baseline or an attack). `DGT_ATTACK_SECONDS` overrides it.
 const SECONDS: u64 = 2;
 
-pub struct Siege {
+pub(crate) struct Siege {
     network: Testnet,
     honest: Vec<usize>,
     runtime: Runtime,
@@ -31,35 +31,35 @@ pub struct Siege {
     memory: BTreeMap<usize, Held>,
     batches: u64,
     /// The size of the batches that are committed during an attack.
-    pub transactions: u32,
+    pub(crate) transactions: u32,
 }
 
 /// Latencies from batch submission to commit.
 #[derive(Clone, Debug, Default)]
-pub struct Latency {
+pub(crate) struct Latency {
     millis: Vec<u128>,
     /// How many times a node refused a batch.
-    pub refused: u64,
+    pub(crate) refused: u64,
 }
 
 /// The resources that a process holds.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Held {
+pub(crate) struct Held {
     /// Bytes of anonymous memory.
-    pub anonymous: u64,
+    pub(crate) anonymous: u64,
     /// The number of open files and sockets.
-    pub files: u64,
+    pub(crate) files: u64,
 }
 
 /// The effects of an attack.
 #[derive(Debug)]
-pub struct Outcomes {
+pub(crate) struct Outcomes {
     /// The number of actions that the attack performed.
-    pub acts: u64,
+    pub(crate) acts: u64,
     /// Commit latencies during the attack.
-    pub latency: Latency,
+    pub(crate) latency: Latency,
     /// The largest increase in resource usage on any honest node, relative to the baseline before the attack.
-    pub grown: Held,
+    pub(crate) grown: Held,
 }
 
 impl Latency {
@@ -71,17 +71,17 @@ impl Latency {
     }
 
     /// The median in milliseconds.
-    pub fn p50(&self) -> u128 {
+    pub(crate) fn p50(&self) -> u128 {
         self.of(50)
     }
 
     /// The 99th percentile in milliseconds.
-    pub fn p99(&self) -> u128 {
+    pub(crate) fn p99(&self) -> u128 {
         self.of(99)
     }
 
     /// The number of commits.
-    pub fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.millis.len()
     }
 }
@@ -115,7 +115,7 @@ impl Held {
 }
 
 /// The duration of a measurement phase (the baseline or an attack).
-pub fn phase() -> Duration {
+pub(crate) fn phase() -> Duration {
     let text = std::env::var("DGT_ATTACK_SECONDS").ok();
     Duration::from_secs(
         text.map_or(SECONDS, |text| text.parse().expect("DGT_ATTACK_SECONDS must be a number")),
@@ -125,7 +125,7 @@ pub fn phase() -> Duration {
 impl Siege {
     /// Treats the network's running nodes as the honest nodes, and measures a baseline without an attack. `company` is
     /// a future that runs in the background during that measurement.
-    pub fn of(network: Testnet, company: impl Future<Output = ()> + Send + 'static) -> Self {
+    pub(crate) fn of(network: Testnet, company: impl Future<Output = ()> + Send + 'static) -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.expect("creating the Tokio runtime");
         let honest = network.running();
@@ -142,12 +142,12 @@ impl Siege {
     }
 
     /// The commit latencies measured while no attack was running.
-    pub fn peace(&self) -> &Latency {
+    pub(crate) fn peace(&self) -> &Latency {
         &self.peace
     }
 
     /// Runs an attack for `time`. Asserts that commits continue and the nodes stay alive.
-    pub fn under<F: Future<Output = ()> + Send + 'static>(
+    pub(crate) fn under<F: Future<Output = ()> + Send + 'static>(
         &mut self,
         time: Duration,
         attack: impl FnOnce(Acts) -> F,
@@ -160,7 +160,7 @@ impl Siege {
             let watcher = scope.spawn(|| watch(&pids, &is_over));
             // On a busy machine, the first action of an attack may take longer than `time`.
             let latency = self
-                .commit_while(|spent| spent < time || (acts.count() == 0 && spent < crate::wait::PATIENCE));
+                .commit_while(|spent| spent < time || (acts.count() == 0 && spent < tests::wait::PATIENCE));
             is_over.store(true, Relaxed);
             (latency, watcher.join().expect("joining the watcher thread"))
         });
@@ -186,7 +186,7 @@ impl Siege {
                 % self.honest.len();
             let client = self.network.client(self.honest[to]);
             let given = Instant::now();
-            let deadline = given + crate::wait::PATIENCE;
+            let deadline = given + tests::wait::PATIENCE;
             loop {
                 let answer = client.try_submit(std::slice::from_ref(&batch)).expect("the node should answer");
                 if answer.status == 202 {
@@ -221,7 +221,7 @@ impl Siege {
 
     /// Asserts that the honest nodes reach the same head, stop cleanly, and have identical stores with a valid chain.
     /// Returns their logs.
-    pub fn end(mut self) -> Vec<String> {
+    pub(crate) fn end(mut self) -> Vec<String> {
         let head = self.network.wait_same_head();
         assert!(head.height > 0, "{head:?}");
         let logs: Vec<String> = self.honest.iter().map(|index| self.network.stop(*index)).collect();

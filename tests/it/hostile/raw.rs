@@ -21,17 +21,17 @@ const ACK: u16 = 2;
 /// The length of a frame header.
 const HEAD: usize = 12;
 /// The initial window of a stream: how many bytes may be sent before the receiver extends it.
-pub const CREDIT: u32 = 256 << 10;
+pub(crate) const CREDIT: u32 = 256 << 10;
 
 /// The write half of a connection. Its Yamux frames are built by hand, without the library.
-pub struct Raw(WriteHalf<Compat<Secured>>);
+pub(crate) struct Raw(WriteHalf<Compat<Secured>>);
 
 /// The read half of a connection.
-pub struct Ears(ReadHalf<Compat<Secured>>);
+pub(crate) struct Ears(ReadHalf<Compat<Secured>>);
 
 /// A frame received from the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Said {
+pub(crate) enum Said {
     /// A ping that expects a pong.
     Ping(u32),
     /// Increases a stream's flow-control window by the given number of bytes.
@@ -43,7 +43,7 @@ pub enum Said {
 impl Raw {
     /// # Errors
     /// If the node refuses the connection.
-    pub async fn dial(
+    pub(crate) async fn dial(
         from: Ipv4Addr,
         to: SocketAddr,
         network: NetworkId,
@@ -59,7 +59,7 @@ impl Raw {
     ///
     /// # Errors
     /// If the connection is closed.
-    pub async fn pings(&mut self, count: u32) -> io::Result<()> {
+    pub(crate) async fn pings(&mut self, count: u32) -> io::Result<()> {
         let pings: Vec<u8> = (0..count).flat_map(|number| head(PING, SYN, 0, number)).collect();
         self.write(&pings).await
     }
@@ -68,13 +68,13 @@ impl Raw {
     ///
     /// # Errors
     /// If the connection is closed.
-    pub async fn pong(&mut self, number: u32) -> io::Result<()> {
+    pub(crate) async fn pong(&mut self, number: u32) -> io::Result<()> {
         self.write(&head(PING, ACK, 0, number)).await
     }
 
     /// # Errors
     /// If the connection is closed.
-    pub async fn open(&mut self, stream: u32) -> io::Result<()> {
+    pub(crate) async fn open(&mut self, stream: u32) -> io::Result<()> {
         self.write(&head(WINDOW, SYN, stream, 0)).await
     }
 
@@ -82,7 +82,7 @@ impl Raw {
     ///
     /// # Errors
     /// If the connection is closed.
-    pub async fn data(&mut self, stream: u32, bytes: &[u8]) -> io::Result<()> {
+    pub(crate) async fn data(&mut self, stream: u32, bytes: &[u8]) -> io::Result<()> {
         let length = u32::try_from(bytes.len()).map_err(io::Error::other)?;
         self.write(&[&head(DATA, 0, stream, length), bytes].concat()).await
     }
@@ -96,7 +96,7 @@ impl Raw {
 impl Ears {
     /// # Errors
     /// If the connection is closed.
-    pub async fn read(&mut self) -> io::Result<Said> {
+    pub(crate) async fn read(&mut self) -> io::Result<Said> {
         let mut head = [0; HEAD];
         self.0.read_exact(&mut head).await?;
         let [_, kind, f0, f1, s0, s1, s2, s3, l0, l1, l2, l3] = head;

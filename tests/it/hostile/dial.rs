@@ -19,11 +19,11 @@ const NOISE: &str = "/noise";
 const LONGEST_LINE: usize = 127;
 
 /// An encrypted connection without a multiplexer.
-pub type Secured = noise::Output<Compat<TcpStream>>;
+pub(crate) type Secured = noise::Output<Compat<TcpStream>>;
 
 /// Maps a number to a loopback address. The result is never a network address, a broadcast address, or the honest
 /// nodes' address (127.0.0.1).
-pub fn source(number: u64) -> Ipv4Addr {
+pub(crate) fn source(number: u64) -> Ipv4Addr {
     let [.., third, last] = (number % 60_000).to_be_bytes();
     Ipv4Addr::new(127, 1, third, last.clamp(1, 254))
 }
@@ -33,7 +33,7 @@ pub fn source(number: u64) -> Ipv4Addr {
 ///
 /// # Errors
 /// If the node refuses the connection.
-pub async fn connect(from: Ipv4Addr, to: SocketAddr) -> io::Result<TcpStream> {
+pub(crate) async fn connect(from: Ipv4Addr, to: SocketAddr) -> io::Result<TcpStream> {
     let socket = TcpSocket::new_v4()?;
     socket.bind(SocketAddr::new(IpAddr::V4(from), 0))?;
     let stream = socket.connect(to).await?;
@@ -46,7 +46,7 @@ pub async fn connect(from: Ipv4Addr, to: SocketAddr) -> io::Result<TcpStream> {
 ///
 /// # Errors
 /// If the other side refuses the protocol or closes the connection.
-pub async fn propose<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S, name: &str) -> io::Result<()> {
+pub(crate) async fn propose<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S, name: &str) -> io::Result<()> {
     stream.write_all(&proposal(name)).await?;
     stream.flush().await?;
     for expected in [MULTISTREAM, name] {
@@ -62,7 +62,7 @@ pub async fn propose<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S, name: &s
 ///
 /// # Errors
 /// If the other side violates the negotiation protocol or closes the connection.
-pub async fn accept<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S) -> io::Result<String> {
+pub(crate) async fn accept<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S) -> io::Result<String> {
     read_line(stream).await?;
     stream.write_all(&line(MULTISTREAM)).await?;
     stream.flush().await?;
@@ -73,7 +73,7 @@ pub async fn accept<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S) -> io::Re
 }
 
 /// Encodes the negotiation lines that propose a protocol.
-pub fn proposal(name: &str) -> Vec<u8> {
+pub(crate) fn proposal(name: &str) -> Vec<u8> {
     [line(MULTISTREAM), line(name)].concat()
 }
 
@@ -97,7 +97,7 @@ async fn read_line<S: AsyncRead + Unpin>(stream: &mut S) -> io::Result<String> {
 ///
 /// # Errors
 /// If either side aborts the handshake.
-pub async fn secure(mut stream: TcpStream, network: NetworkId, key: &Keypair) -> io::Result<Secured> {
+pub(crate) async fn secure(mut stream: TcpStream, network: NetworkId, key: &Keypair) -> io::Result<Secured> {
     propose(&mut stream, NOISE).await?;
     let noise = noise::Config::new(key).map_err(io::Error::other)?.with_prologue(network.0.to_vec());
     let (_, secured) = noise.upgrade_outbound(stream.compat(), NOISE).await.map_err(io::Error::other)?;

@@ -6,27 +6,27 @@
 //! keys of a validator. The attacks are in [`strangers`] and [`members`], and [`siege`] measures their effect on a
 //! network.
 
-pub mod dial;
-pub mod liar;
-pub mod link;
-pub mod members;
-pub mod raw;
-pub mod siege;
-pub mod strangers;
+pub(crate) mod dial;
+pub(crate) mod liar;
+pub(crate) mod link;
+pub(crate) mod members;
+pub(crate) mod raw;
+pub(crate) mod siege;
+pub(crate) mod strangers;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 /// Counts the actions of an attack.
 #[derive(Clone, Debug, Default)]
-pub struct Acts(Arc<AtomicU64>);
+pub(crate) struct Acts(Arc<AtomicU64>);
 
 impl Acts {
-    pub fn add(&self) {
+    pub(crate) fn add(&self) {
         self.0.fetch_add(1, Relaxed);
     }
 
-    pub fn count(&self) -> u64 {
+    pub(crate) fn count(&self) -> u64 {
         self.0.load(Relaxed)
     }
 }
