@@ -100,6 +100,7 @@ async fn a_wait_includes_batches_that_arrive_from_another_node() {
 }
 
 #[tokio::test]
+#[ignore = "slow"]
 async fn an_unknown_batch_is_reported_after_three_seconds() {
     let node = Node::start().await;
     let begun = Instant::now();

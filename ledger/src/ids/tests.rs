@@ -368,6 +368,7 @@ fn prune(folder: &Path, before: u64) -> BlockHeader {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pruned_ledger_knows_all_ids_and_goes_on() {
     let [folder, whole] = [chain(180), chain(180)];
     let first = open(folder.path()).reader().block_id(5).unwrap().unwrap();

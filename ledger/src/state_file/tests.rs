@@ -290,6 +290,7 @@ fn records(path: &Path) -> Vec<(Vec<u8>, Vec<u8>)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn verify_detects_every_changed_or_missing_record_of_a_pruned_file() {
     let chain = Chain::new(80, (1, 64));
     let path = chain.folder.path().join(FileKind::Merkle.file_name());

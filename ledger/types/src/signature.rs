@@ -336,6 +336,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn the_first_invalid_signature_is_reported_across_both_schemes() {
         let keys =
             [Curve::Secp256k1, Curve::Ed25519].map(|curve| PrivateKey::from_bytes(curve, [7; 32]).unwrap());

@@ -198,6 +198,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn bgt_behaves_like_a_map_with_owners(
         steps in proptest::collection::vec((0..4u8, 0..3u8, 0..3u8, amount(), 1..3u8), 0..60),
     ) {

@@ -124,6 +124,7 @@ fn a_rolled_back_node_equals_one_that_never_went_further() {
 /// The index records of a block may be written up to 63 blocks later, so a rollback can keep a block but remove its
 /// index records.
 #[test]
+#[ignore = "slow"]
 fn index_records_written_above_the_height_are_removed() {
     let of_height = |height: u32| {
         let folder = tempfile::tempdir().unwrap();

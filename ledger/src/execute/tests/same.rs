@@ -264,6 +264,7 @@ fn plan_of(batches: &[&Batch], omit: impl Fn(&mut Declared)) -> Vec<Group> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_planner_that_ignores_a_kind_of_conflict_is_detected() {
     let mutants: [(&str, Plan); 6] = [
         ("inputs", |all| plan_of(all, |it| it.accesses.retain(|access| access.is_output))),

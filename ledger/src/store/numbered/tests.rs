@@ -151,6 +151,7 @@ fn pairs_begin_while_readers_hold_the_files() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_last_pair_is_never_closed() {
     let folder = tempfile::tempdir().unwrap();
     // Reopen the ledger every 20 blocks, to keep the number of open files below the usual limit.

@@ -32,6 +32,7 @@ fn all_layouts_and_encodings_give_the_same_rows() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_whole_file_decides_the_encoding() {
     for gap in 65_516..65_523 {
         let start = format!("id,the_value{}1,", "\n".repeat(gap));

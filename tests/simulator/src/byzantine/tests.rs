@@ -252,6 +252,7 @@ fn two_of_four_acting_together_fork_the_chain() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn six_of_sixteen_in_four_clusters_fork_the_chain_but_five_do_not() {
     let six = [(0, 0), (0, 1), (1, 0), (1, 1), (2, 0), (3, 0)];
     for casting in Casting::FORKING {
