@@ -8,7 +8,7 @@ use regex_automata::dfa::{Automaton as _, StartKind, dense};
 use regex_automata::nfa::thompson;
 use regex_automata::util::syntax;
 use regex_syntax::ast::parse::Parser;
-use regex_syntax::ast::{Ast, Flag, Flags};
+use regex_syntax::ast::{Ast, ClassSet, ClassSetItem, Flag, Flags};
 
 /// The subscriptions of one connection.
 pub const SUBSCRIPTIONS: usize = 64;
@@ -110,8 +110,10 @@ impl Filter {
 impl Pattern {
     fn expression(text: &str) -> Result<Self, String> {
         let refusal = |cause: &str| format!("the regular expression {text:?} cannot be used: {cause}");
-        if Parser::new().parse(text).is_ok_and(|ast| folds_unicode(&ast, &mut [false; 2])) {
-            return Err(refusal("the flags i and u cannot be combined"));
+        if Parser::new().parse(text).is_ok_and(|ast| needs_tables(&ast, &mut [false; 2])) {
+            return Err(refusal(
+                "with the flag u, it can have neither the flag i nor a class such as \\w or \\pL",
+            ));
         }
         let limit = Some(AUTOMATON_BYTES);
         let automaton = dense::Config::new().start_kind(StartKind::Unanchored).accelerate(false);
@@ -140,9 +142,9 @@ impl Pattern {
     }
 }
 
-/// Whether a part ignores case by Unicode's tables. That takes milliseconds for each class, before the automaton's size
-/// limit applies. `flags` says whether `i` and `u` are on.
-fn folds_unicode(ast: &Ast, flags: &mut [bool; 2]) -> bool {
+/// Whether a part needs Unicode's tables. They take up to milliseconds for each class, before the automaton's size limit
+/// applies. `flags` says whether `i` and `u` are on.
+fn needs_tables(ast: &Ast, flags: &mut [bool; 2]) -> bool {
     let changed = |[i, u]: [bool; 2], by: &Flags| {
         [by.flag_state(Flag::CaseInsensitive).unwrap_or(i), by.flag_state(Flag::Unicode).unwrap_or(u)]
     };
@@ -152,13 +154,30 @@ fn folds_unicode(ast: &Ast, flags: &mut [bool; 2]) -> bool {
             false
         }
         Ast::Group(group) => {
-            folds_unicode(&group.ast, &mut group.flags().map_or(*flags, |by| changed(*flags, by)))
+            needs_tables(&group.ast, &mut group.flags().map_or(*flags, |by| changed(*flags, by)))
         }
-        Ast::Repetition(repetition) => folds_unicode(&repetition.ast, flags),
-        Ast::Concat(parts) => parts.asts.iter().any(|part| folds_unicode(part, flags)),
-        Ast::Alternation(parts) => parts.asts.iter().any(|part| folds_unicode(part, flags)),
-        Ast::Literal(_) | Ast::ClassUnicode(_) | Ast::ClassBracketed(_) => *flags == [true; 2],
-        Ast::Empty(_) | Ast::Dot(_) | Ast::Assertion(_) | Ast::ClassPerl(_) => false,
+        Ast::Repetition(repetition) => needs_tables(&repetition.ast, flags),
+        Ast::Concat(parts) => parts.asts.iter().any(|part| needs_tables(part, flags)),
+        Ast::Alternation(parts) => parts.asts.iter().any(|part| needs_tables(part, flags)),
+        Ast::Literal(_) => *flags == [true; 2],
+        Ast::ClassPerl(_) | Ast::ClassUnicode(_) => flags[1],
+        Ast::ClassBracketed(class) => flags[1] && (flags[0] || names_a_class(&class.kind)),
+        Ast::Empty(_) | Ast::Dot(_) | Ast::Assertion(_) => false,
+    }
+}
+
+fn names_a_class(set: &ClassSet) -> bool {
+    fn in_item(item: &ClassSetItem) -> bool {
+        match item {
+            ClassSetItem::Perl(_) | ClassSetItem::Unicode(_) => true,
+            ClassSetItem::Bracketed(inner) => names_a_class(&inner.kind),
+            ClassSetItem::Union(union) => union.items.iter().any(in_item),
+            _ => false,
+        }
+    }
+    match set {
+        ClassSet::Item(item) => in_item(item),
+        ClassSet::BinaryOp(both) => names_a_class(&both.lhs) || names_a_class(&both.rhs),
     }
 }
 
@@ -167,12 +186,14 @@ mod tests {
     use super::Pattern;
 
     #[test]
-    fn case_is_ignored_only_in_ascii() {
-        for text in ["(?iu)[ -\u{10ffff}]", "(?i)a(?u:b+)", "(?u)a|(?i)b|c"] {
+    fn classes_and_case_are_those_of_ascii() {
+        let folding = [r"(?iu)[ -\u{10ffff}]", "(?i)a(?u:b+)", "(?u)a|(?i)b|c"];
+        let classes = [r"(?u)\d", r"(?u)[a\pL]", r"(?u)[a--[^\s]]", r"(?u:\p{age=16.0}){0}"];
+        for text in folding.into_iter().chain(classes) {
             let refusal = Pattern::expression(text).err().unwrap();
-            assert!(refusal.ends_with("the flags i and u cannot be combined"), "{refusal}");
+            assert!(refusal.contains("with the flag u, it can have neither"), "{refusal}");
         }
-        for text in ["(?i)k(?u-i:ä)", "(?u:ä)(?i)SE", "((?i)k)(?u)ä", "(?iu)^.+$"] {
+        for text in ["(?i)k(?u-i:ä)", r"(?u:[äö])(?i)S\w", "((?i)k)(?u)ä[[:alpha:]]", "(?iu)^.+$"] {
             assert!(Pattern::expression(text).unwrap().matches("Käse"), "{text}");
         }
     }
