@@ -1,4 +1,4 @@
-//! The `dgt` binary. Cargo builds it before the tests and benchmarks, because they belong to its package. Set
+//! The `dgt` binary. Cargo builds it before `tests/quick` and the benchmarks, because they belong to its package. Set
 //! `DGT_BINARY` to use a different binary, for example to test a release.
 
 use std::path::{Path, PathBuf};

@@ -59,7 +59,7 @@ pub mod probe;
 pub mod process;
 pub mod processors;
 pub mod pruning;
-// Not from the crate, which the README's command would then have to build.
+// Not from the crate, which the README's command would then build twice: for its own tests, and as a library.
 #[path = "../simulator/src/random.rs"]
 pub mod random;
 pub mod refusals;

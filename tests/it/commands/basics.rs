@@ -84,12 +84,10 @@ fn the_first_start_creates_a_node_and_prints_its_folder_and_address() {
         &greeting,
         &["new keys", "height   0", home.data().to_str().unwrap(), url, "bgt set alice 100"],
     );
-    let is_slow = cfg!(debug_assertions);
-    assert_eq!(
-        greeting.contains("not optimized; for full speed, use `cargo run --release"),
-        is_slow,
-        "{greeting}"
-    );
+    if tests::binary::dgt().starts_with(tests::workspace::profile_dir()) {
+        let says_so = greeting.contains("not optimized; for full speed, use `cargo run --release");
+        assert_eq!(says_so, cfg!(debug_assertions), "{greeting}");
+    }
     for folder in ["etc", "keys", "data", "logs", "backup"] {
         assert!(home.path().join(folder).is_dir(), "{folder}");
     }
