@@ -11,14 +11,19 @@
 //! | approval threshold | 4 bytes |
 //! | settings | 4-byte count, then for each setting on the ledger, sorted by key: length, key, length, value |
 //! | members, if there are any or the network is closed | 1 byte, 1 if it is closed; 4-byte count, then for each member: length, its record |
+//! | protocol, if it is 5 or later | 1 byte, always 2; 8 bytes |
+//!
+//! The settings have `dgt.protocol` at most 2, so files that differ only in protocols 2 to 4 have the same id.
 
-use ledger_types::NetworkId;
 use ledger_types::codec::Encoder;
 use ledger_types::hash::sha512_256;
+use ledger_types::{NetworkId, Protocol};
 
 use crate::network_file::NetworkFile;
 
 const VERSION: u8 = 1;
+/// Tells the protocol from the members, which begin with 0 or 1.
+const PROTOCOL: u8 = 2;
 
 pub(crate) fn encode(file: &NetworkFile) -> Vec<u8> {
     let mut writer = Encoder::new();
@@ -40,6 +45,9 @@ pub(crate) fn encode(file: &NetworkFile) -> Vec<u8> {
         for record in file.founders.records(&file.topology) {
             writer.bytes(&record.encode());
         }
+    }
+    if let Some(protocol) = file.settings.protocol.filter(|number| *number >= Protocol::V5.number()) {
+        writer.u8(PROTOCOL).u64(protocol);
     }
     writer.finish()
 }

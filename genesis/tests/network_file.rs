@@ -257,6 +257,16 @@ fn new_networks_begin_with_protocol_3_and_older_files_with_their_own() {
 }
 
 #[test]
+fn the_id_covers_the_protocol_from_5_on() {
+    let id = |protocol: u64| {
+        let text = EXAMPLE_2X4.replace("\nprotocol = 2\n", &format!("\nprotocol = {protocol}\n"));
+        NetworkFile::parse(&text).unwrap().network_id()
+    };
+    assert_eq!([id(3), id(4)], [id(2); 2], "released networks must keep their ids");
+    assert_ne!(id(5), id(4));
+}
+
+#[test]
 fn the_keys_that_sign_block_0_lose_their_authorization() {
     let file = network(&[1], 2, 2);
     let context = executed(&file);

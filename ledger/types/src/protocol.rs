@@ -46,7 +46,8 @@ pub enum Protocol {
     /// - [`block_info`](crate::block_info), capital letters in the name of an external family, and Sabre modules that
     ///   import `invoke_smart_permission`.
     V4,
-    /// No release has it yet, so changes of execution go here. So far it has the rules of V4.
+    /// No release has it yet, so changes of execution go here. Adds to V4:
+    /// - the number with which a network begins is part of its id.
     V5,
 }
 
