@@ -15,6 +15,7 @@ use tests::client::Client;
 use tests::faults::mount::Mount;
 use tests::node::{Home, Node, Process, Start};
 use tests::user::User;
+use tests::wait::wait;
 
 use super::advice::{asks_for_room, assert_known};
 use super::deals::Held;
@@ -257,7 +258,12 @@ impl Machine {
 
     pub(super) fn save_keys(&self, name: &str, keys: Keys) {
         let copy = self.shelf("keys").join(name);
-        cp(&self.path("keys"), &copy);
+        // A running node may be replacing a file, and `cp` fails if the temporary one vanishes.
+        wait("the keys are copied", || {
+            remove(&copy);
+            let ran = copy_files(&self.path("keys"), &copy);
+            if ran.code == Some(0) { Ok(()) } else { Err(ran.stderr) }
+        });
         if keys == Keys::Careful {
             remove(&copy.join("vote-generation"));
         }
@@ -315,7 +321,11 @@ impl Machine {
 }
 
 pub(super) fn cp(from: &Path, to: &Path) {
-    run(Command::new("cp").args(["-a", "--sparse=always"]).args([from, to])).ok();
+    copy_files(from, to).ok();
+}
+
+fn copy_files(from: &Path, to: &Path) -> Ran {
+    run(Command::new("cp").args(["-a", "--sparse=always"]).args([from, to]))
 }
 
 pub(super) fn remove(path: &Path) {
