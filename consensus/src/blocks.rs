@@ -17,6 +17,8 @@ pub(crate) struct TrackedBlock {
     pub(crate) check: Check,
     /// Whether the block arrived in a run, which proves that it is final.
     pub(crate) is_final: bool,
+    /// When its proposal arrived. 0 if this node has had the body from the start.
+    pub(crate) proposed_ms: u64,
 }
 
 /// What is known about the proposal of a block.
@@ -55,18 +57,19 @@ pub(crate) struct KnownBody {
 
 impl TrackedBlock {
     /// A block that has been proposed, but whose body has not been assembled yet.
-    pub(crate) fn proposed(propose: Propose) -> Self {
+    pub(crate) fn proposed(propose: Propose, proposed_ms: u64) -> Self {
         Self {
             source: BlockSource::Proposed(Box::new(propose)),
             check: Check::Waiting(None),
             is_final: false,
+            proposed_ms,
         }
     }
 
     /// A block restored from the vote store.
     pub(crate) fn restored(propose: Propose, body: Bytes) -> Self {
         let check = Check::Waiting(Some(KnownBody { body, is_stored: true }));
-        Self { check, ..Self::proposed(propose) }
+        Self { check, ..Self::proposed(propose, 0) }
     }
 
     /// A block that this node built and executed. Its PROPOSE and body are in the journal, but are not durable yet.
@@ -75,6 +78,7 @@ impl TrackedBlock {
             source: BlockSource::HeaderOnly(Box::new(header)),
             check: Check::Valid { is_stored: true },
             is_final: false,
+            proposed_ms: 0,
         }
     }
 
@@ -194,6 +198,7 @@ impl BlockTree {
                     source: BlockSource::HeaderOnly(Box::new(header)),
                     check,
                     is_final: true,
+                    proposed_ms: 0,
                 });
             }
             Entry::Occupied(known) => {

@@ -89,6 +89,9 @@ pub enum Input {
     /// The peers whose links are up when a running node enters an epoch. Without this input, the new core would
     /// consider all peers unreachable at first.
     Reachable(Vec<ValidatorId>),
+    /// A long answer is arriving from each of these peers. Send it ahead of other inputs while that holds for any of
+    /// [`Core::awaited`](crate::Core::awaited).
+    Answering(Vec<ValidatorId>),
     /// Time has passed. Send this input when `next_deadline` is reached.
     Tick,
 }

@@ -8,6 +8,8 @@ use crate::params::Timing;
 /// How long a slow execution extends the timers, in milliseconds. This outlasts the pause after which a leader tries a
 /// slow batch again, so that the next try has enough time.
 const SLOW_EXECUTION_MS: u64 = 120_000;
+/// How much longer than a message a batch may take, because it queues behind others, in milliseconds.
+const QUEUED_MS: u64 = 200;
 /// The pause before a repeat or a request doubles at most this many times.
 const BACKOFF_DOUBLINGS: usize = 3;
 
@@ -160,6 +162,11 @@ impl Timers {
     pub(crate) fn relay_ms(&self, kind: VoteKind) -> u64 {
         let execution_ms = if kind == VoteKind::Notarize { self.execution_ms() } else { 0 };
         execution_ms.saturating_add(2 * self.delta_ms().max(1))
+    }
+
+    /// How long a node waits for a block's batches before it requests anything. They are most likely on their way.
+    pub(crate) fn batches_ms(&self) -> u64 {
+        self.delta_ms().saturating_add(QUEUED_MS)
     }
 
     /// When to resend messages that may have been lost.

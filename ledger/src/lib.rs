@@ -1,4 +1,4 @@
-//! The ledger: pool, execution, authenticated state, and the five LMDB stores.
+//! The ledger: pool, outbox, execution, authenticated state, and the five LMDB stores.
 //!
 //! Every batch takes the same path: [`Pool`] -> [`execute`] -> [`Ledger::commit`] -> [`Reader`]. The ledger knows
 //! nothing of consensus or of its callers. It has no clock and no sockets. It starts threads only to execute
@@ -12,6 +12,7 @@ pub mod execute;
 pub mod ids;
 mod index;
 pub mod memory;
+pub mod outbox;
 pub mod permissions;
 mod place;
 pub mod pool;

@@ -15,6 +15,8 @@ use crate::request::{Request, Response};
 
 /// How long to wait before the next retry after all nodes have failed.
 pub(crate) const PAUSE: Duration = Duration::from_millis(250);
+/// The same if the last one's links are full. It is what the node's `Retry-After` says.
+const BACKLOG_PAUSE: Duration = Duration::from_secs(1);
 
 type RetryHook = Arc<dyn Fn(&Error) + Send + Sync>;
 
@@ -141,7 +143,7 @@ impl Client {
                 hook(cause);
             }
             if at == first {
-                std::thread::sleep(PAUSE);
+                std::thread::sleep(if cause.is_backlog() { BACKLOG_PAUSE } else { PAUSE });
             }
         }
     }

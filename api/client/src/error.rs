@@ -4,7 +4,7 @@ use std::fmt;
 use std::io::ErrorKind as IoErrorKind;
 use std::time::Duration;
 
-use dgt_api_types::{ErrorKind, NOT_FORWARDED};
+use dgt_api_types::{ErrorKind, LINKS_FULL, NOT_FORWARDED};
 use ureq::http::StatusCode;
 
 use crate::proof::ProofError;
@@ -98,6 +98,12 @@ impl Error {
     pub fn is_temporary(&self) -> bool {
         matches!(self, Self::NoAnswer { .. } | Self::BrokenAnswer { .. } | Self::Undecided { .. })
             || self.status().is_some_and(|status| matches!(status.as_u16(), 408 | 429 | 502..=504))
+    }
+
+    /// Whether the node has refused batches only until earlier ones have left it for the other validators.
+    pub fn is_backlog(&self) -> bool {
+        matches!(self, Self::Refused(refusal) if refusal.message.ends_with(LINKS_FULL))
+            && self.is(ErrorKind::BatchQueueFull)
     }
 
     /// Whether a node may have accepted the batches of a request that failed with this error.

@@ -295,15 +295,32 @@ pub struct Pipeline {
 }
 
 impl Pipeline {
-    /// Posts a batch. If that fails, the batch is not tracked.
+    /// Posts a batch. If that fails, the batch is not tracked. It waits for a node's [backlog](Error::is_backlog) for as
+    /// long as earlier batches are being decided.
     pub fn push(&mut self, batch: &Batch) -> Result<()> {
         self.push_private(batch, &[])
     }
 
     /// Like [`Pipeline::push`], with the bodies of the batch's private rows.
     pub fn push_private(&mut self, batch: &Batch, bodies: &[Bytes]) -> Result<()> {
-        self.pending.push_back(self.client.post(vec![batch.clone()], bodies)?);
-        Ok(())
+        loop {
+            match self.client.post(vec![batch.clone()], bodies) {
+                Err(error) if error.is_backlog() && self.has_advanced() => {}
+                posted => return posted.map(|posted| self.pending.push_back(posted)),
+            }
+        }
+    }
+
+    /// Whether more of the batches in flight are decided than was known.
+    fn has_advanced(&mut self) -> bool {
+        let open = |posts: &VecDeque<Posted>| posts.iter().flat_map(Posted::open).count();
+        let before = open(&self.pending);
+        let _ = self.client.retrying_for(Duration::ZERO).wait_for(
+            self.pending.make_contiguous(),
+            Duration::ZERO,
+            |_| true,
+        );
+        open(&self.pending) < before
     }
 
     /// The number of batches that are posted and not settled.

@@ -4,6 +4,7 @@ use std::any::Any;
 use std::fmt;
 
 use axum::http::StatusCode;
+use axum::http::header::RETRY_AFTER;
 use axum::response::{IntoResponse, Response};
 pub(crate) use dgt_api_types::ErrorKind;
 use dgt_api_types::{ErrorAnswer, ErrorDetail};
@@ -127,7 +128,9 @@ impl IntoResponse for ApiError {
         let (code, status, title, _) = self.kind.row();
         let message = self.to_string();
         let status = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
-        json::response(status, &ErrorAnswer { error: ErrorDetail { code, message, title: title.to_owned() } })
+        let answer = ErrorAnswer { error: ErrorDetail { code, message, title: title.to_owned() } };
+        let retry = (self.kind == ErrorKind::BatchQueueFull).then_some([(RETRY_AFTER, "1")]);
+        (retry, json::response(status, &answer)).into_response()
     }
 }
 

@@ -70,6 +70,9 @@ pub enum IntakeError {
     ReadOnly(String),
     #[error("the pool is full")]
     QueueFull,
+    /// Like [`Self::QueueFull`], for a reason that is shown to the client.
+    #[error("{0}")]
+    Busy(String),
     /// The node is starting or stopping, has a fault, or cannot reach enough validators. The reason is shown to the
     /// client.
     #[error("not ready: {0}")]

@@ -177,6 +177,9 @@ fn refusal(error: IntakeError, ids: &[BatchId]) -> ApiError {
         IntakeError::InvalidList(reason) => ApiError::invalid_batches(&reason),
         IntakeError::ReadOnly(reason) => ApiError::not_ready(&reason),
         IntakeError::QueueFull => ErrorKind::BatchQueueFull.into(),
+        IntakeError::Busy(reason) => {
+            ApiError::with_reason(ErrorKind::BatchQueueFull, format_args!(" Reason: {reason}"))
+        }
         IntakeError::NotReady(reason) => {
             crate::rationed!(info, reason, "batches refused");
             ApiError::batches_refused(&reason)

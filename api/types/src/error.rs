@@ -50,6 +50,8 @@ use serde::{Deserialize, Serialize};
 
 /// A replica's refusal of batches has this in its message if no source has confirmed them. They may still be committed.
 pub const NOT_FORWARDED: &str = "this replica cannot forward batches";
+/// The reason of error 31 if the pool has room, but earlier batches have yet to leave the node.
+pub const LINKS_FULL: &str = "the node's links to the other validators are full";
 
 /// The body of an error response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

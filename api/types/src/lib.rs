@@ -78,5 +78,6 @@ pub use time::{chain_time_ms, time_ahead_ms};
 // The rest is there for the other crates of dgt.
 #[doc(hidden)]
 pub use self::{
-    error::NOT_FORWARDED, private::BODIES_FIELD, private::UNREADABLE_ROWS_HEADER, query::run_headers,
+    error::LINKS_FULL, error::NOT_FORWARDED, private::BODIES_FIELD, private::UNREADABLE_ROWS_HEADER,
+    query::run_headers,
 };

@@ -15,12 +15,15 @@ use crate::ignored::Ignored;
 use crate::message::{BlockRange, Message, Wanted};
 use crate::record::Record;
 
-/// The minimum time to wait for a peer to send a run, in milliseconds.
-const RUN_MS: u64 = 400;
-
 /// The maximum number of proposals from decided views that can be waiting for their parent blocks. If there are more,
 /// this node is lagging and fetches the blocks in runs instead.
 const WAITING_PROPOSALS: usize = 64;
+
+/// After so many requests for the entries of a final block, it is requested in a run, too.
+const ENTRIES_ATTEMPTS: usize = 2;
+
+/// After this many views in a row without finality, the network may be waiting for this node.
+const STALLED_VIEWS: u64 = 4;
 
 /// The pending requests for runs.
 #[derive(Debug)]
@@ -30,8 +33,6 @@ pub(super) struct Asked {
     /// A counter that selects the next peer to ask. It starts at a value derived from this node's id and increases with
     /// each request.
     count: usize,
-    /// Whether any request was sent for the current goal.
-    is_sent: bool,
     /// When to ask the next peer.
     due_ms: u64,
 }
@@ -45,19 +46,19 @@ impl Core {
             return false;
         };
         let now_ms = self.now.monotonic_ms;
-        let delta_ms = self.timers.delta_ms().max(1);
-        // A finalization often arrives just before its block, so wait a little before the first request.
-        let due_ms = now_ms.saturating_add(delta_ms);
+        // A finalization often arrives just before its block or its batches, so wait before the first request.
+        let due_ms = now_ms.saturating_add(self.timers.batches_ms());
         // Derive the starting index from this node's id, so that several lagging nodes do not all ask the same peer
         // first.
         let count = usize::from(self.own.cluster) + usize::from(self.own.node);
-        let asked = self.asked.get_or_insert(Asked { peers: BTreeSet::new(), count, is_sent: false, due_ms });
-        if asked.due_ms > now_ms || self.blocks.has_run() {
-            return false;
-        }
-        let peer = sources.get(asked.count % sources.len().max(1)).copied();
-        (asked.count, asked.is_sent) = (asked.count + 1, true);
-        asked.due_ms = now_ms.saturating_add((4 * delta_ms).max(RUN_MS));
+        let first = Asked { peers: BTreeSet::new(), count, due_ms };
+        let Asked { count, due_ms, .. } = *self.asked.get_or_insert(first);
+        // Entries and runs take turns, since either may be all that the peers can send.
+        let is_next = self.gathers.next().is_none_or(|(entries_ms, _)| due_ms < entries_ms);
+        let is_due = is_next && self.may_request(due_ms) && !self.blocks.has_run();
+        let Some(asked) = self.asked.as_mut().filter(|_| is_due) else { return false };
+        let peer = self.transfers.begin(&sources, count, self.timers.delta_ms(), now_ms);
+        (asked.count, asked.due_ms) = (count + 1, now_ms.saturating_add(self.timers.pause_ms(0)));
         asked.peers.extend(peer);
         if let Some(peer) = peer {
             let from_height = self.blocks.head().header.height + 1;
@@ -67,9 +68,14 @@ impl Core {
         false
     }
 
-    /// Whether a run has been requested. If so, final blocks are accepted only as part of a run.
-    pub(super) fn is_run_asked(&self) -> bool {
-        self.asked.as_ref().is_some_and(|asked| asked.is_sent)
+    /// Whether a block is final that this node has yet to decide.
+    pub(super) fn is_behind(&self) -> bool {
+        self.finalizations.keys().next_back() > Some(&self.blocks.head().header.height)
+    }
+
+    pub(super) fn on_answering(&mut self, peers: &[ValidatorId]) {
+        let is_spared = self.is_behind() && self.view <= self.safety.floor().saturating_add(STALLED_VIEWS);
+        self.transfers.on_arriving(peers, is_spared, self.now.monotonic_ms);
     }
 
     /// The peers to ask for missing blocks, or `None` if no block is missing. This node needs every block up to the
@@ -97,9 +103,10 @@ impl Core {
         let is_above = candidate.height > self.blocks.head().header.height;
         let is_missing = || match self.blocks.path(candidate) {
             Path::Missing(_) => true,
-            // A block with missing entries also counts as missing: if no peer sends the entries, a run will deliver the
-            // whole block.
-            Path::Complete(path) => path.first().is_some_and(|next| self.gathers.contains(next)),
+            // Entries come first, since a run also has the batches that this node has already.
+            Path::Complete(path) => {
+                path.first().is_some_and(|next| self.gathers.attempts(next) >= ENTRIES_ATTEMPTS)
+            }
             Path::Conflict => false,
         };
         (is_above && is_missing()).then(|| goal.clone())
@@ -109,7 +116,7 @@ impl Core {
     /// lag. Those blocks will arrive again in runs.
     fn forget_overtaken(&mut self) {
         let overtaken: Vec<BlockId> = self.blocks.untouched_up_to(self.safety.floor()).collect();
-        if overtaken.len() > WAITING_PROPOSALS || (self.is_run_asked() && !self.blocks.has_run()) {
+        if overtaken.len() > WAITING_PROPOSALS {
             for block in overtaken {
                 self.blocks.forget(&block);
             }
@@ -117,13 +124,16 @@ impl Core {
     }
 
     pub(super) fn on_run(&mut self, from: ValidatorId, run: BlockRange) -> Result<(), Ignored> {
+        self.transfers.on_answer(from);
         let is_asked = self.asked.as_mut().is_some_and(|asked| asked.peers.remove(&from));
         if !is_asked || self.blocks.has_run() {
             return Err(Ignored::Unasked);
         }
         let BlockRange { headers, bodies, certificate } = run;
         let head = self.blocks.head();
-        let Some(first) = headers.first().filter(|first| first.height == head.header.height + 1) else {
+        // The first blocks may have been assembled while the run was on its way.
+        let known = headers.iter().take_while(|header| header.height <= head.header.height).count();
+        let Some(first) = headers.get(known).filter(|first| first.height == head.header.height + 1) else {
             return Err(Ignored::Stale);
         };
         if first.parent != head.id {
@@ -135,7 +145,7 @@ impl Core {
         if let Some(certificate) = certificate {
             self.take_proof(certificate);
         }
-        for (header, body) in headers.into_iter().zip(bodies) {
+        for (header, body) in headers.into_iter().zip(bodies).skip(known) {
             // The run contains the whole body, so stop requesting this block's missing entries.
             let is_gathered = self.gathers.remove(&header.id());
             if is_gathered && let Some(block) = self.blocks.get_mut(&header.id()) {

@@ -92,6 +92,7 @@ impl Core {
             _ => return false,
         };
         block.check = check;
+        self.gathers.note_check(id);
         self.effects.push(effect);
         true
     }
@@ -152,20 +153,20 @@ impl Core {
             self.is_refused |= block.header().view == self.view;
             self.fetch_anew(id);
         } else {
-            self.gathers.set_missing(id, missing, self.now.monotonic_ms);
+            self.gathers.set_missing(id, missing, block.proposed_ms.saturating_add(self.timers.batches_ms()));
         }
         Ok(())
     }
 
     /// Requests missing entries: first from the proposer, then from validators that voted for the block or certified
-    /// it.
+    /// it. Meanwhile, the shell looks for them again whenever the pool changes.
     pub(super) fn gather(&mut self) -> bool {
         let is_open = |id: &BlockId| {
             self.blocks.get(id).is_some_and(|block| matches!(block.check, Check::Assembling(_)))
         };
         self.gathers.retain(is_open);
         let now_ms = self.now.monotonic_ms;
-        for block in self.gathers.due(now_ms) {
+        if let Some((_, block)) = self.gathers.next().filter(|(due_ms, _)| self.may_request(*due_ms)) {
             let retry_at_ms = now_ms.saturating_add(self.timers.pause_ms(self.gathers.attempts(&block) / 2));
             let sources = self.sources(&block);
             let is_certified =
@@ -174,11 +175,37 @@ impl Core {
                 // No peer sent these entries, yet a quorum accepted the block. The proposer must therefore have sent
                 // that quorum a proposal with different refs. Ask the next signer for its copy of the proposal.
                 self.fetch_anew(block);
-            } else if let Some((peer, wanted)) = self.gathers.next_request(block, &sources, retry_at_ms) {
-                self.request_from(peer, wanted);
+            } else {
+                let peer = self.transfers.begin(
+                    &sources,
+                    self.gathers.attempts(&block),
+                    self.timers.delta_ms(),
+                    now_ms,
+                );
+                if let Some((peer, wanted)) = self.gathers.next_request(block, peer, retry_at_ms) {
+                    self.request_from(peer, wanted);
+                }
             }
         }
+        if let Some(block) = self.gathers.with_news() {
+            let _stale = self.assemble_again(block, Bytes::new());
+        }
         false
+    }
+
+    /// Whether a request for entries or a run may be sent now, if it is due at this time.
+    pub(super) fn may_request(&self, due_ms: u64) -> bool {
+        due_ms.max(self.transfers.free_ms()) <= self.now.monotonic_ms && !self.gathers.is_checking()
+    }
+
+    /// When the next such request may be sent.
+    pub(super) fn transfer_deadline(&self) -> Option<u64> {
+        let due_ms =
+            self.gathers.next().map(|(due_ms, _)| due_ms).into_iter().chain(self.catch_up_deadline());
+        due_ms
+            .min()
+            .filter(|_| !self.gathers.is_checking())
+            .map(|due_ms| due_ms.max(self.transfers.free_ms()))
     }
 
     /// Discards a proposal that has invalid refs, and requests the proposal again from the signers of the block's
@@ -198,9 +225,6 @@ impl Core {
     /// Whether to accept a proposal from this peer. Once a block has arrived with invalid refs, its proposal is
     /// accepted only in response to a request.
     pub(super) fn is_welcome(&mut self, from: ValidatorId, candidate: Candidate) -> bool {
-        if candidate.view <= self.safety.floor() && self.is_run_asked() {
-            return false;
-        }
         self.fetches.accept(&candidate.block, from)
     }
 
@@ -225,9 +249,14 @@ impl Core {
 
     pub(super) fn on_entries(&mut self, from: ValidatorId, entries: Entries) -> Result<(), Ignored> {
         let Entries { block: id, entries } = entries;
+        self.transfers.on_answer(from);
         if !self.gathers.accept(&id, from) {
             return Err(Ignored::Unasked);
         }
+        self.assemble_again(id, entries)
+    }
+
+    fn assemble_again(&mut self, id: BlockId, entries: Bytes) -> Result<(), Ignored> {
         let block = self.blocks.get(&id).ok_or(Ignored::Stale)?;
         let (Check::Assembling(scrutiny), Some(propose)) = (&block.check, block.proposal()) else {
             return Err(Ignored::Stale);
@@ -235,6 +264,7 @@ impl Core {
         let header = propose.header.clone();
         let refs = propose.refs.clone();
         self.effects.push(Effect::CheckProposal { header, scrutiny: *scrutiny, refs, entries });
+        self.gathers.note_check(&id);
         Ok(())
     }
 

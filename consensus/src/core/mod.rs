@@ -12,7 +12,7 @@
 //! | give up | a deadline has passed, or the proposal is invalid | NULLIFY | `vote` |
 //! | repeat | a view or the tip is stalled | `Send` of earlier votes and certificates | `enter` |
 //! | relay | a section is due, or a certificate did not come through the arbitrators | `Send` of a SECTION, or of withheld messages | `relay` |
-//! | gather, catch up | entries or final blocks are missing | `Send` of a REQUEST | `check`, `catch_up` |
+//! | gather, catch up | entries or final blocks are missing | `Send` of a REQUEST | `check`, `catch_up`, `transfer` |
 //! | guard | this node may have lost vote history | voting stops, GUARD_REQUEST | `guard` |
 //! | live | every second or two | HEARTBEAT | `peers` |
 //! | release | records became durable | `Send` of held messages, which this node also handles | `release` |
@@ -35,9 +35,9 @@ mod release;
 mod restore;
 mod state;
 mod status;
+mod transfer;
 mod vote;
 
 pub use peers::PeerStatus;
-pub use relay::BatchRoute;
 pub use state::Core;
 pub use status::{CommittedHead, CoreStatus, Duty, Role};

@@ -32,7 +32,7 @@ impl CoreStatus {
                 // This node may still need a block above its head, even if the block's view is below the floor.
                 propose.header.view < self.final_view && propose.header.height <= self.decided_height
             }
-            Message::Run(run) => run.headers.first().is_some_and(|first| first.height <= self.decided_height),
+            Message::Run(run) => run.headers.last().is_some_and(|last| last.height <= self.decided_height),
             Message::Vote(_)
             | Message::Request(_)
             | Message::Entries(_)

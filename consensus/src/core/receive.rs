@@ -152,7 +152,7 @@ impl Core {
             return Err(Ignored::Stale);
         }
         if self.is_certified(candidate) {
-            self.blocks.insert(TrackedBlock::proposed(propose));
+            self.blocks.insert(TrackedBlock::proposed(propose, self.now.monotonic_ms));
             return Ok(());
         }
         if candidate.view < self.view {
@@ -169,7 +169,7 @@ impl Core {
             return Err(Ignored::Conflicting);
         }
         slot.proposal = Some(candidate.block);
-        self.blocks.insert(TrackedBlock::proposed(propose));
+        self.blocks.insert(TrackedBlock::proposed(propose, self.now.monotonic_ms));
         Ok(())
     }
 

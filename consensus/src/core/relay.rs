@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ledger_types::ValidatorId;
 use ledger_types::certificate::{Certificate, CertificateVote, Certified, VoteKind};
-use ledger_types::limits::VALIDATORS_PER_CLUSTER;
 
 use super::state::Core;
 use crate::effect::Recipients;
@@ -17,16 +16,6 @@ use crate::views::VOTE_WINDOW;
 /// Direct routing lasts until the next multiple of this many views. All nodes share these ends, so two nodes cannot
 /// keep each other on it.
 const STRETCH: u64 = 32;
-
-/// Where a node sends its clients' batches while the network relays.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BatchRoute {
-    /// The node's own cluster. Each of its validators gets a copy.
-    pub cluster: u16,
-    /// One validator of each other cluster, which passes the batch on. It is the one that leads next there, so no
-    /// leader depends on another node for its batches.
-    pub carriers: Vec<ValidatorId>,
-}
 
 #[derive(Debug, Default)]
 pub(super) struct Relay {
@@ -75,18 +64,6 @@ impl Core {
     pub fn arbitrators(&self, view: u64) -> Vec<ValidatorId> {
         let clusters = self.clusters().filter(|_| self.timing.relays);
         clusters.filter_map(|cluster| self.arbitrator(cluster, view)).collect()
-    }
-
-    /// `None` unless the network relays. It changes with the view, and with the validators that are heard.
-    pub fn batch_route(&self) -> Option<BatchRoute> {
-        let count = self.clusters().count();
-        let next_heard = |view: u64| {
-            let mut turns =
-                (view..).step_by(count).take(VALIDATORS_PER_CLUSTER).map(|it| self.committee.leader(it));
-            turns.find(|leader| self.is_heard(*leader)).unwrap_or_else(|| self.committee.leader(view))
-        };
-        let carriers = (self.view..).take(count).map(next_heard).filter(|it| it.cluster != self.own.cluster);
-        self.timing.relays.then(|| BatchRoute { cluster: self.own.cluster, carriers: carriers.collect() })
     }
 
     /// The clusters that have validators.

@@ -14,6 +14,7 @@ use super::relay::Relay;
 use super::release::Held;
 use super::state::Core;
 use super::status::CommittedHead;
+use super::transfer::Transfers;
 use crate::blocks::{BlockTree, DecidedHead, TrackedBlock};
 use crate::crypto::Signer;
 use crate::effect::Effect;
@@ -102,6 +103,7 @@ impl Core {
             fetches: Fetches::default(),
             gathers: Gathers::default(),
             asked: None,
+            transfers: Transfers::default(),
             guard: Guard::new(start),
             peers: Peers::new(now.monotonic_ms),
             relay: Relay::default(),

@@ -18,6 +18,7 @@ use super::peers::Peers;
 use super::propose::Building;
 use super::relay::Relay;
 use super::release::Held;
+use super::transfer::Transfers;
 use crate::blocks::BlockTree;
 use crate::committee::Committee;
 use crate::effect::{Effect, Recipients};
@@ -64,6 +65,7 @@ pub struct Core {
     pub(super) gathers: Gathers,
     /// The pending requests for runs of final blocks.
     pub(super) asked: Option<Asked>,
+    pub(super) transfers: Transfers,
     pub(super) guard: Guard,
     pub(super) peers: Peers,
     pub(super) relay: Relay,
@@ -104,13 +106,17 @@ impl Core {
             self.timers.repeat_deadline(),
             self.fetch_deadline(),
             self.proposal_hold_deadline(),
-            self.gathers.deadline(),
-            self.catch_up_deadline(),
+            self.transfer_deadline(),
             self.guard_deadline_above_origin(),
             self.heartbeat_deadline(),
             self.relay_deadline(),
         ];
         next.into_iter().flatten().min().map(|due| due.max(self.now.monotonic_ms.saturating_add(1)))
+    }
+
+    /// The peers from which entries or a run may still come.
+    pub fn awaited(&self) -> impl Iterator<Item = ValidatorId> {
+        self.transfers.awaited(self.now.monotonic_ms)
     }
 
     /// Applies the rules, then emits one `Persist` for the records that changed while this input was handled.
@@ -148,6 +154,10 @@ impl Core {
             }
             Input::Reachable(peers) => {
                 self.on_reachable(&peers);
+                Ok(())
+            }
+            Input::Answering(peers) => {
+                self.on_answering(&peers);
                 Ok(())
             }
             Input::Tick => Ok(()),

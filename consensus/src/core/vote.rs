@@ -158,7 +158,9 @@ impl Core {
         let is_late = is_over
             || deadline.is_some_and(|due| self.proposal_hold_deadline().is_some_and(|held| held > due));
         let is_deserted = || self.desertion_deadline().is_some_and(|due| due <= self.now.monotonic_ms);
-        let is_lost = self.is_refused || (is_needed && (self.is_view_hopeless(is_proposed) || is_deserted()));
+        let is_lost = self.is_refused
+            || (!is_proposed && self.has_leader_resigned())
+            || (is_needed && (self.is_view_hopeless(is_proposed) || is_deserted()));
         let has_given_up = (is_late || is_lost) && self.nullify(self.view);
         if has_given_up && is_over && self.is_quorum_heard() {
             self.timers.on_timeout();
@@ -166,14 +168,24 @@ impl Core {
         has_given_up
     }
 
-    /// When to give up a view that cannot become final, because too many validators have given it up. If they lack a
-    /// processor, they may be too few to end it, and all batches would wait for the timers of the others. Not at once,
+    /// A leader that is fetching final blocks cannot propose. It gives its view up, and the others take its word.
+    fn has_leader_resigned(&self) -> bool {
+        match self.committee.leader(self.view) {
+            leader if leader == self.own => {
+                self.is_behind() && self.transfers.free_ms() > self.now.monotonic_ms
+            }
+            leader => self
+                .views
+                .get(self.view)
+                .is_some_and(|slot| slot.ballot(VoteKind::Nullify).get(leader).is_some()),
+        }
+    }
+
+    /// When to give up a view that cannot become final, because too many validators have given it up. They may be too
+    /// few to end it, and all batches would wait for the timers of the others. Not at once,
     /// or one faulty validator could drive a bare quorum through views at the speed of the network.
     pub(super) fn desertion_deadline(&self) -> Option<u64> {
-        let slot = self
-            .views
-            .get(self.view)
-            .filter(|slot| self.timing.has_processors() && slot.notarization.is_none())?;
+        let slot = self.views.get(self.view).filter(|slot| slot.notarization.is_none())?;
         let staying = self.heard().filter(|id| slot.ballot(VoteKind::Nullify).get(*id).is_none());
         let is_deserted = !self.committee.quorum().is_met_by(staying) && self.is_quorum_heard();
         is_deserted.then(|| self.timers.tip_deadline())

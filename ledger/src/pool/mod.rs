@@ -26,18 +26,18 @@
 //! up their blocks.
 //!
 //! A batch *can run* if each of its dependencies is committed, or is in a batch of the same queue that can run, is not
-//! held and has not failed. For this, main and governance count as one queue. A batch is a *candidate* for the next
-//! block if it can run, is not held as bulk, does not wait after a failure, and has its processors on this node.
+//! unsent and has not failed. For this, main and governance count as one queue. A client's batch is *unsent* until it
+//! has left the [outbox](crate::outbox). A batch is a *candidate* for the next block if it can run, is not unsent, does
+//! not wait after a failure, and has its processors on this node.
 //!
 //! `families` assigns batches to queues, `room` divides the room, and `order` orders a queue. `turns` chooses among the
-//! queues, and `holds` keeps bulk back. Each begins with its rules.
+//! queues. Each begins with its rules.
 //!
 //! # Resending
 //!
 //! A node whose pool is empty arms no timer, so it would never vote to replace an idle leader. A batch that too few
-//! nodes have could then wait for ever. So while nothing is committed, each node resends its built-in batches and calls
-//! that can run and have not failed there. It sends the first 100, or 128 KiB, every 2 s, except to peers that have
-//! them as bulk.
+//! nodes have could then wait for ever. So while none of a pool's batches is decided, its node resends some of its
+//! built-in batches and calls that can run and have not failed there. The outbox decides when.
 //!
 //! Failed and external batches may never be decided. Only the node whose client posted one resends it, or the nodes
 //! would return each dropped copy to each other for ever.
@@ -48,7 +48,7 @@
 //!   decided within a few turns. But a batch that hangs a processor rests its whole family. And many keys starve the
 //!   queue that they flood, even the main one; roles prevent that (docs/build/permissions.md).
 //! - **Q2** In a network that stands still, every node resends its built-in batches and calls that can run and have not
-//!   failed. But peers may be full, and bulk that was spread waits 10 s.
+//!   failed. But peers may be full.
 //! - **Q3** However many keys call one contract or family, other queues keep their turns, and built-in batches their
 //!   room.
 //! - **Q4** A quiet pool executes a list in its order. But a batch that waits or is slow may be overtaken.
@@ -64,9 +64,7 @@
 mod assembly;
 mod backlog;
 mod families;
-mod holds;
 mod order;
-mod parcels;
 mod queues;
 mod room;
 #[cfg(test)]
@@ -78,7 +76,6 @@ use std::sync::Arc;
 
 use ledger_types::limits::BLOCK_BYTES;
 use ledger_types::processor::Processors;
-use ledger_types::topology::NetKey;
 use ledger_types::{Batch, BatchId, Block, Entry, PublicKey, TransactionId, Verified};
 use parking_lot::Mutex;
 use thiserror::Error;
@@ -91,32 +88,21 @@ pub use assembly::{Assembler, FoundBatches, Gathered, NamedBatch};
 pub use backlog::{Backlog, SignerShare};
 use backlog::{Backlogs, Rejections};
 pub use families::{FailedBatch, FamilyFailure, FamilyFigures, QueuedFamilies};
-pub use holds::{BULK_BYTES, BulkRelease, BulkSender, LONGEST_HOLD_MS, Stamp};
-use holds::{Holds, Spread};
-pub use parcels::{Addressees, PARCELS_PER_SENDER, Parcels};
-use queues::{Needs, PoolQueues, Pooled};
+use queues::{Needs, PoolQueues};
 pub use room::{BatchSource, PoolFull, PoolQueue, PoolSize};
 pub use turns::LeaderTurn;
 use turns::Turns;
 
-/// Spread bulk is resent like any batch once it has waited this long, in milliseconds. Its sender may have lied, or its
-/// peers.
-const TRUSTED_MS: u64 = 10_000;
-
-/// A batch that the peers should have, too.
-#[derive(Clone, Debug)]
-pub struct Resend {
-    pub batch: Arc<Verified<Batch>>,
-    /// When it arrived, if it is bulk that has been spread.
-    spread_ms: Option<u64>,
+/// The batches of a client's list that were new to the pool, in order.
+#[derive(Debug, Default)]
+#[must_use = "no block takes these batches until they have left the outbox"]
+pub struct Unsent {
+    pub(crate) batches: Vec<Arc<Batch>>,
+    pub(crate) is_governance: bool,
 }
 
-impl Resend {
-    /// Whether a peer needs it whose link has been up since `linked_ms`.
-    pub fn is_owed(&self, linked_ms: u64) -> bool {
-        self.spread_ms.is_none_or(|spread_ms| spread_ms < linked_ms)
-    }
-}
+/// A batch from a peer, and a height at which it was still pending there.
+pub type PeerCopy = (Verified<Batch>, u64);
 
 /// Why a list of batches was not admitted.
 #[derive(Debug, Error)]
@@ -134,6 +120,11 @@ pub trait KnownChain {
     fn has_batch(&self, id: &BatchId) -> Result<bool, StoreError>;
 
     fn has_transaction(&self, id: &TransactionId) -> Result<bool, StoreError>;
+
+    /// The height of the batch's newest rejection.
+    fn rejected_at(&self, _id: &BatchId) -> Result<Option<u64>, StoreError> {
+        Ok(None)
+    }
 
     /// If the batch consists of governance transactions that their signers may send: the first of these signers.
     fn governor(&self, _batch: &Batch) -> Result<Option<PublicKey>, StoreError> {
@@ -166,7 +157,9 @@ struct Inner {
     turns: Turns,
     backlogs: Backlogs,
     rejections: Rejections,
-    /// When the last block was committed.
+    /// The blocks up to this height have decided nothing that is still here.
+    height: u64,
+    /// When a block last decided one of the pool's batches.
     decided_ms: u64,
 }
 
@@ -182,9 +175,9 @@ impl Pool {
     }
 
     pub fn with_budget(budget: PoolSize) -> Self {
-        let (turns, backlogs, rejections, decided_ms) = Default::default();
+        let (turns, backlogs, rejections, height, decided_ms) = Default::default();
         let queues = PoolQueues::new(budget);
-        Self { inner: Mutex::new(Inner { queues, turns, backlogs, rejections, decided_ms }) }
+        Self { inner: Mutex::new(Inner { queues, turns, backlogs, rejections, height, decided_ms }) }
     }
 
     /// Admits all batches or none. Skips batches that are already committed or in the pool, so that a batch sent twice
@@ -196,47 +189,78 @@ impl Pool {
         chain: &dyn KnownChain,
         now_ms: u64,
     ) -> Result<(), AdmitError> {
-        self.admit_stamped(batches.into_iter().map(|batch| (batch, None)).collect(), source, chain, now_ms)
+        self.add(batches.into_iter().map(|batch| (batch, u64::MAX)).collect(), (source, false), chain, now_ms)
+            .map(drop)
     }
 
-    /// Like [`Self::admit`]. A batch with a stamp is bulk, and is held until [`Self::release`].
-    pub fn admit_stamped(
+    /// Like [`Self::admit`] for a client's list, whose new batches are then unsent until [`Self::mark_sent`].
+    pub fn admit_unsent(
         &self,
-        batches: Vec<(Verified<Batch>, Option<Stamp>)>,
-        source: BatchSource,
+        batches: Vec<Verified<Batch>>,
+        chain: &dyn KnownChain,
+        now_ms: u64,
+    ) -> Result<Unsent, AdmitError> {
+        self.add(
+            batches.into_iter().map(|batch| (batch, u64::MAX)).collect(),
+            (BatchSource::Client, true),
+            chain,
+            now_ms,
+        )
+    }
+
+    /// Like [`Self::admit`] for a peer's batches. It also skips those that were rejected above the height of their copy:
+    /// such a copy is late, and no retry by the client (L6).
+    pub fn admit_copies(
+        &self,
+        copies: Vec<PeerCopy>,
         chain: &dyn KnownChain,
         now_ms: u64,
     ) -> Result<(), AdmitError> {
+        self.add(copies, (BatchSource::Peer, false), chain, now_ms).map(drop)
+    }
+
+    fn add(
+        &self,
+        batches: Vec<PeerCopy>,
+        (source, is_unsent): (BatchSource, bool),
+        chain: &dyn KnownChain,
+        now_ms: u64,
+    ) -> Result<Unsent, AdmitError> {
         // Look up the dependencies before locking the pool, since a batch may have many.
         let looked_at = chain.height();
         let needs = batches.iter().map(|(batch, _)| needs_of(batch, chain)).collect::<Result<Vec<_>, _>>()?;
         let open: Vec<TransactionId> = needs.iter().flat_map(|needs| &needs.open).copied().collect();
-        self.change(now_ms, |Inner { queues, .. }| {
-            let mut seen = HashSet::new();
-            let (mut new, mut copies) = (Vec::new(), Vec::new());
-            for ((batch, stamp), mut needs) in batches.into_iter().zip(needs) {
+        let unsent = self.change(now_ms, |Inner { queues, height, .. }| {
+            let head = chain.height();
+            if queues.batches.is_empty() {
+                *height = head;
+            }
+            // Under the lock, a commit either shows here or has yet to remove its batches.
+            let is_decided = |id: &BatchId, pending_at: u64| {
+                let is_late =
+                    pending_at < u64::MAX && chain.rejected_at(id)?.is_some_and(|at| at > pending_at);
+                Ok::<_, StoreError>(is_late || chain.has_batch(id)?)
+            };
+            let (mut seen, mut new) = (HashSet::new(), Vec::new());
+            for ((batch, pending_at), needs) in batches.into_iter().zip(needs) {
                 match queues.tickets.get(&batch.id).copied() {
                     Some(ticket) if source == BatchSource::Client => queues.adopt(ticket),
-                    None if seen.insert(batch.id) && !chain.has_batch(&batch.id)? => {
-                        needs.is_bulk = stamp.is_some();
-                        new.push((batch, needs, stamp));
-                        continue;
+                    None if seen.insert(batch.id) && !is_decided(&batch.id, pending_at)? => {
+                        new.push((batch, needs))
                     }
                     _ => {}
                 }
-                copies.push((batch.id, stamp));
             }
-            let claims = queues.reserve(new.iter().map(|(batch, needs, _)| (&**batch, needs)), source)?;
-            let height = chain.height();
-            let is_own_large = source == BatchSource::Client && is_large(new.iter().map(|(batch, ..)| batch));
-            for ((batch, needs, stamp), claim) in new.into_iter().zip(claims) {
-                if is_own_large && stamp.is_some() {
-                    queues.holds.large.insert(batch.signer, queues.next_ticket);
-                }
-                queues.insert(batch, (needs, claim), (source, stamp), height);
+            let claims =
+                queues.reserve(new.iter().map(|(batch, needs)| (&**batch, needs)), (source, is_unsent))?;
+            let unsent = Unsent {
+                batches: new.iter().filter(|_| is_unsent).map(|(batch, _)| batch.share()).collect(),
+                is_governance: claims.iter().all(|claim| claim.queue == PoolQueue::Governance),
+            };
+            for ((batch, needs), claim) in new.into_iter().zip(claims) {
+                queues.insert(batch, (needs, claim), source, head);
             }
-            copies.into_iter().for_each(|(id, stamp)| _ = queues.meet(&id, stamp));
-            Ok::<_, AdmitError>(())
+            Ok::<_, AdmitError>(unsent)
         })?;
         // The pool has missed the dependencies that were committed between the look-up and the insertion.
         if chain.height() > looked_at {
@@ -246,51 +270,35 @@ impl Pool {
                 }
             }
         }
-        Ok(())
+        Ok(unsent)
     }
 
-    /// Whether a client's list is bulk: it is large, or must not overtake bulk of the same signer. A list of governance
-    /// never is.
-    pub fn is_bulk(&self, list: &[Verified<Batch>], chain: &dyn KnownChain) -> Result<bool, StoreError> {
-        let follows = |holds: &Holds| list.iter().any(|batch| holds.is_spreading(batch.signer));
-        if !is_large(list.iter()) && !follows(&self.inner.lock().queues.holds) {
-            return Ok(false);
-        }
-        list.iter().try_fold(false, |is_bulk, batch| Ok(is_bulk || chain.governor(batch)?.is_none()))
-    }
-
-    /// The stamp of a batch while it is held.
-    pub fn hold_of(&self, id: &BatchId) -> Option<Stamp> {
-        match self.inner.lock().queues.get(id)?.spread {
-            Spread::Held(stamp) => Some(stamp),
-            Spread::Unknown | Spread::Since(_) => None,
-        }
-    }
-
-    pub fn has_holds(&self) -> bool {
-        !self.inner.lock().queues.holds.is_empty()
-    }
-
-    /// Ends a sender's holds up to a number. Returns whether there were any.
-    pub fn release(&self, sender: BulkSender, release: BulkRelease, now_ms: u64) -> bool {
-        self.change(now_ms, |Inner { queues, .. }| {
-            let released = queues.holds.release(sender, release, queues.now_ms);
-            queues.end_holds(&released, release.is_spread)
+    /// Lets batches that have left the outbox line up, in this order. Returns whether any was unsent.
+    pub(crate) fn mark_sent(&self, ids: &[BatchId], now_ms: u64) -> bool {
+        self.change(now_ms, |inner| {
+            ids.iter().fold(false, |has_any, id| inner.queues.mark_sent(id) | has_any)
         })
     }
 
-    /// Notes that a peer has sent a batch that is in the pool already. Returns whether that has ended its hold.
-    pub fn meet(&self, id: &BatchId, stamp: Option<Stamp>, now_ms: u64) -> bool {
-        self.change(now_ms, |inner| inner.queues.meet(id, stamp))
+    /// A height up to which no block has decided a batch that is in the pool after this call.
+    pub(crate) fn height(&self) -> u64 {
+        self.inner.lock().height
     }
 
-    /// Ends the holds that have lasted too long, or whose release may be lost. `is_linked` tells whether the link to a
-    /// peer has been up since a time. Returns whether there were any. Call it several times a second while there are holds.
-    pub fn end_stale_holds(&self, is_linked: impl Fn(&NetKey, u64) -> bool, now_ms: u64) -> bool {
-        self.change(now_ms, |Inner { queues, .. }| {
-            let stale = queues.holds.stale(is_linked, queues.room.for_holds(), now_ms);
-            queues.end_holds(&stale, false)
-        })
+    /// The batches of this node's clients that are not unsent, in their order of arrival.
+    pub(crate) fn sent_from_here(&self) -> Vec<Arc<Batch>> {
+        let queues = &self.inner.lock().queues;
+        let own = queues.batches.values().filter(|it| it.source == BatchSource::Client && !it.is_unsent());
+        own.map(|pooled| pooled.batch.share()).collect()
+    }
+
+    /// Whether the main queue is more than half full without its unsent batches. One signer cannot fill that much.
+    pub(crate) fn is_half_full(&self) -> bool {
+        self.inner.lock().queues.room.is_half_full()
+    }
+
+    pub fn has_unsent(&self) -> bool {
+        !self.inner.lock().queues.unsent.is_empty()
     }
 
     /// Whether the pool may be too full for a list, so that [`Self::foresee`] is worth its cost.
@@ -312,7 +320,10 @@ impl Pool {
             }
         }
         let queues = &mut self.inner.lock().queues;
-        let claims = queues.reserve(new.iter().map(|(batch, needs)| (*batch, needs)), source)?;
+        let claims = queues.reserve(
+            new.iter().map(|(batch, needs)| (*batch, needs)),
+            (source, source == BatchSource::Client),
+        )?;
         claims.into_iter().for_each(|claim| queues.room.give_back(claim));
         Ok(())
     }
@@ -405,24 +416,9 @@ impl Pool {
         turns.resend(queues, limit).into_iter().map(|pooled| pooled.batch.clone()).collect()
     }
 
-    /// Like [`Self::to_resend`], with up to `limit` batches that all peers need, and as many that only some do.
-    pub fn resends(&self, limit: usize) -> Vec<Resend> {
-        let Inner { queues, turns, decided_ms, .. } = &mut *self.inner.lock();
-        let spread_ms = |pooled: &Pooled| {
-            let Spread::Since(since_ms) = pooled.spread else { return None };
-            // Its sender may never lead, so the blocks of others are no comfort there.
-            let since_ms =
-                if pooled.source == BatchSource::Peer { since_ms.max(*decided_ms) } else { since_ms };
-            (queues.now_ms < since_ms.saturating_add(TRUSTED_MS)).then_some(pooled.arrived_ms)
-        };
-        let mut counts = [0; 2];
-        let resends = turns.resend(queues, usize::MAX).into_iter().filter_map(|pooled| {
-            let spread_ms = spread_ms(pooled);
-            let count = &mut counts[usize::from(spread_ms.is_some())];
-            *count += 1;
-            (*count <= limit).then(|| Resend { batch: pooled.batch.clone(), spread_ms })
-        });
-        resends.collect()
+    /// When a block last decided one of the pool's batches.
+    pub(crate) fn decided_ms(&self) -> u64 {
+        self.inner.lock().decided_ms
     }
 
     /// Since when there has been a batch for [`Self::to_resend`].
@@ -536,13 +532,17 @@ impl Pool {
     /// Removes the batches that a committed block contains or rejects, and wakes the batches that were waiting for one
     /// of the block's transactions.
     pub fn remove_decided(&self, block: &Block) {
-        self.change(0, |Inner { queues, turns, rejections, decided_ms, .. }| {
+        self.change(0, |Inner { queues, turns, rejections, height, decided_ms, .. }| {
             turns.has_advanced = true;
-            *decided_ms = queues.now_ms;
+            *height = block.header.height.max(*height);
+            let before = queues.batches.len();
             let rejected = block.rejections().filter_map(|rejection| queues.get(&rejection.batch));
             rejected.for_each(|pooled| rejections.note(pooled, queues.now_ms));
             block.batches().flat_map(|batch| &batch.transactions).for_each(|it| queues.satisfy(&it.id));
             block.entries.iter().for_each(|entry| queues.remove(&entry.batch_id()));
+            if queues.batches.len() < before {
+                *decided_ms = queues.now_ms;
+            }
         });
     }
 
@@ -567,8 +567,4 @@ impl Pool {
 
 fn needs_of(batch: &Batch, chain: &dyn KnownChain) -> Result<Needs, StoreError> {
     Needs::of(batch, chain.governor(batch)?, |id| chain.has_transaction(id))
-}
-
-fn is_large<'a>(list: impl Iterator<Item = &'a Verified<Batch>>) -> bool {
-    list.map(|batch| batch.encoded_len()).sum::<usize>() >= BULK_BYTES
 }

@@ -10,7 +10,6 @@ use std::sync::Arc;
 use ledger_types::{Batch, BatchId, PublicKey, TransactionId, Verified, limits};
 
 use super::families::{Demand, Families};
-use super::holds::{BulkSender, Holds, Spread, Stamp};
 use super::room::{BatchSource, PoolFull, PoolQueue, PoolSize, Room, RoomClaim, Ticket};
 
 /// How long a batch waits after its first failure, in milliseconds. Each further failure quadruples it.
@@ -45,8 +44,6 @@ pub(super) struct Needs {
     pub(super) open: BTreeSet<TransactionId>,
     /// Whether a dependency is no transaction id, so that it can never be committed.
     is_hopeless: bool,
-    /// Whether it may be held. Only then does it count on held batches for its room.
-    pub(super) is_bulk: bool,
 }
 
 impl Needs {
@@ -82,7 +79,6 @@ impl Needs {
                 .min(batch.encoded_len() + strings * STRING_BYTES + open.len() * WATCH_BYTES),
             open,
             is_hopeless,
-            is_bulk: true,
         })
     }
 }
@@ -94,7 +90,7 @@ pub(super) struct Pooled {
     needs: Needs,
     /// `None` for a built-in batch.
     pub(super) demand: Option<Demand>,
-    /// Whether the batch is in its home queue, is not held and has not failed. Then those of its circle that depend on it can run.
+    /// Whether the batch is in its home queue, is not unsent and has not failed. Then those of its circle that depend on it can run.
     is_provider: bool,
     /// Until when the batch may wait outside its side queue.
     grace_ms: Option<u64>,
@@ -114,7 +110,6 @@ pub(super) struct Pooled {
     retry_ms: Option<u64>,
     /// The batch's place in line while it is a candidate.
     place: Option<Ticket>,
-    pub(super) spread: Spread,
 }
 
 impl Pooled {
@@ -126,8 +121,8 @@ impl Pooled {
         self.circle().is_some_and(PoolQueue::is_external)
     }
 
-    fn is_held(&self) -> bool {
-        matches!(self.spread, Spread::Held(_))
+    pub(super) fn is_unsent(&self) -> bool {
+        self.claim.is_unsent
     }
 
     fn can_run(&self) -> bool {
@@ -148,7 +143,7 @@ impl Pooled {
     fn is_candidate(&self) -> bool {
         let is_served = |demand: &Demand| demand.unserved.is_none() && demand.queue == self.claim.queue;
         self.retry_ms.is_none()
-            && !self.is_held()
+            && !self.is_unsent()
             && match self.missing.is_empty() {
                 true => self.demand.as_ref().is_none_or(is_served),
                 false => self.waited_enough,
@@ -159,7 +154,7 @@ impl Pooled {
     /// batch that may never be decided is left to its origin, or the nodes would return each dropped copy for ever.
     fn is_resent(&self) -> bool {
         match self.source {
-            _ if self.is_held() => false,
+            _ if self.is_unsent() => false,
             BatchSource::Client => self.missing.is_empty() || self.waited_enough,
             BatchSource::Peer => self.can_run() && !self.is_external(),
         }
@@ -167,7 +162,7 @@ impl Pooled {
 
     /// Why the batch does not go into a block, if that is known.
     fn obstacle(&self) -> Option<String> {
-        if self.is_held() {
+        if self.is_unsent() {
             return Some("The batch is still on its way to the other validators".to_owned());
         }
         if let Some(dependency) = self.missing.first().filter(|_| !self.waited_enough) {
@@ -222,7 +217,8 @@ pub(super) struct PoolQueues {
     /// The batches whose state has changed, and which [`Self::settle`] has yet to look at.
     unsettled: VecDeque<Ticket>,
     dropped: VecDeque<(BatchId, String)>,
-    pub(super) holds: Holds,
+    /// The transactions of unsent batches that could run.
+    pub(super) unsent: HashSet<TransactionId>,
 }
 
 impl PoolQueues {
@@ -244,7 +240,7 @@ impl PoolQueues {
             graces: BTreeSet::new(),
             unsettled: VecDeque::new(),
             dropped: VecDeque::new(),
-            holds: Holds::default(),
+            unsent: HashSet::new(),
         }
     }
 
@@ -263,11 +259,11 @@ impl PoolQueues {
         self.lines.get(&queue)?.values().next().map(|first| first.since_ms)
     }
 
-    /// Takes room for all of these batches, or for none.
+    /// Takes room for all of these batches, or for none. Only unsent ones count on other unsent ones for their room.
     pub(super) fn reserve<'a>(
         &mut self,
         batches: impl Iterator<Item = (&'a Batch, &'a Needs)> + Clone,
-        source: BatchSource,
+        (source, is_unsent): (BatchSource, bool),
     ) -> Result<Vec<RoomClaim>, PoolFull> {
         let has_open = batches.clone().any(|(_, needs)| !needs.open.is_empty());
         let mut earlier = HashSet::new();
@@ -278,13 +274,13 @@ impl PoolQueues {
             let can_run = wanted.all(|it| {
                 self.provided.contains_key(&it)
                     || earlier.contains(&it)
-                    || needs.is_bulk && self.holds.transactions.contains(&it.1)
+                    || is_unsent && self.unsent.contains(&it.1)
             });
             if can_run && has_open {
                 earlier.extend(batch.transactions.iter().map(|transaction| (circle, transaction.id)));
             }
             let queue = if can_run { circle.unwrap_or(needs.home) } else { PoolQueue::Dependencies };
-            let claim = RoomClaim { queue, signer: needs.signer, bytes: needs.bytes };
+            let claim = RoomClaim { queue, signer: needs.signer, bytes: needs.bytes, is_unsent };
             if let Err(full) = self.room.take(claim, source) {
                 claims.into_iter().for_each(|claim| self.room.give_back(claim));
                 return Err(full);
@@ -299,7 +295,7 @@ impl PoolQueues {
         &mut self,
         batch: Verified<Batch>,
         (needs, claim): (Needs, RoomClaim),
-        (source, stamp): (BatchSource, Option<Stamp>),
+        source: BatchSource,
         since_height: u64,
     ) {
         let ticket = self.ticket();
@@ -308,13 +304,10 @@ impl PoolQueues {
         needs.open.iter().for_each(|id| _ = self.dependents.entry(*id).or_default().insert(ticket));
         let demand = self.families.demand(&batch);
         self.families.count(demand.as_ref(), |figures| figures.waiting += 1);
-        let hold = |stamp: Stamp| self.holds.begin(stamp, ticket, claim, self.now_ms);
-        let spread = stamp.filter(|_| needs.home != PoolQueue::Governance).map_or(Spread::Unknown, hold);
-        if matches!(spread, Spread::Held(_)) && claim.queue != PoolQueue::Dependencies {
-            self.holds.transactions.extend(batch.transactions.iter().map(|transaction| transaction.id));
+        if claim.is_unsent && claim.queue != PoolQueue::Dependencies {
+            self.unsent.extend(batch.transactions.iter().map(|transaction| transaction.id));
         }
         let pooled = Pooled {
-            spread,
             batch: Arc::new(batch),
             source,
             claim,
@@ -332,8 +325,6 @@ impl PoolQueues {
             retry_ms: None,
             place: None,
         };
-        // Its release may have come already, while that of its dependency has not.
-        self.unsettled.extend((!pooled.can_run()).then_some(ticket));
         self.batches.insert(ticket, pooled);
         self.enter(ticket);
     }
@@ -343,11 +334,8 @@ impl PoolQueues {
         self.leave(ticket);
         let Some(pooled) = self.batches.remove(&ticket) else { return };
         self.bytes -= pooled.batch.encoded_len();
-        if let Spread::Held(stamp) = pooled.spread {
-            self.forget_hold(stamp, ticket, &pooled.batch);
-        }
-        if self.holds.large.get(&pooled.batch.signer) == Some(&ticket) {
-            self.holds.large.remove(&pooled.batch.signer);
+        if pooled.is_unsent() {
+            self.forget_unsent(&pooled.batch);
         }
         self.families.count(pooled.demand.as_ref(), |figures| figures.waiting -= 1);
         self.retries.remove(&(pooled.retry_ms.unwrap_or_default(), ticket));
@@ -367,34 +355,21 @@ impl PoolQueues {
         self.line_up(ticket);
     }
 
-    /// Notes that another copy of a batch has come. If it came another way, it ends a peer's hold, so that no peer can
-    /// keep back what is not its own.
-    pub(super) fn meet(&mut self, id: &BatchId, stamp: Option<Stamp>) -> bool {
-        let Some(&Pooled { spread: Spread::Held(held), claim, .. }) = self.get(id) else { return false };
-        held.sender != BulkSender::Own && Some(held) != stamp && {
-            let up_to_it: Vec<Ticket> = self.holds.of_signer(claim.signer, held).collect();
-            self.end_holds(&up_to_it, false)
-        }
+    /// Returns whether the batch was unsent.
+    pub(super) fn mark_sent(&mut self, id: &BatchId) -> bool {
+        let Some(&ticket) = self.tickets.get(id) else { return false };
+        let Some(pooled) = self.batches.get_mut(&ticket).filter(|it| it.is_unsent()) else { return false };
+        self.room.mark_sent(&mut pooled.claim);
+        let batch = pooled.batch.clone();
+        self.unsettled.push_back(ticket);
+        // The next one may depend on it.
+        self.settle();
+        self.forget_unsent(&batch);
+        true
     }
 
-    /// Lets held batches line up in the given order. Returns whether there were any.
-    pub(super) fn end_holds(&mut self, tickets: &[Ticket], is_spread: bool) -> bool {
-        for ticket in tickets {
-            let Some(pooled) = self.batches.get_mut(ticket) else { continue };
-            let Spread::Held(stamp) = pooled.spread else { continue };
-            pooled.spread = Spread::released(is_spread, self.now_ms);
-            let batch = pooled.batch.clone();
-            self.unsettled.push_back(*ticket);
-            // The next one may depend on it.
-            self.settle();
-            self.forget_hold(stamp, *ticket, &batch);
-        }
-        !tickets.is_empty()
-    }
-
-    fn forget_hold(&mut self, stamp: Stamp, ticket: Ticket, batch: &Batch) {
-        self.holds.end(stamp, ticket);
-        for transaction in batch.transactions.iter().filter(|it| self.holds.transactions.remove(&it.id)) {
+    fn forget_unsent(&mut self, batch: &Batch) {
+        for transaction in batch.transactions.iter().filter(|it| self.unsent.remove(&it.id)) {
             let waiting = self.dependents.get(&transaction.id).into_iter().flatten();
             self.unsettled.extend(waiting.filter(|it| self.batches.get(it).is_some_and(|it| !it.can_run())));
         }
@@ -533,11 +508,11 @@ impl PoolQueues {
         let now_ms = self.now_ms;
         let Some(pooled) = self.batches.get_mut(&ticket) else { return };
         let claim = RoomClaim { queue: pooled.proper_queue(), ..pooled.claim };
-        // A chain of bulk keeps its room while it waits for its own beginning.
-        let awaits_release = claim.queue == PoolQueue::Dependencies
-            && pooled.is_held()
-            && pooled.missing.iter().all(|id| self.holds.transactions.contains(id));
-        if claim.queue == pooled.claim.queue || awaits_release {
+        // An unsent chain keeps its room while it waits for its own beginning.
+        let awaits_sending = claim.queue == PoolQueue::Dependencies
+            && pooled.is_unsent()
+            && pooled.missing.iter().all(|id| self.unsent.contains(id));
+        if claim.queue == pooled.claim.queue || awaits_sending {
             return self.enter(ticket);
         }
         match self.room.take(claim, pooled.source) {
@@ -604,7 +579,7 @@ impl PoolQueues {
         if queue.is_side() && (!pooled.waited_enough || queue != PoolQueue::Dependencies) {
             self.aside.insert(ticket);
         }
-        let is_provider = pooled.can_run() && !pooled.is_held();
+        let is_provider = pooled.can_run() && !pooled.is_unsent();
         self.provide(ticket, is_provider);
     }
 

@@ -4,7 +4,9 @@
 //! of a budget, two take a third each, and some room always remains for the next.
 //!
 //! The levels are a side queue within its budget, and a signer within its queue. Peers fill only three quarters of a
-//! budget, which leaves the rest to this node's clients. Another node's proposal adds nothing to the side queues.
+//! budget, which leaves the rest to this node's clients. Unsent batches do not count against those three quarters: a
+//! backlog of this node's clients must not keep out what the next blocks have. Another node's proposal adds nothing to
+//! the side queues.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -113,7 +115,7 @@ impl PoolSize {
         Self { batches: self.batches * count / 4, bytes: self.bytes * count / 4 }
     }
 
-    pub(super) fn is_below(self, limit: Self) -> bool {
+    fn is_below(self, limit: Self) -> bool {
         self.batches < limit.batches && self.bytes < limit.bytes
     }
 }
@@ -133,6 +135,7 @@ pub(super) struct RoomClaim {
     pub(super) queue: PoolQueue,
     pub(super) signer: PublicKey,
     pub(super) bytes: usize,
+    pub(super) is_unsent: bool,
 }
 
 impl RoomClaim {
@@ -149,14 +152,21 @@ impl RoomClaim {
 pub(super) struct Room {
     budget: PoolSize,
     queues: BTreeMap<PoolQueue, PoolSize>,
-    /// What is taken of each [`Budget`].
+    /// What is taken of each [`Budget`], and how much of that by unsent batches.
     taken: [PoolSize; 4],
+    unsent: [PoolSize; 4],
     signers: HashMap<(PoolQueue, PublicKey), PoolSize>,
 }
 
 impl Room {
     pub(super) fn new(budget: PoolSize) -> Self {
-        Self { budget, queues: BTreeMap::new(), taken: Default::default(), signers: HashMap::new() }
+        Self {
+            budget,
+            queues: BTreeMap::new(),
+            taken: Default::default(),
+            unsent: Default::default(),
+            signers: HashMap::new(),
+        }
     }
 
     pub(super) fn take(&mut self, claim: RoomClaim, source: BatchSource) -> Result<(), PoolFull> {
@@ -197,6 +207,16 @@ impl Room {
         };
         let taken = &mut self.taken[claim.queue.budget() as usize];
         *taken = combine(*taken, claim.size());
+        if claim.is_unsent {
+            let unsent = &mut self.unsent[claim.queue.budget() as usize];
+            *unsent = combine(*unsent, claim.size());
+        }
+    }
+
+    pub(super) fn mark_sent(&mut self, claim: &mut RoomClaim) {
+        self.count(*claim, PoolSize::minus);
+        claim.is_unsent = false;
+        self.count(*claim, PoolSize::plus);
     }
 
     pub(super) fn held(&self, queue: PoolQueue) -> PoolSize {
@@ -212,9 +232,9 @@ impl Room {
         self.signers.iter().map(|((queue, signer), size)| (*queue, *signer, *size))
     }
 
-    /// The room that the peers' held bulk may take. Their other batches keep a quarter of a budget.
-    pub(super) fn for_holds(&self) -> PoolSize {
-        self.budget.quarters(2)
+    pub(super) fn is_half_full(&self) -> bool {
+        let main = Budget::Main as usize;
+        !self.taken[main].minus(self.unsent[main]).is_below(self.budget.quarters(2))
     }
 
     /// Whether the pool holds so much that it may refuse a list.
@@ -225,8 +245,11 @@ impl Room {
 
     fn free(&self, queue: PoolQueue, source: BatchSource) -> PoolSize {
         let budget = self.budget.quarters(if queue == PoolQueue::Governance { 1 } else { 4 });
-        // The last quarter is reserved for this node's clients, so that no peer can lock them out.
-        let budget = budget.quarters(if source == BatchSource::Peer { 3 } else { 4 });
-        budget.minus(self.taken[queue.budget() as usize])
+        let (taken, unsent) = (self.taken[queue.budget() as usize], self.unsent[queue.budget() as usize]);
+        match source {
+            BatchSource::Client => budget.minus(taken),
+            // The last quarter is reserved for this node's clients, so that no peer can lock them out.
+            BatchSource::Peer => budget.quarters(3).minus(taken.minus(unsent)),
+        }
     }
 }

@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Once, OnceLock};
 
 use anyhow::{Context as _, Result};
-use dgt_client::api::{BatchState, BatchStatus};
+use dgt_client::api::{BatchState, BatchStatus, LINKS_FULL};
 use dgt_client::url::masked;
 use dgt_client::{Client, Error};
 use parking_lot::Mutex;
@@ -86,7 +86,17 @@ pub(super) fn last_failure(error: Error) -> Error {
 
 pub(super) fn warn_of_retry(error: &Error) {
     yield_to_signal();
-    tell(format_args!("warning: {error}; trying again"));
+    if error.is_backlog() {
+        note_backlog();
+    } else {
+        tell(format_args!("warning: {error}; trying again"));
+    }
+}
+
+/// Says once that the command is waiting. A long import would repeat it for every batch.
+pub(super) fn note_backlog() {
+    static SAID: Once = Once::new();
+    SAID.call_once(|| tell(format_args!("note: waiting, because {LINKS_FULL}")));
 }
 
 /// Declares that this command takes effect only once if it is repeated with these further arguments.

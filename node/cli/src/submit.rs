@@ -23,6 +23,10 @@ use dgt::clock::wall_ms;
 
 /// The maximum total size of the batches in one request. It is below a node's default limit on request bodies.
 const REQUEST_BYTES: usize = 8 << 20;
+/// How long a command that is not to wait for the outcome waits for a node whose links are full, and the pause between
+/// its tries.
+const BACKLOG_PATIENCE: Duration = Duration::from_secs(300);
+const BACKLOG_PAUSE: Duration = Duration::from_secs(1);
 /// Size limit of the input file.
 const FILE_BYTES: u64 = 1 << 30;
 /// The words of the rejections for a deadline that has passed. They are hashed into blocks, and so cannot change.
@@ -31,7 +35,7 @@ const EXPIRED: [&str; 3] = [
     "The command was signed more than",
     "the transaction was valid only until",
 ];
-/// The words of the reason why a batch is pending while a node holds it as bulk.
+/// The words of the reason why a batch is pending while it has yet to leave its node.
 const HELD: &str = "on its way to the other validators";
 
 /// Submits the batches in a file and prints the status and id of each.
@@ -50,9 +54,11 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wai
     let mut accepted = 0;
     for batches in requests(list.batches) {
         let count = batches.len();
-        sent.keep_order(wait.max(PATIENCE)).and_then(|()| sent.post(batches, &[])).with_context(|| {
-            format!("{accepted} of {} batches were accepted before this error", ids.len())
-        })?;
+        sent.keep_order(wait.max(PATIENCE))
+            .and_then(|()| sent.post(batches, &[], wait.max(BACKLOG_PATIENCE)))
+            .with_context(|| {
+                format!("{accepted} of {} batches were accepted before this error", ids.len())
+            })?;
         accepted += count;
     }
     if wait.is_zero() {
@@ -77,13 +83,29 @@ impl Sent {
         Ok(Self { connection: Connection::of(&client), posts: Vec::new() })
     }
 
-    fn one(connection: &Connection, batch: proto::Batch, bodies: &[Bytes]) -> Result<Self> {
+    fn one(connection: &Connection, batch: proto::Batch, bodies: &[Bytes], wait: Duration) -> Result<Self> {
         let mut sent = Self::to(connection)?;
-        sent.post(vec![batch], bodies).map(|()| sent)
+        sent.post(vec![batch], bodies, if wait.is_zero() { BACKLOG_PATIENCE } else { wait }).map(|()| sent)
     }
 
-    /// Posts batches in one request. From now on, a command that ends early says that they may still be committed.
-    fn post(&mut self, batches: Vec<proto::Batch>, bodies: &[Bytes]) -> Result<()> {
+    /// Posts batches in one request. While the node's links are full, it tries again for `patience`.
+    fn post(&mut self, batches: Vec<proto::Batch>, bodies: &[Bytes], patience: Duration) -> Result<()> {
+        let start = Instant::now();
+        loop {
+            match self.post_once(batches.clone(), bodies) {
+                Err(error)
+                    if start.elapsed() < patience && error.downcast_ref().is_some_and(Error::is_backlog) =>
+                {
+                    in_flight::note_backlog();
+                    std::thread::sleep(BACKLOG_PAUSE);
+                }
+                posted => return posted,
+            }
+        }
+    }
+
+    /// From now on, a command that ends early says that the batches may still be committed.
+    fn post_once(&mut self, batches: Vec<proto::Batch>, bodies: &[Bytes]) -> Result<()> {
         let ids = batches.iter().map(|batch| batch.header_signature.clone());
         let new = in_flight::add(ids, self.connection.client()?)?;
         let forget = |error: &Error| {
@@ -100,7 +122,7 @@ impl Sent {
     }
 
     /// Waits until the next request cannot overtake the last one: a node keeps the order only within one request.
-    /// Batches that wait for a dependency do not count, since the next request may bring it. Held ones do: they
+    /// Batches that wait for a dependency do not count, since the next request may bring it. Unsent ones do: they
     /// need only time.
     fn keep_order(&mut self, patience: Duration) -> Result<()> {
         let Some(last) = self.posts.last_mut().map(slice::from_mut) else { return Ok(()) };
@@ -146,7 +168,7 @@ fn explain_expiry(connection: &Connection, statuses: &[BatchStatus]) {
 
 /// Posts a batch without waiting for it.
 pub(super) fn submit(connection: &Connection, batch: proto::Batch) -> Result<()> {
-    Sent::one(connection, batch, &[]).map(drop)
+    Sent::one(connection, batch, &[], Duration::ZERO).map(drop)
 }
 
 /// Posts a batch with the bodies of its private rows, waits for it, and prints its status and id. If `wait` is zero, it is
@@ -162,7 +184,7 @@ pub(super) fn send(
     wait: Duration,
 ) -> Result<()> {
     let id = batch.header_signature.clone();
-    let mut sent = Sent::one(connection, batch, bodies)?;
+    let mut sent = Sent::one(connection, batch, bodies, wait)?;
     if wait.is_zero() {
         return print(out, [(BatchState::Pending, id)]);
     }
@@ -208,7 +230,7 @@ pub(super) struct BatchRejected(pub(super) String);
 /// # Errors
 /// [`BatchRejected`] if the batch is rejected, or another error if the outcome is unknown.
 pub(super) fn commit(connection: &Connection, batch: proto::Batch, wait: Duration) -> Result<()> {
-    let mut sent = Sent::one(connection, batch, &[])?;
+    let mut sent = Sent::one(connection, batch, &[], wait)?;
     let start = Instant::now();
     let status = sent.outcomes(wait)?.remove(0);
     match status.status {

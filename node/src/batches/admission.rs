@@ -2,26 +2,23 @@
 
 use std::sync::Arc;
 
-use ledger::pool::{KnownChain, PoolFull, Stamp};
+use ledger::pool::{KnownChain, PeerCopy, Unsent};
 use ledger::store::StoreError;
 use ledger::{AdmitError, BatchSource, Pool, Reader};
 use ledger_types::{Batch, BatchId, PublicKey, TransactionId, Verified};
 use parking_lot::Mutex;
 
-use super::arriving::Arriving;
+use super::arriving::{Arriving, VerifiedBatch};
 use super::governors::Governors;
 use super::signatures::Signatures;
 use crate::clock::Clock;
 
-/// For this many milliseconds after a batch is rejected, a copy from a peer counts as a late duplicate.
+/// For this many milliseconds after a batch is rejected, a copy without a height counts as a late duplicate.
 pub(super) const LATE_MS: u64 = 10_000;
-/// How long a full pool is reported after it last refused a client, in milliseconds.
+/// How long it is reported that a client got 429, in milliseconds.
 const FULL_MS: u64 = 10_000;
 /// How many of the peers' batches are admitted under one lock of the pool.
 const LOCKED_BATCHES: usize = 16;
-
-/// A batch, with its stamp if it is bulk.
-pub(super) type Stamped = (Verified<Batch>, Option<Stamp>);
 
 pub(crate) struct Admission {
     pub(super) pool: Arc<Pool>,
@@ -29,8 +26,8 @@ pub(crate) struct Admission {
     pub(super) arriving: Arc<Arriving>,
     pub(super) governors: Governors,
     pub(super) signatures: Signatures,
-    /// When and why the pool last refused a client's batches.
-    full: Mutex<Option<(u64, PoolFull)>>,
+    /// When and why a client last got 429.
+    full: Mutex<Option<(u64, String)>>,
     aging: Mutex<Aging>,
     reader: Reader,
     clock: Clock,
@@ -58,6 +55,10 @@ impl KnownChain for Admission {
         self.reader.has_transaction(id)
     }
 
+    fn rejected_at(&self, id: &BatchId) -> Result<Option<u64>, StoreError> {
+        self.reader.rejection_height(id)
+    }
+
     fn governor(&self, batch: &Batch) -> Result<Option<PublicKey>, StoreError> {
         self.governors.of(batch)
     }
@@ -79,22 +80,19 @@ impl Admission {
         }
     }
 
-    /// Adds batches to the pool atomically. Low-priority threads must not call this, because holding the pool's lock
-    /// there would cause priority inversion.
-    #[allow(clippy::disallowed_methods, reason = "this is the pool's only entry point")]
-    pub(super) fn admit(&self, batches: Vec<Stamped>, source: BatchSource) -> Result<(), AdmitError> {
-        let admitted = self.pool.admit_stamped(batches, source, self, self.clock.now().monotonic_ms);
-        admitted.inspect_err(|error| self.note(error, source))
+    /// Adds a client's list to the pool atomically. Low-priority threads must not call this or the next, because holding
+    /// the pool's lock there would cause priority inversion.
+    #[allow(clippy::disallowed_methods, reason = "this is the pool's entry point for clients")]
+    pub(super) fn admit(&self, batches: Vec<Verified<Batch>>) -> Result<Unsent, AdmitError> {
+        let admitted = self.pool.admit_unsent(batches, self, self.clock.now().monotonic_ms);
+        admitted.inspect_err(|error| self.note(error, BatchSource::Client))
     }
 
     /// Admits as many of the peers' batches as there is room for. Returns whether there was room for any.
-    pub(super) fn admit_fitting(&self, batches: &[Verified<Batch>]) -> Result<bool, StoreError> {
-        self.admit_fitting_stamped(&Vec::from_iter(batches.iter().map(|batch| (batch.clone(), None))))
-    }
-
-    /// The same for batches that may be bulk.
-    pub(super) fn admit_fitting_stamped(&self, batches: &[Stamped]) -> Result<bool, StoreError> {
-        let fits = |batches: &[Stamped]| match self.admit(batches.to_vec(), BatchSource::Peer) {
+    #[allow(clippy::disallowed_methods, reason = "this is the pool's entry point for peers")]
+    pub(super) fn admit_fitting(&self, batches: &[PeerCopy]) -> Result<bool, StoreError> {
+        let now_ms = self.clock.now().monotonic_ms;
+        let fits = |batches: &[PeerCopy]| match self.pool.admit_copies(batches.to_vec(), self, now_ms) {
             Ok(()) => Ok(true),
             Err(AdmitError::Store(error)) => Err(error),
             Err(error @ AdmitError::Full(_)) => {
@@ -115,31 +113,55 @@ impl Admission {
         Ok(has_any)
     }
 
+    /// The same for batches that have been verified here, unless they were rejected meanwhile.
+    pub(super) fn admit_verified<'a>(
+        &self,
+        batches: impl Iterator<Item = &'a VerifiedBatch>,
+    ) -> Result<bool, StoreError> {
+        let mut copies = Vec::new();
+        for it in batches {
+            let height =
+                it.height().map_or_else(|| self.pending_at(&it.batch.id, None), |said| Ok(Some(said)))?;
+            copies.extend(height.map(|height| (it.batch.clone(), height)));
+        }
+        self.admit_fitting(&copies)
+    }
+
     /// Fails if the pool has no room for these batches, whose signatures need not be verified yet.
     pub(super) fn foresee(&self, batches: &[Batch], source: BatchSource) -> Result<(), AdmitError> {
         self.pool.foresee(batches, source, self).inspect_err(|error| self.note(error, source))
     }
 
-    /// Why the pool has recently refused a client's batches, if it has.
-    pub(crate) fn recent_refusal(&self) -> Option<PoolFull> {
-        let (at_ms, full) = (*self.full.lock())?;
-        (self.clock.now().monotonic_ms < at_ms + FULL_MS).then_some(full)
+    /// Why a client has recently got 429, if one has.
+    pub(crate) fn recent_refusal(&self) -> Option<String> {
+        let (at_ms, cause) = self.full.lock().clone()?;
+        (self.clock.now().monotonic_ms < at_ms + FULL_MS).then_some(cause)
+    }
+
+    pub(super) fn note_refusal(&self, cause: String) {
+        *self.full.lock() = Some((self.clock.now().monotonic_ms, cause));
     }
 
     fn note(&self, error: &AdmitError, source: BatchSource) {
         if let (AdmitError::Full(full), BatchSource::Client) = (error, source) {
-            *self.full.lock() = Some((self.clock.now().monotonic_ms, *full));
+            self.note_refusal(format!("the pool is full for some or all clients, who get 429: {full}"));
         }
     }
 
-    /// Whether a batch is committed or was rejected recently.
-    pub(super) fn is_decided(&self, id: &BatchId) -> Result<bool, StoreError> {
-        Ok(self.is_just_rejected(id)? || self.has_batch(id)?)
+    /// The height at which a peer's copy counts as pending, or `None` if it is a late copy of a rejected batch. `said`
+    /// is that of its frame.
+    pub(super) fn pending_at(&self, id: &BatchId, said: Option<u64>) -> Result<Option<u64>, StoreError> {
+        let height = said.unwrap_or_else(|| self.reader.height());
+        let is_late = match said {
+            Some(_) => self.rejected_at(id)?.is_some_and(|rejected| rejected > height),
+            None => self.is_just_rejected(id)?,
+        };
+        Ok((!is_late).then_some(height))
     }
 
-    /// A peer's copy of a recently rejected batch is a late duplicate and must not change the status that the client
-    /// sees. A copy that arrives more than `LATE_MS` after the rejection counts as a retry by the client.
-    pub(super) fn is_just_rejected(&self, id: &BatchId) -> Result<bool, StoreError> {
+    /// A released node does not say when a batch was pending there. So its copy counts as a retry by the client if it
+    /// arrives more than `LATE_MS` after the rejection.
+    fn is_just_rejected(&self, id: &BatchId) -> Result<bool, StoreError> {
         let rejected = self.reader.rejection_height(id)?;
         let rejected = rejected.map(|height| self.reader.header(height)).transpose()?.flatten();
         let Some(block) = rejected else { return Ok(false) };

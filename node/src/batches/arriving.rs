@@ -1,16 +1,14 @@
 //! Batches that peers have sent and that are still waiting for signature verification. If a proposal refers to such a
 //! batch, the execution thread verifies it immediately instead of requesting it from a peer.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use ledger::pool::Stamp;
 use ledger_types::topology::NetKey;
 use ledger_types::{Batch, BatchId, Verified};
 use parking_lot::{Condvar, Mutex};
 
-use super::bulk::Acknowledgement;
 use super::signatures::Signatures;
 use crate::quota::Permit;
 
@@ -28,9 +26,8 @@ pub(super) struct Delivery {
     pub(super) _permit: Permit,
     /// The sender's name, if it calls itself a carrier, which does not have to answer for the signatures.
     pub(super) carrier: Option<String>,
-    /// Empty unless the frame is a parcel.
-    pub(super) stamps: HashMap<BatchId, Stamp>,
-    pub(super) acknowledgement: Option<Arc<Acknowledgement>>,
+    /// The height at which the batches were pending at the sender. A released node does not say it.
+    pub(super) height: Option<u64>,
 }
 
 /// Unverified batches from peers. Their total size is bounded, because each peer has a quota.
@@ -72,12 +69,8 @@ pub(super) struct VerifiedBatch {
 }
 
 impl VerifiedBatch {
-    pub(super) fn stamp(&self) -> Option<Stamp> {
-        self.delivery.stamps.get(&self.batch.id).copied()
-    }
-
-    pub(super) fn acknowledgement(&self) -> Option<&Acknowledgement> {
-        self.delivery.acknowledgement.as_deref()
+    pub(super) fn height(&self) -> Option<u64> {
+        self.delivery.height
     }
 }
 

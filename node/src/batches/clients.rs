@@ -2,15 +2,16 @@
 //! to the peers. Batches queued at the same stage are processed together, which amortizes the overhead for small
 //! batches.
 
-use std::collections::HashSet;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result};
 use api::{BatchIntake, IntakeError, Pipeline, Stage, Submission};
-use ledger::pool::{KnownChain as _, Stamp};
+use dgt_client::api::LINKS_FULL;
+use ledger::pool::{KnownChain as _, Unsent};
 use ledger::reader::IdPrefix;
+use ledger::store::StoreError;
 use ledger::{AdmitError, BatchSource};
 use ledger_types::{Batch, BatchError, BatchId, PublicKey, Verified};
 use parking_lot::Mutex;
@@ -32,17 +33,21 @@ const GROUP_BYTES: usize = 64 << 10;
 /// The memory that a batch takes beyond its encoded size.
 const BATCH_BYTES: usize = 1 << 10;
 
-/// Adds verified submissions to the pool, broadcasts them to the peers, and notifies the engine.
+/// Adds verified submissions to the pool and the outbox.
 #[derive(Clone)]
 pub(crate) struct ClientAdmission {
     pub(crate) admission: Arc<Admission>,
     pub(crate) engine: EngineHooks,
     pub(crate) broadcast: Arc<Broadcast>,
     pub(crate) pipeline: Arc<Pipeline>,
+    /// A list is refused if it would wait longer than this for the links.
+    pub(crate) backlog: Duration,
 }
 
 pub(crate) struct ClientIntake {
     admission: Arc<Admission>,
+    broadcast: Arc<Broadcast>,
+    backlog: Duration,
     room: Backpressure,
     batches: Arc<Queue<ClientBatches>>,
     // Must be declared after `batches`, so that it is dropped later. Dropping this field joins the admission thread,
@@ -95,13 +100,13 @@ impl ClientIntake {
     /// Starts the admission thread.
     pub(crate) fn start(verifiers: Arc<Verifiers>, to: ClientAdmission) -> Result<Self> {
         let (verified, checked) = channel();
-        let admission = to.admission.clone();
+        let (admission, broadcast, backlog) = (to.admission.clone(), to.broadcast.clone(), to.backlog);
         let fail = to.engine.fail.clone();
         let thread = Joined::spawn("admit", move |reason| fail(reason), move || to.run(&checked))
             .context("starting the admission thread")?;
         let batches = Queue::new(verifiers, ClientBatches { admission: admission.clone(), verified });
         let room = Backpressure::new();
-        Ok(Self { admission, room, batches, _thread: thread })
+        Ok(Self { admission, broadcast, backlog, room, batches, _thread: thread })
     }
 
     async fn admit(&self, batches: Vec<Batch>) -> Result<(), IntakeError> {
@@ -134,7 +139,7 @@ impl ClientIntake {
         is_own.then_some(first.signer)
     }
 
-    /// Refuses what the pool would not take, before it costs verification or delays that of other batches.
+    /// Refuses what the pool or the links would not take, before it costs verification or delays that of other batches.
     async fn screen(&self, batches: Vec<Batch>) -> Result<Vec<Batch>, IntakeError> {
         let unreadable = |error| refusal(AdmitError::Store(error));
         self.admission.signatures.follow_head().map_err(unreadable)?;
@@ -146,6 +151,12 @@ impl ClientIntake {
                 return Err(IntakeError::Invalid { batch: batch.id, reason });
             }
         }
+        let wait =
+            Duration::from_millis(self.broadcast.with(|outbox, now_ms| outbox.wait_ms(&batches, now_ms)));
+        if wait > self.backlog && self.needs_links(&batches).map_err(unreadable)? {
+            self.admission.note_refusal(format!("{LINKS_FULL}, so some or all clients get 429"));
+            return Err(IntakeError::Busy(LINKS_FULL.to_owned()));
+        }
         if !self.admission.pool.is_crowded() {
             return Ok(batches);
         }
@@ -153,6 +164,15 @@ impl ClientIntake {
         let foreseen =
             spawn_blocking(move || admission.foresee(&batches, BatchSource::Client).map(|()| batches));
         foreseen.await.map_err(|_| stops())?.map_err(refusal)
+    }
+
+    /// Whether a list has a new batch that is not governance. A client that repeats a post must not be told that its
+    /// batches were refused.
+    fn needs_links(&self, batches: &[Batch]) -> Result<bool, StoreError> {
+        let admission = &self.admission;
+        batches.iter().filter(|batch| !admission.pool.contains(&batch.id)).try_fold(false, |needs, batch| {
+            Ok(needs || !admission.has_batch(&batch.id)? && admission.governor(batch)?.is_none())
+        })
     }
 
     #[cfg(test)]
@@ -212,16 +232,12 @@ impl Submitted {
 impl ClientAdmission {
     /// Admits a batch that this node signed itself.
     pub(crate) fn admit_own(&self, batch: Verified<Batch>) -> Result<(), AdmitError> {
-        self.admission.admit(vec![(batch.clone(), None)], BatchSource::Client)?;
-        self.announce(&[batch], &[]);
-        Ok(())
+        self.admission.admit(vec![batch]).map(|unsent| self.send(vec![unsent]))
     }
 
-    fn announce(&self, small: &[Verified<Batch>], bulk: &[Verified<Batch>]) {
-        // Broadcast first, so that peers have the batches before this node proposes them.
-        self.broadcast.send(small);
-        self.broadcast.send_bulk(bulk);
-        (self.engine.pool_changed)();
+    fn send(&self, lists: Vec<Unsent>) {
+        self.broadcast
+            .turn(&self.engine, |outbox, now_ms| lists.into_iter().for_each(|it| outbox.post(it, now_ms)));
     }
 
     /// Admits verified submissions until the channel is closed.
@@ -244,46 +260,20 @@ impl ClientAdmission {
     /// Admits a group of submissions, even if a client has disconnected. Every batch that enters the pool must also
     /// reach the peers and be included in a block.
     fn admit(&self, group: Vec<VerifiedSubmission>) {
-        let (mut admitted, mut bulk) = (Vec::new(), Vec::new());
-        let mut answers = Vec::new();
+        let (mut admitted, mut answers) = (Vec::new(), Vec::new());
         for VerifiedSubmission { batches, answer, took, _room } in group {
             self.pipeline.stage(Stage::Verify, took);
-            match self.admit_list(batches, self.broadcast.bulk.next_stamp().after(bulk.len())) {
-                Ok((batches, is_bulk)) => {
-                    if is_bulk { &mut bulk } else { &mut admitted }.extend(batches);
+            match self.admission.admit(batches) {
+                Ok(unsent) => {
+                    admitted.push(unsent);
                     answers.push(answer);
                 }
                 // Send errors are ignored, here and below: a client that has disconnected needs no reply.
                 Err(error) => _ = answer.send(Err(refusal(error))),
             }
         }
-        if !answers.is_empty() {
-            self.announce(&admitted, &bulk);
-        }
+        self.send(admitted);
         answers.into_iter().for_each(|answer| _ = answer.send(Ok(())));
-    }
-
-    /// Returns the batches that the peers need, and whether they are bulk. If so, their stamps begin with `first`.
-    fn admit_list(
-        &self,
-        batches: Vec<Verified<Batch>>,
-        first: Stamp,
-    ) -> Result<(Vec<Verified<Batch>>, bool), AdmitError> {
-        let admission = &*self.admission;
-        let is_bulk = self.broadcast.has_peers() && admission.pool.is_bulk(&batches, admission)?;
-        let (mut stamped, mut sent, mut seen) = (Vec::new(), Vec::new(), HashSet::new());
-        for batch in batches {
-            // Posting bulk again takes no room in the pool, so it must not make the links' queues longer.
-            let is_sent = !is_bulk
-                || seen.insert(batch.id)
-                    && !admission.pool.contains(&batch.id)
-                    && !admission.has_batch(&batch.id)?;
-            let stamp = (is_bulk && is_sent).then(|| first.after(sent.len()));
-            sent.extend(is_sent.then(|| batch.clone()));
-            stamped.push((batch, stamp));
-        }
-        admission.admit(stamped, BatchSource::Client)?;
-        Ok((sent, is_bulk))
     }
 }
 

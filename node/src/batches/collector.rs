@@ -38,7 +38,7 @@ impl Collector {
     }
 
     /// Looks for the wanted batches in the pool, among the unverified batches from peers, and in `sent`, a batch list
-    /// that a peer sent. `protocol` is that of the proposed block.
+    /// that a peer sent. `protocol` and `height` are those of the proposed block.
     ///
     /// Batches found outside the pool are verified immediately, and added to the pool if it has room. If the
     /// proposal's view fails, they are then still available for the next one.
@@ -46,7 +46,7 @@ impl Collector {
         &self,
         wanted: Vec<BatchId>,
         sent: Bytes,
-        protocol: Protocol,
+        (protocol, height): (Protocol, u64),
     ) -> Result<FoundBatches, StoreError> {
         self.admission.signatures.follow_head()?;
         let mut search = Search { wanted, found: FoundBatches::new() };
@@ -56,7 +56,7 @@ impl Collector {
             self.take_pooled(&mut search);
         }
         if !search.wanted.is_empty() && !sent.is_empty() {
-            self.take_sent(&mut search, sent, protocol)?;
+            self.take_sent(&mut search, sent, (protocol, height))?;
         }
         Ok(search.found)
     }
@@ -75,9 +75,8 @@ impl Collector {
             .into_par_iter()
             .flat_map_iter(|piece| Begun::verify(piece, signatures))
             .collect();
-        let batches = Vec::from_iter(verified.iter().map(|verified| verified.batch.clone()));
-        self.admit(&batches)?;
-        search.add(batches.into_iter().map(Arc::new));
+        self.tell(self.admission.admit_verified(verified.iter())?);
+        search.add(verified.iter().map(|verified| Arc::new(verified.batch.clone())));
         // Drop the guards before waiting: while they exist, `wait_for` counts these batches as still being verified.
         drop(verified);
         self.admission.arriving.wait_for(&search.wanted);
@@ -86,7 +85,12 @@ impl Collector {
 
     /// Takes the wanted batches from the list that a peer sent. Ignores the whole list if it is malformed or if a
     /// wanted batch has an invalid signature.
-    fn take_sent(&self, search: &mut Search, sent: Bytes, protocol: Protocol) -> Result<(), StoreError> {
+    fn take_sent(
+        &self,
+        search: &mut Search,
+        sent: Bytes,
+        (protocol, height): (Protocol, u64),
+    ) -> Result<(), StoreError> {
         let mut wanted: HashSet<BatchId> = search.wanted.iter().copied().collect();
         let mut batches = batch_list::decode(sent).unwrap_or_default();
         // Keep only the first copy of each wanted batch, so that duplicates are not verified.
@@ -101,19 +105,20 @@ impl Collector {
             batch.transactions.iter().all(|it| it.header.dependencies.is_empty())
                 && self.admission.pool.is_built_in(batch)
         };
-        let free: Vec<Verified<Batch>> = verified.iter().filter(is_free).cloned().collect();
+        // The leader had them pending after the block's parent.
+        let free =
+            Vec::from_iter(verified.iter().filter(is_free).map(|it| (it.clone(), height.saturating_sub(1))));
         // If the vote for protocol 3 is not final yet, a block under the old rule may still replace it.
         if protocol <= signatures.of_pool() {
-            self.admit(&free)?;
+            self.tell(self.admission.admit_fitting(&free)?);
         }
         search.add(verified.into_iter().map(Arc::new));
         Ok(())
     }
 
-    fn admit(&self, batches: &[Verified<Batch>]) -> Result<(), StoreError> {
-        if self.admission.admit_fitting(batches)? {
+    fn tell(&self, has_pool_changed: bool) {
+        if has_pool_changed {
             (self.pool_changed)();
         }
-        Ok(())
     }
 }

@@ -3,7 +3,7 @@
 //! Client batches arrive through [`ClientIntake`], peer batches through [`PeerIntake`]. Low-priority threads verify
 //! their signatures ([`Verifiers`]). The batches then enter the pool through [`Admission`], on one thread for clients
 //! and one for peers. If a proposal refers to a batch, that batch can skip the queue: [`Collector`] looks for it at
-//! every stage. [`Broadcast`] sends batches to the peers, and its module `bulk` tells when large lists may be proposed.
+//! every stage. [`Broadcast`] runs the outbox, through which clients' batches leave for the peers.
 //!
 //! This module does not import the engine, and calls it only through [`EngineHooks`].
 
@@ -11,12 +11,11 @@ mod admission;
 mod arriving;
 mod backpressure;
 mod broadcast;
-mod bulk;
+mod carriers;
 mod clients;
 mod collector;
 mod governors;
 mod hooks;
-mod hop;
 mod peers;
 mod queue;
 mod signatures;
@@ -26,9 +25,9 @@ mod verifiers;
 
 pub(crate) use admission::Admission;
 pub(crate) use broadcast::Broadcast;
+pub(crate) use carriers::Side;
 pub(crate) use clients::{ClientAdmission, ClientIntake};
 pub(crate) use collector::Collector;
 pub(crate) use hooks::EngineHooks;
-pub(crate) use hop::Side;
 pub(crate) use peers::PeerIntake;
 pub(crate) use verifiers::Verifiers;

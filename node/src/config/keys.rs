@@ -243,6 +243,12 @@ pub const KEYS: &[SettingKey] = &[
         "The transport for links to the other validators: tcp or quic. It must be the same on all nodes.",
         |it| Field::Transport(&mut it.transport),
     ),
+    SettingKey::number(
+        "network.backlog_ms",
+        "A post gets 429 if it would wait longer than this for the links to the other validators.",
+        1_000..=HOUR_MS,
+        |it| Field::Millis(&mut it.backlog),
+    ),
     SettingKey::text(
         "network.peers",
         "The other validators, as c1-2=HOST:PORT,c2-1=HOST:PORT. Validator names can be used instead of places.",

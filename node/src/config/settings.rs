@@ -38,6 +38,8 @@ pub struct Settings {
     /// The address on which this node listens for other validators. `None` in a single-node network.
     pub network: Option<SocketAddr>,
     pub transport: Transport,
+    /// A client's list is refused if it would wait longer than this for the links.
+    pub(crate) backlog: Duration,
     /// The name and `HOST:PORT` of each of the other validators.
     pub peers: Vec<(String, String)>,
     /// The `HOST:PORT` to advertise to peers, overriding the listening address (the `network` field).
@@ -139,6 +141,7 @@ impl Default for Settings {
             component: None,
             network: None,
             transport: Transport::Tcp,
+            backlog: Duration::from_millis(ledger::outbox::BACKLOG_MS),
             peers: Vec::new(),
             advertise: None,
             follow: Vec::new(),

@@ -22,7 +22,6 @@ use tokio::sync::watch;
 use super::backlog::Backlog;
 use super::event::EngineEvent;
 use super::handle::{Going, Shown};
-use crate::batches::Broadcast;
 use crate::clock::Clock;
 use crate::fault::Fault;
 use crate::progress::Watch;
@@ -47,7 +46,6 @@ pub(super) struct Committer {
     pub(super) pool: Arc<Pool>,
     pub(super) clock: Clock,
     pub(super) shown: watch::Sender<u64>,
-    pub(super) broadcast: Arc<Broadcast>,
     /// Provides the highest height known to be final.
     pub(super) consensus: Arc<Mutex<Shown>>,
     pub(super) going: Going,
@@ -69,10 +67,7 @@ impl Committer {
                     let queued: Vec<Decided> = std::iter::once(first).chain(decided.try_iter()).collect();
                     self.commit(&queued).and_then(|()| self.sync_after(&mut synced, BLOCKS_PER_SYNC))
                 }
-                Err(RecvTimeoutError::Timeout) => {
-                    self.broadcast.repeat(self.clock.now().monotonic_ms);
-                    self.sync_after(&mut synced, 1)
-                }
+                Err(RecvTimeoutError::Timeout) => self.sync_after(&mut synced, 1),
                 Err(RecvTimeoutError::Disconnected) => break,
             };
             if let Err(error) = step {

@@ -8,10 +8,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, ensure};
 use consensus::store::VoteStore as _;
-use consensus::{Change, Core, Effect, Input, Message, PersistId, Recipients};
+use consensus::{Change, Core, Effect, Input, PersistId};
 use ledger::store::StoreError;
 use ledger::{Ledger, Pool};
-use ledger_types::certificate::VoteKind;
 use parking_lot::Mutex;
 
 use super::answers::{Question, Questions};
@@ -24,9 +23,7 @@ use super::halt::HaltFile;
 use super::handle::Shown;
 use super::meter::BlockTimer;
 use super::pace::FailedView;
-use super::run_pace::RunPace;
 use super::signer::SignerHealth;
-use crate::batches::Broadcast;
 use crate::clock::Clock;
 use crate::fault::Fault;
 use crate::network::Links;
@@ -48,7 +45,6 @@ pub(super) struct Driver {
     pub(super) decided: Sender<Decided>,
     pub(super) questions: Questions,
     pub(super) links: Links,
-    pub(super) broadcast: Arc<Broadcast>,
     pub(super) shown: Arc<Mutex<Shown>>,
     pub(super) meter: BlockTimer,
     pub(super) fault: Arc<Fault>,
@@ -58,7 +54,6 @@ pub(super) struct Driver {
     pub(super) signer: Arc<SignerHealth>,
     /// `None` if the vote key is in a file, where a signature costs no more than verifying the request did.
     pub(super) guard_pace: Option<GuardPace>,
-    pub(super) run_pace: RunPace,
 }
 
 /// Ends the driver without a fault: the supervisor starts a new engine when the key works again.
@@ -83,7 +78,6 @@ impl Driver {
         turn.inputs.push_back(self.pending());
         let ended = self.perform(&mut turn, restored).and_then(|()| self.finish(turn));
         let ended = ended.and_then(|()| self.turns(events));
-        self.broadcast.set_route(None);
         // After a fault, the other threads exit, so sending to them fails. Do not report that error as a second fault.
         if let Some(error) = ended.err().filter(|_| self.fault.get().is_none())
             && !error.is::<SignerFailed>()
@@ -107,7 +101,6 @@ impl Driver {
             self.meter.turn_ended(&status);
             let route_of = status.relays.then_some((status.view, status.heard));
             if std::mem::replace(&mut routed, route_of) != route_of {
-                self.broadcast.set_route(self.core.batch_route());
                 self.meter.arbitrated(status.view, self.core.arbitrators(status.view));
             }
             if self.fault.get().is_some() {
@@ -165,6 +158,7 @@ impl Driver {
                 if self.is_too_soon(&input) {
                     continue;
                 }
+                self.note_answers(&mut turn)?;
                 self.meter.input(&input);
                 let effects = self.core.handle(self.clock.now(), input);
                 self.perform(&mut turn, effects)?;
@@ -218,7 +212,7 @@ impl Driver {
                     self.decided.send(decided).context("the commit thread has stopped")?;
                 }
                 Effect::Abandon { block } => self.ledger.forget(&block),
-                Effect::Send { to, message } => self.send(to, &message),
+                Effect::Send { to, message } => self.links.send(to, &message),
                 Effect::SendEntries { to, block, indices } => {
                     self.questions.ask(to, Question::Entries { block, indices });
                 }
@@ -236,23 +230,14 @@ impl Driver {
         Ok(())
     }
 
-    fn send(&mut self, to: Recipients, message: &Message) {
-        if let Some(asked) = RunPace::request(to, message) {
-            let links = &self.links;
-            let is_answering =
-                |peer| links.reachable().get(&peer).is_some_and(|key| links.is_receiving_blocks(key));
-            if !self.run_pace.admits(asked, self.clock.now().monotonic_ms, is_answering) {
-                return;
-            }
+    /// Tells the core which of the answers that it awaits are arriving, so that it asks nobody else.
+    fn note_answers(&mut self, turn: &mut Turn) -> Result<()> {
+        let peers = Vec::from_iter(self.core.awaited().filter(|peer| self.links.is_answering(*peer)));
+        if peers.is_empty() {
+            return Ok(());
         }
-        self.links.send(to, message);
-        if let (Recipients::Others, Message::Vote(vote)) = (to, message)
-            && vote.statement.kind() == VoteKind::Nullify
-            && let status = self.core.status()
-            && status.view == vote.statement.view()
-        {
-            self.broadcast.bypass(status.leader);
-        }
+        let effects = self.core.handle(self.clock.now(), Input::Answering(peers));
+        self.perform(turn, effects)
     }
 
     fn give(&self, task: Task) -> Result<()> {

@@ -232,7 +232,7 @@ impl ExecutionThread {
         let is_certified = scrutiny == Scrutiny::Replay;
         // Without an answer the strictest rule applies, and execution reports the cause.
         let protocol = self.ledger.protocol_after(&header.parent).unwrap_or_default();
-        let find = |wanted| self.collector.collect(wanted, sent, protocol);
+        let find = |wanted| self.collector.collect(wanted, sent, (protocol, header.height));
         let batches = match self.assembler.gather(header, &named, is_certified, find)? {
             Gathered::Whole(batches) => batches,
             Gathered::Missing(missing) => return Ok(Input::ProposalMissing { block, missing }),

@@ -21,7 +21,6 @@ mod pace;
 mod processors;
 mod recovery;
 mod refs;
-mod run_pace;
 mod signer;
 #[cfg(test)]
 mod tests;
@@ -46,7 +45,7 @@ use ledger_types::{NetworkId, Topology, ValidatorId};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use crate::batches::{Admission, Broadcast, Collector};
+use crate::batches::{Admission, Collector};
 use crate::clock::Clock;
 use crate::fault::Fault;
 use crate::home::Home;
@@ -72,7 +71,6 @@ pub(crate) struct Parts {
     pub(crate) timing: Timing,
     pub clock: Clock,
     pub links: Links,
-    pub(crate) broadcast: Arc<Broadcast>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) processors: Arc<Registry>,
     /// The file in the keys folder that reveals whether the vote store was restored (see `vote_store.rs`).
@@ -111,7 +109,7 @@ impl Engine {
     /// Restores the core from the vote store and starts the threads. If the vote key's agent cannot be used, they end at
     /// once, and the handle says why.
     pub(crate) fn start(parts: Parts) -> Result<Self> {
-        let Parts { ledger, pool, committee, own, vote_key, timing, clock, links, broadcast, .. } = parts;
+        let Parts { ledger, pool, committee, own, vote_key, timing, clock, links, .. } = parts;
         let Parts { vote_generation, occasion, fault, head, pipeline, admission, processors, .. } = parts;
         let (inputs, events) = channel();
         let (work, tasks) = channel();
@@ -172,13 +170,11 @@ impl Engine {
             decided,
             questions,
             links,
-            broadcast: broadcast.clone(),
             shown: shown.clone(),
             meter: meter::BlockTimer::new(pipeline.clone(), committee.clone(), own),
             fault: fault.clone(),
             halt_file,
             signer: health.clone(),
-            run_pace: run_pace::RunPace::default(),
             guard_pace,
             backlog: backlog.clone(),
         };
@@ -211,7 +207,6 @@ impl Engine {
             pool,
             clock,
             shown: head,
-            broadcast,
             consensus: shown.clone(),
             going: going.clone(),
             answers: inputs.clone(),

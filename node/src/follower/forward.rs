@@ -170,7 +170,10 @@ fn post(targets: &[ForwardTarget], batches: &[Batch], mark: ForwardMark) -> Resu
             }
             // A full queue would tell the client that no source has the batches.
             Some(StatusCode::TOO_MANY_REQUESTS) if may_have_arrived => continue,
-            Some(StatusCode::TOO_MANY_REQUESTS) => IntakeError::QueueFull,
+            Some(StatusCode::TOO_MANY_REQUESTS) => match message.split_once("Reason: ") {
+                Some((_, reason)) => IntakeError::Busy(reason.to_owned()),
+                None => IntakeError::QueueFull,
+            },
             // Any other refusal tells the client more.
             _ if is_circle && refusal.is_some() => continue,
             _ => failed(format!("{name}: {message}")),

@@ -62,7 +62,7 @@ impl StreamError {
 async fn in_time<T>(way: StreamKind, step: impl Future<Output = T>) -> Option<T> {
     match way {
         StreamKind::Consensus => timeout(SILENCE, step).await.ok(),
-        StreamKind::Blocks | StreamKind::Batches | StreamKind::Bulk => Some(step.await),
+        StreamKind::Blocks | StreamKind::Batches | StreamKind::Outbox => Some(step.await),
     }
 }
 

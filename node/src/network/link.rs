@@ -177,8 +177,8 @@ pub(super) async fn write<I: Inbox>(shared: Arc<LinkContext<I>>, place: StreamId
             Err(error) => return shared.ended(place, error).await,
         }
     }
-    if way == StreamKind::Bulk {
-        end.set_takes_bulk();
+    if way == StreamKind::Outbox {
+        end.set_outbox(true);
     }
     let track = end.track(way);
     // Version 0.1.0 drops a link if any stream is silent. Later versions are known by their vitals. Sparing them the

@@ -7,6 +7,7 @@ use std::time::Duration;
 use api::Vitals;
 use bytes::Bytes;
 use consensus::{Message, Recipients};
+use ledger::outbox;
 use ledger_types::ValidatorId;
 use ledger_types::topology::NetKey;
 use parking_lot::RwLock;
@@ -28,6 +29,7 @@ const ARRIVING: Duration = Duration::from_secs(1);
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LinkState {
     pub peer: ValidatorId,
+    pub(crate) key: NetKey,
     name: String,
     /// `tcp://HOST:PORT` or `quic://HOST:PORT`; empty if no address is known.
     pub endpoint: String,
@@ -36,15 +38,6 @@ pub(crate) struct LinkState {
     pub trouble: Option<LinkProblem>,
     pub(crate) vitals: Option<Vitals>,
     pub(crate) unsent: Unsent,
-}
-
-/// A validator whose link is up.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct LinkedValidator {
-    pub(crate) key: NetKey,
-    pub(crate) place: ValidatorId,
-    pub(crate) up_for: Duration,
-    pub(crate) takes_bulk: bool,
 }
 
 /// The total traffic on all links since startup.
@@ -127,6 +120,7 @@ impl Links {
         let links = Self::none();
         links.set_roster(Roster { peers, ..Roster::default() });
         links.entries().values().for_each(|entry| entry.peer.set_up());
+        links.entries().keys().for_each(|peer| links.feign(peer, false));
         links
     }
 
@@ -141,10 +135,10 @@ impl Links {
         self.peer(peer).map(|peer| peer.track(way).lane.drain()).unwrap_or_default()
     }
 
-    /// Lets a peer of [`Self::to`] accept the stream for bulk, or takes its link down.
+    /// Lets a peer of [`Self::to`] accept or refuse a new stream for the outbox.
     #[cfg(test)]
-    pub(crate) fn feign(&self, peer: &NetKey, is_up: bool) {
-        self.peer(peer).inspect(|peer| if is_up { peer.set_takes_bulk() } else { peer.set_down() });
+    pub(crate) fn feign(&self, peer: &NetKey, has_outbox: bool) {
+        self.peer(peer).inspect(|peer| peer.set_outbox(has_outbox));
     }
 
     /// Replaces the roster. Links to peers that remain in it are not interrupted.
@@ -199,14 +193,6 @@ impl Links {
         self.table.read().entries.len()
     }
 
-    pub(crate) fn reaches(&self, place: ValidatorId) -> bool {
-        self.table
-            .read()
-            .entries
-            .values()
-            .any(|entry| entry.config.place == Some(place) && entry.peer.is_up())
-    }
-
     pub(crate) fn is_up(&self, key: &NetKey) -> bool {
         self.peer(key).is_some_and(|peer| peer.is_up())
     }
@@ -228,12 +214,13 @@ impl Links {
         up.filter_map(|(key, entry)| Some((entry.config.place?, *key))).collect()
     }
 
-    pub(crate) fn validators(&self) -> Vec<LinkedValidator> {
-        let linked = |(key, LinkEntry { config, peer }): (&NetKey, &LinkEntry)| {
-            let takes_bulk = peer.takes_bulk();
-            Some(LinkedValidator { key: *key, place: config.place?, up_for: peer.up_for()?, takes_bulk })
+    pub(crate) fn peers(&self) -> Vec<outbox::Peer> {
+        let peer = |(key, entry): (&NetKey, &LinkEntry)| outbox::Peer {
+            key: *key,
+            place: entry.config.place,
+            link: entry.peer.link(),
         };
-        self.table.read().entries.iter().filter_map(linked).collect()
+        self.table.read().entries.iter().map(peer).collect()
     }
 
     /// Whether frames of a kind still wait to be sent to a peer.
@@ -244,6 +231,18 @@ impl Links {
     /// Whether a long answer with blocks or entries is arriving from a peer, or just has.
     pub(crate) fn is_receiving_blocks(&self, peer: &NetKey) -> bool {
         self.peer(peer).is_some_and(|peer| peer.track(StreamKind::Blocks).last_piece.is_within(ARRIVING))
+    }
+
+    /// The same for a validator.
+    pub(crate) fn is_answering(&self, place: ValidatorId) -> bool {
+        let key = self
+            .table
+            .read()
+            .entries
+            .iter()
+            .find(|(_, it)| it.config.place == Some(place))
+            .map(|(key, _)| *key);
+        key.is_some_and(|key| self.is_receiving_blocks(&key))
     }
 
     /// Queues a message for the validators in `to`.
@@ -304,8 +303,9 @@ impl Links {
 
     /// The links to validators, ordered by place.
     pub(crate) fn states(&self) -> Vec<LinkState> {
-        let state = |LinkEntry { config, peer }: &LinkEntry| {
+        let state = |(key, LinkEntry { config, peer }): (&NetKey, &LinkEntry)| {
             Some(LinkState {
+                key: *key,
                 peer: config.place?,
                 name: config.name.clone(),
                 endpoint: config
@@ -319,7 +319,7 @@ impl Links {
                 unsent: peer.unsent(),
             })
         };
-        let mut states: Vec<LinkState> = self.table.read().entries.values().filter_map(state).collect();
+        let mut states: Vec<LinkState> = self.table.read().entries.iter().filter_map(state).collect();
         states.sort_by_key(|state| state.peer);
         states
     }

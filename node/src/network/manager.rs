@@ -243,6 +243,10 @@ impl<I: Inbox> ConnectionManager<I> {
             }
             SwarmEvent::Behaviour(Brought::Ready(ready)) => self.on_stream(ready),
             SwarmEvent::Behaviour(Brought::Foreign(connection)) => self.on_foreign(connection),
+            SwarmEvent::Behaviour(Brought::NoOutbox(connection)) => {
+                let peer = self.connections.get(&connection).and_then(|it| self.shared.links.peer(&it.peer));
+                peer.inspect(|peer| peer.set_outbox(false));
+            }
             _ => {}
         }
     }

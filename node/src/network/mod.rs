@@ -15,15 +15,14 @@
 //! blocks and for batches, and their frames take turns. Noise and the socket each take only 16 KiB that they cannot
 //! send yet, and the socket reads up to 1 MiB ahead while it waits.
 //!
-//! A link also works without its three other streams. `/dgt/bulk/1` carries large lists of batches, so that small ones
-//! overtake them. `questions` explains `/dgt/private/1`, and `vitals` explains `/dgt/vitals/1`.
+//! A link also works without its three other streams. `/dgt/outbox/1` carries batches between nodes that acknowledge
+//! them. `questions` explains `/dgt/private/1`, and `vitals` explains `/dgt/vitals/1`.
 //!
 //! # Limits
 //!
 //! A slow peer must not block a sender or fill its memory. So frames wait in the stream's bounded queue, its *lane*.
 //! Lost frames do no harm, because the protocol requests or resends what is needed. The lane for consensus has 16 MiB,
-//! and drops its oldest frames. Those for blocks and batches have 32 MiB, that for bulk has 64 MiB, and these drop new
-//! frames.
+//! and drops its oldest frames. The others have 32 MiB, and drop new frames.
 //!
 //! A fast peer must not take all of this node's time. So the node pauses reading from a peer that reaches one of the
 //! following limits. A *unit* is about one signature to verify, and bursts of four seconds' worth are allowed.
@@ -31,7 +30,7 @@
 //! - Consensus: 4,000 units and 16 MB per second.
 //! - Blocks: 4,000 units and 64 MB per second. Together with those of consensus, at most 256 messages and 32 MiB may be
 //!   received and not handled yet.
-//! - Batches, and likewise bulk: 30,000 units and 32 MB per second. At most 512 frames and 2 MiB may be received and
+//! - Batches, and likewise the outbox: 30,000 units and 32 MB per second. Together, at most 512 frames and 2 MiB may be received and
 //!   not handled yet.
 //!
 //! # Keeping a link up
@@ -75,7 +74,7 @@ mod trouble;
 mod vitals;
 
 pub(crate) use link::Inbox;
-pub(crate) use links::{LinkState, LinkedValidator, Links};
+pub(crate) use links::{LinkState, Links};
 pub(crate) use open::{Config, open};
 pub(crate) use questions::Answerer;
 pub(crate) use roster::{Handover, PeerConfig, Roster};

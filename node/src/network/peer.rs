@@ -1,11 +1,10 @@
 //! The shared state of the link to one peer, with a `Track` for each kind of frame.
 
-use std::sync::atomic::AtomicBool;
-use std::sync::atomic::Ordering::Relaxed;
 use std::time::{Duration, Instant};
 
 use api::Vitals;
 use bytes::Bytes;
+use ledger::outbox::Link;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
@@ -21,8 +20,6 @@ use super::vitals::VALID;
 const CONSENSUS_BYTES: usize = 16 << 20;
 const BLOCKS_BYTES: usize = 32 << 20;
 const BATCHES_BYTES: usize = 32 << 20;
-/// As much as the pool's main queue holds. The peers share the frames.
-const BULK_BYTES: usize = ledger_types::limits::POOL_BYTES;
 
 #[derive(Debug)]
 pub(super) struct Peer {
@@ -37,9 +34,9 @@ pub(super) struct Peer {
     consensus: Track,
     blocks: Track,
     batches: Track,
-    bulk: Track,
-    /// Whether the peer has accepted the stream for bulk. Version 0.2.0 refuses it.
-    takes_bulk: AtomicBool,
+    outbox: Track,
+    /// What the peer has said to the stream for the outbox on this link, and how many such answers there have been.
+    outbox_link: Mutex<(Link, u64)>,
 }
 
 /// The send and receive state for one kind of frame.
@@ -58,8 +55,7 @@ impl Track {
         let (limit_bytes, overflow) = match way {
             StreamKind::Consensus => (CONSENSUS_BYTES, Overflow::DropOldest),
             StreamKind::Blocks => (BLOCKS_BYTES, Overflow::Refuse),
-            StreamKind::Batches => (BATCHES_BYTES, Overflow::Refuse),
-            StreamKind::Bulk => (BULK_BYTES, Overflow::Refuse),
+            StreamKind::Batches | StreamKind::Outbox => (BATCHES_BYTES, Overflow::Refuse),
         };
         Self {
             lane: Lane::new(limit_bytes, overflow),
@@ -83,8 +79,8 @@ impl Peer {
             consensus: Track::new(StreamKind::Consensus),
             blocks: Track::new(StreamKind::Blocks),
             batches: Track::new(StreamKind::Batches),
-            bulk: Track::new(StreamKind::Bulk),
-            takes_bulk: AtomicBool::new(false),
+            outbox: Track::new(StreamKind::Outbox),
+            outbox_link: Mutex::default(),
         }
     }
 
@@ -93,29 +89,39 @@ impl Peer {
             StreamKind::Consensus => &self.consensus,
             StreamKind::Blocks => &self.blocks,
             StreamKind::Batches => &self.batches,
-            StreamKind::Bulk => &self.bulk,
+            StreamKind::Outbox => &self.outbox,
         }
     }
 
     pub(super) fn tracks(&self) -> [&Track; 4] {
-        [&self.consensus, &self.blocks, &self.batches, &self.bulk]
+        [&self.consensus, &self.blocks, &self.batches, &self.outbox]
     }
 
-    /// What waits in all lanes together.
+    /// What waits in the lanes together. The outbox counts its own frames until they are acknowledged.
     pub(super) fn unsent(&self) -> Unsent {
         let add = |sum: Unsent, more: Unsent| Unsent {
             bytes: sum.bytes + more.bytes,
             waited: sum.waited.max(more.waited),
         };
-        self.tracks().into_iter().map(|track| track.lane.unsent()).fold(Unsent::default(), add)
+        [&self.consensus, &self.blocks, &self.batches]
+            .into_iter()
+            .map(|track| track.lane.unsent())
+            .fold(Unsent::default(), add)
     }
 
-    pub(super) fn takes_bulk(&self) -> bool {
-        self.takes_bulk.load(Relaxed)
+    /// The link as the outbox sees it. It is down until the peer has accepted or refused that stream.
+    pub(super) fn link(&self) -> Link {
+        match self.outbox_link.lock().0 {
+            _ if !self.is_up() => Link::Down,
+            Link::Plain(_) => Link::Plain(self.batches.lane.unsent().bytes),
+            link => link,
+        }
     }
 
-    pub(super) fn set_takes_bulk(&self) {
-        self.takes_bulk.store(true, Relaxed);
+    pub(super) fn set_outbox(&self, is_accepted: bool) {
+        let (link, count) = &mut *self.outbox_link.lock();
+        *count += 1;
+        *link = if is_accepted { Link::Acknowledging(*count) } else { Link::Plain(0) };
     }
 
     pub(super) fn is_up(&self) -> bool {
@@ -142,7 +148,7 @@ impl Peer {
     /// Marks the link as down and drops its queued frames.
     pub(super) fn set_down(&self) {
         self.is_up.send_replace(false);
-        self.takes_bulk.store(false, Relaxed);
+        self.outbox_link.lock().0 = Link::Down;
         self.vitals.lock().take();
         self.tracks().into_iter().for_each(|track| track.lane.clear());
     }

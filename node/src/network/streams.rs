@@ -25,10 +25,10 @@ pub(crate) enum StreamKind {
     Consensus,
     /// Responses that carry entries or runs of blocks. They can be several megabytes long.
     Blocks,
-    /// Batches that clients submitted to the sending node, and notes about bulk.
+    /// Acknowledgements, and lists of batches to and from released nodes.
     Batches,
-    /// Large lists of batches, which small ones overtake. A link works without this stream.
-    Bulk,
+    /// The frames of the sender's outbox. A link works without this stream.
+    Outbox,
 }
 
 impl StreamKind {
@@ -56,7 +56,7 @@ const NAMES: [(StreamUse, &str); 6] = [
     (StreamUse::Frames(StreamKind::Consensus), "/dgt/consensus/1"),
     (StreamUse::Frames(StreamKind::Blocks), "/dgt/blocks/1"),
     (StreamUse::Frames(StreamKind::Batches), "/dgt/batches/1"),
-    (StreamUse::Frames(StreamKind::Bulk), "/dgt/bulk/1"),
+    (StreamUse::Frames(StreamKind::Outbox), "/dgt/outbox/1"),
     (StreamUse::Vitals, "/dgt/vitals/1"),
     (StreamUse::Questions, "/dgt/private/1"),
 ];
@@ -82,8 +82,14 @@ impl Names {
 /// The result of opening a stream. A peer refuses a stream whose protocol name it does not know.
 #[derive(Debug)]
 pub(super) enum StreamOutcome {
-    Opened { way: StreamUse, is_inbound: bool, stream: Stream },
+    Opened {
+        way: StreamUse,
+        is_inbound: bool,
+        stream: Stream,
+    },
     Refused,
+    /// The peer has version 0.3.0 or older.
+    NoOutbox,
 }
 
 /// Tells a connection to open its streams.
@@ -212,6 +218,10 @@ impl ConnectionHandler for Streams {
                 error: StreamUpgradeError::NegotiationFailed,
                 info: StreamUse::Frames(StreamKind::Consensus | StreamKind::Blocks | StreamKind::Batches),
             }) => self.tell(StreamOutcome::Refused),
+            ConnectionEvent::DialUpgradeError(DialUpgradeError {
+                error: StreamUpgradeError::NegotiationFailed,
+                info: StreamUse::Frames(StreamKind::Outbox),
+            }) => self.tell(StreamOutcome::NoOutbox),
             // Nothing else would notice that a link lacks its stream for blocks or batches.
             ConnectionEvent::DialUpgradeError(DialUpgradeError {
                 error: StreamUpgradeError::Timeout,

@@ -32,7 +32,7 @@ impl RateLimiter {
         let (units, bytes) = match way {
             StreamKind::Consensus => (4_000.0, 16e6),
             StreamKind::Blocks => (4_000.0, 64e6),
-            StreamKind::Batches | StreamKind::Bulk => (30_000.0, 32e6),
+            StreamKind::Batches | StreamKind::Outbox => (30_000.0, 32e6),
         };
         Self { units: Mutex::new(Budget::new(units, BURST)), bytes: Mutex::new(Budget::new(bytes, BURST)) }
     }

@@ -26,7 +26,7 @@ pub(super) const HANDSHAKE: Duration = Duration::from_secs(3);
 /// stream can carry 5 MB/s.
 const STREAMS: usize = 4_096;
 /// The streams of a link take turns only until their bytes enter the socket. So it takes little that it cannot send yet,
-/// or a vote would wait there behind a whole window of bulk.
+/// or a vote would wait there behind a whole window of batches.
 #[cfg(target_os = "linux")]
 const UNSENT_BYTES: u32 = 16 << 10;
 

@@ -67,14 +67,16 @@ impl PeerInbox {
         }
     }
 
-    /// It does not depend on whether this node relays now, because a carrier may learn of a vote earlier.
+    /// A peer may be a carrier even if this node does not relay yet, because it may learn of a vote earlier.
     fn side_of(&self, peer: NetKey) -> Option<Side> {
         let term = self.term.get();
         let topology = term.committee.topology();
         let peer = topology.find_by_net_key(&peer).filter(|_| clusters::count(topology) > 1)?;
         // A validator that is catching up has no engine, but carriers serve it.
-        let is_far = term.engine().is_some_and(|engine| engine.own().cluster != peer.cluster);
-        Some(if is_far { Side::Far } else { Side::Near })
+        match term.engine().filter(|engine| engine.own().cluster != peer.cluster) {
+            Some(engine) => engine.status().relays.then(|| Side::Far { own_cluster: engine.own().cluster }),
+            None => Some(Side::Near),
+        }
     }
 
     async fn take_follower_frame(&self, from: NetKey, frame: FollowerFrame) {
@@ -152,11 +154,11 @@ impl PeerInbox {
 impl Inbox for PeerInbox {
     async fn take(&self, from: NetKey, way: StreamKind, frame: Bytes) -> Result<(), String> {
         match (way, FollowerFrame::decode(&frame)) {
-            (StreamKind::Batches | StreamKind::Bulk, _) if self.links.ended_handover(&from).is_some() => {
+            (StreamKind::Batches | StreamKind::Outbox, _) if self.links.ended_handover(&from).is_some() => {
                 Ok(())
             }
             (StreamKind::Batches, _) => self.batches.take(from, self.side_of(from), frame).await,
-            (StreamKind::Bulk, _) => self.batches.take_bulk(from, self.side_of(from), frame).await,
+            (StreamKind::Outbox, _) => self.batches.take_from_outbox(from, frame).await,
             (StreamKind::Consensus, Some(frame)) => {
                 self.take_follower_frame(from, frame).await;
                 Ok(())

@@ -111,7 +111,7 @@ impl RunningValidator {
 
         let verifiers = Arc::new(Verifiers::start(on_panic.clone())?);
         let (broadcast, hooks) = (context.broadcast.clone(), term.hooks());
-        thread::spawn_task("bulk", async move { broadcast.bulk.run(hooks).await }, on_panic.clone());
+        thread::spawn_task("outbox", async move { broadcast.run(hooks).await }, on_panic.clone());
         let network = match network {
             None => None,
             Some(network) => {

@@ -182,11 +182,8 @@ impl Readiness {
     fn full_pool(&self) -> Option<Obstacle> {
         let full = self.context.admission.recent_refusal()?;
         let (batches, bytes) = self.context.pool.size();
-        Some(ObstacleKind::PoolFull.because(format!(
-            "the pool is full for some or all clients, who get 429: {full}. It has {batches} batches of {} \
-             MiB in all",
-            bytes >> 20
-        )))
+        let detail = format!("{full}. The pool has {batches} batches of {} MiB in all", bytes >> 20);
+        Some(ObstacleKind::PoolFull.because(detail))
     }
 
     fn of_follower(&self, status: &NodeStatus, term: &Term) -> Option<Obstacle> {

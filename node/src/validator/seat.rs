@@ -47,7 +47,7 @@ impl Departure {
         let has_begun = context.role.ledger.head().height > *height
             || Quorum::of(topology).is_met_by(source.holders_of(*height));
         let (stage, advice) = match has_begun {
-            true if context.pool.resend_since_ms().is_some() || context.pool.has_holds() => (
+            true if context.pool.resend_since_ms().is_some() || context.pool.has_unsent() => (
                 TransitionStage::Serves,
                 "point its clients at other nodes, and wait until its pending batches are decided",
             ),

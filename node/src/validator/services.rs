@@ -80,17 +80,21 @@ pub(super) struct ValidatorStatus {
 
 impl ValidatorStatus {
     fn links(&self, voters: Option<&Voters<'_>>) -> Vec<Link> {
-        let link = |link: LinkState| Link {
-            heartbeat: voters.filter(|_| link.is_up).and_then(|voters| voters.heartbeat(link.peer)),
-            validator: link.peer,
-            endpoint: link.endpoint,
-            is_up: link.is_up,
-            is_voting: voters.and_then(|voters| voters.is_voting(link.peer)),
-            why_not_voting: voters.and_then(|voters| voters.abstention(link.peer)),
-            trouble: link.trouble.map(|trouble| trouble.to_string()),
-            vitals: link.vitals,
-            unsent_bytes: link.unsent.bytes as u64,
-            waited_ms: link.unsent.waited.as_millis().try_into().unwrap_or(u64::MAX),
+        let link = |link: LinkState| {
+            let (bytes, waited_ms) =
+                self.context.broadcast.with(|outbox, now_ms| outbox.backlog(&link.key, now_ms));
+            Link {
+                heartbeat: voters.filter(|_| link.is_up).and_then(|voters| voters.heartbeat(link.peer)),
+                validator: link.peer,
+                endpoint: link.endpoint,
+                is_up: link.is_up,
+                is_voting: voters.and_then(|voters| voters.is_voting(link.peer)),
+                why_not_voting: voters.and_then(|voters| voters.abstention(link.peer)),
+                trouble: link.trouble.map(|trouble| trouble.to_string()),
+                vitals: link.vitals,
+                unsent_bytes: (link.unsent.bytes + bytes) as u64,
+                waited_ms: waited_ms.max(link.unsent.waited.as_millis().try_into().unwrap_or(u64::MAX)),
+            }
         };
         self.context.links.states().into_iter().map(link).collect()
     }

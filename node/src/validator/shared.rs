@@ -75,6 +75,7 @@ impl ValidatorContext {
             engine: term.hooks(),
             broadcast: self.broadcast.clone(),
             pipeline: self.role.pipeline.clone(),
+            backlog: self.settings.backlog,
         }
     }
 

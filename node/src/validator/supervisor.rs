@@ -11,6 +11,7 @@ use api::{SeatStatus, Transition};
 use bytes::Bytes;
 use consensus::{Committee, Timing};
 use ledger::store::StoreError;
+use ledger_types::quorum::Quorum;
 use ledger_types::{Epoch, ValidatorId, setting};
 use tokio::sync::watch;
 use txfamilies::topology::Membership;
@@ -154,14 +155,11 @@ impl Supervisor {
         if context.pool.set_families(&families, &*context.role.processors, context.clock.now().monotonic_ms) {
             term.pool_changed();
         }
-        match term.get().engine() {
-            Some(engine) => {
-                let timing = context.timing(&families)?;
-                if std::mem::replace(&mut state.timing, timing) != timing {
-                    engine.set_timing(timing);
-                }
+        if let Some(engine) = term.get().engine() {
+            let timing = context.timing(&families)?;
+            if std::mem::replace(&mut state.timing, timing) != timing {
+                engine.set_timing(timing);
             }
-            None => context.broadcast.repeat(context.clock.now().monotonic_ms),
         }
         if state.restraint(context).is_some() {
             return self.report(None);
@@ -216,10 +214,8 @@ impl Supervisor {
         self.agent = self.state.watch_agent(&term, occasion);
         self.worker = Some(worker);
         self.terms.send_replace(term);
-        // If batches arrived during the switch, the new engine has not been notified of them, and the new validators
-        // have not received them. Notify the engine and send the batches now.
+        // If batches arrived during the switch, the new engine has not been notified of them.
         self.term().pool_changed();
-        self.context.broadcast.send_pending();
         let Epoch { number, height, topology, .. } = &*self.state.epoch;
         if had_seat && *number == epoch_before {
             tracing::info!(height = self.context.role.ledger.head().height, "the vote key's agent is back");
@@ -319,7 +315,6 @@ impl EpochState {
             timing: self.timing,
             clock: context.clock,
             links: context.links.clone(),
-            broadcast: context.broadcast.clone(),
             admission: context.admission.clone(),
             processors: role.processors.clone(),
             vote_generation: home.vote_generation_file(),
@@ -392,7 +387,12 @@ impl EpochState {
         if !is_listed && !self.is_past() && (self.departure.is_some() || !context.settings.join.is_empty()) {
             roster.peers.values_mut().for_each(|peer| peer.addresses.clear());
         }
-        context.links.set_roster(roster);
+        let topology = &self.epoch.topology;
+        let own = topology.find_by_net_key(&context.net_key);
+        context.broadcast.with(|outbox, _| {
+            outbox.set_committee(Quorum::of(topology), own);
+            context.links.set_roster(roster);
+        });
         Ok(())
     }
 

@@ -104,7 +104,7 @@ fn a_validator_that_violates_the_link_protocol_does_not_stop_the_others() {
         let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
         trial.judge(attack, &outcomes, LIAR_BYTES, most_ms);
     }
-    // Bulk waits for acknowledgements, and neither missing nor invented ones may hold it up or take memory.
+    // Large batches wait for acknowledgements, and neither missing nor invented ones may hold them up or take memory.
     trial.siege.transactions = 80;
     for attack in [Member::Passive, Member::InventsNotes] {
         let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));

@@ -28,6 +28,7 @@ pub(crate) const CONSENSUS: &str = "/dgt/consensus/1";
 /// The protocol name of the stream for entries and block ranges.
 pub(crate) const BLOCKS: &str = "/dgt/blocks/1";
 pub(crate) const BATCHES: &str = "/dgt/batches/1";
+pub(crate) const OUTBOX: &str = "/dgt/outbox/1";
 /// The protocol name of the stream for private values.
 pub(crate) const PRIVATE: &str = "/dgt/private/1";
 /// The handshake reply that tells a peer that its process has been accepted.

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use consensus::Message;
 use consensus::message::Entries;
+use ledger::outbox::Acknowledgement;
 use ledger_types::codec::Encoder;
 use ledger_types::signature::Curve;
 use ledger_types::{Batch, BlockId};
@@ -20,7 +21,7 @@ use txfamilies::sign_batch;
 use super::Acts;
 use super::dial::proposal;
 use super::liar::{Door, HOME, Liar};
-use super::link::{BLOCKS, CONSENSUS, Ears, say};
+use super::link::{BLOCKS, CONSENSUS, Ears, OUTBOX, say};
 use super::raw::{self, CREDIT, Raw, Said};
 
 /// How long one action may take before the attack moves on to the next connection.
@@ -55,9 +56,9 @@ const SECOND: u32 = 3;
 /// The attacks of a faulty validator. Each is repeated continuously.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Member {
-    /// Sends only heartbeats and keep-alives. This is the harmless control case. It never acknowledges bulk.
+    /// Sends only heartbeats and keep-alives. This is the harmless control case. It never acknowledges a batch.
     Passive,
-    /// Sends acknowledgements and releases of bulk that does not exist, as fast as possible.
+    /// Sends made-up acknowledgements, and pieces of batches that never end, as fast as possible.
     InventsNotes,
     /// Opens streams, and on each one either leaves the negotiation incomplete, proposes an unknown protocol, or
     /// proposes a protocol that is already in use.
@@ -147,16 +148,25 @@ impl Attacker {
     }
 
     async fn invent_notes(&self) -> io::Result<()> {
-        let (_link, mut ways) = self.liar.link(self.door, Ears::Open).await?;
+        let (link, mut ways) = self.liar.link(self.door, Ears::Open).await?;
+        let mut outbox = link.open_way(OUTBOX).await?;
         for number in 0_u64.. {
-            let mut note = Encoder::new();
-            note.raw(&[0; 64]);
-            match number % 3 {
-                0 => note.u8(3).u8(0).u64(number).u8(1),
-                1 => note.u8(3).u8(1).raw(&number.to_be_bytes().repeat(4)).u64(number).u8(1),
-                _ => note.u8(4).u64(number).u8(1),
-            };
-            say(&mut ways.batches, note.as_bytes()).await?;
+            let (received_ms, total) = (number.wrapping_mul(0x9e37_79b9_7f4a_7c15), 8 << 20);
+            say(
+                &mut ways.batches,
+                &Acknowledgement { number: received_ms >> (number % 64), received_ms }.encode(),
+            )
+            .await?;
+            let mut piece = Encoder::new();
+            piece
+                .u64(number)
+                .u64(0)
+                .u8(1)
+                .u64(number / 2_000)
+                .u64(number % 2_000 * 4_096)
+                .u64(total)
+                .raw(&[7; 4_096]);
+            say(&mut outbox, piece.as_bytes()).await?;
             if number % 1_000 == 0 {
                 say(&mut ways.consensus, &self.liar.heartbeat()).await?;
             }

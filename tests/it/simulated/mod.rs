@@ -2,4 +2,5 @@
 
 mod floods;
 mod seeds;
+mod situations;
 mod twins;

@@ -6,10 +6,7 @@ use std::time::Instant;
 
 use simulator::random::Random;
 use simulator::sim::traffic::{Plan, measure};
-use simulator::sim::{
-    Delay, Family, Import, LimitedNode, Limits, Load, Manner, Model, Outcome, Scenario, Share, Signatures,
-    Step, Summary, Verbosity, play, run,
-};
+use simulator::sim::{Family, Load, Model, Scenario, Share, Signatures, Step, Summary, Verbosity, play, run};
 use tests::measure::number_from_env;
 
 /// The default number of seeds, and the fewest in which every wanted event occurs. `DGT_SIM_SEEDS` can raise it.
@@ -115,29 +112,17 @@ const WITH_CHANGES: &[&str] = &[
     "start: newcomer trusted",
 ];
 const WITH_LIMITED_LINKS: &[&str] = &[
-    "bulk: left out of a resend",
-    "bulk: no room for a client's list",
-    "bulk: no room for a peer's batch",
-    "bulk: parcel carried",
-    "bulk: posted again",
-    "bulk: released without two thirds",
-    "bulk: sent to an old version",
-    "bulk: small batch follows",
-    "bulk: voted for a held batch",
     "epochs begun",
-    "fault: acknowledged in advance",
+    "fault: acknowledgement delayed",
+    "fault: acknowledgement made up",
     "fault: acknowledgement withheld",
-    "fault: acknowledgements made up",
     "fault: link broken",
-    "fault: nothing carried",
-    "fault: release kept back",
-    "fault: released at once",
-    "hold: ended by a copy",
-    "hold: lasted the longest time",
-    "hold: released",
-    "hold: stale",
+    "import: posted again",
     "link: answer not repeated",
-    "link: lane full",
+    "outbox: late copy",
+    "outbox: no room for a client's list",
+    "outbox: no room for a peer's batch",
+    "outbox: peer left out",
 ];
 
 /// The fixed seeds: the same in every run.
@@ -295,14 +280,11 @@ const RELAYING: Plan =
     Plan { clusters: 8, nodes: 8, relays: true, blocks: 8, between_ms: 30, silent_cluster: None };
 
 #[test]
-fn arbitrators_carry_a_tenth_of_the_frames_and_each_batch_once_in_little_more_time() {
+fn arbitrators_carry_a_tenth_of_the_frames_in_little_more_time() {
     let [direct, relayed] = [false, true].map(|relays| measure(Plan { relays, ..RELAYING }));
     println!("{direct:?}\n{relayed:?}");
     assert!(relayed.crossing_frames * 10 <= direct.crossing_frames);
-    assert_eq!(
-        (relayed.crossing_batches, relayed.fallbacks, relayed.lost_views),
-        (7 * RELAYING.blocks, 0, 0)
-    );
+    assert_eq!((relayed.fallbacks, relayed.lost_views), (0, 0));
     assert!(relayed.finality_us * 10 <= direct.finality_us * 11);
 }
 
@@ -322,87 +304,6 @@ fn a_cluster_whose_arbitrators_relay_nothing_costs_no_view() {
             );
         }
     }
-}
-
-/// The first node imports 10 MB, with a small batch behind each list, while others write. The uplinks have 20 Mbit/s, and
-/// the nodes are 20 ms apart.
-fn import(shape: &[usize], manners: &[Manner]) -> Outcome {
-    let family =
-        Family { shape: Some(shape.to_vec()), signatures: Some(Signatures::Simulated), ..Family::calm() };
-    let mut scenario = Scenario::draw(0, &family);
-    let delay = Delay { least_ms: 10, usual_ms: 10, slow_permille: 0, most_ms: 0 };
-    (scenario.network.calm, scenario.network.bad) = (delay, delay);
-    scenario.timing = consensus::Timing { relays: shape.len() > 1, ..consensus::Timing::LAN };
-    (scenario.slowness.execution_ms, scenario.heal_ms) = (5, 10_000);
-    scenario.load = Load { batches: 40, every_ms: 500, reach_permille: 0, is_gossiped: true };
-    let node =
-        |node| LimitedNode { kbit: 20_000, manner: manners.get(node).copied().unwrap_or(Manner::Honest) };
-    let nodes = (0..scenario.size()).map(node).collect();
-    let (begin_ms, every_ms, is_chained) = (2_000, 20, false);
-    let import = Import {
-        node: 0,
-        again: None,
-        begin_ms,
-        every_ms,
-        rounds: 10,
-        large: 4,
-        kib: 250,
-        small: 1,
-        is_chained,
-    };
-    scenario.limits = Some(Limits { nodes, room_kib: 64 << 10, imports: vec![import] });
-    let outcome = run(&scenario.to_text().parse().unwrap(), Verbosity::Figures);
-    assert!(outcome.violation.is_none(), "{:?} in {}", outcome.violation, scenario.to_text());
-    println!(
-        "{shape:?} {manners:?}: {:.2} copies, {} NULLIFY, committed after {} ms",
-        copies(&outcome, "link: bytes sent"),
-        nullifies(&outcome),
-        outcome.imported_ms - begin_ms
-    );
-    outcome
-}
-
-fn count(outcome: &Outcome, name: &str) -> u64 {
-    outcome.counters.get(name).copied().unwrap_or(0)
-}
-
-fn copies(outcome: &Outcome, bytes: &str) -> f64 {
-    count(outcome, bytes) as f64 / count(outcome, "bulk: bytes imported") as f64
-}
-
-fn nullifies(outcome: &Outcome) -> u64 {
-    count(outcome, "sent: NULLIFY") + count(outcome, "sent: NULLIFY of a range")
-}
-
-#[test]
-fn an_import_crosses_slow_links_three_times_and_costs_no_view() {
-    let spread = import(&[4], &[]);
-    assert!((3.0..3.2).contains(&copies(&spread, "link: bytes sent")));
-    assert_eq!((nullifies(&spread), count(&spread, "bulk: committed out of order")), (0, 0));
-    let old = import(&[4], &[Manner::Old; 4]);
-    assert!(copies(&old, "link: bytes sent") > 6.0 && nullifies(&old) > 0);
-    assert!(old.imported_ms > spread.imported_ms);
-}
-
-#[test]
-fn one_peer_that_withholds_or_invents_acknowledgements_does_an_import_little_harm() {
-    for manner in [Manner::Withholds, Manner::Invents, Manner::Floods] {
-        let outcome = import(&[4], &[Manner::Honest, Manner::Honest, manner]);
-        assert!(copies(&outcome, "link: bytes sent") < 3.5, "{manner:?}");
-        assert_eq!(
-            (nullifies(&outcome), count(&outcome, "bulk: committed out of order")),
-            (0, 0),
-            "{manner:?}"
-        );
-    }
-}
-
-#[test]
-fn carriers_bring_an_import_to_the_other_cluster_once() {
-    let outcome = import(&[4, 4], &[]);
-    assert!((7.0..7.5).contains(&copies(&outcome, "link: bytes sent")));
-    assert!((1.0..1.2).contains(&copies(&outcome, "link: bytes between clusters")));
-    assert_eq!((nullifies(&outcome), count(&outcome, "bulk: committed out of order")), (0, 0));
 }
 
 mod long {

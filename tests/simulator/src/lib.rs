@@ -3,8 +3,8 @@
 //!
 //! [`sim`] is the simulator, [`byzantine`] has its faulty validators, and [`twins`] runs one validator twice.
 //!
-//! The core, its codec, its vote store interface, the pool, and the choice and assembly of a block's batches are
-//! production code. Network, disks, clocks, execution, processors and clients are simulated. Execution is a toy with
+//! The core, its codec, its vote store interface, the pool, the outbox, and the choice and assembly of a block's
+//! batches are production code. Network, disks, clocks, execution, processors and clients are simulated. Execution is a toy with
 //! real Merkle roots. Signatures are a keyed hash of the same size; in one of a hundred seeds they are ed25519.
 //!
 //! # Faults and checks
@@ -42,14 +42,17 @@
 //! disks, so it also runs hundreds of cores.
 //!
 //! # Links
-//! Seeds with limited links have small networks, and no drills or processors. Each node has an uplink of 2 to 100
-//! Mbit/s, on which its peers and their four bounded lanes take turns. A node of version 0.2.0 gets at least 5 Mbit/s
-//! for each peer, which its resends need. Clients import lists of large batches with small ones behind them, and nodes
-//! spread them by the real rules for bulk. Any number of nodes may run version 0.2.0, withhold or invent
-//! acknowledgements, carry nothing, or release at once, only in their own pool, or never.
+//! Seeds with limited links have small networks, and no drills or processors. Each node has an uplink and a downlink,
+//! whose packets leave in their order of arrival, so votes and acknowledgements queue behind batches. Clients import
+//! lists of large batches with small ones behind them. Any number of nodes may run a released version, or withhold,
+//! trickle or invent acknowledgements. After healing, every live validator must commit every import; its client posts
+//! again only what none of them knows.
 //!
-//! The oracle checks L1 to L4. After healing, every live validator must commit every import; its client posts again
-//! only what none of them knows.
+//! # Situations
+//! With `--situations`, a seed is a steady load of singles, lists or large batches, from a tenth of the capacity to
+//! three times as much. Lines carry 2 to 1,000 Mbit/s with delays of up to 100 ms, and need not be equal. Packets may
+//! get lost or links fail for up to 3 s, and nodes that the network can spare may be slow or lie. The oracle checks L1
+//! to L6 of `ledger::outbox`.
 //!
 //! # Changes of the committee
 //! With `--changes`, a seed has one to four changes, and most faults wait for a moment of a boundary. The oracle also

@@ -1,6 +1,6 @@
 //! Runs `forwarder.c`. It is in C because it makes system calls that need `unsafe`, and must be fast in debug builds.
 
-use std::io::{BufRead as _, BufReader};
+use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Command, Stdio};
 
 use super::Links;
@@ -30,6 +30,11 @@ impl Forwarder {
         let stdout = forwarder.0.stdout.take().expect("invariant: the stream is piped");
         assert!(BufReader::new(stdout).lines().next().is_some(), "the forwarder did not start");
         forwarder
+    }
+
+    pub(super) fn set_rate(&self, host: usize, mbit: f64) {
+        let mut input = self.0.stdin.as_ref().expect("invariant: the stream is piped");
+        input.write_all(format!("{host} {mbit}\n").as_bytes()).expect("the forwarder should run");
     }
 }
 

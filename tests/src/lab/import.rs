@@ -29,7 +29,7 @@ pub struct Import {
     pub shape: Shape,
     pub links: Links,
     pub content: Content,
-    /// Whether the routing between clusters is `relay` or `direct`.
+    /// Whether the routing of votes between clusters is `relay` or `direct`.
     pub is_relayed: bool,
     /// A node that runs another `dgt`. That program also creates the network, so the protocol is one that it knows.
     pub other: Option<(usize, PathBuf)>,
@@ -127,7 +127,7 @@ impl Import {
     fn needed_copies(&self) -> u16 {
         let Shape { clusters, nodes } = self.shape;
         let near = if self.links.is_per_cluster { 0 } else { nodes - 1 };
-        near + (clusters - 1) * if self.is_relayed { 1 } else { nodes }
+        near + (clusters - 1) * nodes
     }
 }
 
@@ -151,7 +151,8 @@ impl Content {
     }
 }
 
-fn rows(megabytes: f64) -> String {
+/// A CSV file for the columns `id` and `note`.
+pub fn rows(megabytes: f64) -> String {
     let mut text = "id,note\n".to_owned();
     let mut note = [0; ROW_BYTES / 2];
     for id in 0..(megabytes * 1e6) as usize / ROW_BYTES {

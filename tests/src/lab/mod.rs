@@ -5,6 +5,7 @@
 
 mod forwarder;
 mod import;
+mod steady;
 
 use std::ffi::OsString;
 use std::fmt::{self, Display, Formatter};
@@ -19,7 +20,8 @@ use crate::testnet::Testnet;
 use crate::user::User;
 use forwarder::Forwarder;
 
-pub use import::{Content, Import, Imported, Writes};
+pub use import::{Content, Import, Imported, Writes, rows};
+pub use steady::{Second, Steady, padded};
 
 /// What every uplink is like. Only sending is limited.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -56,7 +58,7 @@ impl Display for Links {
 #[derive(Debug)]
 pub struct Lab {
     // Fields are dropped in this order: the forwarder must end before its devices are removed.
-    _forwarder: Forwarder,
+    forwarder: Forwarder,
     namespaces: Namespaces,
     /// The number of each host's uplink.
     uplinks: Vec<usize>,
@@ -74,7 +76,7 @@ impl Lab {
             }
         }
         let hosts = uplinks.iter().enumerate().map(|(host, uplink)| (namespaces.name(host), *uplink));
-        let lab = Self { _forwarder: Forwarder::start(links, hosts), namespaces, uplinks };
+        let lab = Self { forwarder: Forwarder::start(links, hosts), namespaces, uplinks };
         (0..lab.uplinks.len()).for_each(|host| lab.route(host));
         lab
     }
@@ -89,6 +91,16 @@ impl Lab {
         }
         // A device without an address fails the strict check of reverse paths.
         self.namespaces.ip_batch(host, &format!("address add {own}/32 dev uplink\n{commands}"));
+    }
+
+    /// Gives a host another rate, which also limits what it receives. 0 is no limit.
+    pub fn limit(&self, host: usize, mbit: f64) {
+        self.forwarder.set_rate(host, mbit);
+    }
+
+    /// Lets no packet pass to or from a host, until [`Self::limit`].
+    pub fn unplug(&self, host: usize) {
+        self.forwarder.set_rate(host, -1.0);
     }
 
     pub fn address(&self, host: usize) -> String {

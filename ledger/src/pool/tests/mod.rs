@@ -1,7 +1,7 @@
 mod contracts;
 mod external;
-mod holds;
 mod quiet;
+mod unsent;
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -44,6 +44,10 @@ impl KnownChain for Site {
 
     fn has_transaction(&self, id: &TransactionId) -> Result<bool, StoreError> {
         self.ledger.reader().has_transaction(id)
+    }
+
+    fn rejected_at(&self, id: &BatchId) -> Result<Option<u64>, StoreError> {
+        self.ledger.reader().rejection_height(id)
     }
 
     fn governor(&self, batch: &Batch) -> Result<Option<PublicKey>, StoreError> {

@@ -15,7 +15,7 @@ use super::{Bench, occupy, stops};
 use crate::network::{Links, StreamKind};
 use crate::testing::{batch, forged, large_batch, validator};
 
-fn intake(bench: &Bench, links: &Links) -> ClientIntake {
+pub(super) fn intake(bench: &Bench, links: &Links) -> ClientIntake {
     intake_with(bench, links, bench.hooks())
 }
 
@@ -25,6 +25,7 @@ fn intake_with(bench: &Bench, links: &Links, engine: EngineHooks) -> ClientIntak
         engine,
         broadcast: bench.broadcast(links),
         pipeline: Metrics::default().pipeline(),
+        backlog: std::time::Duration::MAX,
     };
     ClientIntake::start(bench.verifiers.clone(), to).unwrap()
 }

@@ -18,7 +18,7 @@ use crate::testing::{batch, forged, net_key};
 fn collect(bench: &Bench, wanted: &[BatchId], sent: Bytes) -> Vec<BatchId> {
     let changed = bench.changed.clone();
     let collector = Collector::new(bench.admission.clone(), move || _ = changed.send(()));
-    let found = collector.collect(wanted.to_vec(), sent, Protocol::NEWEST).unwrap();
+    let found = collector.collect(wanted.to_vec(), sent, (Protocol::NEWEST, 1)).unwrap();
     wanted.iter().filter(|id| found.contains_key(id)).copied().collect()
 }
 
@@ -32,12 +32,7 @@ fn an_arriving_batch_is_verified_at_once() {
         let held = bench.admission.arriving.hold(
             net_key(from),
             vec![batch],
-            &Arc::new(Delivery {
-                _permit: Permit::unlimited(),
-                carrier: None,
-                stamps: [].into(),
-                acknowledgement: None,
-            }),
+            &Arc::new(Delivery { _permit: Permit::unlimited(), carrier: None, height: None }),
         );
         assert_eq!(held.len(), 1);
     };
@@ -59,10 +54,10 @@ fn a_pool_without_room_for_all_takes_those_that_fit() {
     let bench = Bench::new();
     let pool = Arc::new(Pool::with_budget(PoolSize { batches: 8, ..PoolSize::BUDGET }));
     let admission = Admission::new(pool.clone(), bench.ledger.reader(), Clock::start());
-    let batches = Vec::from_iter((0..12).map(batch));
+    let batches = Vec::from_iter((0..12).map(|number| (batch(number), 0)));
     assert!(admission.admit_fitting(&batches).unwrap());
     let (held, _) = pool.size();
-    assert!((1..=8).contains(&held) && pool.contains(&batches[0].id), "{held}");
+    assert!((1..=8).contains(&held) && pool.contains(&batches[0].0.id), "{held}");
     assert!(!admission.admit_fitting(&batches[held..]).unwrap());
 }
 

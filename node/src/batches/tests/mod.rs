@@ -1,11 +1,11 @@
 //! Tests of the admission pipeline, with a real ledger but no engine.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "tests")]
 
-mod bulk;
 mod carriers;
 mod clients;
 mod collector;
 mod encoding;
+mod outbox;
 mod peers;
 mod signatures;
 

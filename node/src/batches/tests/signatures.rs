@@ -74,7 +74,7 @@ fn the_pool_has_the_rule_of_the_head_and_a_block_that_of_its_parent() {
     };
     assert!(!forward());
     for (protocol, found) in [(Protocol::V2, 0), (Protocol::V3, 1)] {
-        assert_eq!(collector.collect(vec![crafted.id], frame.clone(), protocol).unwrap().len(), found);
+        assert_eq!(collector.collect(vec![crafted.id], frame.clone(), (protocol, 1)).unwrap().len(), found);
         assert!(!bench.pool.contains(&crafted.id));
     }
 

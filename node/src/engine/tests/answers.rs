@@ -43,7 +43,7 @@ fn a_question_is_not_answered_again_while_the_answer_waits_for_the_link() {
     let mut answered = Vec::new();
     let mut is_repeated =
         |from_height| answerer.is_repeated(validator(2), &Question::Run { from_height }, &mut answered);
-    let peer = links.validators()[0].key;
+    let peer = links.peers()[0].key;
     assert!(!is_repeated(1));
     links.put_to(&peer, StreamKind::Blocks, &Bytes::from_static(b"run"));
     assert!(!is_repeated(2) && is_repeated(1) && is_repeated(2));

@@ -26,7 +26,7 @@ use super::event::EngineEvent;
 use super::executor::{ExecutionThread, Task};
 use super::handle::{EngineHandle, Shown};
 use super::pace::FailedView;
-use crate::batches::{Admission, Broadcast, Collector};
+use crate::batches::{Admission, Collector};
 use crate::clock::Clock;
 use crate::engine::{Engine, Occasion, Parts};
 use crate::fault::Fault;
@@ -158,7 +158,6 @@ fn start(directory: &Path, network: &Genesis) -> anyhow::Result<Engine> {
         timing: Timing::LAN,
         clock,
         links: links.clone(),
-        broadcast: Arc::new(Broadcast::new(links, pool, clock)),
         admission,
         processors: Arc::default(),
         vote_generation: directory.join("vote-generation"),

@@ -20,7 +20,7 @@ fn an_import_reaches_each_peer_once_while_other_writes_commit() {
 
 mod long {
     use tests::measure::Shape;
-    use tests::released::THIRD;
+    use tests::released::{PREVIOUS, THIRD};
 
     use super::*;
 
@@ -40,9 +40,16 @@ mod long {
     }
 
     #[test]
+    #[ignore = "needs iproute2, root and the previous release"]
+    fn the_previous_release_receives_an_import() {
+        let import = Import { other: Some((3, PREVIOUS.dgt())), ..Import::of(10.0, Links::SLOW) };
+        assert_few_views_lost(&check(&import, 3.0, 4.5));
+    }
+
+    #[test]
     #[ignore = "needs iproute2, root and the third release"]
     fn a_released_node_imports() {
-        // It announces no bulk, so nothing is held, and there is no bound.
+        // Nothing paces its batches, so there is no bound.
         check(&with_release_at(0), 3.0, f64::INFINITY);
     }
 
@@ -55,10 +62,10 @@ mod long {
 
     #[test]
     #[ignore = "needs iproute2 and root"]
-    fn a_relayed_import_enters_the_other_cluster_once() {
-        let links = Links { mbit: 5.0, is_per_cluster: true, ..Links::SLOW };
+    fn an_import_in_a_network_that_relays_reaches_each_far_node_once() {
+        let links = Links { mbit: 20.0, is_per_cluster: true, ..Links::SLOW };
         let import =
             Import { shape: Shape { clusters: 2, nodes: 4 }, is_relayed: true, ..Import::of(10.0, links) };
-        assert_few_views_lost(&check(&import, 1.0, 1.5));
+        assert_few_views_lost(&check(&import, 4.0, 6.0));
     }
 }

@@ -2,4 +2,6 @@
 
 mod imports;
 mod laboratory;
+mod overload;
+mod rejections;
 mod transfers;

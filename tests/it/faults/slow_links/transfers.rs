@@ -306,9 +306,8 @@ mod long {
             assert!(client.wait_for(&mut posts, PATIENCE, is_committed).unwrap().iter().all(is_committed));
             assert!(!posts[0].is_repeated());
         });
-        // One copy to the source, three to its peers, and one back in the blocks. To the source this is an import,
-        // so the limits of the next test apply.
-        assert_within(&cost, 10.0, 0.25);
+        // One copy to the source, three to its peers, and one back in the blocks.
+        assert_within(&cost, 6.5, 0.1);
     }
 
     #[test]
@@ -317,8 +316,7 @@ mod long {
         let imported = Import::of(8.0, Links { mbit: 2.0, ..Links::SLOW }).run();
         eprintln!("import: {:.2?}", imported.figures());
         assert_eq!(imported.failed_writes(), 0);
-        // The votes on the writes of so many minutes are in the copies, too. Nothing paces bulk, so at this rate the
-        // importer's messages take longer than a view, and the views without a block are not limited.
-        assert!(imported.all_copies() <= 7.0);
+        // The votes on the writes of so many minutes are in the copies, too.
+        assert!(imported.all_copies() <= 5.5 && imported.views_without_block <= 10);
     }
 }

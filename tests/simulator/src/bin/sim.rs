@@ -109,6 +109,9 @@ struct FamilyArgs {
     /// Generate short scenarios in which the committee changes, with faults aimed at the epoch boundaries
     #[arg(long)]
     changes: bool,
+    /// Generate situations: a steady load on limited links, under which rate, copies and refusals are checked
+    #[arg(long, conflicts_with_all = ["changes", "model", "liars", "casting", "without", "always"])]
+    situations: bool,
     /// Sizes of the clusters, as in `4,4,4,4`
     #[arg(long, value_delimiter = ',')]
     shape: Option<Vec<usize>>,
@@ -150,6 +153,7 @@ impl FamilyArgs {
             model: model.transpose()?,
             liars: self.liars,
             changes: self.changes,
+            situations: self.situations,
             castings: castings.transpose()?,
             ..Family::default()
         };
@@ -271,12 +275,13 @@ fn main() -> Result<ExitCode> {
                 }
             };
             // Printed first, so that the scenario is visible even if the run does not end.
-            println!("{scenario}");
+            println!("{scenario}\nas text: {}", scenario.to_text());
             let outcome = sim::run(&scenario, if quiet { Verbosity::Figures } else { Verbosity::Story });
             outcome.story.iter().for_each(|line| println!("{line}"));
             for (name, count) in &outcome.counters {
                 println!("{name}: {count}");
             }
+            outcome.readings.iter().for_each(|(name, value)| println!("{name}: {value}"));
             for ((character, act), count) in &outcome.acts {
                 println!("{character}: {act}: {count}");
             }

@@ -103,6 +103,7 @@ pub(super) fn is_rejected(batch: u64) -> bool {
     matches!(Flaw::of(batch), Some(Flaw::Invalid | Flaw::LargeAndInvalid))
         || is_waiting(batch)
         || pattern(batch).1
+        || ImportedBatch::of(batch).is_some_and(|it| it.is_rejected)
 }
 
 pub(super) fn is_waiting(batch: u64) -> bool {
@@ -151,14 +152,18 @@ pub(super) fn number(id: &[u8; 64]) -> u64 {
     u64::from_be_bytes(*id.first_chunk().expect("an id is longer than a number"))
 }
 
+pub(super) fn zeros(count: usize) -> Bytes {
+    static ZEROS: LazyLock<&[u8]> = LazyLock::new(|| vec![0; LARGE_BYTES].leak());
+    Bytes::from_static(&ZEROS[..count])
+}
+
 /// A batch as the pool sees it. Nothing checks its signatures or its payload.
 pub(super) fn real(batch: u64) -> Batch {
-    static LARGE: LazyLock<Bytes> = LazyLock::new(|| vec![0; LARGE_BYTES].into());
     static BLANK: LazyLock<Transaction> = LazyLock::new(blank);
     let flaw = Flaw::of(batch);
     let mut transaction = BLANK.clone();
     transaction.id = TransactionId(id(batch).0);
-    transaction.payload = LARGE.slice(..payload_bytes(batch));
+    transaction.payload = zeros(payload_bytes(batch));
     transaction.header.dependencies.extend(dependency(batch).map(|batch| id(batch).to_string()));
     if is_waiting(batch) {
         transaction.header.dependencies.push(id(batch - 8).to_string());

@@ -13,7 +13,7 @@ use super::disk::Committed;
 use super::execution::{FIRST_CHANGE, Handover};
 use super::membership::{BoundaryFault, Moment};
 use super::network::{Fate, Network};
-use super::oracle::{Oracle, Terms};
+use super::oracle::{Gauge, Oracle, Terms};
 use super::processors::FAMILIES;
 use super::queue::{Event, Queue};
 use super::record::{Recorder, Verbosity};
@@ -80,6 +80,7 @@ pub(super) struct Common {
     pub(super) waits: Waits,
     pub(super) probe: Option<Probe>,
     pub(super) imported_ms: u64,
+    pub(super) gauge: Gauge,
 }
 
 impl Common {
@@ -116,6 +117,7 @@ impl Common {
             waits: Waits::default(),
             probe: None,
             imported_ms: 0,
+            gauge: Gauge::default(),
         };
         common.begin_epoch(&header, &header);
         common

@@ -12,7 +12,7 @@ use super::mixing;
 /// An entry consists of the batch's number and its checksum, 8 bytes each.
 pub const ENTRY_BYTES: usize = 16;
 /// The maximum number of batches in a valid block.
-pub const BLOCK_BATCHES: usize = 4;
+pub const BLOCK_BATCHES: usize = 4_000;
 
 /// The batch that changes the committee of epoch `e` has the number `FIRST_CHANGE + e`. Client batches have far lower
 /// numbers.

@@ -1,9 +1,10 @@
 //! A node's executor: builds, assembles and executes blocks, and serves entries and runs to peers.
 
 use bytes::Bytes;
-use consensus::message::Entries;
+use consensus::message::{self, BlockRange, Entries};
 use consensus::{Input, Message, Recipients, Scrutiny};
 use ledger::pool::{FailedBatch, LeaderTurn};
+use ledger_types::limits::BLOCK_BYTES;
 use ledger_types::{BatchId, BlockHeader, BlockId, ValidatorId};
 
 use super::batches;
@@ -250,9 +251,6 @@ impl Shell {
         let now_ms = common.clocks(self.node).monotonic_ms;
         let assembled = self.pool.assemble(header, refs, (entries, is_certified), now_ms);
         if common.is_limited() {
-            let listed = execution::read_refs(refs).unwrap_or_default();
-            let missing = if let Assembled::Missing(missing) = &assembled { &missing[..] } else { &[] };
-            common.oracle.on_assembly(self.node, &self.pool.pending, (block, &listed), missing);
             // Elsewhere the next client's batch tells the core. Here the clients pause.
             self.executor.has_pool_changed = !entries.is_empty();
         }
@@ -345,9 +343,35 @@ impl Shell {
 
     pub(super) fn send_run(&mut self, common: &mut Common, to: usize, from_height: u64) {
         let Some(mut run) = self.disk.run(from_height, common.origin()) else { return };
-        run.bodies.truncate(RUN_BODIES);
+        if common.scenario.situation().is_some() {
+            self.fill_run(&mut run);
+        } else {
+            run.bodies.truncate(RUN_BODIES);
+        }
         common.recorder.count("rule: run served");
         self.reply(common, to, &Message::Run(Box::new(run)));
+    }
+
+    /// Makes a run as long as a real node's.
+    fn fill_run(&self, run: &mut BlockRange) {
+        let bytes = |bodies: &[Bytes]| -> usize {
+            bodies
+                .iter()
+                .flat_map(|body| execution::batches(body).unwrap_or_default())
+                .map(batches::bytes)
+                .sum()
+        };
+        let mut taken = bytes(&run.bodies);
+        while let Some(more) = run.headers.last().and_then(|last| self.disk.run(last.height + 1, 0)) {
+            taken += bytes(&more.bodies);
+            if taken > BLOCK_BYTES || run.bodies.len() + more.bodies.len() > message::RUN_BODIES {
+                break;
+            }
+            run.headers.extend(more.headers);
+            run.bodies.extend(more.bodies);
+            run.certificate = more.certificate;
+        }
+        run.bodies.truncate(message::RUN_BODIES);
     }
 }
 

@@ -8,6 +8,7 @@ mod limits;
 mod mishaps;
 mod processors;
 mod rosters;
+mod situations;
 
 use consensus::Timing;
 
@@ -83,6 +84,8 @@ pub struct Family {
     pub signatures: Option<Signatures>,
     /// Whether to draw short scenarios with committee changes instead of long ones with a fixed committee.
     pub changes: bool,
+    /// Whether to draw situations instead: a steady load on limited links. Only `shape` restricts them.
+    pub situations: bool,
 }
 
 impl Family {
@@ -114,6 +117,7 @@ impl Family {
             links: Share::Never,
             signatures: None,
             changes: false,
+            situations: false,
         }
     }
 }
@@ -155,6 +159,7 @@ impl Scenario {
     pub fn draw(seed: u64, family: &Family) -> Self {
         let random = &mut Random::new(mixing::mix(seed, 0x6c69_6e6b));
         match family.links.draw(random, 6) {
+            _ if family.situations => Self::draw_situation(seed, family, random),
             true => Self::draw_with_limits(seed, family, random),
             false => Self::draw_unlimited(seed, family),
         }

@@ -1,4 +1,4 @@
-//! Clients that post bulk: lists of large batches, and small batches of the same signer behind each list.
+//! Clients that post lists of large batches, and small batches of the same signer behind each list.
 
 use ledger_types::PublicKey;
 use serde::{Deserialize, Serialize};
@@ -7,16 +7,18 @@ use serde::{Deserialize, Serialize};
 const MARK: u64 = 1 << 47;
 /// The other parts of such a number: the lowest bit of each, and how many values it has.
 const INDEX: (u32, u64) = (0, 1 << 12);
-const IMPORT: (u32, u64) = (12, 8);
-const KIB: (u32, u64) = (15, 1 << 10);
-const LARGE: (u32, u64) = (25, 64);
-const SMALL: (u32, u64) = (31, 16);
-const CHAINED: (u32, u64) = (35, 2);
-const USED_BITS: u32 = 36;
+const IMPORT: (u32, u64) = (12, 16);
+const KIB: (u32, u64) = (16, 1 << 10);
+const LARGE: (u32, u64) = (26, 64);
+const SMALL: (u32, u64) = (32, 16);
+const CHAINED: (u32, u64) = (36, 2);
+const REJECTED: (u32, u64) = (37, 2);
+const USED_BITS: u32 = 38;
 
 pub(super) const MOST_IMPORTS: usize = IMPORT.1 as usize;
 
-/// A client with one key. After the faults end, it posts again what no live validator knows.
+/// A client with one key. In a situation, it gives up a list that is refused. Otherwise, after the faults end, it posts
+/// again what no live validator knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Import {
@@ -34,6 +36,7 @@ pub struct Import {
     pub small: u64,
     /// Whether each batch depends on the one before it.
     pub is_chained: bool,
+    pub is_rejected: bool,
 }
 
 impl Import {
@@ -43,6 +46,7 @@ impl Import {
             && (1..LARGE.1).contains(&self.large)
             && self.kib < KIB.1
             && self.small < SMALL.1
+            && !(self.is_chained && self.is_rejected)
             && self.rounds <= INDEX.1 / (self.large + self.small)
             && 4 * self.large * self.kib <= room_kib as u64
     }
@@ -69,6 +73,7 @@ impl Import {
             | self.large << LARGE.0
             | self.small << SMALL.0
             | u64::from(self.is_chained) << CHAINED.0
+            | u64::from(self.is_rejected) << REJECTED.0
     }
 }
 
@@ -80,6 +85,7 @@ pub(super) struct ImportedBatch {
     /// The batch that was posted before it, and whether it depends on that.
     pub(super) previous: Option<u64>,
     pub(super) is_chained: bool,
+    pub(super) is_rejected: bool,
 }
 
 impl ImportedBatch {
@@ -92,6 +98,7 @@ impl ImportedBatch {
                 payload_bytes: if is_large { (part(KIB) as usize) << 10 } else { 0 },
                 previous: (part(INDEX) > 0).then(|| number - 1),
                 is_chained: part(CHAINED) == 1,
+                is_rejected: part(REJECTED) == 1,
             }
         })
     }

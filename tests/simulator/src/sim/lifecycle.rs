@@ -5,6 +5,7 @@ use std::sync::Arc;
 use consensus::guard::{Host, Standing, Start};
 use consensus::store::{Operator, begin};
 use consensus::{CommittedHead, Core, Input, Params, Record};
+use ledger::outbox::Outbox;
 
 use super::common::Common;
 use super::crypto::RecordingSigner;
@@ -15,7 +16,6 @@ use super::queue::Event;
 use super::roster::has;
 use super::scenario::{Mishap, Trouble};
 use super::shell::{Failure, Process, Shell};
-use super::spreading::Spreader;
 
 /// How long the operator takes to notice that a node is running as an observer.
 const OPERATOR_MS: u64 = 1_500;
@@ -200,11 +200,12 @@ impl Shell {
         }
         if !is_warm {
             self.pool = Pool::new(&self.disk.chain, &common.scenario);
-            self.spreader = Spreader::new(common.clocks(self.node).wall_ms);
-            common.oracle.on_empty_pool(self.node);
+            self.outbox = Outbox::new(common.clocks(self.node).wall_ms);
             self.tell_families(common);
         }
         self.epoch = self.disk.epoch();
+        let own = common.roster(self.epoch).seat_of(self.node).map(|_| self.place);
+        self.outbox.set_committee(ledger_types::Quorum::of(common.era(self.epoch).committee.topology()), own);
         common.running |= 1 << self.node;
         common.relink();
         self.restore_core(common, start, records);
@@ -222,9 +223,9 @@ impl Shell {
             self.handle(common, Input::Reachable(peers));
             self.tell_pending(common);
             self.receive_early(common);
-            if common.is_limited() {
-                self.send_pending(common);
-            }
+        }
+        if common.is_limited() {
+            self.poll_outbox(common);
         }
     }
 

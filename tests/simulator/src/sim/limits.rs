@@ -1,4 +1,4 @@
-//! The plan for links with a rate and a queue, and for what each node does with bulk.
+//! The plan for links with a rate and a queue, and for what each node does with acknowledgements.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,42 +6,49 @@ use super::batches::Flaw;
 use super::imports::{Import, MOST_IMPORTS};
 use super::scenario::Scenario;
 
-/// What a node does with bulk. It keeps all other rules. No vote may depend on this, so any number of nodes can have
-/// any manner, for good.
+/// What a node does with acknowledgements. It keeps all other rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Manner {
     Honest,
-    /// Runs version 0.2.0: it has no stream for bulk, resends to everybody, and answers every request.
-    Old,
-    /// Acknowledges nothing.
+    /// Has no stream for the outbox, as version 0.3.0.
+    Released,
     Withholds,
-    /// Acknowledges each parcel before its first byte has left the sender.
+    /// Sends each peer one acknowledgement in this time.
+    Trickles {
+        every_ms: u64,
+    },
+    /// Acknowledges each frame before it has left the sender, or the next one, with any time.
     Invents,
-    /// Sends many acknowledgements of parcels that it did not get, and none of the others.
-    Floods,
-    /// As a carrier, it acknowledges and passes nothing on.
-    CarriesNothing,
-    ReleasesAtOnce,
-    /// Releases its bulk only in its own pool, so it proposes what its peers still hold.
-    ReleasesAlone,
-    NeverReleases,
-    /// Releases nothing either, but keeps saying that earlier bulk has been spread.
-    Stalls,
-}
-
-impl Manner {
-    /// Whether its own bulk waits until the holds run out.
-    pub(super) fn keeps_back(self) -> bool {
-        matches!(self, Self::NeverReleases | Self::Stalls)
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LimitedNode {
-    /// The rate of its uplink, in kbit/s. It does not bind a faulty validator.
-    pub kbit: u64,
+    /// The rates in kbit/s. They do not bind a faulty validator.
+    pub up_kbit: u64,
+    pub down_kbit: u64,
+    /// A link has the longer delay of its two nodes, besides that of the network.
+    pub delay_ms: u64,
     pub manner: Manner,
+}
+
+/// A time in which the lines of some nodes carry nothing, and which is too short for their links to go down.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Outage {
+    pub nodes: u64,
+    pub begin_ms: u64,
+    pub end_ms: u64,
+}
+
+/// A steady load for a fixed time, under which the oracle checks L1 to L5. Pools, blocks and runs have their real sizes.
+/// The first import is a probe: small writes of another signer than the load's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Situation {
+    /// In bytes per second, for the nodes at which the load is posted.
+    pub capacity: u64,
+    pub end_ms: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,9 +56,11 @@ pub struct LimitedNode {
 pub struct Limits {
     /// One for each node.
     pub nodes: Vec<LimitedNode>,
-    /// The budget of a pool. The lanes are as large in proportion as a real node's.
+    /// The budget of a pool.
     pub room_kib: usize,
     pub imports: Vec<Import>,
+    pub outage: Option<Outage>,
+    pub situation: Option<Situation>,
 }
 
 impl Scenario {
@@ -63,10 +72,18 @@ impl Scenario {
         self.limits.as_ref().map_or(&[], |limits| &limits.imports)
     }
 
+    pub(super) fn delay_ms(&self, one: usize, other: usize) -> u64 {
+        self.limits.as_ref().map_or(0, |limits| limits.nodes[one].delay_ms.max(limits.nodes[other].delay_ms))
+    }
+
+    pub(super) fn situation(&self) -> Option<Situation> {
+        self.limits.as_ref()?.situation
+    }
+
     pub(super) fn check_limits(&self) -> Result<(), String> {
-        let Some(Limits { nodes, room_kib, imports }) = &self.limits else { return Ok(()) };
-        if nodes.len() != self.size() || nodes.iter().any(|node| node.kbit == 0) {
-            return Err("`limits` needs a rate for each node".into());
+        let Some(Limits { nodes, room_kib, imports, .. }) = &self.limits else { return Ok(()) };
+        if nodes.len() != self.size() || nodes.iter().any(|node| node.up_kbit.min(node.down_kbit) == 0) {
+            return Err("`limits` needs rates for each node".into());
         }
         if imports.len() > MOST_IMPORTS || !imports.iter().all(|it| it.is_valid(self.size(), *room_kib)) {
             return Err("there are too many imports, or one is too large or names an unknown node".into());

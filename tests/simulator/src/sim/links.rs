@@ -4,14 +4,11 @@ use bytes::Bytes;
 use consensus::message::MESSAGE_BYTES;
 use consensus::{Frame, Input, Message, Recipients, Route};
 use ledger_types::ValidatorId;
-use ledger_types::certificate::Statement;
 
 use super::arbitrators::is_relayed;
 use super::common::Common;
-use super::limits::Manner;
 use super::membership::Moment;
 use super::names;
-use super::oracle::Debt;
 use super::roster::has;
 use super::shell::Shell;
 use super::uplink::Lane;
@@ -40,17 +37,6 @@ impl Shell {
                 self.transmit(common, peer, (message, &bytes), delay_ms);
             }
         }
-        if let Message::Vote(vote) = message
-            && common.is_limited()
-        {
-            match vote.statement {
-                Statement::Notarize(it) if vote.signer == self.place => {
-                    common.oracle.on_notarize(self.node, &it.block, &mut common.recorder);
-                }
-                Statement::Nullify { view, .. } if to == Recipients::Others => self.bypass(common, view),
-                _ => {}
-            }
-        }
         if matches!(message, Message::Propose(propose) if propose.header.is_boundary()) {
             common.reach(self.epoch, Moment::Proposed);
         }
@@ -67,13 +53,8 @@ impl Shell {
             return common.transmit_after(delay_ms, self.node, to, bytes);
         }
         let (lane, batch_bytes) = weigh(message);
-        if lane == Lane::Answers && common.wires.up_ms(self.node, to).is_some() {
-            common.oracle.owe(self.node, 1 << to, Debt::Answer(bytes.clone()));
-            if common.scenario.manner(self.node) != Manner::Old
-                && common.wires.is_answering(self.node, to, bytes)
-            {
-                return common.recorder.count("link: answer not repeated");
-            }
+        if lane == Lane::Answers && common.wires.is_answering(self.node, to, bytes) {
+            return common.recorder.count("link: answer not repeated");
         }
         common.put_message((self.node, to), (lane, batch_bytes), bytes, delay_ms);
     }

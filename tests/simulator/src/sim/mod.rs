@@ -5,7 +5,7 @@
 //! checks every message and every committed block. [`shrink`] finds a short scenario with the same violation.
 //!
 //! The simulation runs production code for the cores, the message codec, verification, records, startup from a vote
-//! store, the pool, the rules for bulk, and the choice and assembly of a block's batches. The network, disks, clocks,
+//! store, the pool, the outbox, and the choice and assembly of a block's batches. The network, disks, clocks,
 //! execution, processors and clients are simulated.
 
 mod arbitrators;
@@ -58,7 +58,7 @@ pub use clock::ClockPlan;
 pub use crypto::Signatures;
 pub use family::{Family, Share};
 pub use imports::Import;
-pub use limits::{LimitedNode, Limits, Manner};
+pub use limits::{LimitedNode, Limits, Manner, Outage, Situation};
 pub use membership::{BoundaryFault, Harm, Membership, Moment, PlannedChange, Step};
 pub use network::{Cut, Delay, NetworkPlan};
 pub use outcome::{LEAST_BLOCKS, Outcome, Violation};

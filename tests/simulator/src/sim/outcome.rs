@@ -49,6 +49,8 @@ pub struct Outcome {
     pub turns_of_flood: Option<u64>,
     /// When a node last committed a batch of an import.
     pub imported_ms: u64,
+    /// What the oracle has measured in a situation.
+    pub readings: Vec<(&'static str, u64)>,
     pub counters: Counters,
     pub acts: Acts,
     /// One line per event, if requested.

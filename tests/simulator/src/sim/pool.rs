@@ -16,10 +16,14 @@ use super::batches;
 use super::common::Era;
 use super::disk::Committed;
 use super::execution::{self, BLOCK_BATCHES, Order};
+use super::imports::ImportedBatch;
 use super::scenario::Scenario;
 
 /// Few batches, so that a flood fills the pool within seconds.
 const BUDGET: PoolSize = PoolSize { batches: 256, ..PoolSize::BUDGET };
+
+/// As few for a block, so that a few batches are a backlog.
+const FEW_BATCHES: usize = 4;
 
 pub(super) enum Assembled {
     /// The complete body.
@@ -34,26 +38,34 @@ pub(super) enum Assembled {
 pub(super) struct Pool {
     pub(super) pending: ledger::Pool,
     pub(super) budget: PoolSize,
+    block_batches: usize,
     assembler: Assembler,
-    /// The batches that committed blocks contain or reject.
-    committed: BTreeSet<u64>,
+    /// The batches that committed blocks contain or reject, each with its height.
+    committed: BTreeMap<u64, u64>,
+    height: u64,
     /// The committed head and the blocks executed on top of it.
     executed: BTreeMap<BlockId, Arc<Committed>>,
 }
 
 impl KnownChain for Pool {
-    /// The pool only compares heights, to notice a commit during an admission. The simulation has none.
     fn height(&self) -> u64 {
-        0
+        self.height
     }
 
+    /// Only the copies of imported batches travel with a height. Other rejected batches count as committed.
     fn has_batch(&self, id: &BatchId) -> Result<bool, StoreError> {
-        Ok(self.committed.contains(&batches::number(&id.0)))
+        Ok(self.has_committed(batches::number(&id.0)) && self.rejected_at(id)?.is_none())
+    }
+
+    fn rejected_at(&self, id: &BatchId) -> Result<Option<u64>, StoreError> {
+        let batch =
+            Some(batches::number(&id.0)).filter(|it| ImportedBatch::of(*it).is_some_and(|it| it.is_rejected));
+        Ok(batch.and_then(|batch| self.committed.get(&batch)).copied())
     }
 
     fn has_transaction(&self, id: &TransactionId) -> Result<bool, StoreError> {
         let batch = batches::number(&id.0);
-        Ok(self.committed.contains(&batch) && !batches::is_rejected(batch))
+        Ok(self.committed.contains_key(&batch) && !batches::is_rejected(batch))
     }
 
     fn governor(&self, batch: &Batch) -> Result<Option<PublicKey>, StoreError> {
@@ -65,20 +77,24 @@ impl Pool {
     /// Restores the pool from the block store, as a restart does.
     pub(super) fn new(chain: &[Arc<Committed>], scenario: &Scenario) -> Self {
         let bytes = scenario.limits.as_ref().map_or(BUDGET.bytes, |limits| limits.room_kib << 10);
-        let budget = PoolSize { bytes, ..BUDGET };
-        let batches = chain.iter().flat_map(|block| execution::batches(&block.body).unwrap_or_default());
+        let (budget, block_batches) = match scenario.situation() {
+            Some(_) => (PoolSize { bytes, ..PoolSize::BUDGET }, BLOCK_BATCHES),
+            None => (PoolSize { bytes, ..BUDGET }, FEW_BATCHES),
+        };
         let head = chain.last().expect("the chain should contain at least block 0");
         Self {
             pending: ledger::Pool::with_budget(budget),
             budget,
             assembler: Assembler::default(),
-            committed: batches.collect(),
+            block_batches,
+            committed: chain.iter().flat_map(|block| decided(block)).collect(),
+            height: head.header.height,
             executed: BTreeMap::from([(head.id, Arc::clone(head))]),
         }
     }
 
     pub(super) fn has_committed(&self, batch: u64) -> bool {
-        self.committed.contains(&batch)
+        self.committed.contains_key(&batch)
     }
 
     pub(super) fn knows(&self, batch: u64) -> bool {
@@ -97,12 +113,12 @@ impl Pool {
 
     /// Whether the pool holds more than the budgets of the main queue, contracts, other side queues and governance.
     pub(super) fn is_overfull(&self) -> bool {
-        self.pending.size().0 > 3 * BUDGET.batches + BUDGET.batches / 4
+        self.pending.size().0 > 3 * self.budget.batches + self.budget.batches / 4
     }
 
     /// The lowest batch number below `end` that this node has not committed.
     pub(super) fn first_missing(&self, end: u64) -> Option<u64> {
-        (1..end).find(|batch| !self.committed.contains(batch))
+        (1..end).find(|batch| !self.committed.contains_key(batch))
     }
 
     /// Looks up a block by id. Finds only executed blocks and the committed head.
@@ -140,7 +156,7 @@ impl Pool {
                 if taken.contains(&batch) {
                     continue;
                 }
-                let most = if batches::is_built_in(batch) { BLOCK_BATCHES } else { BLOCK_BATCHES / 2 };
+                let most = self.block_batches / if batches::is_built_in(batch) { 1 } else { 2 };
                 if batches.len() >= most || !filling.takes(&candidate.batch, portion, elapsed_ms) {
                     break;
                 }
@@ -227,7 +243,7 @@ impl Pool {
         let is_valid = execution::is_executed_right(header, &parent.header, body)
             && header.next_cfg_hash == execution::next_cfg_hash(era.handover, &batches)
             && distinct.len() == batches.len()
-            && batches.iter().all(|batch| !taken.contains(batch) && !self.committed.contains(batch));
+            && batches.iter().all(|batch| !taken.contains(batch) && !self.committed.contains_key(batch));
         if is_valid {
             let block = Committed { id, header: header.clone(), body: body.clone() };
             self.executed.insert(id, Arc::new(block));
@@ -237,7 +253,8 @@ impl Pool {
 
     pub(super) fn commit(&mut self, id: &BlockId) -> Option<Arc<Committed>> {
         let block = self.executed.get(id).cloned()?;
-        self.committed.extend(execution::batches(&block.body).unwrap_or_default());
+        self.committed.extend(decided(&block));
+        self.height = block.header.height;
         self.pending.remove_decided(&batches::block(&block.header, &block.body));
         let height = block.header.height;
         self.executed.retain(|other, it| other == id || it.header.height > height);
@@ -253,4 +270,8 @@ impl Pool {
         let served = self.pending.batches_at(&batches::block(&block.header, &block.body), indices);
         execution::body(&served.iter().map(|batch| batches::number(&batch.id.0)).collect::<Vec<_>>())
     }
+}
+
+fn decided(block: &Committed) -> impl Iterator<Item = (u64, u64)> {
+    execution::batches(&block.body).unwrap_or_default().into_iter().map(|batch| (batch, block.header.height))
 }

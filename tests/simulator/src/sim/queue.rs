@@ -4,9 +4,9 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
 use bytes::Bytes;
+use ledger::outbox::Outgoing;
 
 use super::membership::Harm;
-use super::wires::Cargo;
 
 #[derive(Clone, Debug)]
 pub(super) enum Event {
@@ -28,10 +28,12 @@ pub(super) enum Event {
     Import { import: usize, post: u64 },
     /// A node's uplink can send its next piece.
     Uplink { node: usize },
-    /// Batches or a note arrive, unless their link has gone down since it had this many `breaks`.
-    Cargo { from: usize, to: usize, breaks: u64, cargo: Cargo },
-    /// A node looks at its parcels and holds.
-    Look { node: usize },
+    /// Batches or an acknowledgement arrive, unless their link has gone down since it had this many `breaks`.
+    Cargo { from: usize, to: usize, breaks: u64, cargo: Outgoing },
+    /// An outbox's deadline has passed.
+    Outbox { node: usize },
+    /// The planned outage begins.
+    Outage,
     /// A node's execution thread completes the task at the front of its queue.
     Execute { node: usize, life: u64 },
     /// A node's vote store completes a sync.

@@ -241,7 +241,7 @@ pub struct Scenario {
     /// When the members change the definitions of all external families and contracts.
     #[serde(default)]
     pub redefined_ms: Option<u64>,
-    /// Without them, links are infinitely fast and there is no bulk.
+    /// Without them, links are infinitely fast and the outbox is not used.
     #[serde(default)]
     pub limits: Option<Limits>,
 }

@@ -8,6 +8,7 @@ use bytes::Bytes;
 
 use consensus::store::{Operator, VoteStore as _};
 use consensus::{Change, Core, Duty, Effect, Input, PersistId};
+use ledger::outbox::Outbox;
 use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
 
@@ -24,7 +25,6 @@ use super::processors::NodeProcessors;
 use super::queue::Event;
 use super::scenario::Model;
 use super::sightings::Sightings;
-use super::spreading::Spreader;
 use crate::random::Random;
 
 /// Why the next sync of a vote store fails.
@@ -64,7 +64,10 @@ pub(super) struct Shell {
     pub(super) place: ValidatorId,
     pub(super) disk: Disk,
     pub(super) pool: Pool,
-    pub(super) spreader: Spreader,
+    pub(super) outbox: Outbox,
+    /// The time of the outbox's planned poll, and of the last acknowledgement that has trickled to each peer.
+    pub(super) poll_ms: Option<u64>,
+    pub(super) trickled_ms: BTreeMap<usize, u64>,
     /// `None` while the node is down or has no seat.
     pub(super) core: Option<Core>,
     /// Incremented at every start and stop, so that events scheduled before a restart are ignored after it.
@@ -105,7 +108,9 @@ impl Shell {
             node,
             place: common.places[node],
             pool: Pool::new(&disk.chain, &common.scenario),
-            spreader: Spreader::default(),
+            outbox: Outbox::new(0),
+            poll_ms: None,
+            trickled_ms: BTreeMap::new(),
             disk,
             core: None,
             process: Process::Down,
@@ -142,7 +147,14 @@ impl Shell {
     pub(super) fn handle(&mut self, common: &mut Common, input: Input) {
         let now = common.clocks(self.node);
         let Some(core) = self.core.as_mut() else { return };
-        let effects = core.handle(now, input);
+        let roster = &common.rosters[self.epoch as usize];
+        let is_arriving = |peer: &ValidatorId| {
+            roster.at(*peer).is_some_and(|seat| common.wires.is_arriving(seat.node, self.node, common.now_ms))
+        };
+        let answering = Vec::from_iter(core.awaited().filter(|_| common.is_limited()).filter(is_arriving));
+        let mut effects =
+            if answering.is_empty() { Vec::new() } else { core.handle(now, Input::Answering(answering)) };
+        effects.extend(core.handle(now, input));
         self.after(common, effects);
     }
 
@@ -307,7 +319,6 @@ impl Shell {
             .recorder
             .tell(|| format!("{} commits block {} of view {}", self.place, header.height, header.view));
         self.disk.chain.push(block);
-        self.spreader.committed_ms = common.now_ms;
         if header.next_epoch() > common.epoch() {
             common.end_epoch(header, certificate);
         }
@@ -321,9 +332,10 @@ impl Shell {
         for (at, batch) in committed.iter().enumerate() {
             let Some(ImportedBatch { previous, .. }) = ImportedBatch::of(*batch) else { continue };
             common.imported_ms = common.now_ms;
+            common.gauge.on_commit(*batch, common.now_ms);
             // Faults excuse that, so it is no violation.
             if previous.is_some_and(|it| !self.pool.has_committed(it) || committed[at..].contains(&it)) {
-                common.recorder.count("bulk: committed out of order");
+                common.recorder.count("import: committed out of order");
             }
         }
     }

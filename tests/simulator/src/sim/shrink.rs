@@ -83,8 +83,12 @@ pub struct Shrunk {
     pub runs: u64,
 }
 
-/// Shrinks a scenario on the calling thread. Returns `None` if the scenario causes no violation.
+/// Shrinks a scenario on the calling thread. Returns `None` if the scenario causes no violation, or is a situation,
+/// whose capacity would no longer be true.
 pub fn shrink(scenario: &Scenario) -> Option<Shrunk> {
+    if scenario.situation().is_some() {
+        return None;
+    }
     let violation = super::run(scenario, Verbosity::Figures).violation?;
     let mut shrunk = Shrunk { seed: scenario.seed, scenario: scenario.clone(), violation, runs: 1 };
     loop {

@@ -42,8 +42,12 @@ impl Summary {
             self.sum("seeds with a boundary", outcome.has_boundary().into());
         }
         if scenario.limits.is_some() {
-            self.sum("seeds with limited links", 1);
+            self.sum(
+                if scenario.situation().is_some() { "situations" } else { "seeds with limited links" },
+                1,
+            );
         }
+        outcome.readings.iter().for_each(|(name, value)| self.observe(name, *value));
         self.sum("events", outcome.events);
         self.sum("virtual ms", outcome.virtual_ms);
         self.sum("blocks", outcome.blocks);
@@ -147,6 +151,7 @@ fn quantile(values: &BTreeMap<u64, u64>, permille: u64) -> u64 {
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let flag = if self.sums.contains_key("seeds with a boundary") { " --changes" } else { "" };
+        let flag = if self.get("situations") > 0 { " --situations" } else { flag };
         let links = if self.get("seeds with limited links") > 0 { " --with links" } else { "" };
         for (seed, text) in &self.violations {
             writeln!(f, "VIOLATION in seed {seed} at {text}\n  replay: sim replay {seed}{flag}{links}")?;

@@ -51,8 +51,6 @@ pub struct Traffic {
     pub bytes: u64,
     /// The frames between clusters.
     pub crossing_frames: u64,
-    /// The copies of batches that went to another cluster.
-    pub crossing_batches: u64,
     /// A node verifies each signature once.
     pub verifications: u64,
     /// From the post until the last node commits.
@@ -65,7 +63,7 @@ pub struct Traffic {
 enum Event {
     Input(Box<Input>),
     Frame { from: ValidatorId, bytes: Bytes },
-    Batch { number: u64, is_for_carrier: bool },
+    Batch { number: u64 },
     Post,
 }
 
@@ -200,8 +198,7 @@ impl Network {
     }
 
     fn dispatch(&mut self, node: usize, event: Event) {
-        let Node { place, core, seen, .. } = &self.nodes[node];
-        let place = *place;
+        let Node { core, seen, .. } = &self.nodes[node];
         match event {
             Event::Input(input) => self.handle(node, *input),
             Event::Frame { from, bytes } => {
@@ -212,21 +209,12 @@ impl Network {
                     self.handle(node, Input::Message { from, message });
                 }
             }
-            Event::Batch { number, is_for_carrier } => {
-                if is_for_carrier && self.plan.silent_cluster != Some(place.cluster) {
-                    self.send_batch(node, Recipients::Cluster(place.cluster), number, false);
-                }
-                self.learn(node, number);
-            }
+            Event::Batch { number } => self.learn(node, number),
             Event::Post => {
                 let number = self.posted.0 + 1;
                 self.posted = (number, self.now_us, self.nodes.len());
-                let route = core.batch_route();
-                let near =
-                    route.as_ref().map_or(Recipients::Others, |route| Recipients::Cluster(route.cluster));
-                self.send_batch(node, near, number, false);
-                for carrier in route.into_iter().flat_map(|route| route.carriers) {
-                    self.send_batch(node, Recipients::One(carrier), number, true);
+                for (peer, delay_us, _) in self.paths(node, Recipients::Others) {
+                    self.plan_in(delay_us, peer, Event::Batch { number });
                 }
                 self.learn(node, number);
             }
@@ -282,7 +270,6 @@ impl Network {
                 self.answer(node, input);
             }
             Effect::SendEntries { to, block, .. } => {
-                self.traffic.crossing_batches += u64::from(to.cluster != place.cluster);
                 let entries = execution::body(&[self.blocks[&block].1]);
                 self.send(node, Recipients::One(to), &Message::Entries(Entries { block, entries }));
             }
@@ -344,13 +331,6 @@ impl Network {
             (peer, if is_far { NEAR_US.max(self.plan.between_ms * 1_000) } else { NEAR_US }, is_far)
         };
         peers.map(path).collect()
-    }
-
-    fn send_batch(&mut self, node: usize, to: Recipients, number: u64, is_for_carrier: bool) {
-        for (peer, delay_us, is_far) in self.paths(node, to) {
-            self.traffic.crossing_batches += u64::from(is_far);
-            self.plan_in(delay_us, peer, Event::Batch { number, is_for_carrier });
-        }
     }
 
     fn send(&mut self, node: usize, to: Recipients, message: &Message) {

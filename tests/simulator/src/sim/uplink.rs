@@ -1,181 +1,159 @@
-//! A node's uplink. Its peers take turns, and so do the lanes of each peer.
+//! A node's uplink. Its peers take turns, and so do the lanes of each peer. Behind them lies a router's buffer, in which
+//! all frames wait alike, and another before each downlink. Like TCP, a sender fills these if it has enough to send.
 
 use std::collections::VecDeque;
 
 /// How much of a lane leaves in one turn: a piece of a large frame, or many small ones.
-const TURN_BYTES: usize = 16 << 10;
+pub(super) const TURN_BYTES: usize = 16 << 10;
+/// How long a full buffer takes to drain.
+const BUFFER_US: u64 = 200_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Lane {
     Consensus,
     /// Entries and runs.
     Answers,
-    /// Small batches, and notes about bulk.
+    /// Acknowledgements, and the batches of released nodes.
     Batches,
-    Bulk,
+    Outbox,
 }
 
 impl Lane {
     pub(super) const COUNT: usize = 4;
 
-    fn limit_bytes(self, room_bytes: usize) -> usize {
-        match self {
-            Self::Consensus => room_bytes / 4,
-            Self::Answers | Self::Batches => room_bytes / 2,
-            Self::Bulk => room_bytes,
-        }
+    fn limit_bytes(self) -> usize {
+        if self == Self::Consensus { 16 << 20 } else { 32 << 20 }
+    }
+}
+
+/// A buffer and the line behind it.
+#[derive(Clone, Copy)]
+pub(super) struct Line {
+    pub(super) kbit: u64,
+    /// When all that it has taken will have passed, in microseconds.
+    pub(super) free_us: u64,
+}
+
+impl Line {
+    fn pass(&mut self, bytes: usize, now_ms: u64) -> u64 {
+        self.free_us = self.free_us.max(now_ms * 1_000) + (bytes as u64 * 8_000).div_ceil(self.kbit);
+        self.free_us
     }
 }
 
 pub(super) struct Uplink<T> {
-    kbit: u64,
-    room_bytes: usize,
-    /// When the last piece that has begun will have left, in microseconds.
-    free_us: u64,
-    /// By peer and lane.
-    queues: Vec<[Frames<T>; Lane::COUNT]>,
-    /// The lane of each peer that has had the last turn.
-    served: Vec<usize>,
+    pub(super) line: Line,
+    connections: Vec<Connection<T>>,
     /// The peers for which frames wait. The first is next.
     turns: VecDeque<usize>,
-    /// What is left of its turn, if that has begun.
-    turn_bytes: usize,
 }
 
-struct Frames<T> {
-    /// Each with the bytes that have yet to leave.
-    waiting: VecDeque<(usize, T)>,
-    bytes: usize,
-}
-
-impl<T> Default for Frames<T> {
-    fn default() -> Self {
-        Self { waiting: VecDeque::new(), bytes: 0 }
-    }
+struct Connection<T> {
+    /// Each frame has the bytes that have yet to leave.
+    lanes: [(VecDeque<(usize, T)>, usize); Lane::COUNT],
+    /// The lane that has had the last turn.
+    served: usize,
+    /// When its last piece will have passed the peer's downlink.
+    passed_us: u64,
 }
 
 impl<T> Uplink<T> {
-    pub(super) fn new(kbit: u64, room_bytes: usize, nodes: usize) -> Self {
-        let queues = (0..nodes).map(|_| Default::default()).collect();
+    pub(super) fn new(kbit: u64, nodes: usize) -> Self {
+        let connection = |_| Connection { lanes: Default::default(), served: 0, passed_us: 0 };
         Self {
-            kbit,
-            room_bytes,
-            free_us: 0,
-            queues,
-            served: vec![0; nodes],
+            line: Line { kbit, free_us: 0 },
+            connections: (0..nodes).map(connection).collect(),
             turns: VecDeque::new(),
-            turn_bytes: 0,
         }
     }
 
-    /// Queues a frame, and returns whether all frames are kept. A full lane for consensus drops its oldest ones, and the
-    /// others refuse the new one. A single frame always fits, since the room may be far below a real node's.
+    /// Queues a frame, unless its lane is full.
     pub(super) fn put(&mut self, to: usize, lane: Lane, bytes: usize, frame: T) -> bool {
-        let frames = &mut self.queues[to][lane as usize];
-        let is_full =
-            |frames: &Frames<T>| frames.bytes > 0 && frames.bytes + bytes > lane.limit_bytes(self.room_bytes);
-        let fits = !is_full(frames);
-        if !fits && lane != Lane::Consensus {
-            return false;
-        }
-        while is_full(frames) {
-            frames.bytes -= frames.waiting.pop_front().map_or(0, |(bytes, _)| bytes);
-        }
-        frames.bytes += bytes;
-        frames.waiting.push_back((bytes, frame));
-        if !self.turns.contains(&to) {
-            self.turns.push_back(to);
+        let (frames, waiting) = &mut self.connections[to].lanes[lane as usize];
+        let fits = *waiting + bytes <= lane.limit_bytes();
+        if fits {
+            *waiting += bytes;
+            frames.push_back((bytes, frame));
+            self.turns.extend((!self.turns.contains(&to)).then_some(to));
         }
         fits
     }
 
-    /// Sends the pieces that can begin in this millisecond, up to one that ends a frame. Returns that frame, its
-    /// receiver, and when it will have left.
-    pub(super) fn next(&mut self, now_ms: u64) -> Option<(T, usize, u64)> {
-        while self.free_us / 1_000 <= now_ms {
-            let to = *self.turns.front()?;
-            let (lanes, served) = (&mut self.queues[to], &mut self.served[to]);
-            if self.turn_bytes == 0 {
-                let mut order = (1..=Lane::COUNT).map(|step| (*served + step) % Lane::COUNT);
-                *served = order.find(|lane| !lanes[*lane].waiting.is_empty())?;
-                self.turn_bytes = TURN_BYTES;
+    /// Sends what the buffers take in this millisecond. Returns the frames that end, each with its receiver and the time
+    /// at which it will have passed both lines.
+    pub(super) fn send(&mut self, downlinks: &mut [Line], now_ms: u64) -> Vec<(T, usize, u64)> {
+        let (mut ended, has_room) =
+            (Vec::new(), |free_us: u64| free_us.saturating_sub(BUFFER_US) / 1_000 <= now_ms);
+        while has_room(self.line.free_us)
+            && let Some(at) = self.turns.iter().position(|to| has_room(self.connections[*to].passed_us))
+            && let Some(to) = self.turns.remove(at)
+        {
+            let Connection { lanes, served, passed_us } = &mut self.connections[to];
+            let mut order = (1..=Lane::COUNT).map(|step| (*served + step) % Lane::COUNT);
+            *served = order.find(|lane| lanes[*lane].1 > 0).unwrap_or(0);
+            let ((frames, waiting), mut turn) = (&mut lanes[*served], TURN_BYTES);
+            while let Some((left, _)) = frames.front_mut().filter(|_| turn > 0) {
+                let piece = turn.min(*left);
+                (*left, *waiting, turn) = (*left - piece, *waiting - piece, turn - piece);
+                *passed_us = downlinks[to].pass(piece, now_ms);
+                let done_ms = self.line.pass(piece, now_ms).max(*passed_us) / 1_000;
+                ended.extend(
+                    frames.pop_front_if(|(left, _)| *left == 0).map(|(_, frame)| (frame, to, done_ms)),
+                );
             }
-            let frames = &mut lanes[*served];
-            let (left, _) = frames.waiting.front_mut()?;
-            let piece = self.turn_bytes.min(*left);
-            *left -= piece;
-            frames.bytes -= piece;
-            let ended = frames.waiting.pop_front_if(|(left, _)| *left == 0);
-            self.free_us = self.free_us.max(now_ms * 1_000) + piece as u64 * 8_000 / self.kbit;
-            self.turn_bytes = if frames.waiting.is_empty() { 0 } else { self.turn_bytes - piece };
-            if self.turn_bytes == 0 {
-                self.turns.pop_front();
-                self.turns.extend(lanes.iter().any(|frames| !frames.waiting.is_empty()).then_some(to));
-            }
-            if let Some((_, frame)) = ended {
-                return Some((frame, to, self.free_us / 1_000));
-            }
+            self.turns.extend(lanes.iter().any(|(_, waiting)| *waiting > 0).then_some(to));
         }
-        None
+        ended
     }
 
-    /// When the next piece can begin. `None` if nothing waits.
+    /// When the next turn can begin. `None` if nothing waits.
     pub(super) fn due_ms(&self) -> Option<u64> {
-        (!self.turns.is_empty()).then_some(self.free_us / 1_000)
+        let passed_us = self.turns.iter().map(|to| self.connections[*to].passed_us).min()?;
+        Some(passed_us.max(self.line.free_us).saturating_sub(BUFFER_US) / 1_000)
     }
 
     pub(super) fn waiting(&self, to: usize, lane: Lane) -> impl Iterator<Item = &T> {
-        self.queues[to][lane as usize].waiting.iter().map(|(_, frame)| frame)
+        self.connections[to].lanes[lane as usize].0.iter().map(|(_, frame)| frame)
+    }
+
+    pub(super) fn unsent(&self, to: usize, lane: Lane) -> usize {
+        self.connections[to].lanes[lane as usize].1
     }
 
     pub(super) fn clear(&mut self, to: usize) {
-        self.queues[to] = Default::default();
-        if self.turns.front() == Some(&to) {
-            self.turn_bytes = 0;
-        }
+        self.connections[to].lanes = Default::default();
         self.turns.retain(|peer| *peer != to);
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Lane, TURN_BYTES, Uplink};
+    use super::{Lane, Line, TURN_BYTES, Uplink};
 
     /// A turn takes 16 ms.
     const KBIT: u64 = 8_192;
 
-    fn drain(uplink: &mut Uplink<char>) -> Vec<(char, usize, u64)> {
-        let mut left = Vec::new();
+    /// Two transfers begin, and then a vote follows to the first peer.
+    fn arrivals(down_kbit: u64) -> Vec<(char, usize, u64)> {
+        let mut downlinks = [KBIT, down_kbit, KBIT].map(|kbit| Line { kbit, free_us: 0 });
+        let mut uplink = Uplink::new(KBIT, 3);
+        uplink.put(1, Lane::Outbox, 20 * TURN_BYTES, 'a');
+        uplink.put(2, Lane::Outbox, 20 * TURN_BYTES, 'b');
+        let mut left = uplink.send(&mut downlinks, 0);
+        uplink.put(1, Lane::Consensus, 100, 'v');
         while let Some(now_ms) = uplink.due_ms() {
-            left.extend(uplink.next(now_ms));
+            left.extend(uplink.send(&mut downlinks, now_ms));
         }
         left
     }
 
     #[test]
-    fn peers_share_the_rate_and_votes_overtake_bulk_together() {
-        let mut uplink = Uplink::new(KBIT, 1 << 20, 3);
-        uplink.put(1, Lane::Bulk, 10 * TURN_BYTES, 'a');
-        uplink.put(2, Lane::Bulk, 10 * TURN_BYTES, 'b');
-        assert_eq!(uplink.next(0), None);
-        uplink.put(1, Lane::Consensus, 100, 'v');
-        uplink.put(1, Lane::Consensus, 100, 'w');
-        assert_eq!(drain(&mut uplink), [('v', 1, 32), ('w', 1, 32), ('b', 2, 304), ('a', 1, 320)]);
+    fn peers_share_the_rate_and_a_vote_waits_only_for_the_buffer() {
+        assert_eq!(arrivals(KBIT), [('v', 1, 224), ('b', 2, 624), ('a', 1, 640)]);
     }
 
     #[test]
-    fn a_full_lane_refuses_bulk_and_drops_the_oldest_vote() {
-        let mut uplink = Uplink::new(KBIT, 400, 2);
-        let frames = [
-            (Lane::Bulk, 300, 'a'),
-            (Lane::Bulk, 101, 'b'),
-            (Lane::Consensus, 60, 'v'),
-            (Lane::Consensus, 60, 'w'),
-        ];
-        assert_eq!(
-            frames.map(|(lane, bytes, frame)| uplink.put(1, lane, bytes, frame)),
-            [true, false, true, false]
-        );
-        assert_eq!(drain(&mut uplink), [('a', 1, 0), ('w', 1, 0)]);
+    fn a_slow_downlink_leaves_the_uplink_to_the_others() {
+        assert_eq!(arrivals(KBIT / 8), [('v', 1, 256), ('b', 2, 368), ('a', 1, 2_560)]);
     }
 }

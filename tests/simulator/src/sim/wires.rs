@@ -1,21 +1,17 @@
 //! Limited links. A link is up while both nodes run and no cut separates them, and its frames end with it.
 //!
-//! Behind the uplink, messages of consensus meet the network's faults as in any scenario. Batches and notes keep the
-//! order of their stream: a loss delays them, or breaks the link.
-
-use std::rc::Rc;
+//! Behind the uplink, messages of consensus meet the network's faults as in any scenario. Batches and acknowledgements
+//! keep the order of their stream: a loss delays them, or breaks the link.
 
 use bytes::Bytes;
 use consensus::Message;
-use ledger::pool::{BulkRelease, Stamp};
+use ledger::outbox::Outgoing;
 
 use super::common::Common;
-use super::imports::ImportedBatch;
-use super::limits::Limits;
-use super::oracle::Debt;
+use super::limits::{Limits, Outage};
 use super::queue::Event;
 use super::roster::has;
-use super::uplink::{Lane, Uplink};
+use super::uplink::{Lane, Line, Uplink};
 use super::{batches, execution, mixing};
 use crate::random::Random;
 
@@ -26,42 +22,21 @@ const RETRANSMIT_MS: u64 = 200;
 /// One of this many losses breaks the link, which is up again at once.
 const LOSSES_PER_BREAK: u64 = 10;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Hop {
-    Direct,
-    ToCarrier,
-    FromCarrier,
-}
-
-/// A frame on the stream for batches or for bulk. Its stamps are as the node that writes it knows them, but that of an
-/// acknowledgement as its receiver does.
-#[derive(Clone, Debug)]
-pub(super) enum Cargo {
-    /// A parcel if it has a stamp.
-    List {
-        hop: Hop,
-        first: Option<Stamp>,
-        batches: Rc<[u64]>,
-    },
-    Acknowledgement {
-        last: Stamp,
-        has_all: bool,
-    },
-    Release(BulkRelease),
-}
-
 enum Frame {
     /// A bad arbitrator adds a delay.
     Message {
         bytes: Bytes,
         delay_ms: u64,
     },
-    Cargo(Lane, Cargo),
+    Cargo(Outgoing),
 }
+
+/// A frame, its lane, and the size of the batches in it.
+type Queued = (Frame, Lane, usize);
 
 #[derive(Clone, Copy, Default)]
 struct Wire {
-    up_ms: Option<u64>,
+    is_up: bool,
     /// Counts the times that the link went down.
     breaks: u64,
     /// When the last frame of each lane arrives.
@@ -69,12 +44,14 @@ struct Wire {
 }
 
 pub(super) struct Wires {
-    /// Each frame is queued with its size.
-    uplinks: Vec<Uplink<(usize, Frame)>>,
+    uplinks: Vec<Uplink<Queued>>,
+    downlinks: Vec<Line>,
     /// The time of each uplink's planned event.
     planned_ms: Vec<Option<u64>>,
     /// By sender and receiver.
     wires: Vec<Vec<Wire>>,
+    /// The bytes of batches that were sent to each node.
+    pub(super) received: Vec<usize>,
     /// The running nodes and the cuts, when the links were last looked at.
     seen: (u64, u64),
     random: Random,
@@ -83,37 +60,47 @@ pub(super) struct Wires {
 impl Wires {
     /// Without limits there are no wires.
     pub(super) fn new(limits: Option<&Limits>, seed: u64) -> Self {
-        let (nodes, room_kib) = limits.map_or((&[][..], 0), |limits| (&limits.nodes, limits.room_kib));
+        let nodes = limits.map_or(&[][..], |limits| &limits.nodes);
         Self {
-            uplinks: nodes.iter().map(|node| Uplink::new(node.kbit, room_kib << 10, nodes.len())).collect(),
+            uplinks: nodes.iter().map(|node| Uplink::new(node.up_kbit, nodes.len())).collect(),
+            downlinks: nodes.iter().map(|node| Line { kbit: node.down_kbit, free_us: 0 }).collect(),
             planned_ms: vec![None; nodes.len()],
             wires: vec![vec![Wire::default(); nodes.len()]; nodes.len()],
+            received: vec![0; nodes.len()],
             seen: (0, 0),
             random: Random::new(mixing::mix(seed, 0x7769_7265)),
         }
     }
 
-    /// Since when a link has been up.
-    pub(super) fn up_ms(&self, from: usize, to: usize) -> Option<u64> {
-        self.wires[from][to].up_ms
+    pub(super) fn breaks_if_up(&self, from: usize, to: usize) -> Option<u64> {
+        let Wire { is_up, breaks, .. } = self.wires[from][to];
+        is_up.then_some(breaks)
     }
 
-    pub(super) fn breaks(&self, from: usize, to: usize) -> u64 {
-        self.wires[from][to].breaks
-    }
-
-    pub(super) fn is_sending(&self, from: usize, to: usize, lane: Lane) -> bool {
-        self.uplinks[from].waiting(to, lane).next().is_some()
-    }
-
-    pub(super) fn is_idle(&self, node: usize) -> bool {
-        self.uplinks[node].due_ms().is_none()
+    pub(super) fn unsent(&self, from: usize, to: usize, lane: Lane) -> usize {
+        self.uplinks[from].unsent(to, lane)
     }
 
     /// Whether this very answer still waits for the link.
     pub(super) fn is_answering(&self, from: usize, to: usize, answer: &Bytes) -> bool {
         let mut waiting = self.uplinks[from].waiting(to, Lane::Answers);
-        waiting.any(|(_, frame)| matches!(frame, Frame::Message { bytes, .. } if bytes == answer))
+        waiting.any(|(frame, ..)| matches!(frame, Frame::Message { bytes, .. } if bytes == answer))
+    }
+
+    /// Whether any answer is on its way.
+    pub(super) fn is_arriving(&self, from: usize, to: usize, now_ms: u64) -> bool {
+        self.unsent(from, to, Lane::Answers) > 0
+            || now_ms <= self.wires[from][to].arrival_ms[Lane::Answers as usize]
+    }
+
+    /// Lets nothing pass for a while, although the links stay up.
+    pub(super) fn stall(&mut self, Outage { nodes, end_ms, .. }: Outage) {
+        let lines = self.uplinks.iter_mut().map(|uplink| &mut uplink.line).zip(&mut self.downlinks);
+        for (_, lines) in lines.enumerate().filter(|(node, _)| has(nodes, *node)) {
+            <[&mut Line; 2]>::from(lines)
+                .into_iter()
+                .for_each(|line| line.free_us = line.free_us.max(end_ms * 1_000));
+        }
     }
 }
 
@@ -148,7 +135,7 @@ impl Common {
         for (one, other) in (0..self.places.len()).flat_map(|one| (0..one).map(move |other| (one, other))) {
             let is_cut = self.network.parts(now_ms, one, other);
             let is_up = has(alive, one) && has(alive, other) && !is_cut;
-            if is_up != self.wires.up_ms(one, other).is_some() {
+            if is_up != self.wires.wires[one][other].is_up {
                 self.renew(one, other, is_up);
             }
             if is_cut {
@@ -160,9 +147,8 @@ impl Common {
     fn renew(&mut self, one: usize, other: usize, is_up: bool) {
         for (from, to) in [(one, other), (other, one)] {
             let wire = &mut self.wires.wires[from][to];
-            *wire = Wire { up_ms: is_up.then_some(self.now_ms), breaks: wire.breaks + 1, ..Wire::default() };
+            *wire = Wire { is_up, breaks: wire.breaks + 1, ..Wire::default() };
             self.wires.uplinks[from].clear(to);
-            self.oracle.forgive(from, to);
         }
     }
 
@@ -176,68 +162,62 @@ impl Common {
         self.put(
             from,
             to,
-            lane,
-            bytes.len() + batch_bytes,
-            Frame::Message { bytes: bytes.clone(), delay_ms },
+            bytes.len(),
+            (Frame::Message { bytes: bytes.clone(), delay_ms }, lane, batch_bytes),
         );
     }
 
-    pub(super) fn put_cargo(&mut self, from: usize, to: usize, cargo: Cargo) {
+    pub(super) fn put_cargo(&mut self, from: usize, to: usize, cargo: Outgoing) {
         let (lane, bytes) = match &cargo {
-            Cargo::List { first, batches, .. } => (
-                if first.is_some() { Lane::Bulk } else { Lane::Batches },
-                batches.iter().copied().map(batches::bytes).sum(),
-            ),
-            Cargo::Acknowledgement { .. } | Cargo::Release(_) => (Lane::Batches, 0),
+            Outgoing::Frame(frame) => (Lane::Outbox, frame.bytes),
+            Outgoing::Plain(frame) => (Lane::Batches, frame.batches.iter().map(|it| it.encoded_len()).sum()),
+            Outgoing::Acknowledgement(_) => (Lane::Batches, 0),
         };
-        self.put(from, to, lane, bytes, Frame::Cargo(lane, cargo));
+        self.put(from, to, 0, (Frame::Cargo(cargo), lane, bytes));
     }
 
-    fn put(&mut self, from: usize, to: usize, lane: Lane, bytes: usize, frame: Frame) {
-        if self.wires.up_ms(from, to).is_none() {
-            return;
+    fn put(&mut self, from: usize, to: usize, bytes: usize, queued: Queued) {
+        let (_, lane, batch_bytes) = queued;
+        if self.wires.wires[from][to].is_up {
+            if !self.wires.uplinks[from].put(to, lane, HEAD_BYTES + bytes + batch_bytes, queued) {
+                self.recorder.count("link: lane full");
+            }
+            self.pump(from);
         }
-        let bytes = HEAD_BYTES + bytes;
-        if !self.wires.uplinks[from].put(to, lane, bytes, (bytes, frame)) {
-            self.recorder.count("link: lane full");
-            self.oracle.forgive(from, to);
-        }
-        self.pump(from);
     }
 
     pub(super) fn on_uplink(&mut self, node: usize) {
-        self.wires.planned_ms[node] = None;
+        self.wires.planned_ms[node].take_if(|at_ms| *at_ms == self.now_ms);
         self.pump(node);
     }
 
     fn pump(&mut self, from: usize) {
-        while let Some(((bytes, frame), to, left_ms)) = self.wires.uplinks[from].next(self.now_ms) {
-            self.recorder.add("link: bytes sent", bytes as u64);
-            if self.places[from].cluster != self.places[to].cluster {
-                self.recorder.add("link: bytes between clusters", bytes as u64);
+        let Wires { uplinks, downlinks, .. } = &mut self.wires;
+        for ((frame, lane, batch_bytes), to, done_ms) in uplinks[from].send(downlinks, self.now_ms) {
+            self.wires.received[to] += batch_bytes;
+            if batch_bytes > 0 {
+                self.recorder.add("link: bytes of batches", batch_bytes as u64);
             }
-            let wait_ms = left_ms.saturating_sub(self.now_ms);
+            let wait_ms = done_ms.saturating_sub(self.now_ms) + self.scenario.delay_ms(from, to);
             match frame {
                 Frame::Message { bytes, delay_ms } => {
-                    self.oracle.pay(from, to, || Debt::Answer(bytes.clone()));
+                    self.wires.wires[from][to].arrival_ms[lane as usize] = self.now_ms + wait_ms;
                     self.transmit_after(wait_ms + delay_ms, from, to, &bytes);
                 }
-                Frame::Cargo(lane, cargo) => self.carry(from, to, lane, cargo, wait_ms),
+                Frame::Cargo(cargo) => self.carry(from, to, lane, cargo, wait_ms),
             }
         }
-        let due_ms = self.wires.uplinks[from].due_ms();
-        if let (Some(at_ms), None) = (due_ms, self.wires.planned_ms[from]) {
-            self.wires.planned_ms[from] = due_ms;
+        let planned_ms = &mut self.wires.planned_ms[from];
+        if let Some(at_ms) =
+            self.wires.uplinks[from].due_ms().filter(|due| planned_ms.is_none_or(|it| *due < it))
+        {
+            *planned_ms = Some(at_ms);
             self.queue.plan(at_ms, Event::Uplink { node: from });
         }
     }
 
-    fn carry(&mut self, from: usize, to: usize, lane: Lane, cargo: Cargo, wait_ms: u64) {
-        if let Cargo::List { batches, .. } = &cargo {
-            for batch in batches.iter().filter(|batch| ImportedBatch::of(**batch).is_some()) {
-                self.oracle.pay(from, to, || Debt::Batch(*batch));
-            }
-        }
+    fn carry(&mut self, from: usize, to: usize, lane: Lane, cargo: Outgoing, wait_ms: u64) {
+        let Wire { breaks, arrival_ms, .. } = self.wires.wires[from][to];
         let at_ms = match self.arrivals(from, to)[0] {
             Some(at_ms) => at_ms,
             None if self.wires.random.once_in(LOSSES_PER_BREAK) => {
@@ -246,9 +226,8 @@ impl Common {
             }
             None => self.now_ms + RETRANSMIT_MS,
         };
-        let Wire { breaks, arrival_ms, .. } = &mut self.wires.wires[from][to];
-        let arrival_ms = &mut arrival_ms[lane as usize];
-        *arrival_ms = (at_ms + wait_ms).max(*arrival_ms);
-        self.queue.plan(*arrival_ms, Event::Cargo { from, to, breaks: *breaks, cargo });
+        let at_ms = (at_ms + wait_ms).max(arrival_ms[lane as usize]);
+        self.wires.wires[from][to].arrival_ms[lane as usize] = at_ms;
+        self.queue.plan(at_ms, Event::Cargo { from, to, breaks, cargo });
     }
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use super::clients::Client;
 use super::clock::ClockPlan;
 use super::imports::Import;
-use super::limits::{Limits, Manner};
+use super::limits::{LimitedNode, Limits};
 use super::membership::{BoundaryFault, Harm, PlannedChange};
 use super::network::Delay;
 use super::processors::ProcessorFault;
@@ -145,20 +145,34 @@ impl Scenario {
     }
 }
 
-fn limits_events(Limits { nodes, room_kib, imports }: &Limits, names: &[String]) -> Vec<(u64, String)> {
-    let rates = Vec::from_iter(nodes.iter().map(|node| node.kbit));
-    let mut events = vec![(0, format!("the uplinks have {rates:?} kbit/s, and the pools {room_kib} KiB"))];
-    for (name, node) in names.iter().zip(nodes).filter(|(_, node)| node.manner != Manner::Honest) {
-        events.push((0, format!("{name} has the manner {:?} with bulk", node.manner)));
+fn limits_events(
+    Limits { nodes, room_kib, imports, outage, situation }: &Limits,
+    names: &[String],
+) -> Vec<(u64, String)> {
+    let mut events = vec![(0, format!("the pools have {room_kib} KiB"))];
+    for (name, LimitedNode { up_kbit, down_kbit, delay_ms, manner }) in names.iter().zip(nodes) {
+        events.push((
+            0,
+            format!("{name} has {up_kbit} kbit/s up, {down_kbit} down and {delay_ms} ms; {manner:?}"),
+        ));
     }
-    for Import { node, again, begin_ms, every_ms, rounds, large, kib, small, is_chained } in imports {
+    events.extend(
+        situation.map(|it| (0, format!("the capacity is {} bytes/s, for {} ms", it.capacity, it.end_ms))),
+    );
+    events.extend(outage.map(|it| {
+        (it.begin_ms, format!("the lines of the nodes {:#b} stall until {} ms", it.nodes, it.end_ms))
+    }));
+    for Import { node, again, begin_ms, every_ms, rounds, large, kib, small, is_chained, is_rejected } in
+        imports
+    {
         let to =
             names[*node].clone() + &again.map_or(String::new(), |again| format!(" and {}", names[again]));
         let what = format!("a list of {large} batches of {kib} KiB and then {small} small ones");
         let chained = if *is_chained { "; each depends on the last" } else { "" };
+        let rejected = if *is_rejected { "; all are invalid" } else { "" };
         events.push((
             *begin_ms,
-            format!("a client posts {what} to {to}, {rounds} times, {every_ms} ms apart{chained}"),
+            format!("a client posts {what} to {to}, {rounds} times, {every_ms} ms apart{chained}{rejected}"),
         ));
     }
     events

@@ -97,7 +97,7 @@ impl World {
         self.plan_external();
         self.plan_clients();
         self.plan_imports();
-        let mut violation = None;
+        let (mut violation, mut readings) = (None, Vec::new());
         while let Some((at_ms, event)) = self.common.queue.next() {
             self.common.now_ms = at_ms;
             self.common.recorder.now_ms = at_ms;
@@ -108,17 +108,21 @@ impl World {
             if self.events > MOST_EVENTS.max(EVENTS_PER_PAIR * (self.actors.len() as u64).pow(2)) {
                 self.common.oracle.violate("message storm: too many events".to_owned());
             }
+            let is_over = self.is_over();
+            if is_over {
+                readings = self.judge_situation();
+            }
             if let Some(text) = self.common.oracle.violation() {
                 violation = Some(Violation { at_ms, text: text.to_owned() });
                 let text = text.to_owned();
                 self.common.recorder.tell(|| format!("VIOLATION: {text}"));
                 break;
             }
-            if self.is_over() {
+            if is_over {
                 break;
             }
         }
-        self.outcome(violation)
+        Outcome { readings, ..self.outcome(violation) }
     }
 
     fn trace(&mut self, event: &Event) {
@@ -148,7 +152,8 @@ impl World {
             Event::Import { import, post } => [22, number(*import), *post],
             Event::Uplink { node } => [23, number(*node), 0],
             Event::Cargo { from, to, breaks, .. } => [24, number(from * 64 + to), *breaks],
-            Event::Look { node } => [25, number(*node), 0],
+            Event::Outbox { node } => [25, number(*node), 0],
+            Event::Outage => [26, 0, 0],
         };
         self.common.recorder.trace(numbers);
     }
@@ -167,15 +172,18 @@ impl World {
             Event::Uplink { node } => common.on_uplink(node),
             Event::Cargo { from, to, breaks, cargo } => {
                 if let Some(shell) = running(&mut self.actors, common.running, to)
-                    && common.wires.breaks(from, to) == breaks
+                    && common.wires.breaks_if_up(from, to) == Some(breaks)
                     && shell.accepts(common, from)
                 {
                     shell.on_cargo(common, from, cargo);
                 }
             }
-            Event::Look { node } => {
+            Event::Outage => {
+                common.scenario.limits.iter().filter_map(|it| it.outage).for_each(|it| common.wires.stall(it))
+            }
+            Event::Outbox { node } => {
                 if let Some(shell) = running(&mut self.actors, common.running, node) {
-                    shell.on_look(common);
+                    shell.on_poll(common);
                 }
             }
             Event::Execute { node, life } => {
@@ -388,7 +396,15 @@ impl World {
             return;
         }
         let source = if is_forwarded { BatchSource::Peer } else { BatchSource::Client };
-        match shell.pool.add(batch, source, now.monotonic_ms) {
+        // After the faults end, always forward batches to every node. Otherwise a leader could have an empty pool and
+        // correctly propose nothing, which would fail the liveness check.
+        let is_gossiped =
+            !is_forwarded && (self.common.scenario.load.is_gossiped || self.common.late_batch.is_some());
+        let added = match is_gossiped && self.common.is_limited() {
+            true => shell.post(&mut self.common, &[batch]),
+            false => shell.pool.add(batch, source, now.monotonic_ms),
+        };
+        match added {
             Some(true) if shell.pool.is_overfull() => {
                 return self
                     .common
@@ -403,13 +419,7 @@ impl World {
             None => return self.common.recorder.count("refused: no room in the pool"),
         }
         shell.tell_pending(&mut self.common);
-        // After the faults end, always forward batches to every node. Otherwise a leader could have an empty pool and
-        // correctly propose nothing, which would fail the liveness check.
-        let is_gossiped = self.common.scenario.load.is_gossiped || self.common.late_batch.is_some();
-        if !is_forwarded && is_gossiped {
-            if self.common.is_limited() {
-                return shell.broadcast(&mut self.common, &[batch]);
-            }
+        if is_gossiped && !self.common.is_limited() {
             for peer in (0..self.actors.len()).filter(|peer| *peer != to) {
                 self.common.forward(to, peer, batch);
             }
@@ -458,6 +468,9 @@ impl World {
 
     fn is_over(&self) -> bool {
         let common = &self.common;
+        if let Some(situation) = common.scenario.situation() {
+            return common.now_ms >= situation.end_ms;
+        }
         if common.late_batch.is_none() {
             return false;
         }
@@ -503,6 +516,7 @@ impl World {
             waits: common.waits.finish(common.now_ms),
             turns_of_flood: common.probe.map(|probe| probe.turns),
             imported_ms: common.imported_ms,
+            readings: Vec::new(),
             counters: std::mem::take(&mut common.recorder.counters),
             acts: std::mem::take(&mut common.recorder.acts),
             story: common.recorder.story.take().unwrap_or_default(),

@@ -10,24 +10,13 @@ use crate::random::Random;
 /// Each with its weight.
 const SHAPES: [(usize, &[usize]); 8] =
     [(20, &[4]), (1, &[2]), (2, &[3]), (2, &[5]), (5, &[2, 2]), (3, &[1, 4]), (1, &[2, 2, 2]), (1, &[4, 4])];
-/// Beyond the fault bounds, forks would hide what happens to bulk.
+/// Beyond the fault bounds, forks would hide what happens to imports.
 const MODELS: [Model; 6] = [Model::Honest, Model::Honest, Model::Honest, Model::Honest, Model::M1, Model::M2];
 const KBIT: [u64; 5] = [2_000, 4_000, 20_000, 20_000, 100_000];
-/// Version 0.2.0 resends 1 MiB to each peer every 2 s. On a slower link, its queues grow until nothing arrives in time.
-const OLD_KBIT_PER_PEER: u64 = 5_000;
-/// The manners that show in any node, and those that show only in one that a client posts to.
-const OF_PEERS: [Manner; 5] =
-    [Manner::Old, Manner::Withholds, Manner::Invents, Manner::Floods, Manner::CarriesNothing];
-const OF_SENDERS: [Manner; 6] = [
-    Manner::ReleasesAtOnce,
-    Manner::ReleasesAtOnce,
-    Manner::ReleasesAlone,
-    Manner::ReleasesAlone,
-    Manner::NeverReleases,
-    Manner::Stalls,
-];
+const MANNERS: [Manner; 4] =
+    [Manner::Released, Manner::Withholds, Manner::Trickles { every_ms: 300 }, Manner::Invents];
 
-fn pick<T: Copy>(from: &[T], random: &mut Random) -> T {
+pub(super) fn pick<T: Copy>(from: &[T], random: &mut Random) -> T {
     from[random.index(from.len())]
 }
 
@@ -61,12 +50,16 @@ impl Scenario {
         let imports = Vec::from_iter((0..pick(&[1, 1, 2], random)).map(|_| scenario.draw_import(random)));
         let largest_kib = imports.iter().map(|import| import.large * import.kib).max().unwrap_or(0) as usize;
         let room_kib = if random.once_in(4) { (4 * largest_kib).max(256) } else { 64 << 10 };
-        let nodes = scenario.draw_limited_nodes(&imports, random);
-        Self { limits: Some(Limits { nodes, room_kib, imports }), least_blocks: LEAST_BLOCKS, ..scenario }
+        let nodes = scenario.draw_limited_nodes(random);
+        Self {
+            limits: Some(Limits { nodes, room_kib, imports, outage: None, situation: None }),
+            least_blocks: LEAST_BLOCKS,
+            ..scenario
+        }
     }
 
     fn draw_import(&self, random: &mut Random) -> Import {
-        let founders = self.shape.iter().sum();
+        let (founders, is_chained) = (self.shape.iter().sum(), random.once_in(3));
         Import {
             node: random.index(founders),
             again: random.once_in(6).then(|| random.index(self.size())),
@@ -76,27 +69,28 @@ impl Scenario {
             large: random.below(1..5),
             kib: pick(&[12, 32, 32, 64, 128, 300], random),
             small: random.below(0..3),
-            is_chained: random.once_in(3),
+            is_chained,
+            is_rejected: !is_chained && random.once_in(2),
         }
     }
 
-    fn draw_limited_nodes(&self, imports: &[Import], random: &mut Random) -> Vec<LimitedNode> {
-        let usual = LimitedNode { kbit: pick(&KBIT, random), manner: Manner::Honest };
-        let mut nodes = vec![usual; self.size()];
+    fn draw_limited_nodes(&self, random: &mut Random) -> Vec<LimitedNode> {
+        let node = |kbit| LimitedNode { up_kbit: kbit, down_kbit: kbit, delay_ms: 0, manner: Manner::Honest };
+        let mut nodes = vec![node(pick(&KBIT, random)); self.size()];
         if random.once_in(3) {
-            nodes[random.index(self.size())].kbit = pick(&KBIT, random);
+            nodes[random.index(self.size())] = node(pick(&KBIT, random));
         }
+        // A node that does not acknowledge counts as faulty: without a quorum that does, the outbox only trickles.
+        let mut acknowledging = self.live();
         for _ in 0..pick(&[0, 1, 1, 2, self.size()], random) {
-            nodes[random.index(self.size())].manner = pick(&OF_PEERS, random);
-        }
-        for import in imports {
-            if random.once_in(4) {
-                nodes[import.node].manner = pick(&OF_SENDERS, random);
+            let (node, manner) = (random.index(self.size()), pick(&MANNERS, random));
+            let rest =
+                acknowledging & !(u64::from(!matches!(manner, Manner::Released | Manner::Invents)) << node);
+            if rest == acknowledging
+                || self.rosters().iter().all(|roster| roster.arithmetic().is_quorum(rest))
+            {
+                (nodes[node].manner, acknowledging) = (manner, rest);
             }
-        }
-        let least_kbit = OLD_KBIT_PER_PEER * (self.size() as u64 - 1);
-        for node in nodes.iter_mut().filter(|node| node.manner == Manner::Old) {
-            node.kbit = node.kbit.max(least_kbit);
         }
         nodes
     }

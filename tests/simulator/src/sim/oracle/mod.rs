@@ -2,9 +2,9 @@
 //! arithmetic, its own message decoder and its own record of everything that honest nodes sent.
 
 mod arithmetic;
-mod bulk;
 mod chain;
 mod epochs;
+mod gauge;
 mod tally;
 mod votes;
 mod wire;
@@ -14,8 +14,7 @@ use std::collections::BTreeSet;
 use ledger_types::{BlockId, ValidatorId};
 
 pub(crate) use arithmetic::{Arithmetic, tolerated};
-use bulk::BulkOfNode;
-pub(super) use bulk::{Debt, HoldEnd, LOOK_MS};
+pub(super) use gauge::Gauge;
 pub(super) use tally::{Tally, Terms};
 pub(super) use wire::open_frame;
 
@@ -33,7 +32,6 @@ pub(super) struct Oracle {
     /// For each node, the heights of the blocks that it committed without a body in its vote store. These bodies
     /// arrived in a RUN message, and the node requests them again after a power loss.
     fetched: Vec<BTreeSet<usize>>,
-    bulk: Vec<BulkOfNode>,
     violation: Option<String>,
     /// The number of commits that contradict the chain. They can occur only if the fault bounds are exceeded.
     forks: u64,
@@ -50,7 +48,6 @@ impl Oracle {
             chain: vec![genesis],
             heads: vec![0; places.len()],
             fetched: vec![BTreeSet::new(); places.len()],
-            bulk: places.iter().map(|_| BulkOfNode::default()).collect(),
             violation: None,
             forks: 0,
         }

@@ -1,0 +1,82 @@
+//! Lets a node fetch one thing at a time, entries or a run (SPEC 3.5). An answer can take a slow link many seconds, and
+//! if the node asked the next peer meanwhile, every peer would send it.
+
+use std::collections::BTreeMap;
+
+use ledger_types::ValidatorId;
+
+/// The least time in which an answer must begin, in milliseconds.
+const BEGIN_MS: u64 = 400;
+/// How long an answer counts as arriving after the shell has said so.
+const ARRIVING_MS: u64 = 200;
+/// How long an answer may take while the network may need this node, and otherwise. A faulty peer could send slowly on
+/// purpose.
+const SHORT_MS: u64 = 5_000;
+const LONG_MS: u64 = 60_000;
+/// How long the other peers are preferred to one whose answer has taken longer than [`SHORT_MS`].
+const SLOW_MS: u64 = 600_000;
+
+#[derive(Debug, Default)]
+pub(super) struct Transfers {
+    /// The last unanswered request to each peer.
+    open: BTreeMap<ValidatorId, Transfer>,
+    /// When each peer was last found slow.
+    slow: BTreeMap<ValidatorId, u64>,
+}
+
+#[derive(Debug)]
+struct Transfer {
+    asked_ms: u64,
+    /// Until when nobody else is asked.
+    until_ms: u64,
+}
+
+impl Transfers {
+    /// When the next request may be sent.
+    pub(super) fn free_ms(&self) -> u64 {
+        self.open.values().map(|transfer| transfer.until_ms).max().unwrap_or(0)
+    }
+
+    /// Chooses the peer for a request: the first from `turn` on that is not slow, or else one that has answered.
+    pub(super) fn begin(
+        &mut self,
+        sources: &[ValidatorId],
+        turn: usize,
+        delta_ms: u64,
+        now_ms: u64,
+    ) -> Option<ValidatorId> {
+        let (passed, next) = sources.split_at(turn.checked_rem(sources.len())?);
+        let rank = |peer: &ValidatorId| match self.awaited(now_ms).any(|it| it == *peer) {
+            true => 2,
+            false => {
+                u8::from(self.slow.get(peer).is_some_and(|at_ms| now_ms < at_ms.saturating_add(SLOW_MS)))
+            }
+        };
+        let peer = next.iter().chain(passed).copied().min_by_key(rank)?;
+        let until_ms = now_ms.saturating_add(delta_ms.saturating_mul(4).max(BEGIN_MS));
+        self.open.insert(peer, Transfer { asked_ms: now_ms, until_ms });
+        Some(peer)
+    }
+
+    pub(super) fn awaited(&self, now_ms: u64) -> impl Iterator<Item = ValidatorId> {
+        self.open
+            .iter()
+            .filter(move |(_, it)| now_ms < it.asked_ms.saturating_add(LONG_MS))
+            .map(|(peer, _)| *peer)
+    }
+
+    /// `is_spared` says that the network goes on without this node.
+    pub(super) fn on_arriving(&mut self, peers: &[ValidatorId], is_spared: bool, now_ms: u64) {
+        for (peer, transfer) in self.open.iter_mut().filter(|(peer, _)| peers.contains(peer)) {
+            let took_ms = now_ms.saturating_sub(transfer.asked_ms);
+            if took_ms < if is_spared { LONG_MS } else { SHORT_MS } {
+                transfer.until_ms = transfer.until_ms.max(now_ms.saturating_add(ARRIVING_MS));
+            }
+            self.slow.extend((took_ms >= SHORT_MS).then_some((*peer, now_ms)));
+        }
+    }
+
+    pub(super) fn on_answer(&mut self, peer: ValidatorId) {
+        self.open.remove(&peer);
+    }
+}

@@ -1,0 +1,56 @@
+//! The receiving end of one peer's outbox: it puts pieces together, and acknowledges.
+
+use bytes::Bytes;
+
+use super::frame::{Acknowledgement, CLASSES, FrameHead, class_of};
+
+/// A receiver acknowledges after this many bytes, so a lone write costs no acknowledgement.
+pub(super) const ACKNOWLEDGED_BYTES: usize = 2 << 10;
+
+#[derive(Default)]
+pub(super) struct Inlet {
+    partial: [Partial; CLASSES],
+    last: Option<Acknowledgement>,
+    unacknowledged: usize,
+}
+
+#[derive(Default)]
+struct Partial {
+    first: u64,
+    pieces: Vec<Bytes>,
+    bytes: usize,
+}
+
+impl Inlet {
+    /// Returns the parts of a list of batches, once it is complete.
+    pub(super) fn take(&mut self, head: FrameHead, body: Bytes, now_ms: u64) -> Option<Vec<Bytes>> {
+        self.last = Some(Acknowledgement { number: head.number, received_ms: now_ms });
+        self.unacknowledged = self.unacknowledged.saturating_add(body.len());
+        let Some(piece) = head.piece else { return Some(vec![body]) };
+        let partial = &mut self.partial[class_of(piece.total)];
+        if partial.first != piece.first {
+            *partial = Partial { first: piece.first, ..Partial::default() };
+        }
+        // A new link repeats pieces, and a peer that was left out may lack some.
+        if piece.offset != partial.bytes {
+            return None;
+        }
+        partial.bytes += body.len();
+        partial.pieces.push(body);
+        (partial.bytes == piece.total).then(|| std::mem::take(partial).pieces)
+    }
+
+    pub(super) fn is_due(&self) -> bool {
+        self.unacknowledged >= ACKNOWLEDGED_BYTES
+    }
+
+    pub(super) fn acknowledge(&mut self) -> Option<Acknowledgement> {
+        self.unacknowledged = 0;
+        self.last
+    }
+
+    /// The last acknowledgement may have been lost with its link.
+    pub(super) fn repeat(&mut self) {
+        self.unacknowledged = ACKNOWLEDGED_BYTES;
+    }
+}

@@ -1,0 +1,159 @@
+//! The frames for one validator, and whether the outbox waits for it.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use ledger_types::ValidatorId;
+
+use super::frame::{Acknowledgement, Frame};
+use super::inlet::ACKNOWLEDGED_BYTES;
+use super::window::Window;
+use crate::Pool;
+
+/// The window of a peer that does not acknowledge. It counts what waits for its link.
+const PLAIN_WINDOW: usize = 256 << 10;
+/// A peer is behind once a frame has waited this long for its window, and until none waits.
+const LAG_MS: u64 = 100;
+/// A peer is left out once it has cost this much time. It earns a millisecond back in each `EARNING_MS`.
+const PATIENCE_MS: u64 = 1_000;
+const EARNING_MS: u64 = 3;
+/// No frame is kept for longer than this for a peer that is not awaited.
+const KEPT_MS: u64 = 30_000;
+
+/// The link to a peer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Link {
+    #[default]
+    Down,
+    /// The peer has version 0.3.0 or older. So many bytes of batches wait for the link.
+    Plain(usize),
+    /// The number tells a link from the ones before it.
+    Acknowledging(u64),
+}
+
+#[derive(Default)]
+pub(super) struct Outlet {
+    /// `None` if the peer is no validator, and so gets no frames.
+    pub(super) place: Option<ValidatorId>,
+    pub(super) link: Link,
+    /// The frames that are not acknowledged, each with the time of its sending, and their size.
+    flight: VecDeque<(Arc<Frame>, u64)>,
+    flying: usize,
+    pub(super) waiting: VecDeque<Arc<Frame>>,
+    window: Window,
+    has_answered: bool,
+    is_behind: bool,
+    /// In units of `1 / EARNING_MS` milliseconds.
+    debt: u64,
+    pub(super) is_left_out: bool,
+}
+
+impl Outlet {
+    /// Returns whether the link is another one. What was not acknowledged on the last one is then sent again.
+    pub(super) fn relink(&mut self, link: Link) -> bool {
+        let before = std::mem::replace(&mut self.link, link);
+        let is_other = before != link && !matches!((before, link), (Link::Plain(_), Link::Plain(_)));
+        if is_other {
+            self.flight.drain(..).rev().for_each(|(frame, _)| self.waiting.push_front(frame));
+            (self.flying, self.window, self.has_answered) = Default::default();
+        }
+        is_other
+    }
+
+    pub(super) fn window(&self) -> usize {
+        if matches!(self.link, Link::Plain(_)) { PLAIN_WINDOW } else { self.window.bytes }
+    }
+
+    pub(super) fn has_room(&self) -> bool {
+        match self.link {
+            Link::Down => false,
+            Link::Plain(unsent) => unsent < PLAIN_WINDOW,
+            Link::Acknowledging(_) => self.flying < self.window.bytes,
+        }
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        match self.link {
+            Link::Down => false,
+            Link::Plain(unsent) => unsent == 0,
+            Link::Acknowledging(_) => self.flying < ACKNOWLEDGED_BYTES,
+        }
+    }
+
+    pub(super) fn is_awaited(&self) -> bool {
+        self.place.is_some() && self.link != Link::Down && !self.is_left_out
+    }
+
+    pub(super) fn is_behind(&self) -> bool {
+        self.is_behind && self.link != Link::Down
+    }
+
+    pub(super) fn holds_up(&self) -> bool {
+        self.is_awaited() && self.is_behind
+    }
+
+    /// Sends as many frames as the window has room for.
+    pub(super) fn flush(&mut self, now_ms: u64, mut send: impl FnMut(&Arc<Frame>)) {
+        while self.has_room()
+            && let Some(frame) = self.waiting.pop_front()
+        {
+            match &mut self.link {
+                // Such a peer gets a batch in one part, as early as it can.
+                Link::Plain(_) if frame.head.piece.is_some_and(|piece| piece.offset > 0) => continue,
+                Link::Plain(unsent) => *unsent += frame.head.piece.map_or(frame.bytes, |piece| piece.total),
+                _ => {
+                    self.flying += frame.bytes;
+                    self.flight.push_back((frame.clone(), now_ms));
+                }
+            }
+            send(&frame);
+        }
+        self.is_behind =
+            self.waiting.front().is_some_and(|it| self.is_behind || it.made_ms + LAG_MS <= now_ms);
+    }
+
+    pub(super) fn acknowledge(
+        &mut self,
+        Acknowledgement { number, received_ms }: Acknowledgement,
+        now_ms: u64,
+    ) {
+        let (mut bytes, mut sent_ms) = (0, None);
+        while let Some((frame, at_ms)) = self.flight.pop_front_if(|(frame, _)| frame.head.number <= number) {
+            (bytes, sent_ms) = (bytes + frame.bytes, Some(at_ms));
+        }
+        // A new link begins with what has arrived on the last one.
+        while self.waiting.pop_front_if(|frame| frame.head.number <= number).is_some() {}
+        // That first acknowledgement has the times of the last link, too.
+        let is_timely = std::mem::replace(&mut self.has_answered, true);
+        if let Some(sent_ms) = sent_ms.filter(|_| is_timely) {
+            self.window.adapt(bytes, self.flying, !self.waiting.is_empty(), [sent_ms, received_ms, now_ms]);
+        }
+        self.flying -= bytes;
+    }
+
+    /// Accounts for time in which the outbox has either waited for peers that are behind, or not.
+    pub(super) fn charge(&mut self, passed_ms: u64, was_held_up: bool) {
+        self.debt = match was_held_up && self.holds_up() {
+            true => self.debt + passed_ms * EARNING_MS,
+            false => self.debt.saturating_sub(passed_ms),
+        };
+        let is_back = self.debt == 0 && self.has_room() && self.waiting.is_empty();
+        self.is_left_out = self.debt >= PATIENCE_MS * EARNING_MS || self.is_left_out && !is_back;
+    }
+
+    /// Drops the frames that a peer which is not awaited can no longer use.
+    pub(super) fn purge(&mut self, pool: &Pool, now_ms: u64) {
+        if !self.is_awaited() {
+            let is_pending = |frame: &Frame| frame.batches.iter().any(|batch| pool.contains(&batch.id));
+            self.waiting.retain(|frame| now_ms < frame.made_ms + KEPT_MS && is_pending(frame));
+        }
+    }
+
+    /// The bytes that the peer is not known to have, and when the oldest were made into a frame.
+    pub(super) fn backlog(&self) -> (usize, Option<u64>) {
+        let overdue =
+            self.flight.iter().map(|(frame, _)| frame).filter(|_| self.flying >= ACKNOWLEDGED_BYTES);
+        let frames = overdue.chain(&self.waiting);
+        (frames.clone().map(|frame| frame.bytes).sum(), frames.map(|frame| frame.made_ms).next())
+    }
+}
