@@ -120,6 +120,7 @@ impl Core {
     }
 
     pub(super) fn on_failed(&mut self, id: BlockId, scrutiny: Scrutiny) -> Result<(), Ignored> {
+        self.gathers.note_verdict(&id);
         let block = self.blocks.get_mut(&id).ok_or(Ignored::Stale)?;
         if !matches!(block.check, Check::Assembling(asked) if asked == scrutiny) {
             return Err(Ignored::Unasked);
@@ -133,11 +134,12 @@ impl Core {
     }
 
     pub(super) fn on_missing(&mut self, id: BlockId, missing: Vec<u32>) -> Result<(), Ignored> {
+        self.gathers.note_verdict(&id);
         let block = self.blocks.get(&id).ok_or(Ignored::Stale)?;
         let is_stored = match block.check {
             Check::Assembling(_) => false,
-            Check::ExecutingKnown { is_stored } => is_stored,
-            // Two peers may send entries at the same time. The second answer must not undo the result of the first.
+            Check::ExecutingKnown { is_stored } if missing.is_empty() => is_stored,
+            // A run or another peer's entries may have come meanwhile. This try must not undo their result.
             _ => return Err(Ignored::Unasked),
         };
         let count = block.header().entry_count;
@@ -166,7 +168,18 @@ impl Core {
         };
         self.gathers.retain(is_open);
         let now_ms = self.now.monotonic_ms;
-        if let Some((_, block)) = self.gathers.next().filter(|(due_ms, _)| self.may_request(*due_ms)) {
+        for (block, peers) in self.gathers.awaited() {
+            if !peers.is_empty() && self.is_needless(block) {
+                peers.iter().for_each(|peer| self.transfers.on_needless(*peer, now_ms));
+            }
+        }
+        while let Some((_, block)) = self.gathers.next().filter(|(due_ms, _)| self.may_request(*due_ms)) {
+            if self.is_needless(&block) {
+                // It is replayed if it becomes certified after all.
+                self.gathers.remove(&block);
+                self.blocks.get_mut(&block).into_iter().for_each(|known| known.check = Check::Failed);
+                continue;
+            }
             let retry_at_ms = now_ms.saturating_add(self.timers.pause_ms(self.gathers.attempts(&block) / 2));
             let sources = self.sources(&block);
             let is_certified =
@@ -186,11 +199,18 @@ impl Core {
                     self.request_from(peer, wanted);
                 }
             }
+            break;
         }
         if let Some(block) = self.gathers.with_news() {
             let _stale = self.assemble_again(block, Bytes::new());
         }
         false
+    }
+
+    /// Whether this node has left a block's view, and nothing certifies the block.
+    fn is_needless(&self, id: &BlockId) -> bool {
+        self.blocks.header(id).is_some_and(|header| header.view < self.view)
+            && self.scrutiny(id) == Scrutiny::Check
     }
 
     /// Whether a request for entries or a run may be sent now, if it is due at this time.

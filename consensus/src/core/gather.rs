@@ -31,7 +31,7 @@ impl Gathers {
     /// Records which entries a block is missing. `due_ms` is the time for its first request.
     pub(super) fn set_missing(&mut self, block: BlockId, missing: Vec<u32>, due_ms: u64) {
         let gather = self.blocks.entry(block).or_insert(Gather { due_ms, ..Gather::default() });
-        (gather.missing, gather.checks) = (missing, gather.checks.saturating_sub(1));
+        gather.missing = missing;
     }
 
     pub(super) fn note_batches(&mut self) {
@@ -42,6 +42,16 @@ impl Gathers {
     pub(super) fn note_check(&mut self, block: &BlockId) {
         self.has_news = false;
         self.blocks.entry(*block).and_modify(|gather| gather.checks += 1);
+    }
+
+    /// Notes that the shell has not been able to assemble or execute a block.
+    pub(super) fn note_verdict(&mut self, block: &BlockId) {
+        self.blocks.entry(*block).and_modify(|gather| gather.checks = gather.checks.saturating_sub(1));
+    }
+
+    /// The blocks, each with the peers that have yet to send its entries.
+    pub(super) fn awaited(&self) -> impl Iterator<Item = (&BlockId, &BTreeSet<ValidatorId>)> {
+        self.blocks.iter().map(|(block, gather)| (block, &gather.awaited))
     }
 
     /// Whether a result is due that may make a request needless.

@@ -76,6 +76,16 @@ impl Transfers {
         }
     }
 
+    /// An answer has outlasted the view of its block. The link is busy with it all the same, so it is still awaited. But
+    /// a faulty leader could do this in each of its views, so not if the peer was found slow before.
+    pub(super) fn on_needless(&mut self, peer: ValidatorId, now_ms: u64) {
+        let Some(&Transfer { asked_ms, .. }) = self.open.get(&peer) else { return };
+        match self.slow.insert(peer, now_ms) {
+            Some(at_ms) if at_ms < asked_ms && now_ms < at_ms.saturating_add(SLOW_MS) => self.on_answer(peer),
+            _ => {}
+        }
+    }
+
     pub(super) fn on_answer(&mut self, peer: ValidatorId) {
         self.open.remove(&peer);
     }

@@ -5,22 +5,32 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 use consensus::message::Entries;
-use consensus::{Effect, Input, Message, Recipients, RecordKey, Wanted};
+use consensus::{Effect, Input, Message, Recipients, RecordKey, Scrutiny, Wanted};
 use ledger_types::certificate::{Certified, Statement, VoteKind};
 use ledger_types::{BlockHeader, ValidatorId};
 
 use crate::common::{BODY, Subject, candidate};
 
 const MISSING: [u32; 2] = [0, 2];
+/// How long a node waits for batches that may be on their way, and for an answer to begin.
+const BATCHES_MS: u64 = 250;
+const ANSWER_MS: u64 = 400;
 
 /// Returns a node, and a block proposed in view 1. The node is one of seven and leads none of views 1 to 3. It is
 /// missing some of the block's entries.
-fn waiting() -> (Subject, BlockHeader) {
+fn lacking() -> (Subject, BlockHeader) {
     let mut node = Subject::new(&[7], |committee, place| (1..=3).all(|view| committee.leader(view) != place));
     let header = node.child_of_genesis(1);
     node.hear(node.propose(&header));
     assert_eq!(checks(&mut node, &header), [Bytes::new()]);
     miss(&mut node, &header);
+    (node, header)
+}
+
+/// The same, when it has just requested them.
+fn waiting() -> (Subject, BlockHeader) {
+    let (mut node, header) = lacking();
+    node.wait(BATCHES_MS);
     (node, header)
 }
 
@@ -64,14 +74,25 @@ fn support(node: &mut Subject, header: &BlockHeader, count: usize) -> Vec<Valida
 }
 
 #[test]
+fn batches_that_are_on_their_way_are_not_requested() {
+    let (mut node, header) = lacking();
+    node.wait(BATCHES_MS - 1);
+    assert_eq!(asked(&mut node, &header), []);
+    node.feed(Input::Pending { since_ms: Some(0) });
+    assert_eq!(checks(&mut node, &header), [Bytes::new()], "the node should look into its pool again");
+    node.wait(1);
+    assert_eq!(asked(&mut node, &header), []);
+    assert_eq!(node.assemble(&header), [(VoteKind::Notarize, 1)]);
+}
+
+#[test]
 fn the_proposer_is_asked_first_then_those_who_voted_for_the_block() {
     let (mut node, header) = waiting();
     let supporters = support(&mut node, &header, 2);
     let mut order = Vec::new();
-    // The third pause is longer.
-    for pause_ms in [100, 100, 300, 0] {
+    for _ in 0..4 {
         order.extend(asked(&mut node, &header));
-        node.wait(pause_ms);
+        node.wait(ANSWER_MS);
     }
     let one = supporters[0];
     let other = supporters[1];
@@ -79,11 +100,11 @@ fn the_proposer_is_asked_first_then_those_who_voted_for_the_block() {
 }
 
 #[test]
-fn one_peer_is_asked_every_two_delta() {
+fn one_peer_is_asked_at_a_time() {
     let (mut node, header) = waiting();
     support(&mut node, &header, 2);
     assert_eq!(asked(&mut node, &header).len(), 1);
-    node.wait(99);
+    node.wait(ANSWER_MS - 1);
     // Neither a new vote nor a second `ProposalMissing` triggers an early request.
     let supporter = node.others()[5];
     let vote = node.vote(supporter, Statement::Notarize(candidate(&header)));
@@ -91,6 +112,62 @@ fn one_peer_is_asked_every_two_delta() {
     miss(&mut node, &header);
     assert_eq!(asked(&mut node, &header), []);
     node.wait(1);
+    assert_eq!(asked(&mut node, &header).len(), 1);
+}
+
+/// Lets an answer trickle in from `peer`. Returns after how long the node asks for the block's entries.
+fn trickle(node: &mut Subject, peer: ValidatorId, header: &BlockHeader) -> u64 {
+    let asks = |_: &u64| {
+        node.feed(Input::Answering(vec![peer]));
+        node.wait(100);
+        !asked(node, header).is_empty()
+    };
+    (100..10_000).step_by(100).find(asks).unwrap()
+}
+
+#[test]
+fn an_answer_that_arrives_is_awaited_but_not_for_ever() {
+    let (mut node, header) = waiting();
+    support(&mut node, &header, 1);
+    node.take_effects();
+    assert_eq!(trickle(&mut node, header.proposer, &header), 5_100);
+}
+
+#[test]
+fn a_leader_keeps_the_entries_of_later_views_waiting_only_once() {
+    let mut node = Subject::new(&[7], |committee, place| (1..=3).all(|view| committee.leader(view) != place));
+    let faulty = node.committee.leader(2);
+    let again = (3..).find(|view| node.committee.leader(*view) == faulty).unwrap();
+    let lack = |node: &mut Subject, view| {
+        node.skip_to(view);
+        let header = node.child_of_genesis(view);
+        node.hear(node.propose(&header));
+        miss(node, &header);
+        header
+    };
+    let waits_ms = [2, again].map(|view| {
+        let first = lack(&mut node, view);
+        node.wait(node.core.status().delta_ms + 200);
+        assert_eq!(asked(&mut node, &first), [faulty]);
+        let next = lack(&mut node, view + 1);
+        let waited_ms = trickle(&mut node, faulty, &next);
+        node.hear_from(next.proposer, entries(&next, b"entries"));
+        node.assemble(&next);
+        waited_ms
+    });
+    assert!(waits_ms[0] > 4_000 && waits_ms[1] < 1_500, "{waits_ms:?}");
+}
+
+#[test]
+fn entries_are_requested_again_after_a_failed_check_has_crossed_a_replay() {
+    let (mut node, header) = waiting();
+    node.hear_from(header.proposer, entries(&header, b"entries"));
+    node.hear(node.certificate(Certified::Notarization(candidate(&header))));
+    node.feed(Input::ProposalFailed { block: header.id(), scrutiny: Scrutiny::Check });
+    node.take_effects();
+    node.wait(ANSWER_MS);
+    assert_eq!(asked(&mut node, &header), [], "the replay may yet succeed");
+    miss(&mut node, &header);
     assert_eq!(asked(&mut node, &header).len(), 1);
 }
 
@@ -190,6 +267,7 @@ fn entries_of_a_final_block_are_requested_from_its_finalizers() {
     for final_block in [&header, &next] {
         node.hear(node.certificate(Certified::Finalization(candidate(final_block))));
     }
+    miss(&mut node, &header);
     let mut peers = BTreeSet::new();
     for _ in 0..20 {
         for (to, wanted) in node.take_questions() {
@@ -209,6 +287,7 @@ fn if_no_peer_has_the_entries_the_proposal_is_requested_again() {
     let (mut node, header) = waiting();
     let block = header.id();
     node.hear(node.certificate(Certified::Notarization(candidate(&header))));
+    miss(&mut node, &header);
     // The peers send the block's real entries. But the proposal's refs point to other entries, and those remain
     // missing.
     let mut asked_for_proposal = BTreeSet::new();
@@ -240,7 +319,7 @@ fn if_no_peer_has_the_entries_the_proposal_is_requested_again() {
 fn invalid_entries_that_come_second_change_nothing() {
     let (mut node, header) = waiting();
     let supporters = support(&mut node, &header, 1);
-    node.wait(100);
+    node.wait(ANSWER_MS);
     node.hear_from(header.proposer, entries(&header, b"entries"));
     node.hear_from(supporters[0], entries(&header, b"garbage"));
     assert_eq!(checks(&mut node, &header).len(), 2);

@@ -51,7 +51,7 @@ fn possible_messages(node: &Subject, chain: &[BlockHeader]) -> Vec<(&'static str
         possible_messages.push(("proposal", header.view, node.propose(header)));
     }
     for from in 0..chain.len() {
-        possible_messages.push(("run", chain[from].view, node.run(&chain[from..])));
+        possible_messages.push(("run", chain[from].view, node.run(&chain[..=from])));
     }
     possible_messages
 }
@@ -76,7 +76,7 @@ fn passed_messages_change_nothing() {
         }
     }
     // The counts are summed over the cases with 0 to 5 decided blocks. Each block below the highest final block
-    // contributes one obsolete message of each kind, and each skipped view adds a nullification. A run that begins at
+    // contributes one obsolete message of each kind, and each skipped view adds a nullification. A run that ends at
     // the highest final block is obsolete too.
     let expected =
         [("finalization", 10), ("notarization", 10), ("nullification", 25), ("proposal", 10), ("run", 15)];

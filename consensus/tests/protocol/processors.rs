@@ -51,14 +51,14 @@ fn the_timers_shrink_when_the_last_family_is_paused() {
 
 #[test]
 pub fn a_view_is_given_up_once_those_who_stay_are_no_quorum() {
-    for (timing, expected) in [(WITH_PROCESSORS, vec![(Nullify, 1)]), (Timing::LAN, vec![])] {
+    for timing in [WITH_PROCESSORS, Timing::LAN] {
         let mut node = leader_of(4, timing);
         assert_eq!(node.hear_block(&node.child_of_genesis(1)), [(Notarize, 1)]);
         let nullify = Statement::Nullify { from_view: 1, view: 1 };
         let [first, second] = [0, 1].map(|index| Message::Vote(node.vote(node.others()[index], nullify)));
         node.hear(first);
         assert_eq!(node.wait(200), [], "three who stay are a quorum");
-        assert_eq!(node.hear(second), expected);
+        assert_eq!(node.hear(second), [(Nullify, 1)]);
     }
 }
 
@@ -66,7 +66,8 @@ pub fn a_view_is_given_up_once_those_who_stay_are_no_quorum() {
 pub fn a_deserted_view_lasts_for_two_deltas() {
     let mut node = leader_of(4, WITH_PROCESSORS);
     node.feed(Input::Pending { since_ms: Some(0) });
-    for peer in node.others().into_iter().take(2) {
+    let leader = node.committee.leader(1);
+    for peer in node.others().into_iter().filter(|peer| *peer != leader) {
         assert_eq!(node.hear(node.vote(peer, Statement::Nullify { from_view: 1, view: 1 })), []);
     }
     assert_eq!(node.core.next_deadline(), Some(100));

@@ -24,14 +24,18 @@ struct Partial {
 impl Inlet {
     /// Returns the parts of a list of batches, once it is complete.
     pub(super) fn take(&mut self, head: FrameHead, body: Bytes, now_ms: u64) -> Option<Vec<Bytes>> {
-        self.last = Some(Acknowledgement { number: head.number, received_ms: now_ms });
         self.unacknowledged = self.unacknowledged.saturating_add(body.len());
+        // A new link repeats frames. A far lower number is that of a restart with a clock that was set back.
+        if self.last.is_some_and(|last| last.number.wrapping_sub(head.number) < 1 << 16) {
+            return None;
+        }
+        self.last = Some(Acknowledgement { number: head.number, received_ms: now_ms });
         let Some(piece) = head.piece else { return Some(vec![body]) };
         let partial = &mut self.partial[class_of(piece.total)];
         if partial.first != piece.first {
             *partial = Partial { first: piece.first, ..Partial::default() };
         }
-        // A new link repeats pieces, and a peer that was left out may lack some.
+        // A peer that was left out may lack some pieces.
         if piece.offset != partial.bytes {
             return None;
         }

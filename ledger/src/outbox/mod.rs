@@ -220,7 +220,7 @@ impl Outbox {
             }
         }
         let mut left = Vec::new();
-        self.flush(now_ms, send);
+        self.flush(pool, now_ms, send);
         while let Some(frame) = self.next_frame(pool, now_ms) {
             if frame.head.piece.is_none_or(|piece| piece.offset + frame.bytes == piece.total) {
                 left.extend(frame.batches.iter().map(|batch| batch.id));
@@ -228,7 +228,7 @@ impl Outbox {
             let validators =
                 self.peers.values_mut().filter(|(outlet, _)| outlet.place.is_some() && frame.bytes > 0);
             validators.for_each(|(outlet, _)| outlet.waiting.push_back(frame.clone()));
-            self.flush(now_ms, send);
+            self.flush(pool, now_ms, send);
         }
         !left.is_empty() && pool.mark_sent(&left, now_ms)
     }
@@ -250,11 +250,14 @@ impl Outbox {
         }
     }
 
-    fn flush(&mut self, now_ms: u64, send: &mut dyn FnMut(NetKey, Outgoing)) {
+    fn flush(&mut self, pool: &Pool, now_ms: u64, send: &mut dyn FnMut(NetKey, Outgoing)) {
         for (key, (outlet, _)) in &mut self.peers {
-            let outgoing =
-                if matches!(outlet.link, Link::Plain(_)) { Outgoing::Plain } else { Outgoing::Frame };
-            outlet.flush(now_ms, |frame| send(*key, outgoing(frame.clone())));
+            let is_plain = matches!(outlet.link, Link::Plain(_));
+            outlet.flush(now_ms, |frame| match is_plain {
+                // A list has no height, so a late one would revive what was rejected meanwhile.
+                true => frame.still_in(pool).into_iter().for_each(|it| send(*key, Outgoing::Plain(it))),
+                false => send(*key, Outgoing::Frame(frame.clone())),
+            });
         }
     }
 
@@ -268,10 +271,13 @@ impl Outbox {
         let is_quorum = |holds: fn(&Outlet) -> bool| {
             self.quorum.is_met_by(outlets().filter(|it| holds(it)).filter_map(|it| it.place).chain(self.own))
         };
-        let is_held_up = outlets().any(|outlet| outlet.holds_up() || self.is_stalled && outlet.is_behind());
+        // A repeat may be what ends a standstill, so the rules that wait for a block must not keep it back.
+        let awaits_block = !self.lines.has(Owner::Repeats);
+        let is_held_up =
+            outlets().any(|it| it.holds_up() || awaits_block && self.is_stalled && it.is_behind());
         let share = BLOCK_BYTES / self.quorum.shape().iter().sum::<usize>();
-        let has_had_share =
-            self.of_height.1 >= share && self.of_height.0 == pool.height() && pool.is_half_full();
+        let is_spent = self.of_height.1 >= share && self.of_height.0 == pool.height();
+        let has_had_share = awaits_block && is_spent && pool.is_half_full();
         if is_held_up || has_had_share || !is_quorum(Outlet::has_room) {
             self.is_idle = is_held_up && is_quorum(Outlet::is_idle);
             return None;

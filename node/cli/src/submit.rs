@@ -36,7 +36,7 @@ const EXPIRED: [&str; 3] = [
     "the transaction was valid only until",
 ];
 /// The words of the reason why a batch is pending while it has yet to leave its node.
-const HELD: &str = "on its way to the other validators";
+pub(super) const HELD: &str = "on its way to the other validators";
 
 /// Submits the batches in a file and prints the status and id of each.
 pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wait: Duration) -> Result<()> {
@@ -93,9 +93,13 @@ impl Sent {
         let start = Instant::now();
         loop {
             match self.post_once(batches.clone(), bodies) {
-                Err(error)
-                    if start.elapsed() < patience && error.downcast_ref().is_some_and(Error::is_backlog) =>
-                {
+                Err(error) if error.downcast_ref().is_some_and(Error::is_backlog) => {
+                    if start.elapsed() >= patience {
+                        return Err(error.context(format!(
+                            "still refused after {} s; try again later",
+                            patience.as_secs()
+                        )));
+                    }
                     in_flight::note_backlog();
                     std::thread::sleep(BACKLOG_PAUSE);
                 }

@@ -21,6 +21,7 @@ use super::carriers::{Hop, Side};
 use super::hooks::EngineHooks;
 use super::queue::{Queue, Verify};
 use super::verifiers::Verifiers;
+use crate::network::StreamKind;
 use crate::quota::{PeerQuotas, Permit};
 use crate::thread::Joined;
 
@@ -103,6 +104,19 @@ impl PeerIntake {
             Some(pieces) => pieces.concat().into(),
         };
         self.receive(Incoming { from, way: None, height: Some(head.height), list }).await
+    }
+
+    /// Drops a frame's batches, but keeps the windows open: its sender may become a validator again on the same link.
+    pub(crate) fn discard(&self, from: NetKey, way: StreamKind, frame: &Bytes) {
+        let PeerBatches { broadcast, engine, .. } = &self.batches.to;
+        broadcast.turn(engine, |outbox, now_ms| match way {
+            StreamKind::Outbox => {
+                _ = FrameHead::decode(frame).map(|(head, body)| outbox.receive(from, head, body, now_ms));
+            }
+            _ => Acknowledgement::decode(frame)
+                .into_iter()
+                .for_each(|it| outbox.acknowledge(&from, it, now_ms)),
+        });
     }
 
     async fn receive(&self, frame: Incoming) -> Result<(), String> {

@@ -155,6 +155,7 @@ impl Inbox for PeerInbox {
     async fn take(&self, from: NetKey, way: StreamKind, frame: Bytes) -> Result<(), String> {
         match (way, FollowerFrame::decode(&frame)) {
             (StreamKind::Batches | StreamKind::Outbox, _) if self.links.ended_handover(&from).is_some() => {
+                self.batches.discard(from, way, &frame);
                 Ok(())
             }
             (StreamKind::Batches, _) => self.batches.take(from, self.side_of(from), frame).await,

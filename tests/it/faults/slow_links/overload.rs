@@ -174,7 +174,7 @@ mod long {
     fn an_import_resumes_over_a_link_that_drops() {
         let (network, lab) = before_an_import(Links { mbit: 2.0, ..Links::SLOW }, 3.0);
         let (before, user) = (lab.sent(), network.user_of(0));
-        let importing = std::thread::spawn(move || user.ok("dgt container import big rows.csv"));
+        let importing = std::thread::spawn(move || user.run("dgt container import big rows.csv"));
         // The link is out for the last 6 s of every 20.
         let mut second = 0;
         while !importing.is_finished() {
@@ -187,7 +187,9 @@ mod long {
             }
             assert!(second <= 120, "three copies take 40 s");
         }
-        importing.join().unwrap();
+        let ran = importing.join().unwrap();
+        assert_eq!(ran.code, Some(0), "{ran:?}");
+        tests::user::assert_says(&ran.stderr, "note: waiting, because the node's links");
         let copies = lab.sent_since(&before)[0] as f64 / 3e6;
         eprintln!("{second} s, {copies:.1} copies");
         assert!(copies <= 4.5);

@@ -3,6 +3,7 @@
 //! Batches may commit in any order, so two batches must never write the same row.
 
 use std::collections::VecDeque;
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use dgt_client::Pipeline;
@@ -10,12 +11,15 @@ use txfamilies::container::{Definition, Payload, Verb};
 
 use super::writer::ContainerWriter;
 use crate::in_flight;
+use crate::submit::HELD;
 
 /// The maximum number of batches in flight. This is enough to fill three blocks, so that the network never waits for
 /// the client, and still leaves room in the pool for other clients.
 const WINDOW: usize = 30;
 /// When a `Put` is retried, it omits rows that will expire within this time, so that it is not rejected again.
 const EXPIRY_MARGIN_MS: u64 = 5_000;
+/// If a batch keeps the command waiting this long, it asks the node for the cause.
+const SLOW: Duration = Duration::from_secs(2);
 
 pub(super) struct BatchPipeline<'a> {
     writer: &'a ContainerWriter,
@@ -24,13 +28,15 @@ pub(super) struct BatchPipeline<'a> {
     batches: Pipeline,
     /// The payload of each batch in flight, oldest first. Its rows are whole.
     pending: VecDeque<Payload>,
+    /// The id of the last batch that was posted.
+    newest: String,
     pub(super) committed_rows: u64,
 }
 
 impl<'a> BatchPipeline<'a> {
     pub(super) fn new(writer: &'a ContainerWriter, target: Option<&'a Definition>) -> Self {
         let batches = writer.nodes.client.pipeline(writer.nodes.patience);
-        Self { writer, target, batches, pending: VecDeque::new(), committed_rows: 0 }
+        Self { writer, target, batches, pending: VecDeque::new(), newest: String::new(), committed_rows: 0 }
     }
 
     pub(super) fn commit_one(writer: &'a ContainerWriter, payload: &Payload) -> Result<()> {
@@ -57,6 +63,7 @@ impl<'a> BatchPipeline<'a> {
         }
         posted.map_err(in_flight::last_failure)?;
         self.pending.push_back(payload.clone());
+        self.newest = batch.header_signature;
         Ok(())
     }
 
@@ -69,12 +76,23 @@ impl<'a> BatchPipeline<'a> {
         Ok(())
     }
 
+    /// Whether the last batch has yet to leave its node.
+    fn waits_for_links(&self) -> bool {
+        let client = self.writer.nodes.client.retrying_for(Duration::ZERO);
+        let statuses = client.statuses(&[&self.newest], Duration::ZERO).unwrap_or_default();
+        statuses.iter().flat_map(|status| &status.reason).any(|reason| reason.contains(HELD))
+    }
+
     fn settle_oldest(&mut self) -> Result<()> {
+        let began = Instant::now();
         let Some(((batch, outcome), Payload { verb, .. })) =
             self.batches.settle().zip(self.pending.pop_front())
         else {
             return Ok(());
         };
+        if outcome.is_ok() && began.elapsed() >= SLOW && self.waits_for_links() {
+            in_flight::note_backlog();
+        }
         if let Ok(_) | Err(dgt_client::Error::Rejected { .. }) = outcome {
             in_flight::remove(&batch.header_signature);
         }
