@@ -21,10 +21,10 @@ use super::streams::Names;
 /// Timeout for connecting and completing the handshake. A second timeout of the same length covers opening the streams
 /// and receiving the peer's `Welcome`.
 pub(super) const HANDSHAKE: Duration = Duration::from_secs(3);
-/// Maximum number of streams per connection. Yamux divides a 1 GiB receive window among the allowed streams, so this
-/// limit pins each stream's window at 256 KiB, even if the peer fakes its round-trip time. With a 50 ms round trip, a
-/// stream can carry 5 MB/s.
-const STREAMS: usize = 4_096;
+/// Maximum number of streams per connection. Of its receive window of 1 GiB, Yamux keeps 256 KiB for each allowed stream,
+/// and lets the open ones grow into the rest. So this limit gives a far link 2 MiB more, and no more than that if the peer
+/// fakes its round-trip time.
+const STREAMS: usize = 4_096 - 8;
 /// The streams of a link take turns only until their bytes enter the socket. So it takes little that it cannot send yet,
 /// or a vote would wait there behind a whole window of batches.
 #[cfg(target_os = "linux")]

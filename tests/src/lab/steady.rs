@@ -1,6 +1,8 @@
 //! Clients post single batches to all nodes of a laboratory at a steady rate, whatever the answers are.
 
 use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use ledger_types::proto::client as proto;
@@ -14,8 +16,8 @@ use crate::measure::Shape;
 use crate::membership::ADMIN;
 use crate::testnet::Testnet;
 
-/// What a padding input adds to a transaction.
-const INPUT_BYTES: usize = 72;
+/// Enough to keep the rate while some wait for their answers.
+const CLIENTS: usize = 16;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Steady {
@@ -58,30 +60,38 @@ impl Steady {
         let capacity = self.links.bytes_per_second() * nodes as f64 / ((nodes - 1) * bytes) as f64;
         let committed = |node| network.client(node).metric("dgt_batches_committed_total");
         let (before, began) = (committed(0), Instant::now());
-        let (mut answers, mut seconds) = (BTreeMap::new(), Vec::new());
-        for number in 0.. {
-            let due = Duration::from_secs_f64(number as f64 / (capacity * self.load));
-            // This sets the rate, and waits for nothing.
-            std::thread::sleep(due.saturating_sub(began.elapsed()));
-            if began.elapsed().as_secs() >= seconds.len() as u64 {
-                let counts = Vec::from_iter((0..nodes).map(|node| committed(node) - before));
-                let accepted = answers.get(&202).copied().unwrap_or(0) as f64;
-                seconds.push(Second {
-                    committed: counts.iter().copied().fold(0.0, f64::max) / capacity,
-                    backlog: (accepted - counts.iter().copied().fold(f64::MAX, f64::min)) / capacity,
-                    height: (0..nodes).map(|node| network.client(node).head().height).max().unwrap(),
-                    answers: answers.clone(),
-                });
-                if seconds.len() > self.seconds {
-                    break;
+        let answers = Mutex::new(BTreeMap::new());
+        let clients = Vec::from_iter((0..nodes).map(|node| network.client(node)));
+        // These pauses set the rate, and wait for nothing.
+        let at = |seconds: f64| sleep(Duration::from_secs_f64(seconds).saturating_sub(began.elapsed()));
+        let post = |client: usize| {
+            for number in (client..).step_by(CLIENTS) {
+                at(number as f64 / (capacity * self.load));
+                if began.elapsed().as_secs() >= self.seconds as u64 {
+                    return;
                 }
-                each_second(seconds.len() - 1, &lab, &network);
+                let answer = clients[number % nodes].try_submit(&[self.batch(&keys[number % nodes], number)]);
+                *answers.lock().unwrap().entry(answer.unwrap().status).or_default() += 1;
             }
-            let answer =
-                network.client(number % nodes).try_submit(&[self.batch(&keys[number % nodes], number)]);
-            *answers.entry(answer.unwrap().status).or_default() += 1;
-        }
-        seconds
+        };
+        let measure = |second: usize| {
+            at(second as f64);
+            let answers = answers.lock().unwrap().clone();
+            let counts = Vec::from_iter((0..nodes).map(|node| committed(node) - before));
+            let accepted = answers.get(&202).copied().unwrap_or(0) as f64;
+            let height = clients[0].metric("dgt_head_height") as u64;
+            each_second(second, &lab, &network);
+            Second {
+                committed: counts.iter().copied().fold(0.0, f64::max) / capacity,
+                backlog: (accepted - counts.iter().copied().fold(f64::MAX, f64::min)) / capacity,
+                height,
+                answers,
+            }
+        };
+        std::thread::scope(|scope| {
+            (0..CLIENTS).for_each(|client| _ = scope.spawn(move || post(client)));
+            (0..=self.seconds).map(measure).collect()
+        })
     }
 
     fn batch(&self, key: &PrivateKey, number: usize) -> proto::Batch {
@@ -89,9 +99,12 @@ impl Steady {
     }
 }
 
-/// A batch of about so many bytes, up to 70 kB, that creates the entry `name` and costs little to execute.
+/// A batch of about so many bytes that creates the entry `name` and costs little to execute.
 pub fn padded(key: &PrivateKey, name: &str, bytes: usize) -> proto::Batch {
     let mut transaction = set(name, 1);
-    transaction.inputs.extend((0..bytes / INPUT_BYTES).map(|at| format!("{at:070}")));
+    // The payload is a map in CBOR, and intkey ignores a further entry.
+    let (entries, rest) = transaction.payload.split_first().unwrap();
+    let length = u32::try_from(bytes).unwrap().to_be_bytes();
+    transaction.payload = [&[entries + 1], rest, b"\x63Pad\x7a", &length, &vec![b'x'; bytes]].concat().into();
     sign_batch(key, &[transaction])
 }
