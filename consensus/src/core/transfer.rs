@@ -37,6 +37,11 @@ impl Transfers {
         self.open.values().map(|transfer| transfer.until_ms).max().unwrap_or(0)
     }
 
+    /// Whether the newest unanswered request was sent at this time or earlier.
+    pub(super) fn asked_by(&self, at_ms: u64) -> bool {
+        self.open.values().all(|transfer| transfer.asked_ms <= at_ms)
+    }
+
     /// Chooses the peer for a request: the first from `turn` on that is not slow, or else one that has answered.
     pub(super) fn begin(
         &mut self,

@@ -172,7 +172,12 @@ impl Core {
     fn has_leader_resigned(&self) -> bool {
         match self.committee.leader(self.view) {
             leader if leader == self.own => {
-                self.is_behind() && self.transfers.free_ms() > self.now.monotonic_ms
+                let now_ms = self.now.monotonic_ms;
+                // A node that has only missed a proposal has its run after one round trip, and can still propose.
+                let is_long = self.transfers.asked_by(now_ms.saturating_sub(2 * self.timers.delta_ms()));
+                self.is_behind()
+                    && self.transfers.free_ms() > now_ms
+                    && (is_long || self.gathers.next().is_some())
             }
             leader => self
                 .views

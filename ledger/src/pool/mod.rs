@@ -246,7 +246,7 @@ impl Pool {
                 match queues.tickets.get(&batch.id).copied() {
                     Some(ticket) if source == BatchSource::Client => queues.adopt(ticket),
                     None if seen.insert(batch.id) && !is_decided(&batch.id, pending_at)? => {
-                        new.push((batch, needs))
+                        new.push((batch, needs));
                     }
                     _ => {}
                 }

@@ -55,7 +55,7 @@ pub(super) fn run(out: &mut dyn Write, connection: &Connection, file: &Path, wai
     for batches in requests(list.batches) {
         let count = batches.len();
         sent.keep_order(wait.max(PATIENCE))
-            .and_then(|()| sent.post(batches, &[], wait.max(BACKLOG_PATIENCE)))
+            .and_then(|()| sent.post(&batches, &[], wait.max(BACKLOG_PATIENCE)))
             .with_context(|| {
                 format!("{accepted} of {} batches were accepted before this error", ids.len())
             })?;
@@ -85,14 +85,14 @@ impl Sent {
 
     fn one(connection: &Connection, batch: proto::Batch, bodies: &[Bytes], wait: Duration) -> Result<Self> {
         let mut sent = Self::to(connection)?;
-        sent.post(vec![batch], bodies, if wait.is_zero() { BACKLOG_PATIENCE } else { wait }).map(|()| sent)
+        sent.post(&[batch], bodies, if wait.is_zero() { BACKLOG_PATIENCE } else { wait }).map(|()| sent)
     }
 
     /// Posts batches in one request. While the node's links are full, it tries again for `patience`.
-    fn post(&mut self, batches: Vec<proto::Batch>, bodies: &[Bytes], patience: Duration) -> Result<()> {
+    fn post(&mut self, batches: &[proto::Batch], bodies: &[Bytes], patience: Duration) -> Result<()> {
         let start = Instant::now();
         loop {
-            match self.post_once(batches.clone(), bodies) {
+            match self.post_once(batches.to_vec(), bodies) {
                 Err(error) if error.downcast_ref().is_some_and(Error::is_backlog) => {
                     if start.elapsed() >= patience {
                         return Err(error.context(format!(

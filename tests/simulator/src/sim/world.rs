@@ -179,7 +179,12 @@ impl World {
                 }
             }
             Event::Outage => {
-                common.scenario.limits.iter().filter_map(|it| it.outage).for_each(|it| common.wires.stall(it))
+                common
+                    .scenario
+                    .limits
+                    .iter()
+                    .filter_map(|it| it.outage)
+                    .for_each(|it| common.wires.stall(it));
             }
             Event::Outbox { node } => {
                 if let Some(shell) = running(&mut self.actors, common.running, node) {

@@ -95,7 +95,8 @@ impl Scenario {
             let slower = pick(&[2_000, kbit / 5, kbit / 4, kbit / 2], random).max(2_000);
             match random.below(0..7) {
                 0 | 1 => {
-                    (node.up_kbit, node.down_kbit, node.delay_ms) = (slower, slower, pick(&DELAYS_MS, random))
+                    (node.up_kbit, node.down_kbit, node.delay_ms) =
+                        (slower, slower, pick(&DELAYS_MS, random));
                 }
                 2 => node.delay_ms = 100,
                 3 => node.manner = Manner::Withholds,

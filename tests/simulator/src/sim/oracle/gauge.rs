@@ -35,7 +35,7 @@ impl Gauge {
     pub(in crate::sim) fn on_post(&mut self, import: usize, list: &[u64], is_accepted: bool, at_ms: u64) {
         match is_accepted {
             true => {
-                self.accepted.extend(list.iter().map(|batch| (*batch, Posted { at_ms, committed_ms: None })))
+                self.accepted.extend(list.iter().map(|batch| (*batch, Posted { at_ms, committed_ms: None })));
             }
             false => self.refused.push((at_ms, import)),
         }
