@@ -193,7 +193,7 @@ impl Pool {
             .map(drop)
     }
 
-    /// Like [`Self::admit`] for a client's list, whose new batches are then unsent until [`Self::mark_sent`].
+    /// Like [`Self::admit`] for a client's list, whose new batches are then unsent until the outbox has sent them.
     pub fn admit_unsent(
         &self,
         batches: Vec<Verified<Batch>>,
