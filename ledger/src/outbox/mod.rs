@@ -42,6 +42,14 @@
 //!
 //! `sim run --situations` checks them, and `tests/it/simulated/situations.rs` has a scenario for each rule.
 //! `tests/it/faults/slow_links` repeats the main ones on real nodes.
+//!
+//! # Limits
+//!
+//! About one situation in a hundred misses a figure, mostly in these corners:
+//!
+//! - On links so fast that blocks are the limit, peers' pools overflow, and voters must fetch.
+//! - A spare peer with about half of the needed rate leaves the others too little idle time to be left out.
+//! - A peer that invents acknowledgements gets a large window, and so can fill a slow uplink's queue.
 
 mod frame;
 mod inlet;
