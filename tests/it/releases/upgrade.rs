@@ -69,7 +69,7 @@ impl Upgrade<'_> {
         let mut network = Testnet::create_by(&release.dgt(), 1, 4);
         (0..network.len()).for_each(|index| network.run_under(index, release.instead()));
         network.start_all();
-        network.wait_ready();
+        network.wait_linked();
         let nodes: Vec<Client> =
             network.running().iter().map(|index| network.client(*index).clone()).collect();
         let writing = Writing { nodes: &nodes, away: Mutex::new(None), is_over: AtomicBool::new(false) };
@@ -105,7 +105,7 @@ impl Upgrade<'_> {
         self.network.stop(index);
         self.network.run_under(index, wrapper);
         self.network.start_node(index);
-        self.network.wait_node_ready(index);
+        self.network.wait_linked();
         *self.writing.away.lock().unwrap() = None;
     }
 
@@ -173,7 +173,7 @@ fn forget_a_node(release: Released, protocol: &str) {
     let mut network = Testnet::create_by(&release.dgt(), 1, 4);
     network.run_under(3, release.instead());
     network.start_all();
-    network.wait_ready();
+    network.wait_linked();
     let admin = network.admin_key();
     network.client(0).commit(&sign_batch(&admin, &[propose(setting::PROTOCOL, protocol, "")]));
     network.client(0).commit(&batch("without it"));
@@ -231,7 +231,7 @@ fn a_vote_for_a_protocol_names_the_validators_that_may_not_know_it() {
     let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 4);
     network.run_under(2, PREVIOUS.instead());
     network.start_all();
-    network.wait_ready();
+    network.wait_linked();
     let user = network.user();
     user.ok("dgt keygen second --key-dir .
         create='dgt proposal create --key net/keys/admin.priv'
