@@ -12,11 +12,11 @@
 //!   it, and no awaited peer is behind.
 //! - **Unsent.** A batch is a candidate at its origin only when its last piece is in a frame. Otherwise its proposal
 //!   would overtake it, and each voter would fetch a second copy.
-//! - **Leaving out.** A peer is no longer awaited once it has kept a quorum idle for 1 s, of which each 3 s without that
-//!   are forgiven 1 s. It gets what it has room for, and fetches the rest from the blocks (`outlet`). But while no batch
-//!   is decided, the network may need that peer, so the outbox waits for it again.
-//! - **Shares.** While the pool is half full, blocks are the limit and not the links. The node then sends only its
-//!   share of a block for each height, or its peers' pools would overflow.
+//! - **Leaving out.** A peer is no longer awaited once a quorum with room has waited 1 s for it, of which each 3 s
+//!   without that are forgiven 1 s. It gets what it has room for, and fetches the rest from the blocks (`outlet`). But
+//!   while no batch is decided, the network may need that peer, so the outbox waits for it again.
+//! - **Shares.** While the pool is a quarter full, blocks are the limit and not the links. The node then sends only its
+//!   share of a block for each height, or its peers' pools would overflow. The share shrinks to one frame at half full.
 //! - **Repeats.** A new link repeats what is unacknowledged, and a new validator gets this node's pending batches. While
 //!   no batch is decided, the node resends a few that are pending, after 2, 4, 8 and then every 16 s.
 //! - **Heights.** A frame says at which height its batches were pending. A receiver drops those that were rejected
@@ -118,7 +118,7 @@ pub struct Outbox {
     /// The number of the last frame.
     number: u64,
     polled_ms: u64,
-    /// Whether the last poll has left a quorum with nothing to do, for the sake of a peer that is behind.
+    /// Whether the last poll has left a quorum's room unused, for the sake of a peer that is behind.
     is_idle: bool,
     /// The pool's height when the last frame was made, and the size of the frames of that height.
     of_height: (u64, usize),
@@ -276,18 +276,18 @@ impl Outbox {
             return None;
         }
         let outlets = || self.peers.values().map(|(outlet, _)| outlet);
-        let is_quorum = |holds: fn(&Outlet) -> bool| {
-            self.quorum.is_met_by(outlets().filter(|it| holds(it)).filter_map(|it| it.place).chain(self.own))
-        };
+        let ready = outlets().filter(|it| it.has_room()).filter_map(|it| it.place);
+        let has_room = self.quorum.is_met_by(ready.chain(self.own));
         // A repeat may be what ends a standstill, so the rules that wait for a block must not keep it back.
         let awaits_block = !self.lines.has(Owner::Repeats);
         let is_held_up =
             outlets().any(|it| it.holds_up() || awaits_block && self.is_stalled && it.is_behind());
         let share = BLOCK_BYTES / self.quorum.shape().iter().sum::<usize>();
-        let is_spent = self.of_height.1 >= share && self.of_height.0 == pool.height();
-        let has_had_share = awaits_block && is_spent && pool.is_half_full();
-        if is_held_up || has_had_share || !is_quorum(Outlet::has_room) {
-            self.is_idle = is_held_up && is_quorum(Outlet::is_idle);
+        let (height, spent) = self.of_height;
+        let has_had_share =
+            awaits_block && height == pool.height() && pool.headroom(share).is_some_and(|it| spent > it);
+        if is_held_up || has_had_share || !has_room {
+            self.is_idle = is_held_up && has_room;
             return None;
         }
         let window = outlets().filter(|outlet| outlet.is_awaited()).map(Outlet::window).min();

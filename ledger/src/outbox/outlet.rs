@@ -72,14 +72,6 @@ impl Outlet {
         }
     }
 
-    pub(super) fn is_idle(&self) -> bool {
-        match self.link {
-            Link::Down => false,
-            Link::Plain(unsent) => unsent == 0,
-            Link::Acknowledging(_) => self.flying < ACKNOWLEDGED_BYTES,
-        }
-    }
-
     pub(super) fn is_awaited(&self) -> bool {
         self.place.is_some() && self.link != Link::Down && !self.is_left_out
     }

@@ -292,9 +292,10 @@ impl Pool {
         own.map(|pooled| pooled.batch.share()).collect()
     }
 
-    /// Whether the main queue is more than half full without its unsent batches. One signer cannot fill that much.
-    pub(crate) fn is_half_full(&self) -> bool {
-        self.inner.lock().queues.room.is_half_full()
+    /// A part of `whole`: all of it if the main queue is a quarter full without its unsent batches, and nothing if it is
+    /// half full. `None` below that quarter.
+    pub(crate) fn headroom(&self, whole: usize) -> Option<usize> {
+        self.inner.lock().queues.room.headroom(whole)
     }
 
     pub fn has_unsent(&self) -> bool {

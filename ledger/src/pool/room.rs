@@ -232,9 +232,12 @@ impl Room {
         self.signers.iter().map(|((queue, signer), size)| (*queue, *signer, *size))
     }
 
-    pub(super) fn is_half_full(&self) -> bool {
-        let main = Budget::Main as usize;
-        !self.taken[main].minus(self.unsent[main]).is_below(self.budget.quarters(2))
+    pub(super) fn headroom(&self, whole: usize) -> Option<usize> {
+        let sent = self.taken[Budget::Main as usize].minus(self.unsent[Budget::Main as usize]);
+        let quarter = self.budget.quarters(1);
+        let left = self.budget.quarters(2).minus(sent);
+        let parts = left.with(quarter, |left, quarter| left * 1_000 / quarter.max(1));
+        (!sent.is_below(quarter)).then(|| whole * parts.batches.min(parts.bytes) / 1_000)
     }
 
     /// Whether the pool holds so much that it may refuse a list.
