@@ -45,11 +45,12 @@
 //!
 //! # Limits
 //!
-//! About one situation in a hundred misses a figure, mostly in these corners:
+//! About one situation in 400 misses a figure, but none L4 or L6. They lie in these corners:
 //!
-//! - On links so fast that blocks are the limit, peers' pools overflow, and voters must fetch.
-//! - A spare peer with about half of the needed rate leaves the others too little idle time to be left out.
-//! - A peer that invents acknowledgements gets a large window, and so can fill a slow uplink's queue.
+//! - Beside a spare peer with about half of the needed rate, the rate can fall to 59 % of capacity.
+//! - A peer that invents acknowledgements gets a large window. It can then fill a slow uplink's queue, so that a write
+//!   takes 9 s.
+//! - If a fault ends while all origins are overloaded, the rate can stay at 60 % for a while.
 
 mod frame;
 mod inlet;

@@ -17,7 +17,7 @@ pub(super) struct Signing {
     /// The private key file [default: ~/.dgt/keys/default.priv, created if missing].
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
-    /// Wait up to this many seconds for the batch to be committed; 0 means do not wait.
+    /// Wait up to this many seconds for the batch to be committed; 0 returns once the node has accepted it.
     #[arg(long, default_value_t = 30, value_name = "SECONDS")]
     pub(super) wait: u64,
 }

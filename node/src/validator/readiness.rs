@@ -80,10 +80,12 @@ impl Readiness {
 
     /// A peer does not answer a request for a block at or below its base, so only time tells that none has it.
     fn unserved(&self, term: &Term) -> Option<Obstacle> {
-        let ValidatorContext { role, clock, .. } = &*self.context;
+        let ValidatorContext { role, clock, links, .. } = &*self.context;
         let next = role.ledger.head().height + 1;
         let is_lacking = match &term.activity {
             _ if role.fault.get().is_some() => false,
+            // On a slow link, an answer can take minutes.
+            _ if term.committee.topology().validators().any(|(place, _)| links.is_answering(place)) => false,
             Activity::Votes { engine, .. } => {
                 let status = engine.status();
                 // A rollback has made all certificates void, but its block is final.
@@ -182,7 +184,10 @@ impl Readiness {
     fn full_pool(&self) -> Option<Obstacle> {
         let full = self.context.admission.recent_refusal()?;
         let (batches, bytes) = self.context.pool.size();
-        let detail = format!("{full}. The pool has {batches} batches of {} MiB in all", bytes >> 20);
+        let detail = format!(
+            "{full}. The pool has {batches} batches of {:.1} MiB in all",
+            bytes as f64 / f64::from(1 << 20)
+        );
         Some(ObstacleKind::PoolFull.because(detail))
     }
 

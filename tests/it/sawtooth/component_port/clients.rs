@@ -43,6 +43,7 @@ fn batches_are_decided_on_a_validator_and_through_a_replica() {
     let network = validator.folder.path().join("etc/network.toml");
     let replica = Port::with(&[("network.follow", &validator.node.url())], |it| it.network_file(network));
     for (number, port) in (1..).zip([&validator, &replica]) {
+        port.rest.wait_ready();
         let mut peer = port.connect();
         let batches = [signed(&[fill(number, 3)]), signed(&[fill(number, 4), fill(number, "many")])];
         assert_eq!(submit(&mut peer, &batches), Status::Ok);
