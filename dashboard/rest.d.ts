@@ -11,7 +11,7 @@ declare namespace Rest {
   type Batch = { header: { signer_public_key: string; transaction_ids: Array<string> }; header_signature: string; trace: boolean; transactions: Array<Transaction> };
   type BatchAnswer = { data: Batch; link: string };
   type BatchList = { data: Array<Batch>; head: string; link: string; paging: Paging };
-  type BatchStatus = { block_num?: string; id: string; invalid_transactions: Array<{ id: string; message?: string }>; reason?: string; receipts?: Array<Receipt>; status: "COMMITTED" | "INVALID" | "PENDING" | "UNKNOWN" };
+  type BatchStatus = { block_num?: string; final?: boolean; id: string; invalid_transactions: Array<{ id: string; message?: string }>; reason?: string; receipts?: Array<Receipt>; status: "COMMITTED" | "INVALID" | "PENDING" | "UNKNOWN" };
   type BatchStatuses = { data: Array<BatchStatus>; link?: string };
   type Block = { batches: Array<Batch>; header: { batch_ids: Array<string>; block_num: string; consensus: string; previous_block_id: string; signer_public_key: string; state_root_hash: string }; header_signature: string; time_ms: string };
   type BlockAnswer = { data: Block; link: string };
@@ -63,7 +63,7 @@ declare namespace Rest {
   type ResultSet = { columns: Array<string>; head: string; height: number; rows: Array<Array<boolean | null | number | string>>; unreadable_rows?: number };
   type Revision = { block_id: string; block_num: string; time_ms: string; transactions: Array<string>; value: string | null };
   type RevisionList = { data: Array<Revision>; head: string; link: string; oldest_state: string; paging: Paging };
-  type Row = { address: string; values: Array<Cell> };
+  type Row = { address: string; values: Array<Cell>; version?: string };
   type RowChange = { block_id: string; block_num: string; row: Record<string, Cell> | null; signer: string; time_ms: string; transaction_id: string };
   type RowChangeList = { data: Array<RowChange>; head: string; link: string; oldest_state: string; paging: Paging };
   type RowList = { data: Array<Row>; head: string; link: string; paging: Paging };

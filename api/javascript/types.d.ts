@@ -5,7 +5,7 @@ export as namespace Dgt;
 // Connecting
 
 export interface ClientOptions {
-  /** For how long a request is repeated, on the next node if there is one. 60,000 by default. */
+  /** The limit for a request, with its repeats. Without one it has 60,000, and more while a large transfer moves. */
   timeoutMs?: number;
   /** Lifts the limit of `Client.now`. */
   trustChainTime?: boolean;
@@ -60,6 +60,10 @@ export interface Batch {
   /** The private values of the rows that it puts, and the members whose nodes may see them. They are not signed. */
   private?: { bodies: Uint8Array[]; holders: string[] };
 }
+export interface BatchOptions {
+  /** From protocol 5 on, a rejection is for good: nobody can post the batch again. `Contract.call` sets it. */
+  final?: boolean;
+}
 
 // What transactions do
 
@@ -92,7 +96,7 @@ export interface Simulation extends Effects {
   inputs: string[];
   outputs: string[];
 }
-export interface CallOptions {
+export interface CallOptions extends BatchOptions {
   /** Declares only the addresses used. Such calls run in parallel, but are rejected if they need another by then. */
   exact?: boolean;
 }
@@ -177,6 +181,8 @@ export interface PrivateOptions {
 export interface ReadOptions extends PrivateOptions {
   /** The id of a past block. */
   head?: string;
+  /** Adds `_version`, with which `put` takes the row back only if nobody has changed it. */
+  version?: boolean;
 }
 export interface RangeOptions extends ReadOptions {
   /** Inclusive bounds of the key's first column. */
@@ -195,10 +201,16 @@ export interface RowChange {
 export interface PutOptions {
   /** Allows a public text that looks like private values. */
   publish?: boolean;
+  /** The rows without a `_version` must not exist. */
+  ifAbsent?: boolean;
 }
 export interface EraseOptions {
   /** Needed if the container has private columns: all holders will erase those values, for good. */
   erase?: boolean;
+}
+export interface DeleteOptions extends EraseOptions {
+  /** For each key, the `_version` that its row must still have. */
+  ifVersions?: string[];
 }
 export interface HistoryOptions {
   head?: string;

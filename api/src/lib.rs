@@ -41,6 +41,7 @@ pub use http::tls::{Tls, TlsCertificate, TlsError};
 pub use http::turns::{Claimant, Turn, Turns};
 pub use metrics::{CommitContents, Metrics, Pipeline, Stage, ViewEnd, ViewLog, ViewRecord};
 pub use node::clients::{ClientDirectory, ClientRole, KnownClient, LoginError};
+pub use node::fresh::{Confirmation, FreshSource};
 pub use node::intake::{BatchIntake, ForwardMark, IntakeError, Submission};
 pub use node::private::{Bodies, Draft, PrivateError, PrivateFuture, PrivateStore, RowVersion};
 pub use node::runs::{PreparedRun, RunError, RunSource};

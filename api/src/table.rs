@@ -12,7 +12,7 @@ use crate::http::private::asks_for_private;
 use crate::http::query::Query;
 use crate::route::Parameter::*;
 use crate::route::{
-    ASK, Body, PAGE, PROBE, READ, Route, SCRAPE, STREAM, SUBMIT, SuccessResponse, Terms, Verb, WRITE,
+    ASK, Body, LOCAL, PAGE, PROBE, READ, Route, SCRAPE, STREAM, SUBMIT, SuccessResponse, Terms, Verb, WRITE,
     accepted, json, route, text,
 };
 use crate::routes::{
@@ -32,7 +32,7 @@ pub(crate) fn terms_of(request: &Request) -> Terms {
         let is_meant = |route: &&Route| route.terms.method == method && route.path == legacy.unwrap_or(path);
         ROUTES.iter().find(is_meant).map(|route| route.terms)
     };
-    let read = listed(Verb::Get).unwrap_or(READ);
+    let read = listed(Verb::Get).unwrap_or(LOCAL);
     let unlisted = Terms { audit: read.audit, ..WRITE };
     match *request.method() {
         Method::GET | Method::HEAD if legacy.is_some() => Terms { role: read.role.or(READ.role), ..read },
@@ -197,7 +197,7 @@ pub(crate) fn routes() -> Vec<Route> { vec![
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, HistoryNotKept]),
     route(PROBE, "/healthz", health::alive, "getHealth", "Whether the process responds", &[],
         json("Health", "The process responds."), &[]),
-    route(READ, "/ids/{height}", snapshots::id_chunk, "getIdChunk", "A chunk of the id log, for a snapshot",
+    route(LOCAL, "/ids/{height}", snapshots::id_chunk, "getIdChunk", "A chunk of the id log, for a snapshot",
         &[PathHeight("The height of the chunk's last block.")],
         text("application/octet-stream", "The lists of consecutive blocks, encoded as in ledger/FORMAT.md."),
         &[HeightInvalid, SnapshotNotServed, Busy]),
@@ -226,7 +226,7 @@ pub(crate) fn routes() -> Vec<Route> { vec![
         json("Outcomes", "The outcomes in the order of the request. The events are those of the receipts."),
         &[ReceiptIdQueryInvalid, InvalidResourceId, TooManyIds, AnswerTooLarge, ReceiptNotFound, BatchNotFound,
             HistoryNotKept]),
-    route(READ, "/peers", status::peers, "getPeers", "The endpoints of the connected peers", &[],
+    route(LOCAL, "/peers", status::peers, "getPeers", "The endpoints of the connected peers", &[],
         json("Peers", "The endpoints."), &[]).of_sawtooth(),
     route(WRITE, "/private/batches", private::submit, "postPrivateBatches", "Submits batches with their private values",
         &[Verdict, Receipts], accepted("The bodies are durable on this node, and the batches were admitted."),
@@ -255,7 +255,7 @@ pub(crate) fn routes() -> Vec<Route> { vec![
     route(READ, "/receipts/{id}/proof", proofs::of_receipt, "getReceiptProof",
         "A proof that a transaction has this receipt", &[PathId, FromEpoch], json("InclusionAnswer", "The proof."),
         &[InvalidResourceId, ReceiptNotFound, CertificateNotFound, EpochInvalid, HistoryNotKept]),
-    route(READ, "/runs/{height}", runs::fetch, "getRun", "Final blocks with their receipts and proof, for replicas",
+    route(LOCAL, "/runs/{height}", runs::fetch, "getRun", "Final blocks with their receipts and proof, for replicas",
         &[PathHeight("The height of the run's first block, at least 1."), WaitForBlock],
         text("application/octet-stream", "A run of 1 to 64 blocks, encoded as in ledger/FORMAT.md."),
         &[HeightInvalid, Busy, RunTooLarge, HistoryNotKept]),
@@ -264,16 +264,16 @@ pub(crate) fn routes() -> Vec<Route> { vec![
         json("SimulationAnswer", "What the transaction would do, or why it would be rejected."),
         &[SimulationInvalid, NotSimulated, SimulationsBusy, InvalidResourceId, BatchNotFound])
         .body(Body { media: "application/json", schema: "Draft", description: "The transaction." }),
-    route(READ, "/snapshot", snapshots::manifest, "getSnapshot",
+    route(LOCAL, "/snapshot", snapshots::manifest, "getSnapshot",
         "A recent snapshot of the state; starts to build one if there is none",
         &[Text("min_height", "The lowest height that the snapshot's block may have.")],
         json("SnapshotAnswer", "The block, its finalization, and the list of state chunks."),
         &[HeightInvalid, SnapshotNotServed, SnapshotNotReady, Busy]),
-    route(READ, "/snapshot/{height}/{path}", snapshots::state_chunk, "getStateChunk", "A chunk of a snapshot's state",
+    route(LOCAL, "/snapshot/{height}/{path}", snapshots::state_chunk, "getStateChunk", "A chunk of a snapshot's state",
         &[PathHeight("The height of the snapshot's block."), PathChunk],
         text("application/octet-stream", "Addresses and values, encoded as in ledger/FORMAT.md."),
         &[HeightInvalid, ChunkPathInvalid, SnapshotNotServed, SnapshotGone, Busy]),
-    route(READ, "/speed", speed::recent, "getSpeed",
+    route(LOCAL, "/speed", speed::recent, "getSpeed",
         "Throughput and latency in the last 10 minutes, as this node observed them", &[],
         json("Speed", "The complete intervals since the node started, oldest first: the transactions committed, and \
                        the time from a block's proposal to its finality (null if the node saw none)."), &[]),
@@ -295,7 +295,7 @@ pub(crate) fn routes() -> Vec<Route> { vec![
                               `oldest_state`, or `paging.base` if that is higher. For a deletion, `value` is null."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, InvalidStateAddress, BatchNotFound,
             HistoryNotKept]),
-    route(READ, "/status", status::status, "getStatus", "The status of the node", &[], json("Status", "The status."),
+    route(LOCAL, "/status", status::status, "getStatus", "The status of the node", &[], json("Status", "The status."),
         &[]).of_sawtooth(),
     route(STREAM, "/subscriptions", subscriptions::upgrade, "getSubscriptions",
         "State deltas or events over a WebSocket: subscribe, subscribe_events, unsubscribe, get_block_deltas", &[],
@@ -317,7 +317,7 @@ pub(crate) fn routes() -> Vec<Route> { vec![
     route(READ, "/tx_families", families::list, "getFamilies",
         "The transaction families that the node executes, and the contracts", &[After],
         json("Families", "The built-in families, then the contracts by name."), &[InvalidResourceId, BatchNotFound]),
-    route(READ, "/views", views::list, "getViews", "The timeline of the newest views, as this node observed it",
+    route(LOCAL, "/views", views::list, "getViews", "The timeline of the newest views, as this node observed it",
         &[OwnLimit("The maximum number of views. The default is 32. The node keeps the newest 256 in memory.")],
         json("Views", "The views, newest first. Times are relative to the arrival of the proposal (or else the first \
                        vote). `votes` has each validator's NOTARIZE, FINALIZE and NULLIFY times (null if absent)."),

@@ -120,6 +120,8 @@ pub enum Effect {
     /// This node has left the view, and its block is not certified as far as it knows. Building or checking a block of
     /// this view or an earlier one may stop; replaying may not.
     ViewFailed { view: u64 },
+    /// Answers `Confirm`. The block is decided, but its `Commit` may still be to come.
+    Confirmed { number: u64, height: u64 },
     /// A view begins. `Core::status` has the details.
     EnterView { view: u64, leader: ValidatorId },
     /// Stop the node so that an operator can inspect it: its data contradicts a certificate. No further effects follow.

@@ -92,6 +92,12 @@ pub enum Input {
     /// A long answer is arriving from each of these peers. Send it ahead of other inputs while that holds for any of
     /// [`Core::awaited`](crate::Core::awaited).
     Answering(Vec<ValidatorId>),
+    /// Asks for a height that covers every block which is final now, in place of any earlier such input. The answer is
+    /// `Confirmed`. If the epoch ends first, ask the next core. All peers must know protocol 5.
+    Confirm {
+        /// Must never have been used before, also not before a restart.
+        number: u64,
+    },
     /// Time has passed. Send this input when `next_deadline` is reached.
     Tick,
 }

@@ -62,6 +62,11 @@ impl CommittedStores {
         self.ids.as_ref().filter(|ids| ids.is_complete())
     }
 
+    /// The height of a key that only blocks of protocol 3 or later can have. It may be above the head.
+    pub(crate) fn logged_height(&self, key: &IdKey) -> Result<Option<u64>, StoreError> {
+        Ok(self.complete_ids().map(|ids| ids.find(key)).transpose()?.flatten().map(IdPlace::height))
+    }
+
     /// The place of an id whose key is `key`. It may be above the head.
     pub(crate) fn place_of<I: Id>(&self, id: &I, key: &IdKey) -> Result<Option<I::Place>, StoreError> {
         match self.complete_ids() {
@@ -227,10 +232,14 @@ impl Reader {
     }
 
     fn batch_at(&self, place: BatchPlace) -> Result<Batch, ReadError> {
-        let damaged = |reason: &str| self.damaged(place.height, reason);
-        let (_, body) = self.stored_block(place.height)?.ok_or_else(|| damaged("missing"))?;
-        let entry = entry_of(body, place.entry).map_err(|error| damaged(&error.to_string()))?;
-        entry.into_batch().ok_or_else(|| damaged("the index points to a rejection instead of a batch"))
+        let batch = self.entry_at(place)?.into_batch();
+        batch.ok_or_else(|| self.damaged(place.height, "the index points to a rejection instead of a batch"))
+    }
+
+    fn entry_at(&self, place: BatchPlace) -> Result<Entry, ReadError> {
+        let (_, body) =
+            self.stored_block(place.height)?.ok_or_else(|| self.damaged(place.height, "missing"))?;
+        entry_of(body, place.entry).map_err(|error| self.damaged(place.height, error))
     }
 
     pub fn receipt(&self, id: &TransactionId) -> Result<Option<Receipt>, ReadError> {
@@ -273,9 +282,15 @@ impl Reader {
         let Some((height, value)) = self.newest_rejection(id)? else { return Ok(None) };
         let mut reader = codec::Decoder::new(value);
         let rejection = Rejection::decode(&mut reader).and_then(|found| reader.finish().map(|()| found));
+        let is_final = self.final_rejection_height(id)? == Some(height);
         rejection
-            .map(Some)
+            .map(|found| Some(Rejection { is_final, ..found }))
             .map_err(|error| StoreError::damaged(self.0.receipts.at(height).name(), id.to_string(), error))
+    }
+
+    /// The block that has rejected a batch finally. The id log has it, so it is known below the base, too.
+    pub fn final_rejection_height(&self, id: &BatchId) -> Result<Option<u64>, ReadError> {
+        Ok(self.0.logged_height(&IdKey::final_rejection(id))?.filter(|height| self.is_committed(*height)))
     }
 
     pub fn rejection_height(&self, id: &BatchId) -> Result<Option<u64>, ReadError> {

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use api::{BatchIntake, Pipeline, StatusSource};
+use api::{BatchIntake, FreshSource, Pipeline, StatusSource};
 use component::Registry;
 use dgt_client::Credentials;
 use ledger::{Epochs, Ledger};
@@ -54,4 +54,5 @@ pub(crate) trait RunningRole {
 pub(crate) struct RoleServices {
     pub(crate) intake: Arc<dyn BatchIntake>,
     pub(crate) status: Arc<dyn StatusSource>,
+    pub(crate) fresh: Arc<dyn FreshSource>,
 }

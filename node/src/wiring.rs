@@ -233,7 +233,7 @@ impl OpenNode {
             credentials: credentials::of_node(&self.home),
         };
         let processors = context.processors.clone();
-        let (role, RoleServices { intake, status }) = match self.seat {
+        let (role, RoleServices { intake, status, fresh }) = match self.seat {
             Some(seat) => boxed(RunningValidator::start(
                 context.clone(),
                 seat.net_key,
@@ -273,6 +273,7 @@ impl OpenNode {
             reader: ledger.reader(),
             families: self.families.clone(),
             intake,
+            fresh,
             head,
             finality: Arc::new(Certificates(ledger.clone())),
             runs: Arc::new(RunServer::start(ledger.clone(), origin, on_panic.clone())?),

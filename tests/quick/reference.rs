@@ -196,14 +196,15 @@ fn the_page_of_routes_matches_the_description() {
     let mut page = format!(
         "# Routes\n\n{NOTE}\n\nThese are the routes of the REST interface. Every node explains their parameters and \
          answers at `/docs`, and for programs at `/openapi.json`. The admin port has \
-         [its own routes](../operate/admin-port.md#roles-and-routes).\n\n\
+         [its own routes](../operate/admin-port.md#roles-and-routes). Every read of the chain also takes \
+         [`seen` and `fresh`](guarantees.md).\n\n\
          | route | purpose | query parameters |\n|---|---|---|\n"
     );
     for (path, methods) in description["paths"].as_object().unwrap() {
         for (method, operation) in methods.as_object().unwrap() {
             let parameters = operation["parameters"].as_array().into_iter().flatten();
             let names: Vec<String> = parameters
-                .filter(|parameter| parameter["in"] == "query")
+                .filter(|it| it["in"] == "query" && it["name"] != "seen" && it["name"] != "fresh")
                 .map(|parameter| format!("`{}`", parameter["name"].as_str().unwrap()))
                 .collect();
             let summary = operation["summary"].as_str().unwrap();

@@ -5,6 +5,7 @@ use std::convert::Infallible;
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
+use ledger_types::batch::RoundField;
 use ledger_types::hash::sha512;
 use ledger_types::proto::client as proto;
 use ledger_types::{Address, PrivateKey, PublicKey, Signature};
@@ -109,13 +110,32 @@ pub trait BatchSigner {
 
     /// Like [`sign_batch`].
     fn sign_batch(&self, transactions: &[UnsignedTransaction]) -> Result<proto::Batch, Self::Error> {
+        self.sign_round(transactions, 0)
+    }
+
+    /// Like [`Self::sign_batch`], with the round of [`Self::round_of`].
+    fn sign_round(
+        &self,
+        transactions: &[UnsignedTransaction],
+        round: u64,
+    ) -> Result<proto::Batch, Self::Error> {
         let batcher = self.public_key();
         let signed = transactions.iter().map(|transaction| self.sign_transaction(transaction, &batcher));
-        self.batch_of(signed.collect::<Result<_, _>>()?)
+        self.round_of(signed.collect::<Result<_, _>>()?, round)
     }
 
     /// Like [`batch_of`].
     fn batch_of(&self, transactions: Vec<proto::Transaction>) -> Result<proto::Batch, Self::Error> {
+        self.round_of(transactions, 0)
+    }
+
+    /// Like [`Self::batch_of`]. With a round above 0, a rejection of the batch is final from protocol 5 on. The next
+    /// round tries the same transactions again, which still commit at most once.
+    fn round_of(
+        &self,
+        transactions: Vec<proto::Transaction>,
+        round: u64,
+    ) -> Result<proto::Batch, Self::Error> {
         let header = proto::BatchHeader {
             signer_public_key: self.public_key().to_string(),
             transaction_ids: transactions
@@ -123,7 +143,7 @@ pub trait BatchSigner {
                 .map(|transaction| transaction.header_signature.clone())
                 .collect(),
         };
-        let header = header.encode_to_vec();
+        let header = [header.encode_to_vec(), RoundField { round }.encode_to_vec()].concat();
         let header_signature = self.try_sign(&header)?.to_string();
         Ok(proto::Batch { header: header.into(), header_signature, transactions, ..proto::Batch::default() })
     }

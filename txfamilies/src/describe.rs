@@ -45,6 +45,9 @@ pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String
     let text = match (family, version) {
         ("bgt", "1.0") => of_bgt(&bgt::Payload::decode(payload, Protocol::NEWEST).ok()?),
         (container::FAMILY, "1.0") => container::Payload::decode(payload).ok()?.to_string(),
+        (container::FAMILY, container::Condition::VERSION) => {
+            container::Condition::decode(payload).ok()?.to_string()
+        }
         ("dec", "1.0") => dec::Payload::decode(payload).ok()?.to_string(),
         ("intkey", "1.0") => of_intkey(&intkey::Payload::decode(payload, Protocol::NEWEST).ok()?),
         ("xo", "1.0") => of_xo(&xo::Payload::decode(payload).ok()?),

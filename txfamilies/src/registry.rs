@@ -4,7 +4,7 @@ use ledger_types::family::{FamilyDescription, FamilyRegistry, TransactionFamily}
 
 use crate::bgt::Bgt;
 use crate::code::CodeFamily;
-use crate::container::ContainerFamily;
+use crate::container::{ConditionFamily, ContainerFamily};
 use crate::dec::Dec;
 use crate::identity::IdentityFamily;
 use crate::intkey::Intkey;
@@ -39,7 +39,8 @@ static FAMILIES: [&dyn TransactionFamily; 12] = [
 
 impl FamilyRegistry for Registry {
     fn find(&self, name: &str, version: &str) -> Option<&dyn TransactionFamily> {
-        FAMILIES.into_iter().find(|family| {
+        // Conditions are not described, so that lists keep one entry for each name.
+        FAMILIES.into_iter().chain([&ConditionFamily as _]).find(|family| {
             let description = family.describe();
             description.version == version && description.names.contains(&name)
         })

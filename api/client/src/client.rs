@@ -1,29 +1,33 @@
 //! The client, its options, and failover between nodes.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use dgt_api_types::ErrorKind;
 use ledger_types::{BatchId, BlockId};
 use serde::de::DeserializeOwned;
+use ureq::http::StatusCode;
 
 use crate::credentials::Credentials;
 use crate::error::{Error, Result};
 use crate::node::{Node, Rules};
 use crate::request::{Request, Response};
+use crate::session::Session;
 
 /// How long to wait before the next retry after all nodes have failed.
 pub(crate) const PAUSE: Duration = Duration::from_millis(250);
-/// The same if the last one's links are full. It is what the node's `Retry-After` says.
-const BACKLOG_PAUSE: Duration = Duration::from_secs(1);
+/// A node's `Retry-After` is obeyed up to this long even if the client's patience ends sooner.
+const SHORT_PAUSE: Duration = Duration::from_secs(1);
 
-type RetryHook = Arc<dyn Fn(&Error) + Send + Sync>;
+pub(crate) type Hook = Arc<dyn Fn(&Error) + Send + Sync>;
 
 /// A blocking client for one or more nodes of a network.
 ///
 /// It uses one node at a time, and goes on to the next when a request fails [temporarily](Error::is_temporary). Clones
-/// are cheap, share their connections, and may be used by many threads.
+/// are cheap, share their connections and their [position](Self::position), and may be used by many threads.
 #[derive(Clone)]
 pub struct Client {
     /// Never empty.
@@ -31,10 +35,15 @@ pub struct Client {
     pub(crate) current: Arc<AtomicUsize>,
     answered: Arc<AtomicUsize>,
     pub(crate) patience: Duration,
-    pub(crate) on_retry: Option<RetryHook>,
+    pub(crate) on_retry: Option<Hook>,
     head: Option<BlockId>,
     after: Option<BatchId>,
     needs_complete: bool,
+    pub(crate) is_fresh: bool,
+    /// `None` if the client keeps no position.
+    pub(crate) session: Option<Session>,
+    /// The number of nodes that the client was built with.
+    pub(crate) all_nodes: usize,
 }
 
 /// The options of a [`Client`].
@@ -42,7 +51,10 @@ pub struct Client {
 pub struct Builder {
     urls: Vec<String>,
     rules: Rules,
-    on_retry: Option<RetryHook>,
+    /// By URL.
+    tokens: BTreeMap<String, String>,
+    session: Option<Session>,
+    on_retry: Option<Hook>,
 }
 
 impl Client {
@@ -68,7 +80,13 @@ impl Client {
             token: None,
             credentials: Credentials::default(),
         };
-        Builder { urls: vec![url.to_owned()], rules, on_retry: None }
+        Builder {
+            urls: vec![url.to_owned()],
+            rules,
+            tokens: BTreeMap::new(),
+            session: Some(Session::default()),
+            on_retry: None,
+        }
     }
 
     /// A client that keeps trying its nodes in turn for this long. By default, a request tries each node once.
@@ -83,8 +101,14 @@ impl Client {
         Self { head: Some(block), ..self.clone() }
     }
 
-    /// A client whose reads see this batch: a node that has not committed it yet waits for it, for up to 10 s. Nodes
-    /// commit the same block at slightly different times.
+    /// A client whose reads see every block that was final when they began, or fail. The network needs protocol 5.
+    #[must_use]
+    pub fn fresh(&self) -> Self {
+        Self { is_fresh: true, ..self.clone() }
+    }
+
+    /// A client whose reads see this batch: a node that has not committed it yet waits for it, for up to 10 s. Only
+    /// nodes of 0.3.0 and older need this for a batch that the client has seen committed.
     #[must_use]
     pub fn after(&self, batch: BatchId) -> Self {
         Self { after: Some(batch), ..self.clone() }
@@ -114,11 +138,11 @@ impl Client {
 
     /// Sends a request once, to the node in use. Any HTTP status counts as a response.
     pub fn send(&self, request: &Request) -> Result<Response> {
-        self.node().open(request, None)?.read()
+        self.exchange(request).map(|(response, _)| response)
     }
 
     /// Failover for several requests that must go to the same node. `attempt` gets a client for a single node, and is
-    /// repeated if it fails with an error in which `cause` finds a temporary [`Error`].
+    /// repeated if it fails with an error in which `cause` finds an [`Error`] that another node may not have.
     pub fn retry<T, E>(
         &self,
         cause: impl Fn(&E) -> Option<&Error>,
@@ -134,7 +158,7 @@ impl Client {
                 self.answered.store(at, Ordering::Relaxed);
             }
             let Err(error) = result else { return result };
-            let Some(cause) = cause(&error).filter(|cause| cause.is_temporary()) else { return Err(error) };
+            let Some(cause) = cause(&error).filter(|cause| self.moves_on(cause)) else { return Err(error) };
             at = self.leave(at);
             if at == first && start.elapsed() >= self.patience {
                 return Err(error);
@@ -143,9 +167,23 @@ impl Client {
                 hook(cause);
             }
             if at == first {
-                std::thread::sleep(if cause.is_backlog() { BACKLOG_PAUSE } else { PAUSE });
+                let left = self.patience.saturating_sub(start.elapsed()).max(SHORT_PAUSE);
+                let rest = self.nodes.iter().map(Node::rest).min().unwrap_or_default();
+                std::thread::sleep(rest.clamp(PAUSE, left));
+                let mut order = (first..self.nodes.len()).chain(0..first);
+                let Some(rested) = order.find(|at| self.nodes[*at].rest().is_zero()) else {
+                    return Err(error);
+                };
+                at = rested;
+                self.current.store(at, Ordering::Relaxed);
             }
         }
+    }
+
+    fn moves_on(&self, error: &Error) -> bool {
+        error.is_temporary()
+            || error.status() == Some(StatusCode::INTERNAL_SERVER_ERROR)
+            || error.is(ErrorKind::PositionForeign) && self.position().is_some()
     }
 
     /// A client for one of the nodes, which tries it once.
@@ -156,8 +194,14 @@ impl Client {
             answered: Arc::default(),
             patience: Duration::ZERO,
             on_retry: None,
+            session: self.session.clone(),
             ..*self
         }
+    }
+
+    /// A client for the reads that belong to a write.
+    pub(crate) fn at_newest(&self) -> Self {
+        Self { is_fresh: false, head: None, ..self.clone() }
     }
 
     pub(crate) fn on_any<T>(&self, attempt: impl FnMut(&Self) -> Result<T>) -> Result<T> {
@@ -214,8 +258,8 @@ impl fmt::Debug for Client {
 }
 
 impl Builder {
-    /// Adds a node to use when those before it fail. It must belong to the same network: a signed batch is valid in any
-    /// network, unless its nonces name one.
+    /// Adds a node to use when those before it fail. It must belong to the same network: once the client has had an
+    /// answer, a node of another refuses its requests, unless that has version 0.3.0 or older.
     pub fn fallback(mut self, url: &str) -> Self {
         self.urls.push(url.to_owned());
         self
@@ -265,6 +309,12 @@ impl Builder {
         self
     }
 
+    /// Sends this token only to the node that was given as `url`, in place of any other.
+    pub fn token_for(mut self, url: &str, token: &str) -> Self {
+        self.tokens.insert(url.to_owned(), token.trim().to_owned());
+        self
+    }
+
     /// Sends each node the token that these files have for it, unless there is a [`token`](Self::token) or the node's
     /// URL has a password.
     pub fn credentials(mut self, files: Credentials) -> Self {
@@ -291,10 +341,29 @@ impl Builder {
         self
     }
 
+    #[doc(hidden)]
+    pub fn session(self, session: Session) -> Self {
+        Self { session: Some(session), ..self }
+    }
+
+    /// For a node that reads from its sources, and verifies their answers.
+    #[doc(hidden)]
+    pub fn without_position(self) -> Self {
+        Self { session: None, ..self }
+    }
+
     /// Checks the URLs and creates the client.
     pub fn build(self) -> Result<Client> {
-        let nodes = self.urls.iter().map(|url| Node::new(url, self.rules.clone())).collect::<Result<_>>()?;
+        if self.tokens.keys().any(|url| !self.urls.contains(url)) {
+            return Err(Error::InvalidUrl("a token is for a URL that is not among the client's"));
+        }
+        let node = |url: &String| {
+            let token = self.tokens.get(url).or(self.rules.token.as_ref()).cloned();
+            Node::new(url, Rules { token, ..self.rules.clone() })
+        };
+        let nodes: Arc<[Node]> = self.urls.iter().map(node).collect::<Result<_>>()?;
         Ok(Client {
+            all_nodes: BTreeSet::from_iter(nodes.iter().map(|node| &node.url)).len(),
             nodes,
             current: Arc::default(),
             answered: Arc::default(),
@@ -303,6 +372,8 @@ impl Builder {
             head: None,
             after: None,
             needs_complete: false,
+            is_fresh: false,
+            session: self.session,
         })
     }
 }

@@ -5,6 +5,7 @@ use std::io::ErrorKind as IoErrorKind;
 use std::time::Duration;
 
 use dgt_api_types::{ErrorKind, LINKS_FULL, NOT_FORWARDED};
+use txfamilies::container::Condition;
 use ureq::http::StatusCode;
 
 use crate::proof::ProofError;
@@ -45,7 +46,7 @@ pub enum Error {
     BrokenAnswer { url: String, cause: TransportError },
     /// The node answered with an error.
     #[error(transparent)]
-    Refused(Refusal),
+    Refused(#[from] Refusal),
     /// An HTTP error that is not a node's: from a proxy, say, or for a route that does not exist.
     #[error("{url}: {status}: {}", if *status == StatusCode::NOT_FOUND { NO_ROUTE.to_owned() } else { escaped(text) })]
     Http { url: String, status: StatusCode, text: String },
@@ -55,7 +56,8 @@ pub enum Error {
     /// The node runs a version from before this feature.
     #[error("{url} does not serve {feature}; that needs dgt 0.3.0 or later on the node")]
     Unsupported { url: String, feature: &'static str },
-    /// The network has decided that the batch is invalid. Nothing of it took effect.
+    /// The network has decided that the batch is invalid. Nothing of it took effect. Its
+    /// [status](crate::Client::statuses) says whether that is final.
     #[error("rejected: {reason}")]
     Rejected { batch: String, reason: String },
     /// The batch may still be committed. It is safe to post the same batch again, but a newly signed one may take
@@ -75,6 +77,9 @@ pub enum Error {
         if *unreadable_rows == 1 { "row" } else { "rows" }
     )]
     Incomplete { unreadable_rows: u64 },
+    /// A subscriber waits at a node that lacks its last block. Only [`on_retry`](crate::Builder::on_retry) gets this.
+    #[error("{url} is at block {height}, and the events continue after block {position}")]
+    Behind { url: String, height: u64, position: u64 },
     /// What the node sent does not prove what it claims.
     #[error(transparent)]
     Proof(#[from] ProofError),
@@ -98,6 +103,11 @@ impl Error {
     pub fn is_temporary(&self) -> bool {
         matches!(self, Self::NoAnswer { .. } | Self::BrokenAnswer { .. } | Self::Undecided { .. })
             || self.status().is_some_and(|status| matches!(status.as_u16(), 408 | 429 | 502..=504))
+    }
+
+    /// Whether a batch was rejected because its [`Condition`] did not hold.
+    pub fn is_conflict(&self) -> bool {
+        matches!(self, Self::Rejected { reason, .. } if reason.starts_with(Condition::CONFLICT))
     }
 
     /// Whether the node has refused batches only until earlier ones have left it for the other validators.
@@ -135,6 +145,13 @@ pub struct Refusal {
 }
 
 impl Refusal {
+    /// What a node would answer, where the client must refuse in its place.
+    pub(crate) fn of(kind: ErrorKind, reason: &str) -> Self {
+        let (code, status, title, message) = kind.row();
+        let status = StatusCode::from_u16(status).unwrap_or(StatusCode::BAD_REQUEST);
+        Self { status, code, title: title.to_owned(), message: format!("{message}{reason}") }
+    }
+
     /// The message, without the generic text with which some begin.
     pub fn reason(&self) -> &str {
         self.message.split_once(REASON).map_or(&self.message, |(_, reason)| reason)

@@ -32,6 +32,7 @@ pub struct EventSubscription {
     at: usize,
     stream: Option<Stream>,
     has_yielded: bool,
+    has_warned: bool,
     is_over: bool,
 }
 
@@ -47,6 +48,7 @@ impl Client {
             at: self.current.load(Ordering::Relaxed),
             stream: None,
             has_yielded: false,
+            has_warned: false,
             is_over: false,
         }
     }
@@ -99,13 +101,17 @@ impl EventSubscription {
         let mut is_alive = self.stream.is_some();
         let mut stream = self.stream.take().map_or_else(|| Stream::open(&node, self.request()), Ok)?;
         while let Some(message) = stream.next_message()? {
-            is_alive = true;
+            if !std::mem::replace(&mut is_alive, true) && message.name.is_empty() {
+                self.warn_if_behind(node.url(), stream.position);
+            }
             match message.name.as_str() {
                 "events" => {
                     let block: EventBlock = stream.parse(&message)?;
                     if self.is_news(&block).map_err(|problem| stream.unexpected(problem))? {
                         (self.position, self.stream, self.has_yielded) =
                             (Some(block.position), Some(stream), true);
+                        self.client.see(block.position);
+                        self.has_warned = false;
                         return Ok(Some(block));
                     }
                 }
@@ -123,6 +129,17 @@ impl EventSubscription {
         }
         let cause = TransportError::new(io::Error::other("the stream ends without a message"));
         if is_alive { Ok(None) } else { Err(Error::BrokenAnswer { url: node.url().to_owned(), cause }) }
+    }
+
+    /// A node that was restored stays below the position until it has other blocks there, and so sends nothing.
+    fn warn_if_behind(&mut self, url: &str, newest: Option<Position>) {
+        let heights = newest.zip(self.position).map(|(newest, last)| (newest.height, last.height));
+        if let Some((height, position)) = heights.filter(|(height, position)| height < position)
+            && !std::mem::replace(&mut self.has_warned, true)
+            && let Some(hook) = &self.client.on_retry
+        {
+            hook(&Error::Behind { url: url.to_owned(), height, position });
+        }
     }
 
     fn request(&self) -> Request {

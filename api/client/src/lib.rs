@@ -2,6 +2,7 @@
 #![forbid(unsafe_code)]
 
 mod client;
+mod conditions;
 mod contracts;
 mod credentials;
 mod error;
@@ -13,6 +14,7 @@ pub mod proof;
 mod reads;
 mod request;
 mod runs;
+mod session;
 mod signing;
 mod snapshots;
 mod stream;
@@ -33,7 +35,7 @@ pub use events::EventSubscription;
 pub use items::{Items, Page};
 pub use private::{SealedPut, confirmed_members};
 pub use request::{Request, Response};
-pub use signing::{new_key, new_nonce, parse_key, sign};
+pub use signing::{new_key, new_nonce, parse_key, sign, sign_final};
 pub use submit::{Pipeline, Posted};
 pub use subscription::{BlockEvent, Subscription};
 
@@ -41,4 +43,4 @@ pub use subscription::{BlockEvent, Subscription};
 #[doc(hidden)]
 pub mod url;
 #[doc(hidden)]
-pub use {runs::Run, transport::pinned::Pins};
+pub use {runs::Run, session::Session, transport::pinned::Pins};

@@ -2,12 +2,13 @@
 
 use std::fmt;
 use std::str::FromStr;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use dgt_api_types::ErrorKind;
 use dgt_api_types::transfer::time_for;
 use ureq::config::RedirectAuthHeaders;
-use ureq::http::header::{AUTHORIZATION, WWW_AUTHENTICATE};
+use ureq::http::header::{AUTHORIZATION, RETRY_AFTER, WWW_AUTHENTICATE};
 use ureq::http::{self, Method};
 use ureq::{Agent, AsSendBody, Body};
 
@@ -51,6 +52,7 @@ impl Rules {
         let (wait, most) = match request.time {
             TimeLimit::After(wait) => (wait, None),
             TimeLimit::AtMost(most) => (Duration::ZERO, Some(most)),
+            TimeLimit::WhileAlive => return ((!self.is_paced).then_some(self.timeout), None),
             TimeLimit::Exactly(limit) => return (limit, None),
         };
         let time = self.timeout.saturating_add(wait);
@@ -71,6 +73,8 @@ pub(crate) struct Node {
     pub(crate) url: String,
     agent: Agent,
     rules: Rules,
+    /// When the node's last answer asked to be left alone, and for how long.
+    resting: Arc<Mutex<Option<(Instant, Duration)>>>,
 }
 
 /// A response whose body is not read yet.
@@ -113,11 +117,29 @@ impl Node {
         }
         let proxies = if rules.uses_proxy { Proxies::of_environment() } else { Proxies::default() };
         let agent = transport::agent(config.build(), proxies, pins.filter(|_| url.starts_with("https:")));
-        Ok(Self { url, agent, rules })
+        Ok(Self { url, agent, rules, resting: Arc::default() })
     }
 
-    /// Sends a request and reads the response's head. `silence` applies unless the rules have a limit.
-    pub(crate) fn open(&self, request: &Request, silence: Option<Duration>) -> Result<Opened> {
+    /// What is left of the node's last `Retry-After`.
+    pub(crate) fn rest(&self) -> Duration {
+        let resting = *self.resting.lock().unwrap_or_else(PoisonError::into_inner);
+        resting.map_or(Duration::ZERO, |(since, pause)| pause.saturating_sub(since.elapsed()))
+    }
+
+    /// Whether the node answers at all.
+    fn is_alive(&self) -> bool {
+        let probe = Request::get("/healthz").timeout(Some(paced::PROBE_EVERY));
+        self.open(&probe, &[], None).and_then(Opened::read).is_ok()
+    }
+
+    /// Sends a request with `added` parameters, and reads the response's head. `silence` applies unless the rules have a
+    /// limit.
+    pub(crate) fn open(
+        &self,
+        request: &Request,
+        added: &[(&str, &str)],
+        silence: Option<Duration>,
+    ) -> Result<Opened> {
         let url = format!("{}{}", self.url, request.path);
         let silence = self.rules.silence.or(silence);
         let search = self.rules.credentials.search(&self.url)?;
@@ -126,8 +148,8 @@ impl Node {
         }
         let token = search.found.as_ref().map(|found| &*found.token).or(self.rules.token.as_deref());
         let response = match request.method {
-            Method::GET => self.run(request, (), token, silence),
-            _ => self.run(request, &request.body, token, silence),
+            Method::GET => self.run((request, added), (), token, silence),
+            _ => self.run((request, added), &request.body, token, silence),
         };
         let response = match response {
             Ok(response) => response,
@@ -144,6 +166,9 @@ impl Node {
         }
         let opened =
             Opened { url, response, limit: self.rules.response_bytes, token: token.map(str::to_owned) };
+        let pause =
+            opened.header(RETRY_AFTER.as_str()).map(|seconds| (Instant::now(), Duration::from_secs(seconds)));
+        *self.resting.lock().unwrap_or_else(PoisonError::into_inner) = pause;
         match opened.asks_for_login().then(|| self.rules.credentials.advice(&self.url, search)).flatten() {
             Some(advice) => Err(opened.refuse_login(&advice)),
             None => Ok(opened),
@@ -152,13 +177,13 @@ impl Node {
 
     fn run(
         &self,
-        request: &Request,
+        (request, added): (&Request, &[(&str, &str)]),
         body: impl AsSendBody,
         token: Option<&str>,
         silence: Option<Duration>,
     ) -> Result<http::Response<Body>, ureq::Error> {
         let mut head =
-            http::Request::builder().method(&request.method).uri(self.url.clone() + &request.target());
+            http::Request::builder().method(&request.method).uri(self.url.clone() + &request.target(added));
         for (name, value) in &request.headers {
             head = head.header(*name, value);
         }
@@ -168,7 +193,8 @@ impl Node {
         let is_read = request.method == Method::GET;
         let (time, pace) = self.rules.time_of(request);
         let step = finite(self.rules.silence.or(pace.map(|pace| pace.patience)));
-        paced::set(pace);
+        let probed = matches!(request.time, TimeLimit::WhileAlive).then(|| self.clone());
+        paced::set(pace, probed.map(|node| Arc::new(move || node.is_alive()) as _));
         let mut configured = self
             .agent
             .configure_request(head.body(body)?)
@@ -181,7 +207,10 @@ impl Node {
             // The same host may redirect to another port.
             configured = configured.redirect_auth_headers(RedirectAuthHeaders::Never);
         }
-        self.agent.run(configured.build())
+        let response = self.agent.run(configured.build());
+        // The probe holds the agent, which must not outlive its client.
+        paced::set(pace, None);
+        response
     }
 }
 

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::io;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use dgt_api_types::{Base64, Data, HolderReport, ResultSet, Row as ShownRow, RowProof};
+use dgt_api_types::{Base64, Data, ErrorKind, HolderReport, ResultSet, Row as ShownRow, RowProof};
 use ledger_types::proto::client::Batch;
 use ledger_types::{Address, BatchId};
 use serde::de::DeserializeOwned;
@@ -16,7 +17,7 @@ use txfamilies::container::{
 };
 
 use crate::client::Client;
-use crate::error::Result;
+use crate::error::{Refusal, Result};
 use crate::items::Items;
 use crate::request::Request;
 use crate::signing::random;
@@ -77,8 +78,8 @@ impl Client {
     }
 
     /// Like [`Client::commit`], with the bodies of the batch's private rows, in order. After the commit, only the node
-    /// that accepted them is certain to have them: see [`Client::await_copies`]. Each of the client's nodes may see
-    /// the bodies, so name only those of holders.
+    /// that accepted them is certain to have them: see [`Client::await_copies`]. A node gets them only if it has
+    /// just said that it is a holder's.
     pub fn commit_private(&self, batch: &Batch, bodies: &[Bytes], patience: Duration) -> Result<BatchId> {
         self.commit_with(batch, bodies, patience)
     }
@@ -102,8 +103,8 @@ impl Client {
 
     /// Like [`Client::query`], with the private columns and `_private`.
     pub fn private_query(&self, sql: &str, parameters: &[Value]) -> Result<ResultSet> {
-        let request = Request::post("/query", &json!({"sql": sql, "parameters": parameters}));
-        let result: ResultSet = self.call(&self.waiting(request).query("private", true).timeout(None))?;
+        let result: ResultSet =
+            self.call(&self.waiting(Request::sql(sql, parameters)).query("private", true))?;
         self.check_complete(result.unreadable_rows.unwrap_or(0)).map(|()| result)
     }
 
@@ -149,6 +150,41 @@ impl Client {
             // Each question is a line in the audit log.
             std::thread::sleep((began.elapsed() / 4).clamp(POLL, 20 * POLL));
         }
+    }
+
+    /// Fails unless the node in use holds the private values of these containers. It would see the values that are
+    /// posted to it before it refuses them.
+    pub(crate) fn check_holder(&self, containers: &[Identifier]) -> Result<()> {
+        let url = self.url();
+        let node = self.only(self.current.load(Ordering::Relaxed)).at_newest();
+        for name in containers {
+            let unknown = || Refusal::of(ErrorKind::ContainerNotFound, name.as_str());
+            let holders = node.definition(name)?.ok_or_else(unknown)?.holders();
+            if holders.is_empty() {
+                continue;
+            }
+            let store = node.status()?.node.private;
+            if store.as_ref().is_some_and(|store| store.member.is_none()) {
+                return Err(Refusal::of(
+                    ErrorKind::PrivateUnavailable,
+                    "the node has not opened a private store",
+                )
+                .into());
+            }
+            let (member, is_unlisted) =
+                store.map_or((None, false), |store| (store.member, store.is_unlisted));
+            let is_holder = holders.iter().any(|holder| Some(holder.to_string()) == member);
+            if !is_holder || is_unlisted {
+                let reason = match is_holder {
+                    true => format!(
+                        "nothing was sent to {url}: its member does not list this node; see `dgt member set`"
+                    ),
+                    false => format!("nothing was sent to {url}: this node's member is no holder of {name}"),
+                };
+                return Err(Refusal::of(ErrorKind::NotHolder, &reason).into());
+            }
+        }
+        Ok(())
     }
 
     fn about_rows<T: DeserializeOwned>(&self, path: &str, container: &str, rows: &[Address]) -> Result<T> {

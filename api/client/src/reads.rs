@@ -8,7 +8,7 @@ use dgt_api_types::{
 };
 use ledger_types::{Address, AddressPrefix, BatchId, BlockId, NetworkId, PublicKey, TransactionId};
 use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use serde_json::Value;
 use txfamilies::dec::AccountId;
 
 use crate::client::Client;
@@ -166,12 +166,11 @@ impl Client {
         self.list(request.query("key", key)).unknown_to_older_nodes("the history of rows")
     }
 
-    /// Runs a SELECT on the node's copy of the containers, with one parameter for each `?`. The copy may lag behind:
-    /// the result has its height, and [`Client::as_of`] does not apply. There is no timeout,
-    /// because the node limits how long a query runs.
+    /// Runs a SELECT on the node's copy of the containers, with one parameter for each `?`. [`Client::as_of`] does not
+    /// apply. The node limits how long a query runs, so the client waits for as long as the node answers its probes, or
+    /// for its [`timeout`](crate::Builder::timeout).
     pub fn query(&self, sql: &str, parameters: &[Value]) -> Result<ResultSet> {
-        let request = Request::post("/query", &json!({"sql": sql, "parameters": parameters}));
-        self.call(&self.waiting(request).timeout(None))
+        self.call(&self.waiting(Request::sql(sql, parameters)))
     }
 
     /// The coin, with its supply and pools.

@@ -10,7 +10,8 @@ use ledger_types::proto::client::{Batch, BatchList};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, PercentEncode, utf8_percent_encode};
 use prost::Message as _;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
+use serde_json::{Value, json};
+use txfamilies::container::{Identifier, Payload, Verb};
 use ureq::http::{Method, StatusCode};
 
 use crate::error::{Error, Refusal, Result};
@@ -29,12 +30,14 @@ pub struct Request {
     pub(crate) headers: Vec<(&'static str, String)>,
     pub(crate) body: Vec<u8>,
     pub(crate) time: TimeLimit,
+    /// The containers whose private values are in the body.
+    pub(crate) containers: Vec<Identifier>,
 }
 
 /// Leaves out the body, which may have private values.
 impl fmt::Debug for Request {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.method, self.target())
+        write!(f, "{} {}", self.method, self.target(&[]))
     }
 }
 
@@ -46,6 +49,8 @@ pub(crate) enum TimeLimit {
     /// The client's timeout, and this limit on the whole request.
     AtMost(Duration),
     Exactly(Option<Duration>),
+    /// For as long as the node answers probes, unless the client has a limit on whole requests.
+    WhileAlive,
 }
 
 impl Request {
@@ -59,6 +64,7 @@ impl Request {
             headers: Vec::new(),
             body: Vec::new(),
             time,
+            containers: Vec::new(),
         }
     }
 
@@ -86,6 +92,11 @@ impl Request {
         if !bodies.is_empty() {
             "/private/batches".clone_into(&mut request.path);
             prost::encoding::bytes::encode_repeated(BODIES_FIELD, bodies, &mut request.body);
+            let payloads =
+                batches.iter().flat_map(|batch| &batch.transactions).map(|it| Payload::decode(&it.payload));
+            request.containers =
+                payloads.flatten().filter(|it| matches!(it.verb, Verb::Put(_))).map(|it| it.name).collect();
+            request.containers.dedup();
         }
         request
     }
@@ -112,8 +123,22 @@ impl Request {
         Self { time: TimeLimit::Exactly(limit), ..self }
     }
 
-    pub(crate) fn target(&self) -> String {
-        self.query.iter().fold(self.path.clone(), |target, (name, value)| {
+    /// A query that runs for as long as its node lets it.
+    pub(crate) fn sql(sql: &str, parameters: &[Value]) -> Self {
+        Self {
+            time: TimeLimit::WhileAlive,
+            ..Self::post("/query", &json!({"sql": sql, "parameters": parameters}))
+        }
+    }
+
+    pub(crate) fn is_submission(&self) -> bool {
+        self.method == Method::POST && self.path.split('?').next().is_some_and(|it| it.ends_with("/batches"))
+    }
+
+    /// The request's own parameters come before `added` ones of the same name, and so count.
+    pub(crate) fn target(&self, added: &[(&str, &str)]) -> String {
+        let own = self.query.iter().map(|(name, value)| (name.as_str(), value.as_str()));
+        own.chain(added.iter().copied()).fold(self.path.clone(), |target, (name, value)| {
             let separator = if target.contains('?') { '&' } else { '?' };
             format!("{target}{separator}{}={}", encoded(name), encoded(value))
         })

@@ -28,7 +28,7 @@ impl Client {
     pub fn run(&self, height: u64, wait: Duration, limit: Duration) -> Result<Run> {
         let mut request = Request::get(format!("/runs/{height}")).query("wait", wait.as_secs());
         request.time = TimeLimit::AtMost(limit);
-        let opened = self.node().open(&request, None)?;
+        let opened = self.node().open(&request, &[], None)?;
         let head = opened.header(run_headers::HEIGHT).zip(opened.header(run_headers::HEAD));
         let behind = opened.header(run_headers::BEHIND_MS).map(Duration::from_millis);
         let body: Option<Box<dyn Read + Send>> = match opened.response.status() {

@@ -5,7 +5,7 @@ use std::io;
 use ledger_types::proto::client::Batch;
 use ledger_types::signature::Curve;
 use ledger_types::{Hash, PrivateKey};
-use txfamilies::{UnsignedTransaction, sign_batch};
+use txfamilies::{BatchSigner as _, UnsignedTransaction};
 
 /// Signs transactions as one batch: either all of them take effect or none. Those without a nonce get a random one, so
 /// each call makes a new batch. To retry, post the same batch again.
@@ -13,9 +13,27 @@ pub fn sign(
     key: &PrivateKey,
     transactions: impl IntoIterator<Item = UnsignedTransaction>,
 ) -> io::Result<Batch> {
+    sign_round(key, transactions, 0)
+}
+
+/// Like [`sign`], but from protocol 5 on a rejection of the batch is final: nobody can post it again.
+pub fn sign_final(
+    key: &PrivateKey,
+    transactions: impl IntoIterator<Item = UnsignedTransaction>,
+) -> io::Result<Batch> {
+    sign_round(key, transactions, 1)
+}
+
+fn sign_round(
+    key: &PrivateKey,
+    transactions: impl IntoIterator<Item = UnsignedTransaction>,
+    round: u64,
+) -> io::Result<Batch> {
     let distinct =
         |it: UnsignedTransaction| Ok(if it.nonce.is_empty() { it.with_nonce(new_nonce()?) } else { it });
-    Ok(sign_batch(key, &transactions.into_iter().map(distinct).collect::<io::Result<Vec<_>>>()?))
+    let Ok(batch) =
+        key.sign_round(&transactions.into_iter().map(distinct).collect::<io::Result<Vec<_>>>()?, round);
+    Ok(batch)
 }
 
 /// A random string that makes otherwise identical transactions distinct.

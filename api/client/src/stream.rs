@@ -3,6 +3,7 @@
 use std::io::{BufRead as _, BufReader, Read};
 use std::time::Duration;
 
+use dgt_api_types::Position;
 use serde::de::DeserializeOwned;
 use ureq::http::StatusCode;
 
@@ -18,6 +19,8 @@ const LINE_BYTES: u64 = 256 << 20;
 
 pub(crate) struct Stream {
     url: String,
+    /// The node's newest block when the stream began.
+    pub(crate) position: Option<Position>,
     lines: BufReader<Box<dyn Read + Send>>,
 }
 
@@ -30,14 +33,15 @@ pub(crate) struct StreamMessage {
 
 impl Stream {
     pub(crate) fn open(node: &Client, request: Request) -> Result<Self> {
-        let opened = node.node().open(&request.timeout(None), Some(SILENCE))?;
+        let opened = node.node().open(&request.timeout(None), &[], Some(SILENCE))?;
         let is_stream =
             opened.header("content-type").is_some_and(|it: String| it.starts_with("text/event-stream"));
         if opened.response.status() != StatusCode::OK || !is_stream {
             return Err(opened.refuse("a stream of events"));
         }
+        let position = opened.header(Position::HEADER);
         let lines = BufReader::new(Box::new(opened.response.into_body().into_reader()) as Box<_>);
-        Ok(Self { url: opened.url, lines })
+        Ok(Self { url: opened.url, position, lines })
     }
 
     /// Returns `None` if the stream ends or breaks before the message is complete.

@@ -9,7 +9,7 @@ use std::slice;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use dgt_api_types::{Accepted, BatchState, BatchStatus, Data, Receipt};
+use dgt_api_types::{Accepted, BatchState, BatchStatus, Data, Position, Receipt};
 use ledger_types::BatchId;
 use ledger_types::proto::client::Batch;
 use serde::de::DeserializeOwned;
@@ -31,8 +31,8 @@ impl Client {
     ///
     /// # Errors
     /// [`Error::Undecided`] if the batch may still be committed. After any other error, such as [`Error::Rejected`],
-    /// this call has had no effect so far. But anybody can post a rejected batch again until its deadline, and a copy
-    /// that was posted to a second node may still be on its way.
+    /// this call has had no effect so far. But unless the batch is from [`sign_final`](crate::sign_final) and the network
+    /// has protocol 5, anybody can post it again until its deadline, and a copy may still be on its way.
     pub fn commit(&self, batch: &Batch, patience: Duration) -> Result<BatchId> {
         self.commit_with(batch, &[], patience)
     }
@@ -51,7 +51,7 @@ impl Client {
         if let Some(receipts) = status.receipts.filter(is_whole) {
             return Ok(receipts);
         }
-        let nodes = self.retrying_for(patience).after(status.id);
+        let nodes = self.at_newest().retrying_for(patience).after(status.id);
         let receipts = ids().filter_map(|id| id.parse().ok()).map(|id| nodes.receipt(&id));
         receipts.collect::<Result<_>>().map_err(|error| undecided(batch, Some(error)))
     }
@@ -98,6 +98,7 @@ impl Client {
     fn post_as(&self, request: &Request, batches: Vec<Batch>, bodies: &[Bytes]) -> Result<Posted> {
         let mut is_open = false;
         let taken = self.on_any(|node| {
+            node.check_holder(&request.containers)?;
             let verdicts =
                 node.hand_over(request).inspect_err(|error| is_open |= error.may_have_arrived())?;
             Ok((node.url().to_owned(), verdicts))
@@ -142,15 +143,20 @@ impl Client {
 
     /// Sends a [`Request::batches`] once, to the node in use. Only 202 counts as success.
     pub fn deliver(&self, request: &Request) -> Result<()> {
+        self.check_holder(&request.containers)?;
         self.hand_over(request).map(drop)
     }
 
     /// Like [`Self::deliver`], and returns the statuses if the answer has any.
     fn hand_over(&self, request: &Request) -> Result<Vec<BatchStatus>> {
-        let opened = self.node().open(request, None)?;
+        let opened = self.open(request, None)?;
+        let position = opened.header(Position::HEADER);
         if opened.response.status() != StatusCode::ACCEPTED {
-            return Err(opened.refuse("202 Accepted"));
+            let error = opened.refuse("202 Accepted");
+            self.learn(position, Some(&error));
+            return Err(error);
         }
+        self.learn(position, None);
         // The batches are accepted whatever the body is. Reading it also lets the connection be used again.
         let accepted =
             opened.read().ok().and_then(|answer| serde_json::from_slice::<Accepted>(&answer.body).ok());
@@ -200,7 +206,7 @@ impl Client {
         poll: impl Fn() -> Duration,
         mut is_enough: impl FnMut(&BatchStatus) -> bool,
     ) -> Result<()> {
-        let followed = self.on_any(|node| {
+        let followed = self.at_newest().on_any(|node| {
             let end = Instant::now() + poll();
             for posted in posts.iter_mut() {
                 let is_lost = posted.ask(node, end)?;
@@ -255,7 +261,7 @@ impl Posted {
             let seconds = end.saturating_duration_since(Instant::now()).as_millis().div_ceil(1_000);
             for (at, status) in some.iter().zip(node.statuses(&ids, Duration::from_secs(seconds as u64))?) {
                 // A node that has not seen this post may report the rejection of an earlier one.
-                let is_stale = status.status == BatchState::Invalid && !is_taker;
+                let is_stale = status.status == BatchState::Invalid && !status.is_final && !is_taker;
                 let is_unknown = status.status == BatchState::Unknown;
                 lacking.extend((is_stale || is_unknown).then(|| self.batches[*at].clone()));
                 (is_lost, is_doubted) = (is_lost | is_unknown, is_doubted | is_stale);

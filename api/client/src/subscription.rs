@@ -3,7 +3,7 @@
 use std::io;
 use std::time::{Duration, Instant};
 
-use dgt_api_types::{BlockCommit, DeltaChange, ErrorKind, StateDelta};
+use dgt_api_types::{BlockCommit, DeltaChange, ErrorKind, Position, StateDelta};
 use ledger_types::{AddressPrefix, BlockId};
 
 use crate::client::{Client, PAUSE};
@@ -133,6 +133,7 @@ impl Subscription {
             }
         }
         self.last = Some((block_num.0, Some(*block_id)));
+        self.client.see(Position { height: block_num.0, block: *block_id, network: None });
         Ok(event)
     }
 

@@ -3,8 +3,21 @@
 import { concat, toHex } from './core/codec/bytes.js';
 import { Message } from './core/codec/protobuf.js';
 import { encodeMessage } from './encode.js';
-import { ID, NETWORK, PREFIX, PUBLIC_KEY, checkBatch, checkSigner, checked, checkedBytes } from './forms.js';
+import {
+  ID,
+  NETWORK,
+  PREFIX,
+  PUBLIC_KEY,
+  checkBatch,
+  checkSigner,
+  checked,
+  checkedBytes,
+  checkedOptions,
+} from './forms.js';
 import { subtle } from './key.js';
+
+/** Field 15 of a batch's header, with the number 1. */
+const FIRST_ROUND = [15 << 3, 1];
 
 /** @type {(length: number) => Uint8Array} */
 export const randomBytes = length => crypto.getRandomValues(new Uint8Array(length));
@@ -37,15 +50,16 @@ export async function signTransaction(signer, draft) {
 
 /**
  * Signs transactions, which will be executed in this order.
- * @type {(signer: Dgt.Signer, transactions: Dgt.Transaction[]) => Promise<Dgt.Batch>}
+ * @type {(signer: Dgt.Signer, transactions: Dgt.Transaction[], options?: Dgt.BatchOptions) => Promise<Dgt.Batch>}
  */
-export async function signBatch(signer, transactions) {
+export async function signBatch(signer, transactions, options = {}) {
   checkSigner(signer);
+  const round = checkedOptions(options, 'final').final ? FIRST_ROUND : [];
   if (!transactions.length) throw new RangeError('a batch needs at least one transaction');
   if (transactions.some(it => new Message(it.header).text(1) !== signer.publicKey)) {
     throw new RangeError(`each transaction must name the batch's signer as its batcher: ${signer.publicKey}`);
   }
-  const header = encodeMessage({ 1: signer.publicKey, 2: transactions.map(it => it.id) });
+  const header = concat(encodeMessage({ 1: signer.publicKey, 2: transactions.map(it => it.id) }), round);
   return { id: await idOf(signer, header), header, transactions };
 }
 

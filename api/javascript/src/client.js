@@ -21,13 +21,14 @@ import {
 } from './forms.js';
 import { encodeJson } from './json.js';
 import { privateQuery } from './private.js';
+import { Session } from './session.js';
 import { toParameter } from './values.js';
 
 const [HEAD_NOT_FOUND, BATCH_NOT_FOUND, STATE_NOT_FOUND] = [50, 71, 75];
 const DAY_MS = 86_400_000;
 /** A payment that is postdated by this much expires while its transfer id still protects it. */
 const BELIEVED_AHEAD_MS = 3 * DAY_MS;
-/** Anyone can post a rejected call again until it expires. */
+/** Unless its rejection is final, anyone can post a call again until it expires. */
 const CALL_VALID_MS = 300_000;
 const MOST_DECLARED = 1000;
 /** They go into one URL, whose length proxies limit. */
@@ -35,16 +36,12 @@ const KEYS_IN_REQUEST = 50;
 
 /**
  * Talks to one node, or to several of one network. A request that fails is repeated, on the next node if there is one.
- * Reads see every batch that this client has seen committed.
+ * No read goes below the client's `position`.
  */
 export class Client {
   #nodes;
   #trustsChainTime;
-  /**
-   * The newest batch that this client has seen committed.
-   * @type {{ id?: string, height: bigint }}
-   */
-  #newest = { height: 0n };
+  #isFresh = false;
 
   /**
    * @param {Dgt.NodeAddress | Dgt.NodeAddress[]} nodes
@@ -53,15 +50,50 @@ export class Client {
   constructor(nodes, options = {}) {
     if ('token' in Object(options)) throw new TypeError('a token belongs to one node: new Client({ url, token })');
     checkedOptions(options, 'timeoutMs', 'trustChainTime', 'fetch');
-    const { timeoutMs = 60_000, trustChainTime = false, fetch = globalThis.fetch } = options;
-    const endpoints = [nodes].flat().map(it => new Endpoint(it, fetch));
+    const { timeoutMs, trustChainTime = false, fetch = globalThis.fetch } = options;
+    const session = new Session();
+    const endpoints = [nodes].flat().map(it => new Endpoint(it, fetch, session));
     if (!endpoints.length) throw new RangeError('a client needs the URL of at least one node');
-    if (!(timeoutMs > 0 && timeoutMs <= DAY_MS)) throw new RangeError('the timeout must be above 0, and at most a day');
-    this.#nodes = new Failover(endpoints, Number(timeoutMs));
+    if (timeoutMs !== undefined && !(timeoutMs > 0 && timeoutMs <= DAY_MS)) {
+      throw new RangeError('the timeout must be above 0, and at most a day');
+    }
+    this.#nodes = new Failover(endpoints, session, timeoutMs);
     this.#trustsChainTime = trustChainTime;
   }
 
-  /** The network's id, which is read once. */
+  /** The highest block that this client has seen, in answers and events. */
+  get position() {
+    return this.#nodes.session.position;
+  }
+
+  /**
+   * Makes later reads include the block at a position, such as that of another process.
+   * @param {string} position
+   */
+  see(position) {
+    this.#nodes.session.see(checked(position, POSITION));
+  }
+
+  /**
+   * A view of this client whose reads see every block that was final when they began, or fail. Before protocol 5, they
+   * throw `NodeError` with code 154.
+   * @returns {Client}
+   */
+  fresh() {
+    const view = new Client(this.#nodes.nodes[0].url);
+    [view.#nodes, view.#trustsChainTime, view.#isFresh] = [this.#nodes, this.#trustsChainTime, true];
+    return view;
+  }
+
+  /**
+   * What every read asks for. `after` is for nodes that have no positions.
+   * @param {unknown} [head]
+   */
+  #terms(head) {
+    return { after: this.#nodes.session.newest.id, fresh: (this.#isFresh && !head) || null };
+  }
+
+  /** The network's id, which is read once, and again after a rollback. */
   networkId() {
     return this.#nodes.run((node, limit) => this.#nodes.networkOf(node, limit));
   }
@@ -95,7 +127,7 @@ export class Client {
    */
   async simulate(signer, { family, version, payload }) {
     const draft = { family, version, payload: toBase64(checkedBytes(payload)), signer: checked(signer, PUBLIC_KEY) };
-    const [query, body] = [{ after: this.#newest.id }, { type: 'application/json', bytes: encodeJson(draft) }];
+    const [query, body] = [this.#terms(), { type: 'application/json', bytes: encodeJson(draft) }];
     const policy = { behind: [BATCH_NOT_FOUND], sent: body.bytes.length };
     const { data } = await this.#nodes.run((node, limit) => node.ask(limit, '/simulate', query, body), policy);
     const reason = reading(() => data.rejection && [data.rejection.message, data.rejection.detail].filter(Boolean));
@@ -111,7 +143,7 @@ export class Client {
    */
   async prepare(signer, call, options = {}) {
     checkSigner(signer);
-    const { exact = false } = checkedOptions(options, 'exact');
+    const { exact = false, final } = checkedOptions(options, 'exact', 'final');
     const { time, reads, writes, inputs, outputs } = await this.simulate(signer.publicKey, call);
     const transaction = await signTransaction(signer, {
       ...call,
@@ -120,7 +152,7 @@ export class Client {
       network: await this.networkId(),
       nonce: `until=${this.#believed(time.getTime()) + CALL_VALID_MS}:${toHex(randomBytes(16))}`,
     });
-    return signBatch(signer, [transaction]);
+    return signBatch(signer, [transaction], { final });
   }
 
   /**
@@ -129,7 +161,7 @@ export class Client {
    * @param {Dgt.Batch} batch
    */
   async submit(batch) {
-    this.#saw(batch.id, await post(this.#nodes, batch, false));
+    this.#nodes.session.seeBatch(batch.id, await post(this.#nodes, batch, false));
   }
 
   /**
@@ -139,7 +171,7 @@ export class Client {
    */
   async commit(batch) {
     const commit = await post(this.#nodes, batch, true);
-    this.#saw(batch.id, commit);
+    this.#nodes.session.seeBatch(batch.id, commit);
     const last = batch.transactions.length - 1;
     const [{ id }, found] = [batch.transactions[last], commit.receipts?.[last]];
     try {
@@ -155,15 +187,7 @@ export class Client {
    * @param {string} batchId
    */
   async wait(batchId) {
-    this.#saw(batchId, await awaitCommit(this.#nodes, checked(batchId, ID)));
-  }
-
-  /**
-   * Commits are reported in any order, so only the height tells which batch a read must wait for.
-   * @type {(id: string, commit: { height: bigint }) => void}
-   */
-  #saw(id, { height }) {
-    if (height > this.#newest.height) this.#newest = { id, height };
+    this.#nodes.session.seeBatch(batchId, await awaitCommit(this.#nodes, checked(batchId, ID)));
   }
 
   /**
@@ -175,7 +199,7 @@ export class Client {
   async get(path, query = {}) {
     // Two dots could lead to another node behind the same proxy, which must not get this one's token.
     checked(path, [/^(\/(?!(\.|%2e){2}(\/|$))[^/\\?#\s]*)+$/i, 'a path that begins with /, without a query or ..']);
-    const all = { after: this.#newest.id, ...query };
+    const all = { ...this.#terms(query.head), ...query };
     // These two codes also come from a node that lacks a block which another one has.
     const behind = query.head && this.#nodes.nodes.length > 1 ? [HEAD_NOT_FOUND] : [];
     if (all.after && !path.startsWith('/batches/')) behind.push(BATCH_NOT_FOUND);
@@ -239,10 +263,10 @@ export class Client {
   async query(sql, parameters = [], options = {}) {
     checkedOptions(options, 'private', 'complete');
     const body = { type: 'application/json', bytes: encodeJson({ sql, parameters: parameters.map(toParameter) }) };
-    const { id: after, height } = this.#newest;
+    const [{ height }, terms] = [this.#nodes.session.newest, this.#terms()];
     /** @type {(node: Endpoint, limit: import('./core/rest.js').TimeLimit) => Promise<Dgt.QueryResult>} */
     const attempt = async (node, limit) => {
-      const answer = await node.ask(limit, '/query', { after, ...privateQuery(options) }, body);
+      const answer = await node.ask(limit, '/query', { ...terms, ...privateQuery(options) }, body);
       const result = reading(() => resultOf(answer));
       // Older nodes heed `after` only in a GET.
       if (result.height < height) throw new Passing(`it is at block ${result.height}, and not yet at ${height}`);

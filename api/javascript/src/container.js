@@ -6,17 +6,21 @@ import { containerAddress } from './core/addresses.js';
 import { concat, fromHex } from './core/codec/bytes.js';
 import { decodeCbor } from './core/codec/cbor.js';
 import { encodeCbor } from './encode.js';
-import { Pruned, orUnsupported, reading } from './errors.js';
+import { BadAnswer, Pruned, orUnsupported, reading } from './errors.js';
 import { checkSigner, checked, checkedInteger, checkedOptions } from './forms.js';
 import { STATUS, privateQuery } from './private.js';
-import { convertKey, encodeRows, partsOf } from './rows.js';
+import { VERSION, convertKey, encodeRows, partsOf } from './rows.js';
 import { rowOf, toCell, toKeyText } from './values.js';
+
+/** @typedef {[key: unknown[], version: string | null]} Expected Null says that there is no such row. */
 
 /** @type {import('./forms.js').Form} */
 const NAME = [/^[A-Za-z][\w.-]{0,62}$/, 'a name: a letter, and up to 62 characters from A-Z a-z 0-9 _ . -'];
+/** @type {import('./forms.js').Form} */
+const VERSION_FORM = [/^[0-9a-f]{64}$/, 'the _version of a row that was read with the option version'];
 /** The definition and all rows have addresses that begin with the same 11 bytes. */
 const PREFIX_BYTES = 11;
-/** Anyone can post a rejected batch again until it expires. */
+/** Before protocol 5, anyone can post a rejected batch again until it expires. */
 const VALID_MS = 3_600_000;
 /** With private values, a node refuses more than an hour, and clocks differ. */
 const PRIVATE_VALID_MS = 1_800_000;
@@ -68,37 +72,46 @@ export class Container {
 
   /**
    * Writes all rows or none. Each replaces the whole row with its key: columns that it lacks become NULL.
+   * A row with a `_version` must still have that on the ledger, or this throws a `Rejected` that `isConflict`.
    * @param {Dgt.Row[]} rows
    * @param {Dgt.PutOptions} options
    */
   async put(rows, options = {}) {
-    const { publish = false } = checkedOptions(options, 'publish');
-    const definition = await this.definition();
+    const { publish = false, ifAbsent = false } = checkedOptions(options, 'publish', 'ifAbsent');
+    const versions = rows.map(row => (VERSION in Object(row) ? checked(row[VERSION], VERSION_FORM) : null));
+    const definition = await this.#current(ifAbsent || versions.some(Boolean));
     const rowsPrefix = definition.privateColumns.length ? await this.#rowsPrefix(definition) : undefined;
     const encoded = encodeRows(definition, rows, { rowsPrefix, publish });
     const parts = partsOf(encoded.map(it => it.cells)).map(Rows => ({ Of: definition.id, Rows }));
     const bodies = encoded.flatMap(it => it.body ?? []);
-    await this.#submit('put', parts, rowsPrefix && { bodies, holders: definition.holders });
+    /** @type {Expected[]} */
+    const expected = encoded.flatMap(({ key }, at) => (versions[at] || ifAbsent ? [[key, versions[at]]] : []));
+    await this.#submit('put', parts, expected, rowsPrefix && { bodies, holders: definition.holders });
   }
 
   /**
    * Deletes all these rows or none, and ignores absent ones.
    * @param {Dgt.RowKey[]} keys
-   * @param {Dgt.EraseOptions} [options]
+   * @param {Dgt.DeleteOptions} [options]
    */
-  async delete(keys, options) {
-    const definition = await this.#erasable(options);
+  async delete(keys, options = {}) {
+    const { erase, ifVersions } = checkedOptions(options, 'erase', 'ifVersions');
+    if (ifVersions && ifVersions.length !== keys.length) throw new RangeError('ifVersions needs one version for each key');
+    const definition = this.#erasable(await this.#current(!!ifVersions), erase);
     const cells = keys.map(key => convertKey(definition, key, toCell));
     const parts = partsOf(cells).map(Keys => ({ Of: definition.id, Keys }));
-    await this.#submit('delete', parts);
+    /** @type {Expected[] | undefined} */
+    const expected = ifVersions?.map((version, at) => [cells[at], checked(version, VERSION_FORM)]);
+    await this.#submit('delete', parts, expected);
   }
 
   /**
    * Removes the container with all its rows.
    * @param {Dgt.EraseOptions} [options]
    */
-  async drop(options) {
-    await this.#submit('drop', [{ Of: (await this.#erasable(options)).id }]);
+  async drop(options = {}) {
+    const { erase } = checkedOptions(options, 'erase');
+    await this.#submit('drop', [{ Of: this.#erasable(await this.definition(), erase).id }]);
   }
 
   /**
@@ -117,7 +130,7 @@ export class Container {
    * @param {Dgt.ReadOptions} [options]
    */
   async get(key, options = {}) {
-    const { head } = checkedOptions(options, 'head', 'private', 'complete');
+    const { head } = checkedOptions(options, 'head', 'private', 'complete', 'version');
     const definition = await this.definition({ head });
     for await (const row of this.#read(definition, { key: keyText(definition, key) }, options)) return row;
     return null;
@@ -129,7 +142,7 @@ export class Container {
    * @returns {AsyncGenerator<Dgt.Row, void>}
    */
   async *rows(options = {}) {
-    const { head } = checkedOptions(options, 'from', 'to', 'reverse', 'head', 'private', 'complete');
+    const { head } = checkedOptions(options, 'from', 'to', 'reverse', 'head', 'private', 'complete', 'version');
     const definition = await this.definition({ head });
     const [from, to] = [options.from, options.to].map(it => (it == null ? null : toKeyText(definition.key[0], it)));
     yield* this.#read(definition, { from, to, limit: 1000, reverse: options.reverse ? '' : null }, options);
@@ -163,14 +176,24 @@ export class Container {
     const all = options.private ? [...columns, ...privateColumns, STATUS] : columns;
     const path = `/containers/${this.name}/rows`;
     for await (const { data } of this.#client.pages(path, { ...query, ...privateQuery(options), head })) {
-      yield* reading(() => data.map(it => rowOf(all, it.values)));
+      if (options.version && data.some(it => !it?.version)) {
+        throw new BadAnswer('the versions of rows need dgt 0.4.0 or later on the node');
+      }
+      const versionOf = (/** @type {any} */ it) => (options.version ? { [VERSION]: it.version } : {});
+      yield* reading(() => data.map(it => Object.assign(rowOf(all, it.values), versionOf(it))));
     }
   }
 
-  /** @param {Dgt.EraseOptions} [options] */
-  async #erasable(options = {}) {
-    const { erase } = checkedOptions(options, 'erase');
-    const definition = await this.definition();
+  /**
+   * A fresh read fails before protocol 5, under which anybody could post the rejected write again later.
+   * @param {boolean} isConditional
+   */
+  #current(isConditional) {
+    return (isConditional ? new Container(this.#client.fresh(), this.name) : this).definition();
+  }
+
+  /** @type {(definition: Dgt.Definition, erase?: boolean) => Dgt.Definition} */
+  #erasable(definition, erase) {
     if (erase || !definition.privateColumns.length) return definition;
     throw new RangeError(`all holders would erase private values of ${this.name}, for good; to do that, set erase`);
   }
@@ -185,18 +208,21 @@ export class Container {
     return concat(fromHex(this.#prefix, PREFIX_BYTES), [generation]);
   }
 
-  /** @type {(verb: string, parts: object[], secrets?: Dgt.Batch['private']) => Promise<void>} */
-  async #submit(verb, parts, secrets = undefined) {
+  /** @type {(verb: string, parts: object[], expected?: Expected[], secrets?: Dgt.Batch['private']) => Promise<void>} */
+  async #submit(verb, parts, expected = [], secrets = undefined) {
     const [client, signer] = [this.#client, this.#signer];
     if (!signer) throw new TypeError('changing a container needs a key: new Container(client, name, key)');
     if (!parts.length) return;
     const Until = BigInt((await client.now()) + (secrets ? PRIVATE_VALID_MS : VALID_MS));
     const inputs = [this.#prefix];
     const draft = { family: 'container', version: '1.0', inputs, outputs: inputs, network: await client.networkId() };
-    const signing = parts.map(part =>
-      signTransaction(signer, { ...draft, payload: encodeCbor({ Verb: verb, Name: this.name, Until, ...part }) }),
-    );
-    await client.submit({ ...(await signBatch(signer, await Promise.all(signing))), private: secrets });
+    const conditions = partsOf(expected).map(part => {
+      const payload = encodeCbor({ Name: this.name, Keys: part.map(it => it[0]), Versions: part.map(it => it[1]) });
+      return { ...draft, version: '1.1', outputs: [], payload };
+    });
+    const changes = parts.map(it => ({ ...draft, payload: encodeCbor({ Verb: verb, Name: this.name, Until, ...it }) }));
+    const transactions = await Promise.all([...conditions, ...changes].map(it => signTransaction(signer, it)));
+    await client.submit({ ...(await signBatch(signer, transactions, { final: true })), private: secrets });
   }
 }
 

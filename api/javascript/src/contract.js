@@ -54,8 +54,9 @@ export class Contract {
    * @param {unknown} command
    * @param {Dgt.CallOptions} [options]
    */
-  async call(command, options) {
-    return this.#client.commit(await this.prepare(command, options));
+  async call(command, options = {}) {
+    const { exact, final = true } = checkedOptions(options, 'exact', 'final');
+    return this.#client.commit(await this.prepare(command, { exact, final }));
   }
 
   /** @param {unknown} command */

@@ -96,7 +96,8 @@ async function statusOf(node, limit, query) {
  * Returns only if the batch is committed.
  * @type {(node: Endpoint, limit: TimeLimit, batchId: string, status: any) => Promise<Commit>}
  */
-async function commitOf(node, limit, batchId, { id, status, reason, invalid_transactions, block_num, receipts }) {
+async function commitOf(node, limit, batchId, found) {
+  const { id, status, reason, invalid_transactions, block_num, receipts } = found;
   if (id !== batchId) throw new BadAnswer(`${node.url} answered for another batch`);
   /** @type {(kind: string, after?: string) => Promise<any>} */
   const find = async (kind, after) => {
@@ -107,7 +108,8 @@ async function commitOf(node, limit, batchId, { id, status, reason, invalid_tran
     const { id: transactionId, message } = reading(() => ({ ...invalid_transactions[0] }));
     // A failure here must not lead to another post, which would be executed anew.
     const blockId = (await find('rejected').catch(() => undefined))?.block_id ?? null;
-    throw new Rejected(message ?? 'rejected without a reason', { batchId, transactionId, blockId });
+    const isFinal = found.final === true;
+    throw new Rejected(message ?? 'rejected without a reason', { batchId, transactionId, blockId, isFinal });
   }
   if (status !== 'COMMITTED') throw new Passing(reading(() => [status, reason].filter(Boolean).join(': ')));
   const height = block_num ?? (await find('batch', id))?.block_num;

@@ -1,13 +1,14 @@
 // HTTP with one node. `fetch` keeps the connections open.
 
-import { RestError, readJson } from './core/rest.js';
+import { RestError, TimeLimit, readJson } from './core/rest.js';
 import { BadAnswer, DENIALS, NodeError, Passing, messageOf } from './errors.js';
 import { checked, checkedOptions } from './forms.js';
+import { FOREIGN, POSITION_HEADER } from './session.js';
 
-/** @typedef {import('./core/rest.js').TimeLimit} TimeLimit */
 /** @typedef {{ type: string, bytes: Uint8Array }} Body */
 
 const PASSING_STATUSES = [408, 429, 500, 502, 503, 504];
+const FRESH_UNSUPPORTED = 154;
 const OWN_MACHINE = /^(localhost|127(\.\d+){3}|\[::1\])$/;
 /** @type {import('./forms.js').Form} */
 const TOKEN = [/^\s*[\w.~+/=-]+\s*$/, 'a token: the word that `dgt client add` printed, or a JWT'];
@@ -32,12 +33,14 @@ function parseUrl(text) {
 export class Endpoint {
   #token;
   #fetch;
+  #session;
 
   /**
    * @param {Dgt.NodeAddress} address
    * @param {NonNullable<Dgt.ClientOptions['fetch']>} send
+   * @param {import('./session.js').Session} session
    */
-  constructor(address, send) {
+  constructor(address, send, session) {
     const { url, token } = checkedOptions(typeof address === 'string' ? { url: address } : address, 'url', 'token');
     const { protocol, hostname, href } = parseUrl(url);
     this.url = href.replace(/\/+$/, '');
@@ -46,29 +49,73 @@ export class Endpoint {
     }
     if (token !== undefined && typeof token !== 'function') bearer(token);
     this.#token = token;
+    this.#session = session;
+    session.nodes.add(this.url);
     // A browser's `fetch` refuses to be called as a method.
     this.#fetch = send.bind(undefined);
   }
 
   /**
-   * Gets JSON. With a `body`, it posts.
+   * Gets JSON, as of the session's position or later. With a `body`, it posts.
    * @type {(limit: TimeLimit, path: string, query?: Dgt.Query, body?: Body) => Promise<any>}
    */
   async ask(limit, path, query = {}, body = undefined) {
-    return this.#read(await this.open(limit, path, query, body), limit);
+    const response = await this.#send(limit, path, { seen: this.#session.position, ...query }, body);
+    const position = response.headers.get(POSITION_HEADER);
+    if (query.fresh && query.fresh !== 'false' && !position && (response.ok || response.status === 404)) {
+      const reason =
+        `Fresh reads and conditional writes need dgt.protocol 5: ${this.url} has version 0.3.0 or older, or a proxy ` +
+        `drops the header ${POSITION_HEADER}. Once all nodes are upgraded, the members vote: ` +
+        '`dgt proposal create dgt.protocol=5`';
+      throw new NodeError(409, FRESH_UNSUPPORTED, reason);
+    }
+    try {
+      const answer = await this.#read(response, limit);
+      this.#session.learn(this.url, position);
+      return answer;
+    } catch (error) {
+      if (!(error instanceof NodeError)) throw error;
+      this.#session.learn(this.url, position, error.code);
+      throw error.code === FOREIGN && this.#session.position ? new Passing(error.message) : error;
+    }
+  }
+
+  /**
+   * Gets JSON from a node that may belong to any network.
+   * @type {(limit: TimeLimit, path: string) => Promise<any>}
+   */
+  async askApart(limit, path) {
+    return this.#read(await this.#send(limit, path, {}), limit);
+  }
+
+  /**
+   * Whether the node answers at all.
+   * @type {(ms: number, signal: AbortSignal) => Promise<boolean>}
+   */
+  async isAlive(ms, signal) {
+    const limit = new TimeLimit(ms, signal);
+    const error = await this.askApart(limit, '/healthz').catch(error => error);
+    limit.end();
+    return !(error instanceof Passing);
   }
 
   /**
    * Sends a request, and gives the response if it is a success.
-   * @type {(limit: TimeLimit, path: string, query: Dgt.Query, body?: Body) => Promise<Response>}
+   * @type {(limit: TimeLimit, path: string, query: Dgt.Query) => Promise<Response>}
    */
-  async open(limit, path, query, body = undefined) {
+  async open(limit, path, query) {
+    const response = await this.#send(limit, path, query);
+    if (!response.ok) await this.#read(response, limit);
+    return response;
+  }
+
+  /** @type {(limit: TimeLimit, path: string, query: Dgt.Query, body?: Body) => Promise<Response>} */
+  async #send(limit, path, query, body = undefined) {
     const pairs = Object.entries(query).flatMap(([name, value]) => (value == null ? [] : [[name, `${value}`]]));
-    let response;
     try {
       // A function that fails may do so after a batch was posted, so it counts as any other failure of a request.
       const login = await this.#login(limit);
-      response = await this.#fetch(`${this.url}${path}${pairs.length ? `?${new URLSearchParams(pairs)}` : ''}`, {
+      return await this.#fetch(`${this.url}${path}${pairs.length ? `?${new URLSearchParams(pairs)}` : ''}`, {
         method: body ? 'POST' : 'GET',
         headers: { ...login, ...(body && { 'Content-Type': body.type }) },
         body: body?.bytes,
@@ -82,8 +129,6 @@ export class Endpoint {
     } catch (error) {
       throw lost(error, limit);
     }
-    if (!response.ok) await this.#read(response, limit);
-    return response;
   }
 
   /** @param {TimeLimit} limit */

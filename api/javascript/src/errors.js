@@ -37,20 +37,26 @@ export class NodeError extends DgtError {
 }
 
 /**
- * The network executed a batch and rejected it. The message is the network's. It has changed nothing so far, but after
- * a failover, another node's copy may still commit before the batch's deadline.
+ * The network executed a batch and rejected it. The message is the network's. It has changed nothing so far.
  */
 export class Rejected extends DgtError {
   /**
    * @param {string} reason
-   * @param {{ batchId: string, transactionId: string, blockId: string | null }} ids
+   * @param {{ batchId: string, transactionId: string, blockId: string | null, isFinal?: boolean }} ids
    */
-  constructor(reason, { batchId, transactionId, blockId }) {
+  constructor(reason, { batchId, transactionId, blockId, isFinal = false }) {
     super(reason);
     this.batchId = batchId;
     this.transactionId = transactionId;
     /** The block that says so, if the node knows it. */
     this.blockId = blockId;
+    /** Whether the batch can never commit. Otherwise anyone can post it again until it expires. */
+    this.isFinal = isFinal;
+  }
+
+  /** Whether the rows of a conditional write were not as expected. */
+  get isConflict() {
+    return this.message.startsWith('conflict: ');
   }
 }
 

@@ -6,6 +6,7 @@ import { lost } from './endpoint.js';
 import { BadAnswer, Passing, Unsupported, hasCode, messageOf, reading } from './errors.js';
 import { pause } from './failover.js';
 import { TEXT, checked, checkedOptions } from './forms.js';
+import { POSITION_HEADER, heightOf } from './session.js';
 
 /** @typedef {import('./endpoint.js').Endpoint} Endpoint */
 /** @typedef {{ kind: string, data: string }} Message A comment, which shows that an idle node lives, has no kind. */
@@ -80,6 +81,7 @@ export async function* follow(nodes, query, signal) {
           if (isConfirmed) continue;
         }
         [isConfirmed, query] = [true, { select: query.select, position: block.position }];
+        nodes.session.see(block.position);
         yield block;
       }
     } catch (error) {
@@ -107,6 +109,11 @@ async function open(node, limit, query) {
     if (!first) throw new Passing('the stream ended without a message');
     // Such a node ignores `select`.
     if (first.kind === 'block-commit') throw new Unsupported('the events of receipts');
+    const [newest, last] = [response.headers.get(POSITION_HEADER), `${query.position}`].map(heightOf);
+    // A node that was restored sends nothing until it has other blocks at that height.
+    if (!first.kind && newest >= 0 && newest < last) {
+      console.warn(`dgt: ${node.url} is at block ${newest}, and the events continue after block ${last}`);
+    }
     return { node, limit, first, rest };
   } catch (error) {
     limit.end();

@@ -8,7 +8,8 @@ import { NETWORK, checked } from './forms.js';
 /**
  * @typedef {object} Policy
  * @property {number[]} [behind] The codes of errors that a node also gives because it lacks a block.
- * @property {boolean} [isSlow] One attempt may take all the time. Otherwise a silent node leaves some for the others.
+ * @property {boolean} [isSlow] One attempt may take all the time, while its node answers probes. Otherwise it gets a
+ * share, so that a silent node leaves some for the others.
  * @property {number} [sent] The bytes to send, whose time is added.
  * @property {boolean} [namesNetwork] The request lets the node check its network.
  * @property {AbortSignal} [signal]
@@ -16,6 +17,10 @@ import { NETWORK, checked } from './forms.js';
 
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 2000;
+const TIMEOUT_MS = 60_000;
+/** A node that keeps a query waiting is probed after this long, and has as long to answer. */
+const PROBE_MS = 2000;
+const MISSED_PROBES = 2;
 
 /** @type {(ms: number, signal?: AbortSignal) => Promise<void>} */
 export async function pause(ms, signal = undefined) {
@@ -27,19 +32,33 @@ export async function pause(ms, signal = undefined) {
   signal?.throwIfAborted();
 }
 
+/**
+ * Ends an attempt whose node has stopped answering. It throws when the attempt has ended otherwise.
+ * @type {(node: Endpoint, limit: TimeLimit) => Promise<void>}
+ */
+async function probe(node, limit) {
+  for (let misses = 0; misses < MISSED_PROBES; ) {
+    await pause(PROBE_MS, limit.signal);
+    misses = (await node.isAlive(PROBE_MS, limit.signal)) ? 0 : misses + 1;
+  }
+  limit.abort();
+}
+
 /** Stays with a node until it fails. */
 export class Failover {
   #current = 0;
-  /** @type {Map<Endpoint, string>} */
-  #networks = new Map();
+  #isFirm;
 
   /**
    * @param {Endpoint[]} nodes
-   * @param {number} timeoutMs
+   * @param {import('./session.js').Session} session
+   * @param {number} [timeoutMs] Without one, transfers that move add to the default.
    */
-  constructor(nodes, timeoutMs) {
+  constructor(nodes, session, timeoutMs) {
     this.nodes = nodes;
-    this.timeoutMs = timeoutMs;
+    this.session = session;
+    this.timeoutMs = Number(timeoutMs ?? TIMEOUT_MS);
+    this.#isFirm = timeoutMs !== undefined;
   }
 
   /**
@@ -51,8 +70,9 @@ export class Failover {
    */
   async run(attempt, { behind = [], isSlow, sent = 0, namesNetwork, signal } = {}) {
     const { nodes, timeoutMs } = this;
-    const end = performance.now() + timeoutMs + sent / BYTES_PER_MS;
-    const share = timeoutMs / (isSlow ? 1 : Math.min(nodes.length, 3)) + sent / BYTES_PER_MS;
+    const [least, sendingMs] = [timeoutMs / (isSlow ? 1 : Math.min(nodes.length, 3)), sent / BYTES_PER_MS];
+    const end = performance.now() + timeoutMs + (this.#isFirm ? 0 : sendingMs);
+    const share = least + Math.min(sendingMs, this.#isFirm ? (timeoutMs - least) / 2 : Infinity);
     const order = [...nodes.slice(this.#current), ...nodes.slice(0, this.#current)];
     const turns = order.map(node => ({ node, readyAt: 0, pauseMs: FIRST_PAUSE_MS, failure: '' }));
     for (;;) {
@@ -64,7 +84,9 @@ export class Failover {
       }
       await pause(readyAt - performance.now(), signal);
       this.#current = nodes.indexOf(node);
-      const limit = new TimeLimit(Math.min(end - performance.now(), share), signal);
+      const whole = new TimeLimit(this.#isFirm ? end - performance.now() : Infinity, signal);
+      const limit = new TimeLimit(Math.min(end - performance.now(), share), whole.signal);
+      if (isSlow && nodes.length > 1) probe(node, limit).catch(() => {});
       try {
         if (!namesNetwork) await this.networkOf(node, limit);
         return await attempt(node, limit);
@@ -82,6 +104,7 @@ export class Failover {
         turn.pauseMs = Math.min(2 * turn.pauseMs, LONGEST_PAUSE_MS);
       } finally {
         limit.end();
+        whole.end();
       }
     }
   }
@@ -99,14 +122,15 @@ export class Failover {
    * @type {(node: Endpoint, limit: TimeLimit) => Promise<string>}
    */
   async networkOf(node, limit) {
-    const known = this.#networks.get(node);
+    const { networks } = this.session;
+    const known = networks.get(node.url);
     if (known) return known;
-    const status = await node.ask(limit, '/status');
+    const status = await node.askApart(limit, '/status');
     const network = reading(() => checked(status.data.node.network_id, NETWORK));
-    for (const [other, theirs] of this.#networks) {
-      if (theirs !== network) throw new BadAnswer(`${node.url} and ${other.url} belong to different networks`);
+    for (const [other, theirs] of networks) {
+      if (theirs !== network) throw new BadAnswer(`${node.url} and ${other} belong to different networks`);
     }
-    this.#networks.set(node, network);
+    networks.set(node.url, network);
     return network;
   }
 }

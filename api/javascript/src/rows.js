@@ -9,6 +9,7 @@ import { toCell, within } from './values.js';
 
 /** @typedef {import('./values.js').Cell} Cell */
 
+export const VERSION = '_version';
 const ROWS_IN_BATCH = 10_000;
 const ROWS_IN_TRANSACTION = 1000;
 /** A payload has at most 1 MiB, and other fields besides its rows. */
@@ -19,7 +20,7 @@ const BYTES_IN_TRANSACTION = 1_000_000;
  * @param {Dgt.Definition} definition
  * @param {Dgt.Row[]} rows
  * @param {{ rowsPrefix?: Uint8Array, publish: boolean }} options
- * @returns {{ cells: Cell[], body?: Uint8Array }[]}
+ * @returns {{ key: Cell[], cells: Cell[], body?: Uint8Array }[]}
  */
 export function encodeRows(definition, rows, { rowsPrefix, publish }) {
   const keyNames = definition.key.map(it => it.name);
@@ -36,13 +37,13 @@ export function encodeRows(definition, rows, { rowsPrefix, publish }) {
       const keyText = toHex(encodeCbor(key));
       if (firstWithKey.has(keyText)) throw new RangeError(`it has the same key as rows[${firstWithKey.get(keyText)}]`);
       firstWithKey.set(keyText, index);
-      if (!rowsPrefix) return { cells: pick(definition.columns) };
+      if (!rowsPrefix) return { key, cells: pick(definition.columns) };
 
       const slip = !publish && slipIn(cells, keyNames);
       if (slip) throw new RangeError(`${slip}; separate the values, or set publish`);
       const { body, commitment } = seal({ id: definition.id, rowsPrefix }, key, pick(definition.privateColumns));
       byName.set(COMMITMENT, commitment);
-      return { cells: pick(definition.columns), body };
+      return { key, cells: pick(definition.columns), body };
     }),
   );
 }
@@ -55,6 +56,7 @@ function cellsOf({ columns, privateColumns }, row) {
   if (!isRecord(row)) throw new TypeError('expected an object with a field for each column');
   const values = new Map(Object.entries(row).map(([name, value]) => [name.toLowerCase(), value]));
   if (values.size < Object.keys(row).length) throw new RangeError('it names a column twice');
+  if (VERSION in row) values.delete(VERSION);
   if (privateColumns.length) {
     if ((values.get(STATUS.name) ?? 'ok') !== 'ok') {
       throw new RangeError('it was read without its private values, which it would erase');
@@ -86,13 +88,14 @@ export function convertKey({ key: columns }, key, convert) {
 
 /**
  * Splits rows or keys into as many transactions as they need.
- * @type {(rows: Cell[][]) => Cell[][][]}
+ * @template {unknown[]} T
+ * @param {T[]} rows
  */
 export function partsOf(rows) {
   if (rows.length > ROWS_IN_BATCH) throw new RangeError(`one call changes at most ${ROWS_IN_BATCH} rows`);
-  /** @type {Cell[][][]} */
+  /** @type {T[][]} */
   const parts = [];
-  let [part, filled] = [/** @type {Cell[][]} */ ([]), Infinity];
+  let [part, filled] = [/** @type {T[]} */ ([]), Infinity];
   for (const row of rows) {
     const size = encodeCbor(row).length;
     if (part.length === ROWS_IN_TRANSACTION || filled + size > BYTES_IN_TRANSACTION) {

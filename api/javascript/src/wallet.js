@@ -12,7 +12,7 @@ import { decimalOf } from './values.js';
 /** @typedef {Dgt.Transfer & { amount: string }} Order A transfer whose fields have been checked. */
 
 const ACCOUNT_NOT_FOUND = 120;
-/** Anyone can post a rejected payment again until it expires. */
+/** Before protocol 5, anyone can post a rejected payment again until it expires. */
 const VALID_SECONDS = 300n;
 const ID_IS_SPENT_FOR_MS = 7 * 86_400_000;
 const SEARCHED_CHANGES = 10_000;
@@ -132,7 +132,7 @@ export class Wallet {
     });
     const [payload, outputs] = [encodeCbor({ val: command }), [by, to].map(accountAddress)];
     const draft = { family: 'dec', version: '1.0', payload, inputs: [...outputs, COIN_ADDRESS], outputs };
-    return signBatch(signer, [await signTransaction(signer, draft)]);
+    return signBatch(signer, [await signTransaction(signer, draft)], { final: true });
   }
 
   /**

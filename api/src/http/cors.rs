@@ -2,7 +2,7 @@
 
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, HOST, HeaderName, HeaderValue, ORIGIN};
 use axum::http::{HeaderMap, Method};
-use dgt_api_types::{UNREADABLE_ROWS_HEADER, run_headers};
+use dgt_api_types::{Position, UNREADABLE_ROWS_HEADER, run_headers};
 use tower_http::cors::{AllowOrigin, CorsLayer};
 
 use super::limits::Cors;
@@ -21,7 +21,13 @@ impl Cors {
         };
         let mut headers = vec![CONTENT_TYPE, HeaderName::from_static("last-event-id")];
         headers.extend(has_login.then_some(AUTHORIZATION));
-        let exposed = [run_headers::HEIGHT, run_headers::HEAD, UNREADABLE_ROWS_HEADER];
+        let exposed = [
+            run_headers::HEIGHT,
+            run_headers::HEAD,
+            UNREADABLE_ROWS_HEADER,
+            Position::HEADER,
+            Position::FRESH_HEADER,
+        ];
         Some(
             CorsLayer::new()
                 .allow_origin(origins)

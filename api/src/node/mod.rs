@@ -1,6 +1,7 @@
 //! What the node implements for the API: its traits, and the types that they exchange.
 
 pub(crate) mod clients;
+pub(crate) mod fresh;
 pub(crate) mod intake;
 pub(crate) mod private;
 pub(crate) mod processors;

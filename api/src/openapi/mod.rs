@@ -15,6 +15,15 @@ const LOGIN: &str = "A client's token or a JWT. A node with `api.login` needs on
                      /readyz, and otherwise answers with error 136 (401), 129 (403) or 137 (503). Private values \
                      always need one.";
 
+const OF_CHAIN: &[ErrorKind] = &[
+    ErrorKind::PositionUndone,
+    ErrorKind::PositionForeign,
+    ErrorKind::NodeBehind,
+    ErrorKind::FreshUnconfirmed,
+    ErrorKind::FreshUnsupported,
+    ErrorKind::ConsistencyInvalid,
+];
+
 pub(crate) fn document(routes: &[Route]) -> Value {
     let mut paths: BTreeMap<&str, Map<String, Value>> = BTreeMap::new();
     for route in routes {
@@ -46,7 +55,11 @@ pub(crate) fn document(routes: &[Route]) -> Value {
 
 fn describe(operation: &Route) -> Value {
     let of_body = operation.body.into_iter().flat_map(|_| &[BodyTooLarge, BodyIncomplete, Busy]);
-    let mut responses: Map<String, Value> = errors(operation.errors.iter().chain(of_body));
+    let (chain_parameters, of_chain): (&[Parameter], &[ErrorKind]) = match operation.terms.reads_chain {
+        true => (&[Parameter::Seen, Parameter::Fresh], OF_CHAIN),
+        false => (&[], &[]),
+    };
+    let mut responses: Map<String, Value> = errors(operation.errors.iter().chain(of_body).chain(of_chain));
     let media = operation.answer.media;
     let content = match operation.answer.schema {
         "" => json!({media: {"schema": {"type": "string"}}}),
@@ -60,7 +73,8 @@ fn describe(operation: &Route) -> Value {
     if operation.parameters.iter().any(|parameter| matches!(parameter, Parameter::WaitForBlock)) {
         responses.insert("204".to_owned(), json!({"description": "The node does not have the block yet."}));
     }
-    let parameters: Vec<Value> = operation.parameters.iter().map(Parameter::describe).collect();
+    let parameters: Vec<Value> =
+        operation.parameters.iter().chain(chain_parameters).map(Parameter::describe).collect();
     let mut described = json!({
         "operationId": operation.id,
         "summary": operation.summary,

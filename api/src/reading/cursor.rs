@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use dgt_api_types::{EmittedEvent, EventBlock, EventRequest, Position, U64};
+use ledger::Reader;
 use ledger_types::{BlockId, Lineage};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::Instant;
@@ -166,19 +167,24 @@ impl Step {
             Self::Confirm(height, id) => (height, id),
         };
         ensure_block_kept(reader, height.saturating_add(1))?;
-        match (id, reader.block_id(height)?) {
-            (Some(wanted), Some(found)) if wanted != found => Err(ApiError::with_reason(
-                ErrorKind::PositionUndone,
-                format_args!("block {height} has another id: it was undone, or belongs to another network"),
-            )),
-            _ => Ok(()),
-        }
+        id.map_or(Ok(()), |id| check_block(reader, height, id))
+    }
+}
+
+/// Fails if the node has another block at this height.
+pub(crate) fn check_block(reader: &Reader, height: u64, wanted: BlockId) -> ApiResult<()> {
+    match reader.block_id(height)? {
+        Some(found) if wanted != found => Err(ApiError::with_reason(
+            ErrorKind::PositionUndone,
+            format_args!("block {height} has another id: it was undone, or belongs to another network"),
+        )),
+        _ => Ok(()),
     }
 }
 
 /// After a rollback, the head can stay below an undone block for a long time. Waiting for it would hide every event
 /// in between, so the network's id decides.
-fn check_network(lineage: &Lineage, position: &Position) -> ApiResult<()> {
+pub(crate) fn check_network(lineage: &Lineage, position: &Position) -> ApiResult<()> {
     let Some(network) = position.network else { return Ok(()) };
     let foreign = || ApiError::with_reason(ErrorKind::PositionForeign, lineage.current());
     let known = lineage.as_of(network).ok_or_else(foreign)?.rollbacks().len();

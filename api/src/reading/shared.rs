@@ -22,6 +22,7 @@ use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::http::limits::ApiLimits;
 use crate::http::turns::{Claimant, Turn, Turns};
 use crate::metrics::Metrics;
+use crate::node::fresh::FreshSource;
 use crate::node::intake::BatchIntake;
 use crate::node::private::PrivateStore;
 use crate::node::runs::RunSource;
@@ -44,6 +45,7 @@ pub struct ApiState {
     /// The height of the newest readable block. It is updated after every commit, once `intake` has dropped the batches
     /// that the commit decided. Requests that wait for a batch status recheck the status only when this height changes.
     pub head: watch::Receiver<u64>,
+    pub fresh: Arc<dyn FreshSource>,
     pub finality: Arc<dyn FinalitySource>,
     pub runs: Arc<dyn RunSource>,
     pub snapshots: Arc<dyn SnapshotSource>,

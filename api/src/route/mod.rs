@@ -43,17 +43,26 @@ pub(crate) struct Terms {
     pub(crate) audit: Option<AuditCategory>,
     /// Whether `after` delays a request even if the route does not list that parameter.
     pub(crate) waits: bool,
+    /// Whether `seen` and `fresh` delay a request.
+    pub(crate) reads_chain: bool,
 }
 
-pub(crate) const READ: Terms =
-    Terms { method: Verb::Get, role: Some(ClientRole::Read), audit: Some(Query), waits: true };
-pub(crate) const PAGE: Terms = Terms { waits: false, ..READ };
-pub(crate) const STREAM: Terms = Terms { audit: Some(Connect), ..READ };
-pub(crate) const SCRAPE: Terms = Terms { audit: None, ..READ };
+pub(crate) const READ: Terms = Terms {
+    method: Verb::Get,
+    role: Some(ClientRole::Read),
+    audit: Some(Query),
+    waits: true,
+    reads_chain: true,
+};
+/// Reads what the node knows of itself, or serves other nodes.
+pub(crate) const LOCAL: Terms = Terms { reads_chain: false, ..READ };
+pub(crate) const PAGE: Terms = Terms { waits: false, ..LOCAL };
+pub(crate) const STREAM: Terms = Terms { audit: Some(Connect), ..LOCAL };
+pub(crate) const SCRAPE: Terms = Terms { audit: None, ..LOCAL };
 pub(crate) const PROBE: Terms = Terms { role: None, ..SCRAPE };
 /// Only reads, although it takes a body.
 pub(crate) const ASK: Terms = Terms { method: Verb::Post, waits: false, ..READ };
-pub(crate) const WRITE: Terms = Terms { role: Some(ClientRole::Write), ..ASK };
+pub(crate) const WRITE: Terms = Terms { role: Some(ClientRole::Write), reads_chain: false, ..ASK };
 pub(crate) const SUBMIT: Terms = Terms { audit: Some(AuditCategory::Write), ..WRITE };
 
 #[derive(Clone, Copy)]

@@ -41,6 +41,8 @@ pub(crate) enum Parameter {
     FromEpoch,
     LastEventId,
     After,
+    Seen,
+    Fresh,
 }
 
 use Parameter::*;
@@ -209,6 +211,16 @@ impl Parameter {
             }
             After => {
                 ("query", "after", false, id, "Wait up to 10 s for this batch to be committed on the node.")
+            }
+            Seen => {
+                let description = "Wait up to 2 s for the block at this position, which is the header `dgt-position` of \
+                                   an earlier answer.";
+                ("query", "seen", false, text("^[0-9]{1,19}:[0-9a-f]{128}(:[0-9a-f]{64})?$"), description)
+            }
+            Fresh => {
+                let description =
+                    "Wait up to 5 s, or this many, for every block that is final now. Needs protocol 5.";
+                ("query", "fresh", false, text("^(true|false|[0-9]{1,9})$"), description)
             }
             LastEventId => {
                 let schema = text("^[0-9]+(:[0-9a-f]{128}(:[0-9a-f]{64})?)?$");

@@ -2,6 +2,8 @@
 
 mod after;
 mod answers;
+mod position;
+mod rounds;
 
 use std::sync::Arc;
 
@@ -46,6 +48,7 @@ pub fn router(state: ApiState, limits: ApiLimits, clients: Option<Arc<dyn Client
         .method_not_allowed_fallback(error::not_allowed)
         .with_state(Arc::clone(&shared))
         .layer(from_fn_with_state(Arc::clone(&shared), answers::hold))
+        .layer(from_fn_with_state(Arc::new(position::Positions::new(Arc::clone(&shared))), position::keep))
         .layer(CompressionLayer::new().quality(CompressionLevel::Fastest))
         .layer(CatchPanicLayer::custom(error::of_panic));
     // Routes go above this point. Only CORS is outside, because browsers send no token with a preflight.

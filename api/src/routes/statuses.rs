@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::extract::{Request, State};
 use dgt_api_types::{BatchState, BatchStatus, InvalidTransaction, U64};
-use ledger_types::{BatchId, Rejection};
+use ledger_types::{BatchId, TransactionId};
 use tokio::time::{Instant, timeout_at};
 
 use super::receipts::of_batches;
@@ -40,7 +40,7 @@ async fn asked_by(shared: &Arc<ApiContext>, call: &Call, ids: Vec<BatchId>) -> A
     let mut statuses = verdicts(shared, call, ids, call.query.wait(&shared.limits)).await?;
     if !call.query.asks_for("receipts") {
         // Sawtooth's requests get exactly Sawtooth's fields.
-        statuses.iter_mut().for_each(|status| status.block_num = None);
+        statuses.iter_mut().filter(|it| !it.is_final).for_each(|status| status.block_num = None);
     }
     Ok(statuses)
 }
@@ -95,7 +95,7 @@ pub(crate) async fn await_statuses(
         // time. An error from `changed` means that the node is stopping and will publish no more heads.
         is_over = matches!(timeout_at(begun + patience, head.changed()).await, Ok(Err(_)));
         head.mark_unchanged();
-        let open = |status: &&mut BatchStatus| status.status != BatchState::Committed;
+        let open = |status: &&mut BatchStatus| status.status != BatchState::Committed && !status.is_final;
         let ids = statuses.iter_mut().filter(open).map(|status| status.id).collect();
         let found = look_up(shared, ids).await?;
         statuses.iter_mut().filter(open).zip(found).for_each(|(status, found)| *status = found);
@@ -115,20 +115,32 @@ async fn look_up(shared: &Arc<ApiContext>, ids: Vec<BatchId>) -> ApiResult<Vec<B
 fn status_of(shared: &ApiContext, id: &BatchId) -> ApiResult<BatchStatus> {
     let api = &shared.api;
     let is_pending = api.intake.is_pending(id);
-    let mut rejection = None;
-    let block_num = api.reader.batch_place(id)?.map(|place| U64(place.height));
-    let status = if block_num.is_some() {
-        BatchState::Committed
-    } else if is_pending {
-        BatchState::Pending
-    } else {
-        rejection = api.reader.rejection(id)?;
-        if rejection.is_some() { BatchState::Invalid } else { BatchState::Unknown }
+    let status = |status, height: Option<u64>| BatchStatus {
+        block_num: height.map(U64),
+        is_final: false,
+        id: *id,
+        invalid_transactions: Vec::new(),
+        reason: None,
+        receipts: None,
+        status,
     };
-    let is_open = matches!(status, BatchState::Pending | BatchState::Unknown);
-    let reason = is_open.then(|| api.intake.reason(id)).flatten();
-    let invalid =
-        |rejection: Rejection| InvalidTransaction { id: rejection.transaction, message: rejection.message };
-    let invalid_transactions = rejection.into_iter().map(invalid).collect();
-    Ok(BatchStatus { block_num, id: *id, invalid_transactions, reason, receipts: None, status })
+    if let Some(place) = api.reader.batch_place(id)? {
+        return Ok(status(BatchState::Committed, Some(place.height)));
+    }
+    if is_pending {
+        return Ok(BatchStatus { reason: api.intake.reason(id), ..status(BatchState::Pending, None) });
+    }
+    let (rejection, final_height) = (api.reader.rejection(id)?, api.reader.final_rejection_height(id)?);
+    let culprit = match (rejection, final_height) {
+        (Some(rejection), _) => InvalidTransaction { id: rejection.transaction, message: rejection.message },
+        (None, Some(height)) => {
+            let message = format!("The reason is in block {height}, which this node no longer has");
+            InvalidTransaction { id: TransactionId::ZERO, message }
+        }
+        (None, None) => {
+            return Ok(BatchStatus { reason: api.intake.reason(id), ..status(BatchState::Unknown, None) });
+        }
+    };
+    let invalid = status(BatchState::Invalid, final_height);
+    Ok(BatchStatus { is_final: final_height.is_some(), invalid_transactions: vec![culprit], ..invalid })
 }

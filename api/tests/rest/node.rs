@@ -197,6 +197,12 @@ impl StatusSource for Engine {
 }
 
 /// The API passes runs of blocks through without parsing them, so this stub can return arbitrary bytes.
+impl api::FreshSource for Engine {
+    fn confirm(&self) -> api::Confirmation {
+        Box::pin(async { Ok(0) })
+    }
+}
+
 impl api::RunSource for Engine {
     fn run(&self, from_height: u64) -> api::PreparedRun<'_> {
         Box::pin(async move { Ok(Some(format!("from {from_height}").into())) })
@@ -250,6 +256,7 @@ impl Node {
             intake: held.clone(),
             head: watched,
             metrics: Arc::new(metrics),
+            fresh: engine.clone(),
             finality: engine.clone(),
             runs: engine.clone(),
             snapshots: Arc::new(crate::snapshots::Stub),

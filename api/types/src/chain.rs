@@ -86,9 +86,12 @@ pub struct TransactionHeader {
 /// What has become of a batch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct BatchStatus {
-    /// The block of a COMMITTED batch, if the request had `verdict` or `receipts`.
+    /// The block of a final rejection, or of a COMMITTED batch if the request had `verdict` or `receipts`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub block_num: Option<U64>,
+    /// Whether the batch is INVALID, and can never be committed. Left out otherwise.
+    #[serde(default, rename = "final", skip_serializing_if = "std::ops::Not::not")]
+    pub is_final: bool,
     #[schemars(with = "Hex<128>")]
     pub id: BatchId,
     pub invalid_transactions: Vec<InvalidTransaction>,

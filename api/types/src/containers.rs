@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ledger_types::{Address, BlockId, TransactionId};
+use ledger_types::{Address, BlockId, Hash, TransactionId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -72,6 +72,10 @@ pub struct Row {
     pub address: Address,
     #[schemars(with = "Vec<Cell>")]
     pub values: Vec<Value>,
+    /// The SHA-256 of the row's value in the state, for a conditional write. Nodes of 0.3.0 and older leave it out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<Hex<64>>")]
+    pub version: Option<Hash>,
 }
 
 /// What a transaction made of a row.

@@ -256,4 +256,12 @@ error_table! {
         "The position is from another network, or from after a rollback that this node lacks. This node's network is: "
     KeysInvalid 151 400 "Invalid Keys"
         "The 'key' query parameter must list public keys, separated by commas. Each has 64 or 66 lower-case hex characters."
+    NodeBehind 152 503 "Node Behind"
+        "This node lacks a block that the client has seen. Ask another node: "
+    FreshUnconfirmed 153 503 "Fresh Read Unconfirmed"
+        "This node cannot confirm that it has the newest block: "
+    FreshUnsupported 154 409 "Protocol Too Old"
+        "Fresh reads and conditional writes need dgt.protocol 5: "
+    ConsistencyInvalid 155 400 "Invalid Consistency"
+        "The 'seen' or 'fresh' query parameter is invalid: "
 }

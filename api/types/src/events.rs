@@ -86,7 +86,7 @@ pub struct EventRequest {
     pub select: Vec<EventSelector>,
 }
 
-/// The last block that a subscriber has handled. Its text is `HEIGHT:BLOCK_ID:NETWORK_ID`.
+/// The last block that a client has seen. Its text is `HEIGHT:BLOCK_ID:NETWORK_ID`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Position {
     pub height: u64,
@@ -98,6 +98,13 @@ pub struct Position {
 }
 
 schema!(Position {"type": "string", "pattern": "^[0-9]+:[0-9a-f]{128}(:[0-9a-f]{64})?$"});
+
+impl Position {
+    /// The header in which every answer has the node's newest block, as of the end of the read.
+    pub const HEADER: &str = "dgt-position";
+    /// The header that marks the answer to a fresh read.
+    pub const FRESH_HEADER: &str = "dgt-fresh";
+}
 
 impl fmt::Display for Position {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

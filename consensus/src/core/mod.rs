@@ -14,6 +14,7 @@
 //! | relay | a section is due, or a certificate did not come through the arbitrators | `Send` of a SECTION, or of withheld messages | `relay` |
 //! | gather, catch up | entries or final blocks are missing | `Send` of a REQUEST | `check`, `catch_up`, `transfer` |
 //! | guard | this node may have lost vote history | voting stops, GUARD_REQUEST | `guard` |
+//! | confirm | a client waits for a fresh read | ASK, `Confirmed` | `fresh` |
 //! | live | every second or two | HEARTBEAT | `peers` |
 //! | release | records became durable | `Send` of held messages, which this node also handles | `release` |
 
@@ -23,6 +24,7 @@ mod check;
 mod decide;
 mod enter;
 mod fetch;
+mod fresh;
 mod gather;
 mod guard;
 mod origin;

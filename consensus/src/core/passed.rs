@@ -37,6 +37,8 @@ impl CoreStatus {
             | Message::Request(_)
             | Message::Entries(_)
             | Message::Heartbeat(_)
+            | Message::Ask { .. }
+            | Message::Locked { .. }
             | Message::GuardRequest(_)
             | Message::GuardAnswer(_) => false,
         }

@@ -37,6 +37,8 @@ impl Core {
             | Message::Relay(_)
             | Message::Run(_)
             | Message::Heartbeat(_)
+            | Message::Ask { .. }
+            | Message::Locked { .. }
             | Message::GuardRequest(_)
             | Message::GuardAnswer(_) => Err(Ignored::Unasked),
         }
@@ -71,6 +73,8 @@ impl Core {
             }
             Message::Relay(propose) => return self.on_relay(from, propose),
             Message::Heartbeat(heartbeat) => return self.on_heartbeat(from, &heartbeat),
+            Message::Ask { number } => return self.on_ask(from, number),
+            Message::Locked { number, view } => return self.on_locked(from, number, view),
             Message::GuardAnswer(answer) => return self.on_guard_answer(&answer),
             Message::GuardRequest(request) => {
                 // Record that the signer is not voting only if the request comes directly from the signer. A forwarded

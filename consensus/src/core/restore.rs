@@ -104,6 +104,7 @@ impl Core {
             gathers: Gathers::default(),
             asked: None,
             transfers: Transfers::default(),
+            round: None,
             guard: Guard::new(start),
             peers: Peers::new(now.monotonic_ms),
             relay: Relay::default(),

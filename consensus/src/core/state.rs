@@ -12,6 +12,7 @@ use ledger_types::certificate::Certificate;
 
 use super::catch_up::Asked;
 use super::fetch::Fetches;
+use super::fresh::Round;
 use super::gather::Gathers;
 use super::guard::Guard;
 use super::peers::Peers;
@@ -66,6 +67,7 @@ pub struct Core {
     /// The pending requests for runs of final blocks.
     pub(super) asked: Option<Asked>,
     pub(super) transfers: Transfers,
+    pub(super) round: Option<Round>,
     pub(super) guard: Guard,
     pub(super) peers: Peers,
     pub(super) relay: Relay,
@@ -110,6 +112,7 @@ impl Core {
             self.guard_deadline_above_origin(),
             self.heartbeat_deadline(),
             self.relay_deadline(),
+            self.ask_deadline(),
         ];
         next.into_iter().flatten().min().map(|due| due.max(self.now.monotonic_ms.saturating_add(1)))
     }
@@ -160,6 +163,10 @@ impl Core {
                 self.on_answering(&peers);
                 Ok(())
             }
+            Input::Confirm { number } => {
+                self.on_confirm(number);
+                Ok(())
+            }
             Input::Tick => Ok(()),
         }
     }
@@ -170,7 +177,7 @@ impl Core {
         if self.is_epoch_over() {
             return self.release();
         }
-        let rules: [fn(&mut Self) -> bool; 15] = [
+        let rules: [fn(&mut Self) -> bool; 16] = [
             Self::release,
             Self::guard_above_origin,
             Self::live,
@@ -186,6 +193,7 @@ impl Core {
             Self::propose,
             Self::give_up,
             Self::repeat,
+            Self::confirm,
         ];
         rules.into_iter().fold(false, |applied, rule| (!self.is_halted && rule(self)) | applied)
     }

@@ -36,6 +36,8 @@ const GUARD_REQUEST: u8 = 8;
 const GUARD_ANSWER: u8 = 9;
 const SECTION: u8 = 10;
 const RELAY: u8 = 11;
+const ASK: u8 = 12;
+const LOCKED: u8 = 13;
 
 impl Message {
     pub fn encode(&self) -> Vec<u8> {
@@ -61,6 +63,8 @@ impl Message {
             Self::GuardAnswer(answer) => answer.encode(writer.u8(GUARD_ANSWER)),
             Self::Section(section) => section.encode(writer.u8(SECTION)),
             Self::Relay(propose) => propose.encode(writer.u8(RELAY)),
+            Self::Ask { number } => _ = writer.u8(ASK).u64(*number),
+            Self::Locked { number, view } => _ = writer.u8(LOCKED).u64(*number).u64(*view),
         }
         writer.finish()
     }
@@ -90,6 +94,8 @@ impl Message {
             GUARD_ANSWER => Self::GuardAnswer(Box::new(GuardAnswer::decode(&mut reader)?)),
             SECTION => Self::Section(Certificate::decode(&mut reader)?),
             RELAY => Self::Relay(Box::new(Propose::decode(&mut reader)?)),
+            ASK => Self::Ask { number: reader.u64("number")? },
+            LOCKED => Self::Locked { number: reader.u64("number")?, view: reader.u64("view")? },
             _ => return reader.bad("message tag"),
         };
         reader.finish()?;

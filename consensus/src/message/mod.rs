@@ -42,6 +42,16 @@ pub enum Message {
     Section(Certificate),
     /// A leader's block, which the receiver passes on to its cluster.
     Relay(Box<Propose>),
+    /// Asks up to which view the receiver may have helped to finalize blocks. Like its answer, it is unsigned, and
+    /// counts only between the two ends of a link.
+    Ask {
+        number: u64,
+    },
+    /// Answers the [`Self::Ask`] with this number.
+    Locked {
+        number: u64,
+        view: u64,
+    },
 }
 
 /// A leader's proposal, without the block's entries.

@@ -86,8 +86,8 @@ impl Message {
                 signed(request.signer, &request_bytes(committee, &request.wanted), &request.signature)?;
             }
             Self::Certificate(certificate) => certificates::check(certificate, committee, verifier)?,
-            // This message is unsigned. Its entries are checked later, against the block's header.
-            Self::Entries(_) => {}
+            // These messages are unsigned. Entries are checked later, against the block's header.
+            Self::Entries(_) | Self::Ask { .. } | Self::Locked { .. } => {}
             Self::Run(run) => {
                 check_run(run, committee)?;
                 if let Some(certificate) = &run.certificate {

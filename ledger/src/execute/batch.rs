@@ -110,7 +110,10 @@ impl BlockScope<'_> {
                 Ok(BatchEffects { changes: run.batch.changes, receipts: run.receipts }),
                 run.batch.meter.done(),
             ),
-            Err(Stop::Invalid(rejection)) => (Err(rejection), run.batch.meter.done_without_record()),
+            Err(Stop::Invalid(mut rejection)) => {
+                rejection.is_final = self.rules.protocol >= Protocol::V5 && batch.has_round();
+                (Err(rejection), run.batch.meter.done_without_record())
+            }
             Err(Stop::Interrupted(interruption)) => return Err(interruption),
         };
         Ok(BatchResult { verdict, work, answered: run.answered })
@@ -296,7 +299,13 @@ fn for_each_transaction(
 fn reject(batch: &Batch, transaction: TransactionId, invalid: Invalid) -> Stop<Box<Rejection>> {
     let mut message = invalid.message;
     shorten(&mut message);
-    Stop::Invalid(Box::new(Rejection { batch: batch.id, transaction, reason: invalid.reason, message }))
+    Stop::Invalid(Box::new(Rejection {
+        batch: batch.id,
+        transaction,
+        reason: invalid.reason,
+        message,
+        is_final: false,
+    }))
 }
 
 fn shorten(message: &mut String) {

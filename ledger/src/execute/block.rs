@@ -149,7 +149,7 @@ impl Executor {
                 if !run.has_room(&entry.batch) {
                     return Err(differs(index, "exceeds the block's limits"));
                 }
-                if run.has_batch(&entry.batch.id)? {
+                if run.is_decided(&entry.batch)? {
                     return Err(differs(index, "the batch is already decided"));
                 }
                 let mut result = run.outcome(&mut ahead, &entry.batch, &mut answers)?;
@@ -229,7 +229,8 @@ fn undecided<'a>(
     candidate: &'a PendingBatch,
 ) -> Result<Option<&'a PendingBatch>, StoreError> {
     let id = &candidate.batch.id;
-    let is_decided = past.has_batch(id)? || past.has_rejection_above(id, candidate.since_height)?;
+    let is_decided =
+        past.is_closed(&candidate.batch)? || past.has_rejection_above(id, candidate.since_height)?;
     Ok((!is_decided).then_some(candidate))
 }
 

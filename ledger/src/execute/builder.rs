@@ -177,9 +177,9 @@ impl<'a> BlockBuilder<'a> {
         self.rules.processor_ms
     }
 
-    /// Whether the batch is already committed, or was decided earlier in this block.
-    pub(super) fn has_batch(&self, id: &BatchId) -> Result<bool, StoreError> {
-        Ok(self.decided.contains(id) || self.past.has_batch(id)?)
+    /// Whether the batch is committed or finally rejected, or was decided earlier in this block.
+    pub(super) fn is_decided(&self, batch: &Batch) -> Result<bool, StoreError> {
+        Ok(self.decided.contains(&batch.id) || self.past.is_closed(batch)?)
     }
 
     /// Takes as many items as fit into the block, assuming that all their batches are valid. Stops before a duplicate

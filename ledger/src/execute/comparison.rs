@@ -38,7 +38,7 @@ pub(super) fn confirms(ours: &BatchResult, proposed: &Entry) -> bool {
             // Processors put times, process ids and stack traces into their texts.
             let is_processors =
                 own.reason == RejectionReason::Family && ours.answered.last_asked == Some(own.transaction);
-            let verdict = |it: &Rejection| (it.batch, it.transaction, it.reason);
+            let verdict = |it: &Rejection| (it.batch, it.transaction, it.reason, it.is_final);
             verdict(own) == verdict(leaders)
                 && leaders.message.len() <= limits::REJECTION_MESSAGE_BYTES
                 && (is_processors || own.message == leaders.message)

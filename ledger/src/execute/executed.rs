@@ -86,7 +86,7 @@ impl Executed {
         &self.ids
     }
 
-    /// Whether the block commits the batch, transaction or content with this key.
+    /// Whether the block adds this key to the id log.
     pub(crate) fn commits(&self, key: &IdKey) -> bool {
         let keys = || self.ids.keys(self.header().height).map(|(key, _)| key).collect();
         self.keys.get_or_init(keys).contains(key)

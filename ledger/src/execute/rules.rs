@@ -123,7 +123,10 @@ impl Rules {
         if self.is_always_permitted(family, version, outputs) {
             return true;
         }
-        permitted.iter().filter(|rule| rule.family == family && rule.version == version).any(|rule| {
+        // Whoever may write rows may make that conditional.
+        let is_condition = self.protocol >= Protocol::V5 && (family, version) == ("container", "1.1");
+        let is_meant = |listed: &str| listed == version || is_condition && listed == "1.0";
+        permitted.iter().filter(|rule| rule.family == family && is_meant(&rule.version)).any(|rule| {
             rule.namespaces.is_empty()
                 || outputs.iter().all(|output| rule.namespaces.iter().any(|space| output.starts_with(space)))
         })

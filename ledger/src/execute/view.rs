@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use ledger_types::{Address, BatchId, BlockHeader, Hash, NetworkId, TransactionId, setting};
+use ledger_types::{Address, Batch, BatchId, BlockHeader, Hash, NetworkId, TransactionId, setting};
 
 use super::Executed;
+use crate::ids::IdKey;
 use crate::index::{ChainPosition as _, Id};
 use crate::reader::Reader;
 use crate::state::{Branch, LayeredSource, LoadedBranch, NodeKey, NodeSource, StateError, TreeUpdate, tree};
@@ -166,6 +167,20 @@ impl<'a> Past<'a> {
 
     pub(crate) fn has_batch(&self, id: &BatchId) -> Result<bool, StoreError> {
         self.is_committed(id)
+    }
+
+    /// Whether an ancestor has committed the batch, or rejected it finally.
+    pub(super) fn is_closed(&self, batch: &Batch) -> Result<bool, StoreError> {
+        Ok(self.has_batch(&batch.id)? || batch.has_round() && self.has_final_rejection(&batch.id)?)
+    }
+
+    fn has_final_rejection(&self, id: &BatchId) -> Result<bool, StoreError> {
+        let key = IdKey::final_rejection(id);
+        if self.parent.layers.iter().any(|layer| layer.commits(&key)) {
+            return Ok(true);
+        }
+        let height = self.parent.reader.committed().logged_height(&key)?;
+        Ok(height.is_some() && height <= self.parent.base_height)
     }
 
     /// Whether the batch was rejected in a block above `height`. Only a leader may call this, to skip batches when it

@@ -29,6 +29,10 @@ impl IdKey {
         Self::of(3, &hash.0)
     }
 
+    pub(crate) fn final_rejection(id: &BatchId) -> Self {
+        Self::of(4, &id.0)
+    }
+
     fn of(kind: u8, id: &[u8]) -> Self {
         let mut key = [0; Self::LEN];
         key[..4].copy_from_slice(&id[..4]);
@@ -42,6 +46,7 @@ impl IdKey {
 pub(crate) enum IdPlace {
     /// The block at this height. Its key is in the list of its child.
     Block(u64),
+    /// A committed batch, or a finally rejected one.
     Batch(BatchPlace),
     Transaction(TransactionPlace),
     Content(TransactionPlace),

@@ -17,7 +17,8 @@ const OPENING_BYTES: usize = Hash::LEN + IdKey::LEN;
 
 type Pair = [u8; PAIR_BYTES];
 
-/// The parent's key, then the keys of each committed batch and its transactions. Always well-formed.
+/// The parent's key, then the keys of each committed batch and its transactions, and of each final rejection.
+/// Always well-formed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct IdList(Bytes);
 
@@ -35,7 +36,11 @@ impl IdList {
     pub(crate) fn of(parent: &BlockId, entries: &[Entry]) -> Self {
         let mut list = Encoder::new();
         list.raw(&IdKey::block(parent).0);
-        for (entry, batch) in (0..).zip(entries).filter_map(|(index, entry)| Some((index, entry.batch()?))) {
+        for (entry, verdict) in (0..).zip(entries) {
+            if let Some(rejection) = verdict.rejection().filter(|it| it.is_final) {
+                list.u32(entry).u32(0).raw(&IdKey::final_rejection(&rejection.batch).0);
+            }
+            let Some(batch) = verdict.batch() else { continue };
             let count =
                 u32::try_from(batch.transactions.len()).expect("invariant: a batch fits into a block");
             list.u32(entry).u32(count).raw(&IdKey::batch(&batch.id).0);

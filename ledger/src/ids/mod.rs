@@ -1,8 +1,8 @@
 //! The id log, and finding ids in it (`ledger/FORMAT.md`).
 //!
-//! To refuse duplicates, a node must know every batch and transaction that was ever committed. The log has a short
-//! key for each, in the order of the chain, and from protocol 3 on every header has the log's hash. So a node
-//! can verify the log without the blocks, and can do without old blocks.
+//! To refuse duplicates, a node must know every batch and transaction that was ever committed, and every final
+//! rejection. The log has a short key for each, in the order of the chain, and from protocol 3 on every header has
+//! the log's hash. So a node can verify the log without the blocks, and can do without old blocks.
 //!
 //! The log is only appended to. To find a key in it, the node has the newest keys in memory, and the others in
 //! *segments*: sorted plain files that follow from the log.

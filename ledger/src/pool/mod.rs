@@ -121,7 +121,12 @@ pub trait KnownChain {
 
     fn has_transaction(&self, id: &TransactionId) -> Result<bool, StoreError>;
 
-    /// The height of the batch's newest rejection.
+    /// Whether the batch is committed or finally rejected.
+    fn is_closed(&self, batch: &Batch) -> Result<bool, StoreError> {
+        self.has_batch(&batch.id)
+    }
+
+    /// The highest block that has rejected the batch, or may have.
     fn rejected_at(&self, _id: &BatchId) -> Result<Option<u64>, StoreError> {
         Ok(None)
     }
@@ -143,6 +148,11 @@ impl KnownChain for Reader {
 
     fn has_transaction(&self, id: &TransactionId) -> Result<bool, StoreError> {
         Ok(self.transaction_place(id)?.is_some())
+    }
+
+    fn is_closed(&self, batch: &Batch) -> Result<bool, StoreError> {
+        Ok(self.has_batch(&batch.id)?
+            || batch.has_round() && self.final_rejection_height(&batch.id)?.is_some())
     }
 }
 
@@ -236,16 +246,16 @@ impl Pool {
                 *height = head;
             }
             // Under the lock, a commit either shows here or has yet to remove its batches.
-            let is_decided = |id: &BatchId, pending_at: u64| {
+            let is_decided = |batch: &Batch, pending_at: u64| {
                 let is_late =
-                    pending_at < u64::MAX && chain.rejected_at(id)?.is_some_and(|at| at > pending_at);
-                Ok::<_, StoreError>(is_late || chain.has_batch(id)?)
+                    pending_at < u64::MAX && chain.rejected_at(&batch.id)?.is_some_and(|at| at > pending_at);
+                Ok::<_, StoreError>(is_late || chain.is_closed(batch)?)
             };
             let (mut seen, mut new) = (HashSet::new(), Vec::new());
             for ((batch, pending_at), needs) in batches.into_iter().zip(needs) {
                 match queues.tickets.get(&batch.id).copied() {
                     Some(ticket) if source == BatchSource::Client => queues.adopt(ticket),
-                    None if seen.insert(batch.id) && !is_decided(&batch.id, pending_at)? => {
+                    None if seen.insert(batch.id) && !is_decided(&batch, pending_at)? => {
                         new.push((batch, needs));
                     }
                     _ => {}
@@ -316,7 +326,7 @@ impl Pool {
     ) -> Result<(), AdmitError> {
         let mut new = Vec::new();
         for batch in batches {
-            if !self.contains(&batch.id) && !chain.has_batch(&batch.id)? {
+            if !self.contains(&batch.id) && !chain.is_closed(batch)? {
                 new.push((batch, needs_of(batch, chain)?));
             }
         }

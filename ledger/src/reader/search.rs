@@ -59,8 +59,9 @@ impl Reader {
         for place in places.filter(|place| self.0.block.base_over(place.height()).is_none()) {
             ids.extend(match place {
                 IdPlace::Batch(place) => {
-                    let id = self.batch_at(place)?.id;
-                    prefix.matches(&id.0).then_some(ItemId::Batch(id))
+                    // The entry may be a final rejection, which the receipt store finds.
+                    let id = self.entry_at(place)?.batch().map(|batch| batch.id);
+                    id.filter(|id| prefix.matches(&id.0)).map(ItemId::Batch)
                 }
                 IdPlace::Transaction(place) => {
                     let id =

@@ -113,7 +113,21 @@ fn is_der(text: &str) -> bool {
     matches!(rest.get(usize::from(*r_len)..), Some([2, s_len, s @ ..]) if s.len() == usize::from(*s_len))
 }
 
+/// The field that a batch's header may have besides Sawtooth's. It is read apart from those, because releases accept a
+/// header whatever it has under this number.
+#[derive(prost::Message)]
+#[doc(hidden)]
+pub struct RoundField {
+    #[prost(uint64, tag = "15")]
+    pub round: u64,
+}
+
 impl Batch {
+    /// Whether the header has a round above 0, with which the batcher asks that a rejection be final.
+    pub fn has_round(&self) -> bool {
+        RoundField::decode(&self.header_bytes[..]).is_ok_and(|field| field.round > 0)
+    }
+
     /// Checks the structure of a received batch, but not its signatures. Drops the fields that are not signed: `trace`,
     /// `timestamp` and any unknown fields.
     pub fn from_proto(message: proto::Batch) -> Result<Self, BatchError> {

@@ -129,6 +129,8 @@ pub struct Rejection {
     pub reason: RejectionReason,
     /// The explanation for clients; at most [`limits::REJECTION_MESSAGE_BYTES`] bytes.
     pub message: String,
+    /// Whether no later block can have the batch. From protocol 5 on, that holds if it [has a round](Batch::has_round).
+    pub is_final: bool,
 }
 
 /// The reasons for which a batch can be rejected. The discriminants are stored in blocks.
@@ -179,6 +181,22 @@ impl RejectionReason {
 }
 
 impl Rejection {
+    const FINAL_TAG: u8 = 3;
+
+    /// Writes it as an entry: after a tag that says whether it is final.
+    pub fn encode_tagged(&self, writer: &mut Encoder) {
+        self.encode(writer.u8(if self.is_final { Self::FINAL_TAG } else { 1 }));
+    }
+
+    /// Reads the rest of an entry with this tag. Fails unless the tag is that of a rejection.
+    pub fn decode_tagged(tag: u8, reader: &mut Decoder) -> Result<Self, CodecError> {
+        match tag {
+            1 | Self::FINAL_TAG => Ok(Self { is_final: tag == Self::FINAL_TAG, ..Self::decode(reader)? }),
+            _ => reader.bad("entry tag"),
+        }
+    }
+
+    /// Leaves out whether it is final.
     pub fn encode(&self, writer: &mut Encoder) {
         writer.raw(&self.batch.0).raw(&self.transaction.0).u16(self.reason as u16);
         writer.bytes(self.message.as_bytes());
@@ -194,7 +212,7 @@ impl Rejection {
         if message.len() > limits::REJECTION_MESSAGE_BYTES {
             return reader.bad("message length");
         }
-        Ok(Self { batch, transaction, reason, message })
+        Ok(Self { batch, transaction, reason, message, is_final: false })
     }
 }
 
@@ -254,8 +272,8 @@ impl Entry {
         }
     }
 
-    /// The stored form: a tag byte (0 for a batch, 1 for a rejection, 2 for a batch and its record), then the content.
-    /// The same bytes are a leaf of the Merkle tree whose root is `entries_root`.
+    /// The stored form: a tag byte (0 for a batch, 1 for a rejection, 2 for a batch and its record, 3 for a final
+    /// rejection), then the content. The same bytes are a leaf of the Merkle tree whose root is `entries_root`.
     pub fn encode(&self) -> Vec<u8> {
         let mut writer = Encoder::new();
         self.write(&mut writer);
@@ -266,7 +284,7 @@ impl Entry {
     pub fn write(&self, writer: &mut Encoder) {
         match self {
             Self::Batch(batch) => batch.encode(writer.u8(0)),
-            Self::Rejection(rejection) => rejection.encode(writer.u8(1)),
+            Self::Rejection(rejection) => rejection.encode_tagged(writer),
             Self::External(batch, record) => {
                 batch.encode(writer.u8(2));
                 record.encode(writer);
@@ -287,9 +305,8 @@ impl Entry {
         let mut reader = Decoder::new(bytes);
         let entry = match reader.u8("entry tag")? {
             0 => Self::Batch(Arc::new(Batch::decode(&mut reader)?)),
-            1 => Self::Rejection(Rejection::decode(&mut reader)?),
             2 => Self::External(Arc::new(Batch::decode(&mut reader)?), Record::decode(&mut reader)?),
-            _ => return Ok(reader.bad("entry tag")?),
+            tag => Self::Rejection(Rejection::decode_tagged(tag, &mut reader)?),
         };
         reader.finish()?;
         Ok(entry)

@@ -48,6 +48,9 @@ pub enum Protocol {
     V4,
     /// No release has it yet, so changes of execution go here. Adds to V4:
     /// - the number with which a network begins is part of its id.
+    /// - [final rejections](crate::Rejection::is_final).
+    /// - conditions on rows: version 1.1 of the family `container`.
+    /// - the messages with which validators confirm a fresh read.
     V5,
 }
 

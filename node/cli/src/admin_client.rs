@@ -77,7 +77,8 @@ impl AdminConnection {
         let token = self.token()?;
         let pins = home.or(OwnNode::noted().map(|own| &own.home)).map(pins_of).unwrap_or_default();
         let url = self.home.url_or(Port::Admin, self.url.as_deref())?;
-        let builder = Client::builder(&url).stall_timeout(PATIENCE).no_redirects().credentials(pins);
+        let builder =
+            Client::builder(&url).stall_timeout(PATIENCE).no_redirects().without_position().credentials(pins);
         let client = token.iter().fold(builder, |builder, token| builder.token(token)).build()?;
         Ok(AdminClient { client, has_token: token.is_some() })
     }

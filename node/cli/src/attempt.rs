@@ -2,6 +2,9 @@
 //!
 //! A payment has a token, from which its transfer id or its nonce is made. The token and the posted batches stay in a
 //! file until the command has reported an outcome. The next run of the same command finds them there.
+//!
+//! A rejection is final, so a command that signs the same transactions again puts them into a batch of the next round.
+//! That has another id, and only the ids of the transactions show whether an earlier round has taken effect.
 
 use std::fs::{File, TryLockError};
 use std::io::{Read as _, Write};
@@ -11,18 +14,20 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail, ensure};
 use data_encoding::HEXLOWER;
-use dgt_client::api::BatchState;
+use dgt_client::api::{BatchState, Match, MatchKind};
 use ledger_types::BatchId;
 use ledger_types::hash::sha256;
 use ledger_types::proto::client as proto;
+use txfamilies::BatchSigner as _;
 
 use super::ask::{confirm, tell};
 use super::client::{Connection, postdated_ms};
 use super::output::printable;
 use super::statuses::statuses;
-use super::submit::{self, NotCommitted};
+use super::submit::{self, Fate, NotCommitted};
 use dgt::clock::wall_ms;
 use dgt::home::keys::client_folder;
+use dgt::home::signing_key::SigningKey;
 
 /// Within this time, the same command is a retry, and succeeds if the earlier run has paid. Later it may as well be
 /// meant as a second payment.
@@ -30,6 +35,7 @@ const RETRY: Duration = Duration::from_secs(15 * 60);
 /// After this time, the same command is a new payment. It is less than a day, which daily jobs have between their runs.
 const REMEMBERED: Duration = Duration::from_secs(12 * 3_600);
 const NOTED_BATCHES: usize = 100;
+const MOST_ROUNDS: u64 = 10_000;
 const NOTE_BYTES: u64 = 16 << 10;
 /// In a note, this precedes a token that the user has given, in hex.
 const GIVEN: &str = "given-";
@@ -171,25 +177,14 @@ impl Attempt {
         self.note.is_some()
     }
 
-    /// Like [`submit::post`], unless an earlier run's batch is committed or pending.
+    /// Like [`submit::post`], unless an earlier run's batch is committed or pending. `make` is not called if an earlier run
+    /// has taken effect, since it may then fail. Also returns the id of the batch that it has reported.
     pub(super) fn post(
-        self,
-        out: &mut dyn Write,
-        connection: &Connection,
-        batch: proto::Batch,
-        what: &str,
-        wait: Duration,
-    ) -> Result<Run> {
-        self.post_new(out, connection, || Ok(batch), what, wait).map(|(run, _)| run)
-    }
-
-    /// Like [`Self::post`], for a batch that perhaps cannot be made once an earlier run has taken effect. Also returns the
-    /// id of the batch that it has reported.
-    pub(super) fn post_new(
         mut self,
         out: &mut dyn Write,
         connection: &Connection,
-        make: impl FnOnce() -> Result<proto::Batch>,
+        key: &SigningKey,
+        make: impl FnOnce() -> Result<Vec<proto::Transaction>>,
         what: &str,
         mut wait: Duration,
     ) -> Result<(Run, String)> {
@@ -219,17 +214,21 @@ impl Attempt {
                 wait = wait.saturating_sub(start.elapsed()).max(Duration::from_secs(1));
             }
             let is_over = !known.is_empty() && known.iter().all(|it| it.status == BatchState::Invalid);
-            way_out = (self.must_be_equal && (!is_over || self.is_open())).then_some(otherwise);
+            let is_open = self.is_open() && !known.iter().all(|it| it.is_final);
+            way_out = (self.must_be_equal && (!is_over || is_open)).then_some(otherwise);
         }
-        let batch = make()?;
+        let transactions = make()?;
+        let (batch, mut rounds) = open_round(connection, key, &transactions)?;
         let id = batch.header_signature.clone();
         if self.is_given && is_any_committed(connection, std::slice::from_ref(&id))? {
             self.finish();
             bail!(AlreadyDone(format!("{what} (batch {id})")));
         }
         if let Some(otherwise) = way_out {
+            // That is how version 0.3.0 signed them.
+            rounds.push(key.batch_of(transactions.clone())?.header_signature);
             ensure!(
-                self.earlier.contains(&id),
+                rounds.iter().any(|round| self.earlier.contains(round)),
                 "the last run had other options, and may still be committed; repeat it unchanged, or, {otherwise}"
             );
         }
@@ -237,17 +236,37 @@ impl Attempt {
             self.keep_open(time_ms);
         }
         self.record(&id);
-        let posted = submit::post(out, connection, batch, what, wait);
-        if posted.as_ref().is_err_and(NotCommitted::is_repeated) {
+        let Err(mut error) = submit::post(out, connection, batch, what, wait) else {
+            self.finish();
+            return Ok((Run::This, id));
+        };
+        if NotCommitted::rejection(&error).is_some() {
+            let first = transactions.first().map_or("", |it| &it.header_signature);
+            match has_transaction(connection, first) {
+                Ok(true) => {
+                    self.finish();
+                    bail!(AlreadyDone(format!("{what} (transaction {first})")));
+                }
+                Ok(false) if self.are_others_over(connection, &id) => {}
+                _ => NotCommitted::reopen(&mut error),
+            }
+        }
+        if NotCommitted::fate(&error) == Fate::Open {
             self.keep_open(wall_ms());
             self.record(&id);
         }
         // An earlier batch may have overtaken this one. A retry must then find the note, or it would pay again.
         let is_overtaken = || !self.is_given && is_any_committed(connection, &self.earlier).unwrap_or(true);
-        if posted.as_ref().err().is_none_or(|error| self.is_ended_by(error) && !is_overtaken()) {
+        if self.is_ended_by(&error) && !is_overtaken() {
             self.finish();
         }
-        posted.map(|()| (Run::This, id))
+        Err(error)
+    }
+
+    /// Whether the batches of unfinished runs, besides this one, are all finally rejected.
+    fn are_others_over(&self, connection: &Connection, id: &str) -> bool {
+        let others = Vec::from_iter(self.earlier.iter().filter(|it| *it != id).cloned());
+        statuses(connection, &others, Duration::ZERO).is_ok_and(|found| found.iter().all(|it| it.is_final))
     }
 
     /// Reports the batch of an earlier run as if this one had posted it. Returns `false` if the node has lost it.
@@ -261,7 +280,12 @@ impl Attempt {
     ) -> Result<bool> {
         self.record(id);
         tell(format_args!("following its batch {id}: {what}"));
-        let reported = submit::follow(out, connection, id, wait);
+        let mut reported = submit::follow(out, connection, id, wait);
+        if let Err(error) = &mut reported
+            && !self.are_others_over(connection, id)
+        {
+            NotCommitted::reopen(error);
+        }
         if reported.as_ref().map_or_else(|error| self.is_ended_by(error), |is_known| *is_known) {
             self.finish();
         }
@@ -281,7 +305,8 @@ impl Attempt {
     }
 
     fn is_ended_by(&self, error: &anyhow::Error) -> bool {
-        NotCommitted::rejection(error).is_some() && !self.is_open()
+        NotCommitted::rejection(error).is_some()
+            && (NotCommitted::fate(error) == Fate::Never || !self.is_open())
     }
 
     fn record(&self, id: &str) {
@@ -301,6 +326,30 @@ impl Attempt {
         // If this fails, the next run says that the payment has been made.
         let _ = self.note.as_ref().map(|note| note.write(""));
     }
+}
+
+/// The batch of the first round that is not finally rejected, and the ids of all rounds up to it.
+fn open_round(
+    connection: &Connection,
+    key: &SigningKey,
+    transactions: &[proto::Transaction],
+) -> Result<(proto::Batch, Vec<String>)> {
+    let mut ids = Vec::new();
+    for round in 1..=MOST_ROUNDS {
+        let batch = key.round_of(transactions.to_vec(), round)?;
+        ids.push(batch.header_signature.clone());
+        // If the node cannot tell, the post will fail, too, or be answered with the earlier rejection.
+        let known = statuses(connection, &ids[ids.len() - 1..], Duration::ZERO).unwrap_or_default();
+        if !known.iter().any(|status| status.is_final) {
+            return Ok((batch, ids));
+        }
+    }
+    bail!("this command has been rejected {MOST_ROUNDS} times, and never took effect; give it another nonce")
+}
+
+fn has_transaction(connection: &Connection, id: &str) -> Result<bool> {
+    let found: Vec<Match> = connection.data("/find", &[("id", id)])?;
+    Ok(found.iter().any(|it| it.kind == MatchKind::Transaction))
 }
 
 fn is_any_committed(connection: &Connection, ids: &[String]) -> Result<bool> {

@@ -3,7 +3,7 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
 use clap::Args;
 use dgt_client::api::{Data, NodeState, time_ahead_ms};
@@ -13,10 +13,10 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::ask::{confirm, tell};
-use super::credentials;
 use super::local_node::{HomeFlag, Port};
 use super::output::shell_word;
 use super::own_node::{FolderPins, Naming, OwnNode};
+use super::{credentials, freshness};
 use dgt::clock::wall_ms;
 use dgt::home::Home;
 
@@ -86,6 +86,9 @@ pub(super) struct Connection {
     home: HomeFlag,
     #[command(flatten)]
     given: UrlFlag,
+    /// Fail instead of warning if the node cannot confirm that it has the newest block.
+    #[arg(long, global = true)]
+    fresh: bool,
     #[arg(skip)]
     accepts_any_certificate: bool,
     /// The tokens to use instead of the command's.
@@ -101,6 +104,7 @@ impl Connection {
         Self {
             home: HomeFlag::default(),
             given: UrlFlag { url: Some(url) },
+            fresh: false,
             accepts_any_certificate: false,
             credentials: None,
             client: None,
@@ -131,18 +135,36 @@ impl Connection {
         self.home.url_or(Port::Rest, self.given.url.as_deref())
     }
 
-    pub(super) fn builder(&self) -> Result<Builder> {
+    fn builder(&self) -> Result<Builder> {
         let credentials = self.credentials.clone().unwrap_or_else(credentials::all);
-        Ok(Client::builder(&self.url()?).stall_timeout(PATIENCE).credentials(credentials))
+        let url = self.url()?;
+        ensure!(
+            !(self.fresh && freshness::is_examining()),
+            "--fresh does not apply: this command asks what a node has"
+        );
+        Ok(freshness::of_command(Client::builder(&url), &url)
+            .stall_timeout(PATIENCE)
+            .credentials(credentials))
     }
 
     pub(super) fn client(&self) -> Result<Client> {
         self.client_with(|builder| builder)
     }
 
+    /// A client that goes on to other nodes.
+    pub(super) fn with_fallbacks(&self, urls: &[String], warn: fn(&Error)) -> Result<Client> {
+        self.client_with(|nodes| urls.iter().fold(nodes, |nodes, url| nodes.fallback(url)).on_retry(warn))
+    }
+
     /// `options` apply unless the connection is [`Self::of`] a client.
     pub(super) fn client_with(&self, options: impl FnOnce(Builder) -> Builder) -> Result<Client> {
-        self.client.clone().map_or_else(|| Ok(options(self.builder()?).build()?), Ok)
+        let built = || {
+            options(self.builder()?)
+                .build()
+                .map(|it| if self.fresh { it.fresh() } else { it })
+                .map_err(Into::into)
+        };
+        self.client.clone().map_or_else(built, Ok)
     }
 
     /// Makes requests, and explains their failure in the words of the command line.

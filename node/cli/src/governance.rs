@@ -40,7 +40,7 @@ pub(super) fn sign(
         let unique = dgt_client::new_nonce()? + &it.nonce;
         Ok(it.with_nonce(nonce::expiring(network, until_ms, unique)))
     };
-    Ok(key.sign_batch(&transactions.into_iter().map(named).collect::<Result<Vec<_>>>()?)?)
+    Ok(key.sign_round(&transactions.into_iter().map(named).collect::<Result<Vec<_>>>()?, 1)?)
 }
 
 fn was_rolled_back(connection: &Connection) -> bool {

@@ -22,6 +22,7 @@ mod contract_keys;
 mod credentials;
 mod families;
 mod files;
+mod freshness;
 mod governance;
 mod help;
 mod history;

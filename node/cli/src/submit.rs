@@ -12,6 +12,7 @@ use dgt_client::{Bytes, Error, Posted};
 use ledger_types::limits::BATCHES_PER_LIST;
 use ledger_types::proto::client as proto;
 use prost::Message as _;
+use txfamilies::container::Condition;
 
 use super::ask::tell;
 use super::client::{Connection, PATIENCE};
@@ -251,7 +252,18 @@ pub(super) struct NotCommitted {
     text: String,
     /// The reason of the first rejection.
     rejection: Option<String>,
-    is_repeated: bool,
+    fate: Fate,
+}
+
+/// Whether what a command has posted can still take effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Fate {
+    /// All rejections are final.
+    Never,
+    /// Only if somebody posts it again.
+    IfPostedAgain,
+    /// A copy may be on its way. See [`Posted::is_repeated`].
+    Open,
 }
 
 impl NotCommitted {
@@ -259,12 +271,20 @@ impl NotCommitted {
     pub(super) fn explained(error: &anyhow::Error, lines: &str) -> anyhow::Error {
         let rejection = Self::rejection(error).map(str::to_owned);
         let text = format!("{}{lines}", dgt::reason::reason(error));
-        Self { text, rejection, is_repeated: Self::is_repeated(error) }.into()
+        Self { text, rejection, fate: Self::fate(error) }.into()
     }
 
-    /// See [`Posted::is_repeated`].
-    pub(super) fn is_repeated(error: &anyhow::Error) -> bool {
-        error.downcast_ref::<Self>().is_some_and(|it| it.is_repeated)
+    pub(super) fn fate(error: &anyhow::Error) -> Fate {
+        error.downcast_ref::<Self>().map_or(Fate::IfPostedAgain, |it| it.fate)
+    }
+
+    /// For a rejection beside which another batch of the same command may still commit.
+    pub(super) fn reopen(error: &mut anyhow::Error) {
+        error.downcast_mut::<Self>().into_iter().for_each(|it| it.fate = Fate::Open);
+    }
+
+    pub(super) fn is_conflict(error: &anyhow::Error) -> bool {
+        Self::rejection(error).is_some_and(|reason| reason.starts_with(Condition::CONFLICT))
     }
 
     pub(super) fn rejection(error: &anyhow::Error) -> Option<&str> {
@@ -287,7 +307,12 @@ fn report(out: &mut dyn Write, statuses: &[BatchStatus], start: Instant, is_repe
         return printed;
     }
     let rejection = statuses.iter().find(|status| status.status == BatchState::Invalid).map(reason);
-    Err(NotCommitted { text: failures.join("\n"), rejection, is_repeated }.into())
+    let fate = match statuses.iter().all(|it| it.is_final || it.status == BatchState::Committed) {
+        true => Fate::Never,
+        false if is_repeated => Fate::Open,
+        false => Fate::IfPostedAgain,
+    };
+    Err(NotCommitted { text: failures.join("\n"), rejection, fate }.into())
 }
 
 /// Prints statuses and ids. That nobody reads them is no reason to fail a command that has taken effect.

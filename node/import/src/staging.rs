@@ -1,7 +1,7 @@
 //! Stores checked rows in a temporary SQLite database, sorted by address. This lets an import detect duplicate keys in
 //! a file of any size, compare its rows with those already on the ledger, and send exactly the rows that it checked.
 
-use ledger_types::Address;
+use ledger_types::{Address, Hash};
 use rusqlite::Connection;
 use txfamilies::container::{Row, StoredRow};
 
@@ -40,7 +40,8 @@ impl StagedRows {
         database.execute_batch(
             "PRAGMA journal_mode = OFF;
              PRAGMA cache_size = -32768;
-             CREATE TABLE staged (address BLOB PRIMARY KEY, line INTEGER, value BLOB, key_times TEXT, absent TEXT) WITHOUT ROWID;
+             CREATE TABLE staged (address BLOB PRIMARY KEY, line INTEGER, value BLOB, key_times TEXT, absent TEXT,
+                 merged BLOB, version BLOB) WITHOUT ROWID;
              BEGIN",
         )?;
         Ok(Self { database, count: 0 })
@@ -60,8 +61,9 @@ impl StagedRows {
     ) -> Result<Staging, ImportError> {
         let value = row.encode();
         let absent: String = absent.iter().map(|at| format!("{at} ")).collect();
-        let mut insert =
-            self.database.prepare_cached("INSERT OR IGNORE INTO staged VALUES (?, ?, ?, ?, ?)")?;
+        let mut insert = self
+            .database
+            .prepare_cached("INSERT OR IGNORE INTO staged VALUES (?, ?, ?, ?, ?, NULL, NULL)")?;
         if insert.execute((address.0, line.cast_signed(), &value, key_times, absent))? == 1 {
             self.count += 1;
             return Ok(Staging::Added);
@@ -84,10 +86,34 @@ impl StagedRows {
         select.query_and_then([address.0], decode)?.next().transpose()
     }
 
-    pub fn replace(&mut self, address: &Address, row: &StoredRow) -> Result<(), ImportError> {
-        let mut update = self.database.prepare_cached("UPDATE staged SET value = ? WHERE address = ?")?;
-        update.execute((row.encode(), address.0))?;
+    /// Notes what a row has become by a merge with this version of the ledger's. [`Self::get`] still gives the file's.
+    pub fn set_merged(
+        &mut self,
+        address: &Address,
+        row: &StoredRow,
+        version: Hash,
+    ) -> Result<(), ImportError> {
+        let mut update =
+            self.database.prepare_cached("UPDATE staged SET merged = ?, version = ? WHERE address = ?")?;
+        update.execute((row.encode(), version.0, address.0))?;
         Ok(())
+    }
+
+    /// The version with which a row was merged. `None` if the ledger had no such row.
+    pub fn version(&self, address: &Address) -> Result<Option<Hash>, ImportError> {
+        let mut select = self.database.prepare_cached("SELECT version FROM staged WHERE address = ?")?;
+        Ok(select.query_row([address.0], |found| found.get::<_, Option<_>>(0))?.map(Hash))
+    }
+
+    /// Some of the rows, as the file has them.
+    pub fn unmerged(&self, addresses: &[Address]) -> Result<Self, ImportError> {
+        let mut some = Self::new()?;
+        for address in addresses {
+            if let Some(StagedRow { line, row, absent }) = self.get(address)? {
+                some.add_if_absent(address, &row, line, "", &absent)?;
+            }
+        }
+        Ok(some)
     }
 
     pub fn remove(&mut self, address: &Address) -> Result<(), ImportError> {
@@ -115,7 +141,9 @@ impl StagedRows {
         &self,
         mut visit: impl FnMut(u64, Row) -> Result<(), E>,
     ) -> Result<(), E> {
-        let select = self.database.prepare("SELECT line, value, absent FROM staged ORDER BY address");
+        let select = self
+            .database
+            .prepare("SELECT line, coalesce(merged, value), absent FROM staged ORDER BY address");
         let mut select = select.map_err(ImportError::from)?;
         select.query_and_then([], decode).map_err(ImportError::from)?.try_for_each(|found| {
             let StagedRow { line, row, .. } = found?;

@@ -55,8 +55,13 @@ impl KnownChain for Admission {
         self.reader.has_transaction(id)
     }
 
+    fn is_closed(&self, batch: &Batch) -> Result<bool, StoreError> {
+        self.reader.is_closed(batch)
+    }
+
     fn rejected_at(&self, id: &BatchId) -> Result<Option<u64>, StoreError> {
-        self.reader.rejection_height(id)
+        // Up to its base, this node cannot know. A batch that is still pending comes again with a later height.
+        Ok(self.reader.rejection_height(id)?.or(self.reader.base()))
     }
 
     fn governor(&self, batch: &Batch) -> Result<Option<PublicKey>, StoreError> {

@@ -135,7 +135,7 @@ impl ClientIntake {
         let first = batches.first()?;
         let is_own = batches.iter().all(|batch| batch.signer == first.signer)
             && !self.admission.pool.contains(&first.id)
-            && self.admission.has_batch(&first.id).is_ok_and(|is_committed| !is_committed);
+            && self.admission.is_closed(first).is_ok_and(|is_closed| !is_closed);
         is_own.then_some(first.signer)
     }
 
@@ -146,7 +146,7 @@ impl ClientIntake {
         for batch in &batches {
             // A client that posts a committed batch again must not be told that it is invalid.
             if let Some(reason) = self.admission.governors.refusal(batch).map_err(unreadable)?
-                && !self.admission.has_batch(&batch.id).map_err(unreadable)?
+                && !self.admission.is_closed(batch).map_err(unreadable)?
             {
                 return Err(IntakeError::Invalid { batch: batch.id, reason });
             }
@@ -171,7 +171,7 @@ impl ClientIntake {
     fn needs_links(&self, batches: &[Batch]) -> Result<bool, StoreError> {
         let admission = &self.admission;
         batches.iter().filter(|batch| !admission.pool.contains(&batch.id)).try_fold(false, |needs, batch| {
-            Ok(needs || !admission.has_batch(&batch.id)? && admission.governor(batch)?.is_none())
+            Ok(needs || !admission.is_closed(batch)? && admission.governor(batch)?.is_none())
         })
     }
 

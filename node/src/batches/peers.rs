@@ -174,7 +174,7 @@ impl PeerBatches {
         let admission = &self.admission;
         Ok(!admission.pool.contains(&batch.id)
             && admission.pending_at(&batch.id, height)?.is_some()
-            && !admission.has_batch(&batch.id)?
+            && !admission.is_closed(batch)?
             && admission.governors.refusal(batch)?.is_none())
     }
 }

@@ -12,6 +12,7 @@ use consensus::{Change, Core, Effect, Input, PersistId};
 use ledger::store::StoreError;
 use ledger::{Ledger, Pool};
 use parking_lot::Mutex;
+use tokio::sync::watch;
 
 use super::answers::{Question, Questions};
 use super::backlog::Backlog;
@@ -46,6 +47,8 @@ pub(super) struct Driver {
     pub(super) questions: Questions,
     pub(super) links: Links,
     pub(super) shown: Arc<Mutex<Shown>>,
+    /// The number and the height of the newest `Effect::Confirmed`.
+    pub(super) confirmed: watch::Sender<Option<(u64, u64)>>,
     pub(super) meter: BlockTimer,
     pub(super) fault: Arc<Fault>,
     pub(super) halt_file: HaltFile,
@@ -217,6 +220,9 @@ impl Driver {
                     self.questions.ask(to, Question::Entries { block, indices });
                 }
                 Effect::SendRun { to, from_height } => self.questions.ask(to, Question::Run { from_height }),
+                Effect::Confirmed { number, height } => {
+                    _ = self.confirmed.send_replace(Some((number, height)))
+                }
                 Effect::EnterView { view, leader } => tracing::debug!(view, %leader, "view entered"),
                 Effect::Halt { reason, certificates } => match self.halt_file.write(&reason, &certificates) {
                     Ok(()) => anyhow::bail!("consensus halted: {reason}"),

@@ -7,6 +7,7 @@ use consensus::evidence::Evidence;
 use consensus::{Committee, Core, CoreStatus, Duty, Input, Timing, VerifiedMessage};
 use ledger_types::ValidatorId;
 use parking_lot::Mutex;
+use tokio::sync::watch;
 
 use super::event::EngineEvent;
 use super::signer::SignerHealth;
@@ -46,6 +47,7 @@ pub(crate) struct EngineHandle {
     pub(super) committee: Arc<Committee>,
     pub(super) own: ValidatorId,
     pub(super) shown: Arc<Mutex<Shown>>,
+    pub(super) confirmed: watch::Receiver<Option<(u64, u64)>>,
     pub(super) going: Going,
     /// The reason why the node could not vote at startup, if any.
     pub(super) doubt: Option<String>,
@@ -69,6 +71,14 @@ impl EngineHandle {
     pub(crate) fn pool_changed(&self) {
         // Fails only if the driver has stopped.
         let _ = self.inputs.send(EngineEvent::PoolChanged);
+    }
+
+    /// See [`Input::Confirm`]. `None` if the engine stops first.
+    pub(crate) async fn confirm(&self, number: u64) -> Option<u64> {
+        let mut confirmed = self.confirmed.clone();
+        self.inputs.send(Input::Confirm { number }.into()).ok()?;
+        let found = *confirmed.wait_for(|it| it.is_some_and(|(of, _)| of == number)).await.ok()?;
+        found.map(|(_, height)| height)
     }
 
     pub(crate) fn status(&self) -> CoreStatus {

@@ -159,7 +159,9 @@ impl Engine {
         };
         let backlog = Arc::new(backlog::Backlog::default());
         let failed_view = Arc::new(pace::FailedView::default());
+        let (confirming, confirmed) = watch::channel(None);
         let driver = driver::Driver {
+            confirmed: confirming,
             failed_view: failed_view.clone(),
             core,
             votes,
@@ -220,7 +222,8 @@ impl Engine {
             spawn("commit", &fault, commits, move |commits| committer.run(commits))?,
             spawn("answer", &fault, (), move |()| answerer.run())?,
         ];
-        let handle = EngineHandle { inputs, committee, own, shown, going, doubt, fault, signer: health };
+        let handle =
+            EngineHandle { inputs, committee, own, shown, confirmed, going, doubt, fault, signer: health };
         Ok(Self { handle, recovered_height, threads })
     }
 

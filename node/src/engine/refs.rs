@@ -15,14 +15,14 @@ pub(super) struct EntryRef {
     pub(super) record: Option<Record>,
 }
 
-/// Encodes a block's entries. Each is a tag byte followed by a batch id (tag 0), a rejection (tag 1), or a batch id and
-/// a record (tag 2).
+/// Encodes a block's entries. Each is a tag byte followed by a batch id (tag 0), a rejection (tag 1 or 3), or a
+/// batch id and a record (tag 2).
 pub(super) fn encode(block: &Block) -> Bytes {
     let mut writer = Encoder::new();
     for entry in &block.entries {
         match entry {
             Entry::Batch(batch) => _ = writer.u8(0).raw(&batch.id.0),
-            Entry::Rejection(rejection) => rejection.encode(writer.u8(1)),
+            Entry::Rejection(rejection) => rejection.encode_tagged(&mut writer),
             Entry::External(batch, record) => record.encode(writer.u8(2).raw(&batch.id.0)),
         }
     }
@@ -39,11 +39,10 @@ pub(super) fn decode(refs: Bytes, count: u32) -> Result<Vec<EntryRef>, CodecErro
                 let record = (tag == 2).then(|| Record::decode(&mut reader)).transpose()?;
                 EntryRef { batch, rejection: None, record }
             }
-            1 => {
-                let rejection = Rejection::decode(&mut reader)?;
+            tag => {
+                let rejection = Rejection::decode_tagged(tag, &mut reader)?;
                 EntryRef { batch: rejection.batch, rejection: Some(rejection), record: None }
             }
-            _ => return reader.bad("entry tag"),
         });
     }
     reader.finish()?;
@@ -67,6 +66,7 @@ mod tests {
             transaction: TransactionId([3; 64]),
             reason: RejectionReason::Family,
             message: "no".to_owned(),
+            is_final: false,
         };
         let mut writer = Encoder::new();
         writer.u8(0).raw(&[1; 64]);
@@ -91,6 +91,6 @@ mod tests {
         }
         assert!(decode(Bytes::from(bytes.clone()), 1).is_err(), "trailing bytes must be refused");
         assert!(decode(Bytes::from(bytes.clone()), 4).is_err(), "a missing entry must be refused");
-        assert!(decode(Bytes::from([&[3], &bytes[1..]].concat()), 3).is_err(), "tag 3 must be refused");
+        assert!(decode(Bytes::from([&[4], &bytes[1..]].concat()), 3).is_err(), "tag 4 must be refused");
     }
 }

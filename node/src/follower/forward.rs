@@ -36,17 +36,17 @@ const SEEN: &str = "it has seen this submission before, so the sources lead in a
 
 /// A source that is a node rather than a folder.
 #[derive(Clone)]
-struct ForwardTarget {
+pub(super) struct ForwardTarget {
     /// This target's index among all sources.
-    index: usize,
-    name: String,
-    node: RemoteNode,
+    pub(super) index: usize,
+    pub(super) name: String,
+    pub(super) node: RemoteNode,
     /// Whether the last submission to this target went in a circle. Such targets are tried last.
     led_back: Arc<AtomicBool>,
 }
 
 pub(super) struct Forwarder {
-    targets: Vec<ForwardTarget>,
+    pub(super) targets: Arc<[ForwardTarget]>,
     /// By the number of hops. With shared slots, two busy replicas that list each other would wait for each other.
     slots: [Arc<Semaphore>; HOPS],
     bytes: Arc<Semaphore>,

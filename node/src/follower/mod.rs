@@ -15,6 +15,7 @@
 mod apply;
 mod certificates;
 mod forward;
+mod fresh;
 mod pending;
 mod status;
 
@@ -101,7 +102,13 @@ impl Follower {
         let thread =
             Joined::spawn("follow", on_panic, move || applier.run(&fetched)).context("starting a thread")?;
         let intake = Arc::new(forward::Forwarder::new(sources, &credentials, pending, status.clone()));
-        Ok((Self { stopped, _thread: thread }, RoleServices { intake, status }))
+        let fresh = Arc::new(fresh::SourceRounds {
+            targets: intake.targets.clone(),
+            status: status.clone(),
+            network: lineage.current(),
+            first: Arc::default(),
+        });
+        Ok((Self { stopped, _thread: thread }, RoleServices { intake, status, fresh }))
     }
 }
 

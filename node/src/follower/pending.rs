@@ -41,8 +41,9 @@ impl ForwardedBatches {
         // Take the lock before the lookups. If the batch's block is committed just after the lookups, `remove_decided`
         // waits for the lock and then removes the new entry.
         let mut expiries = self.expiries.lock();
-        if self.reader.batch_place(&id)?.is_none() && self.reader.rejection_height(&id)? <= Some(since_height)
-        {
+        let is_closed =
+            self.reader.batch_place(&id)?.is_some() || self.reader.final_rejection_height(&id)?.is_some();
+        if !is_closed && self.reader.rejection_height(&id)? <= Some(since_height) {
             expiries.insert(id, Instant::now() + LIFETIME + time_for(list_bytes));
         }
         Ok(())

@@ -65,6 +65,7 @@ impl RemoteNode {
         let client = Client::builder(url)
             .credentials(credentials.clone())
             .no_redirects()
+            .without_position()
             .connect_timeout(CONNECT)
             .stall_timeout(STALL)
             .response_bytes(answer_bytes);

@@ -25,6 +25,7 @@ mod agent_watch;
 mod backlogs;
 mod declarer;
 mod founder;
+mod fresh;
 mod history;
 pub(crate) mod inbox;
 mod offenders;
@@ -60,6 +61,7 @@ use crate::network::{self, Links};
 use crate::role::{RoleContext, RoleServices, RunningRole};
 use crate::thread::{self, Joined};
 use founder::Launch;
+use fresh::ValidatorRounds;
 use inbox::PeerInbox;
 use readiness::Readiness;
 use services::{ValidatorIntake, ValidatorStatus};
@@ -145,6 +147,10 @@ impl RunningValidator {
         let readiness = Arc::new(Readiness::new(context.clone()));
         let links = (public, context.links.clone());
         let services = RoleServices {
+            fresh: Arc::new(ValidatorRounds {
+                term: term.clone(),
+                next_at: tokio::time::Instant::now().into(),
+            }),
             intake: Arc::new(ValidatorIntake { readiness: readiness.clone(), term: term.clone(), pool }),
             status: Arc::new(ValidatorStatus { context, readiness, term }),
         };

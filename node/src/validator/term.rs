@@ -86,6 +86,16 @@ impl CurrentTerm {
         let _ = self.terms.clone().wait_for(|term| term.committee.epoch() >= epoch).await;
     }
 
+    /// Waits until another term has followed this one.
+    pub(super) async fn replaced(&self, term: &Arc<Term>) -> Result<(), &'static str> {
+        let mut terms = self.terms.clone();
+        terms
+            .wait_for(|current| !Arc::ptr_eq(current, term))
+            .await
+            .map(drop)
+            .map_err(|_| "the node is stopping")
+    }
+
     pub(super) fn pool_changed(&self) {
         self.get().engine().inspect(|engine| engine.pool_changed());
     }

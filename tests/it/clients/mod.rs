@@ -3,6 +3,7 @@
 mod chain_time;
 mod embedded_node;
 mod events;
+mod guarantees;
 mod java_and_go;
 mod javascript;
 mod load_balancer;

@@ -157,6 +157,16 @@ fn no_seed_with_changes_of_the_committee_violates_the_protocol() {
     assert_reach(&summary, &[WITH_CHANGES, &Step::ALL.map(Step::counter)].concat());
 }
 
+#[test]
+#[ignore = "slow"]
+fn fresh_reads_see_every_final_block_and_succeed() {
+    let seeds = fixed_seeds().end;
+    for (changes, seeds) in [(false, seeds / 10), (true, seeds / 4)] {
+        let summary = play_all(0..seeds, &Family { reads: true, changes, ..Family::default() });
+        assert_occur(&summary, &["read: fresh", "read: lied to"]);
+    }
+}
+
 fn limited(changes: bool) -> Family {
     Family { links: Share::Always, changes, ..Family::default() }
 }

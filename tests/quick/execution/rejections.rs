@@ -118,7 +118,7 @@ const UNTIL_PROTOCOL_2: [&str; 2] = ["open proposals may be at most ", "writes m
 
 /// Rejection messages that no released protocol can produce. An entry is a part of a string literal, or the path of a
 /// source file or folder, such as `txfamilies/src/weather`, whose code runs only under the later versions.
-const AFTER_PROTOCOL_4: &[&str] = &[];
+const AFTER_PROTOCOL_4: &[&str] = &["txfamilies/src/container/condition.rs"];
 
 /// String literals in the code of protocol version 4 that no rejection contains.
 const NO_REJECTION_4: &[&str] = &[

@@ -140,6 +140,7 @@ fn rejections() -> Vec<Rejection> {
         transaction: TransactionId([2; 64]),
         reason,
         message: message.to_owned(),
+        is_final: false,
     };
     vec![
         rejected(RejectionReason::Family, "Verb is \"dec\" but name \"a\" not in state"),
@@ -155,7 +156,8 @@ fn entries() -> Vec<Entry> {
     let batches = sound_batches().into_iter().map(|batch| Entry::Batch(Arc::new(batch)));
     let receipts = receipt().into_iter().map(|it| Receipt::decode(it.into()).expect("a seed should decode"));
     let external = Entry::accepted(Arc::new(sound_batches().swap_remove(0)), Record::of(receipts.collect()));
-    batches.chain([external]).chain(rejections().into_iter().map(Entry::Rejection)).collect()
+    let last = Rejection { is_final: true, ..rejections().swap_remove(0) };
+    batches.chain([external]).chain(rejections().into_iter().chain([last]).map(Entry::Rejection)).collect()
 }
 
 pub(super) fn entry() -> Vec<Vec<u8>> {

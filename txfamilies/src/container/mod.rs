@@ -2,6 +2,7 @@
 //! value, it can be scanned in address order, proved, and read at older heights.
 //!
 //! - Clients build a [`Payload`], and can check their rows first with [`TableSchema::check_row`].
+//! - A [`Condition`] before it in the batch makes it conditional.
 //! - To read a container from the state, decode the [`DefinitionSlot`] at [`Identifier::address`], then use its
 //!   [`Definition`] to find and decode rows.
 //! - To maintain a copy in another database, apply each [`ContainerChange`] of each committed transaction.
@@ -11,6 +12,7 @@ mod apply;
 mod change;
 mod claim;
 pub(crate) mod codec;
+mod condition;
 mod decimal;
 mod declaration;
 mod definition;
@@ -40,6 +42,8 @@ pub use apply::ContainerFamily;
 #[doc(hidden)]
 pub use change::ContainerChange;
 pub use claim::{RowClaim, RowLookup, find_definition, find_row, row_claim};
+pub(crate) use condition::ConditionFamily;
+pub use condition::{Condition, row_version};
 pub use decimal::DecimalType;
 #[doc(hidden)]
 pub use declaration::{Declaration, Opener, TableChange};

@@ -15,6 +15,8 @@ const PER_NEW_VALUE: usize = 40;
 const PER_COLUMN: usize = 1_000;
 /// To compare a column's name with another.
 const PER_COMPARISON: usize = 32;
+/// To find a row in the state tree. A put pays for that with its write, but a condition writes nothing.
+pub(super) const PER_LOOK_UP: usize = 10_000;
 
 /// The steps for what a payload contains.
 pub(super) fn of_verb(verb: &Verb) -> usize {
@@ -46,9 +48,13 @@ pub(super) fn of_opening(declared: usize, existing: usize) -> usize {
 
 pub(super) fn of_slot(slot: &DefinitionSlot) -> usize {
     match slot {
-        DefinitionSlot::Live(definition) => of_table(&definition.schema, &definition.options),
+        DefinitionSlot::Live(definition) => of_definition(definition),
         DefinitionSlot::Dropped { .. } => 0,
     }
+}
+
+pub(super) fn of_definition(definition: &Definition) -> usize {
+    of_table(&definition.schema, &definition.options)
 }
 
 pub(super) fn of_row(row: &StoredRow) -> usize {

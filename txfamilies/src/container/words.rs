@@ -36,6 +36,6 @@ pub(crate) fn describe_state(address: &Address, value: &[u8]) -> Option<String> 
     })
 }
 
-fn counted<T>(items: &[T], noun: &str) -> String {
+pub(super) fn counted<T>(items: &[T], noun: &str) -> String {
     format!("{} {noun}{}", items.len(), if items.len() == 1 { "" } else { "s" })
 }

@@ -1,15 +1,26 @@
-//! Gives a request more time while its answer arrives at the least rate. ureq's own limits are fixed.
+//! Gives a request more time while its answer arrives at the least rate, or while its node shows that it lives.
+//! ureq's own limits are fixed.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::io::ErrorKind;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use dgt_api_types::transfer::extended;
 use ureq::unversioned::transport::{Buffers, ConnectionDetails, Connector, NextTimeout, Transport};
 use ureq::{Error, Timeout};
 
+/// A node that keeps a request waiting is probed after this long, and has as long to answer.
+pub(crate) const PROBE_EVERY: Duration = Duration::from_secs(2);
+const MISSES: u32 = 2;
+
+/// Says whether a node answers.
+pub(crate) type Probe = Arc<dyn Fn() -> bool>;
+
 thread_local! {
     /// That of the request which this thread sends. ureq has no way to pass it to a connection from its pool.
     static PACE: Cell<Option<Pace>> = const { Cell::new(None) };
+    static PROBE: RefCell<Option<Probe>> = const { RefCell::new(None) };
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -19,8 +30,9 @@ pub(crate) struct Pace {
 }
 
 /// Applies to the next request of this thread.
-pub(crate) fn set(pace: Option<Pace>) {
+pub(crate) fn set(pace: Option<Pace>, probe: Option<Probe>) {
     PACE.set(pace);
+    PROBE.set(probe);
 }
 
 #[derive(Debug)]
@@ -40,7 +52,28 @@ pub(super) struct Paced<T> {
     pace: Option<Pace>,
 }
 
-impl<T> Paced<T> {
+impl<T: Transport> Paced<T> {
+    fn await_while_alive(&mut self, mut timeout: NextTimeout, is_alive: &Probe) -> Result<bool, Error> {
+        let (began, limit, mut misses) = (Instant::now(), *timeout.after, 0);
+        while *timeout.after > PROBE_EVERY {
+            match self.connection.await_input(NextTimeout { after: PROBE_EVERY.into(), ..timeout }) {
+                Err(Error::Timeout(_)) => {}
+                Err(Error::Io(error)) if error.kind() == ErrorKind::TimedOut => {}
+                ended => return ended,
+            }
+            // A probe must not carry the request beyond its limit.
+            if limit.saturating_sub(began.elapsed()) > PROBE_EVERY {
+                misses = if is_alive() { 0 } else { misses + 1 };
+            }
+            if misses == MISSES {
+                return Err(Error::Timeout(Timeout::RecvResponse));
+            }
+            // To ureq, zero is no limit.
+            timeout.after = limit.saturating_sub(began.elapsed()).max(Duration::from_millis(1)).into();
+        }
+        self.connection.await_input(timeout)
+    }
+
     fn shortened(&self, timeout: NextTimeout) -> Result<NextTimeout, Error> {
         match self.pace.map(|pace| pace.deadline.saturating_duration_since(Instant::now())) {
             Some(Duration::ZERO) => Err(Error::Timeout(Timeout::Global)),
@@ -65,7 +98,13 @@ impl<T: Transport> Transport for Paced<T> {
 
     fn await_input(&mut self, timeout: NextTimeout) -> Result<bool, Error> {
         let (timeout, before) = (self.shortened(timeout)?, self.buffers().input().len());
-        let has_read = self.connection.await_input(timeout)?;
+        // The probe is a request of this thread, too, and replaces what is set.
+        let has_read = match PROBE.take() {
+            Some(probe) => {
+                self.await_while_alive(timeout, &probe).inspect(|_| PROBE.set(Some(probe.clone())))?
+            }
+            None => self.connection.await_input(timeout)?,
+        };
         let bytes = self.buffers().input().len().saturating_sub(before);
         if let Some(Pace { deadline, patience }) = &mut self.pace {
             *deadline = extended(*deadline, bytes, *patience, Instant::now());

@@ -4,6 +4,7 @@ from ._client import Client, Result
 from ._containers import Column, Container, Definition, RowChange
 from ._errors import (
     BadAnswer,
+    BehindWarning,
     ErasureWarning,
     Error,
     Incomplete,
@@ -31,6 +32,7 @@ __all__ = [
     "BadAnswer",
     "BalanceChange",
     "Batch",
+    "BehindWarning",
     "Block",
     "Client",
     "Column",

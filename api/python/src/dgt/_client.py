@@ -1,15 +1,15 @@
 """The client: submits batches and reads the ledger."""
 
 import base64
+import copy
 import json
 import math
 import secrets
 import ssl
-import threading
 import time
 from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, TypeVar
 from urllib.parse import parse_qsl, urlsplit
 
@@ -26,12 +26,14 @@ from ._errors import (
 )
 from ._events import Block, follow
 from ._failover import Failover
+from ._holders import check_holder, containers_of
 from ._http import Deadline, Node, Passing, Stale, Token
 from ._keys import Key
 from ._names import KeyName, name_of
 from ._receipts import Receipt, receipt_of
+from ._session import POSITION, Session
 from ._simulation import Simulation, simulation_of
-from ._subscription import POSITION, EventBlock, Selector, selection_of, subscribe
+from ._subscription import EventBlock, Selector, selection_of, subscribe
 from ._transactions import ADDRESS, ID, PREFIX, PUBLIC_KEY, Batch, Transaction, checked, listed, post_of
 from ._values import Value, to_parameter, to_query
 
@@ -39,8 +41,9 @@ T = TypeVar("T")
 C = TypeVar("C", bound="Client")
 
 _HEAD_NOT_FOUND, _BATCH_NOT_FOUND, _STATE_NOT_FOUND = 50, 71, 75
+_TIMEOUT = 60.0
 _LONGEST_WAIT = 10
-# Anyone can post a rejected call again until it expires.
+# Unless its rejection is final, anyone can post a call again until it expires.
 _CALL_VALID_SECONDS = 300
 _MOST_DECLARED = 1000
 # They go into one URL, whose length proxies limit.
@@ -54,43 +57,55 @@ class Result:
     """The answer to a query, as of the block at `height`. Decimals, times, blobs and huge integers are text.
 
     `unreadable_rows` counts the rows that a private query read whose private values are missing or invalid.
+    `head` is that block's id.
     """
 
     columns: list[str]
     rows: list[tuple[Any, ...]]
     height: int
     unreadable_rows: int = 0
+    head: str = field(default="", compare=False, repr=False)
+
+    @property
+    def position(self) -> str:
+        """Subscribe `after` this to learn of all that the result lacks."""
+        return f"{self.height}:{self.head}"
 
 
 class Client:
     """Talks to one node, or to several of one network. Threads may share it.
 
-    A request is repeated, on the next node if there is one, for up to `timeout` seconds. Reads see every batch
-    that this client has seen committed. `tls` replaces the system's trusted certificates. `token` is for nodes with a
-    login. It may be a function, which gets the node's URL before each request. `trust_chain_time` lifts the limit of
-    `now_ms`. With `use_proxy`, requests follow the proxy variables, such as `HTTPS_PROXY` and `NO_PROXY`.
+    A request is repeated, on the next node if there is one, for up to `timeout` seconds. Without one it has 60, and
+    more while a large transfer moves. No read goes below the client's `position`. `tls` replaces the system's trusted
+    certificates. `token` is for nodes with a login: one for all, a dict from URLs to tokens, or a function, which gets
+    the node's URL before each request. `trust_chain_time` lifts the limit of `now_ms`. With `use_proxy`, requests
+    follow the proxy variables, such as `HTTPS_PROXY` and `NO_PROXY`.
     """
 
     def __init__(
         self,
         urls: str | Iterable[str] = "http://127.0.0.1:8108",
         *,
-        timeout: float = 60.0,
+        timeout: float | None = None,
         tls: ssl.SSLContext | None = None,
-        token: Token = None,
+        token: Token | Mapping[str, Token] = None,
         trust_chain_time: bool = False,
         use_proxy: bool = False,
     ) -> None:
-        nodes = [Node(url, tls, token, use_proxy) for url in ([urls] if isinstance(urls, str) else urls)]
+        urls, self._session = [urls] if isinstance(urls, str) else list(urls), Session()
+        if isinstance(token, Mapping) and any(url not in urls for url in token):
+            raise ValueError("a token is for a URL that is not among the client's")
+        nodes = [
+            Node(url, self._session, tls, token.get(url) if isinstance(token, Mapping) else token, use_proxy)
+            for url in urls
+        ]
         if not nodes:
             raise ValueError("a client needs the URL of at least one node")
-        if not 0 < timeout <= 86_400:
+        if timeout is not None and not 0 < timeout <= 86_400:
             raise ValueError("the timeout must be more than 0 s, and at most a day")
-        self._nodes = Failover(nodes, timeout)
+        self._nodes = Failover(nodes, self._session, timeout or _TIMEOUT, is_firm=timeout is not None)
         self._trusts_chain_time = trust_chain_time
-        # The height and the id of the newest batch that this client has seen committed.
-        self._newest = (0, "")
-        self._lock = threading.Lock()
+        self._is_fresh = False
 
     def __repr__(self) -> str:
         return f"<Client of {', '.join(node.name for node in self._nodes.nodes)}>"
@@ -106,8 +121,34 @@ class Client:
         for node in self._nodes.nodes:
             node.pool.close()
 
+    @property
+    def position(self) -> str | None:
+        """The highest block that this client has seen, in answers and events. No read goes below it."""
+        return self._session.position
+
+    def see(self, position: str) -> None:
+        """Makes later reads include the block at a position, such as that of another process."""
+        self._session.see(checked(position, POSITION))
+
+    def fresh(self: C) -> C:
+        """A view of this client whose reads see every block that was final when they began, or fail.
+
+        Before protocol 5, they raise `NodeError` with code 154.
+        """
+        view = copy.copy(self)
+        view._is_fresh = True
+        return view
+
+    def _after(self) -> dict[str, str]:
+        """Makes a node that has no positions wait for this client's batches."""
+        _, newest = self._session.newest
+        return {"after": newest} if newest else {}
+
+    def _freshness(self) -> dict[str, str]:
+        return {"fresh": "true"} if self._is_fresh else {}
+
     def network_id(self) -> str:
-        """The network's id, which is read once."""
+        """The network's id, which is read once, and again after a rollback."""
         return self._nodes.run(self._nodes.network_of)
 
     def now_ms(self) -> int:
@@ -137,22 +178,25 @@ class Client:
     def _submit(self, batch: Batch, extras: Mapping[str, str]) -> Any:
         """Returns the status of the committed batch. `extras` are the parameters that ask for more in it."""
         path, content = post_of(batch)
-        attempts = 0
+        containers = containers_of(batch)
+        posts = 0
         refusal: NodeError | None = None
         # The nodes that have the batch. Posting it again would only fill a slow link.
         takers: set[Node] = set()
 
         def attempt(node: Node, deadline: Deadline) -> Any:
-            nonlocal attempts, refusal
-            attempts += 1
-            answer = None
+            nonlocal posts, refusal
+            answer, is_first = None, posts == 0
             try:
                 if node not in takers:
+                    for name in containers:
+                        check_holder(node, deadline, name, self._after())
+                    posts += 1
                     query = {"verdict": str(self._patience(deadline)), **extras}
                     answer = node.ask(deadline, path, query, ("application/octet-stream", content))
             except NodeError as error:
                 # After an earlier post, or from a proxy, a refusal does not show that no node has the batch.
-                if attempts == 1 and error.code is not None:
+                if is_first and error.code is not None:
                     refusal = error
                 raise
             except Passing:
@@ -172,7 +216,7 @@ class Client:
                 raise
 
         try:
-            return self._nodes.run(attempt, sent=len(content))
+            return self._nodes.run(attempt, [_BATCH_NOT_FOUND], sent=len(content))
         except Error as error:
             if isinstance(error, Rejected) or error is refusal:
                 raise
@@ -213,10 +257,9 @@ class Client:
                 reason = str(culprit.get("message", "rejected without a reason"))
                 matches = node.ask(deadline, "/find", {"id": batch_id})["data"]
                 block_id = next((match["block_id"] for match in matches if match["kind"] == "rejected"), None)
-                raise Rejected(reason, batch_id, culprit["id"], block_id)
+                raise Rejected(reason, batch_id, culprit["id"], block_id, is_final=found.get("final") is True)
             if found["status"] != "COMMITTED":
                 raise Passing(found["status"] + (f": {found['reason']}" if "reason" in found else ""))
-        # Commits are reported in any order, so only the height tells which batch a read must wait for.
         if "block_num" in found:
             with reading_answer():
                 height = int(found["block_num"])
@@ -224,16 +267,14 @@ class Client:
             matches = node.ask(deadline, "/find", {"id": batch_id, "after": batch_id})
             with reading_answer():
                 [height] = (int(match["block_num"]) for match in matches["data"] if match["kind"] == "batch")
-        with self._lock:
-            self._newest = max(self._newest, (height, batch_id))
+        self._session.see_batch(height, batch_id)
         return found
 
     def get(self, path: str, query: Mapping[str, str | int] | None = None) -> Any:
         """The JSON of any route, such as `get("/blocks", {"limit": 1})`."""
         if not path.startswith("/") or "?" in path:
             raise ValueError("a path begins with / and has no query; pass that as a dict")
-        _, newest = self._newest
-        texts = {"after": newest} if newest else {}
+        texts = self._after() | ({} if "head" in (query or {}) else self._freshness())
         texts |= {name: to_query(value) for name, value in (query or {}).items()}
         # These two codes also come from a node that lacks a block which another one has.
         behind = [_HEAD_NOT_FOUND] if "head" in texts and len(self._nodes.nodes) > 1 else []
@@ -341,13 +382,15 @@ class Client:
             raise TypeError("the parameters must be a list or a tuple")
         body = json.dumps({"sql": sql, "parameters": [to_parameter(value) for value in parameters]}).encode()
         # Nodes heed `after` only in a GET.
-        lowest, _ = self._newest
+        lowest, _ = self._session.newest
+        query = self._freshness() | ({"private": "true"} if private else {})
 
         def attempt(node: Node, deadline: Deadline) -> Result:
-            answer = node.ask(deadline, "/query", {"private": "true"} if private else {}, ("application/json", body))
+            answer = node.ask(deadline, "/query", query, ("application/json", body))
             with reading_answer():
                 rows = [tuple(row) for row in answer["rows"]]
-                result = Result(answer["columns"], rows, int(answer["height"]), int(answer.get("unreadable_rows", 0)))
+                unreadable, head = int(answer.get("unreadable_rows", 0)), str(answer.get("head", ""))
+                result = Result(answer["columns"], rows, int(answer["height"]), unreadable, head)
             if result.height < lowest:
                 raise Passing(f"it is at block {result.height}, and not yet at {lowest}")
             return result
@@ -386,8 +429,7 @@ class Client:
             raise TypeError("the payload must be bytes, such as json.dumps(command).encode()")
         draft = {"family": family, "version": version, "payload": base64.b64encode(payload).decode()}
         body = ("application/json", json.dumps({**draft, "signer": checked(signer, PUBLIC_KEY)}).encode())
-        _, newest = self._newest
-        query = {"after": newest} if newest else {}
+        query = self._after() | self._freshness()
         answer = self._nodes.run(
             lambda node, deadline: node.ask(deadline, "/simulate", query, body), [_BATCH_NOT_FOUND]
         )
@@ -399,13 +441,15 @@ class Client:
 
     def call(self, key: Key, family: str, version: str, payload: bytes, *, exact: bool = False) -> dict[str, Any]:
         """`prepare` and `commit` in one step, but returns the `receipt` as JSON has it, with `data` in base64."""
-        return self._commit(self.prepare(key, family, version, payload, exact=exact), dict)
+        return self._commit(self.prepare(key, family, version, payload, exact=exact, final=True), dict)
 
-    def prepare(self, key: Key, family: str, version: str, payload: bytes, *, exact: bool = False) -> Batch:
+    def prepare(
+        self, key: Key, family: str, version: str, payload: bytes, *, exact: bool = False, final: bool = False
+    ) -> Batch:
         """Simulates a transaction, declares the namespaces that it used, and signs it. It is valid for 5 minutes.
 
         With `exact`, it declares only the addresses used. Such calls can run in parallel, but are rejected if they
-        need another address by then. Raises `WouldBeRejected`.
+        need another address by then. `final` is as for `Batch.sign`. Raises `WouldBeRejected`.
         """
         simulation = self.simulate(key.public, family, version, payload)
         inputs = simulation.reads if exact and len(simulation.reads) <= _MOST_DECLARED else simulation.inputs
@@ -415,7 +459,7 @@ class Client:
         transaction = Transaction.sign(
             key, family, version, payload, inputs=inputs, outputs=outputs, network=self.network_id(), nonce=nonce
         )
-        return Batch.sign(key, [transaction])
+        return Batch.sign(key, [transaction], final=final)
 
     def commit(self, batch: Batch) -> Receipt:
         """Submits a batch, and returns what its last transaction did. Raises the errors of `submit`.

@@ -10,28 +10,29 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from itertools import islice
-from typing import Any
+from typing import Any, cast
 
 import cbor2
 
 from ._client import Client
-from ._errors import ErasureWarning, NodeError, PrunedWarning, Unsupported, reading_answer, report_unreadable
+from ._errors import BadAnswer, ErasureWarning, NodeError, PrunedWarning, Unsupported, reading_answer, report_unreadable
 from ._keys import Key, checked_key
 from ._slips import slip_in
 from ._transactions import Batch, Transaction, checked, listed
 from ._values import Value, from_cell, time_of, to_cell
 
 _NAME = ("[A-Za-z][A-Za-z0-9_.-]{0,62}", "a name: a letter, and up to 62 characters from A-Z a-z 0-9 _ . -")
+_VERSION = "_version"
+_VERSION_FORM = ("[0-9a-f]{64}", "the `_version` of a row that was read with version=True")
 _ROWS_IN_BATCH = 10_000
 _ROWS_IN_TRANSACTION = 1000
 # A payload has at most 1 MiB, and other fields besides its rows.
 _BYTES_IN_TRANSACTION = 1_000_000
-# Anyone can post a rejected batch again until it expires.
+# Before protocol 5, anyone can post a rejected batch again until it expires.
 _VALID_MS = 3_600_000
 # With private values, a node refuses more than an hour, and clocks differ.
 _PRIVATE_VALID_MS = 1_800_000
 _SALT_BYTES = 32
-_NOT_HOLDER = 143
 # Before a drop, counting stops here.
 _COUNTED_ROWS = 100_000
 
@@ -163,20 +164,32 @@ class Container:
                 holders=tuple(privacy["holders"]),
             )
 
-    def put(self, rows: Iterable[Mapping[str, Value]], *, publish: bool = False, erase: bool = False) -> None:
+    def put(
+        self,
+        rows: Iterable[Mapping[str, Value]],
+        *,
+        publish: bool = False,
+        erase: bool = False,
+        if_absent: bool = False,
+    ) -> None:
         """Writes all rows or none. Each replaces the whole row with its key: columns that it lacks become NULL.
+
+        A row with a `_version` must still have that on the ledger. With `if_absent`, the other rows must not exist.
+        Otherwise this raises a `Rejected` that `is_conflict`.
 
         Private columns need a holder's node, and a token with the right to private values. Without `publish`, a public
         text that looks like private values is a `ValueError`. Without `erase`, an `ErasureWarning` comes first if a
         row lacks a private column that has a value.
         """
-        definition = self.definition()
+        rows = _at_most_a_batch(rows)
+        definition = self._current(if_absent or any(isinstance(row, Mapping) and _VERSION in row for row in rows))
+        expected: list[list[Any]] = []
         private = definition.private_columns
         columns = [it for it in definition.columns + private if not (private and it == _COMMITMENT)]
         rows_prefix = self._rows_prefix(definition) if private else b""
         cells, bodies, first_with_key = [], [], dict[tuple[object, ...], int]()
         omitted: dict[str, list[int]] = {}
-        for index, row in enumerate(_at_most_a_batch(rows)):
+        for index, row in enumerate(rows):
             if not isinstance(row, Mapping):
                 raise TypeError("expected a list of rows, each a dict from column names to values")
             values = {name.lower(): value for name, value in row.items()}
@@ -187,6 +200,7 @@ class Container:
                 if values.pop(_STATUS.name, None) != "ok":
                     raise ValueError(f"rows[{index}] was read without its private values, which it would erase")
                 values.pop(_COMMITMENT.name, None)
+            version = checked(cast(str, values.pop(_VERSION)), _VERSION_FORM) if _VERSION in row else None
             left_out = [at for at, column in enumerate(private) if column.name.lower() not in values]
             encoded = {it: _cell(it, values.pop(it.name.lower(), None), f"rows[{index}]: ") for it in columns}
             if values:
@@ -198,6 +212,8 @@ class Container:
             first = first_with_key.setdefault(key, index)
             if first != index:
                 raise ValueError(f"rows[{first}] and rows[{index}] have the same key")
+            if version or if_absent:
+                expected.append([key, version])
             if private:
                 named = {column.name: cell for column, cell in encoded.items()}
                 slip = slip_in(named, [it.name for it in definition.primary_key], [it.name for it in private])
@@ -212,31 +228,41 @@ class Container:
                 bodies.append(body)
             cells.append([encoded[column] for column in definition.columns])
         if bodies:
-            self._check_holder(definition)
             self._warn_of_erasure(self._count_losses(omitted))
-        self._submit("put", [{"Of": definition.id, "Rows": part} for part in _parts(cells)], bodies)
+        self._submit("put", [{"Of": definition.id, "Rows": part} for part in _parts(cells)], bodies, expected)
 
-    def delete(self, keys: Iterable[Value | tuple[Value, ...]], *, erase: bool = False) -> None:
+    def delete(
+        self,
+        keys: Iterable[Value | tuple[Value, ...]],
+        *,
+        erase: bool = False,
+        if_versions: Iterable[str] | None = None,
+    ) -> None:
         """Deletes all these rows or none, and ignores absent ones. A key of several columns is a tuple.
 
-        Without `erase`, an `ErasureWarning` comes first if the container has private columns.
+        Without `erase`, an `ErasureWarning` comes first if the container has private columns. `if_versions` has for
+        each key the `_version` that its row must still have, as for `put`.
         """
         if isinstance(keys, str | bytes | Mapping):
             raise TypeError("expected a list of keys")
-        definition = self.definition()
+        definition = self._current(if_versions is not None)
         cells = []
         for key in _at_most_a_batch(keys):
             cells.append([_cell(*pair) for pair in _paired(definition, key if isinstance(key, tuple) else (key,))])
+        versions = [checked(version, _VERSION_FORM) for version in listed(if_versions or ())]
+        if if_versions is not None and len(versions) != len(cells):
+            raise ValueError("`if_versions` must have one version for each key")
         if definition.private_columns and not erase:
             self._warn_of_erasure(len(cells))
-        self._submit("delete", [{"Of": definition.id, "Keys": part} for part in _parts(cells)])
+        expected = [list(pair) for pair in zip(cells, versions, strict=False)]
+        self._submit("delete", [{"Of": definition.id, "Keys": part} for part in _parts(cells)], (), expected)
 
     def get(
-        self, *key: Value, head: str | None = None, private: bool = False, complete: bool = False
+        self, *key: Value, head: str | None = None, private: bool = False, complete: bool = False, version: bool = False
     ) -> dict[str, Value] | None:
         """The row with this key, or None. `head` is the id of a past block. The other options are as for `rows`."""
         definition = self.definition(head=head)
-        row = next(self._read(definition, {"key": _key_text(definition, key)}, private), None)
+        row = next(self._read(definition, {"key": _key_text(definition, key)}, private, version), None)
         report_unreadable(int(row is not None and _is_unreadable(row)), complete=complete, stacklevel=2)
         return row
 
@@ -249,17 +275,19 @@ class Container:
         head: str | None = None,
         private: bool = False,
         complete: bool = False,
+        version: bool = False,
     ) -> Iterator[dict[str, Value]]:
         """The rows in key order, as of one block. `first` and `last` are inclusive bounds of the key's first column.
 
         `private` adds the private columns, and `_private`: "ok", or else "missing" or "invalid", and they are None.
         The first such row comes with an `IncompleteWarning`. With `complete`, it raises `Incomplete`.
+        `version` adds `_version`, with which `put` takes the row back only if nobody has changed it.
         """
         definition = self.definition(head=head)
         bounds = {"from": first, "to": last}
         query = {name: _text(definition.primary_key[0], bound) for name, bound in bounds.items() if bound is not None}
-        rows = self._read(definition, query | {"limit": "1000"} | ({"reverse": ""} if reverse else {}), private)
-        return _reporting_unreadable(rows, complete)
+        query |= {"limit": "1000"} | ({"reverse": ""} if reverse else {})
+        return _reporting_unreadable(self._read(definition, query, private, version), complete)
 
     def history(self, *key: Value, head: str | None = None) -> Iterator[RowChange]:
         """The changes to the row with this key, newest first, also if it is deleted. They have no private values.
@@ -309,18 +337,13 @@ class Container:
                 left = left[len(answer["data"]) :]
         return losses
 
-    def _check_holder(self, definition: Definition) -> None:
-        """A node sees the values that are posted to it before it refuses them."""
-        answer = self._client.get("/status")
-        with reading_answer():
-            store = answer["data"]["node"].get("private") or {"member": ""}
-            # It names no member while it opens its store.
-            is_holder = store["member"] in (None, *definition.holders) and not store.get("is_unlisted")
-        if not is_holder:
-            reason = f"nothing was sent, because no holder of {self.name} has and lists this node; see `dgt member set`"
-            raise NodeError(403, _NOT_HOLDER, reason)
+    def _current(self, is_conditional: bool) -> Definition:
+        """A fresh read fails before protocol 5, under which anybody could post the rejected write again later."""
+        return (Container(self._client.fresh(), self.name) if is_conditional else self).definition()
 
-    def _read(self, definition: Definition, query: dict[str, str], private: bool) -> Iterator[dict[str, Value]]:
+    def _read(
+        self, definition: Definition, query: dict[str, str], private: bool, version: bool
+    ) -> Iterator[dict[str, Value]]:
         columns = definition.columns
         if private:
             columns, query = (*columns, *definition.private_columns, _STATUS), query | {"private": "true"}
@@ -328,6 +351,10 @@ class Container:
             with reading_answer():
                 pairs = zip(columns, item["values"], strict=True)
                 row = {column.name: from_cell(column.type, cell) for column, cell in pairs}
+            if version and "version" not in item:
+                raise BadAnswer("the versions of rows need dgt 0.4.0 or later on the node")
+            if version:
+                row[_VERSION] = item["version"]
             yield row
 
     def _rows_prefix(self, definition: Definition) -> bytes:
@@ -339,19 +366,34 @@ class Container:
             except cbor2.CBORDecodeError as error:
                 raise ValueError("the stored definition is not CBOR") from error
 
-    def _submit(self, verb: str, parts: Sequence[Mapping[str, object]], bodies: Sequence[bytes] = ()) -> None:
+    def _submit(
+        self,
+        verb: str,
+        parts: Sequence[Mapping[str, object]],
+        bodies: Sequence[bytes] = (),
+        expected: Sequence[list[Any]] = (),
+    ) -> None:
+        """`expected` has keys, each with the version that its row must have, or None if it must not exist."""
         key = self._key
         if key is None:
             raise ValueError("changing a container needs a key: Container(client, name, key)")
         until_ms = self._client.now_ms() + (_PRIVATE_VALID_MS if bodies else _VALID_MS)
         common = {"Verb": verb, "Name": self.name, "Until": until_ms}
         network, prefixes = self._client.network_id(), [self.prefix]
+        conditions = (
+            {"Name": self.name, "Keys": [it[0] for it in part], "Versions": [it[1] for it in part]}
+            for part in _parts(list(expected))
+        )
         transactions = [
+            Transaction.sign(key, "container", "1.1", payload, inputs=prefixes, outputs=[], network=network)
+            for payload in map(cbor2.dumps, conditions)
+        ]
+        transactions += [
             Transaction.sign(key, "container", "1.0", payload, inputs=prefixes, outputs=prefixes, network=network)
             for payload in (cbor2.dumps({**common, **part}) for part in parts)
         ]
         if transactions:
-            self._client.submit(replace(Batch.sign(key, transactions), bodies=tuple(bodies)))
+            self._client.submit(replace(Batch.sign(key, transactions, final=True), bodies=tuple(bodies)))
 
 
 def _is_unreadable(row: Mapping[str, Value]) -> bool:

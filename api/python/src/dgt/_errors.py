@@ -43,11 +43,22 @@ class Unsupported(Error):
 
 
 class Rejected(Error):
-    """The network executed a batch and rejected it. It changed nothing. `block_id` is the block that says so."""
+    """The network executed a batch and rejected it. It changed nothing. `block_id` is the block that says so.
 
-    def __init__(self, reason: str, batch_id: str, transaction_id: str, block_id: str | None = None) -> None:
+    If that `is_final`, the batch can never commit. Otherwise anyone can post it again until it expires.
+    """
+
+    def __init__(
+        self, reason: str, batch_id: str, transaction_id: str, block_id: str | None = None, *, is_final: bool = False
+    ) -> None:
         super().__init__(reason, batch_id, transaction_id, block_id)
         self.reason, self.batch_id, self.transaction_id, self.block_id = reason, batch_id, transaction_id, block_id
+        self.is_final = is_final
+
+    @property
+    def is_conflict(self) -> bool:
+        """Whether the rows of a conditional write were not as expected."""
+        return self.reason.startswith("conflict: ")
 
     def __str__(self) -> str:
         return self.reason
@@ -97,6 +108,10 @@ class IncompleteWarning(UserWarning):
 
 class PrunedWarning(UserWarning):
     """A history may lack its oldest changes, because the node no longer has their blocks or their state."""
+
+
+class BehindWarning(UserWarning):
+    """A subscription waits at a node that lacks its last block. The node may have been restored from a backup."""
 
 
 class ErasureWarning(UserWarning):

@@ -73,6 +73,7 @@ def _follow(nodes: Failover, query: Mapping[str, str], after: int | None) -> Gen
                 if last_id not in (None, block.previous_id):
                     raise BadAnswer(f"block {block.height} of {node.name} continues another chain than the last block")
                 after, last_id = block.height, block.id
+                nodes.session.see(f"{block.height}:{block.id}")
                 yield block
         patience = patience or Deadline(nodes.timeout)
         if patience.is_over():

@@ -1,5 +1,6 @@
 """Tries the nodes of one network in turn, until one of them serves a request."""
 
+import math
 import random
 import time
 from collections.abc import Callable, Collection, Sequence
@@ -7,6 +8,7 @@ from typing import TypeVar
 
 from ._errors import BadAnswer, NodeError, Unavailable, reading_answer
 from ._http import Deadline, Node, Passing, Stale
+from ._session import Session
 
 T = TypeVar("T")
 
@@ -15,12 +17,11 @@ _LONGEST_PAUSE = 2.0
 
 
 class Failover:
-    """Stays with a node until it fails."""
+    """Stays with a node until it fails. Unless the timeout `is_firm`, transfers that move add to it."""
 
-    def __init__(self, nodes: Sequence[Node], timeout: float) -> None:
-        self.nodes, self.timeout = nodes, timeout
+    def __init__(self, nodes: Sequence[Node], session: Session, timeout: float, is_firm: bool) -> None:
+        self.nodes, self.session, self.timeout, self._is_firm = nodes, session, timeout, is_firm
         self._current = 0
-        self._networks: dict[Node, str] = {}
 
     def run(
         self,
@@ -32,10 +33,11 @@ class Failover:
     ) -> T:
         """Repeats `attempt` while it raises `Passing`, or an error whose code says that its node is `behind`.
 
-        An attempt gets a share of the time, so that a silent node leaves some for the others, unless it `is_slow`.
-        The time for `sent` bytes is added once. A request that `names_network` leaves that check to the node.
+        An attempt gets a share of the time, so that a silent node leaves some for the others. One that `is_slow` gets
+        all of it, while its node answers probes. The time for `sent` bytes is added once. A request that
+        `names_network` leaves that check to the node.
         """
-        deadline = Deadline(self.timeout)
+        deadline = Deadline(self.timeout, time.monotonic() + self.timeout if self._is_firm else math.inf)
         deadline.count_sent(sent)
         share = self.timeout if is_slow else self.timeout / min(len(self.nodes), 3)
         # When each node may be asked next. Among equals, the first in this order is chosen.
@@ -52,7 +54,8 @@ class Failover:
             time.sleep(pause)
             self._current = self.nodes.index(node)
             try:
-                limit = Deadline(min(deadline.left(), share))
+                probed = node if is_slow and len(self.nodes) > 1 else None
+                limit = Deadline(min(deadline.left(), share), deadline.latest, probed)
                 if not names_network:
                     self.network_of(node, limit)
                 return attempt(node, limit)
@@ -85,12 +88,13 @@ class Failover:
 
     def network_of(self, node: Node, deadline: Deadline) -> str:
         """The id of a node's network. A node of another network than the others would give wrong answers."""
-        if node not in self._networks:
-            status = node.ask(deadline, "/status", {})
+        networks = self.session.networks
+        if node.name not in networks:
+            status = node.ask(deadline, "/status", {}, in_session=False)
             with reading_answer():
                 network = str(status["data"]["node"]["network_id"])
-            for other, theirs in self._networks.copy().items():
+            for other, theirs in networks.copy().items():
                 if theirs != network:
-                    raise BadAnswer(f"{node.name} and {other.name} belong to different networks")
-            self._networks[node] = network
-        return self._networks[node]
+                    raise BadAnswer(f"{node.name} and {other} belong to different networks")
+            networks[node.name] = network
+        return networks[node.name]

@@ -11,19 +11,24 @@ import socket
 import ssl
 import time
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from typing import Any, cast
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._errors import BadAnswer, NodeError
 from ._pool import Pool
 from ._proxy import basic, proxy_for
+from ._session import FOREIGN, POSITION_HEADER, Session
 
 _LARGEST_ANSWER = 256 << 20
 _LARGEST_ERROR = 64 << 10
 _CONNECT_SECONDS = 5.0
 # In bytes per second. A transfer that keeps to it never runs out of time.
 _LEAST_RATE = 32 << 10
+# A node that keeps a query waiting is probed after this long, and has as long to answer.
+_PROBE_SECONDS = 2.0
+_MISSED_PROBES = 2
+_FRESH_UNSUPPORTED = 154
 _PASSING_STATUSES = (408, 429, 500, 502, 503, 504)
 _TOKEN = re.compile(r"[A-Za-z0-9._~+/=-]+")
 _TOKEN_IN_URL = re.compile(r"(dgt_[0-9a-f]{64}|eyJ[\w-]+\.[\w-]+\.[\w-]+)[:@]")
@@ -44,23 +49,28 @@ class Stale(Passing):
 
 
 class Deadline:
-    """A moment on the monotonic clock, and a count of the bytes received on the way to it."""
+    """A moment on the monotonic clock, and a count of the bytes received on the way to it.
 
-    def __init__(self, seconds: float) -> None:
+    Transfers postpone it, but never beyond `latest`. While an answer is due, a `probed` node must show that it lives.
+    """
+
+    def __init__(self, seconds: float, latest: float = math.inf, probed: "Node | None" = None) -> None:
         self.reset(seconds)
+        self.latest, self.probed = latest, probed
 
     def reset(self, seconds: float) -> None:
-        self._end, self._seconds = time.monotonic() + seconds, seconds
+        self._end, self._seconds, self.latest = time.monotonic() + seconds, seconds, math.inf
         self.received = 0
 
     def count_sent(self, count: int) -> None:
         """Adds the time in advance: buffers take a body at once, and a replica answers only after passing it on."""
-        self._end += count / _LEAST_RATE
+        # A silent node must leave some for the others.
+        self._end += min(count / _LEAST_RATE, (self.latest - self._end) / 2)
 
     def count_received(self, count: int) -> None:
         """Adds time, but a fast beginning does not pay for a long silence."""
         self.received += count
-        self._end += min(count / _LEAST_RATE, max(self._seconds - self.left(), 0.0))
+        self._end += min(count / _LEAST_RATE, max(self._seconds - self.left(), 0.0), self.latest - self._end)
 
     def left(self) -> float:
         # To a socket, a timeout of 0 means something else.
@@ -83,14 +93,23 @@ class _TimedSocket(io.RawIOBase):
         return True
 
     def readinto(self, buffer: Any) -> int:
-        if self._deadline.is_over():
-            raise TimeoutError("timed out")
-        self._socket.settimeout(self._deadline.left())
-        count = self._socket.recv_into(buffer)
+        count = self._receive(buffer)
         self._deadline.count_received(count)
         if self._deadline.received > _LARGEST_ANSWER:
             raise BadAnswer(f"the node's answer is larger than {_LARGEST_ANSWER >> 20} MiB")
         return count
+
+    def _receive(self, buffer: Any) -> int:
+        deadline, misses = self._deadline, 0
+        while not deadline.is_over() and misses < _MISSED_PROBES:
+            self._socket.settimeout(min(deadline.left(), _PROBE_SECONDS if deadline.probed else math.inf))
+            try:
+                return self._socket.recv_into(buffer)
+            except TimeoutError:
+                if not deadline.probed:
+                    raise
+            misses = 0 if deadline.probed.is_alive(min(deadline.left(), _PROBE_SECONDS)) else misses + 1
+        raise TimeoutError("timed out")
 
     def makefile(self, _mode: str) -> io.BufferedReader:
         return io.BufferedReader(self)
@@ -99,7 +118,7 @@ class _TimedSocket(io.RawIOBase):
 class Node:
     """The address of a node. `name` is its URL without user and password."""
 
-    def __init__(self, url: str, tls: ssl.SSLContext | None, token: Token = None, use_proxy: bool = False) -> None:
+    def __init__(self, url: str, session: Session, tls: ssl.SSLContext | None, token: Token, use_proxy: bool) -> None:
         if not isinstance(url, str) or not isinstance(tls, ssl.SSLContext | None):
             raise TypeError("a URL must be a str, and `tls` a context such as ssl.create_default_context(cafile=...)")
         # The errors of `urlsplit` quote the URL, so they must not even become the context of ours.
@@ -130,7 +149,8 @@ class Node:
             # A proxy needs the whole URL, and must not answer from its cache.
             self._path = f"http://{f'[{host}]' if ':' in host else host}:{self._port}{self._path}"
             self._headers |= {**self._proxy.headers, "Cache-Control": "no-cache"}
-        self.pool = Pool()
+        self.pool, self._session = Pool(), session
+        session.nodes.add(self.name)
         self._token = token
         if not callable(token):
             self._login()
@@ -166,6 +186,7 @@ class Node:
         headers: Mapping[str, str],
         body: bytes | None,
         keep: bool = False,
+        in_session: bool = False,
     ) -> Iterator[http.client.HTTPResponse]:
         """Sends a request, and gives the answer if it is a success.
 
@@ -178,6 +199,8 @@ class Node:
             raise Passing(f"the function in `token` failed: {type(error).__name__}: {error}"[:200]) from error
         host, port = self._proxy[:2] if self._proxy else (self._host, self._port)
         connection = http.client.HTTPConnection(host, port, timeout=min(deadline.left(), _CONNECT_SECONDS))
+        if in_session and (seen := self._session.position):
+            query = {"seen": seen, **query}
         target = self._path + quote(path) + (f"?{urlencode(query, quote_via=quote)}" if query else "")
         kept = self.pool.take()
         may_be_stale = kept is not None
@@ -196,8 +219,13 @@ class Node:
             with http.client.HTTPResponse(cast(socket.socket, _TimedSocket(connected, deadline))) as answer:
                 answer.begin()
                 may_be_stale = False
-                if not 200 <= answer.status < 300:
-                    raise _refusal(answer)
+                refusal = None if 200 <= answer.status < 300 else _refusal(answer)
+                if in_session:
+                    self._learn(answer, refusal, is_fresh=query.get("fresh", "false") != "false")
+                if refusal and answer.status in _PASSING_STATUSES:
+                    raise Passing(str(refusal), _seconds(answer.getheader("Retry-After", "").strip()))
+                if refusal:
+                    raise refusal
                 yield answer
             if keep and not answer.will_close:
                 connection.sock = None
@@ -215,13 +243,41 @@ class Node:
         finally:
             connection.close()
 
+    def _learn(self, answer: http.client.HTTPResponse, refusal: NodeError | None, is_fresh: bool) -> None:
+        position, code = answer.getheader(POSITION_HEADER), refusal.code if refusal else None
+        self._session.learn(self.name, position, code)
+        if code == FOREIGN and self._session.position:
+            raise Passing(str(refusal))
+        if is_fresh and position is None and (refusal is None or answer.status == 404):
+            raise NodeError(
+                409,
+                _FRESH_UNSUPPORTED,
+                f"Fresh reads and conditional writes need dgt.protocol 5: {self.name} has version 0.3.0 or older, or "
+                f"a proxy drops the header {POSITION_HEADER}. Once all nodes are upgraded, the members vote: "
+                "`dgt proposal create dgt.protocol=5`",
+            )
+
+    def is_alive(self, seconds: float) -> bool:
+        """Whether the node answers at all."""
+        try:
+            with suppress(NodeError, BadAnswer), self.open(Deadline(seconds), "/healthz", {}, {}, None):
+                pass
+        except Passing:
+            return False
+        return True
+
     def ask(
-        self, deadline: Deadline, path: str, query: Mapping[str, str], body: tuple[str, bytes] | None = None
+        self,
+        deadline: Deadline,
+        path: str,
+        query: Mapping[str, str],
+        body: tuple[str, bytes] | None = None,
+        in_session: bool = True,
     ) -> Any:
         """Gets JSON. With a `body`, which is a content type and bytes, it posts."""
         headers = {"Content-Type": body[0]} if body else {}
         content = bytearray()
-        with self.open(deadline, path, query, headers, body[1] if body else None, keep=True) as answer:
+        with self.open(deadline, path, query, headers, body[1] if body else None, True, in_session) as answer:
             while piece := answer.read(1 << 16):
                 content += piece
             if answer.length:
@@ -239,15 +295,12 @@ def _is_own_machine(host: str) -> bool:
         return host == "localhost"
 
 
-def _refusal(answer: http.client.HTTPResponse) -> Exception:
+def _refusal(answer: http.client.HTTPResponse) -> NodeError:
     try:
         described = json.loads(answer.read(_LARGEST_ERROR))["error"]
-        error = NodeError(answer.status, int(described["code"]), str(described["message"]))
+        return NodeError(answer.status, int(described["code"]), str(described["message"]))
     except (ArithmeticError, LookupError, RecursionError, TypeError, ValueError):
-        error = NodeError(answer.status, None, answer.reason[:200])
-    if answer.status in _PASSING_STATUSES:
-        return Passing(str(error), _seconds(answer.getheader("Retry-After", "").strip()))
-    return error
+        return NodeError(answer.status, None, answer.reason[:200])
 
 
 def _seconds(retry_after: str) -> float:

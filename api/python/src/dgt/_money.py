@@ -21,7 +21,7 @@ from ._values import decimal_of, decimal_text, plain, time_of
 
 _DID = "did:notary:30563010:000000000"
 _ACCOUNT_NOT_FOUND = 120
-# Anyone can post a rejected payment again until it expires.
+# Before protocol 5, anyone can post a rejected payment again until it expires.
 _VALID_SECONDS = 300
 _ID_IS_SPENT_FOR = timedelta(days=7)
 _SEARCHED_CHANGES = 10_000
@@ -181,9 +181,8 @@ class Wallet:
         outputs = [self.address, address("accounts", to)]
         inputs = [*outputs, address("emissions", "_DEC_EMISSION_KEY_")]
         payload = cbor2.dumps({"val": cbor2.dumps(command)})
-        return Batch.sign(
-            self._key, [Transaction.sign(self._key, "dec", "1.0", payload, inputs=inputs, outputs=outputs)]
-        )
+        transaction = Transaction.sign(self._key, "dec", "1.0", payload, inputs=inputs, outputs=outputs)
+        return Batch.sign(self._key, [transaction], final=True)
 
     def _outcome(
         self, receipt: dict[str, Any], to: str, amount: Decimal, transfer_id: str

@@ -3,6 +3,7 @@
 import base64
 import json
 import time
+import warnings
 from collections.abc import Generator, Iterable, Mapping
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
@@ -10,14 +11,14 @@ from datetime import datetime
 from itertools import chain
 from typing import Any
 
-from ._errors import BadAnswer, NodeError, Unsupported, reading_answer
+from ._errors import BadAnswer, BehindWarning, NodeError, Unsupported, reading_answer
 from ._events import RECONNECT_SECONDS, messages, open_stream
 from ._failover import Failover
 from ._http import Deadline, Node, Passing
+from ._session import POSITION, POSITION_HEADER, height_of
 from ._transactions import checked
 from ._values import time_of
 
-POSITION = ("[0-9]{1,20}:[0-9a-f]{128}(:[0-9a-f]{64})?", "the `position` of a block of events")
 # Another node may keep more history, or have the latest rollback.
 _ABOUT_THE_NODE = (138, 150)
 
@@ -88,13 +89,19 @@ def subscribe(nodes: Failover, query: dict[str, str]) -> Generator[EventBlock, N
         refusing.discard(node)
         try:
             with ExitStack() as attempt:
-                received = messages(attempt.enter_context(open_stream(node, deadline, query, {})), deadline)
+                answer = attempt.enter_context(open_stream(node, deadline, query, {}))
+                received = messages(answer, deadline)
                 first = next(received, None)
                 if first is None:
                     raise Passing("the stream ended without a message")
                 # Such a node ignores `select`.
                 if first[0] == b"block-commit":
                     raise Unsupported(node.name, "the events of receipts")
+                newest, last = height_of(answer.getheader(POSITION_HEADER)), height_of(query.get("position"))
+                # A node that was restored sends nothing until it has other blocks at that height.
+                if not first[0] and 0 <= newest < last:
+                    behind = f"{node.name} is at block {newest}, and the events continue after block {last}"
+                    warnings.warn(behind, BehindWarning, stacklevel=4)
                 stream.enter_context(attempt.pop_all())
                 return node, chain([first], received)
         except (NodeError, Unsupported) as error:
@@ -127,6 +134,7 @@ def subscribe(nodes: Failover, query: dict[str, str]) -> Generator[EventBlock, N
                     if is_confirmed:
                         continue
                 is_confirmed, query["position"] = True, block.position
+                nodes.session.see(block.position)
                 yield block
         time.sleep(RECONNECT_SECONDS)
 

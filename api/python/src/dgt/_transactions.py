@@ -1,4 +1,4 @@
-"""Signed transactions and batches. Their protobuf messages have only fields of text and bytes."""
+"""Signed transactions and batches. Their protobuf messages have only fields of text and bytes, besides the round."""
 
 import hashlib
 import re
@@ -15,6 +15,8 @@ ADDRESS = ("[0-9a-f]{70}", "an address of 70 lower-case hex characters")
 PUBLIC_KEY = ("(0[23])?[0-9a-f]{64}", "a public key of 64 or 66 lower-case hex characters")
 PREFIX = ("([0-9a-f]{2}){0,35}", "an address or its beginning, in pairs of lower-case hex characters")
 _BODIES_FIELD = 15
+# Field 15 of a batch's header, with the number 1.
+_FIRST_ROUND = bytes([15 << 3, 1])
 
 
 def checked(text: str, form: tuple[str, str]) -> str:
@@ -101,14 +103,18 @@ class Batch:
     bodies: tuple[bytes, ...] = field(default=(), repr=False)
 
     @classmethod
-    def sign(cls, key: Key, transactions: Iterable[Transaction]) -> "Batch":
-        """Signs transactions, which will be executed in this order."""
+    def sign(cls, key: Key, transactions: Iterable[Transaction], *, final: bool = False) -> "Batch":
+        """Signs transactions, which will be executed in this order.
+
+        With `final`, a rejection is for good from protocol 5 on: nobody can post the batch again.
+        """
         members = tuple(transactions)
         if not members:
             raise ValueError("a batch needs at least one transaction")
         if any(member.batcher != key.public for member in members):
             raise ValueError(f"each transaction must name the batch's signer as its batcher: {key.public}")
         header = _single(1, key.public) + _repeated(2, (member.id for member in members))
+        header += _FIRST_ROUND if final else b""
         return cls(key.sign(header), header, members)
 
     def encode(self) -> bytes:

@@ -1,7 +1,7 @@
 //! Builds one page of a list response, within the limits on item count and size.
 
 use dgt_api_types::Row;
-use ledger_types::Address;
+use ledger_types::{Address, Hash};
 use serde_json::Value;
 
 use crate::http::paging::Page;
@@ -58,7 +58,7 @@ pub(super) fn response_bytes(item: &Value) -> usize {
     LINE_BYTES + content
 }
 
-/// Like [`response_bytes`]: a line each for the row, its address and its list, and the values.
+/// Like [`response_bytes`]: a line each for the row, its address, its version and its list, and the values.
 pub(super) fn row_bytes(row: &Row) -> usize {
-    3 * LINE_BYTES + 2 * Address::LEN + row.values.iter().map(response_bytes).sum::<usize>()
+    4 * LINE_BYTES + 2 * (Address::LEN + Hash::LEN) + row.values.iter().map(response_bytes).sum::<usize>()
 }

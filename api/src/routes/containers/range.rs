@@ -242,7 +242,7 @@ impl<'a> RowRange<'a> {
     fn add(&self, filling: &mut Filling<'_>, address: Address, stored: &[u8]) -> ApiResult<Option<Within>> {
         let Some(values) = self.values(stored)? else { return Ok(None) };
         let fits = !filling.page.is_full() && {
-            let row = row_shape(self.definition, self.access, address, &values)?;
+            let row = row_shape(self.definition, self.access, (address, stored), &values)?;
             filling.page.try_add(row_bytes(&row), row)
         };
         Ok((!fits).then_some(Within::Row(address)))

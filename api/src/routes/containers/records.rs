@@ -6,7 +6,7 @@ use ledger_types::Address;
 use serde_json::json;
 use txfamilies::container::{
     self, Definition, DefinitionSlot, Identifier, LookupError, RowLookup, Value, find_definition, find_row,
-    row_to_json,
+    row_to_json, row_version,
 };
 
 use super::page::{EXAMINED_VALUES, PageBuilder, response_bytes};
@@ -73,8 +73,10 @@ pub(super) fn row(
     key: &str,
     block_time_ms: u64,
 ) -> ApiResult<Option<Row>> {
-    Ok(match find_row(definition, key, block_time_ms, |address| read(state, address))? {
-        RowLookup::Present(address, row) => Some(row_shape(definition, access, address, &row)?),
+    let mut stored = Bytes::new();
+    let keep = |address| read(state, address).inspect(|found| stored = found.clone().unwrap_or_default());
+    Ok(match find_row(definition, key, block_time_ms, keep)? {
+        RowLookup::Present(address, row) => Some(row_shape(definition, access, (address, &stored), &row)?),
         RowLookup::Expired | RowLookup::Absent => None,
     })
 }
@@ -83,14 +85,14 @@ pub(super) fn row(
 pub(super) fn row_shape(
     definition: &Definition,
     access: Option<BodyReader<'_>>,
-    address: Address,
+    (address, stored): (Address, &[u8]),
     row: &[Value],
 ) -> ApiResult<Row> {
     let mut values = row_to_json(&definition.schema, row);
     if let Some((access, privacy)) = access.zip(definition.options.private.as_ref()) {
         values.extend(privacy.to_json(access.body(definition, address, row)?.as_deref()));
     }
-    Ok(Row { address, values })
+    Ok(Row { address, values, version: Some(row_version(stored)) })
 }
 
 pub(crate) fn existing(state: StateAtHeight<'_>, name: &str) -> ApiResult<Definition> {

@@ -59,7 +59,7 @@ impl World {
                 }
                 Effect::SendEntries { to, block, .. } => self.send_entries(node, to, block),
                 Effect::SendRun { to, from_height } => self.send_run(node, to, from_height),
-                Effect::EnterView { .. } | Effect::ViewFailed { .. } => {}
+                Effect::EnterView { .. } | Effect::ViewFailed { .. } | Effect::Confirmed { .. } => {}
                 Effect::Halt { reason, .. } => assert!(reason.is_empty(), "halted: {reason}"),
             }
         }

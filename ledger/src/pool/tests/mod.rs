@@ -383,7 +383,13 @@ fn decide(site: &Site, accepted: &[&Verified<Batch>], rejected: &[&Verified<Batc
     let header = site.ledger.reader().header(0).unwrap().unwrap();
     let rejection = |batch: &&Verified<Batch>| {
         let (transaction, reason) = (TransactionId::ZERO, RejectionReason::Family);
-        Entry::Rejection(Rejection { batch: batch.id, transaction, reason, message: String::new() })
+        Entry::Rejection(Rejection {
+            batch: batch.id,
+            transaction,
+            reason,
+            message: String::new(),
+            is_final: false,
+        })
     };
     let entries =
         accepted.iter().map(|batch| Entry::Batch(batch.share())).chain(rejected.iter().map(rejection));

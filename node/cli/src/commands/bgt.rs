@@ -141,11 +141,19 @@ impl Posting {
         };
         let added = ["--nonce".to_owned(), attempt.token.text().to_owned()];
         in_flight::repeat_with(if self.nonce.is_some() { &[] } else { &added });
-        // Signing is deterministic, so the same nonce gives the same batch, which is committed at most once.
-        let batch = key.sign_batch(&[payload.transaction().with_nonce(attempt.token.text())])?;
+        // Signing is deterministic, so the same nonce gives the same transaction, which is committed at most once.
+        let signed =
+            key.sign_transaction(&payload.transaction().with_nonce(attempt.token.text()), &key.public_key())?;
         let ([verb, done], what) = words(payload);
         let wait = Duration::from_secs(self.signing.wait);
-        let run = attempt.post(out, &self.signing.connection, batch, &format!("{verb} {what}"), wait)?;
+        let (run, _) = attempt.post(
+            out,
+            &self.signing.connection,
+            &key,
+            || Ok(vec![signed]),
+            &format!("{verb} {what}"),
+            wait,
+        )?;
         match &payload.verb {
             _ if wait.is_zero() => tell("nothing is done until the batch is committed"),
             _ if run == Run::Earlier => {}

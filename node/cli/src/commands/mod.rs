@@ -135,6 +135,7 @@ enum Command {
     /// Give a running validator a new vote key.
     Rotate(rotate::Rotate),
     /// Show a node's status.
+    #[command(mut_arg("fresh", |flag| flag.hide(true)))]
     Status(status::Status),
     /// Show or change the log level of a running node.
     Log(log_filter::LogFilter),
@@ -261,6 +262,15 @@ fn without_passwords(mut error: clap::Error) -> clap::Error {
 }
 
 fn execute(command: Command, out: &mut dyn Write) -> Result<()> {
+    if let Command::Status(_)
+    | Command::Healthcheck(_)
+    | Command::Doctor(_)
+    | Command::Testnet(_)
+    | Command::Join(_)
+    | Command::Rotate(_) = command
+    {
+        crate::freshness::examine_nodes();
+    }
     match command {
         Command::Init(init) => init.run(out),
         Command::Join(join) => join.run(out),

@@ -6,8 +6,8 @@ use std::io::Write;
 use anyhow::{Context as _, Result, anyhow};
 use clap::{Args, Subcommand};
 use dgt_client::Client;
-use dgt_client::api::{Container, ResultSet};
-use serde_json::Value;
+use dgt_client::api::{Container, Position, ResultSet};
+use serde_json::{Value, json};
 use txfamilies::container::{Identifier, timestamp};
 
 use crate::admin_client::AdminConnection;
@@ -37,6 +37,9 @@ pub(super) struct Query {
     /// Fail if private values are missing or invalid, instead of counting them as NULL with a warning.
     #[arg(long, requires = "private")]
     complete: bool,
+    /// Print one JSON object: `columns`, `rows`, and the `position` after which events continue the result.
+    #[arg(long, conflicts_with = "format")]
+    with_position: bool,
     #[command(flatten)]
     connection: Connection,
     #[command(flatten)]
@@ -74,6 +77,12 @@ impl Query {
             anyhow!("{error}; it is a private column, which needs --private")
         })?;
         warn_of_unreadable(answer.unreadable_rows.unwrap_or(0));
+        if self.with_position {
+            let position = Position { height: answer.height, block: answer.head, network: None };
+            let mut document = json!(answer);
+            document["position"] = json!(position);
+            return Ok(writeln!(out, "{document}")?);
+        }
         print(answer, self.style.format, out)
     }
 }

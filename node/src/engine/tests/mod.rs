@@ -124,6 +124,7 @@ impl Bench {
             fallbacks: 0,
         };
         EngineHandle {
+            confirmed: tokio::sync::watch::channel(None).1,
             inputs: self.sender.clone(),
             committee: testing::committee(&self.ledger, &self.network),
             own: testing::validator(1),

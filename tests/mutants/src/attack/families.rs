@@ -39,6 +39,23 @@ pub const DRILL: Attack = Attack {
     draw: |seed| Scenario::draw(seed, &Family { drills: Share::Always, ..calm(&[4]) }),
 };
 
+/// Fresh reads beside a liar, in a network that loses messages and is partitioned at times.
+pub const READS: Attack = Attack {
+    name: "fresh reads, 1x4",
+    draw: |seed| {
+        let family = gang(&[4], Model::M1, Some(1), Casting::SplitBrain);
+        Scenario::draw(
+            seed,
+            &Family { reads: true, losses: Share::Always, partitions: Share::Always, ..family },
+        )
+    },
+};
+
+pub const READS_ACROSS_EPOCHS: Attack = Attack {
+    name: "fresh reads, changes",
+    draw: |seed| Scenario::draw(seed, &Family { reads: true, changes: true, ..Family::default() }),
+};
+
 /// After a long pause, a faulty leader dates its block 1 ms after the parent.
 pub const BACKDATING: Attack = Attack {
     name: "backdating drill, 1x4",

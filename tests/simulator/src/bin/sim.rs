@@ -112,6 +112,9 @@ struct FamilyArgs {
     /// Generate situations: a steady load on limited links, under which rate, copies and refusals are checked
     #[arg(long, conflicts_with_all = ["changes", "model", "liars", "casting", "without", "always"])]
     situations: bool,
+    /// Add fresh reads, and check that they see every final block
+    #[arg(long, conflicts_with = "situations")]
+    reads: bool,
     /// Sizes of the clusters, as in `4,4,4,4`
     #[arg(long, value_delimiter = ',')]
     shape: Option<Vec<usize>>,
@@ -154,6 +157,7 @@ impl FamilyArgs {
             liars: self.liars,
             changes: self.changes,
             situations: self.situations,
+            reads: self.reads,
             castings: castings.transpose()?,
             ..Family::default()
         };

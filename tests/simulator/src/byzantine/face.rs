@@ -194,7 +194,7 @@ impl Face {
                 self.head = header;
                 inputs.push_back(Input::BlockDurable { height });
             }
-            Effect::ViewFailed { .. } => {}
+            Effect::ViewFailed { .. } | Effect::Confirmed { .. } => {}
             Effect::Abandon { block } => {
                 self.headers.remove(&block);
                 self.bodies.remove(&block);

@@ -200,6 +200,7 @@ pub(super) fn block(header: &BlockHeader, body: &[u8]) -> Block {
             transaction: TransactionId::ZERO,
             reason: RejectionReason::Family,
             message: String::new(),
+            is_final: false,
         }),
         false => Entry::Batch(Arc::new(real(batch))),
     };

@@ -86,6 +86,8 @@ pub struct Family {
     pub changes: bool,
     /// Whether to draw situations instead: a steady load on limited links. Only `shape` restricts them.
     pub situations: bool,
+    /// Whether clients make fresh reads. The rest of a seed's scenario stays the same.
+    pub reads: bool,
 }
 
 impl Family {
@@ -118,6 +120,7 @@ impl Family {
             signatures: None,
             changes: false,
             situations: false,
+            reads: false,
         }
     }
 }
@@ -158,11 +161,12 @@ impl Scenario {
     /// Derives all parts of a scenario from a seed, within the limits of the family.
     pub fn draw(seed: u64, family: &Family) -> Self {
         let random = &mut Random::new(mixing::mix(seed, 0x6c69_6e6b));
-        match family.links.draw(random, 6) {
+        let scenario = match family.links.draw(random, 6) {
             _ if family.situations => Self::draw_situation(seed, family, random),
             true => Self::draw_with_limits(seed, family, random),
             false => Self::draw_unlimited(seed, family),
-        }
+        };
+        Self { reads_ms: family.reads.then(|| random.below(20..200)), ..scenario }
     }
 
     fn draw_unlimited(seed: u64, family: &Family) -> Self {
@@ -210,6 +214,7 @@ impl Scenario {
             membership: Membership::default(),
             flood: None,
             message_us: 0,
+            reads_ms: None,
             external: None,
             arbitrators: None,
             clients: Vec::new(),

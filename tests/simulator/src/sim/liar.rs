@@ -50,7 +50,19 @@ impl Liar {
         };
         if epoch <= common.epoch() && has(common.roster(epoch).nodes(), from) {
             let from = common.places[from];
+            if let Ok(Message::Ask { number }) = Message::decode(message.clone()) {
+                return self.lie_to_reader(common, epoch, from, number);
+            }
             self.play(common, epoch, |character, stage| character.on_message(stage, from, &message));
+        }
+    }
+
+    /// A low view may make a read stale, and a high one or silence may stall it.
+    fn lie_to_reader(&mut self, common: &mut Common, epoch: u64, to: ValidatorId, number: u64) {
+        let views = [Some(0), Some(0), Some(common.oracle.entered() + 3), Some(u64::MAX), None];
+        if let Some(view) = views[self.random.index(views.len())] {
+            common.recorder.count("read: lied to");
+            self.send(common, epoch, to, Message::Locked { number, view }.encode().into());
         }
     }
 

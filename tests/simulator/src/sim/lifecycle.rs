@@ -140,6 +140,7 @@ impl Shell {
         self.stop_core();
         (self.process, self.is_joining) = (Process::Down, false);
         self.early.clear();
+        self.read = None;
         common.running &= !(1 << self.node);
         common.relink();
     }
@@ -222,6 +223,7 @@ impl Shell {
             let peers = common.roster(self.epoch).places_of(common.running | common.lying);
             self.handle(common, Input::Reachable(peers));
             self.tell_pending(common);
+            self.ask_core(common);
             self.receive_early(common);
         }
         if common.is_limited() {

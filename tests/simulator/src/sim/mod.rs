@@ -34,6 +34,7 @@ mod outcome;
 mod pool;
 mod processors;
 mod queue;
+mod reads;
 mod record;
 mod roster;
 mod runner;

@@ -30,6 +30,8 @@ pub(super) fn sent(message: &Message) -> &'static str {
         Message::GuardAnswer(_) => "sent: GUARD_ANSWER",
         Message::Section(_) => "sent: SECTION",
         Message::Relay(_) => "sent: RELAY",
+        Message::Ask { .. } => "sent: ASK",
+        Message::Locked { .. } => "sent: LOCKED",
     }
 }
 
@@ -83,6 +85,8 @@ pub(super) fn describe(message: &Message) -> String {
         }
         Message::Heartbeat(heartbeat) => format!("HEARTBEAT view {}", heartbeat.view),
         Message::GuardRequest(request) => format!("GUARD_REQUEST incarnation {}", request.current.counter),
+        Message::Ask { .. } => "ASK".to_owned(),
+        Message::Locked { view, .. } => format!("LOCKED up to view {view}"),
         Message::GuardAnswer(answer) => format!("GUARD_ANSWER {:?}, mark {}", answer.standing, answer.mark),
     }
 }

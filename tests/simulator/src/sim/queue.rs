@@ -56,6 +56,8 @@ pub(super) enum Event {
     Submit,
     /// Clients resubmit uncommitted batches.
     Resubmit,
+    /// A client begins a fresh read at some node.
+    FreshRead,
     /// All faults end.
     Heal,
     /// The periodic poll, in which nodes without a seat copy blocks and nodes may declare themselves READY.

@@ -229,6 +229,9 @@ pub struct Scenario {
     /// How long a node needs for each message of an honest peer, in microseconds. Later messages wait meanwhile.
     #[serde(default)]
     pub message_us: u64,
+    /// The longest time between two fresh reads, if there are any.
+    #[serde(default)]
+    pub reads_ms: Option<u64>,
     /// Needs `timing.processor_ms`.
     #[serde(default)]
     pub external: Option<External>,

@@ -23,6 +23,7 @@ use super::imports::ImportedBatch;
 use super::pool::Pool;
 use super::processors::NodeProcessors;
 use super::queue::Event;
+use super::reads::Read;
 use super::scenario::Model;
 use super::sightings::Sightings;
 use crate::random::Random;
@@ -99,6 +100,9 @@ pub(super) struct Shell {
     /// Whether the node's files were damaged or replaced by older ones since the last start.
     pub(super) is_restored: bool,
     pub(super) copy: Option<Disk>,
+    /// The fresh read that waits here, and when the last one that was served began.
+    pub(super) read: Option<Read>,
+    pub(super) served_ms: u64,
 }
 
 impl Shell {
@@ -136,6 +140,8 @@ impl Shell {
             operator: Operator::Silent,
             is_restored: false,
             copy: None,
+            read: None,
+            served_ms: 0,
         }
     }
 
@@ -260,6 +266,7 @@ impl Shell {
                 common.recorder.count("rule: block abandoned");
                 self.pool.abandon(&block);
             }
+            Effect::Confirmed { number, height } => self.on_confirmed(common, number, height),
             Effect::EnterView { view, leader } => {
                 common.recorder.count("rule: view entered");
                 common.recorder.tell(|| format!("{} enters view {view} (leader {leader})", self.place));

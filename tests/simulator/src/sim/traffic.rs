@@ -287,7 +287,10 @@ impl Network {
             Effect::CheckStored { header, .. } => {
                 self.answer(node, Input::ProposalChecked { block: header.id(), valid: true });
             }
-            Effect::Abandon { .. } | Effect::ViewFailed { .. } | Effect::EnterView { .. } => {}
+            Effect::Abandon { .. }
+            | Effect::Confirmed { .. }
+            | Effect::ViewFailed { .. }
+            | Effect::EnterView { .. } => {}
         }
     }
 

@@ -4,6 +4,7 @@ mod changes;
 mod clients;
 mod external;
 mod imports;
+mod reads;
 
 use bytes::Bytes;
 use consensus::Duty;
@@ -97,6 +98,7 @@ impl World {
         self.plan_external();
         self.plan_clients();
         self.plan_imports();
+        self.plan_read();
         let (mut violation, mut readings) = (None, Vec::new());
         while let Some((at_ms, event)) = self.common.queue.next() {
             self.common.now_ms = at_ms;
@@ -154,6 +156,7 @@ impl World {
             Event::Cargo { from, to, breaks, .. } => [24, number(from * 64 + to), *breaks],
             Event::Outbox { node } => [25, number(*node), 0],
             Event::Outage => [26, 0, 0],
+            Event::FreshRead => [27, 0, 0],
         };
         self.common.recorder.trace(numbers);
     }
@@ -234,6 +237,7 @@ impl World {
                 }
             }
             Event::Turn { index } => self.turn(index),
+            Event::FreshRead => self.read_fresh(),
             Event::Submit => self.submit(),
             Event::Resubmit => self.resubmit(),
             Event::Heal => self.heal(),
@@ -300,6 +304,7 @@ impl World {
         if let Some(place) = stuck {
             self.common.oracle.violate(format!("guard: {place} is still not voting at the end of the drill"));
         }
+        self.check_idle_reads();
     }
 
     fn heal(&mut self) {
@@ -483,7 +488,7 @@ impl World {
             let epilogue_ms = if common.scenario.has_changes() { RESUBMIT_MS } else { EPILOGUE_MS };
             return common.now_ms > common.scenario.heal_ms + epilogue_ms;
         }
-        self.has_progressed() && self.is_imported()
+        self.has_progressed() && self.is_imported() && self.are_reads_served()
     }
 
     fn has_progressed(&self) -> bool {

@@ -169,6 +169,7 @@ impl Process {
                         certificate.map(|certificate| (header, body.unwrap_or_default(), certificate));
                     self.chain.extend(proven);
                 }
+                Effect::Confirmed { .. } => {}
                 Effect::Abandon { block } => {
                     self.executed.remove(&block);
                 }

@@ -178,6 +178,8 @@ fn messages() -> Vec<Message> {
         Message::Propose(Box::new(propose(b"refs"))),
         Message::Relay(Box::new(propose(b"refs"))),
         Message::Section(section()),
+        Message::Ask { number: 7 },
+        Message::Locked { number: 7, view: VIEW },
         Message::Entries(entries),
         Message::Run(Box::new(run())),
         Message::Heartbeat(heartbeat()),
@@ -258,6 +260,8 @@ mod tests {
             Message::GuardAnswer(_) => 9,
             Message::Section(_) => 10,
             Message::Relay(_) => 11,
+            Message::Ask { .. } => 12,
+            Message::Locked { .. } => 13,
         }
     }
 
@@ -285,7 +289,7 @@ mod tests {
             assert_eq!(verdict, Ok(()), "{message:?}");
         }
         let numbers: BTreeSet<u8> = messages().iter().map(number).collect();
-        assert_eq!(numbers, (1..=11).collect());
+        assert_eq!(numbers, (1..=13).collect());
     }
 
     #[test]

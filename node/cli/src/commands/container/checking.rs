@@ -3,8 +3,8 @@
 use anyhow::{Error, Result, bail, ensure};
 use dgt_client::Client;
 use import::{SourceRow, StagedRow, StagedRows, Staging};
-use ledger_types::Address;
-use txfamilies::container::{Definition, Row, RowError, StoredRow};
+use ledger_types::{Address, Hash};
+use txfamilies::container::{Definition, Row, RowError, StoredRow, row_version};
 
 use super::erasure::Erasure;
 use super::failover::Failover;
@@ -79,6 +79,11 @@ impl<'a> RowChecker<'a> {
     pub(super) fn omit(&mut self, flags: OmissionFlags, columns: Vec<usize>) {
         self.omission = Omission::new(self.definition, flags, columns);
         self.omission.notes().for_each(|note| eprintln!("note: {note}"));
+    }
+
+    /// Merges rows once more that others have changed since. Nothing is asked or noted again.
+    pub(super) fn again(self, staged: StagedRows, flags: OmissionFlags, columns: Vec<usize>) -> Self {
+        Self { staged, omission: Omission::new(self.definition, flags, columns), ..self }
     }
 
     pub(super) fn refuse_slips(&mut self, guard: SlipGuard<'a>) {
@@ -190,22 +195,27 @@ impl<'a> RowChecker<'a> {
         let mut compared = 0;
         while let Some(from) = next {
             let page = nodes.retry(|node| {
-                // Require a ready node: one that is catching up may return outdated rows.
+                // Before protocol 5, only readiness says that a node is not far behind.
                 node.ask(Client::ready)?;
                 remote::values(node, prefix, from, limit)
             })?;
-            let (mut shared, mut existing) = (0, Vec::new());
+            let (mut shared, mut existing, mut versions) = (0, Vec::new(), Vec::new());
             for (address, value) in &page.values {
                 if self.staged.first_from(address)? == Some(*address) {
                     shared += 1;
                     let old = StoredRow::decode(value).map_err(Error::msg)?;
-                    existing.extend((old.drops == stored.drops).then_some((*address, old.values)));
+                    if old.drops == stored.drops {
+                        existing.push((*address, old.values));
+                        versions.push(row_version(value));
+                    }
                 }
             }
             // A commitment changes with its salt, so the private values are compared. Few at a time, as each may be large.
-            for some in existing.chunks(COMPARED_AT_ONCE) {
+            for (some, versions) in existing.chunks(COMPARED_AT_ONCE).zip(versions.chunks(COMPARED_AT_ONCE)) {
                 let whole = nodes.retry(|node| remote::whole_rows(node, stored, some))?;
-                some.iter().zip(whole).try_for_each(|((address, _), old)| self.compare(address, old))?;
+                for (((address, _), old), version) in some.iter().zip(whole).zip(versions) {
+                    self.compare(address, old, *version)?;
+                }
             }
             // If few of the fetched rows also occur in the import file, keep the next page small.
             limit = (shared * 10).clamp(10, remote::LARGEST_PAGE);
@@ -218,7 +228,7 @@ impl<'a> RowChecker<'a> {
     }
 
     /// Compares a row on the ledger with the staged row at its address. `old` is `None` if it cannot be read.
-    fn compare(&mut self, address: &Address, old: Option<Row>) -> Result<()> {
+    fn compare(&mut self, address: &Address, old: Option<Row>, version: Hash) -> Result<()> {
         let name = &self.definition.name;
         let Some(StagedRow { line, row: mut new, absent }) = self.staged.get(address)? else { return Ok(()) };
         match &old {
@@ -230,7 +240,7 @@ impl<'a> RowChecker<'a> {
         } else if let Some(reason) = &self.protection {
             bail!("line {line} would change a row, but {name} {reason}; nothing was imported");
         } else if self.omission.merges() {
-            self.staged.replace(address, &new)?;
+            self.staged.set_merged(address, &new, version)?;
         }
         Ok(())
     }

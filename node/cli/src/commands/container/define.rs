@@ -83,7 +83,12 @@ impl CreateContainer {
                 ));
             }
         }
-        writer.send_with(out, (&writer.payload(&self.name, Verb::Create(schema, options)), &groups), &[])
+        writer.send_with(
+            out,
+            (&writer.payload(&self.name, Verb::Create(schema, options)), &groups),
+            None,
+            &[],
+        )
     }
 }
 
@@ -182,7 +187,7 @@ impl AlterContainer {
                 Erasure::Expire(&writer, &definition, age_ms).confirm()?;
             }
         }
-        writer.send_with(out, (&writer.payload_for(&definition, Verb::Alter(alteration)), &groups), &[])
+        writer.send_with(out, (&writer.payload_for(&definition, Verb::Alter(alteration)), &groups), None, &[])
     }
 
     /// All holders besides the owner after the alteration, or `None` if none is added or removed.

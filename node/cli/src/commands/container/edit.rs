@@ -4,13 +4,14 @@ use std::fmt::Display;
 use std::fs::File;
 use std::io::{Read as _, Write};
 use std::str::FromStr;
+use std::time::Instant;
 
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
-use ledger_types::Address;
+use ledger_types::{Address, Hash};
 use txfamilies::container::limits::BODY_BYTES;
 use txfamilies::container::{
-    Column, ColumnType, Definition, Groups, Identifier, Row, TableSchema, Value, Verb,
+    Column, ColumnType, Condition, Definition, Groups, Identifier, Row, TableSchema, Value, Verb,
 };
 
 use super::copies::CopiesFlag;
@@ -18,10 +19,18 @@ use super::erasure::Erasure;
 use super::holding::{PublishFlag, SlipGuard};
 use super::omitted::{Omission, OmissionFlags};
 use super::remote;
-use super::writer::ContainerWriter;
+use super::writer::{ContainerWriter, Needs, back_off};
 use crate::signing::Signing;
+use crate::submit::NotCommitted;
 
 pub(super) const VALUE_ONLY: &str = "give the key as its value only, without COLUMN=";
+
+#[derive(Debug, Args)]
+struct VersionFlag {
+    /// Only if the row still has this version, which `rows --versions` prints.
+    #[arg(long, value_name = "VERSION")]
+    if_version: Option<Hash>,
+}
 
 #[derive(Debug, Args)]
 pub(crate) struct PutRow {
@@ -33,6 +42,11 @@ pub(crate) struct PutRow {
     values: Vec<(Identifier, String)>,
     #[command(flatten)]
     omission: OmissionFlags,
+    /// Write only if there is no row with this key.
+    #[arg(long, conflicts_with_all = ["if_version", "merge"])]
+    if_absent: bool,
+    #[command(flatten)]
+    version: VersionFlag,
     #[command(flatten)]
     publish: PublishFlag,
     #[command(flatten)]
@@ -43,9 +57,43 @@ pub(crate) struct PutRow {
 
 impl PutRow {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let writer = ContainerWriter::connect(&self.signing, &[])?;
+        let expected = self.version.if_version.map(Some).or(self.if_absent.then_some(None));
+        let needs = match expected {
+            Some(_) => Needs::Conditions,
+            None if self.omission.merges() => Needs::Freshness,
+            None => Needs::Nothing,
+        };
+        let (writer, began) = (ContainerWriter::new(&self.signing, &[], needs)?, Instant::now());
+        loop {
+            let mut said = Vec::new();
+            let written = self.write(&mut said, &writer, expected);
+            let is_overtaken = expected.is_none() && written.as_ref().is_err_and(NotCommitted::is_conflict);
+            if is_overtaken && back_off(began, writer.wait) {
+                continue;
+            }
+            // That nobody reads it is no reason to fail a command that has taken effect.
+            let _ = out.write_all(&said);
+            let (definition, addresses) = match written {
+                Err(error) if is_overtaken => {
+                    let advice =
+                        "\nothers kept changing the row, so nothing was written; try again, or raise --wait";
+                    return Err(NotCommitted::explained(&error, advice));
+                }
+                written => written?,
+            };
+            return self.copies.confirm(out, &writer, &definition, &addresses);
+        }
+    }
+
+    /// Reads what it needs, and posts one batch. `expected` is the version that the user demands of the row, or none.
+    fn write(
+        &self,
+        out: &mut dyn Write,
+        writer: &ContainerWriter,
+        expected: Option<Option<Hash>>,
+    ) -> Result<(Definition, Vec<Address>)> {
         let definition = writer.definition(&self.name)?;
-        self.copies.check(&writer, &definition)?;
+        self.copies.check(writer, &definition)?;
         let whole = definition.whole();
         let schema = &whole.schema;
         let now_ms = writer.now_ms();
@@ -71,11 +119,14 @@ impl PutRow {
         let omitted = (0..row.len()).filter(|at| row[*at] == Value::Null).collect();
         let mut omission = Omission::new(&whole, self.omission.of(&definition), omitted);
         let mut row = self.omission.schema_to_read(schema).check_row(row)?;
-        let address = definition.row_address(&schema.key_of(&row));
+        let key = schema.key_of(&row);
+        let address = definition.row_address(&key);
         // With its new salt, a repeated put would be rejected as a different row.
-        let must_compare = definition.options.insert_only && definition.options.private.is_some();
-        let old = (omission.needs_old_rows() || must_compare).then(|| old_row(&writer, &definition, address));
-        let old = old.transpose()?.flatten();
+        let must_compare =
+            definition.options.insert_only && definition.options.private.is_some() && expected.is_none();
+        let reads = omission.needs_old_rows() && !self.if_absent || must_compare;
+        let (old, version) =
+            reads.then(|| old_row(writer, &definition, address)).transpose()?.flatten().unzip();
         match old.as_ref().filter(|_| omission.needs_old_rows()) {
             Some(Some(old)) => omission.meet(&mut row, &[], old),
             Some(None) => omission.meet_unreadable(&[])?,
@@ -84,25 +135,42 @@ impl PutRow {
         let row = schema.check_row(row)?;
         if must_compare && old.flatten().as_ref() == Some(&row) {
             writeln!(out, "{}: the row exists with these values", self.name)?;
-            return self.copies.confirm(out, &writer, &definition, &[address]);
+            return Ok((definition, vec![address]));
         }
         omission.confirm_losses()?;
+        let is_merged = omission.merges() && omission.needs_old_rows();
+        if let Some(expected) = expected.filter(|it| is_merged && *it != version) {
+            // The row could return to that version, and would then get the values of this one.
+            bail!(
+                "{}the row does not have the version {}",
+                Condition::CONFLICT,
+                expected.unwrap_or(Hash::ZERO)
+            );
+        }
+        let condition =
+            expected.or((is_merged && writer.has_conditions).then_some(version)).map(|version| Condition {
+                name: definition.name.clone(),
+                was: is_merged.then(|| definition.digest()),
+                rows: vec![(key, version)],
+            });
         let put = writer.put(&definition, vec![row])?;
-        writer.send_with(out, (&put.payload, &Groups::new()), &put.bodies)?;
-        self.copies.confirm(out, &writer, &definition, &put.addresses)
+        writer.send_with(out, (&put.payload, &Groups::new()), condition.as_ref(), &put.bodies)?;
+        Ok((definition, put.addresses))
     }
 }
 
-/// `None` if there is no such row, and `Some(None)` if the node cannot read its private values.
+/// The row and its version, if there is one. The row is `None` if the node cannot read its private values.
 fn old_row(
     writer: &ContainerWriter,
     definition: &Definition,
     address: Address,
-) -> Result<Option<Option<Row>>> {
+) -> Result<Option<(Option<Row>, Hash)>> {
     let old = writer.nodes.retry(|node| remote::row(node, &address))?;
-    let Some(old) = old.filter(|old| definition.holds(old, writer.now_ms())) else { return Ok(None) };
+    let Some((old, version)) = old.filter(|(old, _)| definition.holds(old, writer.now_ms())) else {
+        return Ok(None);
+    };
     let old = [(address, old.values)];
-    Ok(writer.nodes.retry(|node| remote::whole_rows(node, definition, &old))?.pop())
+    Ok(writer.nodes.retry(|node| remote::whole_rows(node, definition, &old))?.pop().map(|row| (row, version)))
 }
 
 fn read_blob(path: &str) -> Result<Value> {
@@ -128,12 +196,15 @@ pub(crate) struct DeleteRow {
     #[arg(long)]
     force: bool,
     #[command(flatten)]
+    version: VersionFlag,
+    #[command(flatten)]
     signing: Signing,
 }
 
 impl DeleteRow {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let writer = ContainerWriter::connect(&self.signing, &[])?;
+        let needs = if self.version.if_version.is_some() { Needs::Conditions } else { Needs::Freshness };
+        let writer = ContainerWriter::new(&self.signing, &[], needs)?;
         let definition = writer.definition(&self.name)?;
         let key = key(&definition.schema, &self.row)?;
         // Check that the row exists. Deleting a missing row succeeds, which would hide a mistyped key.
@@ -143,7 +214,14 @@ impl DeleteRow {
         if definition.options.private.is_some() && !definition.options.insert_only && !self.force {
             Erasure::Delete(&self.name).confirm()?;
         }
-        writer.send(out, &writer.payload_for(&definition, Verb::Delete(vec![key])))
+        let condition = |version| Condition {
+            name: definition.name.clone(),
+            was: None,
+            rows: vec![(key.clone(), Some(version))],
+        };
+        let condition = self.version.if_version.map(condition);
+        let payload = writer.payload_for(&definition, Verb::Delete(vec![key]));
+        writer.send_with(out, (&payload, &Groups::new()), condition.as_ref(), &[])
     }
 }
 

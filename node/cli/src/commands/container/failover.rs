@@ -36,8 +36,7 @@ impl Failover {
     /// Connects to the first node that responds, and also returns its status. If no node responds, the URL is probably
     /// wrong, so this fails without retrying.
     pub(super) fn connect(signing: &Signing, fallbacks: &[String]) -> Result<(Self, NodeState)> {
-        let nodes = fallbacks.iter().fold(signing.connection.builder()?, |nodes, url| nodes.fallback(url));
-        let client = nodes.on_retry(in_flight::warn_of_retry).build()?;
+        let client = signing.connection.with_fallbacks(fallbacks, in_flight::warn_of_retry)?;
         let impatient = Self { client, patience: Duration::ZERO };
         let status = impatient.retry(Connection::node_state)?;
         Ok((Self { patience: Duration::from_secs(signing.wait), ..impatient }, status))

@@ -114,7 +114,7 @@ impl ExportImport {
         for (container, target) in targets {
             let rows = check(container, &target, are_several)?;
             let definition = target.create_if_missing(out, writer)?;
-            upload(out, writer, &definition, &rows)?;
+            upload(out, writer, &definition, rows, None)?;
         }
         Ok(())
     }

@@ -23,7 +23,7 @@ use super::omitted::OmissionFlags;
 use super::rejects::RejectsFile;
 use super::target::ImportTarget;
 use super::upload::upload;
-use super::writer::ContainerWriter;
+use super::writer::{ContainerWriter, Needs};
 use crate::ask::confirm;
 use crate::output::rows_text;
 
@@ -64,7 +64,7 @@ pub(crate) struct ImportRows {
 
 impl ImportRows {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let connect = || ContainerWriter::connect(&self.bulk.signing, &self.bulk.fallback);
+        let connect = || ContainerWriter::new(&self.bulk.signing, &self.bulk.fallback, Needs::Freshness);
         if let Some(export) = ExportImport::of(&self.name_or_export, &self.files)? {
             ensure!(
                 self.csv.fit_griddb(),
@@ -135,9 +135,8 @@ impl ImportRows {
             constants: (0..schema.columns().len()).filter(is_constant).collect(),
         });
         checker.omit(self.omission.of(&target.definition), table.omitted_columns());
-        if let Some(reason) = self.protection(writer, &target, table.numbered_column())? {
-            checker.protect_existing_rows(&reason);
-        }
+        let protection = self.protection(writer, &target, table.numbered_column())?;
+        protection.iter().for_each(|reason| checker.protect_existing_rows(reason));
         if self.dry_run {
             checker.rehearse();
         }
@@ -162,8 +161,16 @@ impl ImportRows {
             confirm("Import the file anyway?")?;
         }
         let definition = target.create_if_missing(out, writer)?;
-        upload(out, writer, &definition, &rows)?;
-        self.copies.confirm(out, writer, &definition, &rows.staged.addresses(ROWS_PER_TRANSACTION + 1)?)
+        let addresses = rows.staged.addresses(ROWS_PER_TRANSACTION + 1)?;
+        let merge = |staged| {
+            let checker = RowChecker::new(&whole, writer.now_ms(), None)?;
+            let mut checker = checker.again(staged, self.omission.of(&definition), table.omitted_columns());
+            protection.iter().for_each(|reason| checker.protect_existing_rows(reason));
+            checker.finish(&writer.nodes, &definition)
+        };
+        let merges = self.omission.merges() && writer.has_conditions;
+        upload(out, writer, &definition, rows, merges.then_some(&merge))?;
+        self.copies.confirm(out, writer, &definition, &addresses)
     }
 
     /// Why the import must not change existing rows, if it must not. `numbered` is the column of the row numbers.

@@ -29,6 +29,10 @@ impl OmissionFlags {
         Self { private_from, ..self }
     }
 
+    pub(super) fn merges(self) -> bool {
+        self.merge
+    }
+
     /// The schema that the input must satisfy. When merging, an existing row can supply the NOT NULL columns.
     pub(super) fn schema_to_read(self, schema: &TableSchema) -> TableSchema {
         if self.merge { schema.allowing_nulls() } else { schema.clone() }

@@ -7,7 +7,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use dgt_client::Pipeline;
-use txfamilies::container::{Definition, Payload, Verb};
+use import::StagedRows;
+use ledger_types::Address;
+use txfamilies::container::{Condition, Definition, Groups, Payload, Verb};
 
 use super::writer::ContainerWriter;
 use crate::in_flight;
@@ -31,12 +33,25 @@ pub(super) struct BatchPipeline<'a> {
     /// The id of the last batch that was posted.
     newest: String,
     pub(super) committed_rows: u64,
+    /// If there are any, a put takes effect only if its rows still have the versions with which they were merged.
+    pub(super) merged: Option<&'a StagedRows>,
+    /// The rows of the puts for which that did not hold.
+    pub(super) overtaken: Vec<Address>,
 }
 
 impl<'a> BatchPipeline<'a> {
     pub(super) fn new(writer: &'a ContainerWriter, target: Option<&'a Definition>) -> Self {
         let batches = writer.nodes.client.pipeline(writer.nodes.patience);
-        Self { writer, target, batches, pending: VecDeque::new(), newest: String::new(), committed_rows: 0 }
+        Self {
+            writer,
+            target,
+            batches,
+            pending: VecDeque::new(),
+            newest: String::new(),
+            committed_rows: 0,
+            merged: None,
+            overtaken: Vec::new(),
+        }
     }
 
     pub(super) fn commit_one(writer: &'a ContainerWriter, payload: &Payload) -> Result<()> {
@@ -55,7 +70,7 @@ impl<'a> BatchPipeline<'a> {
             _ => None,
         };
         let (sent, bodies) = sealed.as_ref().map_or((payload, &[][..]), |it| (&it.payload, &it.bodies));
-        let batch = self.writer.sign(sent)?;
+        let batch = self.writer.sign((sent, &Groups::new()), self.condition(&payload.verb)?.as_ref())?;
         in_flight::add([batch.header_signature.clone()].into_iter(), self.writer.nodes.client.clone())?;
         let posted = self.batches.push_private(&batch, bodies);
         if posted.as_ref().is_err_and(|error| !error.may_have_arrived()) {
@@ -65,6 +80,17 @@ impl<'a> BatchPipeline<'a> {
         self.pending.push_back(payload.clone());
         self.newest = batch.header_signature;
         Ok(())
+    }
+
+    fn condition(&self, verb: &Verb) -> Result<Option<Condition>> {
+        let (Some(merged), Some(definition), Verb::Put(rows)) = (self.merged, self.target, verb) else {
+            return Ok(None);
+        };
+        let keys = rows.iter().map(|row| definition.schema.key_of(row));
+        let rows =
+            keys.map(|key| merged.version(&definition.row_address(&key)).map(|version| (key, version)));
+        let (name, was) = (definition.name.clone(), Some(definition.digest()));
+        Ok(Some(Condition { name, was, rows: rows.collect::<Result<_, _>>()? }))
     }
 
     /// Waits for all batches in flight. After each batch, calls `report` with the number of rows committed so far.
@@ -102,6 +128,13 @@ impl<'a> BatchPipeline<'a> {
                 Verb::Sweep(rows) => self.committed_rows += rows.len() as u64,
                 _ => {}
             },
+            Err(error) if error.is_conflict() => {
+                let (Some(definition), Verb::Put(rows)) = (self.target, verb) else {
+                    return Err(error.into());
+                };
+                self.overtaken
+                    .extend(rows.iter().map(|row| definition.row_address(&definition.schema.key_of(row))));
+            }
             Err(error @ dgt_client::Error::Rejected { .. }) => {
                 self.push(&self.without_expired_rows(verb).ok_or(error)?)?;
             }

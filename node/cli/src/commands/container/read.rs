@@ -143,7 +143,7 @@ impl ChosenRows {
     pub(super) fn view(&self, container: &Container, gaps: Gaps) -> Result<RowView> {
         let mut columns = container.columns.clone();
         if !self.private {
-            return Ok(RowView { columns, commitment: None, gaps, unreadable: 0 });
+            return Ok(RowView { columns, commitment: None, gaps, unreadable: 0, has_versions: false });
         }
         let private =
             container.private.as_ref().with_context(|| format!("{} has no private columns", self.name))?;
@@ -157,7 +157,7 @@ impl ChosenRows {
             kind: "STRING".to_owned(),
         };
         columns.extend((gaps != Gaps::Impossible).then_some(status));
-        Ok(RowView { columns, commitment, gaps, unreadable: 0 })
+        Ok(RowView { columns, commitment, gaps, unreadable: 0, has_versions: false })
     }
 
     fn query(&self) -> Vec<(&str, &str)> {
@@ -208,14 +208,16 @@ pub(super) struct RowView {
     commitment: Option<usize>,
     gaps: Gaps,
     unreadable: u64,
+    has_versions: bool,
 }
 
 impl RowView {
     fn list<'a>(&self, out: &'a mut dyn Write, format: Format) -> List<'a> {
-        List::named(out, format, self.columns.iter().map(|column| column.name.clone()).collect())
+        let names = self.columns.iter().map(|column| column.name.clone());
+        List::named(out, format, names.chain(self.has_versions.then(|| "_version".to_owned())).collect())
     }
 
-    fn values(&mut self, api::Row { address, mut values }: api::Row) -> Result<Vec<Value>> {
+    fn values(&mut self, api::Row { address, mut values, .. }: api::Row) -> Result<Vec<Value>> {
         let Some(commitment) = self.commitment.filter(|at| *at < values.len()) else { return Ok(values) };
         values.remove(commitment);
         let is_readable = values.last().is_some_and(|status| status == BodyStatus::Ok.name());
@@ -229,7 +231,10 @@ impl RowView {
     }
 
     fn cells(&mut self, row: api::Row) -> Result<Row> {
-        Ok(self.values(row)?.into_iter().map(Cell::Json).collect())
+        let version =
+            self.has_versions.then(|| row.version.context("--versions needs dgt 0.4.0 or later on the node"));
+        let version = version.transpose()?.map(|version| version.to_string().into());
+        Ok(self.values(row)?.into_iter().chain(version).map(Cell::Json).collect())
     }
 }
 
@@ -249,6 +254,9 @@ pub(crate) struct ListRows {
     /// Fail at a row whose private values are missing or invalid, instead of showing them as NULL with a warning.
     #[arg(long, requires = "private")]
     complete: bool,
+    /// Add the column `_version`, for the --if-version of `put` and `delete`.
+    #[arg(long, conflicts_with_all = ["proof", "raw"])]
+    versions: bool,
     #[command(flatten)]
     window: Window,
     #[command(flatten)]
@@ -257,10 +265,12 @@ pub(crate) struct ListRows {
 
 impl ListRows {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let Self { chosen, row, proof, raw, complete, mut window, style: ListStyle { format } } = self;
+        let Self { chosen, row, proof, raw, complete, versions, mut window, style: ListStyle { format } } =
+            self;
         let (container, head) = chosen.container(window.head.as_deref())?;
         let gaps = if complete { Gaps::Refused } else { Gaps::Marked };
         let mut view = chosen.view(&container, raw.as_ref().map_or(gaps, |_| Gaps::Impossible))?;
+        view.has_versions = versions;
         if row.is_empty() {
             window.head = Some(head);
             return chosen.print(out, format, view, &window.printed(format));

@@ -3,8 +3,8 @@
 use anyhow::{Error, Result, ensure};
 use dgt_client::Client;
 use dgt_client::api::{List, StateValue};
-use ledger_types::{Address, AddressPrefix};
-use txfamilies::container::{Definition, DefinitionSlot, Identifier, Row, StoredRow};
+use ledger_types::{Address, AddressPrefix, Hash};
+use txfamilies::container::{Definition, DefinitionSlot, Identifier, Row, StoredRow, row_version};
 
 use crate::client::Connection;
 
@@ -20,11 +20,11 @@ pub(super) fn find(node: &Connection, name: &Identifier) -> Result<Option<Defini
     Ok(slot(node, name)?.and_then(|slot| slot.definition_of(name)))
 }
 
-/// Fetches a row from a node that is ready: one that is catching up may return an outdated row.
-pub(super) fn row(node: &Connection, address: &Address) -> Result<Option<StoredRow>> {
+/// Fetches a row and its version. Before protocol 5, only readiness says that a node is not far behind.
+pub(super) fn row(node: &Connection, address: &Address) -> Result<Option<(StoredRow, Hash)>> {
     node.ask(Client::ready)?;
     let found = node.state(address)?;
-    found.map(|found| StoredRow::decode(&found).map_err(Error::msg)).transpose()
+    found.map(|found| Ok((StoredRow::decode(&found).map_err(Error::msg)?, row_version(&found)))).transpose()
 }
 
 /// Turns rows of the ledger into whole rows. `None` for one whose private values the node cannot read.

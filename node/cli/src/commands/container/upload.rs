@@ -2,8 +2,9 @@
 
 use std::io::Write;
 use std::mem;
+use std::time::Instant;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use import::StagedRows;
 use ledger_types::limits::PAYLOAD_BYTES;
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
@@ -11,36 +12,66 @@ use txfamilies::container::{Definition, Row, Verb, encoded_len};
 
 use super::checking::{CheckedRows, SkippedRows};
 use super::pipeline::BatchPipeline;
-use super::writer::ContainerWriter;
+use super::writer::{ContainerWriter, back_off};
 use crate::output::rows_text;
 use crate::progress::Progress;
 
 /// Once a `Put` payload reaches this size, no more rows are added to it.
 const PUT_BYTES: usize = PAYLOAD_BYTES / 4;
 
-/// Sends the rows, waits until all are committed, and prints how many were written and skipped.
+/// Compares and merges rows once more.
+pub(super) type Merge<'a> = &'a dyn Fn(StagedRows) -> Result<CheckedRows>;
+
+/// Sends the rows, waits until all are committed, and prints how many were written and skipped. With `merge`, a row is
+/// written only over the version with which it was merged.
 pub(super) fn upload(
     out: &mut dyn Write,
     writer: &ContainerWriter,
     definition: &Definition,
-    rows: &CheckedRows,
+    CheckedRows { mut staged, mut skipped }: CheckedRows,
+    merge: Option<Merge<'_>>,
 ) -> Result<()> {
-    let all = rows.staged.count();
-    let mut pipeline = BatchPipeline::new(writer, Some(definition));
+    let (all, unchanged_before) = (staged.count(), skipped.unchanged);
+    let (mut written, mut most_rows, mut advanced) = (0, ROWS_PER_TRANSACTION, Instant::now());
     let mut progress = Progress::default();
-    let mut show = |done| progress.show("import", "rows", done, Some(all));
-    let pushed = for_each_put(&rows.staged, |rows| {
-        show(pipeline.committed_rows);
-        pipeline.push(&writer.payload_for(definition, Verb::Put(rows)))
-    });
-    let sent = pushed.and_then(|()| pipeline.drain(show));
+    let mut send = || loop {
+        let mut pipeline = BatchPipeline::new(writer, Some(definition));
+        pipeline.merged = merge.map(|_| &staged);
+        let mut show = |done| progress.show("import", "rows", written + done, Some(all));
+        let pushed = for_each_put(&staged, most_rows, |rows| {
+            show(pipeline.committed_rows);
+            pipeline.push(&writer.payload_for(definition, Verb::Put(rows)))
+        });
+        let sent = pushed.and_then(|()| pipeline.drain(show));
+        written += pipeline.committed_rows;
+        sent?;
+        let Some(merge) = merge.filter(|_| !pipeline.overtaken.is_empty()) else { return Ok(()) };
+        if pipeline.committed_rows > 0 {
+            advanced = Instant::now();
+        }
+        ensure!(
+            writer.definition(&definition.name)? == *definition,
+            "{} was altered meanwhile",
+            definition.name
+        );
+        ensure!(
+            back_off(advanced, writer.wait),
+            "others kept changing {}",
+            rows_text(pipeline.overtaken.len() as u64)
+        );
+        let again = merge(staged.unmerged(&pipeline.overtaken)?)?;
+        // One row that others keep changing must not hold up the rest of its batch.
+        most_rows = most_rows.div_ceil(10);
+        skipped.unchanged += again.skipped.unchanged;
+        staged = again.staged;
+    };
+    let sent: Result<()> = send();
     progress.clear();
-    let written = pipeline.committed_rows;
     sent.with_context(|| {
         format!("stopped after at least {written} of {}; repeat the import to continue", rows_text(all))
     })?;
-    let SkippedRows { unchanged, repeated, expired, bad } = rows.skipped;
-    let expired = expired + all - written;
+    let SkippedRows { unchanged, repeated, expired, bad } = skipped;
+    let expired = expired + all - written - (unchanged - unchanged_before);
     let skipped =
         [(unchanged, "unchanged"), (repeated, "repeated in the file"), (expired, "expired"), (bad, "bad")];
     write!(out, "{}: {} written", definition.name, rows_text(written))?;
@@ -50,13 +81,17 @@ pub(super) fn upload(
     Ok(writeln!(out)?)
 }
 
-fn for_each_put(staged: &StagedRows, mut put: impl FnMut(Vec<Row>) -> Result<()>) -> Result<()> {
+fn for_each_put(
+    staged: &StagedRows,
+    most_rows: usize,
+    mut put: impl FnMut(Vec<Row>) -> Result<()>,
+) -> Result<()> {
     let mut rows = Vec::new();
     let mut bytes = 0;
     staged.try_for_each(|_, row| {
         bytes += encoded_len(&row);
         rows.push(row);
-        if rows.len() < ROWS_PER_TRANSACTION && bytes < PUT_BYTES {
+        if rows.len() < most_rows && bytes < PUT_BYTES {
             return Ok(());
         }
         bytes = 0;

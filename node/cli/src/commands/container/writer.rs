@@ -1,15 +1,16 @@
 //! Signs and submits container transactions.
 
+use std::hash::{BuildHasher as _, RandomState};
 use std::io::Write;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Error, Result, bail};
-use dgt_client::api::chain_time_ms;
+use dgt_client::api::{ErrorKind, chain_time_ms};
 use dgt_client::{Bytes, Client, SealedPut};
 use ledger_types::proto::client as proto;
 use ledger_types::{NetworkId, Protocol, PublicKey, nonce};
 use txfamilies::BatchSigner as _;
-use txfamilies::container::{ColumnType, Definition, Groups, Identifier, Payload, Row, Verb};
+use txfamilies::container::{ColumnType, Condition, Definition, Groups, Identifier, Payload, Row, Verb};
 
 use super::failover::Failover;
 use super::remote;
@@ -18,12 +19,38 @@ use crate::signing::Signing;
 use crate::submit;
 use dgt::home::signing_key::SigningKey;
 
-/// How long a signed transaction stays valid. Anyone can resubmit a rejected transaction until it expires.
+/// How long a signed transaction stays valid. Before protocol 5, anyone can post a rejected one again until then.
 const VALID_MS: u64 = 3_600_000;
+const BACK_OFF_MS: u64 = 50;
+
+/// What a command needs of the network.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Needs {
+    Nothing,
+    /// It decides from what it reads, so that must be fresh, if the protocol has fresh reads.
+    Freshness,
+    Conditions,
+}
+
+fn is_unsupported(error: &Error) -> bool {
+    error.downcast_ref::<dgt_client::Error>().is_some_and(|it| it.is(ErrorKind::FreshUnsupported))
+}
+
+/// Pauses before another try after a conflict, for a random time so that rivals do not meet again. Returns `false` at
+/// once if `patience` is over.
+pub(super) fn back_off(since: Instant, patience: Duration) -> bool {
+    let is_in_time = since.elapsed() < patience;
+    if is_in_time {
+        std::thread::sleep(Duration::from_millis(RandomState::new().hash_one(()) % BACK_OFF_MS));
+    }
+    is_in_time
+}
 
 /// A signing key, and the nodes to which the signed batches are submitted.
 pub(super) struct ContainerWriter {
     pub(super) nodes: Failover,
+    /// Whether the network is known to have protocol 5.
+    pub(super) has_conditions: bool,
     has_fallbacks: bool,
     key: SigningKey,
     network: NetworkId,
@@ -37,11 +64,21 @@ pub(super) struct ContainerWriter {
 
 impl ContainerWriter {
     pub(super) fn connect(signing: &Signing, fallbacks: &[String]) -> Result<Self> {
+        Self::new(signing, fallbacks, Needs::Nothing)
+    }
+
+    pub(super) fn new(signing: &Signing, fallbacks: &[String], needs: Needs) -> Result<Self> {
         let (nodes, status) = Failover::connect(signing, fallbacks)?;
         let clock = (status.time_ms.0, Instant::now());
+        let has_conditions = needs != Needs::Nothing
+            && match nodes.retry(|node| node.ask(Client::confirm)) {
+                Err(error) if needs == Needs::Freshness && is_unsupported(&error) => false,
+                confirmed => confirmed.context("nothing was written").map(|_| true)?,
+            };
         let head_ms = nodes.retry(|node| node.ask(Client::head))?.time_ms.0;
         Ok(Self {
             nodes,
+            has_conditions,
             has_fallbacks: !fallbacks.is_empty(),
             key: signing.private_key()?,
             network: status.network_id,
@@ -80,14 +117,17 @@ impl ContainerWriter {
         }
     }
 
-    pub(super) fn sign(&self, payload: &Payload) -> Result<proto::Batch> {
-        self.sign_with(payload, &Groups::new())
-    }
-
-    fn sign_with(&self, payload: &Payload, groups: &Groups) -> Result<proto::Batch> {
+    /// The groups join the payload's writers.
+    pub(super) fn sign(
+        &self,
+        (payload, groups): (&Payload, &Groups),
+        condition: Option<&Condition>,
+    ) -> Result<proto::Batch> {
         self.check_types(&payload.verb)?;
         let nonce = nonce::naming(self.network, dgt_client::new_nonce()?);
-        Ok(self.key.sign_batch(&[payload.transaction_with(groups).with_nonce(nonce)])?)
+        let transactions =
+            condition.map(Condition::transaction).into_iter().chain([payload.transaction_with(groups)]);
+        Ok(self.key.sign_round(&Vec::from_iter(transactions.map(|it| it.with_nonce(&nonce))), 1)?)
     }
 
     /// Refuses a column type that the network does not have yet. Its rejection would only call the type unknown.
@@ -157,19 +197,19 @@ impl ContainerWriter {
 
     /// Submits one transaction and prints its status.
     pub(super) fn send(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
-        self.send_with(out, (payload, &Groups::new()), &[])
+        self.send_with(out, (payload, &Groups::new()), None, &[])
     }
 
-    /// The groups join the payload's writers.
     pub(super) fn send_with(
         &self,
         out: &mut dyn Write,
         (payload, groups): (&Payload, &Groups),
+        condition: Option<&Condition>,
         bodies: &[Bytes],
     ) -> Result<()> {
         // Check the family's limits locally, to avoid leaving a rejection on the ledger.
         Payload::decode(&payload.transaction_with(groups).payload).map_err(Error::msg)?;
         let nodes = Connection::of(&self.nodes.client.retrying_for(self.nodes.patience));
-        submit::send(out, &nodes, self.sign_with(payload, groups)?, bodies, self.wait)
+        submit::send(out, &nodes, self.sign((payload, groups), condition)?, bodies, self.wait)
     }
 }

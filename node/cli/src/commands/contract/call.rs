@@ -71,22 +71,22 @@ impl Call {
         self.signing.connection.ask(|node| node.prepare(request, Declare::Namespaces))
     }
 
-    /// The signed batch, whose last transaction is the call. Fails if the simulation does.
-    fn batch(
+    /// The signed call. Fails if the simulation does.
+    fn transaction(
         &self,
         contract: &Contract,
         request: &SimulationRequest,
         key: &SigningKey,
         nonce: &str,
-    ) -> Result<proto::Batch> {
+    ) -> Result<proto::Transaction> {
         let Prepared { simulation, transaction } = self.prepare(request)?;
         if let Some(rejection) = &simulation.rejection {
             return Err(self.refusal(contract, request, rejection));
         }
-        Ok(key.sign_batch(&[transaction.with_nonce(nonce)])?)
+        Ok(key.sign_transaction(&transaction.with_nonce(nonce), &key.public_key())?)
     }
 
-    /// Posts the call once. A rejected one is not tried again, since anybody can still post it until it expires.
+    /// Posts the call once.
     fn send(
         &self,
         out: &mut dyn Write,
@@ -113,8 +113,8 @@ impl Call {
         let wait = Duration::from_secs(self.signing.wait);
         let statuses: &mut dyn Write =
             if format == DocumentFormat::Default { out } else { &mut std::io::sink() };
-        let batch = || self.batch(contract, request, key, &nonce);
-        let (_, id) = attempt.post_new(statuses, connection, batch, &format!("call {family}"), wait)?;
+        let call = || Ok(vec![self.transaction(contract, request, key, &nonce)?]);
+        let (_, id) = attempt.post(statuses, connection, key, call, &format!("call {family}"), wait)?;
         if wait.is_zero() {
             tell("nothing is done until the batch is committed");
             return Outcome::without_receipt(&id, BatchState::Pending).print(out, format);

@@ -6,7 +6,7 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use clap::{Args, ValueEnum};
 use dgt_client::api::{EventBlock, EventSelector, FilterType, Position};
 use dgt_client::{Client, EventSubscription};
@@ -79,8 +79,7 @@ impl FollowEvents {
         let select = self.selectors();
         let (mut journal, stored) =
             self.append.as_deref().map(|path| Journal::open(path, &select)).transpose()?.unzip();
-        let nodes = self.fallback.iter().fold(self.connection.builder()?, |nodes, url| nodes.fallback(url));
-        let client = nodes.on_retry(warn_of_retry).build()?;
+        let client = self.connection.with_fallbacks(&self.fallback, warn_of_retry)?;
         // If no node answers now, the URL is probably wrong, so these requests do not wait.
         let connection = Connection::of(&client);
         if !connection.ask(Client::contracts)?.iter().any(|it| it.name == self.name) {
@@ -94,6 +93,16 @@ impl FollowEvents {
         let stored = stored.flatten();
         if stored.or(self.after).is_none() && self.from.zip(last).is_some_and(|(from, last)| from > last.0) {
             return Ok(());
+        }
+        if let Some((position, last)) = stored.or(self.after).zip(last) {
+            // The node itself refuses a position that it knows to be undone or foreign.
+            ensure!(
+                position.height <= last.0 || !is_of_network(&connection, position)?,
+                "the events continue after block {}, but the newest block of {} is {last}. If the network was restored \
+                 from a backup, the later events are undone; begin again with --from",
+                position.height,
+                client.url()
+            );
         }
         for block in events.after(stored.or(self.after)) {
             let block = block?;
@@ -130,6 +139,10 @@ impl FollowEvents {
             .map(selector)
             .collect()
     }
+}
+
+fn is_of_network(connection: &Connection, position: Position) -> Result<bool> {
+    position.network.map_or(Ok(true), |network| Ok(network == connection.network_id()?))
 }
 
 fn print(out: &mut dyn Write, format: EventFormat, block: &EventBlock) -> Result<()> {

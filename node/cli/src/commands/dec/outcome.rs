@@ -31,6 +31,7 @@ impl fmt::Display for Hidden {
 /// A command in a transaction.
 pub(super) struct SignedCommand {
     id: TransactionId,
+    pub(super) signer: PublicKey,
     pub(super) payload: Payload,
     /// The acting account.
     pub(super) account: AccountId,
@@ -64,7 +65,12 @@ impl SignedCommand {
 
     fn new(id: TransactionId, payload: &[u8], signer: &PublicKey) -> Result<Self> {
         let payload = Payload::decode(payload)?;
-        Ok(Self { id, account: payload.by.unwrap_or_else(|| AccountId::of_key(signer)), payload })
+        Ok(Self {
+            id,
+            signer: *signer,
+            account: payload.by.unwrap_or_else(|| AccountId::of_key(signer)),
+            payload,
+        })
     }
 
     /// What the command asks for. `held` is the amount of the hold that it settles, which no payload has.

@@ -20,7 +20,7 @@ use crate::attempt::{AlreadyDone, Attempt, Run, Token};
 use crate::client::postdated_ms;
 use crate::in_flight;
 use crate::signing::Signing;
-use crate::submit::{self, NotCommitted};
+use crate::submit::{self, Fate, NotCommitted};
 use dgt::clock::utc;
 use dgt::home::signing_key::SigningKey;
 
@@ -29,7 +29,7 @@ use dgt::home::signing_key::SigningKey;
 pub(crate) struct AsKey {
     #[command(flatten)]
     signing: Signing,
-    /// How long the signed command stays valid. If the command is rejected, anyone can resubmit it during that time.
+    /// How long the signed command stays valid. Before protocol 5, anyone can post a rejected one again during that time.
     #[arg(long, default_value_t = 300, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..=86_400))]
     valid: u64,
 }
@@ -197,13 +197,17 @@ impl<'a> Wallet<'a> {
         let call = self.delivery.as_ref().map(|delivery| delivery.sign(&self.key, &transactions[0]));
         let call = self.delivery.as_ref().zip(call.transpose()?);
         transactions.extend(call.iter().map(|(_, call)| call.clone()));
-        let batch = self.key.batch_of(transactions)?;
-        let id = batch.header_signature.clone();
         let posted = match attempt {
-            Some(attempt) => attempt.post(out, self.node.0, batch, &what, self.wait),
-            None => submit::post(out, self.node.0, batch, &what, self.wait).map(|()| Run::This),
+            Some(attempt) => attempt.post(out, self.node.0, &self.key, || Ok(transactions), &what, self.wait),
+            None => {
+                // A rejection would not be final for another's payment: this key could put it into a new batch.
+                let is_own = commands.iter().all(|command| command.signer == self.key.public_key());
+                let batch = self.key.round_of(transactions, is_own.into())?;
+                let id = batch.header_signature.clone();
+                submit::post(out, self.node.0, batch, &what, self.wait).map(|()| (Run::This, id))
+            }
         };
-        let run = posted.map_err(|error| self.explain(&commands[0], error))?;
+        let (run, id) = posted.map_err(|error| self.explain(&commands[0], error))?;
         if self.wait.is_zero() {
             tell("nothing is paid or changed until the batch is committed");
             return Ok(());
@@ -269,9 +273,11 @@ impl<'a> Wallet<'a> {
         let Payload { command, tid, .. } = &signed.payload;
         let rejection = NotCommitted::rejection(&error);
         let is = |violation: Violation| rejection == Some(violation.to_string().as_str());
-        let unpaid = match NotCommitted::is_repeated(&error) || postdated_ms().is_some() {
-            true => "this payment may still be made",
-            false => "nothing was paid",
+        let fate = NotCommitted::fate(&error);
+        let unpaid = match fate {
+            Fate::Never => "nothing was paid",
+            Fate::IfPostedAgain if postdated_ms().is_none() => "nothing is paid so far",
+            _ => "this payment may still be made",
         };
         let hint = match Payer::of(command, signed.account).zip(tid.as_ref()) {
             _ if error.is::<AlreadyDone>() => return error,
@@ -282,21 +288,29 @@ impl<'a> Wallet<'a> {
             }
             Some((payer, tid)) if is(Violation::DifferentCommand { tid: tid.clone() }) => {
                 let approve = approve_command(self.node, payer, tid);
-                format!("\nnothing was paid; this shows the pending command and approves it:\n  {approve}")
+                format!("\n{unpaid}; this shows the pending command and approves it:\n  {approve}")
             }
             _ if is(Violation::NoTid) => {
-                "\nnothing was paid: co-signers are needed, so choose an id with --tid".to_owned()
+                format!("\n{unpaid}: co-signers are needed, so choose an id with --tid")
             }
             Some((_, tid))
-                if rejection.is_some() && self.tid.is_none() && is_payment(command, signed.account) =>
+                if rejection.is_some()
+                    && fate != Fate::Never
+                    && self.tid.is_none()
+                    && is_payment(command, signed.account) =>
             {
                 format!("\n{unpaid}; to pay at most once, try again with --tid {tid}")
             }
-            _ if rejection.is_some() && is_payment(command, signed.account) => {
+            _ if (rejection.is_some() || in_flight::advice().is_none())
+                && is_payment(command, signed.account) =>
+            {
                 format!("\n{unpaid}")
             }
             _ => String::new(),
         };
+        if fate == Fate::Never {
+            return NotCommitted::explained(&error, &hint);
+        }
         // Even a batch that was refused may have been seen.
         let expires = utc(signed.payload.expires_ms());
         let validity = format!(

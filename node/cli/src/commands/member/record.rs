@@ -46,7 +46,7 @@ pub(crate) struct SetMember {
     /// The member's private key file, normally its admin key.
     #[arg(long, value_name = "FILE")]
     key: PathBuf,
-    /// Wait up to this many seconds for the batch to be committed; 0 means do not wait.
+    /// Wait up to this many seconds for the batch to be committed; 0 returns once the node has accepted it.
     #[arg(long, default_value_t = 30, value_name = "SECONDS")]
     wait: u64,
     #[command(flatten)]
@@ -82,7 +82,7 @@ impl SetMember {
             confirm("Go on?")?;
         }
         let nonce = nonce::naming(node.network_id()?, dgt_client::new_nonce()?);
-        let batch = key.sign_batch(&[record.transaction().with_nonce(nonce)])?;
+        let batch = key.sign_round(&[record.transaction().with_nonce(nonce)], 1)?;
         let runs =
             if record.nodes.is_empty() { "no node".to_owned() } else { names(&record.nodes, &validators) };
         let what = format!("{} runs: {}", record.name, printable(&runs));

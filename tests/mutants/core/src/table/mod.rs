@@ -9,6 +9,7 @@ mod guard;
 mod kept;
 mod progress;
 mod quorums;
+mod reads;
 mod relaying;
 mod scrutiny;
 mod signatures;
@@ -48,6 +49,7 @@ pub fn mutants() -> impl Iterator<Item = &'static Mutant> {
         epochs::MUTANTS,
         scrutiny::MUTANTS,
         relaying::MUTANTS,
+        reads::MUTANTS,
     ];
     themes.into_iter().flatten()
 }

@@ -73,6 +73,7 @@ impl Scenario {
             membership: Membership::default(),
             flood: None,
             message_us: 0,
+            reads_ms: None,
             external: None,
             arbitrators: None,
             clients: Vec::new(),

@@ -1,0 +1,38 @@
+"""Keeps private values from nodes that do not hold them. A node sees what is posted to it before it refuses that."""
+
+from collections.abc import Mapping
+from contextlib import suppress
+
+import cbor2
+
+from ._errors import NodeError, reading_answer
+from ._http import Deadline, Node, Passing
+from ._transactions import Batch
+
+_NOT_HOLDER = 143
+
+
+def containers_of(batch: Batch) -> set[str]:
+    """The names of the containers into which a batch puts rows, if it has private values."""
+    names = set()
+    for transaction in batch.transactions if batch.bodies else ():
+        with suppress(cbor2.CBORDecodeError, LookupError, TypeError):
+            payload = cbor2.loads(transaction.payload)
+            if payload["Verb"] == "put":
+                names.add(str(payload["Name"]))
+    return names
+
+
+def check_holder(node: Node, deadline: Deadline, name: str, after: Mapping[str, str]) -> None:
+    """Raises unless the node says that it holds the container's private values now."""
+    container, status = node.ask(deadline, f"/containers/{name}", after), node.ask(deadline, "/status", {})
+    with reading_answer():
+        if "private" not in container["data"]:
+            return
+        store = status["data"]["node"].get("private") or {"member": ""}
+        if store["member"] is None:
+            raise Passing("it has not opened its private store")
+        is_holder = store["member"] in container["data"]["private"]["holders"] and not store.get("is_unlisted")
+    if not is_holder:
+        reason = f"nothing was sent, because no holder of {name} has and lists {node.name}; see `dgt member set`"
+        raise NodeError(403, _NOT_HOLDER, reason)

@@ -1,0 +1,57 @@
+"""What a client has seen, so that its reads never go backwards.
+
+Each answer has its node's position. The client returns the highest with each request, so a node that lacks that block
+waits or refuses. If the block was undone, the caller gets one error, and the client starts anew.
+"""
+
+import re
+import threading
+
+POSITION = ("[0-9]{1,20}:[0-9a-f]{128}(:[0-9a-f]{64})?", "a `position`, such as that of a block of events")
+POSITION_HEADER = "dgt-position"
+UNDONE, FOREIGN = 149, 150
+
+
+def height_of(position: str | None) -> int:
+    """-1 unless it is a position."""
+    return int(position.partition(":")[0]) if position and re.fullmatch(POSITION[0], position) else -1
+
+
+class Session:
+    """The nodes of a client share it, and so do its threads. Nodes are known by their names."""
+
+    def __init__(self) -> None:
+        self.position: str | None = None
+        # The height and the id of the newest batch that was seen committed, for nodes that have no positions.
+        self.newest = (0, "")
+        self.networks: dict[str, str] = {}
+        self.nodes: set[str] = set()
+        # Those that have found the position to be of another network.
+        self._foreign: set[str] = set()
+        self._lock = threading.Lock()
+
+    def see(self, position: str) -> None:
+        with self._lock:
+            if height_of(position) >= max(height_of(self.position), 0):
+                known = (self.position or "").split(":")
+                self.position = ":".join([*position.split(":"), *known[2:]][:3])
+
+    def see_batch(self, height: int, batch_id: str) -> None:
+        """Commits are reported in any order, so only the height tells which batch a read must wait for."""
+        with self._lock:
+            self.newest = max(self.newest, (height, batch_id))
+
+    def learn(self, node: str, position: str | None, code: int | None) -> None:
+        """Notes an answer, with its node's position and the code of its error."""
+        if position is None or height_of(position) < 0:
+            return
+        with self._lock:
+            # A rollback gives the network a new id.
+            if not position.endswith(self.networks.get(node, "")):
+                self.networks = {}
+            (self._foreign.add if code == FOREIGN else self._foreign.discard)(node)
+            # One node may only lack the newest rollback, or have been listed by mistake.
+            if code == UNDONE or self._foreign == self.nodes:
+                self.position, self.newest, self._foreign = None, (0, ""), set()
+        if code not in (UNDONE, FOREIGN):
+            self.see(position)

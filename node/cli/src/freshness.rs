@@ -1,0 +1,33 @@
+//! Lets a command's first read at each node be fresh, and its later ones go no further back.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use dgt_client::{Builder, Error, Session};
+use parking_lot::Mutex;
+
+use crate::ask::tell;
+
+/// By URL. A command builds many clients, and some commands compare nodes.
+static SESSIONS: Mutex<BTreeMap<String, Session>> = Mutex::new(BTreeMap::new());
+static IS_EXAMINING: AtomicBool = AtomicBool::new(false);
+
+/// For the commands that ask what a node has, and not what the network has.
+pub(super) fn examine_nodes() {
+    IS_EXAMINING.store(true, Ordering::Relaxed);
+}
+
+pub(super) fn is_examining() -> bool {
+    IS_EXAMINING.load(Ordering::Relaxed)
+}
+
+pub(super) fn of_command(builder: Builder, url: &str) -> Builder {
+    if is_examining() {
+        return builder.without_position();
+    }
+    let warn =
+        |error: &Error| tell(format_args!("warning: what this command reads may be out of date. {error}"));
+    builder.session(
+        SESSIONS.lock().entry(url.to_owned()).or_insert_with(|| Session::opening_fresh(warn)).clone(),
+    )
+}

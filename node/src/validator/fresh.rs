@@ -1,0 +1,45 @@
+//! Confirms fresh reads on a node that has keys, in whichever epoch it is.
+
+use std::time::Duration;
+
+use api::{Confirmation, FreshSource};
+use tokio::time::{Instant, sleep_until};
+
+use super::term::{Activity, CurrentTerm};
+
+/// A round takes at least this long for each validator, so that clients cannot crowd the votes off the links.
+const PACE: Duration = Duration::from_micros(500);
+
+pub(super) struct ValidatorRounds {
+    pub(super) term: CurrentTerm,
+    pub(super) next_at: parking_lot::Mutex<Instant>,
+}
+
+impl FreshSource for ValidatorRounds {
+    fn confirm(&self) -> Confirmation {
+        let terms = self.term.clone();
+        let pace = PACE * terms.get().committee.topology().validators().count() as u32;
+        let begin_at = {
+            let mut next_at = self.next_at.lock();
+            let begin_at = Instant::now().max(*next_at);
+            *next_at = begin_at + pace;
+            begin_at
+        };
+        Box::pin(async move {
+            if begin_at > Instant::now() {
+                sleep_until(begin_at).await;
+            }
+            loop {
+                let term = terms.get();
+                let engine = match &term.activity {
+                    Activity::Votes { engine, .. } => engine,
+                    Activity::Follows { services, .. } => return services.fresh.confirm().await,
+                };
+                if let Some(height) = engine.confirm(getrandom::u64().map_err(|it| it.to_string())?).await {
+                    return Ok(height);
+                }
+                terms.replaced(&term).await?;
+            }
+        })
+    }
+}

@@ -1,0 +1,137 @@
+//! The commands decide only from what is true, and lose no change of others.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use serde_json::json;
+use tests::front;
+use tests::governance::{governed_under, keygen};
+use tests::measure::number_from_env;
+use tests::node::Home;
+use tests::page::Page;
+use tests::testnet::Testnet;
+use tests::user::{assert_says, assert_says_all};
+
+use super::stage::Stage;
+
+const CLERKS: usize = 8;
+const CREATE: &str = "dgt keygen && dgt container create t 'id LONG PRIMARY KEY, a LONG, b LONG'";
+
+/// `DGT_MERGES` is how often each changes its column.
+#[test]
+#[ignore = "slow"]
+fn clerks_who_change_their_own_columns_of_one_row_lose_nothing() {
+    let merges: u64 = number_from_env("DGT_MERGES", 4);
+    let network = Testnet::start(1, 4);
+    let columns = String::from_iter((0..CLERKS).map(|clerk| format!(", c{clerk} LONG")));
+    network.user().ok(&format!("dgt keygen && dgt container create t 'id LONG PRIMARY KEY{columns}'"));
+    std::thread::scope(|scope| {
+        for (clerk, user) in (0..CLERKS).map(|clerk| (clerk, network.user_of(clerk % 4))) {
+            scope.spawn(move || {
+                (1..=merges)
+                    .for_each(|n| drop(user.ok(&format!("dgt container put t id=1 c{clerk}={n} --merge"))))
+            });
+        }
+    });
+    network.wait_same_head();
+    let changes = network.client(0).get("/containers/t/history?key=1&limit=1000")["data"].take();
+    let sum = |change: &serde_json::Value| {
+        (0..CLERKS).filter_map(|it| change["row"][format!("c{it}")].as_u64()).sum::<u64>()
+    };
+    let sums = Vec::from_iter(changes.as_array().unwrap().iter().rev().map(sum));
+    assert_eq!(sums, Vec::from_iter(1..=CLERKS as u64 * merges));
+}
+
+#[test]
+fn a_merge_that_is_overtaken_merges_again() {
+    let node = Home::new().start();
+    let user = node.user();
+    user.ok(&format!("{CREATE} && dgt container put t id=1 a=0 b=0 && printf 'id,a\\n1,2\\n2,2\\n' > a.csv"));
+    for (merge, rival, rows) in [
+        ("put t id=1 a=1", "id=1 b=1", json!([{"id": 1, "a": 1, "b": 1}])),
+        ("import t a.csv", "id=2 b=2", json!([{"id": 1, "a": 2, "b": 1}, {"id": 2, "a": 2, "b": 2}])),
+    ] {
+        let (url, other, is_first) = (node.client().url().to_owned(), user.clone(), AtomicBool::new(true));
+        let overtaking = front::serve(move |request| {
+            if request.target().starts_with("/batches") && is_first.swap(false, Ordering::SeqCst) {
+                other.ok(&format!("dgt container put t {rival} --merge"));
+            }
+            request.pass_to(&url)
+        });
+        user.ok(&format!("dgt container {merge} --merge --url {overtaking}"));
+        assert_eq!(user.json("dgt container rows t"), rows);
+    }
+}
+
+#[test]
+fn a_row_is_written_only_if_absent_or_unchanged() {
+    let node = Home::new().start();
+    let user = node.user();
+    user.ok(&format!("{CREATE} && dgt container put t id=1 a=1 --if-absent"));
+    user.follow(&Page::read("docs/reference/guarantees.md").block("conditions"));
+    user.refused("dgt container put t id=1 a=2 --if-absent", "conflict: row 1 exists");
+    let version = || user.json("dgt container rows t --versions")[0]["_version"].as_str().unwrap().to_owned();
+    let first = version();
+    user.ok(&format!("dgt container put t id=1 b=3 --merge --if-version {first}"));
+    for command in ["put t id=1 a=4 b=4", "put t id=1 a=4 --merge", "delete t 1"] {
+        user.refused(&format!("dgt container {command} --if-version {first}"), "conflict: ");
+    }
+    assert_eq!(user.json("dgt container rows t"), json!([{"id": 1, "a": 1, "b": 3}]));
+    user.ok(&format!("dgt container delete t 1 --if-version {}", version()));
+    user.refused(
+        &format!("dgt container put t id=1 a=5 --if-version {first}"),
+        "conflict: row 1 does not exist",
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_command_believes_a_node_that_is_cut_off() {
+    let stage = Stage::new();
+    let user = stage.user().asking(stage.stale.client());
+    user.save("rows.csv", "id,v\n1,1\n");
+    let unconfirmed = "cannot confirm that it has the newest block";
+    std::thread::scope(|scope| {
+        for command in ["import plain rows.csv", "put plain id=1 --merge", "delete plain 1"] {
+            let command = format!("dgt container {command} --key m0.priv --wait 1");
+            let user = &user;
+            scope
+                .spawn(move || assert_says_all(&user.fails(&command), &["nothing was written", unconfirmed]));
+        }
+    });
+    let printed = user.run("dgt query 'SELECT v FROM plain' -F json");
+    assert_says_all(&printed.stderr, &["may be out of date", unconfirmed]);
+    assert_says(&printed.ok(), "1");
+    user.refused("dgt query 'SELECT v FROM plain' --fresh", unconfirmed);
+    assert_eq!(user.run("dgt status").stderr, "");
+
+    let at_replica = stage.user().asking(stage.stranger.client());
+    let height = stage.current.client().head().height;
+    let result: serde_json::Value =
+        serde_json::from_str(&at_replica.ok("dgt query 'SELECT v FROM plain' --fresh --with-position"))
+            .unwrap();
+    assert_eq!((&result["rows"], stage.current.client().head().height), (&json!([[2]]), height), "C4");
+    assert_says(&stage.position(), result["position"].as_str().unwrap());
+
+    let (restored, position) = (stage.restored.client(), stage.position());
+    let once =
+        format!("timeout 20 dgt contract events shop --once --after {position} --url {}", restored.url());
+    let heights = [format!("after block {height}"), format!("is {}", restored.head().height)];
+    assert_says_all(&user.fails(&once), &[&heights[0], &heights[1]]);
+}
+
+#[test]
+fn under_protocol_4_commands_work_as_before_and_the_rest_names_the_vote() {
+    let home = Home::new();
+    let node = governed_under("4", &home, &[&keygen(&home, "voter", "ed25519")], "1");
+    let user = node.user();
+    user.ok(&format!("{CREATE} && dgt container put t id=1 a=1 && dgt container put t id=1 b=2 --merge"));
+    let rows = user.run("dgt container rows t -F csv");
+    assert_eq!((rows.stdout.lines().last(), rows.stderr.as_str()), (Some("1,1,2"), ""));
+    let asks = ["dgt container put t id=2 --if-absent", "dgt container rows t --fresh"];
+    asks.iter().for_each(|command| user.refused(command, "`dgt proposal create dgt.protocol=5`"));
+    user.ok(&format!(
+        "dgt proposal create dgt.protocol=5 --key {}",
+        tests::governance::key_file(&home, "voter")
+    ));
+    asks.iter().for_each(|command| drop(user.ok(command)));
+}

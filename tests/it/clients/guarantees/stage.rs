@@ -1,0 +1,66 @@
+//! Real nodes in the states in which a client may find one. All but the foreign one have the containers `plain` and
+//! `secret`, and in `plain` the row 1.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use tests::front;
+use tests::node::{Home, Node, Start};
+use tests::replicas::follow;
+use tests::user::User;
+
+pub(super) struct Stage {
+    /// The network's only validator, and the holder of `secret`. Its row has 2.
+    pub(super) current: Node,
+    /// A replica that follows it, and holds no private values.
+    pub(super) stranger: Node,
+    /// A replica that was cut off while the row had 1.
+    pub(super) stale: Node,
+    /// The validator, restored from a backup of that time.
+    pub(super) restored: Node,
+    pub(super) foreign: Node,
+}
+
+impl Stage {
+    pub(super) fn new() -> Self {
+        let home = Home::new();
+        home.user().ok("dgt keygen m0 --key-dir .");
+        let member = format!("private.member={}", home.user().read("m0.pub"));
+        let start = || Start::new(&home).set(&[&member]).serve();
+        let first = start();
+        first.user().ok(&format!(
+            "dgt member set m0 --node {} --key m0.priv
+            dgt container create plain 'id LONG PRIMARY KEY, v LONG' --key m0.priv
+            dgt container create secret 'id LONG PRIMARY KEY, v LONG PRIVATE' --key m0.priv
+            dgt container put plain id=1 v=1 --key m0.priv",
+            first.client().status()["name"]
+        ));
+        first.stop();
+        let backup = home.beside("restored");
+        home.user().copy(home.path(), backup.path());
+        backup.on_folder("next-start --trust-vote-store").ok();
+        let (current, restored) = (start(), backup.start());
+
+        let (source, is_cut) = (current.client().url().to_owned(), Arc::new(AtomicBool::new(false)));
+        let stranger = follow(&home.beside("stranger"), &home, &source).serve();
+        let seen_cut = is_cut.clone();
+        let link = front::serve(move |request| {
+            Some(request.pass_to(&source)).filter(|_| !seen_cut.load(Ordering::SeqCst)).unwrap_or_default()
+        });
+        let stale = follow(&home.beside("stale"), &home, link).serve();
+        stale.client().wait_same_head(current.client());
+        stale.client().wait_ready();
+        is_cut.store(true, Ordering::SeqCst);
+        current.user().ok("dgt container put plain id=1 v=2 --key m0.priv");
+        Self { current, stranger, stale, restored, foreign: home.beside("foreign").start() }
+    }
+
+    pub(super) fn user(&self) -> User {
+        self.current.operator()
+    }
+
+    pub(super) fn position(&self) -> String {
+        let client = dgt_client::Client::builder(self.current.client().url()).no_proxy().build().unwrap();
+        client.confirm().unwrap().to_string()
+    }
+}
