@@ -201,7 +201,7 @@ export interface RowChange {
 export interface PutOptions {
   /** Allows a public text that looks like private values. */
   publish?: boolean;
-  /** The rows without a `_version` must not exist. */
+  /** None of the rows may exist. A `_version` of null says that of one row. */
   ifAbsent?: boolean;
 }
 export interface EraseOptions {

@@ -68,11 +68,24 @@ impl Client {
     pub fn insecure(url: &str, token: Option<&str>) -> Self {
         let builder = dgt_client::Client::builder(url).timeout(Duration::from_secs(2 * DECISION_SECONDS));
         let builder = token.into_iter().fold(builder, dgt_client::Builder::token);
-        Self(builder.no_proxy().danger_accept_any_certificate().build().expect("a valid URL"))
+        Self(
+            builder
+                .no_proxy()
+                .without_position()
+                .danger_accept_any_certificate()
+                .build()
+                .expect("a valid URL"),
+        )
     }
 
     fn patient(url: &str, patience: Duration) -> Self {
-        Self(dgt_client::Client::builder(url).timeout(patience).build().expect("a valid URL"))
+        Self(
+            dgt_client::Client::builder(url)
+                .timeout(patience)
+                .without_position()
+                .build()
+                .expect("a valid URL"),
+        )
     }
 
     /// Creates a client for the same node with a different timeout.

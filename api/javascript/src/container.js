@@ -72,20 +72,23 @@ export class Container {
 
   /**
    * Writes all rows or none. Each replaces the whole row with its key: columns that it lacks become NULL.
-   * A row with a `_version` must still have that on the ledger, or this throws a `Rejected` that `isConflict`.
+   * A row with a `_version` must still have that on the ledger, or not exist if it is null. Otherwise this throws a
+   * `Rejected` that `isConflict`.
    * @param {Dgt.Row[]} rows
    * @param {Dgt.PutOptions} options
    */
   async put(rows, options = {}) {
     const { publish = false, ifAbsent = false } = checkedOptions(options, 'publish', 'ifAbsent');
-    const versions = rows.map(row => (VERSION in Object(row) ? checked(row[VERSION], VERSION_FORM) : null));
-    const definition = await this.#current(ifAbsent || versions.some(Boolean));
+    const isConditional = (/** @type {Dgt.Row} */ row) => ifAbsent || VERSION in Object(row);
+    const versions = rows.map(row => (row?.[VERSION] == null ? null : checked(row[VERSION], VERSION_FORM)));
+    if (ifAbsent && versions.some(Boolean)) throw new RangeError('a row with a _version cannot be absent');
+    const definition = await this.#current(rows.some(isConditional));
     const rowsPrefix = definition.privateColumns.length ? await this.#rowsPrefix(definition) : undefined;
     const encoded = encodeRows(definition, rows, { rowsPrefix, publish });
     const parts = partsOf(encoded.map(it => it.cells)).map(Rows => ({ Of: definition.id, Rows }));
     const bodies = encoded.flatMap(it => it.body ?? []);
     /** @type {Expected[]} */
-    const expected = encoded.flatMap(({ key }, at) => (versions[at] || ifAbsent ? [[key, versions[at]]] : []));
+    const expected = encoded.flatMap(({ key }, at) => (isConditional(rows[at]) ? [[key, versions[at]]] : []));
     await this.#submit('put', parts, expected, rowsPrefix && { bodies, holders: definition.holders });
   }
 
@@ -96,7 +99,7 @@ export class Container {
    */
   async delete(keys, options = {}) {
     const { erase, ifVersions } = checkedOptions(options, 'erase', 'ifVersions');
-    if (ifVersions && ifVersions.length !== keys.length) throw new RangeError('ifVersions needs one version for each key');
+    if (ifVersions && ifVersions.length !== keys.length) throw new RangeError('ifVersions needs one for each key');
     const definition = this.#erasable(await this.#current(!!ifVersions), erase);
     const cells = keys.map(key => convertKey(definition, key, toCell));
     const parts = partsOf(cells).map(Keys => ({ Of: definition.id, Keys }));

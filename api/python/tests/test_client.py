@@ -152,7 +152,7 @@ def test_answers_are_bounded_and_checked(proxy, closed_url):
             dgt.Client(proxy.url, timeout=timeout).state(address)
 
 
-def test_a_request_has_time_while_its_bytes_move(proxy, key, name):
+def test_without_a_timeout_a_request_has_time_while_its_bytes_move(proxy, key, name, monkeypatch):
     def steady(request):
         request.reply(200)
         for _ in range(15):
@@ -164,9 +164,12 @@ def test_a_request_has_time_while_its_bytes_move(proxy, key, name):
         time.sleep(1.5)
         request.forward_as_to_an_old_node()
 
-    client = dgt.Client(proxy.url, timeout=1)
-    proxy.faults |= {"/steady": iter([steady]), "/batches": iter([late])}
+    monkeypatch.setattr("dgt._client._TIMEOUT", 1)
+    client = dgt.Client(proxy.url)
+    proxy.faults |= {"/steady": repeat(steady, 2), "/batches": iter([late])}
     assert client.get("/steady") == 7
+    with pytest.raises(dgt.Unavailable):
+        dgt.Client(proxy.url, timeout=1).get("/steady")
     payload, address = cbor2.dumps({"Verb": "set", "Name": name, "Value": 1}), intkey_address(name)
     large = dgt.Transaction.sign(key, "intkey", "1.0", payload, inputs=[address] * 1000, outputs=[address] * 1000)
     batch = dgt.Batch.sign(key, [large])

@@ -69,8 +69,13 @@ pub(super) async fn keep(State(positions): State<Arc<Positions>>, request: Reque
         Err(error) => error.into_response(),
     };
     let Head { height, id, .. } = positions.shared.api.reader.head();
-    let network = Some(positions.shared.api.description.lineage.current());
-    if let Ok(position) = HeaderValue::try_from(Position { height, block: id, network }.to_string()) {
+    let own =
+        Position { height, block: id, network: Some(positions.shared.api.description.lineage.current()) };
+    // A client that took this node's position would never learn that its own is undone.
+    let unchecked = query.get("seen").filter(|_| !reads_chain).and_then(|seen| seen.parse().ok());
+    let undone =
+        unchecked.filter(|seen| positions.check(seen).is_err_and(|it| it.kind == ErrorKind::PositionUndone));
+    if let Ok(position) = HeaderValue::try_from(undone.unwrap_or(own).to_string()) {
         response.headers_mut().insert(Position::HEADER, position);
     }
     response
@@ -125,6 +130,13 @@ impl Positions {
                 return Err(ApiError::with_reason(kind, reason));
             }
         }
+        self.check(&seen)
+    }
+
+    /// Fails if the position is not of this node's chain, as far as that reaches.
+    fn check(&self, seen: &Position) -> ApiResult<()> {
+        let reader = &self.shared.api.reader;
+        check_network(&self.shared.api.description.lineage, seen)?;
         let is_known = reader.head().id == seen.block || reader.base() > Some(seen.height);
         if is_known { Ok(()) } else { check_block(reader, seen.height, seen.block) }
     }

@@ -251,7 +251,7 @@ error_table! {
     SubscriptionInvalid 148 400 "Invalid Subscription"
         "The subscription to events is invalid: "
     PositionUndone 149 409 "Position Undone"
-        "The subscriber's last block is not part of this chain: "
+        "The client's last block is not part of this chain: "
     PositionForeign 150 409 "Position of Another Network"
         "The position is from another network, or from after a rollback that this node lacks. This node's network is: "
     KeysInvalid 151 400 "Invalid Keys"

@@ -24,7 +24,10 @@ fn forgetful(node: &str) -> String {
     let (node, seen) = (node.to_owned(), Mutex::new((BTreeSet::new(), false)));
     serve(move |request| {
         let mut seen = seen.lock().unwrap();
-        if request.target().ends_with("/batches") && seen.0.insert(request.body.clone()) {
+        if request.head.starts_with("POST")
+            && request.target().contains("/batches")
+            && seen.0.insert(request.body.clone())
+        {
             seen.1 = true;
             return response("202 Accepted");
         }

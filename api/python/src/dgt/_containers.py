@@ -174,8 +174,8 @@ class Container:
     ) -> None:
         """Writes all rows or none. Each replaces the whole row with its key: columns that it lacks become NULL.
 
-        A row with a `_version` must still have that on the ledger. With `if_absent`, the other rows must not exist.
-        Otherwise this raises a `Rejected` that `is_conflict`.
+        A row with a `_version` must still have that on the ledger. If it is None, or with `if_absent`, the row must not
+        exist. Otherwise this raises a `Rejected` that `is_conflict`.
 
         Private columns need a holder's node, and a token with the right to private values. Without `publish`, a public
         text that looks like private values is a `ValueError`. Without `erase`, an `ErasureWarning` comes first if a
@@ -200,7 +200,9 @@ class Container:
                 if values.pop(_STATUS.name, None) != "ok":
                     raise ValueError(f"rows[{index}] was read without its private values, which it would erase")
                 values.pop(_COMMITMENT.name, None)
-            version = checked(cast(str, values.pop(_VERSION)), _VERSION_FORM) if _VERSION in row else None
+            version = values.pop(_VERSION) if _VERSION in row else None
+            if version is not None and if_absent:
+                raise ValueError(f"rows[{index}] has a `_version`, so it cannot be absent")
             left_out = [at for at, column in enumerate(private) if column.name.lower() not in values]
             encoded = {it: _cell(it, values.pop(it.name.lower(), None), f"rows[{index}]: ") for it in columns}
             if values:
@@ -212,8 +214,8 @@ class Container:
             first = first_with_key.setdefault(key, index)
             if first != index:
                 raise ValueError(f"rows[{first}] and rows[{index}] have the same key")
-            if version or if_absent:
-                expected.append([key, version])
+            if if_absent or _VERSION in row:
+                expected.append([key, None if version is None else checked(cast(str, version), _VERSION_FORM)])
             if private:
                 named = {column.name: cell for column, cell in encoded.items()}
                 slip = slip_in(named, [it.name for it in definition.primary_key], [it.name for it in private])

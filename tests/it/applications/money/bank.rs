@@ -11,7 +11,20 @@ pub(super) struct Bank(pub(super) Testnet);
 impl Bank {
     /// Issues the coin of docs/build/money.md, and gives alice 1,000.
     pub(super) fn new() -> Self {
-        let bank = Self(Testnet::start(1, 1));
+        Self::on(Testnet::start(1, 1))
+    }
+
+    /// There, no rejection is final.
+    pub(super) fn under_protocol_4() -> Self {
+        let mut network = Testnet::create(1, 1);
+        tests::network_file::begin_with(&network.home(0).path().join("etc/network.toml"), 4);
+        network.start_all();
+        network.wait_ready();
+        Self::on(network)
+    }
+
+    fn on(network: Testnet) -> Self {
+        let bank = Self(network);
         bank.0.user().save("coin.toml", COIN);
         bank.says(
             "for name in bank1 bank2 bank3 admin consortium alice bob; do dgt keygen $name --key-dir .; done

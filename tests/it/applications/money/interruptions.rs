@@ -116,14 +116,36 @@ fn a_node_cannot_postdate_a_command_unnoticed() {
 
 #[test]
 #[ignore = "slow"]
-fn a_postdated_payment_keeps_its_id_through_rejections() {
-    let bank = Bank::new();
+fn a_postdated_payment_keeps_its_id_through_rejections_that_are_not_final() {
+    let bank = Bank::under_protocol_4();
     let send = "dgt dec send bob.pub 1001 --key alice.priv";
     let errors = [format!("{send} --url {}", postdating(&bank)), send.to_owned(), send.to_owned()]
         .map(|line| bank.fails(&line));
     let tids = errors.each_ref().map(|error| error.split_once("--tid ").unwrap().1.lines().next());
     assert_eq!(tids, [tids[0]; 3]);
     assert_says(&errors[0], "may still be made");
+    let other = bank.fails("dgt dec send bob.pub 1002 --key alice.priv");
+    assert_says_all(&other, &["nothing is paid so far; to pay at most once", "stays valid until"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn nothing_was_paid_is_certain() {
+    let bank = Bank::new();
+    let (send, other) =
+        ("dgt dec send alice.pub 5 --tid A --key bob.priv", "dgt dec send alice.pub 1 --key bob.priv");
+    bank.says("dgt dec send bob.pub 1 --key alice.priv");
+    let (_, first) = Stalled::start(&bank, send).end(Some(Signal::KILL));
+    bank.0.client(0).rejection(&first);
+    assert!(bank.fails(send).ends_with("\nnothing was paid\n"));
+    bank.says(SEND);
+    bank.0.client(0).rejection(&first);
+    assert_eq!(bank.balance("bob"), "11");
+
+    bank.says(&format!("{send}; dgt dec govern bob.pub --freeze --key admin.priv"));
+    assert_says_all(&bank.fails(other), &["is frozen", "nothing was paid"]);
+    let repeated = bank.fails(send);
+    assert!(repeated.contains("already paid") && !repeated.contains("nothing was paid"), "{repeated}");
 }
 
 #[test]

@@ -87,10 +87,7 @@ fn every_command_says_who_paid_whom_how_much() {
         assert_says(&bank.says(&format!("dgt dec {command} --key {key}.priv")), words);
     }
     assert_eq!(bank.balance("bob"), "121.5");
-    assert_says(
-        &bank.fails("dgt dec send bob.pub 5000 --key alice.priv"),
-        "nothing was paid; to pay at most once",
-    );
+    assert_says(&bank.fails("dgt dec send bob.pub 5000 --key alice.priv"), "\nnothing was paid\n");
     assert_says(
         &bank.fails("dgt dec payout minting 1 --to bob.pub --key bank1.priv"),
         "choose an id with --tid",

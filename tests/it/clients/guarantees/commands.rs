@@ -2,9 +2,11 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use dgt_client::api::ErrorKind;
 use serde_json::json;
 use tests::front;
 use tests::governance::{governed_under, keygen};
+use tests::load::batch;
 use tests::measure::number_from_env;
 use tests::node::Home;
 use tests::page::Page;
@@ -98,6 +100,7 @@ fn no_command_believes_a_node_that_is_cut_off() {
                 .spawn(move || assert_says_all(&user.fails(&command), &["nothing was written", unconfirmed]));
         }
     });
+    user.ok("dgt container import plain rows.csv --dry-run --key m0.priv --wait 1");
     let printed = user.run("dgt query 'SELECT v FROM plain' -F json");
     assert_says_all(&printed.stderr, &["may be out of date", unconfirmed]);
     assert_says(&printed.ok(), "1");
@@ -117,6 +120,25 @@ fn no_command_believes_a_node_that_is_cut_off() {
         format!("timeout 20 dgt contract events shop --once --after {position} --url {}", restored.url());
     let heights = [format!("after block {height}"), format!("is {}", restored.head().height)];
     assert_says_all(&user.fails(&once), &[&heights[0], &heights[1]]);
+}
+
+#[test]
+fn an_answer_that_reads_no_block_hides_no_rollback() {
+    let home = Home::new();
+    let node = home.start();
+    let kept = node.client().head();
+    node.client().commit(&batch("undone"));
+    let undone = dgt_client::Client::new(node.client().url()).unwrap().confirm().unwrap();
+    node.stop();
+    home.on_folder(&kept.rollback()).ok();
+    let node = home.start();
+    node.client().wait_ready();
+    ["a", "b", "c"].iter().for_each(|name| node.client().commit(&batch(name)));
+    let client = dgt_client::Client::new(node.client().url()).unwrap();
+    client.see(undone);
+    client.status().unwrap();
+    assert!(client.head().unwrap_err().is(ErrorKind::PositionUndone));
+    assert!(client.head().is_ok());
 }
 
 #[test]

@@ -20,6 +20,7 @@ use super::holding::{PublishFlag, SlipGuard};
 use super::omitted::{Omission, OmissionFlags};
 use super::remote;
 use super::writer::{ContainerWriter, Needs, back_off};
+use crate::ask::tell;
 use crate::signing::Signing;
 use crate::submit::NotCommitted;
 
@@ -147,12 +148,16 @@ impl PutRow {
                 expected.unwrap_or(Hash::ZERO)
             );
         }
-        let condition =
-            expected.or((is_merged && writer.has_conditions).then_some(version)).map(|version| Condition {
-                name: definition.name.clone(),
-                was: is_merged.then(|| definition.digest()),
-                rows: vec![(key, version)],
-            });
+        // Without waiting, nobody would merge again after a conflict.
+        let is_guarded = is_merged && writer.has_conditions && !writer.wait.is_zero();
+        if is_merged && expected.is_none() && writer.wait.is_zero() {
+            tell("warning: with --wait 0, --merge can overwrite a change that is not committed yet");
+        }
+        let condition = expected.or(is_guarded.then_some(version)).map(|version| Condition {
+            name: definition.name.clone(),
+            was: is_merged.then(|| definition.digest()),
+            rows: vec![(key, version)],
+        });
         let put = writer.put(&definition, vec![row])?;
         writer.send_with(out, (&put.payload, &Groups::new()), condition.as_ref(), &put.bodies)?;
         Ok((definition, put.addresses))
@@ -209,7 +214,9 @@ impl DeleteRow {
         let key = key(&definition.schema, &self.row)?;
         // Check that the row exists. Deleting a missing row succeeds, which would hide a mistyped key.
         let address = definition.row_address(&key);
-        writer.nodes.retry(|node| node.state(&address))?.with_context(|| no_row(&self.name, &self.row))?;
+        let conflict = self.version.if_version.map_or("", |_| Condition::CONFLICT);
+        let missing = || format!("{conflict}{}", no_row(&self.name, &self.row));
+        writer.nodes.retry(|node| node.state(&address))?.with_context(missing)?;
         // An insert-only container rejects it.
         if definition.options.private.is_some() && !definition.options.insert_only && !self.force {
             Erasure::Delete(&self.name).confirm()?;

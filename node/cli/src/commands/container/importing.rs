@@ -64,7 +64,8 @@ pub(crate) struct ImportRows {
 
 impl ImportRows {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let connect = || ContainerWriter::new(&self.bulk.signing, &self.bulk.fallback, Needs::Freshness);
+        let needs = if self.dry_run { Needs::Nothing } else { Needs::Freshness };
+        let connect = || ContainerWriter::new(&self.bulk.signing, &self.bulk.fallback, needs);
         if let Some(export) = ExportImport::of(&self.name_or_export, &self.files)? {
             ensure!(
                 self.csv.fit_griddb(),

@@ -128,15 +128,17 @@ impl<'a> BatchPipeline<'a> {
                 Verb::Sweep(rows) => self.committed_rows += rows.len() as u64,
                 _ => {}
             },
-            Err(error) if error.is_conflict() => {
-                let (Some(definition), Verb::Put(rows)) = (self.target, verb) else {
-                    return Err(error.into());
-                };
-                self.overtaken
-                    .extend(rows.iter().map(|row| definition.row_address(&definition.schema.key_of(row))));
-            }
+            // To a condition, too, an expired row is absent.
             Err(error @ dgt_client::Error::Rejected { .. }) => {
-                self.push(&self.without_expired_rows(verb).ok_or(error)?)?;
+                match (self.without_expired_rows(&verb), self.target, verb) {
+                    (Some(rest), ..) => self.push(&rest)?,
+                    (None, Some(definition), Verb::Put(rows)) if error.is_conflict() => {
+                        self.overtaken.extend(
+                            rows.iter().map(|row| definition.row_address(&definition.schema.key_of(row))),
+                        );
+                    }
+                    _ => return Err(error.into()),
+                }
             }
             Err(error) => return Err(in_flight::last_failure(error).into()),
         }
@@ -145,8 +147,8 @@ impl<'a> BatchPipeline<'a> {
 
     /// Rebuilds a rejected `Put` without the rows that have expired or are about to expire, since one expired row
     /// causes the whole `Put` to be rejected. Returns `None` if there is no row to remove.
-    fn without_expired_rows(&self, verb: Verb) -> Option<Payload> {
-        let (Some(definition), Verb::Put(mut rows)) = (self.target, verb) else { return None };
+    fn without_expired_rows(&self, verb: &Verb) -> Option<Payload> {
+        let (Some(definition), Verb::Put(mut rows)) = (self.target, verb.clone()) else { return None };
         let count = rows.len();
         let soon_ms = self.writer.now_ms().saturating_add(EXPIRY_MARGIN_MS);
         rows.retain(|row| !definition.has_expired(row, soon_ms));

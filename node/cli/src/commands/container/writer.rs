@@ -41,7 +41,8 @@ fn is_unsupported(error: &Error) -> bool {
 pub(super) fn back_off(since: Instant, patience: Duration) -> bool {
     let is_in_time = since.elapsed() < patience;
     if is_in_time {
-        std::thread::sleep(Duration::from_millis(RandomState::new().hash_one(()) % BACK_OFF_MS));
+        let longest_ms = BACK_OFF_MS * (1 + since.elapsed().as_secs().min(10));
+        std::thread::sleep(Duration::from_millis(RandomState::new().hash_one(()) % longest_ms));
     }
     is_in_time
 }

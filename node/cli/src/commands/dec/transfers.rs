@@ -240,6 +240,12 @@ pub(super) fn check_twin(node: Lookup<'_>, own: AccountId, command: &Command) ->
     Ok(())
 }
 
+pub(super) fn is_used(node: Lookup<'_>, payer: Payer, tid: &Label) -> Result<bool> {
+    let Some(record) = node.0.state(&payer.record(tid).address())? else { return Ok(false) };
+    let transfer = Transfer::within(&DecRecord::decode(&record)?, &node.coin()?, tid, node.0.now_ms()?);
+    Ok(matches!(transfer, Some(Transfer { stage: Stage::Used, .. })))
+}
+
 /// Says what a used transfer id was used for, and whether that is the `repeated` command.
 pub(super) fn explain_use(
     node: Lookup<'_>,

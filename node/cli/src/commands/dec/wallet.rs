@@ -13,7 +13,7 @@ use super::delivery::Delivery;
 use super::lookup::Lookup;
 use super::outcome::{Outcome, SignedCommand, as_typed, is_payment};
 use super::transfers::{
-    Payer, Stage, Transfer, approve_command, can_spare_id, check_own, check_twin, explain_use,
+    Payer, Stage, Transfer, approve_command, can_spare_id, check_own, check_twin, explain_use, is_used,
 };
 use crate::ask::tell;
 use crate::attempt::{AlreadyDone, Attempt, Run, Token};
@@ -273,15 +273,22 @@ impl<'a> Wallet<'a> {
         let Payload { command, tid, .. } = &signed.payload;
         let rejection = NotCommitted::rejection(&error);
         let is = |violation: Violation| rejection == Some(violation.to_string().as_str());
-        let fate = NotCommitted::fate(&error);
+        let (fate, transfer) =
+            (NotCommitted::fate(&error), Payer::of(command, signed.account).zip(tid.as_ref()));
+        // A repeat of a payment that was made may break another rule first, for example in a frozen account.
+        let given = transfer.filter(|_| rejection.is_some() && self.tid.is_some());
+        let is_used = given.map_or(Ok(false), |(payer, tid)| is_used(self.node, payer, tid));
         let unpaid = match fate {
+            _ if is_used.is_err() => "an earlier payment with this transfer id may have been made",
             Fate::Never => "nothing was paid",
             Fate::IfPostedAgain if postdated_ms().is_none() => "nothing is paid so far",
             _ => "this payment may still be made",
         };
-        let hint = match Payer::of(command, signed.account).zip(tid.as_ref()) {
+        let hint = match transfer {
             _ if error.is::<AlreadyDone>() => return error,
-            Some((payer, tid)) if is(Violation::TidUsed { tid: tid.clone() }) => {
+            Some((payer, tid))
+                if is(Violation::TidUsed { tid: tid.clone() }) || matches!(is_used, Ok(true)) =>
+            {
                 let used = explain_use(self.node, payer, tid, Some(command));
                 let used = used.unwrap_or_else(|cause| format!("cannot tell for what: {cause:#}"));
                 return NotCommitted::explained(&error, &format!("\n{used}"));
