@@ -3,10 +3,11 @@
 #![allow(unreachable_pub, reason = "called by the crate `mutants`")]
 
 use consensus::guard::Standing;
-use consensus::{Duty, Input, RecordKey};
+use consensus::{Duty, Effect, Input, Message, RecordKey};
+use ledger_types::BlockHeader;
 use ledger_types::certificate::{Certified, Statement, VoteKind};
 
-use crate::common::{Answer, Store, Subject, candidate};
+use crate::common::{Answer, Store, Subject, candidate, topology};
 
 #[test]
 pub fn the_body_of_a_decided_block_stays_until_the_block_file_has_it() {
@@ -73,4 +74,21 @@ pub fn a_repeated_vote_waits_until_the_views_between_are_covered() {
         "must not vote yet: view 2 may have a final block"
     );
     assert_eq!(node.hear(node.certificate(Certified::Nullification { view: 2 })), [(VoteKind::Notarize, 4)]);
+}
+
+/// The next committee may have finalized further blocks, of which the old one knows nothing.
+#[test]
+pub fn no_read_is_confirmed_at_a_boundary() {
+    for next_cfg_hash in [None, Some(topology(&[5]).cfg_hash())] {
+        let mut node = Subject::new(&[4], |committee, place| committee.leader(1) != place);
+        let block = BlockHeader { next_cfg_hash, ..node.child_of_genesis(1) };
+        node.hear_block(&block);
+        node.feed(Input::Confirm { number: 7 });
+        for peer in node.others() {
+            node.hear_from(peer, Message::Locked { number: 7, view: 1 });
+        }
+        node.hear(node.certificate(Certified::Finalization(candidate(&block))));
+        let is_confirmed = |effect: &Effect| matches!(effect, Effect::Confirmed { number: 7, height: 1 });
+        assert_eq!(node.take_effects().iter().any(is_confirmed), next_cfg_hash.is_none());
+    }
 }

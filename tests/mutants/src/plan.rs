@@ -77,8 +77,7 @@ pub fn plan(name: &str) -> Option<Plan> {
         "epoch-late-not-answered" | "ready-without-quorum" => violation(&[attack::BOUNDARY_CRASHES]),
         "guard-ends-with-epoch" => violation(&[attack::CROSSES_GUARDED]),
         "guard-not-carried" => violation(&[attack::BOUNDARY_RESTORES]),
-        "read-without-quorum" | "read-unsettled" | "read-awaits-all" => violation(&[attack::READS]),
-        "read-ends-at-boundary" => violation(&[attack::READS_ACROSS_EPOCHS]),
+        "read-without-quorum" | "read-unsettled" | "read-asks-once" => violation(&[attack::READS]),
         _ => None,
     }
 }

@@ -51,11 +51,6 @@ pub const READS: Attack = Attack {
     },
 };
 
-pub const READS_ACROSS_EPOCHS: Attack = Attack {
-    name: "fresh reads, changes",
-    draw: |seed| Scenario::draw(seed, &Family { reads: true, changes: true, ..Family::default() }),
-};
-
 /// After a long pause, a faulty leader dates its block 1 ms after the parent.
 pub const BACKDATING: Attack = Attack {
     name: "backdating drill, 1x4",

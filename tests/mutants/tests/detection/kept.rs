@@ -14,7 +14,8 @@ use consensus::{mutant, table};
 
 type Test = fn();
 
-const TESTS: [(&str, Test); 19] = [
+const TESTS: [(&str, Test); 20] = [
+    ("read-ends-at-boundary", single_core::no_read_is_confirmed_at_a_boundary),
     ("epoch-again-uncovered", single_core::a_repeated_vote_waits_until_the_views_between_are_covered),
     ("bodies-deleted-early", single_core::the_body_of_a_decided_block_stays_until_the_block_file_has_it),
     ("guard-repeats-below-bound", single_core::stored_votes_up_to_the_bound_are_not_resent),

@@ -40,4 +40,13 @@ pub(super) const MUTANTS: &[Mutant] = &[
             replace: "self.safety.set_silence(silence, if MUTANT { 0 } else { self.guard.bound });",
         }],
     },
+    Mutant {
+        name: "read-ends-at-boundary",
+        breaks: "C3: a committee confirms a read after its epoch has ended",
+        patches: &[Patch {
+            file: "core/fresh.rs",
+            find: "&& !self.is_epoch_over()",
+            replace: "&& (MUTANT || !self.is_epoch_over())",
+        }],
+    },
 ];

@@ -22,21 +22,12 @@ pub(super) const MUTANTS: &[Mutant] = &[
         }],
     },
     Mutant {
-        name: "read-ends-at-boundary",
-        breaks: "C3: a committee confirms a read after its epoch has ended",
+        name: "read-asks-once",
+        breaks: "C4: a lost ASK is not repeated",
         patches: &[Patch {
             file: "core/fresh.rs",
-            find: "&& !self.is_epoch_over()",
-            replace: "&& (MUTANT || !self.is_epoch_over())",
-        }],
-    },
-    Mutant {
-        name: "read-awaits-all",
-        breaks: "C4: a read waits until the highest answer is settled",
-        patches: &[Patch {
-            file: "core/fresh.rs",
-            find: "self.is_answer_settled(**view)",
-            replace: "self.is_answer_settled(if MUTANT { round.answers.values().fold(0, |a, b| a.max(*b)) } else { **view })",
+            find: "self.timers.pause_ms(0)",
+            replace: "if MUTANT { 1 << 40 } else { self.timers.pause_ms(0) }",
         }],
     },
 ];
