@@ -221,7 +221,7 @@ impl Driver {
                 }
                 Effect::SendRun { to, from_height } => self.questions.ask(to, Question::Run { from_height }),
                 Effect::Confirmed { number, height } => {
-                    _ = self.confirmed.send_replace(Some((number, height)))
+                    _ = self.confirmed.send_replace(Some((number, height)));
                 }
                 Effect::EnterView { view, leader } => tracing::debug!(view, %leader, "view entered"),
                 Effect::Halt { reason, certificates } => match self.halt_file.write(&reason, &certificates) {

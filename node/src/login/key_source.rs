@@ -25,7 +25,7 @@ pub struct UntrustedProvider;
 pub(super) enum KeySource {
     File(PathBuf),
     /// A client for the provider's host, and the path with its query.
-    Url(Client, String),
+    Url(Box<Client>, String),
 }
 
 impl KeySource {
@@ -35,7 +35,7 @@ impl KeySource {
         ensure!(is_safe, "expected a file or an https URL");
         let (host, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
         let client = Client::builder(&format!("{scheme}://{host}")).no_redirects();
-        Ok(Self::Url(client.timeout(FETCH_TIME).response_bytes(FETCH_BYTES).build()?, path.to_owned()))
+        Ok(Self::Url(client.timeout(FETCH_TIME).response_bytes(FETCH_BYTES).build()?.into(), path.to_owned()))
     }
 
     /// There may be none, since that is how a provider withdraws all its keys.

@@ -29,17 +29,18 @@ fn clerks_who_change_their_own_columns_of_one_row_lose_nothing() {
     std::thread::scope(|scope| {
         for (clerk, user) in (0..CLERKS).map(|clerk| (clerk, network.user_of(clerk % 4))) {
             scope.spawn(move || {
-                (1..=merges)
-                    .for_each(|n| drop(user.ok(&format!("dgt container put t id=1 c{clerk}={n} --merge"))))
+                user.ok(&format!(
+                    "for n in $(seq {merges}); do dgt container put t id=1 c{clerk}=$n --merge; done"
+                ))
             });
         }
     });
     network.wait_same_head();
-    let changes = network.client(0).get("/containers/t/history?key=1&limit=1000")["data"].take();
-    let sum = |change: &serde_json::Value| {
-        (0..CLERKS).filter_map(|it| change["row"][format!("c{it}")].as_u64()).sum::<u64>()
-    };
-    let sums = Vec::from_iter(changes.as_array().unwrap().iter().rev().map(sum));
+    let changes = dgt_client::Client::new(network.client(0).url()).unwrap().row_history("t", "1");
+    let sum =
+        |row: serde_json::Value| (0..CLERKS).filter_map(|it| row[format!("c{it}")].as_u64()).sum::<u64>();
+    let mut sums = Vec::from_iter(changes.map(|change| sum(json!(change.unwrap().row))));
+    sums.reverse();
     assert_eq!(sums, Vec::from_iter(1..=CLERKS as u64 * merges));
 }
 

@@ -39,9 +39,14 @@ fn play(node: &Mutex<Scripted>, urls: &Value, request: &Request, mut client: Tcp
     let (role, is_post) = (node.role.clone(), request.head.starts_with("POST"));
     let backend = match role.as_str() {
         "dead" => return Ok(()),
-        "dies at a post" if is_post => return Ok(node.role = "dead".to_owned()),
-        "frozen" => return Ok(node.held.push(client)),
-        "silent after a post" if is_post => return Ok(node.held.push(client)),
+        "dies at a post" if is_post => {
+            "dead".clone_into(&mut node.role);
+            return Ok(());
+        }
+        "frozen" | "silent after a post" if is_post || role == "frozen" => {
+            node.held.push(client);
+            return Ok(());
+        }
         "failing" => return client.write_all(&response("500 Internal Server Error")),
         "busy once" => {
             node.role = "current".to_owned();
