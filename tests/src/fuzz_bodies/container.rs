@@ -3,10 +3,10 @@
 use std::sync::LazyLock;
 
 use ledger_types::setting::{AUTHORIZED_KEYS, PROTOCOL};
-use ledger_types::{PublicKey, TransactionId};
+use ledger_types::{Hash, PublicKey, TransactionId};
 use txfamilies::container::{
-    Alteration, Column, ColumnType, DefinitionSlot, FAMILY, Identifier, Payload, Row, RowSuffix, StoredRow,
-    TableOptions, TableSchema, Value, Verb, Writers,
+    Alteration, Column, ColumnType, Condition, DefinitionSlot, FAMILY, Identifier, Payload, Row, RowSuffix,
+    StoredRow, TableOptions, TableSchema, Value, Verb, Writers,
 };
 use txfamilies::{MemoryContext, registry, settings};
 
@@ -37,7 +37,10 @@ pub fn container_payload(input: &[u8]) -> bool {
     }
     let Ok(payload) = Payload::decode(input) else {
         assert!(applied.is_err());
-        return false;
+        let Ok(condition) = Condition::decode(input) else { return false };
+        let encoded = condition.transaction().payload;
+        assert_eq!(Condition::decode(&encoded).map(|again| again.transaction().payload), Ok(encoded));
+        return true;
     };
     // Compare the encodings instead of the values, because NaN does not equal itself.
     assert_eq!(Payload::decode(&payload.encode()).map(|again| again.encode()), Ok(payload.encode()));
@@ -98,7 +101,18 @@ pub(super) fn valid_payloads() -> Vec<Vec<u8>> {
     };
     let verbs = [Verb::Put(vec![row()]), delete, alter, Verb::Sweep(vec![RowSuffix([1; 24])])];
     let payloads = verbs.map(|verb| Payload::new(name("t"), verb));
-    payloads.iter().chain(&[guarded, Payload::new(name("u"), create())]).map(Payload::encode).collect()
+    let condition = Condition {
+        name: name("t"),
+        was: Some(Hash::ZERO),
+        rows: vec![(row(), Some(Hash::ZERO)), (row(), None)],
+    };
+    let others = [guarded, Payload::new(name("u"), create())];
+    payloads
+        .iter()
+        .chain(&others)
+        .map(Payload::encode)
+        .chain([condition.transaction().payload.to_vec()])
+        .collect()
 }
 
 pub(super) fn valid_values() -> Vec<Vec<u8>> {
