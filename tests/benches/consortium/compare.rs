@@ -42,6 +42,9 @@ pub(crate) enum Compare {
         /// Measure latency at this fixed rate (open loop) instead of peak throughput
         #[arg(long, value_name = "TX_PER_S")]
         rate: Option<u32>,
+        /// Measure this contract, or the part `application`, instead of intkey
+        #[arg(long, value_parser = ["token", "assets", "application"], conflicts_with_all = ["rate", "is_scale"])]
+        load: Option<String>,
         /// Run the part `scale` instead of measuring throughput
         #[arg(long = "scale")]
         is_scale: bool,
@@ -57,15 +60,31 @@ pub(crate) enum Compare {
 
 impl Compare {
     pub(crate) fn run(&self) {
-        let Self::Compare { base, with, shape, curve, batch_size, rate, is_scale, scale, json, shaping } =
-            self;
+        let Self::Compare {
+            base,
+            with,
+            shape,
+            curve,
+            batch_size,
+            rate,
+            load,
+            is_scale,
+            scale,
+            json,
+            shaping,
+        } = self;
         let curve = Curve::from(*curve);
         let mut output = Output::new("compare", json.as_deref());
         let calibration = Calibration::measure();
         output.show("calibration", &[], &[calibration.figures()]);
         let verifications = calibration.verifications(curve);
+        let part = match load.as_deref() {
+            None => "peak".to_owned(),
+            Some(part @ "application") => part.to_owned(),
+            Some(family) => format!("contracts --family {family}"),
+        };
         let mut words = format!(
-            "{shape} --curve {curve} --batch-size {batch_size} --only peak --verifications {verifications}"
+            "{shape} --curve {curve} --batch-size {batch_size} --only {part} --verifications {verifications}"
         );
         if let Some(rate) = rate {
             words += &format!(" --rate {rate}");

@@ -10,6 +10,7 @@ use super::{Full, Kind, runs};
 
 /// The default number of accounts. `DGT_BENCH_ACCOUNTS` overrides it.
 const ACCOUNTS: u32 = 20_000;
+pub(super) const FAMILIES: [&str; 3] = ["intkey", "token", "assets"];
 
 pub(super) fn measure(full: &Full, shape: Shape, output: &mut Output) {
     let mut stand = prepare(shape, full.shaping.links());
@@ -17,11 +18,13 @@ pub(super) fn measure(full: &Full, shape: Shape, output: &mut Output) {
         for &batch_size in &full.batch_sizes {
             let kind = Kind { shape, curve, batch_size };
             let ceiling = full.ceiling(kind, output);
-            let [intkey, token, assets] = ["intkey", "token", "assets"].map(|family| {
+            let rate = |family: &String| {
                 let words = format!("--family {family} {}", kind.window(1));
                 kind.show_as("contracts", &words, &mut stand, output, runs(), ceiling)
                     .median("committed_per_second")
-            });
+            };
+            let rates: Vec<f64> = full.families.iter().map(rate).collect();
+            let (true, &[intkey, token, assets]) = (full.families == FAMILIES, &rates[..]) else { continue };
             println!(
                 "  {shape} {}, batches of {batch_size}: intkey {intkey:.0} /s, JSON transfer {token:.0} /s, ratio {:.2}; \
                  update of a row {assets:.0} /s, ratio {:.2}\n",
@@ -33,7 +36,7 @@ pub(super) fn measure(full: &Full, shape: Shape, output: &mut Output) {
     }
 }
 
-fn prepare(shape: Shape, links: Option<Links>) -> Stand {
+pub(super) fn prepare(shape: Shape, links: Option<Links>) -> Stand {
     let mut stand = Stand::start(Testnet::create(shape.clusters, shape.nodes), links);
     let network = &*stand.network();
     let user = wasm::equip(network.user_of(0));

@@ -7,6 +7,7 @@
     reason = "a benchmark prints its results and panics on failure"
 )]
 
+mod application;
 mod compare;
 mod contracts;
 mod import;
@@ -70,6 +71,9 @@ struct Full {
     #[arg(long = "only", value_enum,
           default_values = ["peak", "window", "open", "lone", "pruned"])]
     parts: Vec<Part>,
+    /// The families of the part `contracts`
+    #[arg(long = "family", default_values = contracts::FAMILIES, value_parser = contracts::FAMILIES)]
+    families: Vec<String>,
     /// Measure at this fixed rate (open loop) instead of at peak throughput
     #[arg(long, value_name = "TX_PER_S")]
     rate: Option<u32>,
@@ -103,6 +107,8 @@ enum Part {
     Processors,
     /// Peak throughput of a contract that transfers tokens, beside that of intkey
     Contracts,
+    /// Rate and CPU time of a contract that 64 threads call through the library
+    Application,
     /// Peak throughput of a closed network with 10,000 users, beside that of an open one
     Users,
     /// CPU time of single transactions whose clients wait with one request, and with two
@@ -145,6 +151,9 @@ impl Full {
             if self.has(Part::Contracts) {
                 contracts::measure(self, *shape, &mut output);
             }
+            if self.has(Part::Application) {
+                application::measure(self, *shape, &mut output);
+            }
             if self.has(Part::Users) {
                 users::measure(self, *shape, &mut output);
             }
@@ -157,8 +166,15 @@ impl Full {
             if self.has(Part::Import) {
                 self.importing.measure(*shape, self.shaping.or(Links::SLOW), runs(), &mut output);
             }
-            let own_network =
-                [Part::Processors, Part::Contracts, Part::Users, Part::Requests, Part::Scale, Part::Import];
+            let own_network = [
+                Part::Processors,
+                Part::Contracts,
+                Part::Application,
+                Part::Users,
+                Part::Requests,
+                Part::Scale,
+                Part::Import,
+            ];
             if self.parts.iter().all(|part| own_network.contains(part)) {
                 continue;
             }
