@@ -1,8 +1,8 @@
 //! The SQL statements for one container's table. They refer to tables and columns by number, never by a user-chosen
 //! name.
 
-use rusqlite::{Connection, Result};
-use txfamilies::container::{Definition, Row, timestamp};
+use rusqlite::{Connection, Result, Statement};
+use txfamilies::container::{ColumnType, Definition, Row, timestamp};
 
 use crate::catalog::CatalogEntry;
 use crate::sqlite::{bind_row, declared_type};
@@ -11,6 +11,13 @@ pub(super) struct RowTable<'a> {
     pub(super) db: &'a Connection,
     pub(super) number: i64,
     pub(super) definition: &'a Definition,
+}
+
+/// The SQL that writes one row.
+pub(super) struct PutStatements {
+    replace: String,
+    /// Changes a row whose indexed values stay the same, and so leaves the indexes alone.
+    update: Option<String>,
 }
 
 impl<'a> RowTable<'a> {
@@ -42,14 +49,50 @@ impl<'a> RowTable<'a> {
     }
 
     pub(super) fn put(&self, rows: &[Row]) -> Result<()> {
-        let columns = self.definition.schema.columns();
-        let sql = format!("REPLACE INTO _{} VALUES ({})", self.number, vec!["?"; columns.len()].join(", "));
-        let mut statement = self.db.prepare_cached(&sql)?;
+        self.put_by(&self.put_statements(), rows)
+    }
+
+    pub(super) fn put_by(&self, sql: &PutStatements, rows: &[Row]) -> Result<()> {
+        let execute = |statement: &mut Statement<'_>, row: &Row| {
+            bind_row(statement, self.definition.schema.columns().iter(), row)?;
+            statement.raw_execute()
+        };
+        let mut update = sql.update.as_deref().map(|sql| self.db.prepare_cached(sql)).transpose()?;
+        let mut replace = self.db.prepare_cached(&sql.replace)?;
         for row in rows {
-            bind_row(&mut statement, columns.iter(), row)?;
-            statement.raw_execute()?;
+            if update.as_mut().map_or(Ok(0), |update| execute(update, row))? == 0 {
+                // The other rows are probably new, too, and would be looked up twice.
+                update = None;
+                execute(&mut replace, row)?;
+            }
         }
         Ok(())
+    }
+
+    pub(super) fn put_statements(&self) -> PutStatements {
+        let (schema, number) = (&self.definition.schema, self.number);
+        let columns = schema.columns();
+        let (fixed, free): (Vec<usize>, Vec<usize>) =
+            (0..columns.len()).partition(|at| columns[*at].indexed || schema.key().contains(at));
+        // SQLite finds 0.0 and -0.0 equal.
+        let is_exact =
+            fixed.iter().all(|at| !matches!(columns[*at].kind, ColumnType::Float | ColumnType::Double));
+        let update = (is_exact && !free.is_empty() && self.wanted_indexes().next().is_some()).then(|| {
+            let set = list(free.iter().map(|at| format!("c{at} = ?{}", at + 1)));
+            // With `+`, a column's index is not searched instead of the key.
+            let same = |at: &usize| match schema.key().contains(at) {
+                true => format!("c{at} = ?{}", at + 1),
+                false => format!("+c{at} IS ?{}", at + 1),
+            };
+            format!(
+                "UPDATE _{number} SET {set} WHERE {}",
+                Vec::from_iter(fixed.iter().map(same)).join(" AND ")
+            )
+        });
+        PutStatements {
+            replace: format!("REPLACE INTO _{number} VALUES ({})", vec!["?"; columns.len()].join(", ")),
+            update,
+        }
     }
 
     pub(super) fn delete(&self, keys: &[Row]) -> Result<()> {

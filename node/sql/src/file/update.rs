@@ -1,5 +1,7 @@
 //! Applies committed blocks to the SQL file.
 
+use std::collections::HashMap;
+
 use ledger::Reader;
 use ledger_types::receipt::Receipt;
 use ledger_types::{AddressPrefix, BlockHeader};
@@ -7,7 +9,7 @@ use rusqlite::Connection;
 use txfamilies::container::{ContainerChange, Definition, namespace};
 
 use super::error::FileError;
-use super::table::RowTable;
+use super::table::{PutStatements, RowTable};
 use crate::catalog::{CatalogEntry, FilePosition};
 
 /// The maximum number of columns that one update adds to existing tables. Above this limit the tables are rebuilt
@@ -40,6 +42,12 @@ pub(super) fn weight(value: &[u8]) -> usize {
     1 + value.len() / BYTES_PER_ROW
 }
 
+/// The tables that blocks have put rows into since a definition changed, by name. With many columns, reading a definition
+/// costs more than writing a row.
+type OpenTables = HashMap<String, (CatalogEntry, PutStatements)>;
+/// Limits their memory.
+const OPEN_TABLES: usize = 64;
+
 /// One write transaction on the SQL file.
 pub(super) struct FileUpdate<'a> {
     pub(super) db: &'a Connection,
@@ -53,11 +61,11 @@ impl FileUpdate<'_> {
     /// Applies whole blocks until the SQL file has caught up with the ledger's head, or until `limits.portion` units of
     /// work have been done.
     pub(super) fn apply_blocks(&mut self) -> Result<(), FileError> {
-        let mut work = 0;
+        let (mut work, mut open) = (0, OpenTables::new());
         while work < self.limits.portion
             && let Some(header) = self.reader.header(self.position.height + 1)?
         {
-            work += 1 + header.receipt_count as usize + self.apply_block(&header)?;
+            work += 1 + header.receipt_count as usize + self.apply_block(&header, &mut open)?;
             let BlockHeader { height, time_ms, .. } = header;
             self.position = FilePosition { height, head: header.id(), time_ms, ..self.position };
         }
@@ -65,7 +73,7 @@ impl FileUpdate<'_> {
     }
 
     /// Applies one block. Returns the number of changes to containers, with each change weighted by its size.
-    fn apply_block(&mut self, header: &BlockHeader) -> Result<usize, FileError> {
+    fn apply_block(&mut self, header: &BlockHeader, open: &mut OpenTables) -> Result<usize, FileError> {
         let receipts = self.receipts_in(&namespace(), header.height)?;
         if receipts.is_empty() {
             return Ok(0);
@@ -77,7 +85,7 @@ impl FileUpdate<'_> {
         for receipt in &receipts {
             let transaction = transactions.find(|next| next.id == receipt.transaction).ok_or_else(missing)?;
             for change in ContainerChange::of(transaction, receipt).map_err(FileError::InvalidData)? {
-                self.apply(&change)?;
+                self.apply(&change, open)?;
             }
         }
         let changes = receipts.iter().flat_map(|receipt| &receipt.state_changes);
@@ -101,8 +109,16 @@ impl FileUpdate<'_> {
         Ok(receipts)
     }
 
-    fn apply(&mut self, change: &ContainerChange) -> rusqlite::Result<()> {
-        let entry = CatalogEntry::named(self.db, change.name().as_str())?;
+    fn apply(&mut self, change: &ContainerChange, open: &mut OpenTables) -> rusqlite::Result<()> {
+        let name = change.name().as_str();
+        match (change, open.get(name)) {
+            (ContainerChange::Put(_, rows), Some((entry, sql))) => {
+                return RowTable::of(self.db, entry).map_or(Ok(()), |table| table.put_by(sql, rows));
+            }
+            (ContainerChange::Put(..) | ContainerChange::Deleted(..), _) if open.len() < OPEN_TABLES => {}
+            _ => open.clear(),
+        }
+        let entry = CatalogEntry::named(self.db, name)?;
         let table = entry.as_ref().and_then(|entry| RowTable::of(self.db, entry));
         match (change, table) {
             (ContainerChange::Defined(definition), Some(table)) => self.alter(&table, definition),
@@ -115,7 +131,12 @@ impl FileUpdate<'_> {
                 }
                 Ok(())
             }
-            (ContainerChange::Put(_, rows), Some(table)) => table.put(rows),
+            (ContainerChange::Put(_, rows), Some(table)) => {
+                let sql = table.put_statements();
+                table.put_by(&sql, rows)?;
+                open.extend(entry.map(|entry| (name.to_owned(), (entry, sql))));
+                Ok(())
+            }
             (ContainerChange::Deleted(_, keys), Some(table)) => table.delete(keys),
             // The container has no table yet. Once it has one, its rows are copied from the state.
             (ContainerChange::Put(..) | ContainerChange::Deleted(..), None) => Ok(()),

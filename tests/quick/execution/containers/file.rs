@@ -2,7 +2,7 @@
 
 use query::{SelectError, TableLimits, parse_columns};
 use serde_json::json;
-use txfamilies::container::{Alteration, TableOptions, Verb};
+use txfamilies::container::{Alteration, TableOptions, Value, Verb};
 
 use super::{SqlChain, create, put_keys};
 
@@ -59,6 +59,30 @@ fn an_index_on_many_rows_waits_for_the_operator() {
         tables.commit("t", index(Vec::new()));
         assert!(!uses_index(&mut tables));
     }
+}
+
+#[test]
+fn puts_between_two_steps_follow_indexed_values_and_new_columns() {
+    let mut tables = SqlChain::new(TableLimits::default());
+    let put = |rows: &[&[i64]]| {
+        Verb::Put(rows.iter().map(|row| row.iter().copied().map(Value::Integer).collect()).collect())
+    };
+    let add = tests::tables::columns("w LONG");
+    tables.commit("t", create("k LONG PRIMARY KEY, i LONG, v LONG"));
+    tables.commit(
+        "t",
+        Verb::Alter(Alteration { index: Some(vec!["i".parse().unwrap()]), ..Alteration::default() }),
+    );
+    tables.catch_up();
+    tables.commit("t", put(&[&[1, 1, 1], &[2, 1, 1], &[3, 1, 1]]));
+    tables.commit("t", put(&[&[1, 1, 2], &[2, 2, 2], &[4, 1, 2]]));
+    tables.commit("t", Verb::Alter(Alteration { add, ..Alteration::default() }));
+    tables.commit("t", put(&[&[3, 1, 3, 3]]));
+    assert_eq!(
+        tables.rows("SELECT * FROM t WHERE i = 1 ORDER BY k"),
+        json!([[1, 1, 2, null], [3, 1, 3, 3], [4, 1, 2, null]])
+    );
+    assert_eq!(tables.rows("SELECT * FROM t WHERE i = 2"), json!([[2, 2, 2, null]]));
 }
 
 #[test]
