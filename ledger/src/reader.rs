@@ -259,6 +259,15 @@ impl Reader {
         }
     }
 
+    /// The receipt at a place, without reading the block. `None` beyond the batch's last transaction.
+    pub fn receipt_at(&self, place: TransactionPlace) -> Result<Option<Receipt>, ReadError> {
+        let damaged = |error| {
+            let file = self.0.receipts.at(place.height());
+            StoreError::damaged(file.name(), format!("a receipt of block {}", place.height()), error)
+        };
+        self.encoded_receipt(place)?.map(|encoded| Receipt::decode(encoded).map_err(damaged)).transpose()
+    }
+
     /// Calls `visit` with each encoded receipt of a block, in order. Does nothing if `height` is above the head.
     pub fn for_each_receipt<E: From<ReadError>>(
         &self,

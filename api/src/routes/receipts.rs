@@ -6,6 +6,7 @@ use axum::extract::{Request, State};
 use axum::response::Response;
 use bytes::Bytes;
 use dgt_api_types::{Outcome, U64};
+use ledger::reader::{ReadError, TransactionPlace};
 use ledger_types::receipt::Receipt;
 use ledger_types::{BatchId, TransactionId};
 
@@ -78,18 +79,24 @@ pub(super) fn of_batches(
     shared: &ApiContext,
     batches: &[BatchId],
 ) -> ApiResult<Vec<Vec<dgt_api_types::Receipt>>> {
-    let (mut ids, mut counts, mut read) = (Vec::new(), Vec::new(), 0);
-    for id in batches {
-        let batch = shared.api.reader.batch(id)?.ok_or(ErrorKind::BatchNotFound)?;
-        read += batch.encoded_len();
-        counts.push(batch.transactions.len());
-        ids.extend(batch.transactions.iter().map(|transaction| transaction.id));
-        if ids.len() > shared.limits.ids || read / READ_PAGES > shared.limits.page_bytes {
-            return Err(ErrorKind::AnswerTooLarge.into());
+    let (reader, limits) = (&shared.api.reader, &shared.limits);
+    let (mut count, mut bytes) = (0, 0_usize);
+    let mut within_limits = |receipt: Result<Receipt, ReadError>| -> ApiResult<_> {
+        let receipt = receipt?;
+        (count, bytes) = (count + 1, bytes.saturating_add(receipt_bytes(&receipt)));
+        match count > limits.ids || count > 1 && bytes > limits.page_bytes {
+            true => Err(ErrorKind::AnswerTooLarge.into()),
+            false => Ok(shapes::receipt(receipt)),
         }
-    }
-    let mut receipts = receipts(shared, &ids, |receipt| receipt)?.into_iter().map(shapes::receipt);
-    Ok(counts.into_iter().map(|count| receipts.by_ref().take(count).collect()).collect())
+    };
+    let of_batch = |id: &BatchId| {
+        let batch = reader.batch_place(id)?.ok_or(ErrorKind::BatchNotFound)?;
+        (0..)
+            .map_while(|index| reader.receipt_at(TransactionPlace { batch, index }).transpose())
+            .map(&mut within_limits)
+            .collect()
+    };
+    batches.iter().map(of_batch).collect()
 }
 
 /// What `keep` leaves of the receipts of these transactions, in the order requested.
