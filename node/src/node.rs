@@ -127,6 +127,7 @@ impl NodeBuilder {
             log,
             on_failure,
         } = self;
+        contracts::check_stack()?;
         let home = Home::new(&home)?;
         let own = match settings {
             Some(settings) => settings,

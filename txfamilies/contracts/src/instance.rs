@@ -1,4 +1,4 @@
-//! Runs a metered module on `wasmi`. No other file knows that engine.
+//! Runs a metered module on `wasmi`. Only this file and `stack_check` know that engine.
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -6,6 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use ledger_types::Protocol;
 use ledger_types::contract::{ContractError, ContractModule, Invocation, LoadError, Run, Tables};
 use ledger_types::family::Context;
+use txfamilies::container::KnownTables;
 use wasmi::errors::{ErrorKind, InstantiationError, LimiterError, MemoryError};
 use wasmi::{
     AsContext, Caller, CompilationMode, Config, Error, Extern, Func, Global, Instance, Memory,
@@ -27,6 +28,7 @@ pub struct CompiledModule {
     instance_price: u64,
     schema: Option<String>,
     since: Protocol,
+    known: KnownTables,
 }
 
 /// The data of one transaction's store.
@@ -48,18 +50,22 @@ struct Exports {
     stack: Global,
 }
 
+pub(crate) fn engine() -> wasmi::Engine {
+    let mut config = Config::default();
+    config.compilation_mode(CompilationMode::Eager);
+    config.set_max_recursion_depth(ENGINE_FRAMES).set_max_stack_height(ENGINE_STACK_BYTES);
+    wasmi::Engine::new(&config)
+}
+
 impl CompiledModule {
     /// Validates, meters and compiles a module.
     pub fn new(module: &[u8]) -> Result<Self, LoadError> {
         let Metered { binary, abi, imports, instance_price, schema } =
             module::meter(module).map_err(|refusal| LoadError::Invalid(refusal.to_string()))?;
-        let mut config = Config::default();
-        config.compilation_mode(CompilationMode::Eager);
-        config.set_max_recursion_depth(ENGINE_FRAMES).set_max_stack_height(ENGINE_STACK_BYTES);
-        let module = wasmi::Module::new(&wasmi::Engine::new(&config), binary)
+        let module = wasmi::Module::new(&engine(), binary)
             .map_err(|error| LoadError::Fault(format!("the engine refuses a valid module: {error}")))?;
         let since = imports.iter().map(|function| function.since).max().unwrap_or(Protocol::V3);
-        Ok(Self { module, abi, imports, instance_price, schema, since })
+        Ok(Self { module, abi, imports, instance_price, schema, since, known: KnownTables::default() })
     }
 
     pub fn abi(&self) -> Abi {
@@ -107,7 +113,7 @@ impl ContractModule for CompiledModule {
     }
 
     fn run_with(&self, invocation: &Invocation<'_>, tables: &Tables, context: &mut dyn Context) -> Run {
-        let host = Host::new(*invocation, tables, context);
+        let host = Host::new(*invocation, tables, &self.known, context);
         let state = State { host, exports: None, error: None, panic: None, limiter: StrictAllocation };
         let mut store = Store::new(self.module.engine(), state);
         store.limiter(|state| &mut state.limiter);

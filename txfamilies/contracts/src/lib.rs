@@ -20,6 +20,7 @@ mod instance;
 pub mod limits;
 mod module;
 pub mod prices;
+mod stack_check;
 
 pub use cache::Engine;
 pub use host::Abi;
@@ -27,6 +28,7 @@ pub use instance::CompiledModule;
 use ledger_types::contract::ContractEngine;
 use ledger_types::family::{FamilyDescription, FamilyRegistry, TransactionFamily};
 pub use module::{NEEDS_SECTION, Refusal, SCHEMA_SECTION, custom_section, new_custom_section, strip};
+pub use stack_check::{GrowingStack, check_stack};
 
 /// All that it takes to execute a chain: the built-in families, and an engine.
 #[derive(Default)]

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::{Address, Protocol, PublicKey, Transaction, TransactionId, contract, setting};
 
@@ -72,14 +73,26 @@ pub(super) fn read_slot(
     context: &mut dyn Context,
     address: Address,
 ) -> Result<Option<Arc<DefinitionSlot>>, ApplyError> {
-    let Some(value) = context.get(&address)? else { return Ok(None) };
+    context.get(&address)?.map(|value| slot_of(context, address, value, None)).transpose()
+}
+
+/// `decoded` is the result, if the caller knows it. That saves time, but no steps.
+pub(super) fn slot_of(
+    context: &mut dyn Context,
+    address: Address,
+    value: Bytes,
+    decoded: Option<Arc<DefinitionSlot>>,
+) -> Result<Arc<DefinitionSlot>, ApplyError> {
     if let Some(slot) = context.decoded().get(&address, &value) {
-        return Ok(Some(slot));
+        return Ok(slot);
     }
-    let slot = Arc::new(DefinitionSlot::decode(&value).map_err(|reason| invalid_state(&address, &reason))?);
+    let slot = match decoded {
+        Some(slot) => slot,
+        None => Arc::new(DefinitionSlot::decode(&value).map_err(|reason| invalid_state(&address, &reason))?),
+    };
     context.count_steps(steps::of_slot(&slot))?;
     context.decoded().insert(address, value, slot.clone());
-    Ok(Some(slot))
+    Ok(slot)
 }
 
 /// Gives one transaction access to the container named in its payload.

@@ -51,7 +51,7 @@ pub use definition::{Definition, Groups, TableOptions, Writers};
 pub use identifier::Identifier;
 pub use json::{LookupError, parse_key_value, row_to_json};
 #[doc(hidden)]
-pub use open_table::OpenTable;
+pub use open_table::{KnownTables, OpenTable};
 pub use payload::{Alteration, FAMILY, Payload, VERSION, Verb};
 pub use private::{BodyStatus, COMMITMENT, Privacy, STATUS_COLUMN, commitment};
 pub use schema::{Column, RowError, TableSchema};

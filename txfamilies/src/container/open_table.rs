@@ -1,12 +1,15 @@
 //! A contract's table during one transaction. The contract sees the columns that it has declared, in its own order. The
 //! family's own code checks and stores the rows.
 
-use std::sync::Arc;
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex};
 
+use bytes::Bytes;
+use ledger_types::contract::Tables;
 use ledger_types::family::{ApplyError, Context};
-use ledger_types::{PublicKey, contract};
+use ledger_types::{Address, Protocol, PublicKey, contract};
 
-use super::apply::{ContainerAccess, read_slot};
+use super::apply::{ContainerAccess, slot_of};
 use super::codec::{TypedReader, encode_row};
 use super::declaration::{Declaration, Opener, TableChange};
 use super::identifier::Identifier;
@@ -16,11 +19,52 @@ use super::stored::DefinitionSlot;
 use super::value::{Row, Value};
 
 /// Only opening changes a table's definition, so it stays valid until the transaction ends.
+#[derive(Clone)]
 pub struct OpenTable {
     slot: Arc<DefinitionSlot>,
     signer: PublicKey,
     /// The position of each declared column in a stored row.
-    positions: Vec<usize>,
+    positions: Arc<[usize]>,
+}
+
+/// Remembers the tables that a module has opened without changing them. It saves time and decides nothing: an opening
+/// reads, counts and gives the same with it as without.
+#[derive(Default)]
+pub struct KnownTables(Mutex<VecDeque<Arc<Known>>>);
+
+/// An opening, with all that it depends on.
+struct Known {
+    protocol: Protocol,
+    contract: String,
+    tables: Tables,
+    declared: Vec<u8>,
+    declaration: Arc<Declaration>,
+    address: Address,
+    stored: Bytes,
+    table: OpenTable,
+}
+
+impl KnownTables {
+    /// They bound the memory of each module.
+    const TABLES: usize = 16;
+    const BYTES: usize = 4_096;
+
+    fn find(&self, protocol: Protocol, declared: &[u8], by: Opener<'_>) -> Option<Arc<Known>> {
+        let is_same = |it: &&Arc<Known>| {
+            (it.protocol, &it.declared[..], &it.contract[..], &it.tables)
+                == (protocol, declared, by.contract, by.tables)
+        };
+        self.0.lock().ok()?.iter().find(is_same).cloned()
+    }
+
+    fn add(&self, known: Known) {
+        if let Ok(mut all) = self.0.lock()
+            && known.declared.len() + known.stored.len() <= Self::BYTES
+        {
+            all.push_front(Arc::new(known));
+            all.truncate(Self::TABLES);
+        }
+    }
 }
 
 impl OpenTable {
@@ -32,18 +76,44 @@ impl OpenTable {
         by: Opener<'_>,
         is_open: impl Fn(&Identifier) -> bool,
     ) -> Result<(Self, Option<Payload>), ApplyError> {
-        let declaration =
-            Declaration::decode_under(context.protocol(), declaration).map_err(ApplyError::Invalid)?;
-        let (name, address) = (&declaration.name, declaration.name.address());
+        Self::open_with(&KnownTables::default(), context, declaration, by, is_open)
+    }
+
+    /// Like [`Self::open`], but faster for a table that is known.
+    pub fn open_with(
+        tables: &KnownTables,
+        context: &mut dyn Context,
+        declared: &[u8],
+        by: Opener<'_>,
+        is_open: impl Fn(&Identifier) -> bool,
+    ) -> Result<(Self, Option<Payload>), ApplyError> {
+        let protocol = context.protocol();
+        let known = tables.find(protocol, declared, by);
+        let (declaration, address) = match &known {
+            Some(known) => (known.declaration.clone(), known.address),
+            None => {
+                let declaration =
+                    Declaration::decode_under(protocol, declared).map_err(ApplyError::Invalid)?;
+                let address = declaration.name.address();
+                (Arc::new(declaration), address)
+            }
+        };
+        let name = &declaration.name;
         if is_open(name) {
             return Err(ApplyError::Invalid(format!("table {name}: it is open already")));
         }
-        let mut slot = read_slot(context, address)?;
+        let stored = context.get(&address)?;
+        let known = known.filter(|known| stored.as_ref() == Some(&known.stored));
+        let decoded = known.as_ref().map(|known| known.table.slot.clone());
+        let mut slot = stored.clone().map(|value| slot_of(context, address, value, decoded)).transpose()?;
         let existing = match slot.as_deref() {
             Some(DefinitionSlot::Live(definition)) => definition.schema.columns().len(),
             _ => 0,
         };
         context.count_steps(steps::of_opening(declaration.schema.columns().len(), existing))?;
+        if let Some(known) = known {
+            return Ok((known.table.clone(), None));
+        }
         let mut command = None;
         if let Some(TableChange { verb, definition }) =
             declaration.change(slot.as_deref(), by).map_err(ApplyError::Invalid)?
@@ -58,7 +128,20 @@ impl OpenTable {
             unreachable!("a dropped table is created again")
         };
         let positions = declaration.positions(&definition.schema).into_iter().flatten().collect();
-        Ok((Self { signer: contract::signer(by.contract), positions, slot }, command))
+        let table = Self { signer: contract::signer(by.contract), positions, slot };
+        if let (None, Some(stored)) = (&command, stored) {
+            tables.add(Known {
+                protocol,
+                contract: by.contract.to_owned(),
+                tables: by.tables.clone(),
+                declared: declared.to_vec(),
+                declaration,
+                address,
+                stored,
+                table: table.clone(),
+            });
+        }
+        Ok((table, command))
     }
 
     pub fn name(&self) -> &Identifier {

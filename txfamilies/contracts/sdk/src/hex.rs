@@ -17,3 +17,30 @@ pub(crate) fn digit(character: u8) -> Option<u8> {
         _ => None,
     }
 }
+
+/// Whether all eight bytes are digits.
+pub(crate) fn are_digits(word: u64) -> bool {
+    const EACH: u64 = 0x0101_0101_0101_0101;
+    // Sets the top bit of each byte that is at least `least`. Bytes of ASCII carry nothing into their neighbours.
+    let from = |least: u8| word.wrapping_add(EACH * u64::from(0x80 - least));
+    let digits = from(b'0') & !from(b'9' + 1) | from(b'a') & !from(b'f' + 1);
+    digits & !word & (EACH << 7) == EACH << 7
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Key;
+
+    #[test]
+    fn every_character_of_a_key_is_checked_and_compared() {
+        for length in [64, 66] {
+            let plain: Key = "0".repeat(length).parse().unwrap();
+            for (place, character) in (0..length).flat_map(|place| ('\0'..='\u{ff}').map(move |it| (place, it))) {
+                let rest = (length - place).saturating_sub(character.len_utf8());
+                let key = format!("{}{character}{}", "0".repeat(place), "0".repeat(rest)).parse::<Key>();
+                assert_eq!(key.is_ok(), matches!(character, '0'..='9' | 'a'..='f'), "{character:?} at {place}");
+                assert_eq!(key.is_ok_and(|key| key == plain), character == '0');
+            }
+        }
+    }
+}

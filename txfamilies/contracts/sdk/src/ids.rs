@@ -8,9 +8,23 @@ use crate::{Error, Result, ensure, hex};
 /// The public key of a signer or a contract. In JSON it is a text of 64 (ed25519) or 66 (secp256k1) hex characters.
 ///
 /// Only lower case is accepted, so each key has one spelling, and one row in a [`Table`](crate::Table).
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[allow(clippy::derived_hash_with_manual_eq, reason = "it is the equality of the texts")]
 #[serde(try_from = "String")]
 pub struct Key(pub(crate) String);
+
+/// Compares eight characters at a time, because WebAssembly has no instruction that compares memory.
+impl PartialEq for Key {
+    fn eq(&self, other: &Self) -> bool {
+        let (ours, theirs) = (self.0.as_bytes(), other.0.as_bytes());
+        ours.len() == theirs.len() && words(ours).zip(words(theirs)).all(|(ours, theirs)| ours == theirs)
+    }
+}
+
+/// All characters of a key. The last word may overlap the one before it.
+fn words(text: &[u8]) -> impl Iterator<Item = u64> {
+    text.as_chunks().0.iter().chain(text.last_chunk()).map(|word| u64::from_le_bytes(*word))
+}
 
 impl Key {
     /// The key in hex.
@@ -28,7 +42,7 @@ impl TryFrom<String> for Key {
     type Error = Error;
 
     fn try_from(text: String) -> Result<Self> {
-        let is_key = matches!(text.len(), 64 | 66) && text.bytes().all(|it| hex::digit(it).is_some());
+        let is_key = matches!(text.len(), 64 | 66) && words(text.as_bytes()).all(hex::are_digits);
         ensure!(is_key, "a public key has 64 or 66 hex characters in lower case");
         Ok(Self(text))
     }

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use ledger_types::contract::{ContractError, Invocation, Tables};
 use ledger_types::family::Context;
 use ledger_types::{Address, Protocol};
-use txfamilies::container::OpenTable;
+use txfamilies::container::{KnownTables, OpenTable};
 
 use crate::prices;
 
@@ -83,6 +83,7 @@ impl HostFunction {
 pub(crate) struct Host<'a> {
     invocation: Invocation<'a>,
     tables: &'a Tables,
+    known: &'a KnownTables,
     context: &'a mut dyn Context,
     /// While the module runs, its global has the current value. Negative once it has run out.
     pub(crate) fuel: i64,
@@ -94,7 +95,12 @@ pub(crate) struct Host<'a> {
 }
 
 impl<'a> Host<'a> {
-    pub(crate) fn new(invocation: Invocation<'a>, tables: &'a Tables, context: &'a mut dyn Context) -> Self {
+    pub(crate) fn new(
+        invocation: Invocation<'a>,
+        tables: &'a Tables,
+        known: &'a KnownTables,
+        context: &'a mut dyn Context,
+    ) -> Self {
         let fuel = i64::try_from(invocation.contract.fuel).unwrap_or(i64::MAX);
         Self {
             invocation,
@@ -103,6 +109,7 @@ impl<'a> Host<'a> {
             buffer: Bytes::new(),
             sabre: sabre::Values::default(),
             tables,
+            known,
             open: Vec::new(),
         }
     }

@@ -29,12 +29,12 @@ pub(super) static FUNCTIONS: [HostFunction; 4] = [
 fn open_table(host: &mut Host<'_>, memory: &mut [u8], arguments: &[u32]) -> Outcome {
     host.charge(prices::OPEN_TABLE.of(length(arguments)))?;
     let [declaration] = slices(memory, arguments)?;
-    let (Invocation { name, transaction, .. }, tables) = (host.invocation, host.tables);
+    let (Invocation { name, transaction, .. }, tables, known) = (host.invocation, host.tables, host.known);
     let by =
         Opener { contract: name, tables, transaction: transaction.id, now_ms: host.context.block_time_ms() };
     let mut open = std::mem::take(&mut host.open);
     let ((table, command), effects) = host.as_callee(&ContainerFamily, |context| {
-        OpenTable::open(context, declaration, by, |name| open.iter().any(|it| it.name() == name))
+        OpenTable::open_with(known, context, declaration, by, |name| open.iter().any(|it| it.name() == name))
     })?;
     if let Some(command) = command {
         host.record(command.encode().into(), &effects)?;

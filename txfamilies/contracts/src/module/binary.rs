@@ -10,6 +10,8 @@ pub(super) const CODE_SECTION: u8 = 10;
 
 pub(super) const I32: u8 = 0x7f;
 pub(super) const I64: u8 = 0x7e;
+pub(super) const F32: u8 = 0x7d;
+pub(super) const F64: u8 = 0x7c;
 
 /// The opcodes that the meter adds.
 #[derive(Clone, Copy)]

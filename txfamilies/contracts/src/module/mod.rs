@@ -2,6 +2,7 @@
 
 mod binary;
 mod body;
+pub(crate) mod exercises;
 mod interface;
 mod refusal;
 

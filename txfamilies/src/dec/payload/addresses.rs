@@ -1,5 +1,5 @@
 //! The input and output addresses that a transaction declares. The coin's record is an output only for commands that
-//! change it, so payments between different accounts do not conflict and can be executed in parallel.
+//! change it.
 
 use std::collections::BTreeSet;
 

@@ -1,0 +1,64 @@
+//! Proves that this build's engine needs no more native stack the longer a contract runs.
+//!
+//! In an optimized build, the handler of each instruction ends in a tail call of the next. Rust does not promise such
+//! calls. If the compiler has missed one, a loop in a contract overflows the stack of every node with this build.
+//!
+//! A missed call leaves its frame until the contract ends. So the check runs each instruction, and then lets a host
+//! function compare its place on the stack with that at the beginning. That needs no long loop, and no process to crash.
+
+use thiserror::Error;
+use wasmi::{Caller, Error, Func, Instance, Module, Store};
+
+use crate::instance::engine;
+use crate::module::exercises::{self, Exercise};
+
+#[derive(Debug, Error)]
+#[error(
+    "this build must not run contracts, because one could overflow its stack: {0}. Build it with the toolchain in \
+     rust-toolchain.toml and without RUSTFLAGS, or install a package"
+)]
+pub struct GrowingStack(String);
+
+/// Takes a few milliseconds.
+pub fn check_stack() -> Result<(), GrowingStack> {
+    // A debug build is slow. It also dispatches in a loop, unless special flags make it miss nearly all calls.
+    let step = if cfg!(debug_assertions) { 100 } else { 1 };
+    check(&Vec::from_iter(exercises::all().step_by(step)))
+}
+
+/// The places of the host function's frame, before the first exercise and after each.
+#[derive(Default)]
+struct Places(Vec<usize>);
+
+fn check(exercises: &[Exercise]) -> Result<(), GrowingStack> {
+    let mut store = Store::new(&engine(), Places::default());
+    let note = Func::wrap(&mut store, |mut caller: Caller<'_, Places>| {
+        let marker = 0_u8;
+        let place = std::ptr::from_ref(std::hint::black_box(&marker)).addr();
+        let Places(places) = caller.data_mut();
+        places.push(place);
+        if place == places[0] { Ok(0_i64) } else { Err(Error::new("the stack has grown")) }
+    });
+    let ran = Module::new(store.engine(), exercises::module(exercises))
+        .and_then(|module| Instance::new(&mut store, &module, &[note.into()]))
+        .and_then(|instance| instance.get_typed_func::<(), ()>(&store, "apply"))
+        .and_then(|apply| apply.call(&mut store, ()));
+    ran.map_err(|error| match &store.data().0[..] {
+        [first, between @ .., last] if first != last => GrowingStack(format!(
+            "the exercise of {} left {} bytes on it",
+            exercises[between.len()],
+            first.abs_diff(*last)
+        )),
+        _ => GrowingStack(format!("the check has failed: {error}")),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{check, exercises};
+
+    #[test]
+    fn no_instruction_leaves_anything_on_the_stack() {
+        check(&Vec::from_iter(exercises::all())).unwrap();
+    }
+}
