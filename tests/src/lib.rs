@@ -12,7 +12,8 @@
 //! - Fault injection: [`control_group`] limits nodes' resources, [`namespaces`] cuts their network, [`lab`] slows it,
 //!   and [`faults`] breaks their disks. [`crowd`] submits batches meanwhile.
 //! - Transactions: [`refusals`] has one for each kind of rejection, [`vectors`] reads those of the released protocols,
-//!   and [`notes`] is a small contract. [`zmtp`] frames messages for the component port.
+//!   [`notes`] is a small contract, and [`mixed_calls`] a seeded load of several. [`zmtp`]
+//!   frames messages for the component port.
 //! - Tools: [`lmdb`] runs the distribution's LMDB tools, [`trace`] analyses strace recordings, and [`tools`] checks
 //!   that a test has what it needs. [`postgres`] runs a PostgreSQL server, [`processors`] Sawtooth's transaction
 //!   processors, [`chromium`] a browser, and [`wasm`] the toolchain that builds contracts.
@@ -47,6 +48,7 @@ pub mod long_chain;
 pub mod measure;
 pub mod membership;
 pub mod memory;
+pub mod mixed_calls;
 pub mod money;
 pub mod namespaces;
 pub mod network_file;

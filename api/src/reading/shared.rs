@@ -76,7 +76,7 @@ pub(crate) struct ApiContext {
     answers: Arc<Semaphore>,
     /// Slots for blocking, memory-intensive tasks.
     heavy: Arc<Semaphore>,
-    /// Simulations get at most half of the heavy slots, because anybody can make each take a whole allowance of fuel.
+    /// Simulations have slots of their own, because anybody can make each take a whole allowance of fuel.
     simulations: Turns,
     /// Slots for subscribers.
     streams: Arc<Semaphore>,
@@ -92,6 +92,7 @@ impl ApiContext {
         let bodies = permits(limits.bodies_bytes.max(limits.body_bytes)) as usize;
         let answers = permits(limits.answers_bytes) as usize;
         let heavy = limits.concurrent_heavy.clamp(1, Semaphore::MAX_PERMITS);
+        let cores = std::thread::available_parallelism().map_or(1, usize::from);
         let streams = limits.streams.min(Semaphore::MAX_PERMITS);
         let messages = permits(limits.stream_bytes).max(1) as usize;
         let semaphore = |permits| Arc::new(Semaphore::new(permits));
@@ -106,7 +107,7 @@ impl ApiContext {
             bodies: semaphore(bodies),
             answers: semaphore(answers),
             heavy: semaphore(heavy),
-            simulations: Turns::new((heavy / 2).max(1)),
+            simulations: Turns::new((heavy / 2).max(1) * (cores / 4).max(1)),
             streams: semaphore(streams),
             messages: semaphore(messages),
             building: Semaphore::new(heavy),
@@ -154,7 +155,7 @@ impl ApiContext {
         slot.map_err(|_full| ApiError::limit(ErrorKind::TooManyStreams, self.limits.streams))
     }
 
-    /// Waits for a simulation's turn to ask for a heavy slot.
+    /// Waits for a simulation's turn.
     pub(crate) async fn simulation_slot(&self, claimant: Claimant) -> ApiResult<Turn> {
         let patience = SIMULATION_WAIT.min(self.limits.wait_max);
         let slot = timeout(patience, self.simulations.take(claimant)).await;
@@ -168,8 +169,17 @@ impl ApiContext {
         work: impl FnOnce(&Self) -> ApiResult<T> + Send + 'static,
     ) -> ApiResult<T> {
         let permit = Arc::clone(&self.heavy).acquire_owned().await.map_err(|_closed| ErrorKind::Busy)?;
+        self.blocking(permit, work).await
+    }
+
+    /// Like [`Self::heavy`], for work that has a slot already.
+    pub(crate) async fn blocking<T: Send + 'static>(
+        self: Arc<Self>,
+        slot: impl Send + 'static,
+        work: impl FnOnce(&Self) -> ApiResult<T> + Send + 'static,
+    ) -> ApiResult<T> {
         let task = tokio::task::spawn_blocking(move || {
-            let _permit = permit;
+            let _slot = slot;
             work(&self)
         });
         task.await.unwrap_or_else(|error| {

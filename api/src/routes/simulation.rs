@@ -35,8 +35,7 @@ pub(crate) async fn simulate(State(shared): State<Arc<ApiContext>>, request: Req
     let claimant = Claimant::of(&parts.extensions).part(draft.family.clone()).part(draft.signer.to_string());
     let turn = shared.simulation_slot(claimant).await?;
     shared
-        .heavy(move |shared| {
-            let _held = (turn, body);
+        .blocking((turn, body), move |shared| {
             // The status takes locks that consensus needs, so a thread of low priority must not ask for it.
             let now_ms = shared.api.status.time_ms();
             at_low_priority(|| run(shared, &draft, now_ms))
@@ -91,8 +90,18 @@ fn parse(body: &[u8]) -> Result<Draft, String> {
 }
 
 fn shape(simulation: Simulation) -> dgt_api_types::Simulation {
-    let Simulation { head, time_ms, verdict, fuel, needs_deadline, reads, writes, inputs, outputs } =
-        simulation;
+    let Simulation {
+        head,
+        time_ms,
+        verdict,
+        fuel,
+        needs_deadline,
+        reads,
+        writes,
+        inputs,
+        outputs,
+        may_declare_all,
+    } = simulation;
     let texts = |prefixes: Vec<AddressPrefix>| prefixes.iter().map(ToString::to_string).collect();
     let ((data, events, state_changes), rejection) = match verdict.map(shapes::receipt) {
         Ok(receipt) => ((receipt.data, receipt.events, receipt.state_changes), None),
@@ -106,6 +115,7 @@ fn shape(simulation: Simulation) -> dgt_api_types::Simulation {
         fuel,
         head: head.id,
         inputs: texts(inputs),
+        may_declare_all,
         needs_deadline,
         outputs: texts(outputs),
         reads: Vec::from_iter(reads),

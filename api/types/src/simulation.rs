@@ -46,6 +46,10 @@ pub struct Simulation {
     pub head: BlockId,
     /// The prefixes to declare as inputs: the namespaces read, and the outputs.
     pub inputs: Vec<String>,
+    /// Whether any call of this contract may declare all addresses, with the empty prefix as its input and output. It
+    /// then needs no simulation.
+    #[serde(default)]
+    pub may_declare_all: bool,
     /// Whether the contract takes only calls whose nonce names the network and a deadline.
     #[serde(default)]
     pub needs_deadline: bool,

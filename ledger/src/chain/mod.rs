@@ -70,6 +70,12 @@ pub struct Proposed {
 }
 
 impl Ledger {
+    /// For tests, which compare executors.
+    #[doc(hidden)]
+    pub fn execute_with(&mut self, executor: Executor) {
+        self.executor = executor;
+    }
+
     pub fn reader(&self) -> Reader {
         Reader(self.committed.clone())
     }

@@ -205,7 +205,9 @@ impl Execution<'_, '_> {
             (Outcome::Panicked, None) => {
                 let name = &transaction.header.family_name;
                 let version = &transaction.header.family_version;
-                tracing::error!(transaction = %transaction.id, family = name, "the family panicked");
+                if !self.before.is_guess() {
+                    tracing::error!(transaction = %transaction.id, family = name, "the family panicked");
+                }
                 let message = format!("Family {name} {version} failed");
                 return Err(Invalid::new(RejectionReason::Panic, message).into());
             }

@@ -9,6 +9,7 @@ use ledger_types::receipt::Record;
 use ledger_types::{Batch, BatchId, Block, BlockHeader, Entry, Protocol};
 
 use super::Executed;
+use super::ahead::Ahead;
 use super::answers::{Answers, FailedBatch};
 use super::batch::Interruption;
 use super::builder::BlockBuilder;
@@ -78,8 +79,8 @@ impl Executor {
                     break;
                 }
                 let mut ahead =
-                    run.ahead(window.iter().map(|candidate| &**candidate.batch), portion.until_ms)?;
-                for PendingBatch { batch, waited_enough, .. } in window {
+                    Ahead::new(window.iter().map(|candidate| &**candidate.batch), portion.until_ms);
+                for PendingBatch { batch, waited_enough, .. } in window.iter().copied() {
                     if run.is_external(batch)? {
                         let is_late = !filling.is_in_time(SIDE_MS, pace.elapsed_ms());
                         match has_failed_family(batch, &failed) {
@@ -88,13 +89,14 @@ impl Executor {
                             _ => continue,
                         }
                     }
-                    // A batch that was executed ahead has been started in time.
-                    let started_ms = if ahead.is_empty() { pace.elapsed_ms() } else { 0 };
+                    let guess = run.guess(&mut ahead);
+                    // A guess has been started in time.
+                    let started_ms = if guess.is_some() { 0 } else { pace.elapsed_ms() };
                     if !run.has_room(batch) || !filling.takes(batch, portion, started_ms) {
                         break 'portion;
                     }
                     let mut answers = Answers::Asked { processors, left_ms: run.processor_ms() };
-                    let result = match run.outcome(&mut ahead, batch, &mut answers) {
+                    let result = match guess.map_or_else(|| run.execute(batch, &mut answers), Ok) {
                         Ok(result) => result,
                         Err(Interruption::Fault(error)) => return Err(error),
                         Err(Interruption::Failed(failure)) => {
@@ -144,15 +146,16 @@ impl Executor {
             if window.is_empty() {
                 break;
             }
-            let mut ahead = run.ahead(window.iter().map(|(_, entry)| &**entry.batch), u64::MAX)?;
-            for (index, entry) in window {
+            let mut ahead = Ahead::new(window.iter().map(|(_, entry)| &**entry.batch), u64::MAX);
+            for &(index, entry) in &window {
                 if !run.has_room(&entry.batch) {
                     return Err(differs(index, "exceeds the block's limits"));
                 }
                 if run.is_decided(&entry.batch)? {
                     return Err(differs(index, "the batch is already decided"));
                 }
-                let mut result = run.outcome(&mut ahead, &entry.batch, &mut answers)?;
+                let mut result =
+                    run.guess(&mut ahead).map_or_else(|| run.execute(&entry.batch, &mut answers), Ok)?;
                 let proposed = entry.as_proposed();
                 if !confirms(&result, &proposed) {
                     return Err(match disagreement(&entry.batch, &result, &proposed) {
@@ -187,13 +190,14 @@ impl Executor {
             if window.is_empty() {
                 return run.finish_as(&block.header);
             }
-            let mut ahead = run.ahead(window.iter().filter_map(|(_, entry)| batch_of(entry)), u64::MAX)?;
-            for (index, entry) in window {
+            let mut ahead = Ahead::new(window.iter().filter_map(|(_, entry)| batch_of(entry)), u64::MAX);
+            for &(index, entry) in &window {
                 match entry {
                     Entry::Rejection(rejection) => run.push_rejection(rejection.clone()),
                     Entry::Batch(batch) | Entry::External(batch, _) => {
                         let mut answers = Answers::Recorded(entry.record().map_or(&[], Record::receipts));
-                        let result = run.outcome(&mut ahead, batch, &mut answers)?;
+                        let result =
+                            run.guess(&mut ahead).map_or_else(|| run.execute(batch, &mut answers), Ok)?;
                         if !confirms(&result, entry) {
                             let what = match result.verdict {
                                 Err(it) => {

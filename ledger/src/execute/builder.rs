@@ -1,7 +1,7 @@
 //! A block under construction.
 
 use std::borrow::Cow;
-use std::collections::{HashSet, VecDeque};
+use std::collections::HashSet;
 use std::iter::Peekable;
 use std::sync::{Arc, OnceLock};
 
@@ -9,10 +9,9 @@ use ledger_types::receipt::Record;
 use ledger_types::{
     Batch, BatchId, Block, BlockHeader, BlockId, Entry, Epoch, Protocol, Rejection, Topology, limits, setting,
 };
-use parking_lot::Mutex;
 
 use super::Executed;
-use super::ahead::Ground;
+use super::ahead::{Ahead, Ground};
 use super::answers::Answers;
 use super::batch::Interruption;
 use super::effects::{BatchResult, Effects, ReceiptList};
@@ -43,6 +42,8 @@ pub(super) struct BlockBuilder<'a> {
     effects: Effects,
     receipts: ReceiptList,
     decided: HashSet<BatchId>,
+    /// The work of the wrong guesses.
+    wasted: Work,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -119,6 +120,7 @@ impl<'a> BlockBuilder<'a> {
             effects,
             receipts: ReceiptList::default(),
             decided: HashSet::new(),
+            wasted: Work::default(),
         })
     }
 
@@ -185,7 +187,7 @@ impl<'a> BlockBuilder<'a> {
     /// Takes as many items as fit into the block, assuming that all their batches are valid. Stops before a duplicate
     /// batch, because its handling depends on the outcomes of the earlier batches.
     ///
-    /// An external batch is the only batch of its window, and so is never executed [ahead](Self::ahead).
+    /// An external batch is the only batch of its window, and so is never [guessed](Self::guess).
     pub(super) fn window<T>(
         &self,
         items: &mut Peekable<impl Iterator<Item = Result<T, StoreError>>>,
@@ -209,31 +211,26 @@ impl<'a> BlockBuilder<'a> {
         Ok(window)
     }
 
-    /// Executes the next batches in parallel, if worthwhile, and starts none after `until_ms`.
-    pub(super) fn ahead<'b>(
-        &self,
-        batches: impl Iterator<Item = &'b Batch>,
-        until_ms: u64,
-    ) -> Result<VecDeque<BatchResult>, StoreError> {
-        if self.past.parent().is_empty() {
-            // Each batch of block 0 selects the rules for the next.
-            return Ok(VecDeque::new());
-        }
+    /// The result of the next batch, if executing it ahead was worthwhile and right.
+    pub(super) fn guess(&mut self, ahead: &mut Ahead<'_>) -> Option<BatchResult> {
+        // Each batch of block 0 selects the rules for the next.
+        let helpers = self.executor.helpers.as_ref().filter(|_| !self.past.parent().is_empty())?;
+        let mut wasted = self.wasted;
         let ground = Ground {
             scope: self.scope(),
-            parent: self.past.parent(),
-            done: &self.effects,
-            work: Mutex::new(self.size.work),
-            until_ms,
+            past: self.past,
+            effects: &self.effects,
+            work: self.size.work,
+            most_work: self.limits.work,
         };
-        self.executor.ahead.execute(&ground, self.past, &batches.collect::<Vec<_>>())
+        let guess = ahead.next(helpers, &ground, &mut wasted);
+        self.wasted = wasted;
+        guess
     }
 
-    /// Returns the next batch's outcome. Takes it from `ahead` if the batch was already executed in parallel, and
-    /// otherwise executes the batch now. The block is unchanged until the outcome is pushed.
-    pub(super) fn outcome(
+    /// Executes the next batch. The block is unchanged until the result is pushed.
+    pub(super) fn execute(
         &mut self,
-        ahead: &mut VecDeque<BatchResult>,
         batch: &Batch,
         answers: &mut Answers<'_>,
     ) -> Result<BatchResult, Interruption> {
@@ -244,8 +241,7 @@ impl<'a> BlockBuilder<'a> {
             self.rules.protocol =
                 Protocol::read(voted.and_then(Option::as_deref)).map_err(StoreError::from)?;
         }
-        let before = Before { past: self.past, block: &[&self.effects] };
-        ahead.pop_front().map_or_else(|| self.scope().execute(&before, batch, answers), Ok)
+        self.scope().execute(&Before::new(self.past, &self.effects), batch, answers)
     }
 
     fn scope(&self) -> BlockScope<'_> {
@@ -260,6 +256,9 @@ impl<'a> BlockBuilder<'a> {
 
     pub(super) fn push(&mut self, batch: Arc<Batch>, result: BatchResult) {
         self.size.work += result.work;
+        if let Some(helpers) = &self.executor.helpers {
+            helpers.rounds.lock().observe(result.work);
+        }
         match result.verdict {
             Err(rejection) => self.push_entry(Entry::Rejection(*rejection), batch.transactions.len()),
             Ok(effects) => {

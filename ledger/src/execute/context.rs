@@ -38,6 +38,7 @@ pub(super) struct BatchScope {
 pub(super) struct Trace {
     pub(super) reads: BTreeSet<Address>,
     pub(super) writes: BTreeSet<Address>,
+    pub(super) is_contract: bool,
     /// Where the contract may write, if one ran.
     pub(super) own: Vec<AddressPrefix>,
     pub(super) fuel: u64,
@@ -129,7 +130,7 @@ impl<'a> TransactionContext<'a> {
         let fuel = run.as_ref().map_or(contract.fuel, |run| run.fuel);
         self.batch.meter.count_fuel(fuel);
         if let Some(trace) = &mut self.batch.trace {
-            trace.fuel = fuel;
+            (trace.is_contract, trace.fuel) = (true, fuel);
             trace.own.clone_from(&contract.writes);
             trace.needs_deadline = contract.deadline;
         }
@@ -216,14 +217,9 @@ impl Context for TransactionContext<'_> {
         if !self.may_read(address) {
             return Err(ContextError::GetUnauthorized(*address));
         }
-        let of_block = self.before.block.iter().map(|effects| &effects.changes);
-        let changed = [&self.changes, &self.batch.changes]
-            .into_iter()
-            .chain(of_block)
-            .find_map(|changes| changes.get(address));
-        let value = match changed {
+        let value = match self.changes.get(address).or_else(|| self.batch.changes.get(address)) {
             Some(value) => value.clone(),
-            None => self.read(self.before.past.state(address))?,
+            None => self.read(self.before.state(address))?,
         };
         let bytes = value.as_ref().map_or(0, Bytes::len);
         if !matches!(self.family, Family::External(_)) {

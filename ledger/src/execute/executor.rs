@@ -8,11 +8,11 @@ use ledger_types::receipt::Record;
 use ledger_types::{Batch, BlockHeader, ConfigHash, Entry, NetworkId, Rejection, ValidatorId, Verified};
 use thiserror::Error;
 
-use super::ahead::{self, Ahead, LEAST_TRANSACTIONS, LONGEST_PAUSE, Pause};
+use super::ahead::Helpers;
 use super::answers::FailedBatch;
 use super::batch::Interruption;
 use super::comparison::Disagreement;
-use super::plan;
+use super::rounds::Rounds;
 use crate::store::StoreError;
 
 /// The header fields that do not come from execution.
@@ -103,27 +103,31 @@ impl From<Interruption> for CheckError {
 #[derive(Clone)]
 pub struct Executor {
     pub(super) registry: Arc<dyn FamilyRegistry>,
-    pub(super) ahead: Ahead,
+    pub(super) helpers: Option<Arc<Helpers>>,
 }
 
 impl Executor {
     /// Creates an executor that uses all cores when parallel execution is worthwhile.
     pub fn new(registry: Arc<dyn FamilyRegistry>) -> Self {
-        Self::with_threads(registry, available_parallelism().map_or(1, usize::from))
+        let threads = available_parallelism().map_or(1, usize::from);
+        Self { registry, helpers: Helpers::beside_one(threads, Rounds::on(threads)) }
     }
 
     /// Creates an executor that uses only the caller's thread. This suits callers that execute several blocks at once.
     pub fn on_one_thread(registry: Arc<dyn FamilyRegistry>) -> Self {
-        Self::with_threads(registry, 1)
+        Self { registry, helpers: None }
     }
 
-    fn with_threads(registry: Arc<dyn FamilyRegistry>, threads: usize) -> Self {
-        let ahead = Ahead {
-            helpers: ahead::helpers(threads),
-            least_transactions: LEAST_TRANSACTIONS,
-            plan: plan::groups,
-            pause: Pause::of_at_most(LONGEST_PAUSE),
-        };
-        Self { registry, ahead }
+    /// For tests: it guesses in rounds of this size, also where that does not pay.
+    #[doc(hidden)]
+    pub fn always_guessing(registry: Arc<dyn FamilyRegistry>, threads: usize, size: usize) -> Self {
+        Self { registry, helpers: Helpers::beside_one(threads, Rounds::always_of(size)) }
+    }
+
+    /// For tests: how many batches it has guessed, and how many of those it has repeated.
+    #[doc(hidden)]
+    pub fn guesses(&self) -> (usize, usize) {
+        let rounds = self.helpers.as_ref().map(|helpers| helpers.rounds.lock());
+        rounds.map_or((0, 0), |rounds| (rounds.guessed, rounds.repeated))
     }
 }

@@ -44,8 +44,8 @@ pub struct Portion {
 }
 
 /// How many more transactions of a side queue to try at once, after `done` of them have used some thousandths of its
-/// work. Parallel execution loses the results behind a batch that it did not start, so a window must fit into what is
-/// left. Only this block's earlier windows can tell: a contract's calls may cost anything.
+/// work. A window should fit into what is left, or its last guesses are lost. Only this block's earlier windows can
+/// tell: a contract's calls may cost anything.
 pub(super) fn side_window(done: usize, work_thousandths: u64, elapsed_ms: u64) -> usize {
     let done = done as u64;
     let used = work_thousandths.max(elapsed_ms.saturating_mul(1_000) / SIDE_MS).clamp(1, 1_000);

@@ -15,9 +15,9 @@
 //!
 //! Before a batch is executed, `permissions` checks its signers against the roles in the parent's state, and reads each
 //! role or policy once per block. Families read settings with `Context::setting`, also as the parent block left them.
-//! No input needs to declare them, so batches that read settings do not conflict with those that change them.
+//! No input needs to declare them.
 //!
-//! `plan` and `ahead` explain parallel execution, and `work` the limits on a batch. `contracts` and `answers` explain
+//! `ahead` and `rounds` explain parallel execution, and `work` the limits on a batch. `contracts` and `answers` explain
 //! the families whose rules are not built in.
 
 mod ahead;
@@ -37,7 +37,7 @@ mod network;
 mod opening;
 mod outcome;
 mod pace;
-mod plan;
+mod rounds;
 mod route;
 mod rules;
 mod scope;

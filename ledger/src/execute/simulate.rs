@@ -54,6 +54,8 @@ pub struct Simulation {
     /// What to declare, so that the transaction may use other addresses if the state changes before its block.
     pub inputs: Vec<AddressPrefix>,
     pub outputs: Vec<AddressPrefix>,
+    /// Whether any call of the same contract may declare all addresses. Its definition still limits its writes.
+    pub may_declare_all: bool,
 }
 
 #[derive(Debug, Error)]
@@ -102,17 +104,14 @@ impl Simulator<'_> {
         let scope = BlockScope { registry, rules: &rules, network_id, time_ms, pace: &Unhurried };
         let mut trace = Some(Trace::default());
         let opening = opening::effects(past, rules.protocol, time_ms)?;
-        let result = scope.execute_with(
-            &Before { past, block: &[&opening] },
-            &batch,
-            &mut Answers::Recorded(&[]),
-            &mut trace,
-        );
+        let result =
+            scope.execute_with(&Before::new(past, &opening), &batch, &mut Answers::Recorded(&[]), &mut trace);
         let result = result.map_err(|interruption| match interruption {
             Interruption::Fault(error) => SimulationError::Store(error),
             Interruption::Failed(_) => SimulationError::External,
         })?;
-        let Trace { reads, writes, own, fuel, needs_deadline, receipt, detail } = trace.unwrap_or_default();
+        let Trace { reads, writes, is_contract, own, fuel, needs_deadline, receipt, detail } =
+            trace.unwrap_or_default();
 
         let permits = |outputs: &[AddressPrefix]| {
             rules.permits(family, version, &Vec::from_iter(outputs.iter().map(ToString::to_string)))
@@ -127,7 +126,19 @@ impl Simulator<'_> {
         let outputs = outputs(&writes, &own, permits);
         let read = reads.iter().map(|address| address.prefix(NAMESPACE_BYTES));
         let inputs = declarable(read.chain(outputs.iter().copied()));
-        Ok(Simulation { head, time_ms, verdict, fuel, needs_deadline, reads, writes, inputs, outputs })
+        let may_declare_all = is_contract && permits(&[AddressPrefix::ALL]);
+        Ok(Simulation {
+            head,
+            time_ms,
+            verdict,
+            fuel,
+            needs_deadline,
+            reads,
+            writes,
+            inputs,
+            outputs,
+            may_declare_all,
+        })
     }
 
     fn batch(&self, head: Head, Draft { family, version, payload, signer }: &Draft) -> Batch {

@@ -20,6 +20,8 @@ use ledger_types::{Batch, Protocol, limits};
 
 /// A byte that is written is encoded, copied into the receipt, and hashed there and in the state tree.
 const STEPS_PER_WRITTEN_BYTE: usize = 4;
+/// To find an address in the state tree, and to check its transaction.
+const NANOSECONDS_PER_CHANGE: u64 = 20_000;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Work {
@@ -53,9 +55,10 @@ impl Work {
         }
     }
 
-    pub(super) fn doubled(mut self) -> Self {
-        self += self;
-        self
+    /// A rough estimate of the time that it took.
+    pub(super) fn nanoseconds(self) -> u64 {
+        let changes = (self.changes as u64).saturating_mul(NANOSECONDS_PER_CHANGE);
+        changes.saturating_add(self.steps as u64).saturating_add(self.fuel)
     }
 
     pub(super) fn halved(self) -> Self {

@@ -3,7 +3,7 @@
 //! [`Members::standing`] decides whose user a key is, for admission, policies, containers and contracts alike.
 //!
 //! The family `dgt_user` keeps one record for each enrolled key (docs/operate/users.md). Execution reads it from the
-//! parent's state without a declaration, so the plan for parallel execution is unaffected.
+//! parent's state without a declaration.
 //!
 //! **T4** A removed user, and a user of a removed member, has no right from the next block on. An expired user has none
 //! in any block after its time. `tests/quick/execution/users.rs` and `tests/it/operate/users` check this.

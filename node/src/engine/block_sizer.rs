@@ -1,7 +1,7 @@
 //! Adapts the size of this node's proposals to the time that blocks take to execute.
 //!
-//! A leader stops starting batches when its time is up. But it executes many of them in parallel, and loses the results
-//! of those that come after an unfinished one. So it tries only as many as it can expect to finish.
+//! A leader stops starting batches when its time is up, but the state tree and the voters need time for each of them,
+//! too. So it tries only as many as it can expect to finish.
 //!
 //! A proposal is full at 2,000 transactions, or after 0.5 s. After a block that took this node longer to build or
 //! check, the limit is what would have fitted into that time. Faster blocks raise it again.

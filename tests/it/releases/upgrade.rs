@@ -4,11 +4,13 @@ use std::ffi::OsString;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use ledger_types::proto::client::Batch;
 use ledger_types::setting;
 use ledger_types::signature::Curve;
 use tests::binary::Ran;
 use tests::client::{Client, Outcome};
 use tests::load::{Load, batch, set, signed};
+use tests::mixed_calls::MixedCalls;
 use tests::node::{Home, Start};
 use tests::random::Random;
 use tests::refusals::{self, Step};
@@ -311,8 +313,42 @@ fn the_previous_release_refuses_the_file_of_a_new_network() {
     check_refuses_a_new_network(PREVIOUS);
 }
 
+/// The release executes these batches in turn, and the others guess them.
+fn agree_on_mixed_calls(calls: usize) {
+    let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 4);
+    network.run_under(3, PREVIOUS.instead());
+    network.start_all();
+    network.wait_linked();
+    let mut load = MixedCalls::new(1, network.lineage(0).current(), network.admin_key());
+    load.has_dependencies = false;
+    load.setup().iter().for_each(|batch| network.commit(0, batch));
+    let (mut sent, mut committed) = (0, 0);
+    for node in (0..4).cycle() {
+        let batches = Vec::from_iter((0..100).map(|_| load.next_batch()));
+        network.client(node).submit(&batches);
+        let outcome = |id: &str| network.client(node).outcome(id);
+        let is_committed = |batch: &&Batch| matches!(outcome(&batch.header_signature), Outcome::Committed);
+        committed += batches.iter().filter(is_committed).map(|batch| batch.transactions.len()).sum::<usize>();
+        sent += batches.iter().map(|batch| batch.transactions.len()).sum::<usize>();
+        if sent >= calls {
+            break;
+        }
+    }
+    eprintln!("{committed} of {sent} calls were committed");
+    assert!(committed > sent / 3);
+    network.wait_same_head();
+    network.stop_all();
+    network.check_same_files();
+}
+
 mod long {
     use super::*;
+
+    #[test]
+    #[ignore = "needs the previous release"]
+    fn the_previous_release_agrees_on_ten_thousand_mixed_calls() {
+        agree_on_mixed_calls(10_000);
+    }
 
     #[test]
     #[ignore = "needs the third release"]

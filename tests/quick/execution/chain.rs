@@ -6,7 +6,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use genesis::{NetworkFile, NetworkFileError, NetworkSettings};
 use ledger::backup::{FileDigest, Rollbacks, Votes, digest};
-use ledger::execute::{BlockTemplate, Executed, PendingBatch, ProposedEntry, Unhurried};
+use ledger::execute::{BlockTemplate, Executed, Executor, PendingBatch, ProposedEntry, Unhurried};
 use ledger::{GenesisBlock, Head, Ledger, LedgerError, OpenOptions, Reader};
 use ledger_types::contract::ContractEngine;
 use ledger_types::family::{ApplyError, Context, FamilyDescription, FamilyRegistry, TransactionFamily};
@@ -145,6 +145,10 @@ impl Chain {
             genesis: self.genesis.clone(),
             registry: Arc::new(WithProbe(self.families.clone())),
         })
+    }
+
+    pub(crate) fn execute_with(&mut self, executor: Executor) {
+        self.ledger.as_mut().expect("the chain should be open").execute_with(executor);
     }
 
     pub(crate) fn reopen(&mut self) {

@@ -5,6 +5,7 @@ mod chain;
 mod containers;
 mod contracts;
 mod external;
+mod parallel;
 mod permissions;
 mod protocol_2;
 mod protocol_3;

@@ -291,11 +291,3 @@ pub(super) fn setting(address: &Address, value: &[u8]) -> Verified<Batch> {
     let made = Load::new(0).made(Vec::new(), vec![address.to_string()], Vec::new(), payload);
     batch(id(u64::MAX), vec![made])
 }
-
-/// A batch with one transaction that declares these prefixes and does nothing.
-pub(super) fn declaring(number: u64, inputs: &[&str], outputs: &[&str]) -> Verified<Batch> {
-    let owned = |texts: &[&str]| texts.iter().map(|text| (*text).to_owned()).collect();
-    let mut load = Load::new(number);
-    let made = load.made(owned(inputs), owned(outputs), Vec::new(), Vec::new());
-    batch(id(number << 32 | 0xffff_ffff), vec![made])
-}

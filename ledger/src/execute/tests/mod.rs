@@ -1,5 +1,4 @@
 //! Tests that parallel execution gives the same result as sequential execution, for any workload.
 
 mod load;
-mod plan;
 mod same;

@@ -1,21 +1,20 @@
-//! Checks that sequential and parallel execution give the same result. At least 30% of the test batches conflict.
+//! Checks that sequential and parallel execution give the same result.
 
 use std::sync::Arc;
 
 use ledger_types::processor::NoProcessors;
 use ledger_types::proto::families::Setting;
 use ledger_types::proto::families::setting::Entry as SettingEntry;
-use ledger_types::{Batch, BlockHeader, setting};
+use ledger_types::{Batch, BatchId, BlockHeader, setting};
+use parking_lot::Mutex;
 use prost::Message as _;
 use tempfile::TempDir;
 
 use super::load::{self, Families, Load};
-use super::plan::by_definition;
 use crate::Ledger;
-use crate::execute::ahead::{Ahead, Pause, helpers};
-use crate::execute::plan::{Declared, Group};
 use crate::execute::{
-    BlockTemplate, Built, CheckError, Executed, Executor, ParentView, PendingBatch, ProposedEntry, list_of,
+    BlockTemplate, Built, CheckError, Executed, Executor, Pace, ParentView, PendingBatch, ProposedEntry,
+    list_of,
 };
 use crate::roots;
 use crate::testing::{options, slot};
@@ -23,20 +22,6 @@ use crate::testing::{options, slot};
 /// The number of test chains, and the number of blocks per chain.
 const CHAINS: u64 = 8;
 const BLOCKS: u64 = 200;
-
-type Plan = fn(&[&Batch]) -> Vec<Group>;
-
-/// A planner that always groups the batches, even when planning is not worthwhile.
-fn planned(batches: &[&Batch]) -> Vec<Group> {
-    Declared::of(batches).groups(batches.len())
-}
-
-fn executor(threads: usize, plan: Plan) -> Executor {
-    let helpers = helpers(threads);
-    let pause = Pause::of_at_most(0);
-    let ahead = Ahead { helpers, least_transactions: 0, plan, pause };
-    Executor { registry: Arc::new(Families), ahead }
-}
 
 /// A block to build.
 struct Case {
@@ -53,10 +38,6 @@ impl Case {
     fn build(&self, executor: &Executor) -> Built {
         executor.build(&self.parent, &self.slot, &self.candidates, self.max_transactions).unwrap()
     }
-
-    fn batches(&self) -> Vec<&Batch> {
-        self.candidates.iter().map(|candidate| &**candidate.batch).collect()
-    }
 }
 
 /// Builds a chain with sequential execution and passes each block to `show`. Stops early if `show` returns `false`.
@@ -68,7 +49,7 @@ fn for_each_case(seed: u64, blocks: u64, mut show: impl FnMut(&Case) -> bool) {
     options.genesis.batches = limits(seed);
     let ledger = Ledger::open(&options).unwrap();
     let mut load = Load::new(seed);
-    let in_turn = executor(1, planned);
+    let in_turn = Executor::on_one_thread(Arc::new(Families));
     let mut layers: Vec<Arc<Executed>> = Vec::new();
     for height in 1..=blocks {
         let since_height = ledger.head().height;
@@ -161,30 +142,40 @@ fn check(
     header: &BlockHeader,
     entries: &[ProposedEntry],
 ) -> Result<Executed, CheckError> {
-    executor.check(
-        parent,
-        header,
-        entries,
-        &list_of(header, entries)?,
-        &crate::execute::Unhurried,
-        &NoProcessors,
-    )
+    executor.check(parent, header, entries, &list_of(header, entries)?, &Blame::default(), &NoProcessors)
+}
+
+/// Notes the batches whose time is reported.
+#[derive(Default)]
+struct Blame(Mutex<Vec<BatchId>>);
+
+impl Pace for Blame {
+    fn elapsed_ms(&self) -> u64 {
+        0
+    }
+
+    fn is_abandoned(&self) -> bool {
+        false
+    }
+
+    fn executed(&self, batch: &BatchId, _: u64) {
+        self.0.lock().push(*batch);
+    }
 }
 
 #[test]
 #[ignore = "slow"]
 fn parallel_execution_gives_the_same_result_as_sequential_execution() {
     let mut batches = 0;
-    let mut conflicting = 0;
-    let mut split = 0u64;
+    let (mut guessed, mut repeated) = (0, 0);
     let mut detected = 0;
     let mut valid = 0;
     let mut rejected = 0;
     let mut deferred = 0;
     let mut left = 0;
-    let in_turn = executor(1, planned);
-    let at_once = executor(3, planned);
+    let in_turn = Executor::on_one_thread(Arc::new(Families));
     for seed in 0..CHAINS {
+        let at_once = Executor::always_guessing(Arc::new(Families), 3, [3, 5, 100][seed as usize % 3]);
         for_each_case(seed, BLOCKS, |case| {
             let Case { name, parent, in_turn: expected, .. } = case;
             assert!(is_same_build(&case.build(&at_once), expected), "{name}: build");
@@ -208,10 +199,7 @@ fn parallel_execution_gives_the_same_result_as_sequential_execution() {
                 assert_eq!(a, b, "{name}: sequential and parallel checks disagree on an invalid proposal");
                 detected += usize::from(a.is_err());
             }
-            let all = case.batches();
-            let groups = by_definition(&all).into_iter().map(|group| group.len());
-            conflicting += groups.filter(|size| *size > 1).sum::<usize>();
-            split += u64::from(planned(&all).len() > 1);
+            let all = &case.candidates;
             batches += all.len();
             valid += block.batches().count();
             rejected += block.rejections().count();
@@ -219,62 +207,33 @@ fn parallel_execution_gives_the_same_result_as_sequential_execution() {
             left += all.len() - block.entries.len() - expected.deferred.len();
             true
         });
+        guessed += at_once.guesses().0;
+        repeated += at_once.guesses().1;
     }
     println!(
-        "{batches} batches: {conflicting} conflict, {valid} valid, {rejected} rejected, {deferred} deferred, \
+        "{batches} batches: {valid} valid, {rejected} rejected, {deferred} deferred, \
          {left} left"
     );
-    assert!(conflicting * 10 >= batches * 3, "only {conflicting} of {batches} batches conflict");
-    assert!(split * 2 > CHAINS * BLOCKS, "only {split} blocks had more than one group");
+    assert!(guessed > batches && repeated > 500, "{repeated} of {guessed} guesses were wrong");
     assert!(detected > batches / 20, "only {detected} invalid proposals were detected");
     let least = batches / 50;
     assert!([valid, rejected, deferred, left].iter().all(|count| *count > least), "an outcome is too rare");
 }
 
-/// Batches whose outputs overlap can run in any order: neither reads the other's writes, and the block applies the
-/// changes in batch order.
 #[test]
-fn batches_with_overlapping_outputs_may_run_in_parallel() {
-    let executor = executor(3, by_definition);
-    for_each_case(CHAINS, 2 * BLOCKS, |case| {
-        let built = case.build(&executor);
-        assert!(is_same_build(&built, &case.in_turn), "{}", case.name);
+fn only_the_execution_that_counts_is_reported() {
+    let at_once = Executor::always_guessing(Arc::new(Families), 3, 100);
+    for_each_case(3, 60, |case| {
+        let (block, entries, blame) = (case.in_turn.executed.block(), proposal(case), Blame::default());
+        let list = list_of(&block.header, &entries).unwrap();
+        at_once.check(&case.parent, &block.header, &entries, &list, &blame, &NoProcessors).unwrap();
+        assert_eq!(
+            blame.0.into_inner(),
+            Vec::from_iter(entries.iter().map(|it| it.batch.id)),
+            "{}",
+            case.name
+        );
         true
     });
-}
-
-/// Whether executing with `plan` changes the result of any block in the random test chains.
-fn changes_a_block(plan: Plan) -> bool {
-    let executor = executor(3, plan);
-    (0..CHAINS).any(|seed| {
-        let mut found = false;
-        for_each_case(seed, BLOCKS, |case| {
-            found = !is_same_build(&case.build(&executor), &case.in_turn);
-            !found
-        });
-        found
-    })
-}
-
-/// Plans the batches after `omit` has removed some of their declarations.
-fn plan_of(batches: &[&Batch], omit: impl Fn(&mut Declared)) -> Vec<Group> {
-    let mut declared = Declared::of(batches);
-    omit(&mut declared);
-    declared.groups(batches.len())
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_planner_that_ignores_a_kind_of_conflict_is_detected() {
-    let mutants: [(&str, Plan); 6] = [
-        ("inputs", |all| plan_of(all, |it| it.accesses.retain(|access| access.is_output))),
-        ("outputs", |all| plan_of(all, |it| it.accesses.retain(|access| !access.is_output))),
-        ("dependencies", |all| plan_of(all, |it| it.dependencies.clear())),
-        ("ids", |all| plan_of(all, |it| it.ids.clear())),
-        ("contents", |all| plan_of(all, |it| it.contents.clear())),
-        ("wide prefixes", |all| plan_of(all, |it| it.accesses.retain(|it| it.prefix.as_bytes().len() > 34))),
-    ];
-    for (what, mutant) in mutants {
-        assert!(changes_a_block(mutant), "a planner that ignores {what} was not detected");
-    }
+    assert!(at_once.guesses().1 > 10);
 }
