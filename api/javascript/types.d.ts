@@ -9,6 +9,11 @@ export interface ClientOptions {
   timeoutMs?: number;
   /** Lifts the limit of `Client.now`. */
   trustChainTime?: boolean;
+  /**
+   * Batches that are committed at the same time share a request. Each waits up to 250 ms for that, and up to 2 s for
+   * the verdicts of the others.
+   */
+  gather?: boolean;
   /** Replaces the global `fetch`, for example to use a proxy or a certificate of your own. */
   fetch?: (url: string, init: RequestInit) => Promise<Response>;
 }
@@ -97,8 +102,13 @@ export interface Simulation extends Effects {
   outputs: string[];
 }
 export interface CallOptions extends BatchOptions {
-  /** Declares only the addresses used. Such calls run in parallel, but are rejected if they need another by then. */
+  /** Declares only the addresses used. The call is rejected if it needs another by then. */
   exact?: boolean;
+  /**
+   * With false, a contract's call declares all addresses, and needs a simulation only once a minute. An invalid call is
+   * then `Rejected` by a block.
+   */
+  simulate?: boolean;
 }
 
 // Events

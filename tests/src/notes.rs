@@ -10,6 +10,9 @@ use crate::testnet::Testnet;
 /// A small contract. The file explains its payloads, which [`note`] builds.
 pub const NOTES: &str = include_str!("notes.wat");
 
+/// A contract that computes for long.
+pub const BUSY: &str = include_str!("busy.wat");
+
 /// Compiles WebAssembly text.
 pub fn module(text: &str) -> Vec<u8> {
     wat::parse_str(text).unwrap()

@@ -79,6 +79,7 @@ impl Client {
             verifies_certificate: true,
             token: None,
             credentials: Credentials::default(),
+            gathers: false,
         };
         Builder {
             urls: vec![url.to_owned()],
@@ -319,6 +320,14 @@ impl Builder {
     /// URL has a password.
     pub fn credentials(mut self, files: Credentials) -> Self {
         self.rules.credentials = files;
+        self
+    }
+
+    /// Lets the batches that threads [`commit`](Client::commit) at the same time share a request, which costs the node
+    /// far less. Each has its own verdict. A batch waits up to 250 ms for the request before it, and up to 2 s for the
+    /// verdicts of the others.
+    pub fn gathering(mut self) -> Self {
+        self.rules.gathers = true;
         self
     }
 

@@ -1,14 +1,15 @@
 //! Lists contracts, and simulates transactions.
 
 use dgt_api_types::{Data, DeployedContract, Simulation, SimulationRequest};
-use ledger_types::{Address, limits, nonce};
+use ledger_types::proto::client::Batch;
+use ledger_types::{Address, PrivateKey, limits, nonce};
 use serde_json::json;
 use txfamilies::UnsignedTransaction;
 
 use crate::client::Client;
 use crate::error::{Error, Result};
 use crate::request::Request;
-use crate::signing::new_nonce;
+use crate::signing::{new_nonce, sign_final};
 use crate::time::believed_ms;
 
 /// How long a call is valid, if its contract demands a deadline.
@@ -20,8 +21,8 @@ pub enum Declare {
     /// Their namespaces. The transaction may use other addresses in them, as it must if the state has changed since.
     #[default]
     Namespaces,
-    /// Exactly these, so that calls of one contract can run in parallel. The transaction is rejected if it needs
-    /// another, for example one that derives from its id, the time or a counter.
+    /// Exactly these. The transaction is rejected if it needs another, for example one that derives from its id, the
+    /// time or a counter.
     Addresses,
 }
 
@@ -66,13 +67,57 @@ impl Client {
         };
         if simulation.needs_deadline {
             let until_ms = believed_ms(simulation.time_ms.0) + CALL_VALID_MS;
-            let unsigned = |error: std::io::Error| Error::InvalidRequest {
-                url: self.url().to_owned(),
-                problem: error.to_string(),
-            };
-            transaction.nonce =
-                nonce::expiring(self.status()?.node.network_id, until_ms, new_nonce().map_err(unsigned)?);
+            let unique = new_nonce().map_err(|error| self.unsigned(&error))?;
+            transaction.nonce = nonce::expiring(self.status()?.node.network_id, until_ms, unique);
         }
         Ok(Prepared { simulation, transaction })
+    }
+
+    /// Signs a call, which expires in 15 minutes and whose rejection is final. It declares all addresses, and so needs
+    /// a simulation only once a minute. Where the node or the network does not allow that, it needs one each time.
+    ///
+    /// Unlike [`Client::prepare`], it gives no early error: an invalid call is rejected by a block.
+    pub fn sign_call(
+        &self,
+        key: &PrivateKey,
+        contract: &str,
+        version: &str,
+        payload: impl Into<Vec<u8>>,
+    ) -> Result<Batch> {
+        let request = SimulationRequest::new(contract, version, payload.into(), &key.public_key());
+        let (name, all) = (format!("{contract} {version}"), || vec![String::new()]);
+        let seen = || self.position().and_then(|position| position.network);
+        let (network, time_ms, inputs, outputs) = match self.node().known_contracts.find(&name, seen()) {
+            Some((network, time_ms)) => (network, time_ms, all(), all()),
+            None => {
+                let Simulation { may_declare_all, time_ms, inputs, outputs, .. } = self.simulate(&request)?;
+                let network =
+                    seen().map_or_else(|| self.status().map(|status| status.node.network_id), Ok)?;
+                let time_ms = believed_ms(time_ms.0);
+                if may_declare_all {
+                    self.node().known_contracts.add(&name, network, time_ms);
+                    (network, time_ms, all(), all())
+                } else {
+                    (network, time_ms, inputs, outputs)
+                }
+            }
+        };
+        let SimulationRequest { family: family_name, version: family_version, payload, .. } = request;
+        let call = UnsignedTransaction {
+            family_name,
+            family_version,
+            inputs,
+            outputs,
+            payload: payload.0,
+            ..Default::default()
+        };
+        let nonce = new_nonce().map(|unique| nonce::expiring(network, time_ms + CALL_VALID_MS, unique));
+        nonce
+            .and_then(|nonce| sign_final(key, [call.with_nonce(nonce)]))
+            .map_err(|error| self.unsigned(&error))
+    }
+
+    fn unsigned(&self, error: &std::io::Error) -> Error {
+        Error::InvalidRequest { url: self.url().to_owned(), problem: error.to_string() }
     }
 }

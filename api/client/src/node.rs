@@ -14,6 +14,8 @@ use ureq::{Agent, AsSendBody, Body};
 
 use crate::credentials::Credentials;
 use crate::error::{Error, Result, TransportError};
+use crate::gathering::Gathering;
+use crate::known_contracts::KnownContracts;
 use crate::request::{Request, Response, TimeLimit};
 use crate::transport::paced::{self, Pace};
 use crate::transport::{self, Proxies, pinned};
@@ -44,6 +46,7 @@ pub(crate) struct Rules {
     pub(crate) verifies_certificate: bool,
     pub(crate) token: Option<String>,
     pub(crate) credentials: Credentials,
+    pub(crate) gathers: bool,
 }
 
 impl Rules {
@@ -75,6 +78,8 @@ pub(crate) struct Node {
     rules: Rules,
     /// When the node's last answer asked to be left alone, and for how long.
     resting: Arc<Mutex<Option<(Instant, Duration)>>>,
+    pub(crate) gathering: Option<Arc<Gathering>>,
+    pub(crate) known_contracts: Arc<KnownContracts>,
 }
 
 /// A response whose body is not read yet.
@@ -99,7 +104,7 @@ impl Node {
             whole = whole.strip_prefix("http://").map(|rest| format!("https://{rest}")).unwrap_or(whole);
             rules.uses_proxy = false;
         }
-        let url = without_password(&whole);
+        let (url, gathering) = (without_password(&whole), rules.gathers.then(Arc::default));
         let has_token = has_token(&whole);
         if rules.token.is_some() || has_token {
             check_confidential(&url)?;
@@ -117,7 +122,7 @@ impl Node {
         }
         let proxies = if rules.uses_proxy { Proxies::of_environment() } else { Proxies::default() };
         let agent = transport::agent(config.build(), proxies, pins.filter(|_| url.starts_with("https:")));
-        Ok(Self { url, agent, rules, resting: Arc::default() })
+        Ok(Self { url, agent, rules, resting: Arc::default(), gathering, known_contracts: Arc::default() })
     }
 
     /// What is left of the node's last `Retry-After`.

@@ -13,6 +13,7 @@ use dgt_api_types::{Accepted, BatchState, BatchStatus, Data, Position, Receipt};
 use ledger_types::BatchId;
 use ledger_types::proto::client::Batch;
 use serde::de::DeserializeOwned;
+use txfamilies::container::Identifier;
 use ureq::http::StatusCode;
 
 use crate::client::Client;
@@ -70,11 +71,19 @@ impl Client {
     ) -> Result<BatchStatus> {
         let (start, batches) = (Instant::now(), vec![batch.clone()]);
         let wait = SHORT_POLL.min(patience / 2);
-        let mut request = Request::with_bodies(&batches, bodies)
-            .query("verdict", wait.as_secs())
-            .query("receipts", receipts);
-        request.time = TimeLimit::After(wait);
-        let mut posted = self.retrying_for(patience).post_as(&request, batches, bodies)?;
+        let request = |batches: &[Batch]| {
+            let mut request = Request::with_bodies(batches, bodies)
+                .query("verdict", wait.as_secs())
+                .query("receipts", receipts || batches.len() > 1);
+            request.time = TimeLimit::After(wait);
+            request
+        };
+        let send = |node: &Self| match node.node().gathering.as_ref().filter(|_| bodies.is_empty()) {
+            Some(gathering) => gathering.post(node.url(), batch, |list| node.hand_over(&request(list))),
+            None => node.hand_over(&request(slice::from_ref(batch))),
+        };
+        let containers = if bodies.is_empty() { Vec::new() } else { request(&batches).containers };
+        let mut posted = self.retrying_for(patience).post_by(send, &containers, batches, bodies)?;
         self.retrying_for(patience.saturating_sub(start.elapsed())).settle(&mut posted, &VecDeque::new())
     }
 
@@ -92,15 +101,22 @@ impl Client {
             let problem = "batches with private rows must be posted one by one".to_owned();
             return Err(Error::InvalidRequest { url: self.url().to_owned(), problem });
         }
-        self.post_as(&Request::with_bodies(&batches, bodies), batches, bodies)
+        let request = Request::with_bodies(&batches, bodies);
+        self.post_by(|node| node.hand_over(&request), &request.containers, batches, bodies)
     }
 
-    fn post_as(&self, request: &Request, batches: Vec<Batch>, bodies: &[Bytes]) -> Result<Posted> {
+    /// `send` posts the batches to one node, which must hold the `containers` of their bodies.
+    fn post_by(
+        &self,
+        send: impl Fn(&Self) -> Result<Vec<BatchStatus>>,
+        containers: &[Identifier],
+        batches: Vec<Batch>,
+        bodies: &[Bytes],
+    ) -> Result<Posted> {
         let mut is_open = false;
         let taken = self.on_any(|node| {
-            node.check_holder(&request.containers)?;
-            let verdicts =
-                node.hand_over(request).inspect_err(|error| is_open |= error.may_have_arrived())?;
+            node.check_holder(containers)?;
+            let verdicts = send(node).inspect_err(|error| is_open |= error.may_have_arrived())?;
             Ok((node.url().to_owned(), verdicts))
         });
         let (taker, verdicts) = taken.map_err(|error| match batches.first() {

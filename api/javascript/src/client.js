@@ -19,10 +19,13 @@ import {
   checkedInteger,
   checkedOptions,
 } from './forms.js';
+import { Gathering } from './gathering.js';
 import { encodeJson } from './json.js';
 import { privateQuery } from './private.js';
 import { Session } from './session.js';
 import { toParameter } from './values.js';
+
+/** @typedef {{ inputs: string[], outputs: string[], timeMs: number }} Declared */
 
 const [HEAD_NOT_FOUND, BATCH_NOT_FOUND, STATE_NOT_FOUND] = [50, 71, 75];
 const DAY_MS = 86_400_000;
@@ -31,6 +34,8 @@ const BELIEVED_AHEAD_MS = 3 * DAY_MS;
 /** Unless its rejection is final, anyone can post a call again until it expires. */
 const CALL_VALID_MS = 300_000;
 const MOST_DECLARED = 1000;
+/** The members may vote for another list of families, and the chain's time may jump. */
+const REMEMBERED_MS = 60_000;
 /** They go into one URL, whose length proxies limit. */
 const KEYS_IN_REQUEST = 50;
 
@@ -42,6 +47,11 @@ export class Client {
   #nodes;
   #trustsChainTime;
   #isFresh = false;
+  /**
+   * The last simulation of each contract that is called without one. Calls that are made at once share it.
+   * @type {Map<string, { since: number, found: Promise<any> }>}
+   */
+  #knownContracts = new Map();
 
   /**
    * @param {Dgt.NodeAddress | Dgt.NodeAddress[]} nodes
@@ -49,10 +59,11 @@ export class Client {
    */
   constructor(nodes, options = {}) {
     if ('token' in Object(options)) throw new TypeError('a token belongs to one node: new Client({ url, token })');
-    checkedOptions(options, 'timeoutMs', 'trustChainTime', 'fetch');
+    checkedOptions(options, 'timeoutMs', 'trustChainTime', 'fetch', 'gather');
     const { timeoutMs, trustChainTime = false, fetch = globalThis.fetch } = options;
     const session = new Session();
     const endpoints = [nodes].flat().map(it => new Endpoint(it, fetch, session));
+    if (options.gather) for (const node of endpoints) node.gathering = new Gathering(node);
     if (!endpoints.length) throw new RangeError('a client needs the URL of at least one node');
     if (timeoutMs !== undefined && !(timeoutMs > 0 && timeoutMs <= DAY_MS)) {
       throw new RangeError('the timeout must be above 0, and at most a day');
@@ -125,14 +136,45 @@ export class Client {
    * @param {Dgt.Call} call
    * @returns {Promise<Dgt.Simulation>}
    */
-  async simulate(signer, { family, version, payload }) {
-    const draft = { family, version, payload: toBase64(checkedBytes(payload)), signer: checked(signer, PUBLIC_KEY) };
-    const [query, body] = [this.#terms(), { type: 'application/json', bytes: encodeJson(draft) }];
-    const policy = { behind: [BATCH_NOT_FOUND], sent: body.bytes.length };
-    const { data } = await this.#nodes.run((node, limit) => node.ask(limit, '/simulate', query, body), policy);
+  async simulate(signer, call) {
+    const data = await this.#simulate(signer, call);
     const reason = reading(() => data.rejection && [data.rejection.message, data.rejection.detail].filter(Boolean));
     if (reason) throw new WouldBeRejected(reason.join(': '));
     return reading(() => simulationOf(data));
+  }
+
+  /** @type {(signer: string, call: Dgt.Call) => Promise<any>} */
+  async #simulate(signer, { family, version, payload }) {
+    const draft = { family, version, payload: toBase64(checkedBytes(payload)), signer: checked(signer, PUBLIC_KEY) };
+    const [query, body] = [this.#terms(), { type: 'application/json', bytes: encodeJson(draft) }];
+    const policy = { behind: [BATCH_NOT_FOUND], sent: body.bytes.length };
+    return (await this.#nodes.run((node, limit) => node.ask(limit, '/simulate', query, body), policy)).data;
+  }
+
+  /**
+   * Simulates only if it does not know the contract, and ignores a rejection.
+   * @type {(signer: string, call: Dgt.Call) => Promise<Declared>}
+   */
+  async #declareUnchecked(signer, call) {
+    const [name, now] = [`${call.family} ${call.version}`, performance.now()];
+    const last = this.#knownContracts.get(name);
+    const known = last && now - last.since < REMEMBERED_MS && (await last.found.catch(() => {}))?.may_declare_all;
+    const { since, found } = known ? last : { since: now, found: this.#simulate(signer, call) };
+    this.#knownContracts.set(name, { since, found });
+    const data = await found;
+    const { time, inputs, outputs } = reading(() => simulationOf(data));
+    const timeMs = time.getTime() + Math.max(Math.floor(now - since), 0);
+    return data.may_declare_all === true ? { inputs: [''], outputs: [''], timeMs } : { inputs, outputs, timeMs };
+  }
+
+  /** @type {(signer: string, call: Dgt.Call, exact: boolean) => Promise<Declared>} */
+  async #declare(signer, call, exact) {
+    const { time, reads, writes, inputs, outputs } = await this.simulate(signer, call);
+    return {
+      inputs: exact && reads.length <= MOST_DECLARED ? reads : inputs,
+      outputs: exact && writes.length <= MOST_DECLARED ? writes : outputs,
+      timeMs: time.getTime(),
+    };
   }
 
   /**
@@ -143,14 +185,17 @@ export class Client {
    */
   async prepare(signer, call, options = {}) {
     checkSigner(signer);
-    const { exact = false, final } = checkedOptions(options, 'exact', 'final');
-    const { time, reads, writes, inputs, outputs } = await this.simulate(signer.publicKey, call);
+    const { exact = false, final, simulate = true } = checkedOptions(options, 'exact', 'final', 'simulate');
+    if (exact && !simulate) throw new RangeError('only a simulation finds the exact addresses');
+    const { publicKey } = signer;
+    const declared = simulate ? this.#declare(publicKey, call, exact) : this.#declareUnchecked(publicKey, call);
+    const { inputs, outputs, timeMs } = await declared;
     const transaction = await signTransaction(signer, {
       ...call,
-      inputs: exact && reads.length <= MOST_DECLARED ? reads : inputs,
-      outputs: exact && writes.length <= MOST_DECLARED ? writes : outputs,
+      inputs,
+      outputs,
       network: await this.networkId(),
-      nonce: `until=${this.#believed(time.getTime()) + CALL_VALID_MS}:${toHex(randomBytes(16))}`,
+      nonce: `until=${this.#believed(timeMs) + CALL_VALID_MS}:${toHex(randomBytes(16))}`,
     });
     return signBatch(signer, [transaction], { final });
   }

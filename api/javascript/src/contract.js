@@ -55,8 +55,8 @@ export class Contract {
    * @param {Dgt.CallOptions} [options]
    */
   async call(command, options = {}) {
-    const { exact, final = true } = checkedOptions(options, 'exact', 'final');
-    return this.#client.commit(await this.prepare(command, { exact, final }));
+    const { exact, final = true, simulate } = checkedOptions(options, 'exact', 'final', 'simulate');
+    return this.#client.commit(await this.prepare(command, { exact, final, simulate }));
   }
 
   /** @param {unknown} command */

@@ -42,8 +42,9 @@ export async function post(nodes, batch, wantsReceipts) {
     const hadArrived = mayHaveArrived;
     mayHaveArrived = true;
     try {
-      const body = { type: 'application/octet-stream', bytes };
-      return (await node.ask(limit, path, { verdict: waitWithin(nodes, limit), receipts }, body)).data?.[0];
+      const query = { verdict: waitWithin(nodes, limit), receipts };
+      if (node.gathering && !batch.private) return await node.gathering.post(limit, query, bytes);
+      return (await node.ask(limit, path, query, { type: 'application/octet-stream', bytes })).data?.[0];
     } catch (error) {
       if (isRefusal(error)) mayHaveArrived = hadArrived;
       if (!(error instanceof Passing)) throw error;

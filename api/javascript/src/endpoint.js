@@ -34,6 +34,8 @@ export class Endpoint {
   #token;
   #fetch;
   #session;
+  /** @type {import('./gathering.js').Gathering | undefined} */
+  gathering;
 
   /**
    * @param {Dgt.NodeAddress} address
@@ -150,7 +152,8 @@ export class Endpoint {
       const code = typeof error.code === 'number' ? error.code : null;
       const source = DENIALS.includes(response.status) ? `${this.url}: ` : '';
       const refusal = new NodeError(response.status, code, source + error.message.slice(0, code ? 65_536 : 200));
-      throw PASSING_STATUSES.includes(response.status) ? new Passing(refusal.message, pauseOf(response)) : refusal;
+      if (!PASSING_STATUSES.includes(response.status)) throw refusal;
+      throw new Passing(refusal.message, pauseOf(response), response.status);
     }
   }
 }

@@ -101,8 +101,9 @@ export class Pruned extends DgtError {
 /** A failure that another node, or the same one after `pauseMs`, may not have. It never reaches the caller. */
 export class Passing extends Error {
   /** @param {string} reason */
-  constructor(reason, pauseMs = 0) {
+  constructor(reason, pauseMs = 0, status = 0) {
     super(reason);
+    this.status = status;
     this.pauseMs = pauseMs;
   }
 }

@@ -2,10 +2,12 @@ import base64
 import hashlib
 import json
 import pickle
+import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import cbor2
 import pytest
-from conftest import intkey_address, intkey_value
+from conftest import Relay, intkey_address, intkey_batch, intkey_value
 
 import dgt
 
@@ -19,9 +21,7 @@ ECHO = bytes.fromhex(
 
 def test_a_contract_is_listed_simulated_and_called(node, client, key, name):
     digest = hashlib.sha256(ECHO).hexdigest()
-    client.call(key, "dgt_code", "1.0", ECHO)
-    definition = json.dumps({"code": [digest], "versions": ["1.0"], "writes": ["ec0000"]})
-    node.run("proposal", "create", f"dgt.contract.{name}={definition}", "--key", "home/keys/admin.priv")
+    deploy_echo(node, client, key, name)
     assert client.contracts()[name]["module"] == {"bytes": len(ECHO), "hash": digest, "problem": None, "schema": None}
 
     simulation = client.simulate(key.public, name, "1.0", b'"hello"')
@@ -68,3 +68,52 @@ def test_a_call_declares_what_it_uses_and_is_not_sent_if_it_would_fail(client, k
         client.simulate(key.public, "intkey", "1.0", {"Verb": "set"})
     with pytest.raises(TypeError, match="public key"):
         client.simulate(key, "intkey", "1.0", b"")
+
+
+def deploy_echo(node, client, key, name):
+    client.call(key, "dgt_code", "1.0", ECHO)
+    definition = json.dumps({"code": [hashlib.sha256(ECHO).hexdigest()], "versions": ["1.0"], "writes": ["ec0000"]})
+    node.run("proposal", "create", f"dgt.contract.{name}={definition}", "--key", "home/keys/admin.priv")
+
+
+def routes(proxy, route):
+    return [it for it in proxy.requests if it.path.partition("?")[0] == route]
+
+
+def test_calls_share_requests_and_each_has_its_own_verdict(node, client, proxy, key, name):
+    def call(number):
+        batch = busy.prepare(key, name, "1.0", bytes(70_000) if number == 7 else b"%d" % number, simulate=False)
+        if number == 50:
+            batch = dgt.Batch("1" * 128, batch.header, batch.transactions)
+        if number == 90:
+            batch = intkey_batch(key, "inc", name, 1)
+        try:
+            return int(busy.commit(batch).data[0])
+        except dgt.Error as error:
+            return type(error)
+
+    deploy_echo(node, client, key, name)
+    proxy.socket.listen(128)
+    busy = dgt.Client(proxy.url, gather=True)
+    assert call(0) == 0
+    # The second list commits, but its answer is lost.
+    proxy.faults["/batches"] = iter([Relay.forward, Relay.lose_answer])
+    with ThreadPoolExecutor(16) as threads:
+        outcomes = list(threads.map(call, range(1, 200)))
+    failures = {7: dgt.Rejected, 50: dgt.NodeError, 90: dgt.Rejected}
+    assert outcomes == [failures.get(number, number) for number in range(1, 200)]
+    assert len(routes(proxy, "/simulate")) == 1
+    assert len(routes(proxy, "/batches")) < 130
+
+
+def test_a_silent_post_holds_up_no_other_call(proxy, key, name):
+    arrived, is_over = threading.Event(), threading.Event()
+    proxy.faults["/batches"] = iter([lambda it: (arrived.set(), is_over.wait(60), it.forward())])
+    busy = dgt.Client(proxy.url, gather=True)
+    with ThreadPoolExecutor(1) as threads:
+        first = threads.submit(busy.submit, intkey_batch(key, "set", name[:8], 1))
+        assert arrived.wait(60)
+        busy.submit(intkey_batch(key, "set", name, 2))
+        assert not first.done()
+        is_over.set()
+        first.result()

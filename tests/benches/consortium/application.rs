@@ -1,5 +1,5 @@
-//! Measures a contract as an application calls it through the library: each call is simulated, declares namespaces, is
-//! posted alone, and returns its receipt.
+//! Measures a contract as an application calls it through the library: each call is a batch of its own, and returns its
+//! receipt.
 
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::{Duration, Instant};
@@ -23,10 +23,10 @@ const LONE_CALLS: usize = 51;
 const SECONDS: u64 = 30;
 
 pub(super) fn measure(full: &Full, shape: Shape, output: &mut Output) {
-    let mut stand = contracts::prepare(shape, full.shaping.links());
+    let mut stand = contracts::prepare(shape, full.shaping.links(), &["assets"], false);
     let run = |_| {
         stand.begin();
-        run_once(stand.network())
+        run_once(stand.network(), full.simulate_each)
     };
     let runs: Vec<Figures> = (0..runs()).map(run).collect();
     let setting = [("what", "application".to_owned()), ("shape", shape.to_string())];
@@ -38,13 +38,19 @@ struct Caller {
     client: Client,
     key: PrivateKey,
     number: usize,
+    simulates: bool,
 }
 
 impl Caller {
     fn call(&self, command: &Value) {
-        let request = SimulationRequest::new("assets", "1.0", command.to_string(), &self.key.public_key());
-        let prepared = self.client.prepare(&request, Declare::Namespaces).expect("simulating a call");
-        let batch = sign_final(&self.key, [prepared.transaction]).expect("signing a call");
+        let batch = if self.simulates {
+            let request =
+                SimulationRequest::new("assets", "1.0", command.to_string(), &self.key.public_key());
+            let prepared = self.client.prepare(&request, Declare::Namespaces).expect("simulating a call");
+            sign_final(&self.key, [prepared.transaction]).expect("signing a call")
+        } else {
+            self.client.sign_call(&self.key, "assets", "1.0", command.to_string()).expect("signing a call")
+        };
         self.client.commit_for_receipts(&batch, PATIENCE).expect("committing a call");
     }
 
@@ -57,13 +63,17 @@ impl Caller {
     }
 }
 
-fn run_once(network: &Testnet) -> Figures {
-    let client = |node: usize| Client::new(network.client(node).url()).expect("a node's URL");
+fn run_once(network: &Testnet, simulates: bool) -> Figures {
+    let client = |node: usize| {
+        let builder = Client::builder(network.client(node).url());
+        if simulates { builder } else { builder.gathering() }.build().expect("a node's URL")
+    };
     let clients: Vec<Client> = network.running().into_iter().map(client).collect();
     let caller = |(number, client): (usize, &Client)| Caller {
         client: client.clone(),
         key: key(Curve::Ed25519, &format!("application {number}")),
         number,
+        simulates,
     };
     let callers: Vec<Caller> = (0..THREADS).zip(clients.iter().cycle()).map(caller).collect();
     std::thread::scope(|scope| {

@@ -43,8 +43,14 @@ pub(crate) enum Compare {
         #[arg(long, value_name = "TX_PER_S")]
         rate: Option<u32>,
         /// Measure this contract, or the part `application`, instead of intkey
-        #[arg(long, value_parser = ["token", "assets", "application"], conflicts_with_all = ["rate", "is_scale"])]
+        #[arg(long, value_parser = ["token", "assets", "busy", "application"], conflicts_with_all = ["rate", "is_scale"])]
         load: Option<String>,
+        /// With a contract, this percentage of the calls changes one row
+        #[arg(long, requires = "load")]
+        hot_share: Option<u32>,
+        /// With `application`, the baseline's calls are each simulated and posted alone
+        #[arg(long, requires = "load")]
+        base_simulates: bool,
         /// Run the part `scale` instead of measuring throughput
         #[arg(long = "scale")]
         is_scale: bool,
@@ -68,6 +74,8 @@ impl Compare {
             batch_size,
             rate,
             load,
+            hot_share,
+            base_simulates,
             is_scale,
             scale,
             json,
@@ -89,6 +97,9 @@ impl Compare {
         if let Some(rate) = rate {
             words += &format!(" --rate {rate}");
         }
+        if let Some(share) = hot_share {
+            words += &format!(" --hot-share {share}");
+        }
         if *is_scale {
             words = format!("{shape} --only scale --delta0-ms {}", scale.delta0_ms);
         }
@@ -97,7 +108,8 @@ impl Compare {
         let mut of_with = Vec::new();
         for _ in 0..number_from_env("DGT_BENCH_RUNS", RUNS) {
             for (name, binary, runs) in [("base", base, &mut of_base), ("with", with, &mut of_with)] {
-                let figures = measure(binary, &words);
+                let way = if *base_simulates && name == "base" { " --simulate-each" } else { "" };
+                let figures = measure(binary, &format!("{words}{way}"));
                 let get = |figure: &str| figures.get(figure).unwrap_or(f64::NAN);
                 let rate = get("committed_per_second");
                 let cpu = get("cpu_us_per_tx");

@@ -72,8 +72,14 @@ struct Full {
           default_values = ["peak", "window", "open", "lone", "pruned"])]
     parts: Vec<Part>,
     /// The families of the part `contracts`
-    #[arg(long = "family", default_values = contracts::FAMILIES, value_parser = contracts::FAMILIES)]
+    #[arg(long = "family", default_values = &contracts::FAMILIES[..3], value_parser = contracts::FAMILIES)]
     families: Vec<String>,
+    /// In the part `contracts`, this percentage of the transactions changes one row
+    #[arg(long, default_value_t = HOT_SHARE)]
+    hot_share: u32,
+    /// In the part `application`, simulate each call and post it alone
+    #[arg(long)]
+    simulate_each: bool,
     /// Measure at this fixed rate (open loop) instead of at peak throughput
     #[arg(long, value_name = "TX_PER_S")]
     rate: Option<u32>,
@@ -263,7 +269,9 @@ impl Kind {
     ) -> Summary {
         let Self { shape, curve, batch_size } = self;
         let curve = Curve::from(curve).to_string();
-        let words = format!("--curve {curve} --batch-size {batch_size} --hot-share {HOT_SHARE} {pace}");
+        let words = format!("--curve {curve} --batch-size {batch_size} {pace}");
+        let words =
+            if pace.contains("--hot-share") { words } else { format!("{words} --hot-share {HOT_SHARE}") };
         let per_second = at_most(ceiling, shape.all_nodes(), batch_size);
         let run = |_| {
             stand.begin();

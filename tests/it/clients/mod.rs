@@ -8,6 +8,7 @@ mod java_and_go;
 mod javascript;
 mod load_balancer;
 mod load_generator;
+mod many_calls;
 mod openapi;
 mod python;
 mod rust;

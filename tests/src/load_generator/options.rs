@@ -126,6 +126,8 @@ pub enum FamilyName {
     Token,
     /// Updates of one row each, whose rules are the contract txfamilies/contracts/sdk/tests/assets.rs
     Assets,
+    /// Calls that compute for 2 ms and declare a whole namespace, whose rules are the contract tests/src/busy.wat
+    Busy,
 }
 
 #[cfg(test)]

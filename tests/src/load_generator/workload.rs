@@ -14,7 +14,7 @@ use txfamilies::{UnsignedTransaction, batch_of, bgt, intkey};
 
 use super::options::{FamilyName, Options};
 use crate::load::key;
-use crate::processors::tally;
+use crate::processors::{address, tally};
 use crate::random::Random;
 
 /// Batches that create accounts are as large as allowed, so that setup is fast.
@@ -74,10 +74,10 @@ impl Workload {
 
     /// Signs the batches that create the given accounts.
     pub(super) fn sign_accounts(&self, accounts: Range<u32>) -> Vec<Prepared> {
-        let size = if matches!(self.family, FamilyName::Token | FamilyName::Assets) {
-            CALLS_PER_BATCH
-        } else {
-            ACCOUNTS_PER_BATCH
+        let size = match self.family {
+            FamilyName::Busy => 1,
+            FamilyName::Token | FamilyName::Assets => CALLS_PER_BATCH,
+            _ => ACCOUNTS_PER_BATCH,
         };
         let count = (accounts.end - accounts.start).div_ceil(size);
         in_parallel(count.into(), |batch| {
@@ -121,6 +121,7 @@ impl Workload {
             FamilyName::Intkey => intkey::Payload { verb: intkey::Verb::Set, name, value }.transaction(),
             FamilyName::Bgt => bgt::Payload { verb: bgt::Verb::Set, name, value }.transaction(),
             FamilyName::Tally => tally(&name),
+            FamilyName::Busy => busy(&name),
             FamilyName::Token => self.transfer(account),
             FamilyName::Assets => call("assets", "assets", &[&name], &json!({"create": {"id": name}})),
         }
@@ -134,6 +135,7 @@ impl Workload {
             FamilyName::Bgt => bgt::Payload { verb: bgt::Verb::Inc, name, value }.transaction(),
             // Their payloads are no CBOR maps, and cannot be padded.
             FamilyName::Tally => return tally(&name),
+            FamilyName::Busy => return busy(&name),
             FamilyName::Token => return self.transfer(account),
             FamilyName::Assets => {
                 return call(
@@ -187,6 +189,14 @@ fn call(contract: &str, table: &str, keys: &[&str], payload: &serde_json::Value)
     let mut call = UnsignedTransaction::new(contract, "1.0", &rows, payload.to_string().into());
     call.inputs.push(table.address().to_string());
     call
+}
+
+/// It declares the contract's namespace, as a library does.
+fn busy(account: &str) -> UnsignedTransaction {
+    let address = address("busy", account);
+    let namespace = vec![address.prefix(3).to_string()];
+    let call = UnsignedTransaction::new("busy", "1.0", &[], address.0.to_vec());
+    UnsignedTransaction { inputs: namespace.clone(), outputs: namespace, ..call }
 }
 
 /// Pads a payload, which is a CBOR map, to exactly `bytes` bytes by adding an entry. Returns the map unchanged if even

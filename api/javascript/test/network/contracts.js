@@ -30,6 +30,29 @@ export async function anOlderNodeIsAskedForStatusAndReceipt({ nodes }) {
   );
 }
 
+export async function callsShareRequestsAndEachHasItsOwnVerdict({ nodes }) {
+  let posts = 0;
+  // The second list commits, but its answer is lost.
+  const lossy = async (url, pass) => {
+    const response = await pass();
+    if (url.pathname === '/batches' && ++posts === 2) throw new Error('lost');
+    return response;
+  };
+  const { client, requests } = watched(nodes, lossy, { gather: true });
+  const { token, transfer } = await newPayer(client);
+  const prepare = amount => token.prepare(transfer(amount), { simulate: false, final: true });
+  const commit = batches => Promise.all(batches.map(it => client.commit(it).then(() => 'OK', error => error.name)));
+  const count = route => requests.filter(it => it.route === route).length;
+  const batches = await Promise.all(Array.from({ length: 30 }, (_, at) => prepare(at === 7 ? 2_000_000n : 1n)));
+  equal(await commit(batches), batches.map((_, at) => (at === 7 ? 'Rejected' : 'OK')));
+  equal([count('POST /simulate'), count('POST /batches') < 10], [1, true]);
+
+  const more = await Promise.all([1n, 1n, 1n, 1n].map(prepare));
+  more[2] = { ...more[2], id: '1'.repeat(128) };
+  equal(await commit(more), ['OK', 'OK', 'NodeError', 'OK']);
+  equal(await token.query({ balance: {} }), 1_000_000n - 32n);
+}
+
 export async function aStoredBatchCommitsOnce({ nodes }) {
   const { token, transfer } = await newPayer(new Client(nodes));
   const stored = dgt.encodeBatch(await token.prepare(transfer(7n)));

@@ -26,6 +26,7 @@ from ._errors import (
 )
 from ._events import Block, follow
 from ._failover import Failover
+from ._gathering import Gathering
 from ._holders import check_holder, containers_of
 from ._http import Deadline, Node, Passing, Stale, Token
 from ._keys import Key
@@ -46,6 +47,8 @@ _LONGEST_WAIT = 10
 # Unless its rejection is final, anyone can post a call again until it expires.
 _CALL_VALID_SECONDS = 300
 _MOST_DECLARED = 1000
+# The members may vote for another list of families, and the chain's time may jump.
+_REMEMBERED_SECONDS = 60
 # They go into one URL, whose length proxies limit.
 _KEYS_IN_REQUEST = 50
 # A payment that is postdated by this much expires while its transfer id still protects it.
@@ -79,7 +82,8 @@ class Client:
     more while a large transfer moves. No read goes below the client's `position`. `tls` replaces the system's trusted
     certificates. `token` is for nodes with a login: one for all, a dict from URLs to tokens, or a function, which gets
     the node's URL before each request. `trust_chain_time` lifts the limit of `now_ms`. With `use_proxy`, requests
-    follow the proxy variables, such as `HTTPS_PROXY` and `NO_PROXY`.
+    follow the proxy variables, such as `HTTPS_PROXY` and `NO_PROXY`. With `gather`, the batches that threads commit at
+    the same time share a request; each waits up to 250 ms for that, and up to 2 s for the verdicts of the others.
     """
 
     def __init__(
@@ -91,6 +95,7 @@ class Client:
         token: Token | Mapping[str, Token] = None,
         trust_chain_time: bool = False,
         use_proxy: bool = False,
+        gather: bool = False,
     ) -> None:
         urls, self._session = [urls] if isinstance(urls, str) else list(urls), Session()
         if isinstance(token, Mapping) and any(url not in urls for url in token):
@@ -106,6 +111,9 @@ class Client:
         self._nodes = Failover(nodes, self._session, timeout or _TIMEOUT, is_firm=timeout is not None)
         self._trusts_chain_time = trust_chain_time
         self._is_fresh = False
+        self._gatherings = {node: Gathering(node) for node in nodes if gather}
+        # The contracts whose calls may declare all addresses: when that was learned, and the chain's time then.
+        self._known_contracts: dict[tuple[str, str], tuple[float, float]] = {}
 
     def __repr__(self) -> str:
         return f"<Client of {', '.join(node.name for node in self._nodes.nodes)}>"
@@ -193,7 +201,10 @@ class Client:
                         check_holder(node, deadline, name, self._after())
                     posts += 1
                     query = {"verdict": str(self._patience(deadline)), **extras}
-                    answer = node.ask(deadline, path, query, ("application/octet-stream", content))
+                    if node in self._gatherings and not batch.bodies:
+                        answer = self._gatherings[node].post(deadline, query, content)
+                    else:
+                        answer = node.ask(deadline, path, query, ("application/octet-stream", content))
             except NodeError as error:
                 # After an earlier post, or from a proxy, a refusal does not show that no node has the batch.
                 if is_first and error.code is not None:
@@ -425,37 +436,62 @@ class Client:
 
     def simulate(self, signer: str, family: str, version: str, payload: bytes) -> Simulation:
         """What a transaction of the public key `signer` would do now. Raises `WouldBeRejected` if it would fail."""
-        if not isinstance(payload, bytes):
-            raise TypeError("the payload must be bytes, such as json.dumps(command).encode()")
-        draft = {"family": family, "version": version, "payload": base64.b64encode(payload).decode()}
+        found = self._simulate(signer, family, version, payload)
+        with reading_answer():
+            if rejection := found["rejection"]:
+                raise WouldBeRejected(rejection["message"], rejection["detail"])
+        return simulation_of(found)
+
+    def _simulate(self, signer: str, family: str, version: str, payload: bytes) -> Any:
+        draft = {"family": family, "version": version, "payload": base64.b64encode(_checked_payload(payload)).decode()}
         body = ("application/json", json.dumps({**draft, "signer": checked(signer, PUBLIC_KEY)}).encode())
         query = self._after() | self._freshness()
         answer = self._nodes.run(
             lambda node, deadline: node.ask(deadline, "/simulate", query, body), [_BATCH_NOT_FOUND]
         )
         with reading_answer():
-            found = answer["data"]
-            if rejection := found["rejection"]:
-                raise WouldBeRejected(rejection["message"], rejection["detail"])
-        return simulation_of(found)
+            return answer["data"]
 
-    def call(self, key: Key, family: str, version: str, payload: bytes, *, exact: bool = False) -> dict[str, Any]:
+    def call(
+        self, key: Key, family: str, version: str, payload: bytes, *, exact: bool = False, simulate: bool = True
+    ) -> dict[str, Any]:
         """`prepare` and `commit` in one step, but returns the `receipt` as JSON has it, with `data` in base64."""
-        return self._commit(self.prepare(key, family, version, payload, exact=exact, final=True), dict)
+        batch = self.prepare(key, family, version, payload, exact=exact, final=True, simulate=simulate)
+        return self._commit(batch, dict)
+
+    def _declare_unchecked(self, key: Key, family: str, version: str, payload: bytes) -> tuple[list[str], list[str], float]:
+        """The inputs, the outputs and the chain's time. It simulates only if it does not know the contract."""
+        _checked_payload(payload)
+        since, seconds = self._known_contracts.get((family, version), (-math.inf, 0.0))
+        if (age := time.monotonic() - since) < _REMEMBERED_SECONDS:
+            return [""], [""], seconds + age
+        found = self._simulate(key.public, family, version, payload)
+        simulation = simulation_of(found)
+        seconds = simulation.time.timestamp()
+        if found.get("may_declare_all") is not True:
+            return simulation.inputs, simulation.outputs, seconds
+        self._known_contracts[family, version] = time.monotonic(), seconds
+        return [""], [""], seconds
 
     def prepare(
-        self, key: Key, family: str, version: str, payload: bytes, *, exact: bool = False, final: bool = False
+        self, key: Key, family: str, version: str, payload: bytes, *, exact: bool = False, final: bool = False, simulate: bool = True
     ) -> Batch:
         """Simulates a transaction, declares the namespaces that it used, and signs it. It is valid for 5 minutes.
 
-        With `exact`, it declares only the addresses used. Such calls can run in parallel, but are rejected if they
-        need another address by then. `final` is as for `Batch.sign`. Raises `WouldBeRejected`.
+        With `exact`, it declares only the addresses used, and is rejected if it needs another by then. `final` is as
+        for `Batch.sign`. Raises `WouldBeRejected`, unless `simulate` is false: a contract's call then declares all
+        addresses, and needs a simulation only once a minute.
         """
-        simulation = self.simulate(key.public, family, version, payload)
-        inputs = simulation.reads if exact and len(simulation.reads) <= _MOST_DECLARED else simulation.inputs
-        outputs = simulation.writes if exact and len(simulation.writes) <= _MOST_DECLARED else simulation.outputs
-        until_ms = 1000 * (math.ceil(simulation.time.timestamp()) + _CALL_VALID_SECONDS)
-        nonce = f"until={until_ms}:{secrets.token_hex(16)}"
+        if simulate:
+            simulation = self.simulate(key.public, family, version, payload)
+            inputs = simulation.reads if exact and len(simulation.reads) <= _MOST_DECLARED else simulation.inputs
+            outputs = simulation.writes if exact and len(simulation.writes) <= _MOST_DECLARED else simulation.outputs
+            seconds = simulation.time.timestamp()
+        elif exact:
+            raise ValueError("only a simulation finds the exact addresses")
+        else:
+            inputs, outputs, seconds = self._declare_unchecked(key, family, version, payload)
+        nonce = f"until={1000 * (math.ceil(seconds) + _CALL_VALID_SECONDS)}:{secrets.token_hex(16)}"
         transaction = Transaction.sign(
             key, family, version, payload, inputs=inputs, outputs=outputs, network=self.network_id(), nonce=nonce
         )
@@ -482,6 +518,12 @@ class Client:
             raise OutcomeUnknown(
                 f"it is committed, but reading its receipt failed: {error}", batch.id, batch
             ) from error
+
+
+def _checked_payload(payload: bytes) -> bytes:
+    if not isinstance(payload, bytes):
+        raise TypeError("the payload must be bytes, such as json.dumps(command).encode()")
+    return payload
 
 
 def _checked_receipt(receipt: Any, transaction_id: str) -> dict[str, Any]:

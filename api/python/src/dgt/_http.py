@@ -39,9 +39,9 @@ Token = str | Callable[[str], str] | None
 class Passing(Exception):
     """A failure that another node, or the same one after `pause` seconds, may not have."""
 
-    def __init__(self, reason: str, pause: float = 0.0) -> None:
+    def __init__(self, reason: str, pause: float = 0.0, status: int | None = None) -> None:
         super().__init__(reason)
-        self.pause = pause
+        self.pause, self.status = pause, status
 
 
 class Stale(Passing):
@@ -223,7 +223,7 @@ class Node:
                 if in_session:
                     self._learn(answer, refusal, is_fresh=query.get("fresh", "false") != "false")
                 if refusal and answer.status in _PASSING_STATUSES:
-                    raise Passing(str(refusal), _seconds(answer.getheader("Retry-After", "").strip()))
+                    raise Passing(str(refusal), _seconds(answer.getheader("Retry-After", "").strip()), answer.status)
                 if refusal:
                     raise refusal
                 yield answer
