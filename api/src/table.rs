@@ -260,7 +260,8 @@ pub(crate) fn routes() -> Vec<Route> { vec![
         text("application/octet-stream", "A run of 1 to 64 blocks, encoded as in ledger/FORMAT.md."),
         &[HeightInvalid, Busy, RunTooLarge, HistoryNotKept]),
     route(ASK, "/simulate", simulation::simulate, "postSimulation",
-        "Executes an unsigned transaction, without any effect", &[After],
+        "Executes an unsigned transaction, without any effect",
+        &[After, Text("as", "For whom the signer acts: a member's id and its role as `ID.ROLE`, or a later admin key.")],
         json("SimulationAnswer", "What the transaction would do, or why it would be rejected."),
         &[SimulationInvalid, NotSimulated, SimulationsBusy, InvalidResourceId, BatchNotFound])
         .body(Body { media: "application/json", schema: "Draft", description: "The transaction." }),

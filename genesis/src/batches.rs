@@ -7,14 +7,15 @@
 //! 2. They write the initial settings, with `dgt.protocol` at most 2.
 //! 3. They raise `dgt.protocol` one by one. Each step begins a new batch, which runs under the rules of the step before.
 //! 4. They write the settings of external families, if there are any, in a new batch.
-//! 5. They record the members and close the network, if the file says so, in a new batch.
+//! 5. They record the members, close the network if the file says so, and open the members' lines of admin keys, in a
+//!    new batch.
 //! 6. They raise the threshold.
 //! 7. They vote to replace the derived keys with the real ones.
 
 use ledger_types::family::Context as _;
 use ledger_types::hash::sha512_256;
 use ledger_types::identity::ALLOWED_KEYS;
-use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, PROTOCOL, TOPOLOGY};
+use ledger_types::setting::{ADMIN_KEYS, APPROVAL_THRESHOLD, AUTHORIZED_KEYS, PROTOCOL, TOPOLOGY};
 use ledger_types::signature::Curve;
 use ledger_types::{Batch, ConfigHash, Lineage, NetworkId, PrivateKey, Protocol, Topology, Verified};
 use txfamilies::settings::{proposal_id, propose, vote};
@@ -119,6 +120,11 @@ impl NetworkFile {
             founding.push(proposal(ALLOWED_KEYS, &derived[0]));
             founding.extend(closing().map(step));
             founding.push(proposal(ALLOWED_KEYS, afterwards));
+        }
+        // With fewer members or votes, too few could take over another.
+        let members = &self.settings.authorized_keys;
+        if self.settings.protocol >= Some(Protocol::V5.number()) && members.len() >= 3 && keys.len() > 1 {
+            founding.extend(members.iter().map(|id| proposal(ADMIN_KEYS, &id.to_string())));
         }
         if !founding.is_empty() {
             batches.push(std::mem::replace(&mut batch, founding));

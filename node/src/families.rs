@@ -104,6 +104,10 @@ impl TransactionFamily for AddedFamily {
         self.family.since()
     }
 
+    fn takes_roles(&self) -> bool {
+        self.family.takes_roles()
+    }
+
     fn steps_per_byte(&self) -> usize {
         self.family.steps_per_byte()
     }

@@ -105,7 +105,7 @@ fn outline(name: &str) -> String {
 
 /// Whether this is block 0, which records the members of the network file. Any later block has the protocol from its
 /// parent's settings.
-fn is_founding(context: &mut dyn Context) -> Result<bool, ApplyError> {
+pub(crate) fn is_founding(context: &mut dyn Context) -> Result<bool, ApplyError> {
     Ok(context.protocol() >= Protocol::V4 && context.setting(setting::PROTOCOL)?.is_none())
 }
 

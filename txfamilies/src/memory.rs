@@ -6,6 +6,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use ledger_types::admin_keys::AdminKeys;
 use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, FamilyRegistry};
 use ledger_types::receipt::Event;
 use ledger_types::user::{Members, User};
@@ -158,6 +159,12 @@ impl Context for MemoryContext {
         let Ok(Some(members)) = Members::read(state) else { return Ok(None) };
         let Ok(standing) = members.standing(key, self.block_time_ms, state);
         Ok(standing.into_user())
+    }
+
+    fn admin_keys(&mut self) -> Result<Arc<AdminKeys>, ContextError> {
+        Ok(Arc::new(AdminKeys::read(
+            self.parent.get(&setting::address(setting::ADMIN_KEYS)).map(|it| &it[..]),
+        )))
     }
 
     /// Steps limit batches, and this context knows only transactions.

@@ -11,7 +11,7 @@ use crate::intkey::Intkey;
 use crate::member::MemberFamily;
 use crate::settings::SettingsFamily;
 use crate::topology::TopologyFamily;
-use crate::user::UserFamily;
+use crate::user::{RemovalFamily, UserFamily};
 use crate::xcert::Xcert;
 use crate::xo::Xo;
 
@@ -39,11 +39,13 @@ static FAMILIES: [&dyn TransactionFamily; 12] = [
 
 impl FamilyRegistry for Registry {
     fn find(&self, name: &str, version: &str) -> Option<&dyn TransactionFamily> {
-        // Conditions are not described, so that lists keep one entry for each name.
-        FAMILIES.into_iter().chain([&ConditionFamily as _]).find(|family| {
-            let description = family.describe();
-            description.version == version && description.names.contains(&name)
-        })
+        // Later versions are not described, so that lists keep one entry for each name.
+        FAMILIES.into_iter().chain([&ConditionFamily as &dyn TransactionFamily, &RemovalFamily]).find(
+            |family| {
+                let description = family.describe();
+                description.version == version && description.names.contains(&name)
+            },
+        )
     }
 
     fn describe_all(&self) -> Vec<FamilyDescription> {

@@ -5,6 +5,8 @@
 //!
 //! A key signs its own enrolment, so no member can take or block another's user by enrolling it first. This is no
 //! governance family, because enrolments would crowd the votes' room in the pool.
+//!
+//! Version 1.1, from protocol 5 on, only removes. It is a governance family, so that nothing blocks a removal.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -20,6 +22,7 @@ use crate::container::timestamp;
 
 pub const FAMILY: &str = user::FAMILY;
 pub const VERSION: &str = "1.0";
+pub const REMOVAL_VERSION: &str = "1.1";
 /// The steps to verify a signature.
 const CONSENT_STEPS: usize = 100_000;
 
@@ -63,6 +66,13 @@ pub fn consent(network: NetworkId, member: &PublicKey, key: &PublicKey, sequence
 impl Payload {
     pub fn transaction(&self) -> UnsignedTransaction {
         UnsignedTransaction::new(FAMILY, VERSION, &[user::address(&self.key)], self.encode())
+    }
+
+    /// Like [`Self::transaction`], but a removal gets the version that nothing blocks, if the protocol has it.
+    pub fn transaction_under(&self, protocol: Protocol) -> UnsignedTransaction {
+        let version =
+            if protocol >= Protocol::V5 && self.verb == Verb::Remove { REMOVAL_VERSION } else { VERSION };
+        UnsignedTransaction { family_version: version.to_owned(), ..self.transaction() }
     }
 
     pub fn encode(&self) -> Vec<u8> {
@@ -211,6 +221,9 @@ impl TransactionFamily for UserFamily {
         let record = payload.record(old.as_ref(), (member, &members), context.block_time_ms());
         let record = record.map_err(ApplyError::Invalid)?;
         if let Payload { key, sequence, verb: Verb::Enrol(_, signature) } = &payload {
+            if context.admin_keys()?.is_in_a_line(key) {
+                return Err(ApplyError::Invalid(format!("{key} is or was an admin key, and can be no user")));
+            }
             context.count_steps(CONSENT_STEPS)?;
             let consent = consent(context.network_id(), &member, key, *sequence);
             key.verify(consent.as_bytes(), signature).map_err(|_| {
@@ -218,5 +231,24 @@ impl TransactionFamily for UserFamily {
             })?;
         }
         Ok(context.set(address, record.encode().into())?)
+    }
+}
+
+pub(crate) struct RemovalFamily;
+
+impl TransactionFamily for RemovalFamily {
+    fn describe(&self) -> FamilyDescription {
+        FamilyDescription { version: REMOVAL_VERSION, commands: &["remove"], ..UserFamily.describe() }
+    }
+
+    fn since(&self) -> Protocol {
+        Protocol::V5
+    }
+
+    fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
+        if Payload::decode(&transaction.payload).is_ok_and(|payload| payload.verb != Verb::Remove) {
+            return Err(ApplyError::invalid("version 1.1 only removes users"));
+        }
+        UserFamily.apply(transaction, context)
     }
 }

@@ -1,6 +1,7 @@
 //! Lists contracts, and simulates transactions.
 
 use dgt_api_types::{Data, DeployedContract, Simulation, SimulationRequest};
+use ledger_types::acting::Actor;
 use ledger_types::proto::client::Batch;
 use ledger_types::{Address, PrivateKey, limits, nonce};
 use serde_json::json;
@@ -43,14 +44,38 @@ impl Client {
     /// Executes a transaction on the node's newest state, without any effect. A rejection is part of the answer, and no
     /// error. [`Client::after`] applies, but [`Client::as_of`] does not.
     pub fn simulate(&self, request: &SimulationRequest) -> Result<Simulation> {
+        self.simulate_for(None, request)
+    }
+
+    fn simulate_for(&self, actor: Option<&Actor>, request: &SimulationRequest) -> Result<Simulation> {
         let request = self.waiting(Request::post("/simulate", &json!(request)));
+        let request = actor.iter().fold(request, |request, actor| request.query("as", actor));
         self.call::<Data<Simulation>>(&request).map(|answer| answer.data)
     }
 
     /// Simulates a transaction to learn its inputs and outputs, and returns it ready to [`sign`](crate::sign). If
     /// the contract demands a deadline, it gets a nonce that expires in 15 minutes, and so can be committed only once.
     pub fn prepare(&self, request: &SimulationRequest, declare: Declare) -> Result<Prepared> {
-        let simulation = self.simulate(request)?;
+        self.prepare_for(None, request, declare)
+    }
+
+    /// Like [`Client::prepare`], for a transaction that acts for a role. Its nonce names the role, and expires.
+    pub fn prepare_as(
+        &self,
+        actor: &Actor,
+        request: &SimulationRequest,
+        declare: Declare,
+    ) -> Result<Prepared> {
+        self.prepare_for(Some(actor), request, declare)
+    }
+
+    fn prepare_for(
+        &self,
+        actor: Option<&Actor>,
+        request: &SimulationRequest,
+        declare: Declare,
+    ) -> Result<Prepared> {
+        let simulation = self.simulate_for(actor, request)?;
         let declared = |addresses: &[Address], namespaces: &[String]| match declare == Declare::Addresses
             && addresses.len() <= limits::ADDRESSES_PER_TRANSACTION
         {
@@ -65,10 +90,12 @@ impl Client {
             payload: request.payload.0.clone(),
             ..UnsignedTransaction::default()
         };
-        if simulation.needs_deadline {
+        if simulation.needs_deadline || actor.is_some() {
             let until_ms = believed_ms(simulation.time_ms.0) + CALL_VALID_MS;
             let unique = new_nonce().map_err(|error| self.unsigned(&error))?;
-            transaction.nonce = nonce::expiring(self.status()?.node.network_id, until_ms, unique);
+            let network = self.status()?.node.network_id;
+            let nonce = nonce::expiring(network, until_ms, unique);
+            transaction.nonce = actor.map(|actor| nonce::acting_as(network, actor, &nonce)).unwrap_or(nonce);
         }
         Ok(Prepared { simulation, transaction })
     }

@@ -43,6 +43,7 @@ pub fn admin_router(state: ApiState, services: AdminServices) -> Router {
         (Admin, "/log", put(log::replace)),
         (Admin, "/operators", post(operators::add)),
         (Admin, "/operators/{name}", delete(operators::remove)),
+        (Admin, "/private/accepted", put(private::accept)),
         (Admin, "/private/purge", post(private::purge)),
         (Admin, "/query/reindex", post(sql::reindex)),
     ];

@@ -42,6 +42,9 @@ pub trait PrivateStore: Send + Sync + 'static {
 
     fn purge(&self) -> PrivateFuture<'_, Purged>;
 
+    /// Notes durably that the operator trusts this admin key, and the earlier ones of its member.
+    fn accept_key(&self, key: PublicKey) -> Result<(), PrivateError>;
+
     fn state(&self) -> PrivateState;
 }
 

@@ -28,11 +28,19 @@ fn names(shared: &ApiContext, keys: &[PublicKey]) -> ApiResult<Vec<KeyName>> {
     let (members, now_ms) = (shared.members.at_head(&shared.api.reader)?, shared.api.status.time_ms());
     let contracts = shared.api.reader.contracts()?.into_keys();
     let contracts = BTreeMap::from_iter(contracts.map(|name| (contract::signer(&name), name)));
-    let mut names = Vec::new();
+    let (admin_keys, mut names) = (shared.permissions.admin_keys()?, Vec::new());
     for key in keys {
         names.extend(match (contracts.get(key), members.get(key)) {
             (Some(name), _) => Some(named(key, KeyKind::Contract, format!("contract:{name}"))),
             (None, Some(name)) => Some(named(key, KeyKind::Member, name.clone())),
+            (None, None) if admin_keys.is_later(key) => {
+                let id = admin_keys.id_of(key);
+                let kind = if admin_keys.is_retired(key) { KeyKind::Retired } else { KeyKind::Member };
+                Some(KeyName {
+                    member: Some(id.to_string()),
+                    ..named(key, kind, shown_member(&members, &id))
+                })
+            }
             (None, None) => shared.permissions.standing(key, now_ms)?.and_then(|it| of_user(it, &members)),
         });
     }

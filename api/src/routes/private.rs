@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Request, State};
 use bytes::Bytes;
 use dgt_api_types::{BODIES_FIELD, Base64, NamedRows, chain_time_ms};
-use ledger::permissions::HeadPermissions;
+use ledger::permissions::{Acting, HeadPermissions};
 use ledger_types::{Address, Batch, PublicKey, Transaction};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{
@@ -84,9 +84,12 @@ fn drafts(
         }
         let Some((_, Some(container))) = &known else { continue };
         access.check(container)?;
-        let user = |key: &PublicKey| permissions.standing(key, now_ms).map(|it| it?.into_user());
-        if !container.admits(&transaction.signer, user)? {
-            return Err(invalid(format_args!("{} is not a writer of {name}", transaction.signer)));
+        let Acting { signer, user: behind } = permissions.acting(transaction, now_ms)?.map_err(invalid)?;
+        let user = |key: &PublicKey| {
+            permissions.standing(key, now_ms).map(|it| behind.clone().or_else(|| it?.into_user()))
+        };
+        if !container.admits(&signer, user)? {
+            return Err(invalid(format_args!("{signer} is not a writer of {name}")));
         }
         if of != Some(container.id) {
             return Err(invalid(format_args!("Of must be the id of {name}")));

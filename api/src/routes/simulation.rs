@@ -11,6 +11,7 @@ use ledger_types::{AddressPrefix, limits};
 
 use crate::body;
 use crate::http::audit::AuditNote;
+use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::http::turns::Claimant;
@@ -28,8 +29,10 @@ pub(crate) async fn simulate(State(shared): State<Arc<ApiContext>>, request: Req
     let mut body = body::read_up_to(&shared, &parts.headers, body, BODY_BYTES).await?;
     // The memory that is reserved for the body now covers the draft.
     let bytes = std::mem::take(&mut body.bytes);
-    let parse =
-        move |_: &ApiContext| parse(&bytes).map_err(|it| ApiError::echo(ErrorKind::SimulationInvalid, &it));
+    let actor = Call::of(&parts).query.get("as").map(str::to_owned);
+    let parse = move |_: &ApiContext| {
+        parse(&bytes, actor.as_deref()).map_err(|it| ApiError::echo(ErrorKind::SimulationInvalid, &it))
+    };
     let draft = Arc::clone(&shared).heavy(parse).await?;
     AuditNote::of(&parts.extensions).detail(&format!("{} {}", draft.family, draft.version));
     let claimant = Claimant::of(&parts.extensions).part(draft.family.clone()).part(draft.signer.to_string());
@@ -70,7 +73,7 @@ fn at_low_priority(work: impl FnOnce() -> ApiResult + Send) -> ApiResult {
 }
 
 /// The content type is not needed, so that a plain `curl -d` works.
-fn parse(body: &[u8]) -> Result<Draft, String> {
+fn parse(body: &[u8], actor: Option<&str>) -> Result<Draft, String> {
     let text = str::from_utf8(body).map_err(|_| "the body is not UTF-8")?.trim_start_matches('\u{feff}');
     let SimulationRequest { family, payload, signer, version } =
         serde_json::from_str(text).map_err(|error| error.to_string())?;
@@ -86,7 +89,7 @@ fn parse(body: &[u8]) -> Result<Draft, String> {
     let signer = signer
         .parse()
         .map_err(|_| "the signer must be a public key of 64 or 66 lower-case hex characters")?;
-    Ok(Draft { family, version, payload: payload.0, signer })
+    Ok(Draft { family, version, payload: payload.0, signer, actor: actor.map(str::parse).transpose()? })
 }
 
 fn shape(simulation: Simulation) -> dgt_api_types::Simulation {

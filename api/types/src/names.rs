@@ -13,7 +13,7 @@ pub struct KeyName {
     pub expires_ms: Option<U64>,
     pub key: String,
     pub kind: KeyKind,
-    /// The admin key that enrolled a user.
+    /// The id of the member that has enrolled a user, or that has this later admin key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub member: Option<String>,
     /// `MEMBER`, `MEMBER/LABEL` or `contract:NAME`. If a user's member has no name of its own, `MEMBER` is the first
@@ -27,8 +27,10 @@ pub struct KeyName {
 words! {
     /// What a key is to the network.
     KeyKind {
-        /// A member's admin key.
+        /// A member's id, which is its first admin key, or its present one.
         Member = "member",
+        /// A later admin key that was replaced in turn.
+        Retired = "retired",
         User = "user",
         /// A former user, which its member has removed.
         Removed = "removed",

@@ -176,12 +176,14 @@ impl Execution<'_, '_> {
         let route = self.scope.route(self.before.past, transaction)?;
         self.loading_ms = self.loading_ms.max(self.scope.pace.elapsed_ms().saturating_sub(routing_ms));
         let family = route.family();
-        let below = (&mut self.batch, self.before);
+        let (transaction, user) = self.scope.as_seen(self.before.past, transaction, family)?;
+        let (transaction, below) = (&*transaction, (&mut self.batch, self.before));
         let mut context =
             TransactionContext::new(family, transaction, below, self.scope).map_err(|BadPrefix(text)| {
                 let message = format!("Invalid address in inputs or outputs: '{text}'");
                 Invalid::new(RejectionReason::BadAddress, message)
             })?;
+        context.role = user.map(|user| (transaction.signer, user));
         let outcome = match family {
             // A panic makes the transaction invalid but never stops the node. Any partial changes are dropped with the
             // context.

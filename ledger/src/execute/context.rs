@@ -3,8 +3,10 @@
 
 use std::collections::BTreeSet;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
 
 use bytes::Bytes;
+use ledger_types::admin_keys::AdminKeys;
 use ledger_types::contract::{ContractModule, Invocation};
 use ledger_types::external::ExternalFamily;
 use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, TransactionFamily};
@@ -72,6 +74,8 @@ pub(super) struct TransactionContext<'a> {
     data: Vec<Bytes>,
     receipt_bytes: usize,
     fault: Option<StoreError>,
+    /// The key of the role for which it acts, and the user behind that.
+    pub(super) role: Option<(PublicKey, User)>,
 }
 
 /// A declared input or output that is not an address prefix.
@@ -103,6 +107,7 @@ impl<'a> TransactionContext<'a> {
             data: Vec::new(),
             receipt_bytes: 0,
             fault: None,
+            role: None,
         })
     }
 
@@ -279,7 +284,14 @@ impl Context for TransactionContext<'_> {
 
     fn user(&mut self, key: &PublicKey) -> Result<Option<User>, ContextError> {
         self.count_steps(USER_STEPS)?;
-        self.read(self.scope.rules.user(self.before.past, key, self.scope.time_ms))
+        match &self.role {
+            Some((role, user)) if role == key => Ok(Some(user.clone())),
+            _ => self.read(self.scope.rules.user(self.before.past, key, self.scope.time_ms)),
+        }
+    }
+
+    fn admin_keys(&mut self) -> Result<Arc<AdminKeys>, ContextError> {
+        self.read(self.scope.rules.admin_keys(self.before.past))
     }
 
     fn count_steps(&mut self, steps: usize) -> Result<(), ContextError> {

@@ -14,12 +14,13 @@
 //! # What a batch sees
 //!
 //! Before a batch is executed, `permissions` checks its signers against the roles in the parent's state, and reads each
-//! role or policy once per block. Families read settings with `Context::setting`, also as the parent block left them.
-//! No input needs to declare them.
+//! role or policy once per block. `acting` decides from the same state for whom each signer acts. Families read
+//! settings with `Context::setting`, also as the parent block left them. No input needs to declare them.
 //!
 //! `ahead` and `rounds` explain parallel execution, and `work` the limits on a batch. `contracts` and `answers` explain
 //! the families whose rules are not built in.
 
+mod acting;
 mod ahead;
 mod answers;
 mod batch;

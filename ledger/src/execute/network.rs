@@ -20,14 +20,15 @@ impl BlockScope<'_> {
         }
         let header = &transaction.header;
         let id = self.network_id;
-        Ok(match NamedNetwork::of(&header.nonce, id) {
+        let actor = nonce::actor_in(&header.nonce).filter(|_| self.rules.protocol >= Protocol::V5);
+        Ok(match NamedNetwork::of(actor.map_or(&header.nonce, |(_, beginning)| beginning), id) {
             NamedNetwork::Other => Some(format!(
                 "The transaction was signed for another network, or before a rollback: this network is {id}"
             )),
             // Sawtooth's clients name no network. They can govern until a rollback, after which their transactions
             // cannot be told from those that it undid.
             NamedNetwork::None
-                if identity::is_governance(&header.family_name, &header.family_version)
+                if identity::is_governance_under(self.rules.protocol, &header.family_name, &header.family_version)
                     && past.first_network_id()?.is_some_and(|first| first != id) =>
             {
                 Some(format!(

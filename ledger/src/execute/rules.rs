@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use std::num::NonZeroU64;
 use std::sync::Arc;
 
+use ledger_types::admin_keys::AdminKeys;
 use ledger_types::contract::ContractSetting;
 use ledger_types::external::{self, ExternalFamily};
 use ledger_types::setting::PermittedFamily;
@@ -14,7 +15,7 @@ use parking_lot::Mutex;
 
 use super::contracts::Deployed;
 use super::view::Past;
-use crate::permissions::{Denial, Permissions};
+use crate::permissions::{Acting, Denial, Permissions};
 use crate::store::StoreError;
 
 /// A family that the members have defined in a setting.
@@ -117,6 +118,21 @@ impl Rules {
         Ok(standing.and_then(Standing::into_user))
     }
 
+    /// See [`Permissions::acting`]. `past` must be the parent state.
+    pub(super) fn acting(
+        &self,
+        past: &Past<'_>,
+        signer: &PublicKey,
+        actor: Option<&str>,
+        time_ms: u64,
+    ) -> Result<Result<Acting, String>, StoreError> {
+        self.permissions.acting(signer, actor, time_ms, &|address| past.state(address))
+    }
+
+    pub(super) fn admin_keys(&self, past: &Past<'_>) -> Result<Arc<AdminKeys>, StoreError> {
+        Ok(self.permissions.people(&|address| past.state(address))?.admin_keys.clone())
+    }
+
     /// Whether the network permits the family to write to these outputs.
     pub(super) fn permits(&self, family: &str, version: &str, outputs: &[String]) -> bool {
         let Some(permitted) = &self.permitted else { return true };
@@ -136,7 +152,7 @@ impl Rules {
     /// settings; otherwise a mistake in that list could never be corrected.
     fn is_always_permitted(&self, family: &str, version: &str, outputs: &[String]) -> bool {
         if self.protocol >= Protocol::V2 {
-            return identity::is_governance(family, version);
+            return identity::is_governance_under(self.protocol, family, version);
         }
         family.ends_with("_settings") && outputs.iter().all(|output| output.starts_with(setting::NAMESPACE))
     }

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::slice;
 
 use bytes::Bytes;
+use ledger_types::acting::Actor;
 use ledger_types::family::FamilyRegistry;
 use ledger_types::hash::sha512;
 use ledger_types::proto::client::TransactionHeader;
@@ -39,6 +40,7 @@ pub struct Draft {
     pub payload: Bytes,
     /// Of the transaction and of its batch.
     pub signer: PublicKey,
+    pub actor: Option<Actor>,
 }
 
 /// What a transaction would do as the only one of the head's child.
@@ -141,15 +143,19 @@ impl Simulator<'_> {
         })
     }
 
-    fn batch(&self, head: Head, Draft { family, version, payload, signer }: &Draft) -> Batch {
+    fn batch(&self, head: Head, Draft { family, version, payload, signer, actor }: &Draft) -> Batch {
         // A hash is no signature, so no block has this id. The same request gets the same id until the next block.
         let names = format!("{signer} {family} {version}");
         let id = sha512(&[b"dgt-simulation", &head.id.0, names.as_bytes(), payload]);
+        let nonce = nonce::expiring(self.network_id, u64::MAX, "simulation");
         let header = TransactionHeader {
             family_name: family.clone(),
             family_version: version.clone(),
             batcher_public_key: signer.to_string(),
-            nonce: nonce::expiring(self.network_id, u64::MAX, "simulation"),
+            nonce: actor
+                .as_ref()
+                .map(|actor| nonce::acting_as(self.network_id, actor, &nonce))
+                .unwrap_or(nonce),
             ..TransactionHeader::default()
         };
         let transactions = vec![Transaction::unsigned(TransactionId(id), *signer, header, payload.clone())];

@@ -2,9 +2,11 @@
 
 use std::sync::{Arc, OnceLock};
 
+use ledger_types::acting::Actor;
+use ledger_types::admin_keys::AdminKeys;
 use ledger_types::identity::{self, BATCH_SIGNER};
-use ledger_types::user::{Lapse, Members, Standing};
-use ledger_types::{Batch, PublicKey, Transaction, TransactionId};
+use ledger_types::user::{Lapse, Members, Standing, User};
+use ledger_types::{Batch, Protocol, PublicKey, Transaction, TransactionId, setting};
 use parking_lot::Mutex;
 
 use super::key_filter::Rule;
@@ -22,6 +24,15 @@ pub struct Denial {
     pub standing: Option<Standing>,
 }
 
+/// For whom a transaction acts.
+#[derive(Clone, Debug)]
+pub struct Acting {
+    /// What families see as the signer.
+    pub signer: PublicKey,
+    /// Who stands behind a role's key.
+    pub user: Option<User>,
+}
+
 /// Says whether the roles apply to a transaction.
 pub type IsRestricted<'a> = &'a dyn Fn(&Transaction) -> bool;
 
@@ -29,7 +40,40 @@ pub type IsRestricted<'a> = &'a dyn Fn(&Transaction) -> bool;
 #[derive(Debug, Default)]
 pub(crate) struct Permissions {
     roles: Mutex<RoleCache>,
-    members: OnceLock<Option<Members>>,
+    people: OnceLock<People>,
+}
+
+/// Who the members are, and which keys sign for them.
+#[derive(Debug)]
+pub(crate) struct People {
+    pub(crate) protocol: Protocol,
+    /// `None` if the protocol has no users.
+    pub(crate) members: Option<Members>,
+    pub(crate) admin_keys: Arc<AdminKeys>,
+}
+
+impl People {
+    fn read(state: ReadState<'_>) -> Result<Self, StoreError> {
+        // With an unknown protocol, no block is executed anyway.
+        let protocol = Protocol::read(state(&setting::address(setting::PROTOCOL))?.as_deref())
+            .unwrap_or(Protocol::NEWEST);
+        let admin_keys = (protocol >= Protocol::V5).then(|| state(&setting::address(setting::ADMIN_KEYS)));
+        let admin_keys = Arc::new(AdminKeys::read(admin_keys.transpose()?.flatten().as_deref()));
+        Ok(Self { protocol, members: Members::read(state)?, admin_keys })
+    }
+
+    /// Denies a batch that a retired key has signed, or one of its transactions (A2).
+    fn retirement(&self, batch: &Batch) -> Option<Denial> {
+        // Vote keys sign these, and are never resolved.
+        let of_members =
+            batch.transactions.iter().filter(|it| it.header.family_name != identity::TOPOLOGY_FAMILY);
+        let signers = of_members.flat_map(|it| [(it.signer, it.id), (batch.signer, it.id)]);
+        let empty = batch.transactions.is_empty().then_some((batch.signer, TransactionId::ZERO));
+        let (key, transaction) = signers.chain(empty).find(|(key, _)| self.admin_keys.is_retired(key))?;
+        let message =
+            format!("The admin key {key} was replaced, and signs nothing: use its member's present key");
+        Some(Denial { transaction, message, standing: None })
+    }
 }
 
 impl Permissions {
@@ -40,6 +84,10 @@ impl Permissions {
         time_ms: u64,
         state: ReadState<'_>,
     ) -> Result<Option<Denial>, StoreError> {
+        let protocol = self.people(state)?.protocol;
+        let is_restricted = |it: &Transaction| {
+            !identity::is_governance_under(protocol, &it.header.family_name, &it.header.family_version)
+        };
         self.denial_of(batch, &is_restricted, time_ms, state)
     }
 
@@ -51,6 +99,9 @@ impl Permissions {
         time_ms: u64,
         state: ReadState<'_>,
     ) -> Result<Option<Denial>, StoreError> {
+        if let Some(denial) = self.people(state)?.retirement(batch) {
+            return Ok(Some(denial));
+        }
         let mut check = SignerCheck { permissions: self, is_restricted, time_ms, state, last: None };
         match check.of_batch_signer(batch)? {
             None => check.of_transaction_signers(batch),
@@ -65,11 +116,35 @@ impl Permissions {
         time_ms: u64,
         state: ReadState<'_>,
     ) -> Result<Option<Standing>, StoreError> {
-        let members = match self.members.get() {
-            Some(members) => members,
-            None => Members::read(state).map(|read| self.members.get_or_init(|| read))?,
-        };
+        let People { members, admin_keys, .. } = self.people(state)?;
+        if admin_keys.is_later(key) {
+            // Families see its member's id instead. It may have a record from the block in which it became an admin key.
+            return Ok(Some(Standing::Stranger));
+        }
         members.as_ref().map(|members| members.standing(key, time_ms, state)).transpose()
+    }
+
+    pub(crate) fn people(&self, state: ReadState<'_>) -> Result<&People, StoreError> {
+        self.people.get().map_or_else(|| People::read(state).map(|read| self.people.get_or_init(|| read)), Ok)
+    }
+
+    /// For whom a signer acts in a block of this time, if its nonce names `actor`. The inner error rejects it.
+    pub(crate) fn acting(
+        &self,
+        signer: &PublicKey,
+        actor: Option<&str>,
+        time_ms: u64,
+        state: ReadState<'_>,
+    ) -> Result<Result<Acting, String>, StoreError> {
+        let People { members, admin_keys, .. } = self.people(state)?;
+        let id = admin_keys.id_of(signer);
+        let Some((actor, members)) = actor.zip(members.as_ref()) else {
+            return Ok(Ok(Acting { signer: id, user: None }));
+        };
+        let standing = members.standing(&id, time_ms, state)?;
+        Ok(actor.parse().map_err(str::to_owned).and_then(|actor: Actor| {
+            Ok(Acting { signer: actor.key(), user: actor.admit((id, standing), members, admin_keys)? })
+        }))
     }
 }
 
@@ -120,8 +195,9 @@ impl SignerCheck<'_> {
         restriction: &Restriction,
         transaction: TransactionId,
     ) -> Result<Option<Denial>, StoreError> {
-        let Rule::DenyAfter(groups) = restriction.filter.rule(&key) else { return Ok(None) };
-        let standing = if groups == 0 { None } else { self.standing(key)? };
+        let id = self.permissions.people(self.state)?.admin_keys.id_of(&key);
+        let Rule::DenyAfter(groups) = restriction.filter.rule(&id) else { return Ok(None) };
+        let standing = if groups == 0 { None } else { self.standing(id)? };
         let user = standing.clone().and_then(Standing::into_user);
         if user.is_some_and(|user| restriction.filter.admits(&user, groups)) {
             return Ok(None);
@@ -147,8 +223,4 @@ impl SignerCheck<'_> {
     fn restriction(&self, role: &str) -> Result<Option<Arc<Restriction>>, StoreError> {
         self.permissions.roles.lock().restriction(role, self.state)
     }
-}
-
-pub(super) fn is_restricted(transaction: &Transaction) -> bool {
-    !identity::is_governance(&transaction.header.family_name, &transaction.header.family_version)
 }

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use ledger_types::admin_keys::AdminKeys;
 use ledger_types::user::Standing;
-use ledger_types::{Batch, PublicKey};
+use ledger_types::{Batch, PublicKey, Transaction, nonce};
 use parking_lot::Mutex;
 
-use super::check::{Denial, IsRestricted, Permissions, is_restricted};
+use super::check::{Acting, Denial, IsRestricted, Permissions};
 use super::roles::ReadState;
 use crate::reader::{ReadError, Reader};
 
@@ -32,7 +33,7 @@ impl HeadPermissions {
     /// Returns the reason why the next block would deny the batch, or `None` if the batch is permitted. Does not verify
     /// signatures. Expiry goes by the clock, `now_ms`, because the head of an idle network can be days old.
     pub fn denial(&self, batch: &Batch, now_ms: u64) -> Result<Option<Denial>, ReadError> {
-        self.denial_of(batch, &is_restricted, now_ms)
+        self.ask(now_ms, |permissions, time_ms, state| permissions.denial(batch, time_ms, state))
     }
 
     /// Like [`Self::denial`], but the caller says to which transactions the roles apply.
@@ -50,6 +51,22 @@ impl HeadPermissions {
     /// What a key would be in the next block. `None` if the protocol has no users.
     pub fn standing(&self, key: &PublicKey, now_ms: u64) -> Result<Option<Standing>, ReadError> {
         self.ask(now_ms, |permissions, time_ms, state| permissions.standing(key, time_ms, state))
+    }
+
+    /// For whom a transaction would act in the next block. The inner error would reject it.
+    pub fn acting(
+        &self,
+        transaction: &Transaction,
+        now_ms: u64,
+    ) -> Result<Result<Acting, String>, ReadError> {
+        let actor = nonce::actor_in(&transaction.header.nonce).map(|(actor, _)| actor);
+        self.ask(now_ms, |permissions, time_ms, state| {
+            permissions.acting(&transaction.signer, actor, time_ms, state)
+        })
+    }
+
+    pub fn admin_keys(&self) -> Result<Arc<AdminKeys>, ReadError> {
+        self.ask(0, |permissions, _, state| Ok(permissions.people(state)?.admin_keys.clone()))
     }
 
     fn ask<T>(

@@ -10,5 +10,5 @@ mod roles;
 mod tests;
 
 pub(crate) use check::Permissions;
-pub use check::{Denial, IsRestricted};
+pub use check::{Acting, Denial, IsRestricted};
 pub use head::HeadPermissions;

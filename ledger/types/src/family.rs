@@ -9,6 +9,7 @@ use bytes::Bytes;
 use thiserror::Error;
 
 use crate::address::Address;
+use crate::admin_keys::AdminKeys;
 use crate::contract::ContractEngine;
 use crate::ids::NetworkId;
 use crate::protocol::Protocol;
@@ -31,6 +32,12 @@ pub trait TransactionFamily: Send + Sync {
     /// The default covers decoding them once. A family with a lower rate must [count](Context::count_steps) the rest.
     fn steps_per_byte(&self) -> usize {
         16
+    }
+
+    /// Whether a transaction may [act for a role](crate::acting). One person then has several signers, which would
+    /// defeat a rule that needs two people.
+    fn takes_roles(&self) -> bool {
+        false
     }
 
     /// Applies one transaction. Its changes take effect only if the whole batch succeeds. An [`ApplyError`] makes
@@ -98,6 +105,12 @@ pub trait Context {
     /// be declared.
     fn user(&mut self, _key: &PublicKey) -> Result<Option<User>, ContextError> {
         Ok(None)
+    }
+
+    /// The replaced admin keys, read like a setting.
+    #[doc(hidden)]
+    fn admin_keys(&mut self) -> Result<Arc<AdminKeys>, ContextError> {
+        Ok(Arc::default())
     }
 
     /// Counts [steps](crate::limits::STEPS) of computation that the bytes of payload and state do not cover. Fails

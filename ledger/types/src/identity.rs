@@ -6,8 +6,10 @@ use prost::Message as _;
 use crate::address::Address;
 use crate::hash::sha256;
 use crate::proto::families::{Policy, PolicyList, Role, RoleList};
+use crate::protocol::Protocol;
 
 pub const FAMILY: &str = "sawtooth_identity";
+pub const TOPOLOGY_FAMILY: &str = "dgt_topology";
 pub const NAMESPACE: &str = "00001d";
 pub const POLICY_PREFIX: &str = "00001d00";
 pub const ROLE_PREFIX: &str = "00001d01";
@@ -34,7 +36,12 @@ pub fn family_role(family: &str) -> String {
 /// otherwise a mistake in a role or in the list could never be corrected. Each governance family checks its signers
 /// itself.
 pub fn is_governance(family: &str, version: &str) -> bool {
-    matches!((family, version), ("sawtooth_settings" | "dgt_settings" | FAMILY | "dgt_topology", "1.0"))
+    matches!((family, version), ("sawtooth_settings" | "dgt_settings" | FAMILY | TOPOLOGY_FAMILY, "1.0"))
+}
+
+/// Like [`is_governance`], with the removal of users where the protocol has that.
+pub fn is_governance_under(protocol: Protocol, family: &str, version: &str) -> bool {
+    is_governance(family, version) || protocol >= Protocol::V5 && (family, version) == ("dgt_user", "1.1")
 }
 
 /// Splits the value of [`ALLOWED_KEYS`].

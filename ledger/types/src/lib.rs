@@ -3,7 +3,9 @@
 //! No I/O, no clock, no randomness, no storage. Parsing never panics: any byte string gives a value or an error.
 #![forbid(unsafe_code)]
 
+pub mod acting;
 pub mod address;
+pub mod admin_keys;
 pub mod batch;
 pub mod block;
 pub mod certificate;

@@ -51,6 +51,10 @@ pub enum Protocol {
     /// - [final rejections](crate::Rejection::is_final).
     /// - conditions on rows: version 1.1 of the family `container`.
     /// - the messages with which validators confirm a fresh read.
+    /// - [replaced admin keys](crate::admin_keys), and [acting](crate::acting) for a role.
+    /// - removals of users that no policy blocks: version 1.1 of the family `dgt_user`.
+    /// - a hold whose payee is its arbiter.
+    /// - indexed values of any size that stay as they are, and tables that their contract no longer lists.
     V5,
 }
 

@@ -13,6 +13,8 @@ pub const NAMESPACE: &str = "000000";
 pub const AUTHORIZED_KEYS: &str = "sawtooth.settings.vote.authorized_keys";
 /// The number of votes needed to accept a proposal.
 pub const APPROVAL_THRESHOLD: &str = "sawtooth.settings.vote.approval_threshold";
+/// The keys that have replaced members' first ones ([`admin_keys`](crate::admin_keys)). Since protocol 5.
+pub const ADMIN_KEYS: &str = "dgt.admin_keys";
 /// The open proposals. Only the settings family writes them.
 pub const PROPOSALS: &str = "sawtooth.settings.vote.proposals";
 pub const MAX_BATCHES_PER_BLOCK: &str = "sawtooth.publisher.max_batches_per_block";
@@ -42,7 +44,8 @@ pub const PROTOCOL: &str = "dgt.protocol";
 /// from its own key. A direct vote on this key would write to the derived address, so no vote can forge the entry.
 pub const PROTOCOL_BEFORE: &str = "dgt.protocol.before";
 /// Stored beside the definition of an [external family](crate::external) or a [contract](crate::contract) that was voted
-/// under protocol 3 or later. Its value is the definition's key. Like [`PROTOCOL_BEFORE`], no vote can forge it.
+/// under protocol 3 or later, and beside [`ADMIN_KEYS`]. Its value is that setting's key. Like
+/// [`PROTOCOL_BEFORE`], no vote can forge it.
 pub const CHECKED: &str = "dgt.protocol.checked";
 /// The committee that votes on the next block, as JSON. Under protocol 1 it is fixed at genesis.
 pub const TOPOLOGY: &str = "dgt.topology";

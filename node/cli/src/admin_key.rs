@@ -7,6 +7,8 @@ use clap::Args;
 use ledger_types::PrivateKey;
 use ledger_types::signature::Curve;
 
+use crate::acting::admin_keys;
+use crate::client::Connection;
 use dgt::home::Home;
 use dgt::home::keys::{ADMIN, KeyFiles, read_pair};
 use dgt::home::signing_key::SigningKey;
@@ -31,12 +33,16 @@ impl AdminKey {
         if is_above { above } else { self.home.clone() }
     }
 
-    /// Reads the user's private key. Fails unless its public key is in `authorized`.
-    pub(super) fn among(&self, authorized: &[String], action: &str) -> Result<SigningKey> {
-        let path = match &self.key {
-            Some(path) => path.clone(),
-            None => KeyFiles::new(&Home::new(&self.folder())?.keys(), "admin").private,
-        };
+    pub(super) fn path(&self) -> Result<PathBuf> {
+        match &self.key {
+            Some(path) => Ok(path.clone()),
+            None => Ok(KeyFiles::new(&Home::new(&self.folder())?.keys(), "admin").private),
+        }
+    }
+
+    /// Reads the user's private key. Fails unless it signs for one of the `authorized` ids.
+    pub(super) fn among(&self, node: &Connection, authorized: &[String], action: &str) -> Result<SigningKey> {
+        let (path, admin_keys) = (self.path()?, admin_keys(node)?);
         if !path.exists() {
             bail!("{} does not exist; pass an authorized key's file with --key", path.display());
         }
@@ -46,7 +52,12 @@ impl AdminKey {
         let secret = key.secret().filter(|_| is_assumed);
         let earlier = secret.and_then(|key| PrivateKey::from_bytes(Curve::Ed25519, *key.secret_bytes()).ok());
         let earlier = earlier.map(SigningKey::Secret);
-        let is_authorized = |key: &SigningKey| authorized.contains(&key.public_key().to_string());
+        if admin_keys.is_retired(&public) {
+            let present = admin_keys.present(&admin_keys.id_of(&public));
+            bail!("{}: this admin key was replaced; pass the file of {present} with --key", path.display());
+        }
+        let is_authorized =
+            |key: &SigningKey| authorized.contains(&admin_keys.id_of(&key.public_key()).to_string());
         [Some(key), earlier].into_iter().flatten().find(is_authorized).with_context(|| {
             let path = path.display();
             let authorized = authorized.join(", ");

@@ -9,6 +9,7 @@
     allow(clippy::disallowed_methods, reason = "a panic in a test's own thread fails the test")
 )]
 
+mod acting;
 mod admin_client;
 mod admin_key;
 mod ask;

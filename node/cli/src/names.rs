@@ -11,6 +11,7 @@ use ledger_types::user::{Group, check_role};
 use ledger_types::{Protocol, PublicKey};
 use serde_json::Value;
 
+use crate::acting::as_id;
 use crate::ask::tell;
 use crate::client::Connection;
 use crate::families::{require_protocol, suggestion};
@@ -83,7 +84,7 @@ pub(super) fn of_signers(node: &Connection, document: &mut Value) {
     });
 }
 
-/// The admin key that a member's name, a public key or a .pub file stands for.
+/// The id that a member's name, a public key or a .pub file stands for.
 pub(super) fn member(node: &Connection, text: &str) -> Result<PublicKey> {
     // A member could call itself like another's file.
     if text.parse::<PublicKey>().is_ok()
@@ -91,7 +92,7 @@ pub(super) fn member(node: &Connection, text: &str) -> Result<PublicKey> {
         || text.ends_with(".pub")
         || text.ends_with(".priv")
     {
-        return member_key(text);
+        return as_id(node, member_key(text)?);
     }
     let voters = Vec::from_iter(users::members(node)?.0);
     let names = node.ask(|node| node.names(&voters))?;
@@ -147,17 +148,20 @@ pub(super) fn new_group(node: &Connection, text: &str) -> Result<Option<Group>> 
     let Some(group) = group(node, text)? else { return Ok(None) };
     group.member.iter().try_for_each(|key| voting_member(node, &key.to_string()).map(drop))?;
     tell_meaning(text, &group);
-    if let Some(role) = &group.role {
-        let mut has_any = false;
-        users::scan(node, users::COUNTED, |it| {
-            has_any |=
-                !it.removed && it.roles.contains(role) && group.member.is_none_or(|key| key == it.member);
-        })?;
-        if !has_any {
-            tell(format_args!("warning: {text} has no user yet; `dgt member users` lists the roles"));
-        }
+    if !has_users(node, &group)? {
+        tell(format_args!("warning: {text} has no user yet; `dgt member users` lists the roles"));
     }
     Ok(Some(group))
+}
+
+/// A group without a role always has its admin key.
+pub(super) fn has_users(node: &Connection, group: &Group) -> Result<bool> {
+    let Some(role) = &group.role else { return Ok(true) };
+    let mut has_any = false;
+    users::scan(node, users::COUNTED, |it| {
+        has_any |= !it.removed && it.roles.contains(role) && group.member.is_none_or(|key| key == it.member);
+    })?;
+    Ok(has_any)
 }
 
 /// A name that its member has not recorded, such as after a change of its key, may be another member's.

@@ -41,6 +41,10 @@ pub(super) fn slip(key: &str, value: &str, protocol: Protocol) -> Option<String>
     if key == identity::ALLOWED_KEYS && value.is_empty() {
         return Some(format!("{key} is empty, so no key could change policies and roles"));
     }
+    if key == setting::ADMIN_KEYS {
+        return (protocol < Protocol::V5)
+            .then(|| format!("{key} has no effect, even later, if it is set before protocol 5"));
+    }
     if key == setting::PROTOCOL {
         let is_ignored = protocol == Protocol::V1 && value != "2";
         return is_ignored.then(|| format!("under protocol 1, {key} has an effect only with the value 2"));

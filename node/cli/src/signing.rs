@@ -6,6 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use ledger_types::signature::Curve;
 
+use crate::acting::Signer;
 use crate::client::Connection;
 use dgt::home::keys::{KeyFiles, client_folder, generate, read_private};
 use dgt::home::signing_key::SigningKey;
@@ -17,14 +18,21 @@ pub(super) struct Signing {
     /// The private key file [default: ~/.dgt/keys/default.priv, created if missing].
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
+    /// Act for a role of your member, such as treasurer. An admin key can act as a later key of its member instead.
+    #[arg(long = "as", value_name = "ROLE")]
+    acting: Option<String>,
     /// Wait up to this many seconds for the batch to be committed; 0 returns once the node has accepted it.
     #[arg(long, default_value_t = 30, value_name = "SECONDS")]
     pub(super) wait: u64,
 }
 
 impl Signing {
-    pub(super) fn private_key(&self) -> Result<SigningKey> {
-        client_key(self.key.as_deref())
+    pub(super) fn signer(&self) -> Result<Signer> {
+        self.signer_at(&self.connection)
+    }
+
+    pub(super) fn signer_at(&self, node: &Connection) -> Result<Signer> {
+        Signer::new(node, client_key(self.key.as_deref())?, self.acting.as_deref())
     }
 }
 

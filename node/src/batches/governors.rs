@@ -10,14 +10,19 @@ use std::sync::Arc;
 use ledger::Reader;
 use ledger::permissions::HeadPermissions;
 use ledger::store::StoreError;
+use ledger_types::admin_keys::AdminKeys;
 use ledger_types::identity::{self, ALLOWED_KEYS};
-use ledger_types::{Batch, PublicKey, Transaction, setting};
+use ledger_types::{Batch, Protocol, PublicKey, Transaction, setting};
 use parking_lot::Mutex;
 use txfamilies::topology::Membership;
 
 use crate::clock::wall_ms;
 
-type Keys = HashSet<PublicKey>;
+/// As of one block.
+struct Keys {
+    protocol: Protocol,
+    signers: HashSet<PublicKey>,
+}
 
 pub(super) struct Governors {
     reader: Reader,
@@ -33,7 +38,8 @@ impl Governors {
 
     /// The first signer of a batch that has only governance transactions of known keys.
     pub(super) fn of(&self, batch: &Batch) -> Result<Option<PublicKey>, StoreError> {
-        let Some(first) = batch.transactions.first().filter(|first| is_governance(first)) else {
+        let Some(first) = batch.transactions.first().filter(|first| is_governance(Protocol::NEWEST, first))
+        else {
             return Ok(None);
         };
         let keys = self.keys()?;
@@ -42,11 +48,11 @@ impl Governors {
 
     /// Why a batch with a governance transaction is refused: the head does not know its signer, and the roles deny it.
     pub(super) fn refusal(&self, batch: &Batch) -> Result<Option<String>, StoreError> {
-        if !batch.transactions.iter().any(is_governance) {
+        if !batch.transactions.iter().any(|it| is_governance(Protocol::NEWEST, it)) {
             return Ok(None);
         }
         let keys = self.keys()?;
-        if batch.transactions.iter().all(|it| !is_governance(it) || governs(&keys, it)) {
+        if batch.transactions.iter().all(|it| !is_governance(keys.protocol, it) || governs(&keys, it)) {
             return Ok(None);
         }
         let denial = self.permissions.denial_of(batch, &|it| !governs(&keys, it), wall_ms())?;
@@ -75,10 +81,12 @@ impl Governors {
 
     fn read(&self, height: u64) -> Result<Keys, StoreError> {
         let state = |key| self.reader.state(&setting::address(key), height).map(Option::unwrap_or_default);
-        let mut keys = Keys::new();
+        let protocol = Protocol::read(Some(&state(setting::PROTOCOL)?)).unwrap_or(Protocol::NEWEST);
+        let (admin_keys, mut keys) = (AdminKeys::read(Some(&state(setting::ADMIN_KEYS)?)), HashSet::new());
         for key in [setting::AUTHORIZED_KEYS, ALLOWED_KEYS] {
             let list = setting::value_of(key, &state(key)?).unwrap_or_default();
-            keys.extend(identity::allowed_keys(&list).filter_map(|key| key.parse::<PublicKey>().ok()));
+            let ids = identity::allowed_keys(&list).filter_map(|key| key.parse().ok());
+            keys.extend(ids.map(|id| admin_keys.present(&id)));
         }
         if let Some(membership) = Membership::decode(&state(setting::TOPOLOGY)?) {
             let next = membership.prospects().map(|(_, next)| next);
@@ -88,14 +96,18 @@ impl Governors {
                 );
             }
         }
-        Ok(keys)
+        Ok(Keys { protocol, signers: keys })
     }
 }
 
-fn is_governance(transaction: &Transaction) -> bool {
-    identity::is_governance(&transaction.header.family_name, &transaction.header.family_version)
+fn is_governance(protocol: Protocol, transaction: &Transaction) -> bool {
+    identity::is_governance_under(
+        protocol,
+        &transaction.header.family_name,
+        &transaction.header.family_version,
+    )
 }
 
 fn governs(keys: &Keys, transaction: &Transaction) -> bool {
-    is_governance(transaction) && keys.contains(&transaction.signer)
+    is_governance(keys.protocol, transaction) && keys.signers.contains(&transaction.signer)
 }

@@ -96,6 +96,9 @@ fn answer(holder: &Holder, from: Option<NetKey>, question: &Question) -> Result<
             true => report(holder, &container, question)
                 .map(|it| Holdings { has_rows: it.has_rows && is_holder, ..it })
                 .map(|it| Answer::Report(txfamilies::member::address(&member), it)),
+            false if from.is_some() && holder.accepted.withholds(chain, &container)? => {
+                Ok(Answer::Refused(Refusal::NotReady))
+            }
             false => bodies(holder, chain, &container, from, question),
         }
     };

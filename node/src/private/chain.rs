@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::RowVersion;
 use ledger::Reader;
 use ledger::store::StoreError;
+use ledger_types::admin_keys::AdminKeys;
 use ledger_types::topology::NetKey;
-use ledger_types::{Address, BlockId, PublicKey, TransactionId};
+use ledger_types::{Address, BlockId, PublicKey, TransactionId, setting};
 use txfamilies::container::{Definition, DefinitionSlot, StoredRow, is_definition_address};
 use txfamilies::member::{self, MemberRecord};
 
@@ -102,6 +103,20 @@ impl<'a> ChainView<'a> {
             }
         }
         Ok(dropped)
+    }
+
+    pub(super) fn admin_keys(self) -> Result<AdminKeys, StoreError> {
+        Ok(AdminKeys::read(
+            self.reader.state(&setting::address(setting::ADMIN_KEYS), self.height)?.as_deref(),
+        ))
+    }
+
+    /// The time of the last change of the container's definition. `None` if this node no longer has that block.
+    pub(super) fn changed_ms(self, container: &Definition) -> Result<Option<u64>, StoreError> {
+        let Some(change) = self.reader.revision(&container.name.address(), self.height)? else {
+            return Ok(None);
+        };
+        Ok(self.reader.header(change.height)?.map(|header| header.time_ms))
     }
 
     /// The nodes that the records of the container's holders list.

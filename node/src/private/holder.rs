@@ -14,6 +14,7 @@ use ledger_types::{Address, PublicKey};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
+use super::accepted::AcceptedKeys;
 use super::chain::ChainView;
 use super::records::{BODY, DRAFT, DraftRecord, Position, Record as _, Records as _, version_key};
 use super::replaced::{LONGEST, Replaced};
@@ -38,6 +39,7 @@ pub(crate) struct Holder {
     pub(super) net_key: Option<NetKey>,
     /// The setting `private.member`.
     pub(super) setting: Option<PublicKey>,
+    pub(super) accepted: AcceptedKeys,
     pub(super) progress: watch::Sender<Progress>,
     pub(super) has_new_drafts: AtomicBool,
     pub(super) started_ms: u64,

@@ -3,7 +3,7 @@
 //! A block can never be erased, and every node has it. So a row with private columns has only a *commitment* in the
 //! state. Its *body*, the salt and the values, is in the *private store* of each holder's nodes. The family
 //! `dgt_member` says which nodes these are. That is not a setting, so that no majority can vote itself into a member's
-//! data.
+//! data. For the same reason, `accepted` pauses after a vote has replaced a member's key.
 //!
 //! # The way of a body
 //!
@@ -38,6 +38,7 @@
 //!   stays in memory for a bounded time (`replaced`), and no reported purge includes it. A read that lacks bodies asks
 //!   the other holders and runs again. An empty question tells them that a read goes on.
 
+mod accepted;
 mod answers;
 mod chain;
 mod fetch;
@@ -68,7 +69,9 @@ use ledger_types::{Address, PublicKey};
 use tokio::sync::{mpsc, oneshot, watch};
 use txfamilies::container::Definition;
 
+use self::accepted::AcceptedKeys;
 use self::answers::Answers;
+use self::chain::ChainView;
 use self::fetch::Fetcher;
 use self::holder::Halt;
 pub(crate) use self::holder::Holder;
@@ -122,6 +125,7 @@ impl PrivateService {
             links: links.unwrap_or_else(Links::none),
             net_key,
             setting: settings.private_member,
+            accepted: AcceptedKeys::read(home.keys().join("accepted-keys.txt")),
             progress: watch::Sender::default(),
             has_new_drafts: false.into(),
             started_ms: wall_ms(),
@@ -148,6 +152,15 @@ impl PrivateService {
         };
         let thread = Joined::spawn("private", on_panic(holder.clone()), run).context("starting a thread")?;
         Ok(Some(Self { holder, answers, purges, _thread: thread }))
+    }
+
+    fn unaccepted(&self) -> Option<String> {
+        let admin_keys = ChainView::at_head(&self.holder.reader).and_then(ChainView::admin_keys).ok()?;
+        let key = self.holder.accepted.awaited(&admin_keys).first()?.present;
+        Some(format!(
+            "a vote has replaced a member's admin key, so this node sends none of that member's values. Confirm the \
+             new key with that member, and run `dgt private accept {key}`"
+        ))
     }
 
     fn unlisted(&self, member: &PublicKey) -> Option<String> {
@@ -215,6 +228,10 @@ impl PrivateStore for PrivateService {
         })
     }
 
+    fn accept_key(&self, key: PublicKey) -> Result<(), PrivateError> {
+        self.holder.accepted.add(key).map_err(|error| PrivateError::Unavailable(format!("{error:#}")))
+    }
+
     fn state(&self) -> PrivateState {
         let progress = self.holder.progress.borrow().clone();
         let trouble = self.holder.check_writable().err().map(|error| error.to_string());
@@ -226,7 +243,8 @@ impl PrivateStore for PrivateService {
             trouble: trouble
                 .or(progress.halt.as_ref().map(Halt::to_string))
                 .or(unlisted)
-                .or(progress.purge_failure),
+                .or(progress.purge_failure)
+                .or_else(|| self.unaccepted()),
         }
     }
 }

@@ -118,7 +118,14 @@ const UNTIL_PROTOCOL_2: [&str; 2] = ["open proposals may be at most ", "writes m
 
 /// Rejection messages that no released protocol can produce. An entry is a part of a string literal, or the path of a
 /// source file or folder, such as `txfamilies/src/weather`, whose code runs only under the later versions.
-const AFTER_PROTOCOL_4: &[&str] = &["txfamilies/src/container/condition.rs"];
+const AFTER_PROTOCOL_4: &[&str] = &[
+    "txfamilies/src/container/condition.rs",
+    "txfamilies/src/settings/admin_keys.rs",
+    " was replaced, and signs nothing",
+    " is or was an admin key",
+    "A member has no vote on the replacement",
+    "version 1.1 only removes users",
+];
 
 /// String literals in the code of protocol version 4 that no rejection contains.
 const NO_REJECTION_4: &[&str] = &[

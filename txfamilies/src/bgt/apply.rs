@@ -26,6 +26,10 @@ impl TransactionFamily for Bgt {
         }
     }
 
+    fn takes_roles(&self) -> bool {
+        true
+    }
+
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
         let payload = Payload::decode(&transaction.payload, context.protocol())?;
         let signer = &transaction.header.signer_public_key;

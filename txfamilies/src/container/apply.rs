@@ -8,6 +8,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use ledger_types::contract::ContractSetting;
 use ledger_types::family::{ApplyError, Context, FamilyDescription, TransactionFamily};
 use ledger_types::{Address, Protocol, PublicKey, Transaction, TransactionId, contract, setting};
 
@@ -40,6 +41,10 @@ impl TransactionFamily for ContainerFamily {
 
     fn steps_per_byte(&self) -> usize {
         steps::PER_BYTE
+    }
+
+    fn takes_roles(&self) -> bool {
+        true
     }
 
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
@@ -157,7 +162,16 @@ impl<'a> ContainerAccess<'a> {
         place: &dyn Display,
     ) -> Result<(), ApplyError> {
         let invalid = |error: RowError| ApplyError::Invalid(error.at(place));
-        let values = definition.schema.check_row(row).map_err(invalid)?;
+        let schema = &definition.schema;
+        // The old row is read only if the check would fail, so that other puts keep their fuel.
+        let may_stay = self.context.protocol() >= Protocol::V5 && schema.exceeds_an_index(&row);
+        let values = match may_stay.then(|| schema.check_key(schema.key_of(&row))) {
+            Some(Ok(key)) => {
+                schema.check_row_after(row, &self.find(definition, &key, place)?.1.unwrap_or_default())
+            }
+            _ => schema.check_row(row),
+        };
+        let values = values.map_err(invalid)?;
         definition.check_time(&values, self.now_ms).map_err(invalid)?;
         definition.check_commitment(&values).map_err(invalid)?;
         let (address, old) = self.find(definition, &definition.schema.key_of(&values), place)?;
@@ -231,7 +245,7 @@ impl<'a> ContainerAccess<'a> {
 
     fn drop_container(&mut self) -> Result<(), ApplyError> {
         if let Some(contract) = &self.definition()?.contract
-            && self.context.setting(&contract::key(contract))?.is_some_and(|it| !it.is_empty())
+            && is_claimed(self.context, contract, &self.name)?
         {
             return self.only_for(contract);
         }
@@ -352,6 +366,19 @@ impl<'a> ContainerAccess<'a> {
     fn unknown(&self) -> ApplyError {
         ApplyError::Invalid(format!("there is no container {}", self.name))
     }
+}
+
+/// Whether a table still belongs to its contract. From protocol 5 on, the contract must also list it.
+pub(super) fn is_claimed(
+    context: &mut dyn Context,
+    contract: &str,
+    table: &Identifier,
+) -> Result<bool, ApplyError> {
+    let Some(json) = context.setting(&contract::key(contract))?.filter(|it| !it.is_empty()) else {
+        return Ok(false);
+    };
+    let lists = |it: ContractSetting| it.tables.names.iter().any(|listed| table.matches(listed));
+    Ok(context.protocol() < Protocol::V5 || ContractSetting::parse(&json).map_or(true, lists))
 }
 
 /// How many earlier containers of this name were dropped. Fails if the name is not free.

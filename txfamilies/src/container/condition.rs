@@ -144,6 +144,10 @@ impl TransactionFamily for ConditionFamily {
         steps::PER_BYTE
     }
 
+    fn takes_roles(&self) -> bool {
+        true
+    }
+
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
         let condition = Condition::decode(&transaction.payload)
             .map_err(|reason| ApplyError::Invalid(format!("invalid payload: {reason}")))?;

@@ -9,9 +9,10 @@ use ledger_types::contract::Tables;
 use ledger_types::family::{ApplyError, Context};
 use ledger_types::{Address, Protocol, PublicKey, contract};
 
-use super::apply::{ContainerAccess, slot_of};
+use super::apply::{ContainerAccess, is_claimed, slot_of};
 use super::codec::{TypedReader, encode_row};
 use super::declaration::{Declaration, Opener, TableChange};
+use super::definition::Definition;
 use super::identifier::Identifier;
 use super::payload::{Payload, Verb};
 use super::steps;
@@ -113,6 +114,18 @@ impl OpenTable {
         context.count_steps(steps::of_opening(declaration.schema.columns().len(), existing))?;
         if let Some(known) = known {
             return Ok((known.table.clone(), None));
+        }
+        if let Some(DefinitionSlot::Live(old)) = slot.as_deref()
+            && protocol >= Protocol::V5
+            && let Some(other) = old.contract.as_deref().filter(|other| *other != by.contract)
+            && by.tables.adopt.contains(&old.id)
+            && !is_claimed(context, other, &old.name)?
+        {
+            // It is adopted like any container.
+            slot = Some(Arc::new(DefinitionSlot::Live(Box::new(Definition {
+                contract: None,
+                ..(**old).clone()
+            }))));
         }
         let mut command = None;
         if let Some(TableChange { verb, definition }) =

@@ -149,6 +149,20 @@ impl TableSchema {
         Ok(row)
     }
 
+    /// Whether an indexed column has a value that is too large for that.
+    pub fn exceeds_an_index(&self, row: &[Value]) -> bool {
+        row.iter().zip(&self.columns).any(|(value, column)| column.indexed && value.size() > KEY_BYTES)
+    }
+
+    /// Like [`Self::check_row`], but an indexed value may be as large as it is in the `old` row. The index may be newer.
+    pub fn check_row_after(&self, row: Row, old: &[Value]) -> Result<Row, RowError> {
+        let column = |(at, column): (usize, &Column)| Column {
+            indexed: column.indexed && row.get(at) != old.get(at),
+            ..column.clone()
+        };
+        self.widened(self.columns.iter().enumerate().map(column).collect(), self.row_bytes).check_row(row)
+    }
+
     pub fn check_key(&self, key: Row) -> Result<Row, RowError> {
         if key.len() != self.key.len() {
             return Err(format!(

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use ledger_types::Address;
 use ledger_types::family::{ApplyError, Context};
 use ledger_types::receipt::Event;
+use ledger_types::{Address, Protocol};
 
 use super::address::RecordName;
 use super::names::AccountId;
@@ -38,6 +38,10 @@ struct BookSlot {
 impl<'a> Book<'a> {
     pub(super) fn new(context: &'a mut dyn Context) -> Self {
         Self { context, draft: BookDraft::default() }
+    }
+
+    pub(super) fn protocol(&self) -> Protocol {
+        self.context.protocol()
     }
 
     pub(super) fn setting(&mut self, key: &str) -> Applied<Option<String>> {

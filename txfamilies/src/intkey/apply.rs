@@ -25,6 +25,10 @@ impl TransactionFamily for Intkey {
         }
     }
 
+    fn takes_roles(&self) -> bool {
+        true
+    }
+
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
         let Payload { verb, name, value } = Payload::decode(&transaction.payload, context.protocol())?;
         let address = address(&name);

@@ -7,9 +7,10 @@ use ledger_types::{Protocol, Transaction, setting};
 
 use super::ballot::{Choice, OpenProposals, Outcome};
 use super::electorate::Electorate;
-use super::entries;
 use super::payload::{CHANGED_VOTE, Payload, named_proposer};
 use super::values::is_topology_change;
+use super::{admin_keys, entries};
+use crate::member::is_founding;
 use crate::topology;
 
 /// The event for a proposal that the change of a setting has closed. Its attribute is the proposal's id.
@@ -55,8 +56,16 @@ fn propose(
     {
         return Err(ApplyError::invalid("The proposal names another key as its proposer"));
     }
-    electorate.check_change(context, &proposal.setting, &proposal.value)?;
-    if electorate.threshold > 1 {
+    let step = admin_keys::step_in(&proposal, context.protocol()).transpose()?;
+    match &step {
+        // The network file speaks for the founders.
+        Some(step) if step.id.to_string() == proposer || step.new.is_none() && is_founding(context)? => {
+            return admin_keys::take_own(context, electorate, step);
+        }
+        Some(step) => drop(admin_keys::check_voted(context, electorate, step)?),
+        None => check_change(context, electorate, &proposal)?,
+    }
+    if electorate.threshold > 1 || step.is_some() {
         let mut ballot = OpenProposals::read(context)?;
         ballot.open(id, proposal, proposer, electorate)?;
         return ballot.write(context);
@@ -88,13 +97,34 @@ fn vote(
 ) -> Result<(), ApplyError> {
     let mut ballot = OpenProposals::read(context)?;
     let (outcome, proposal) = ballot.vote(proposal_id, voter, choice, electorate)?;
-    if outcome == Outcome::Accepted {
-        // Check again: the keys, the threshold and the settings may have changed since the proposal was made.
-        electorate.check_change(context, &proposal.setting, &proposal.value)?;
-        enact(context, proposal_id, &proposal)?;
-        follow(context, &mut ballot, &proposal.setting)?;
+    // Check again: the keys, the threshold and the settings may have changed since the proposal was made.
+    match admin_keys::step_in(&proposal, context.protocol()) {
+        _ if outcome != Outcome::Accepted => {}
+        Some(step) => {
+            let step = step?;
+            let lines = admin_keys::check_voted(context, electorate, &step)?;
+            entries::write(context, setting::ADMIN_KEYS, &lines.to_string())?;
+            report_closed(context, ballot.close_steps_of(&step.id))?;
+        }
+        None => {
+            check_change(context, electorate, &proposal)?;
+            enact(context, proposal_id, &proposal)?;
+            follow(context, &mut ballot, &proposal.setting)?;
+        }
     }
     ballot.write(context)
+}
+
+fn check_change(
+    context: &mut dyn Context,
+    electorate: &Electorate,
+    proposal: &SettingProposal,
+) -> Result<(), ApplyError> {
+    electorate.check_change(context, &proposal.setting, &proposal.value)?;
+    match proposal.setting == setting::AUTHORIZED_KEYS {
+        true => admin_keys::check_voters(context, &proposal.value),
+        false => Ok(()),
+    }
 }
 
 /// Updates the open proposals after a setting has changed.
@@ -102,7 +132,12 @@ fn follow(context: &mut dyn Context, ballot: &mut OpenProposals, key: &str) -> R
     if key != setting::AUTHORIZED_KEYS && context.protocol() < Protocol::V3 {
         return Ok(());
     }
-    for id in ballot.follow(key, &Electorate::read(context)?) {
+    let closed = ballot.follow(key, &Electorate::read(context)?);
+    report_closed(context, closed)
+}
+
+fn report_closed(context: &mut dyn Context, ids: Vec<String>) -> Result<(), ApplyError> {
+    for id in ids {
         context.add_event(CLOSED_EVENT, vec![("proposal".to_owned(), id)], Bytes::new())?;
     }
     Ok(())

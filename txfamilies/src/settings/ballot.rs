@@ -11,12 +11,12 @@ use ledger_types::family::{ApplyError, Context};
 use ledger_types::proto::families::setting_candidate::VoteRecord;
 use ledger_types::proto::families::setting_vote::Vote;
 use ledger_types::proto::families::{SettingCandidate, SettingCandidates, SettingProposal};
-use ledger_types::{Protocol, setting};
+use ledger_types::{Protocol, PublicKey, setting};
 use prost::Message as _;
 
 use super::electorate::Electorate;
-use super::entries;
 use super::room::{self, Shares};
+use super::{admin_keys, entries};
 
 #[derive(Clone, Copy)]
 pub(super) struct Choice {
@@ -101,6 +101,11 @@ impl OpenProposals {
             .position(|candidate| candidate.proposal_id == id)
             .ok_or_else(|| ApplyError::invalid(format!("Proposal \"{id}\" does not exist")))?;
         let candidate = &mut candidates[place];
+        let replaced = replaced_by(candidate, self.protocol);
+        if replaced.is_some_and(|id| id.to_string() == voter) && proposer_of(candidate) != Some(voter) {
+            return Err(ApplyError::invalid("A member has no vote on the replacement of its own key"));
+        }
+        let others = replaced.map(|id| admin_keys::others(electorate, &id));
         let is_withdrawn = can_change && !accept && proposer_of(candidate) == Some(voter);
         let vote = record(voter, accept);
         match candidate.votes.iter_mut().find(|earlier| earlier.public_key == voter) {
@@ -108,12 +113,28 @@ impl OpenProposals {
             Some(earlier) if is_withdrawn || (can_change && is_change && *earlier != vote) => *earlier = vote,
             Some(_) => return Err(ApplyError::invalid(format!("\"{voter}\" already has voted"))),
         }
-        let outcome = if is_withdrawn { Outcome::Closed } else { tally(&candidate.votes, electorate) };
+        let outcome = match others {
+            _ if is_withdrawn => Outcome::Closed,
+            // Under protocol 4, the member itself may have made such a proposal, or voted on it.
+            Some(others) => tally(
+                &Vec::from_iter(
+                    candidate.votes.iter().filter(|it| others.is_member(&it.public_key)).cloned(),
+                ),
+                &others,
+            ),
+            None => tally(&candidate.votes, electorate),
+        };
         let proposal = candidate.proposal.clone().unwrap_or_default();
         if outcome != Outcome::Open {
             candidates.remove(place);
         }
         Ok((outcome, proposal))
+    }
+
+    /// Closes the proposals of a key for this member, and returns their ids.
+    pub(super) fn close_steps_of(&mut self, id: &PublicKey) -> Vec<String> {
+        let is_of = |candidate: &mut SettingCandidate| replaced_by(candidate, self.protocol) == Some(*id);
+        self.stored.candidates.extract_if(.., is_of).map(|it| it.proposal_id).collect()
     }
 
     /// Updates the open proposals after the setting `key` has changed. `electorate` is the one after that change.
@@ -149,6 +170,11 @@ impl OpenProposals {
 /// The key that can withdraw a proposal. If a proposer lost its vote before protocol 3, the next voter takes its place.
 pub fn proposer_of(candidate: &SettingCandidate) -> Option<&str> {
     candidate.votes.first().map(|vote| vote.public_key.as_str())
+}
+
+/// The member whose admin key a proposal is to replace.
+fn replaced_by(candidate: &SettingCandidate, protocol: Protocol) -> Option<PublicKey> {
+    Some(admin_keys::step_in(candidate.proposal.as_ref()?, protocol)?.ok()?.id)
 }
 
 fn record(voter: &str, accept: bool) -> VoteRecord {

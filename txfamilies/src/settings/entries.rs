@@ -22,7 +22,9 @@ pub(super) fn write(context: &mut dyn Context, key: &str, value: &str) -> Result
         // `Protocol::read` would ignore the new number, because protocol 1 allowed any value to be stored.
         entries.push((setting::PROTOCOL_BEFORE, protocol.to_string()));
     }
-    if protocol >= Protocol::V3 && external::name_in(key).or(contract::name_in(key)).is_some() {
+    let is_definition =
+        protocol >= Protocol::V3 && external::name_in(key).or(contract::name_in(key)).is_some();
+    if is_definition || protocol >= Protocol::V5 && key == setting::ADMIN_KEYS {
         entries.push((setting::CHECKED, key.to_owned()));
     }
     let address = setting::address(key);

@@ -9,9 +9,11 @@
 //!   closed.
 //! - From protocol 3 on, a key can [change its vote](CHANGED_VOTE), and a proposer's vote to reject withdraws the
 //!   proposal. A proposal is also closed when its setting changes, and when its proposer is no longer authorized.
+//! - From protocol 5 on, `admin_keys` has the rules for replacing a member's key.
 //! - A value is rejected if it would halt the chain or leave nobody able to change settings. This is checked both when
 //!   the value is proposed and when it is about to take effect.
 
+mod admin_keys;
 mod apply;
 mod ballot;
 mod electorate;
@@ -23,6 +25,8 @@ mod values;
 // The ledger defines the addresses of settings, because it also reads settings.
 pub use ledger_types::setting::{NAMESPACE, address};
 
+#[doc(hidden)]
+pub use admin_keys::votes_to_replace;
 pub use apply::CLOSED_EVENT;
 #[doc(hidden)]
 pub use apply::SettingsFamily;

@@ -20,6 +20,10 @@ impl TransactionFamily for Xo {
         }
     }
 
+    fn takes_roles(&self) -> bool {
+        true
+    }
+
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
         let Payload { name, action } = Payload::decode(&transaction.payload)?;
         let address = address(&name);

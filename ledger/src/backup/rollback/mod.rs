@@ -20,7 +20,7 @@ mod votes;
 use std::path::Path;
 
 use bytes::Bytes;
-use ledger_types::{BlockHeader, Epoch, Lineage, NetworkId, Rollback};
+use ledger_types::{BlockHeader, Epoch, Lineage, NetworkId, PublicKey, Rollback};
 
 use crate::chain::{LedgerError, open_id_log};
 use crate::ids::IdLog;
@@ -74,6 +74,8 @@ pub struct Undone {
     pub transactions: u64,
     /// How many of them enrol, change or remove a user.
     pub user_changes: u64,
+    /// The admin keys that may stop acting, each after its member's id.
+    pub admin_keys: Vec<(PublicKey, PublicKey)>,
 }
 
 impl Rollbacks {
@@ -165,6 +167,7 @@ impl Rollbacks {
             batches: 0,
             transactions: 0,
             user_changes: 0,
+            admin_keys: state::admin_keys_above(&self.merkle, height)?,
         };
         for height in height + 1..=self.head.height {
             let block = self.block.read_block(height)?;

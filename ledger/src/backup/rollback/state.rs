@@ -1,7 +1,8 @@
 //! Rolls back the state store by removing the versions above a given height. If the state at that height is no longer
 //! kept, everything is removed, and the next start rebuilds the state from the blocks.
 
-use ledger_types::{BlockHeader, NetworkId};
+use ledger_types::admin_keys::AdminKeys;
+use ledger_types::{BlockHeader, NetworkId, PublicKey, setting};
 
 use super::finish;
 use crate::place::Head;
@@ -33,6 +34,23 @@ pub(super) fn check_root(file: &File, header: &BlockHeader) -> Result<(), crate:
         .into());
     }
     Ok(())
+}
+
+/// The admin keys that were added above `height`, each after its member's id. If the store no longer keeps that state,
+/// these are all later keys.
+pub(super) fn admin_keys_above(file: &File, height: u64) -> Result<Vec<(PublicKey, PublicKey)>, StoreError> {
+    let Some(head) = Head::of(file)?.filter(|head| head.height > height) else { return Ok(Vec::new()) };
+    let view = file.read()?;
+    let at = |height: u64| {
+        let value = StateView::new(&view).value(&setting::address(setting::ADMIN_KEYS), height);
+        value
+            .map(|it| AdminKeys::read(it.as_deref()))
+            .map_err(|error| state_file::store_error(file.name(), &error))
+    };
+    let kept = if height < state_file::oldest(&view)? { AdminKeys::default() } else { at(height)? };
+    let all = at(head.height)?;
+    let later = all.lines().flat_map(|(id, line)| line.iter().map(|later| (*id, later.key)));
+    Ok(later.filter(|(_, key)| !kept.is_later(key)).collect())
 }
 
 /// Removes all versions above `to`.

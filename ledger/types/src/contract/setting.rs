@@ -23,6 +23,8 @@ pub struct ContractSetting {
     pub tables: Tables,
     /// Whether each call must name this network and a deadline in its [nonce](crate::nonce).
     pub deadline: bool,
+    /// Whether a call may [act for a role](crate::acting).
+    pub roles: bool,
 }
 
 /// The containers that a contract may open as its own.
@@ -33,9 +35,11 @@ pub struct Tables {
     pub adopt: Vec<TransactionId>,
 }
 
-/// It repeats [`OwnFields`]: serde would report the fields of a second flattened level as unknown.
-#[derive(Default, Deserialize)]
-struct AllFields {
+/// The fields of protocol 4. It repeats [`OwnFields`]: serde would report the fields of a second flattened level as
+/// unknown.
+#[derive(Deserialize)]
+#[expect(dead_code, reason = "it only tells known fields from unknown ones")]
+struct BeforeRoles {
     #[serde(default)]
     code: Field,
     calls: Option<Field>,
@@ -46,10 +50,24 @@ struct AllFields {
     deadline: Option<Field>,
 }
 
+#[derive(Default, Deserialize)]
+struct AllFields {
+    #[serde(default)]
+    code: Field,
+    calls: Option<Field>,
+    fuel: Option<Field>,
+    sabre: Option<Field>,
+    tables: Option<Field>,
+    adopt: Option<Field>,
+    deadline: Option<Field>,
+    roles: Option<Field>,
+}
+
 impl ContractSetting {
     pub fn parse(json: &str) -> Result<Self, DefinitionError> {
         let mut fields = Fields::<AllFields>::parse(json, DEFINITION_BYTES)?;
-        let AllFields { code, calls, fuel, sabre, tables, adopt, deadline } = std::mem::take(&mut fields.own);
+        let AllFields { code, calls, fuel, sabre, tables, adopt, deadline, roles } =
+            std::mem::take(&mut fields.own);
         Ok(Self {
             contract: Contract::of(&fields, &OwnFields { code, calls, fuel, sabre })?,
             tables: Tables {
@@ -58,6 +76,7 @@ impl ContractSetting {
                     .ok_or(DefinitionError::Adopt)?,
             },
             deadline: parse_flag("deadline", deadline.as_ref())?,
+            roles: parse_flag("roles", roles.as_ref())?,
         })
     }
 
@@ -67,6 +86,9 @@ impl ContractSetting {
             return super::check_setting(name, value);
         }
         check_name(name)?;
+        if protocol < Protocol::V5 {
+            Fields::<BeforeRoles>::parse(value, DEFINITION_BYTES)?;
+        }
         Self::parse(value).map(drop)
     }
 
@@ -78,12 +100,17 @@ impl ContractSetting {
             ("tables", json!(names), !names.is_empty()),
             ("adopt", json!(ids), !ids.is_empty()),
             ("deadline", json!(true), self.deadline),
+            ("roles", json!(true), self.roles),
         ])
     }
 
     /// The first protocol that accepts it.
     pub fn since(&self) -> Protocol {
-        if self.deadline || self.tables != Tables::default() { Protocol::V4 } else { Protocol::V3 }
+        match (self.roles, self.deadline || self.tables != Tables::default()) {
+            (true, _) => Protocol::V5,
+            (false, true) => Protocol::V4,
+            (false, false) => Protocol::V3,
+        }
     }
 }
 
@@ -91,7 +118,7 @@ read_from_setting!(ContractSetting);
 
 impl From<Contract> for ContractSetting {
     fn from(contract: Contract) -> Self {
-        Self { contract, tables: Tables::default(), deadline: false }
+        Self { contract, tables: Tables::default(), deadline: false, roles: false }
     }
 }
 
@@ -139,6 +166,14 @@ mod tests {
             let setting = ContractSetting::parse(&json).unwrap();
             assert_eq!((setting.to_json(), setting.since()), (json, Protocol::V4));
         }
+    }
+
+    #[test]
+    fn roles_are_unknown_before_protocol_5() {
+        let json = with(r#","roles":true"#);
+        assert_eq!(ContractSetting::check(Protocol::V4, "c", &json), Err(E::UnknownField("roles".into())));
+        let setting = ContractSetting::parse(&json).unwrap();
+        assert_eq!((setting.to_json(), setting.since()), (json, Protocol::V5));
     }
 
     #[test]

@@ -131,10 +131,10 @@ impl Change {
 
 impl Posting {
     fn submit(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
-        let key = self.signing.private_key()?;
+        let key = self.signing.signer()?;
         // Any response will do. Without one, no batch must be announced or noted as unfinished.
         self.signing.connection.ask(|node| node.send(&Request::get("/healthz")))?;
-        let intent = format!("bgt {} {payload:?}", key.public_key());
+        let intent = format!("bgt {} {payload:?}", key.seen);
         let attempt = match &self.nonce {
             Some(nonce) => Attempt::with_token(&intent, nonce)?,
             None => Attempt::begin(&intent, dgt_client::new_nonce()?)?,
@@ -149,7 +149,7 @@ impl Posting {
         let (run, _) = attempt.post(
             out,
             &self.signing.connection,
-            &key,
+            &key.key,
             || Ok(vec![signed]),
             &format!("{verb} {what}"),
             wait,

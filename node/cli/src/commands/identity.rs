@@ -217,7 +217,7 @@ impl Identity {
 impl Signing {
     fn submit(&self, out: &mut dyn Write, connection: &Connection, payload: &Payload) -> Result<()> {
         require_protocol(connection)?;
-        let key = self.key.among(&allowed_keys(connection)?, "change policies and roles")?;
+        let key = self.key.among(connection, &allowed_keys(connection)?, "change policies and roles")?;
         let batch = governance::sign(connection, &key, [payload.transaction()])?;
         submit::send(out, connection, batch, &[], Duration::from_secs(self.wait))
     }

@@ -12,8 +12,8 @@ use txfamilies::container::Identifier;
 use crate::admin_client::AdminConnection;
 use crate::ask::tell;
 use crate::client::Connection;
-use crate::holders::member_of;
-use crate::output::{Cell, Column, List, ListStyle, Row};
+use crate::holders::{member_key, member_of};
+use crate::output::{Cell, Column, List, ListStyle, Row, printable};
 
 const COLUMNS: &[Column] = &[
     Column { key: "member", heading: "MEMBER" },
@@ -39,6 +39,13 @@ pub(super) enum Private {
         #[command(flatten)]
         style: ListStyle,
     },
+    /// Trust an admin key that a vote has given to a member. Until then, the node sends none of that member's values.
+    Accept {
+        /// The new key, or its .pub file. Get it from that member itself, not from the ledger.
+        key: String,
+        #[command(flatten)]
+        admin: AdminConnection,
+    },
     /// Rewrite a running node's private store now, so that its file has no trace of erased values.
     Purge(AdminConnection),
 }
@@ -53,6 +60,17 @@ impl Private {
                 reports
                     .sort_by(|one, other| (member_of(one), &one.node).cmp(&(member_of(other), &other.node)));
                 List::new(out, style.format, COLUMNS).print_all(&Vec::from_iter(reports.iter().map(row)))
+            }
+            Self::Accept { key, admin } => {
+                let (key, node) = (member_key(&key)?, admin.client()?);
+                let nodes: Vec<String> = node.put("/private/accepted", &key.to_string())?;
+                let nodes =
+                    if nodes.is_empty() { "no node".to_owned() } else { printable(&nodes.join(", ")) };
+                Ok(writeln!(
+                    out,
+                    "accepted {key}: the node at {} sends that member's values to {nodes}",
+                    node.url()
+                )?)
             }
             Self::Purge(admin) => {
                 let node = admin.client()?;

@@ -80,6 +80,12 @@ impl Rollback {
                 undone.user_changes
             );
         }
+        for (id, key) in &undone.admin_keys {
+            eprintln!(
+                "warning: this undoes the admin key {key} of the member {id}. The key before it signs again, even a \
+                 stolen one, so run `dgt member replace-key` again first"
+            );
+        }
         if self.dry_run {
             report(out, "would roll", &undone, before, after)?;
             return report_committee(out, committee, &home);

@@ -78,8 +78,8 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
         if all != Dependents::default() {
             eprintln!(
                 "warning: that voids {}, {policy_entries} of the policies' entries and {writer_entries} of the \
-                 containers' writers, and the key owns or holds {}. docs/operate/users.md#replacing-an-admin-key says \
-                 how to move them",
+                 containers' writers, and the key owns or holds {}. For a new key, see \
+                 docs/operate/users.md#replacing-an-admin-key; for a company that leaves, docs/operate/four-companies.md#leaving",
                 counted(users, "user"),
                 counted(containers, "container")
             );

@@ -10,7 +10,7 @@ use txfamilies::settings::OPEN_PROPOSALS;
 use super::open::{self, OpenProposal};
 use super::topology::{self, change_in};
 use super::voter::Voters;
-use super::{admin_keys, versions};
+use super::{admin_keys, replacement, versions};
 use crate::ask::confirm;
 use crate::client::Connection;
 use crate::families::Review;
@@ -138,6 +138,7 @@ pub(crate) fn print_notes(
 /// Prints what a setting changes and what speaks against it. Returns whether anything does.
 fn describe(out: &mut dyn Write, connection: &Connection, key: &str, value: &str) -> Result<bool> {
     let voids = key == setting::AUTHORIZED_KEYS && admin_keys::describe(connection, value)?;
+    let voids = voids || replacement::describe(connection, key, value);
     let protocol = connection.protocol()?;
     let mut review = Review::of_setting(connection, key, value)?;
     // Any other value is rejected, or has no effect.

@@ -5,6 +5,7 @@ mod checks;
 mod decided;
 mod first_call;
 pub(super) mod open;
+pub(super) mod replacement;
 mod topology;
 mod versions;
 mod voter;

@@ -1,8 +1,8 @@
 //! The keys that can vote on the network's settings.
 
 use anyhow::Result;
-use ledger_types::setting;
-use txfamilies::settings::authorized_keys;
+use ledger_types::{Protocol, setting};
+use txfamilies::settings::{authorized_keys, votes_to_replace};
 
 use crate::client::Connection;
 use crate::governance::read_setting;
@@ -12,13 +12,30 @@ pub(crate) struct Voters {
     pub(crate) keys: Vec<String>,
     /// How many of them must accept a proposal.
     pub(crate) threshold: u64,
+    /// Whether the protocol can replace admin keys.
+    has_steps: bool,
 }
 
 impl Voters {
     pub(crate) fn read(connection: &Connection) -> Result<Self> {
         let keys = read_setting(connection, setting::AUTHORIZED_KEYS)?.unwrap_or_default();
         let threshold = read_setting(connection, setting::APPROVAL_THRESHOLD)?;
-        Ok(Self { keys: split(&keys), threshold: threshold.and_then(|text| text.parse().ok()).unwrap_or(1) })
+        let has_steps = connection.protocol().is_ok_and(|protocol| protocol >= Protocol::V5);
+        Ok(Self {
+            keys: split(&keys),
+            has_steps,
+            threshold: threshold.and_then(|text| text.parse().ok()).unwrap_or(1),
+        })
+    }
+
+    /// How many votes a proposal for this setting needs.
+    pub(crate) fn needed_for(&self, key: &str) -> u64 {
+        let is_step = self.has_steps && key == setting::ADMIN_KEYS;
+        if is_step {
+            votes_to_replace(self.threshold as usize, self.keys.len()) as u64
+        } else {
+            self.threshold
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Sends proposals, votes and withdrawals, and prints what they did.
 
 use std::io::Write;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Error, Result, anyhow, bail, ensure};
@@ -13,8 +14,10 @@ use super::checks::check_room;
 use super::decided::{Decided, decide};
 use super::first_call::set_up_tables;
 use super::open::{self, OpenProposal, open_changes};
+use super::replacement;
 use super::topology::{self, change_in};
 use super::voter::Voters;
+use crate::acting::id_of;
 use crate::admin_key::AdminKey;
 use crate::client::Connection;
 use crate::membership::words;
@@ -50,7 +53,11 @@ struct Matter<'a> {
 impl Voting {
     /// The user's key. Fails unless it may vote.
     pub(crate) fn key(&self, connection: &Connection) -> Result<SigningKey> {
-        self.by.among(&Voters::read(connection)?.keys, "change settings")
+        self.by.among(connection, &Voters::read(connection)?.keys, "change settings")
+    }
+
+    pub(crate) fn key_file(&self) -> Result<PathBuf> {
+        self.by.path()
     }
 
     pub(crate) fn wait(&self) -> Duration {
@@ -64,10 +71,10 @@ impl Voting {
         settings: &[(String, String)],
     ) -> Result<()> {
         let voters = Voters::read(connection)?;
-        let signer = self.by.among(&voters.keys, "change settings")?;
+        let signer = self.by.among(connection, &voters.keys, "change settings")?;
         check_room(connection, &voters, settings.len())?;
         // The nonce makes the proposal's id unique. Without it, a rejected value could not be proposed again.
-        let proposer = signer.public_key().to_string();
+        let proposer = id_of(connection, &signer)?.to_string();
         let nonces = settings
             .iter()
             .map(|_| Ok(proposer_nonce(&proposer, &dgt_client::new_nonce()?)))
@@ -85,7 +92,7 @@ impl Voting {
         };
         for (((key, value), nonce), decided) in settings.iter().zip(&nonces).zip(&decided) {
             let matter = Matter { id: &proposal_id(key, value, nonce), key, value };
-            matter.tell(out, connection, (&signer, Act::Propose), decided, voters.threshold)?;
+            matter.tell(out, connection, (&signer, Act::Propose), decided, voters.needed_for(key))?;
         }
         Ok(())
     }
@@ -102,12 +109,12 @@ impl Voting {
             return self.create(out, connection, &[(key, value)]);
         };
         let voters = Voters::read(connection)?;
-        let signer = self.by.among(&voters.keys, "change settings")?;
-        if !proposal.has_voted(&signer.public_key().to_string(), true) {
+        let signer = self.by.among(connection, &voters.keys, "change settings")?;
+        if !proposal.has_voted(&id_of(connection, &signer)?.to_string(), true) {
             return self.vote(out, connection, &proposal, true);
         }
         writeln!(out, "this key has already accepted {} = {}", printable(&key), printable(&value))?;
-        print_next_vote(out, &proposal, voters.threshold)
+        print_next_vote(out, &proposal, voters.needed_for(&key))
     }
 
     pub(crate) fn vote(
@@ -118,8 +125,8 @@ impl Voting {
         accept: bool,
     ) -> Result<()> {
         let voters = Voters::read(connection)?;
-        let signer = self.by.among(&voters.keys, "change settings")?;
-        let public = signer.public_key().to_string();
+        let signer = self.by.among(connection, &voters.keys, "change settings")?;
+        let public = id_of(connection, &signer)?.to_string();
         if proposal.has_voted(&public, !accept) {
             require_protocol_3(connection, "this key has already voted, and changing a vote", &voters)?;
         }
@@ -139,7 +146,8 @@ impl Voting {
     ) -> Result<()> {
         let voters = Voters::read(connection)?;
         require_protocol_3(connection, "withdrawing a proposal", &voters)?;
-        let signer = self.by.among(&[proposal.proposer().to_owned()], "withdraw this proposal")?;
+        let signer =
+            self.by.among(connection, &[proposal.proposer().to_owned()], "withdraw this proposal")?;
         self.cast(out, connection, &signer, proposal, Act::Withdraw, &voters)
     }
 
@@ -155,15 +163,15 @@ impl Voting {
         let matter = Matter { id: proposal.id(), key: proposal.key(), value: proposal.value() };
         // A withdrawal is the proposer's vote to reject, so that Sawtooth's clients can send it, too.
         let accept = act == Act::Accept;
-        let is_change = proposal.has_voted(&signer.public_key().to_string(), !accept);
+        let is_change = proposal.has_voted(&id_of(connection, signer)?.to_string(), !accept);
         let transaction =
             vote(matter.key, matter.id, accept).with_nonce(if is_change { CHANGED_VOTE } else { "" });
         let decided = decide(connection, signer, [transaction], Duration::from_secs(self.wait));
         let protocol = (act == Act::Accept && matter.key == setting::PROTOCOL).then_some(matter.value);
         match decided.map_err(|error| explain_stop(error, protocol))? {
-            Some(decided) => decided
-                .iter()
-                .try_for_each(|it| matter.tell(out, connection, (signer, act), it, voters.threshold)),
+            Some(decided) => decided.iter().try_for_each(|it| {
+                matter.tell(out, connection, (signer, act), it, voters.needed_for(matter.key))
+            }),
             None => Ok(writeln!(out, "sent; check the votes with `dgt proposal list`")?),
         }
     }
@@ -229,7 +237,8 @@ impl Matter<'_> {
         let Self { id, key, value } = *self;
         let setting = match change_in(key, value) {
             Some(change) => format!("the change: {}", words::summary(&change)),
-            None => format!("{} = {}", printable(key), printable(value)),
+            None => replacement::summary(connection, key, value)
+                .unwrap_or_else(|| format!("{} = {}", printable(key), printable(value))),
         };
         if let Some(open) = decided.open.iter().find(|open| open.id() == id) {
             if matches!(act, Act::Reject | Act::Withdraw) {
@@ -253,6 +262,7 @@ impl Matter<'_> {
         } else if decided.updated.iter().any(|updated| updated == key) {
             writeln!(out, "applied {setting}")?;
             set_up_tables(out, connection, signer, (key, value))?;
+            replacement::advise(connection, key, value);
         } else {
             writeln!(out, "{} {setting}", if act == Act::Withdraw { "withdrew" } else { "rejected" })?;
         }

@@ -1,6 +1,8 @@
 //! Holds: coins in escrow for goods that are delivered outside the ledger. The payer can release the coins to the
 //! payee, the payee can refund them to the payer, and the arbiter can do either. Once the hold expires, the payer can
-//! also take them back.
+//! also take them back. From protocol 5 on, the payee may be the arbiter, so that a contract can take a hold.
+
+use ledger_types::Protocol;
 
 use super::Act;
 use crate::dec::address::RecordName;
@@ -25,7 +27,8 @@ impl Act<'_> {
         arbiter: Option<AccountId>,
     ) -> Applied {
         let payer = self.account;
-        require!(payer != payee && arbiter != Some(payer) && arbiter != Some(payee), HoldParties);
+        require!(payer != payee && arbiter != Some(payer), HoldParties);
+        require!(arbiter != Some(payee) || book.protocol() >= Protocol::V5, HoldParties);
         require!((1..=LONGEST_MS).contains(&until_ms.saturating_sub(self.by.now_ms)), HoldTime);
         require!(!book.has(&RecordName::Hold(payer, name.clone()))?, HoldExists { name: name.clone() });
         let units = self.debit(book, amount, payee)?;

@@ -40,6 +40,10 @@ impl TransactionFamily for Dec {
         8
     }
 
+    fn takes_roles(&self) -> bool {
+        true
+    }
+
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Applied {
         let payload = Payload::decode(&transaction.payload).map_err(|violation| match violation {
             Violation::TargetName { .. } if context.protocol() < Protocol::V3 => Violation::InvalidAccount,

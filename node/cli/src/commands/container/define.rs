@@ -7,7 +7,6 @@ use std::str::FromStr;
 
 use anyhow::{Context as _, Error, Result, bail, ensure};
 use clap::Args;
-use ledger_types::user::Group;
 use ledger_types::{Protocol, PublicKey};
 use query::ColumnList;
 use txfamilies::container::{
@@ -19,6 +18,7 @@ use super::erasure::{Erasure, age_in_words};
 use super::holding;
 use super::names::new_name;
 use super::writer::ContainerWriter;
+use crate::acting;
 use crate::ask::tell;
 use crate::client::Connection;
 use crate::output::printable;
@@ -47,8 +47,8 @@ pub(crate) struct CreateContainer {
     /// contract:NAME, the users of member:NAME or member:NAME:ROLE, or '*' for anyone; may be repeated.
     #[arg(long, value_name = "KEY")]
     writer: Vec<String>,
-    /// A member whose nodes get the private values, in addition to the owner: its public key or its .pub file; may be
-    /// repeated.
+    /// A member whose nodes get the private values, in addition to the owner: its name, public key or .pub file; may
+    /// be repeated.
     #[arg(long, value_name = "KEY")]
     holder: Vec<String>,
     #[command(flatten)]
@@ -70,12 +70,17 @@ impl CreateContainer {
         let key: Vec<_> = parsed.key_columns().map(|column| column.name.clone()).collect();
         let schema = TableSchema::new(columns, &key).map_err(Error::msg)?;
         let (writers, groups) = changed_writers(&self.signing.connection, Vec::new(), &self.writer, &[])?;
-        let private = holding::privacy(&schema, list.private, &self.holder)?;
+        let private = holding::privacy(&self.signing.connection, &schema, list.private, &self.holder)?;
         let options = TableOptions { keep_ms: self.keep.0, insert_only: self.insert_only, writers, private };
         options.check(&schema).map_err(Error::msg)?;
         let writer = ContainerWriter::connect(&self.signing, &[])?;
         if let Some(privacy) = &options.private {
-            let holders = privacy.holders.iter().copied().chain([writer.public_key()]);
+            let is_role = writer.signer.actor().is_some();
+            ensure!(
+                !is_role || !privacy.holders.is_empty(),
+                "a role has no nodes, so nobody would keep the private values: add --holder with its member's name"
+            );
+            let holders = privacy.holders.iter().copied().chain((!is_role).then(|| writer.public_key()));
             holding::describe(&writer, BTreeSet::from_iter(holders))?;
             if let Some(age) = options.keep_ms.map(age_in_words) {
                 tell(format_args!(
@@ -198,8 +203,8 @@ impl AlterContainer {
         let name = &definition.name;
         let privacy =
             definition.options.private.as_ref().with_context(|| format!("{name} has no private columns"))?;
-        let [added, removed] =
-            [&self.holder, &self.drop_holder].map(|texts| holding::keys(texts).map(Vec::from_iter));
+        let [added, removed] = [&self.holder, &self.drop_holder]
+            .map(|texts| holding::keys(&self.signing.connection, texts).map(Vec::from_iter));
         let (added, removed) = (added?, removed?);
         ensure!(
             !added.iter().any(|key| removed.contains(key)),
@@ -323,16 +328,18 @@ fn signer(node: &Connection, text: &str) -> Result<PublicKey> {
     if let Some(key) = contract_keys::resolve(node, text)? {
         return Ok(key);
     }
+    if let Some(key) = acting::receiving_role(node, text)? {
+        return Ok(key);
+    }
     let key = public_key(node, text)?;
     ensure!(key.has_private_key(), "{key} cannot be anybody's public key; is it mistyped?");
-    Ok(key)
+    acting::as_id(node, key)
 }
 
 fn public_key(node: &Connection, text: &str) -> Result<PublicKey> {
     if let Some(name) = contract_keys::name_in(text) {
         return Ok(ledger_types::contract::signer(name));
     }
-    ensure!(!text.starts_with(Group::PREFIX), "{text:?} is a group, which can only be a writer");
     if let Some(key) = names::key(node, text)? {
         return Ok(key);
     }

@@ -133,7 +133,7 @@ impl PutRow {
             Some(None) => omission.meet_unreadable(&[])?,
             None => {}
         }
-        let row = schema.check_row(row)?;
+        let row = schema.check_row_after(row, old.iter().flatten().next().map_or(&[], Vec::as_slice))?;
         if must_compare && old.flatten().as_ref() == Some(&row) {
             writeln!(out, "{}: the row exists with these values", self.name)?;
             return Ok((definition, vec![address]));

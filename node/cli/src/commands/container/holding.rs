@@ -1,6 +1,7 @@
 //! Keeps the commands from publishing or losing private values.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use anyhow::{Result, bail, ensure};
 use clap::Args;
@@ -13,8 +14,11 @@ use txfamilies::container::{
 };
 
 use super::writer::ContainerWriter;
+use crate::acting::as_id;
 use crate::ask::{confirm, tell};
+use crate::client::Connection;
 use crate::holders::{confirmations, member_key, record_of};
+use crate::names;
 use crate::output::printable;
 
 const COMPARED_CONTAINERS: usize = 10_000;
@@ -62,6 +66,7 @@ impl SlipGuard<'_> {
 
 /// The privacy of a new container. `None` if it has no private columns.
 pub(super) fn privacy(
+    node: &Connection,
     schema: &TableSchema,
     columns: Vec<Column>,
     holders: &[String],
@@ -71,7 +76,7 @@ pub(super) fn privacy(
         ensure!(holders.is_empty(), "--holder needs a column with PRIVATE, such as \"price LONG PRIVATE\"");
         return Ok(None);
     }
-    let privacy = Privacy { columns, holders: keys(holders)? };
+    let privacy = Privacy { columns, holders: keys(node, holders)? };
     privacy.ledger_schema(schema).map_err(anyhow::Error::msg)?;
     let public = Vec::from_iter(schema.columns().iter().map(|column| column.name.as_str()));
     tell(format_args!(
@@ -82,8 +87,12 @@ pub(super) fn privacy(
     Ok(Some(privacy))
 }
 
-pub(super) fn keys(texts: &[String]) -> Result<BTreeSet<PublicKey>> {
-    texts.iter().map(|text| member_key(text)).collect()
+pub(super) fn keys(node: &Connection, texts: &[String]) -> Result<BTreeSet<PublicKey>> {
+    let key = |text: &String| match Path::new(text).is_file() {
+        true => as_id(node, member_key(text)?),
+        false => names::member(node, text),
+    };
+    texts.iter().map(key).collect()
 }
 
 /// Names the members behind new holders' keys, because a wrong key would get all values, or none. A key that is no
@@ -162,7 +171,7 @@ pub(super) fn check_not_private(
     // after pruning.
     let is_own = |id, owner: String| {
         let creator = client.transaction(&id).map_or(owner, |it| it.header.signer_public_key);
-        creator == writer.public_key().to_string()
+        [writer.public_key(), writer.signer.key.public_key()].iter().any(|key| creator == key.to_string())
     };
     let (mut containers, mut warning) = (client.containers(), None);
     for container in containers.by_ref().take(COMPARED_CONTAINERS) {

@@ -126,7 +126,8 @@ impl<'a> Omission<'a> {
                 "line {line} is a new row, so it needs the column {name}, which is NOT NULL; nothing was imported"
             );
         }
-        let checked = self.definition.schema.check_row(row).map(drop);
+        // The file's own values have been checked, so one that is too large for an index is the old row's.
+        let checked = self.definition.schema.check_row_after(row.clone(), &row).map(drop);
         checked.map_err(|error| anyhow!("{}; nothing was imported", error.at(format_args!("line {line}"))))
     }
 

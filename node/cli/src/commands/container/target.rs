@@ -79,7 +79,10 @@ impl ImportTarget {
         if let Some(contract) = &definition.contract {
             bail!("{name} is a table of contract {contract:?}, and only its calls change it");
         }
-        let user = |key: &PublicKey| writer.nodes.retry(|node| users::find(node, key, writer.now_ms()));
+        let user = |key: &PublicKey| match &writer.signer.user {
+            Some(user) => Ok(Some(user.clone())),
+            None => writer.nodes.retry(|node| users::find(node, key, writer.now_ms())),
+        };
         ensure!(
             definition.admits(&key, user)?,
             "{key} is not a writer of {name}; see `dgt container show {name}`"

@@ -14,10 +14,10 @@ use txfamilies::container::{ColumnType, Condition, Definition, Groups, Identifie
 
 use super::failover::Failover;
 use super::remote;
+use crate::acting::Signer;
 use crate::client::Connection;
 use crate::signing::Signing;
 use crate::submit;
-use dgt::home::signing_key::SigningKey;
 
 /// How long a signed transaction stays valid. Before protocol 5, anyone can post a rejected one again until then.
 const VALID_MS: u64 = 3_600_000;
@@ -53,7 +53,7 @@ pub(super) struct ContainerWriter {
     /// Whether the network is known to have protocol 5.
     pub(super) has_conditions: bool,
     has_fallbacks: bool,
-    key: SigningKey,
+    pub(super) signer: Signer,
     network: NetworkId,
     pub(super) wait: Duration,
     /// The time that the node reported, and when it was read. Expiry times are based on the node's clock, because the
@@ -77,11 +77,12 @@ impl ContainerWriter {
                 confirmed => confirmed.context("nothing was written").map(|_| true)?,
             };
         let head_ms = nodes.retry(|node| node.ask(Client::head))?.time_ms.0;
+        let signer = nodes.retry(|node| signing.signer_at(node))?;
         Ok(Self {
             nodes,
             has_conditions,
             has_fallbacks: !fallbacks.is_empty(),
-            key: signing.private_key()?,
+            signer,
             network: status.network_id,
             wait: Duration::from_secs(signing.wait),
             clock,
@@ -89,8 +90,9 @@ impl ContainerWriter {
         })
     }
 
+    /// The key that the family sees as the signer.
     pub(super) fn public_key(&self) -> PublicKey {
-        self.key.public_key()
+        self.signer.seen
     }
 
     pub(super) fn now_ms(&self) -> u64 {
@@ -128,7 +130,7 @@ impl ContainerWriter {
         let nonce = nonce::naming(self.network, dgt_client::new_nonce()?);
         let transactions =
             condition.map(Condition::transaction).into_iter().chain([payload.transaction_with(groups)]);
-        Ok(self.key.sign_round(&Vec::from_iter(transactions.map(|it| it.with_nonce(&nonce))), 1)?)
+        Ok(self.signer.sign_round(&Vec::from_iter(transactions.map(|it| it.with_nonce(&nonce))), 1)?)
     }
 
     /// Refuses a column type that the network does not have yet. Its rejection would only call the type unknown.

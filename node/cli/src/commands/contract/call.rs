@@ -15,6 +15,7 @@ use txfamilies::BatchSigner as _;
 
 use super::outcome::Outcome;
 use super::payload::PayloadFlags;
+use crate::acting::Signer;
 use crate::ask::tell;
 use crate::attempt::Attempt;
 use crate::families::{contract_named, unpermitted};
@@ -22,7 +23,6 @@ use crate::governance::deadline_ms;
 use crate::in_flight;
 use crate::output::{DocumentFormat, DocumentStyle, printable};
 use crate::signing::Signing;
-use dgt::home::signing_key::SigningKey;
 
 #[derive(Debug, Args)]
 #[command(override_usage = "dgt contract call [OPTIONS] <NAME> <JSON|--file <FILE>|--binary <FILE>>")]
@@ -48,12 +48,12 @@ impl Call {
         let payload = self.payload.read()?;
         let contract = contract_named(&self.signing.connection, &self.name)?;
         let version = self.version(&contract)?;
-        let key = self.signing.private_key()?;
+        let key = self.signing.signer()?;
         let request = SimulationRequest::new(&self.name, version, payload, &key.public_key());
         if !self.dry_run {
             return self.send(out, &contract, &request, &key);
         }
-        let simulation = self.prepare(&request)?.simulation;
+        let simulation = self.prepare(&request, &key)?.simulation;
         let refusal = simulation.rejection.as_ref().map(|it| self.refusal(&contract, &request, it));
         let printed = Outcome::simulated(simulation).print(out, self.style.format);
         refusal.map_or(printed, Err)
@@ -67,8 +67,11 @@ impl Call {
             .with_context(|| format!("{} serves only the versions {:?}", self.name, contract.versions))
     }
 
-    fn prepare(&self, request: &SimulationRequest) -> Result<Prepared> {
-        self.signing.connection.ask(|node| node.prepare(request, Declare::Namespaces))
+    fn prepare(&self, request: &SimulationRequest, key: &Signer) -> Result<Prepared> {
+        self.signing.connection.ask(|node| match key.actor() {
+            Some(actor) => node.prepare_as(actor, request, Declare::Namespaces),
+            None => node.prepare(request, Declare::Namespaces),
+        })
     }
 
     /// The signed call. Fails if the simulation does.
@@ -76,10 +79,10 @@ impl Call {
         &self,
         contract: &Contract,
         request: &SimulationRequest,
-        key: &SigningKey,
+        key: &Signer,
         nonce: &str,
     ) -> Result<proto::Transaction> {
-        let Prepared { simulation, transaction } = self.prepare(request)?;
+        let Prepared { simulation, transaction } = self.prepare(request, key)?;
         if let Some(rejection) = &simulation.rejection {
             return Err(self.refusal(contract, request, rejection));
         }
@@ -92,11 +95,12 @@ impl Call {
         out: &mut dyn Write,
         contract: &Contract,
         request: &SimulationRequest,
-        key: &SigningKey,
+        key: &Signer,
     ) -> Result<()> {
         let connection = &self.signing.connection;
         let network = connection.network_id()?;
-        let SimulationRequest { family, version, payload, signer } = request;
+        let SimulationRequest { family, version, payload, .. } = request;
+        let signer = key.seen;
         let intent = format!("contract {network} {signer} {family} {version:?} {}", sha256(&[&payload.0]));
         // The token has all of the nonce, so that a repeat after an interruption signs the same transaction again.
         let mut attempt =
@@ -114,7 +118,7 @@ impl Call {
         let statuses: &mut dyn Write =
             if format == DocumentFormat::Default { out } else { &mut std::io::sink() };
         let call = || Ok(vec![self.transaction(contract, request, key, &nonce)?]);
-        let (_, id) = attempt.post(statuses, connection, key, call, &format!("call {family}"), wait)?;
+        let (_, id) = attempt.post(statuses, connection, &key.key, call, &format!("call {family}"), wait)?;
         if wait.is_zero() {
             tell("nothing is done until the batch is committed");
             return Outcome::without_receipt(&id, BatchState::Pending).print(out, format);

@@ -11,8 +11,8 @@ use txfamilies::{BatchSigner as _, UnsignedTransaction, container};
 
 use super::lookup::Lookup;
 use super::outcome::SignedCommand;
+use crate::acting::Signer;
 use crate::contract_keys;
-use dgt::home::signing_key::SigningKey;
 
 pub(super) struct Delivery {
     name: String,
@@ -45,7 +45,7 @@ impl Delivery {
 
     /// The call cannot be simulated before its hold exists, so it declares all that the contract can touch. Its nonce
     /// comes from the hold, so that the same hold always gives the same batch.
-    pub(super) fn sign(&self, key: &SigningKey, hold: &proto::Transaction) -> Result<proto::Transaction> {
+    pub(super) fn sign(&self, key: &Signer, hold: &proto::Transaction) -> Result<proto::Transaction> {
         let Contract { versions, writes, calls, .. } = &*self.contract;
         let called = calls.iter().map(|callee| match callee {
             Callee::Container => container::NAMESPACE.to_owned(),
@@ -53,9 +53,12 @@ impl Delivery {
         });
         let tables = (!self.contract.tables.names.is_empty()).then(|| container::NAMESPACE.to_owned());
         let payload = SignedCommand::of(hold)?.payload;
+        // A role takes much of a nonce's room.
+        let unique =
+            if key.actor().is_some() { &hold.header_signature[..48] } else { &hold.header_signature };
         let nonce = match payload.network.filter(|_| self.contract.deadline) {
-            Some(network) => nonce::expiring(network, payload.expires_ms(), &hold.header_signature),
-            None => hold.header_signature.clone(),
+            Some(network) => nonce::expiring(network, payload.expires_ms(), unique),
+            None => unique.to_owned(),
         };
         let call = UnsignedTransaction {
             family_name: self.name.clone(),

@@ -6,7 +6,8 @@ use anyhow::{Context as _, Result, ensure};
 use dgt_client::api::{ErrorKind, Receipt};
 use ledger_types::contract::{self, Callee, ContractSetting};
 use ledger_types::receipt::Event;
-use ledger_types::{AddressPrefix, PublicKey};
+use ledger_types::user::Group;
+use ledger_types::{AddressPrefix, Protocol, PublicKey};
 use txfamilies::dec::{
     AccountId, Alias, Coin, DecRecord, RecordKind, RecordName, Signers, Target, Token, TokenId, Violation,
 };
@@ -16,7 +17,7 @@ use crate::client::Connection;
 use crate::contract_keys;
 use crate::pages::{End, Window, read_values};
 use crate::readable::events_of;
-use crate::users;
+use crate::{acting, names, users};
 use dgt::home::keys::read_public;
 
 #[derive(Clone, Copy)]
@@ -77,13 +78,41 @@ impl Lookup<'_> {
         named
     }
 
-    /// Resolves an account id (0x...), a public key, a `.pub` file, `contract:NAME` or an alias.
+    /// The key of `member:NAME:ROLE`, or the id of `member:NAME`. An alias may look like those, and keeps working while
+    /// they mean nothing else.
+    fn role(
+        self,
+        text: &str,
+        find: fn(&Connection, &str) -> Result<Option<PublicKey>>,
+    ) -> Result<Option<PublicKey>> {
+        let found = match text.strip_prefix(Group::PREFIX).filter(|name| !name.contains(':')) {
+            Some(name) => names::member(self.0, name).map(Some),
+            None => find(self.0, text),
+        };
+        if found.as_ref().is_ok_and(Option::is_none) {
+            return found;
+        }
+        let has_alias = self.record::<Alias>(&RecordName::Alias(AccountId::of_text(text)))?.is_some();
+        if has_alias && (found.is_err() || self.0.protocol()? < Protocol::V5) { Ok(None) } else { found }
+    }
+
+    /// The account of a member, in place of that of its later admin key. An account's id is taken as it is.
+    fn of_member(self, account: AccountId, name: &str) -> AccountId {
+        let key = name.to_ascii_lowercase().parse().ok().or_else(|| read_public(Path::new(name)).ok());
+        // `dgt dec account id` works without a node.
+        key.and_then(|key| acting::as_id(self.0, key).ok()).map_or(account, |id| AccountId::of_key(&id))
+    }
+
+    /// Resolves an account id (0x...), a public key, a `.pub` file, `contract:NAME`, a member, a role or an alias.
     pub(super) fn account(self, name: &str) -> Result<AccountId> {
         if let Some(name) = self.contract(name)? {
             return Ok(AccountId::of_key(&contract::signer(&name)));
         }
+        if let Some(key) = self.role(name, acting::role_named)? {
+            return Ok(AccountId::of_key(&key));
+        }
         if let Some(account) = direct_account(name, Path::new("")) {
-            return account;
+            return Ok(self.of_member(account?, name));
         }
         let alias = self.record::<Alias>(&RecordName::Alias(AccountId::of_text(name)))?;
         let alias = alias
@@ -106,13 +135,18 @@ impl Lookup<'_> {
             }
             return Ok(AccountId::of_key(&contract::signer(&name)));
         }
-        if contract_keys::name_in(name).is_some() {
-            tell(format_args!("warning: {name:?} is no contract, but an alias, which anyone can register"));
+        if let Some(key) = self.role(name, acting::receiving_role)? {
+            return Ok(AccountId::of_key(&key));
+        }
+        let kind =
+            name.split_once(':').map(|(kind, _)| kind).filter(|kind| ["contract", "member"].contains(kind));
+        if let Some(kind) = kind {
+            tell(format_args!("warning: {name:?} is no {kind}, but an alias, which anyone can register"));
             confirm("Go on anyway?")?;
         }
         let bare_key = name.to_ascii_lowercase().parse::<PublicKey>().ok();
         let id = match &bare_key {
-            Some(key) => AccountId::of_key(key),
+            Some(key) => AccountId::of_key(&acting::as_id(self.0, *key)?),
             None => self.account(name)?,
         };
         self.check_owned(id)?;

@@ -12,6 +12,7 @@ use serde_json::json;
 use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply};
 
 use super::lookup::Lookup;
+use crate::acting::{Signer, id_of};
 use crate::client::Connection;
 use crate::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::pages::{Window, read_list};
@@ -64,6 +65,9 @@ pub(crate) struct Whose {
     /// The private key file [default: ~/.dgt/keys/default.priv].
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
+    /// The account of this role of the key's member, such as treasurer.
+    #[arg(long = "as", value_name = "ROLE", conflicts_with = "account")]
+    acting: Option<String>,
     #[command(flatten)]
     pub(super) connection: Connection,
 }
@@ -75,7 +79,13 @@ impl Whose {
             (None, Some(file)) => file.clone(),
             (None, None) => KeyFiles::new(&client_folder()?, "default").private,
         };
-        Ok(AccountId::of_key(&read_private(&file, Curve::Ed25519)?.public_key()))
+        let key = read_private(&file, Curve::Ed25519)?;
+        let seen = match &self.acting {
+            Some(role) => Signer::new(&self.connection, key, Some(role))?.seen,
+            // `dgt dec account id` works without a node.
+            None => id_of(&self.connection, &key).unwrap_or_else(|_| key.public_key()),
+        };
+        Ok(AccountId::of_key(&seen))
     }
 }
 

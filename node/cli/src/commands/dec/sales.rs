@@ -51,11 +51,7 @@ impl Sell {
         let wallet = self.key.wallet()?;
         let name = self.target;
         let is_id = name.as_str().starts_with("0x");
-        let id = if is_id {
-            name.as_str().parse()?
-        } else {
-            AccountId::of_target(&wallet.key.public_key(), &name)
-        };
+        let id = if is_id { name.as_str().parse()? } else { AccountId::of_target(&wallet.key.seen, &name) };
         let customer = wallet.node.optional_party(self.customer.as_deref())?;
         let until_ms = self.until.map(|until| until.time_ms(wallet.node)).transpose()?;
         let invoice = self.price.map(|price| Invoice { price, number: self.invoice, customer, until_ms });

@@ -15,6 +15,7 @@ use super::outcome::{Outcome, SignedCommand, as_typed, is_payment};
 use super::transfers::{
     Payer, Stage, Transfer, approve_command, can_spare_id, check_own, check_twin, explain_use, is_used,
 };
+use crate::acting::Signer;
 use crate::ask::tell;
 use crate::attempt::{AlreadyDone, Attempt, Run, Token};
 use crate::client::postdated_ms;
@@ -22,7 +23,6 @@ use crate::in_flight;
 use crate::signing::Signing;
 use crate::submit::{self, Fate, NotCommitted};
 use dgt::clock::utc;
-use dgt::home::signing_key::SigningKey;
 
 /// The options for commands in which the signer acts on its own behalf.
 #[derive(Debug, Args)]
@@ -79,7 +79,7 @@ impl AsOwner {
 /// A key, a node, and the options that apply when a command is signed.
 pub(super) struct Wallet<'a> {
     pub(super) node: Lookup<'a>,
-    pub(super) key: SigningKey,
+    pub(super) key: Signer,
     pub(super) by: Option<AccountId>,
     pub(super) tid: Option<Label>,
     pub(super) now: bool,
@@ -95,7 +95,7 @@ impl<'a> Wallet<'a> {
     pub(super) fn new(signing: &'a Signing) -> Result<Self> {
         Ok(Self {
             node: Lookup(&signing.connection),
-            key: signing.private_key()?,
+            key: signing.signer()?,
             by: None,
             tid: None,
             now: false,
@@ -112,7 +112,7 @@ impl<'a> Wallet<'a> {
 
     /// The acting account: `by` if it is set, otherwise the key's own account.
     pub(super) fn account(&self) -> AccountId {
-        self.by.unwrap_or_else(|| AccountId::of_key(&self.key.public_key()))
+        self.by.unwrap_or_else(|| AccountId::of_key(&self.key.seen))
     }
 
     /// Resolves `name` to an account. Defaults to the acting account.
@@ -141,7 +141,7 @@ impl<'a> Wallet<'a> {
     /// Gives a payment a transfer id. One that cannot have any gets a time and a nonce with which a repeat signs the
     /// same transaction again.
     fn make_repeatable(&self, payload: &mut Payload, nonce: &mut String) -> Result<Attempt> {
-        let (signer, account) = (self.key.public_key(), self.account());
+        let (signer, account) = (self.key.seen, self.account());
         let mut intent =
             format!("dec {:?} {signer} {account} {:?}", payload.network, as_typed(&payload.command));
         intent.extend(self.delivery.as_ref().map(Delivery::json));
@@ -170,7 +170,8 @@ impl<'a> Wallet<'a> {
 
     pub(super) fn payload(&self, command: impl Into<Command>) -> Result<Payload> {
         Ok(Payload {
-            by: self.by,
+            // Whoever reads the transaction would otherwise take the real signer's account.
+            by: self.by.or(self.key.is_for_another().then(|| self.account())),
             tid: self.tid.clone(),
             now: self.now,
             valid: self.valid,
@@ -198,7 +199,9 @@ impl<'a> Wallet<'a> {
         let call = self.delivery.as_ref().zip(call.transpose()?);
         transactions.extend(call.iter().map(|(_, call)| call.clone()));
         let posted = match attempt {
-            Some(attempt) => attempt.post(out, self.node.0, &self.key, || Ok(transactions), &what, self.wait),
+            Some(attempt) => {
+                attempt.post(out, self.node.0, &self.key.key, || Ok(transactions), &what, self.wait)
+            }
             None => {
                 // A rejection would not be final for another's payment: this key could put it into a new batch.
                 let is_own = commands.iter().all(|command| command.signer == self.key.public_key());

@@ -204,6 +204,9 @@ fn examine_families(report: &mut Report, home: &Home, settings: &Settings, proce
     if !findings.is_empty() || !status.node.processors.is_empty() {
         report.add("families", "transaction processors", findings);
     }
+    if let Ok(Some(finding)) = running::closed_lines(&connection) {
+        report.add("members", "admin keys", vec![finding]);
+    }
     match contracts::findings(&connection) {
         Ok((0, _)) => {}
         Ok((count, findings)) => report.add("contract", format!("{count} defined"), findings),

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use anyhow::Result;
 use dgt_client::Client;
 use dgt_client::api::{
     FollowedSource, Following, NodeState, Obstacle, ObstacleKind, Offender, PeerLink, PrivateState,
@@ -14,8 +15,11 @@ use txfamilies::topology::Membership;
 
 use super::machine::{CLOCK_FIX, CLOCK_MS, chain_ahead};
 use super::report::Finding;
+use crate::acting::admin_keys;
 use crate::client::Connection;
 use crate::node_status::{saturated, why_not_voting};
+use crate::proposals::Voters;
+use crate::proposals::replacement::name_of;
 use crate::setting_slips::{WITHOUT_EFFECT, without_effect};
 use dgt::clock::wall_ms;
 use dgt::home::names::with_place;
@@ -123,6 +127,22 @@ pub(super) fn invalid_settings(node: &Connection) -> impl Iterator<Item = Findin
             fix,
         ))
     })
+}
+
+/// The members that would lose everything with their admin key, although the others could replace it. A smaller
+/// network has a reason not to allow that.
+pub(super) fn closed_lines(node: &Connection) -> Result<Option<Finding>> {
+    let node = &node.probe(PATIENCE, |client| Ok(Connection::of(client)))?;
+    let (voters, lines) = (Voters::read(node)?, admin_keys(node)?);
+    let closed = voters.keys.iter().filter_map(|key| key.parse().ok()).filter(|id| lines.line(id).is_none());
+    let is_advised = node.protocol()? >= Protocol::V5 && voters.keys.len() >= 3 && voters.threshold > 1;
+    let names = Vec::from_iter(closed.filter(|_| is_advised).map(|id| name_of(node, &id))).join(", ");
+    Ok((!names.is_empty()).then(|| {
+        Finding::warning(
+            format!("if one of these members loses its admin key, no vote can replace it: {names}"),
+            "that member runs `dgt member replace-key --open`; see docs/operate/users.md#replacing-an-admin-key",
+        )
+    }))
 }
 
 fn committee(url: &str) -> Option<Topology> {

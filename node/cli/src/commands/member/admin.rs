@@ -12,6 +12,7 @@ use ledger_types::{Protocol, PublicKey};
 use txfamilies::container::timestamp;
 use txfamilies::user::{self, Payload, Terms, Verb};
 
+use crate::acting::id_of;
 use crate::admin_key::AdminKey;
 use crate::ask::{confirm, tell};
 use crate::client::{Connection, UrlFlag};
@@ -40,7 +41,7 @@ pub(super) struct TermFlags {
     /// A role, such as teller. Give all that the user is to have.
     #[arg(long = "role", value_name = "ROLE", value_delimiter = ',', value_parser = role)]
     pub(super) roles: Vec<String>,
-    /// When the user's rights end: after a time such as 90d, at a date or time in UTC, or `never`.
+    /// When the user's rights end: after a time such as 90d or 6mo, when a date begins or at a time in UTC, or `never`.
     #[arg(long, value_name = "WHEN", value_parser = expiry)]
     pub(super) expires: Option<Expiry>,
     /// Another label, for a single user.
@@ -93,7 +94,12 @@ fn role(text: &str) -> Result<String, String> {
 
 fn expiry(text: &str) -> Result<Expiry, &'static str> {
     let at = || timestamp::parse(text)?.try_into().ok().map(Expiry::At);
-    let after = || humantime::parse_duration(text).ok()?.as_millis().try_into().ok().map(Expiry::After);
+    let months = text.strip_suffix("mo").map(|count| format!("{count}months"));
+    let span = humantime::parse_duration(months.as_deref().unwrap_or(text)).ok();
+    let after = || span?.as_millis().try_into().ok().map(Expiry::After);
+    if let Some(count) = text.strip_suffix('m').filter(|count| count.parse::<u64>().is_ok()) {
+        tell(format_args!("warning: {text} is {count} minutes; for months, write {count}mo"));
+    }
     let never = (text == "never").then_some(Expiry::Never);
     never
         .or_else(at)
@@ -109,27 +115,36 @@ pub(super) struct Admin {
     pub(super) name: String,
     pub(super) members: Members,
     pub(super) now_ms: u64,
+    protocol: Protocol,
     key: SigningKey,
     wait: Duration,
     planned: Vec<(Payload, UserRecord)>,
 }
 
 impl Admin {
-    pub(super) fn connect(flags: &AdminFlags) -> Result<Self> {
+    pub(super) fn connect(flags: &AdminFlags, only_removes: bool) -> Result<Self> {
         let node = flags.url.or(HomeFlag::default());
         require_protocol(&node, Protocol::V4, "users need")?;
         // A node that is behind could call a user removed who is not.
         node.ask(Client::ready)?;
-        if let Some(obstacle) = unpermitted(&node, user::FAMILY, &[user::VERSION.to_owned()])? {
+        let protocol = node.protocol()?;
+        let is_exempt = only_removes && protocol >= Protocol::V5;
+        if let Some(obstacle) =
+            unpermitted(&node, user::FAMILY, &[user::VERSION.to_owned()])?.filter(|_| !is_exempt)
+        {
             bail!(obstacle);
         }
         let members = users::members(&node)?;
-        let key =
-            flags.by.among(&Vec::from_iter(members.0.iter().map(PublicKey::to_string)), "have users")?;
-        let (member, text) = (key.public_key(), key.public_key().to_string());
+        let key = flags.by.among(
+            &node,
+            &Vec::from_iter(members.0.iter().map(PublicKey::to_string)),
+            "have users",
+        )?;
+        let member = id_of(&node, &key)?;
+        let text = member.to_string();
         let name = Names::of(&node, [&text]).get(&text).unwrap_or_else(|| format!("{text:.16}"));
         let (now_ms, wait) = (node.signing_ms()?, Duration::from_secs(flags.wait));
-        Ok(Self { node, member, name, members, now_ms, key, wait, planned: Vec::new() })
+        Ok(Self { node, member, name, members, now_ms, protocol, key, wait, planned: Vec::new() })
     }
 
     /// Checks a change by the ledger's own rules, so that a mistake in a long list stops it before anything is sent.
@@ -172,7 +187,7 @@ impl Admin {
         // That nobody reads the lines is no reason to leave half of the users as they were.
         let mut printed = Ok(());
         for (changes, done) in self.planned.chunks(CHANGES_PER_BATCH).zip((0..).step_by(CHANGES_PER_BATCH)) {
-            let transactions = changes.iter().map(|(payload, _)| payload.transaction());
+            let transactions = changes.iter().map(|(payload, _)| payload.transaction_under(self.protocol));
             governance::sign(&self.node, &self.key, transactions)
                 .and_then(|batch| submit::commit(&self.node, batch, self.wait))
                 .with_context(|| {

@@ -11,6 +11,7 @@ use ledger_types::user::UserRecord;
 use txfamilies::user::{Payload, Terms, Verb};
 
 use super::admin::{Admin, AdminFlags, TermFlags};
+use super::belongings;
 use crate::ask::tell;
 use crate::users;
 use dgt::home::keys::read_public;
@@ -35,7 +36,7 @@ impl ChangeUsers {
         let is_given = self.no_roles || !roles.is_empty() || expires.is_some() || label.is_some();
         ensure!(is_given, "nothing to change; give --role, --no-roles, --expires or --label");
         self.terms.check(self.users.len())?;
-        let mut admin = Admin::connect(&self.admin)?;
+        let mut admin = Admin::connect(&self.admin, false)?;
         for old in own_records(&admin, &self.users)? {
             let name = format!("{}/{}", admin.name, old.label);
             ensure!(!old.removed, "nothing was sent: {name} is removed");
@@ -68,14 +69,20 @@ pub(crate) struct RemoveUsers {
 
 impl RemoveUsers {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let mut admin = Admin::connect(&self.admin)?;
-        for old in own_records(&admin, &self.users)? {
+        let mut admin = Admin::connect(&self.admin, true)?;
+        let records = own_records(&admin, &self.users)?;
+        for old in &records {
             match old.removed {
                 true => tell(format_args!("note: {}/{} is removed already", admin.name, old.label)),
-                false => admin.plan(next(&old, Verb::Remove), Some(&old))?,
+                false => admin.plan(next(old, Verb::Remove), Some(old))?,
             }
         }
-        admin.commit(out)
+        admin.commit(out)?;
+        // Only afterwards, so that a user cannot delay its removal by owning much.
+        if let Err(error) = belongings::warn(&admin.node, &admin.name, &records) {
+            tell(format_args!("warning: cannot tell what the removed keys still have: {error:#}"));
+        }
+        Ok(())
     }
 }
 

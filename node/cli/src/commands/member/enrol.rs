@@ -13,7 +13,7 @@ use txfamilies::user::{Payload, Terms, Verb};
 
 use super::admin::{Admin, AdminFlags, Expiry, TermFlags, label};
 use super::request::Request;
-use crate::ask::tell;
+use crate::ask::{confirm, tell};
 use crate::holders::member_key;
 use crate::names::Names;
 use crate::users;
@@ -32,7 +32,7 @@ pub(crate) struct EnrolUsers {
     files: Vec<PathBuf>,
     #[command(flatten)]
     terms: TermFlags,
-    /// Your member's former admin key, or its .pub file. Its users keep their labels, roles and expiries.
+    /// A former member's admin key, or its .pub file. Its users keep their labels, roles and expiries.
     #[arg(long, value_name = "KEY")]
     from: Option<String>,
     /// Also enrol keys that you have removed, or that a former member had enrolled.
@@ -54,7 +54,7 @@ impl EnrolUsers {
         let applicants = self.applicants()?;
         self.terms.check(applicants.len())?;
         let from = self.from.as_deref().map(member_key).transpose()?;
-        let mut admin = Admin::connect(&self.admin)?;
+        let mut admin = Admin::connect(&self.admin, false)?;
         let network = admin.node.network_id()?;
         let mut applicants = Vec::from_iter(applicants);
         applicants.sort_by(|(_, (_, one)), (_, (_, other))| one.label().cmp(other.label()));
@@ -71,11 +71,22 @@ impl EnrolUsers {
         admin.commit(out)
     }
 
-    /// Of several requests by one key, the last counts.
+    /// Of several requests by one key, the last counts. Scripts may rely on that, so two labels are only a warning.
     fn applicants(&self) -> Result<BTreeMap<PublicKey, (&Path, Applicant)>> {
         let mut applicants = BTreeMap::new();
         for file in &self.files {
-            applicants.extend(read(file)?.into_iter().map(|it| (it.key(), (file.as_path(), it))));
+            for applicant in read(file)? {
+                let (key, label) = (applicant.key(), applicant.label().to_owned());
+                if let Some((_, earlier)) =
+                    applicants.insert(key, (file.as_path(), applicant)).filter(|(_, it)| it.label() != label)
+                {
+                    let earlier = earlier.label();
+                    tell(format_args!(
+                        "warning: {earlier} and {label} have the same key, so only {label} is enrolled. Each user needs a key of its own"
+                    ));
+                    confirm("Go on?")?;
+                }
+            }
         }
         Ok(applicants)
     }

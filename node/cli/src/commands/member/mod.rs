@@ -1,10 +1,12 @@
 //! `dgt member`.
 
 mod admin;
+mod belongings;
 mod change;
 mod enrol;
 mod init;
 mod record;
+mod replace_key;
 mod request;
 mod users;
 
@@ -21,6 +23,8 @@ pub(super) enum Members {
     Set(record::SetMember),
     /// List the members' records. Any key can record any name.
     List(record::ListMembers),
+    /// Replace a member's admin key. It keeps its users, coins, containers and vote.
+    ReplaceKey(replace_key::ReplaceKey),
     /// Ask to become a member's user: prints a request that your key has signed, for that member's administrator.
     Request(request::RequestEnrolment),
     /// Enrol people and programs as your member's users, from their requests or their keys. It needs no vote.
@@ -40,6 +44,7 @@ impl Members {
             Self::Init(init) => init.run(out),
             Self::Set(set) => set.run(out),
             Self::List(list) => list.run(out),
+            Self::ReplaceKey(replace) => replace.run(out),
             Self::Request(request) => request.run(out),
             Self::Enrol(enrol) => enrol.run(out),
             Self::Change(change) => change.run(out),

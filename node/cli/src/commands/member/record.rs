@@ -13,6 +13,7 @@ use ledger_types::{Protocol, nonce};
 use txfamilies::BatchSigner as _;
 use txfamilies::member::{self, MemberRecord};
 
+use crate::acting::id_of;
 use crate::ask::{confirm, tell};
 use crate::client::Connection;
 use crate::holders::record_of;
@@ -63,9 +64,10 @@ impl SetMember {
         for text in &self.nodes {
             nodes.extend(net_keys(text, &validators)?);
         }
-        let old = record_of(node, &key.public_key())?;
+        let id = id_of(node, &key)?;
+        let old = record_of(node, &id)?;
         let sequence = old.as_ref().map_or(1, |old| old.sequence + 1);
-        let record = MemberRecord { key: key.public_key(), name: self.name, sequence, nodes };
+        let record = MemberRecord { key: id, name: self.name, sequence, nodes };
         MemberRecord::decode(&record.encode()).map_err(Error::msg)?;
         if !self.force {
             check_not_taken(node, old.as_ref(), &record)?;
@@ -145,7 +147,7 @@ fn records(node: &Connection) -> Result<Vec<MemberRecord>> {
 fn check_not_taken(node: &Connection, old: Option<&MemberRecord>, new: &MemberRecord) -> Result<()> {
     let added = old.map_or_else(|| new.nodes.clone(), |old| &new.nodes - &old.nodes);
     let is_new_name = old.is_none_or(|old| old.name != new.name);
-    // A member that has replaced its admin key takes over the name and the nodes of the old one.
+    // A member that has come back with another id takes over the name and the nodes of the old one.
     let voters = users::members(node)?.0;
     let counts = |other: &MemberRecord| voters.contains(&other.key) || !voters.contains(&new.key);
     for other in records(node)?.iter().filter(|other| other.key != new.key && counts(other)) {

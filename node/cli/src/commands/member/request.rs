@@ -13,6 +13,7 @@ use txfamilies::BatchSigner as _;
 use txfamilies::user::consent;
 
 use super::admin::label;
+use crate::acting::admin_keys;
 use crate::ask::tell;
 use crate::client::Connection;
 use crate::families::require_protocol;
@@ -50,7 +51,12 @@ impl Request {
     /// All requests in a text. Any white space separates the words, because mail programs break long lines. No error
     /// quotes the text, which may be a private key.
     pub(super) fn parse_all(text: &str) -> Result<Vec<Self>> {
-        let words = Vec::from_iter(text.split_whitespace());
+        // Files that are joined may each have a byte-order mark, and lack their last line break.
+        let text = text.replace('\u{feff}', " ");
+        let words = Vec::from_iter(text.split_whitespace().flat_map(|word| match word.strip_suffix(MARK) {
+            Some(signature) if signature.parse::<Signature>().is_ok() => vec![signature, MARK],
+            _ => vec![word],
+        }));
         ensure!(!words.is_empty(), "it is empty; did `dgt member request` fail?");
         let parse = |(words, number): (&[&str], u32)| {
             let [MARK, label, key, member, network, sequence, signature] = words else {
@@ -103,7 +109,8 @@ impl RequestEnrolment {
         let (member, members) = (names::member(node, &self.member)?, users::members(node)?);
         let signer = client_key(self.key.as_deref())?;
         let key = signer.public_key();
-        ensure!(!members.0.contains(&key), "this is a member's admin key; a user needs a key of its own");
+        let is_admin = members.0.contains(&key) || admin_keys(node)?.is_in_a_line(&key);
+        ensure!(!is_admin, "this is a member's admin key; a user needs a key of its own");
         let old = users::record(node, &key)?;
         let names = Names::of(node, [key, member].map(|key| key.to_string()));
         let (own, company) = (names.beside(&key.to_string()), names.beside(&member.to_string()));

@@ -33,13 +33,14 @@ pub(super) fn run(
     filter: &str,
     style: ListStyle,
 ) -> Result<()> {
-    let needed = Voters::read(connection)?.threshold;
+    let voters = Voters::read(connection)?;
     let mut open = open::read(connection)?;
     open.retain(|proposal| proposal.key().starts_with(filter));
     open.iter().for_each(warn_of_doubt);
     let is_narrow = style.format == Format::Default && terminal_width().is_some();
     let width = if is_narrow { NARROW } else { COLUMNS.len() };
-    let mut rows: Vec<Row> = open.iter().map(|proposal| row(proposal, needed, style.format)).collect();
+    let mut rows: Vec<Row> =
+        open.iter().map(|proposal| row(proposal, voters.needed_for(proposal.key()), style.format)).collect();
     rows.iter_mut().for_each(|row| row.truncate(width));
     List::new(out, style.format, &COLUMNS[..width]).print_all(&rows)?;
     for proposal in open.iter().filter(|_| style.format == Format::Default) {
@@ -64,7 +65,7 @@ pub(super) fn show(out: &mut dyn Write, connection: &Connection, id: &str) -> Re
     let mut facts = vec![
         ("proposal", proposal.id().to_owned()),
         ("setting", format!("{key} = {value}")),
-        ("votes", proposal.tally(Voters::read(connection)?.threshold)),
+        ("votes", proposal.tally(Voters::read(connection)?.needed_for(key))),
     ];
     let names = voters_of(connection, &proposal);
     for (vote, label) in [(Vote::Accept, "accepted"), (Vote::Reject, "rejected")] {

@@ -9,6 +9,7 @@ use ledger_types::{VoteKey, setting};
 use rustix::fs::{Access, access};
 use txfamilies::topology::Membership;
 
+use crate::acting::id_of;
 use crate::client::Connection;
 use crate::governance::read_setting;
 use crate::membership::signer::NodeSigner;
@@ -74,9 +75,9 @@ pub(super) fn check_unused(signer: &NodeSigner<'_>, key: VoteKey) -> Result<()> 
 /// Whoever broke into the node's machine could otherwise vote on settings and members, too.
 pub(super) fn check_not_admin(connection: &Connection, key: &SigningKey) -> Result<()> {
     let admins = read_setting(connection, setting::AUTHORIZED_KEYS)?.unwrap_or_default();
-    let key = key.public_key().to_string();
+    let (id, key) = (id_of(connection, key)?.to_string(), key.public_key());
     ensure!(
-        admins.split(',').all(|admin| admin.trim() != key),
+        admins.split(',').all(|admin| admin.trim() != id),
         "{key} is an admin key; make a new one for the node"
     );
     Ok(())

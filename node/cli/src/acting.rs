@@ -1,0 +1,141 @@
+//! For whom a key signs: for itself, for the member whose present admin key it is, or with `--as` for a role.
+
+use anyhow::{Context as _, Error, Result, ensure};
+use ledger_types::acting::{Actor, role_key};
+use ledger_types::admin_keys::AdminKeys;
+use ledger_types::proto::client as proto;
+use ledger_types::user::{Group, User, check_role};
+use ledger_types::{NetworkId, Protocol, PublicKey, Signature, nonce, setting};
+use txfamilies::{BatchSigner, UnsignedTransaction};
+
+use crate::ask::{confirm, tell};
+use crate::client::Connection;
+use crate::families::require_protocol;
+use crate::{names, users};
+use dgt::home::agent_key::AgentError;
+use dgt::home::keys::read_public;
+use dgt::home::signing_key::SigningKey;
+
+pub(super) fn admin_keys(node: &Connection) -> Result<AdminKeys> {
+    Ok(AdminKeys::read(node.setting_value(setting::ADMIN_KEYS)?.as_deref()))
+}
+
+/// The key under which the ledger knows this signer: its member's id, if it is a later admin key.
+pub(super) fn id_of(node: &Connection, key: &SigningKey) -> Result<PublicKey> {
+    Ok(admin_keys(node)?.id_of(&key.public_key()))
+}
+
+/// What a later admin key is given belongs to a key that its member uses only with `--as`. So its id gets it instead.
+pub(super) fn as_id(node: &Connection, key: PublicKey) -> Result<PublicKey> {
+    let id = admin_keys(node)?.id_of(&key);
+    if id != key {
+        tell(format_args!("note: {key} is an admin key of the member {id}, which is meant instead"));
+    }
+    Ok(id)
+}
+
+/// The key of `member:NAME:ROLE`, or `None` for a text that is no group.
+pub(super) fn role_named(node: &Connection, text: &str) -> Result<Option<PublicKey>> {
+    let Some(Group { member, role }) = names::group(node, text)? else { return Ok(None) };
+    let (member, role) = member.zip(role).with_context(|| {
+        format!("{text:?} is a group, which can only be a writer; a role is member:NAME:ROLE")
+    })?;
+    require_protocol(node, Protocol::V5, "a role that owns something needs")?;
+    Ok(Some(role_key(&member, &role)))
+}
+
+/// Like [`role_named`], for one that is about to get something. Under a mistyped role, nobody would look for it.
+pub(super) fn receiving_role(node: &Connection, text: &str) -> Result<Option<PublicKey>> {
+    let (Some(key), Some(group)) = (role_named(node, text)?, names::group(node, text)?) else {
+        return Ok(None);
+    };
+    if !names::has_users(node, &group)? {
+        tell(format_args!("warning: {text} has no user yet; `dgt member users` lists the roles"));
+        confirm("Go on anyway?")?;
+    }
+    Ok(Some(key))
+}
+
+/// A key, and for whom its transactions act.
+#[derive(Clone)]
+pub(super) struct Signer {
+    pub(super) key: SigningKey,
+    /// What families and contracts see as the signer.
+    pub(super) seen: PublicKey,
+    /// The user behind that, if it is a role's key.
+    pub(super) user: Option<User>,
+    actor: Option<(NetworkId, Actor)>,
+}
+
+impl Signer {
+    /// `acting` is the value of `--as`.
+    pub(super) fn new(node: &Connection, key: SigningKey, acting: Option<&str>) -> Result<Self> {
+        let admin_keys = admin_keys(node)?;
+        let id = admin_keys.id_of(&key.public_key());
+        let Some(text) = acting else { return Ok(Self { key, seen: id, user: None, actor: None }) };
+        require_protocol(node, Protocol::V5, "--as needs")?;
+        let members = users::members(node)?;
+        let standing = members.standing(&id, node.now_ms()?, |address| node.state(address))?;
+        let actor = match names::group(node, text)? {
+            Some(Group { member: Some(member), role: Some(role) }) => Actor::Role { member, role },
+            None if text.ends_with(".pub") => Actor::LaterKey(read_public(text.as_ref())?),
+            None if let Ok(key) = text.parse() => Actor::LaterKey(key),
+            _ => {
+                check_role(text).map_err(Error::msg).with_context(|| format!("--as {text:?}"))?;
+                let record = users::record(node, &id)?.filter(|_| !admin_keys.is_in_a_line(&id));
+                ensure!(
+                    !members.0.contains(&id),
+                    "an admin key has no roles; sign with the key of a user who has the role {text}"
+                );
+                Actor::Role { member: record.map_or(id, |it| it.member), role: text.to_owned() }
+            }
+        };
+        let user = actor
+            .admit((id, standing), &members, &admin_keys)
+            .map_err(Error::msg)
+            .context("nothing was sent")?;
+        // The ledger lets any key that is no member act for roles of its own, but a stranger never means that.
+        let is_own = matches!(actor, Actor::Role { member, .. } if member == id);
+        ensure!(
+            !is_own
+                || admin_keys.is_in_a_line(&id)
+                || crate::holders::record_of(node, &id)?.is_some()
+                || text.starts_with(Group::PREFIX),
+            "nothing was sent: the key {id} is no user, so it has no role {text}"
+        );
+        Ok(Self { key, seen: actor.key(), user, actor: Some((node.network_id()?, actor)) })
+    }
+
+    pub(super) fn actor(&self) -> Option<&Actor> {
+        self.actor.as_ref().map(|(_, actor)| actor)
+    }
+
+    /// Whether the ledger sees another key than the one that signs.
+    pub(super) fn is_for_another(&self) -> bool {
+        self.seen != self.key.public_key()
+    }
+}
+
+impl BatchSigner for Signer {
+    type Error = AgentError;
+
+    fn public_key(&self) -> PublicKey {
+        self.key.public_key()
+    }
+
+    fn try_sign(&self, message: &[u8]) -> Result<Signature, AgentError> {
+        self.key.try_sign(message)
+    }
+
+    fn sign_transaction(
+        &self,
+        transaction: &UnsignedTransaction,
+        batcher: &PublicKey,
+    ) -> Result<proto::Transaction, AgentError> {
+        let Some((network, actor)) = &self.actor else {
+            return self.key.sign_transaction(transaction, batcher);
+        };
+        let nonce = nonce::acting_as(*network, actor, &transaction.nonce);
+        self.key.sign_transaction(&transaction.clone().with_nonce(nonce), batcher)
+    }
+}

@@ -1,0 +1,132 @@
+//! `dgt member replace-key`. It skips what is done, so it can be repeated after an interruption.
+
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, ensure};
+use clap::Args;
+use dgt_client::Client;
+use ledger_types::admin_keys::{Step, consent};
+use ledger_types::{Protocol, PublicKey, setting};
+use txfamilies::BatchSigner as _;
+
+use crate::acting::{admin_keys, id_of};
+use crate::ask::{confirm, tell};
+use crate::client::{Connection, UrlFlag};
+use crate::families::require_protocol;
+use crate::local_node::HomeFlag;
+use crate::names;
+use crate::proposals::Voting;
+use crate::proposals::replacement::{name_of, warn_of_opening};
+use dgt::home::keys::{ADMIN, KeyFiles, generate, read_private};
+use dgt::home::signing_key::SigningKey;
+
+#[derive(Debug, Args)]
+pub(crate) struct ReplaceKey {
+    /// The new private key's file, such as alpha/admin-2031.priv. It is created if it is missing.
+    #[arg(value_name = "NEW", required_unless_present = "open")]
+    new: Option<PathBuf>,
+    /// The present key of this member is lost or stolen: print the proposal with which the others replace it.
+    #[arg(long, value_name = "MEMBER", conflicts_with = "key")]
+    lost: Option<String>,
+    /// Keep the key, but let the other members replace it by vote from now on. That cannot be undone.
+    #[arg(long, conflicts_with_all = ["new", "lost"])]
+    open: bool,
+    #[command(flatten)]
+    url: UrlFlag,
+    #[command(flatten)]
+    how: Voting,
+}
+
+impl ReplaceKey {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        let node = &self.url.or(HomeFlag::default());
+        require_protocol(node, Protocol::V5, "replacing an admin key in one step needs")?;
+        // A node that is behind could take a retired key for the present one.
+        node.ask(Client::ready)?;
+        let all = admin_keys(node)?;
+        ensure!(
+            self.new.as_deref().is_none_or(|file| file.extension().is_none_or(|it| it != "pub")),
+            "the new key must sign its consent, so give its .priv file"
+        );
+        let existing = self
+            .new
+            .as_deref()
+            .filter(|file| file.exists())
+            .map(|file| read_private(file, ADMIN))
+            .transpose()?;
+        if let Some(key) = existing
+            .as_ref()
+            .map(SigningKey::public_key)
+            .filter(|key| all.is_later(key) && !all.is_retired(key))
+        {
+            let id = all.id_of(&key);
+            ensure!(self.member(node)? == id, "{key} is the admin key of another member: make a new key");
+            return Ok(writeln!(out, "unchanged: {key} is the admin key of {} already", name_of(node, &id))?);
+        }
+        let id = match &self.lost {
+            Some(member) => names::voting_member(node, member)?,
+            None => id_of(node, &self.how.key(node)?)?,
+        };
+        let name = name_of(node, &id);
+        let Some(file) = &self.new else {
+            return match all.line(&id) {
+                Some(_) => {
+                    Ok(writeln!(out, "unchanged: the other members can replace the admin key of {name}")?)
+                }
+                None => self.take(out, node, Step { id, new: None }),
+            };
+        };
+        ensure!(
+            self.lost.is_none() || all.line(&id).is_some(),
+            "no vote can replace the key of {name}, because it has never run `dgt member replace-key`. Only a new \
+             member can take its place: docs/reference/protocol-4.md"
+        );
+        let new = existing.map_or_else(|| create(file), Ok)?;
+        let key = new.public_key();
+        ensure!(
+            key != id && !all.is_in_a_line(&key),
+            "{} is or was an admin key: name a new file",
+            file.display()
+        );
+        let step =
+            Step { id, new: Some((key, new.try_sign(consent(node.network_id()?, &id, &key).as_bytes())?)) };
+        if self.lost.is_none() {
+            self.take(out, node, step)?;
+            tell(format_args!(
+                "Sign with --key {} from now on. Keep the old key in a safe: a rollback can bring it back",
+                file.display()
+            ));
+            return Ok(());
+        }
+        tell(format_args!("Give this command to another member, and confirm the key {key} with each voter:"));
+        Ok(writeln!(out, "dgt proposal create '{}={step}'", setting::ADMIN_KEYS)?)
+    }
+
+    /// The member that the options mean, also if `--key` is retired by now.
+    fn member(&self, node: &Connection) -> Result<PublicKey> {
+        match &self.lost {
+            Some(member) => names::member(node, member),
+            None => id_of(node, &read_private(&self.how.key_file()?, ADMIN)?),
+        }
+    }
+
+    fn take(&self, out: &mut dyn Write, node: &Connection, step: Step) -> Result<()> {
+        if warn_of_opening(node, &step.id)? {
+            confirm("Go on?")?;
+        }
+        self.how.create(out, node, &[(setting::ADMIN_KEYS.to_owned(), step.to_string())])
+    }
+}
+
+/// The key is on the disk before anything is sent.
+fn create(file: &Path) -> Result<SigningKey> {
+    let name = file.file_name().and_then(|name| name.to_str()?.strip_suffix(".priv"));
+    let name = name
+        .with_context(|| format!("{}: the name of a new key's file must end with .priv", file.display()))?;
+    let folder = file.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let key = generate(ADMIN)?;
+    KeyFiles::new(folder, name).write(&key, false)?;
+    tell(format_args!("created a new key: {}", file.display()));
+    Ok(key)
+}

@@ -1,0 +1,81 @@
+//! What a proposal of `dgt.admin_keys` does, in words.
+
+use anyhow::Result;
+use ledger_types::admin_keys::Step;
+use ledger_types::{Protocol, PublicKey, setting};
+
+use super::voter::Voters;
+use crate::acting::admin_keys;
+use crate::ask::tell;
+use crate::client::Connection;
+use crate::names::Names;
+
+fn step_in(node: &Connection, key: &str, value: &str) -> Option<Step> {
+    let step = value.parse().ok().filter(|_| key == setting::ADMIN_KEYS);
+    step.filter(|_| node.protocol().is_ok_and(|protocol| protocol >= Protocol::V5))
+}
+
+pub(crate) fn name_of(node: &Connection, id: &PublicKey) -> String {
+    let id = id.to_string();
+    Names::of(node, [&id]).get(&id).unwrap_or(id)
+}
+
+/// `None` for any other proposal.
+pub(super) fn summary(node: &Connection, key: &str, value: &str) -> Option<String> {
+    let Step { id, new } = step_in(node, key, value)?;
+    Some(match (name_of(node, &id), new) {
+        (name, Some((key, _))) => format!("the admin key {key} for {name}"),
+        (name, None) => format!("that the other members can replace the admin key of {name}"),
+    })
+}
+
+/// Tells a voter what is at stake. Returns whether it has warned.
+pub(super) fn describe(node: &Connection, key: &str, value: &str) -> bool {
+    let Some(Step { id, new: Some((new, _)) }) = step_in(node, key, value) else { return false };
+    let name = name_of(node, &id);
+    tell(format_args!(
+        "warning: whoever has the key {new} becomes {name}, with its coins, containers, users and vote. Confirm that key \
+         with {name} in person, or by a channel that you trust"
+    ));
+    true
+}
+
+/// What remains to be done after a vote has replaced a key.
+pub(super) fn advise(node: &Connection, key: &str, value: &str) {
+    let Some(Step { id, new: Some((new, _)) }) = step_in(node, key, value) else { return };
+    let last = admin_keys(node).ok().and_then(|all| all.line(&id)?.last().copied());
+    if last.is_some_and(|it| it.key == new && it.voted_ms.is_some()) {
+        let name = name_of(node, &id);
+        tell(format_args!(
+            "What the old key did stays. So {name} should review, with its new key:\n  \
+             its users: dgt member users {name}\n  \
+             its nodes: dgt member list\n  \
+             its votes: dgt proposal list\n  \
+             its containers' writers and holders: dgt container list\n\
+             Then each operator of a node with private values runs: dgt private accept {new}"
+        ));
+    }
+}
+
+/// Says who could take a member over once its line is open, unless that needs more than half of all members. Returns
+/// whether it has warned.
+pub(crate) fn warn_of_opening(node: &Connection, id: &PublicKey) -> Result<bool> {
+    let (voters, name) = (Voters::read(node)?, name_of(node, id));
+    let is_weak = voters.keys.len() < 3 || voters.threshold < 2;
+    if is_weak && admin_keys(node)?.line(id).is_none() {
+        let others = Vec::from_iter(voters.keys.iter().filter(|key| **key != id.to_string()));
+        let names = Names::of(node, &others);
+        let others =
+            Vec::from_iter(others.iter().map(|key| names.get(key).unwrap_or_else(|| format!("{key:.16}"))));
+        let who = match voters.threshold {
+            _ if others.is_empty() => "any two members that are admitted later".to_owned(),
+            1 => format!("any one of {}, by admitting a second key of its own,", others.join(", ")),
+            _ => format!("{} and a member that is admitted later", others.join(", ")),
+        };
+        tell(format_args!(
+            "warning: from now on and for good, {who} can replace the admin key of {name}, and spend its coins"
+        ));
+        return Ok(true);
+    }
+    Ok(false)
+}
