@@ -18,7 +18,7 @@ use ledger_types::identity::ALLOWED_KEYS;
 use ledger_types::setting::{ADMIN_KEYS, APPROVAL_THRESHOLD, AUTHORIZED_KEYS, PROTOCOL, TOPOLOGY};
 use ledger_types::signature::Curve;
 use ledger_types::{Batch, ConfigHash, Lineage, NetworkId, PrivateKey, Protocol, Topology, Verified};
-use txfamilies::settings::{proposal_id, propose, vote};
+use txfamilies::settings::{needs_a_majority, proposal_id, propose, vote};
 use txfamilies::{MemoryContext, UnsignedTransaction, batch_of, registry};
 
 use crate::founders::closing;
@@ -121,9 +121,10 @@ impl NetworkFile {
             founding.extend(closing().map(step));
             founding.push(proposal(ALLOWED_KEYS, afterwards));
         }
-        // With fewer members or votes, too few could take over another.
         let members = &self.settings.authorized_keys;
-        if self.settings.protocol >= Some(Protocol::V5.number()) && members.len() >= 3 && keys.len() > 1 {
+        if self.settings.protocol >= Some(Protocol::V5.number())
+            && needs_a_majority(keys.len(), members.len())
+        {
             founding.extend(members.iter().map(|id| proposal(ADMIN_KEYS, &id.to_string())));
         }
         if !founding.is_empty() {

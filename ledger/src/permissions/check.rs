@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 use ledger_types::acting::Actor;
 use ledger_types::admin_keys::AdminKeys;
 use ledger_types::identity::{self, BATCH_SIGNER};
-use ledger_types::user::{Lapse, Members, Standing, User};
-use ledger_types::{Batch, Protocol, PublicKey, Transaction, TransactionId, setting};
+use ledger_types::user::{self, Lapse, Members, Standing, User};
+use ledger_types::{Batch, Protocol, PublicKey, Transaction, TransactionId, nonce, setting};
 use parking_lot::Mutex;
 
 use super::key_filter::Rule;
@@ -142,7 +142,14 @@ impl Permissions {
             return Ok(Ok(Acting { signer: id, user: None }));
         };
         let standing = members.standing(&id, time_ms, state)?;
-        Ok(actor.parse().map_err(str::to_owned).and_then(|actor: Actor| {
+        let actor = actor.parse().map_err(str::to_owned);
+        // Otherwise any member could bring back another's removed user, with all that it owns.
+        if let Ok(Actor::LaterKey(key)) = &actor
+            && state(&user::address(key))?.is_some()
+        {
+            return Ok(Err(format!("{key} has been a user, so no member acts as it")));
+        }
+        Ok(actor.and_then(|actor: Actor| {
             Ok(Acting { signer: actor.key(), user: actor.admit((id, standing), members, admin_keys)? })
         }))
     }
@@ -168,19 +175,22 @@ impl SignerCheck<'_> {
             None => return Ok(None),
         };
         let Some(restriction) = self.restriction(BATCH_SIGNER)? else { return Ok(None) };
-        self.of_signer(("batch", batch.signer), &restriction, transaction)
+        self.of_signer(("batch", batch.signer), None, &restriction, transaction)
     }
 
     fn of_transaction_signers(&mut self, batch: &Batch) -> Result<Option<Denial>, StoreError> {
         let is_restricted = self.is_restricted;
+        let has_actors = self.permissions.people(self.state)?.protocol >= Protocol::V5;
         // Look up the role once for consecutive transactions of one family. Most batches have only one family.
         for run in batch.transactions.chunk_by(|a, b| a.header.family_name == b.header.family_name) {
             let role = identity::family_role(&run[0].header.family_name);
             let Some(restriction) = self.restriction(&role)? else { continue };
             let mut permitted = None;
             for it in run.iter().filter(|it| is_restricted(it)) {
-                if permitted.replace(it.signer) != Some(it.signer)
-                    && let Some(denial) = self.of_signer(("transaction", it.signer), &restriction, it.id)?
+                let actor = nonce::actor_in(&it.header.nonce).filter(|_| has_actors).map(|(actor, _)| actor);
+                if permitted.replace((it.signer, actor)) != Some((it.signer, actor))
+                    && let Some(denial) =
+                        self.of_signer(("transaction", it.signer), actor, &restriction, it.id)?
                 {
                     return Ok(Some(denial));
                 }
@@ -192,11 +202,17 @@ impl SignerCheck<'_> {
     fn of_signer(
         &mut self,
         (of, key): (&str, PublicKey),
+        actor: Option<&str>,
         restriction: &Restriction,
         transaction: TransactionId,
     ) -> Result<Option<Denial>, StoreError> {
         let id = self.permissions.people(self.state)?.admin_keys.id_of(&key);
-        let Rule::DenyAfter(groups) = restriction.filter.rule(&id) else { return Ok(None) };
+        // Policies judge the id. But no entry that denies a key may be evaded by acting as that key, or through it.
+        let actor = actor.and_then(|text| text.parse().ok()).map(|actor: Actor| actor.key());
+        let named = actor.iter().chain([&key]).find_map(|key| restriction.filter.denial_of(key));
+        let Rule::DenyAfter(groups) = named.unwrap_or_else(|| restriction.filter.rule(&id)) else {
+            return Ok(None);
+        };
         let standing = if groups == 0 { None } else { self.standing(id)? };
         let user = standing.clone().and_then(Standing::into_user);
         if user.is_some_and(|user| restriction.filter.admits(&user, groups)) {

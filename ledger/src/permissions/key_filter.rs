@@ -54,6 +54,11 @@ impl KeyFilter {
         self.listed.get(key).copied().unwrap_or(self.others)
     }
 
+    /// The rule of an entry that denies this very key.
+    pub(super) fn denial_of(&self, key: &PublicKey) -> Option<Rule> {
+        self.listed.get(key).copied().filter(|rule| *rule != Rule::Permit)
+    }
+
     /// Whether one of the first `groups` includes the user.
     pub(super) fn admits(&self, user: &User, groups: usize) -> bool {
         user.groups().any(|group| self.groups.get(&group).is_some_and(|number| *number < groups))

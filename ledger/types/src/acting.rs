@@ -64,11 +64,14 @@ impl Actor {
         members: &Members,
         admin_keys: &AdminKeys,
     ) -> Result<Option<User>, String> {
+        // A user with roles of its own would have signers that its removal does not name.
+        let is_former_member = !members.0.contains(&id)
+            && (admin_keys.is_in_a_line(&id) || matches!(standing, Standing::Stranger));
         match self {
             Self::LaterKey(key) if admin_keys.is_later(key) && admin_keys.id_of(key) == id => Ok(None),
             Self::LaterKey(key) => Err(format!("{key} is no later admin key of the signer's member")),
             // Its users are void, and a vote must freeze no money.
-            Self::Role { member, .. } if *member == id && !members.0.contains(member) => Ok(None),
+            Self::Role { member, .. } if *member == id && is_former_member => Ok(None),
             Self::Role { member, role } => {
                 let user =
                     standing.into_user().filter(|user| user.member == *member && user.roles.contains(role));

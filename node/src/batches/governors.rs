@@ -22,6 +22,7 @@ use crate::clock::wall_ms;
 struct Keys {
     protocol: Protocol,
     signers: HashSet<PublicKey>,
+    admin_keys: AdminKeys,
 }
 
 pub(super) struct Governors {
@@ -36,14 +37,18 @@ impl Governors {
         Self { permissions: HeadPermissions::new(reader.clone()), reader, cached: Mutex::default() }
     }
 
-    /// The first signer of a batch that has only governance transactions of known keys.
+    /// The id of the first signer of a batch that has only governance transactions of known keys.
     pub(super) fn of(&self, batch: &Batch) -> Result<Option<PublicKey>, StoreError> {
         let Some(first) = batch.transactions.first().filter(|first| is_governance(Protocol::NEWEST, first))
         else {
             return Ok(None);
         };
         let keys = self.keys()?;
-        Ok(batch.transactions.iter().all(|it| governs(&keys, it)).then_some(first.signer))
+        Ok(batch
+            .transactions
+            .iter()
+            .all(|it| governs(&keys, it))
+            .then(|| keys.admin_keys.id_of(&first.signer)))
     }
 
     /// Why a batch with a governance transaction is refused: the head does not know its signer, and the roles deny it.
@@ -96,7 +101,7 @@ impl Governors {
                 );
             }
         }
-        Ok(Keys { protocol, signers: keys })
+        Ok(Keys { protocol, signers: keys, admin_keys })
     }
 }
 

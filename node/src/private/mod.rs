@@ -158,8 +158,9 @@ impl PrivateService {
         let admin_keys = ChainView::at_head(&self.holder.reader).and_then(ChainView::admin_keys).ok()?;
         let key = self.holder.accepted.awaited(&admin_keys).first()?.present;
         Some(format!(
-            "a vote has replaced a member's admin key, so this node sends none of that member's values. Confirm the \
-             new key with that member, and run `dgt private accept {key}`"
+            "a vote has replaced a member's admin key, so this node holds back the values of its containers, and of \
+             those altered since. Confirm the new key with that member, check `dgt member list` and the containers' \
+             holders, and run `dgt private accept {key}`"
         ))
     }
 

@@ -14,6 +14,8 @@ use super::values::authorized_keys;
 
 /// The steps to verify a signature.
 const CONSENT_STEPS: usize = 100_000;
+/// Lines are never deleted. The rest of a value's room is kept for keys that were stolen.
+const UNVOTED_BYTES: usize = 256 << 10;
 
 /// The step, if it is a proposal for `dgt.admin_keys` under a protocol that knows those.
 pub(super) fn step_in(proposal: &SettingProposal, protocol: Protocol) -> Option<Result<Step, ApplyError>> {
@@ -24,6 +26,11 @@ pub(super) fn step_in(proposal: &SettingProposal, protocol: Protocol) -> Option<
 /// How many of the other members must accept a new key for one of so many `members`.
 pub fn votes_to_replace(threshold: usize, members: usize) -> usize {
     threshold.min(members.saturating_sub(1)).max(2)
+}
+
+/// Whether a vote on a member's key is possible, and needs most members. Only then is an open line advisable.
+pub fn needs_a_majority(threshold: usize, members: usize) -> bool {
+    members >= 3 && 2 * threshold > members
 }
 
 /// Those who vote on a member's new key.
@@ -60,7 +67,11 @@ pub(super) fn take_own(
             all.add(id, LaterKey { key, voted_ms: None });
         }
     }
-    entries::write(context, setting::ADMIN_KEYS, &all.to_string())
+    let text = all.to_string();
+    if text.len() > UNVOTED_BYTES {
+        return reject(format!("The lines have {UNVOTED_BYTES} bytes, so only a vote can add to them"));
+    }
+    entries::write(context, setting::ADMIN_KEYS, &text)
 }
 
 /// Checks another member's step, when it is proposed and when it is accepted. Returns the lines after it.

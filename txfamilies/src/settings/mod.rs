@@ -26,7 +26,7 @@ mod values;
 pub use ledger_types::setting::{NAMESPACE, address};
 
 #[doc(hidden)]
-pub use admin_keys::votes_to_replace;
+pub use admin_keys::{needs_a_majority, votes_to_replace};
 pub use apply::CLOSED_EVENT;
 #[doc(hidden)]
 pub use apply::SettingsFamily;

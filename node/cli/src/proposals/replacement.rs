@@ -61,8 +61,7 @@ pub(super) fn advise(node: &Connection, key: &str, value: &str) {
 /// whether it has warned.
 pub(crate) fn warn_of_opening(node: &Connection, id: &PublicKey) -> Result<bool> {
     let (voters, name) = (Voters::read(node)?, name_of(node, id));
-    let is_weak = voters.keys.len() < 3 || voters.threshold < 2;
-    if is_weak && admin_keys(node)?.line(id).is_none() {
+    if !voters.needs_a_majority() && admin_keys(node)?.line(id).is_none() {
         let others = Vec::from_iter(voters.keys.iter().filter(|key| **key != id.to_string()));
         let names = Names::of(node, &others);
         let others =
@@ -70,6 +69,7 @@ pub(crate) fn warn_of_opening(node: &Connection, id: &PublicKey) -> Result<bool>
         let who = match voters.threshold {
             _ if others.is_empty() => "any two members that are admitted later".to_owned(),
             1 => format!("any one of {}, by admitting a second key of its own,", others.join(", ")),
+            needed if others.len() > 1 => format!("any {needed} of {}", others.join(", ")),
             _ => format!("{} and a member that is admitted later", others.join(", ")),
         };
         tell(format_args!(

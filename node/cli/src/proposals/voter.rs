@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use ledger_types::{Protocol, setting};
-use txfamilies::settings::{authorized_keys, votes_to_replace};
+use txfamilies::settings::{authorized_keys, needs_a_majority, votes_to_replace};
 
 use crate::client::Connection;
 use crate::governance::read_setting;
@@ -26,6 +26,10 @@ impl Voters {
             has_steps,
             threshold: threshold.and_then(|text| text.parse().ok()).unwrap_or(1),
         })
+    }
+
+    pub(crate) fn needs_a_majority(&self) -> bool {
+        needs_a_majority(self.threshold as usize, self.keys.len())
     }
 
     /// How many votes a proposal for this setting needs.

@@ -64,8 +64,12 @@ impl TransactionFamily for Dec {
 }
 
 /// Checks that a command is valid for this signer, in this network, at this time.
-fn check_validity(payload: &Payload, signer: &PublicKey, context: &dyn Context) -> Applied {
-    require!(payload.emitter.as_ref().is_none_or(|emitter| *emitter == signer.to_string()), ForeignEmitter);
+fn check_validity(payload: &Payload, signer: &PublicKey, context: &mut dyn Context) -> Applied {
+    if let Some(emitter) = payload.emitter.as_ref().filter(|emitter| **emitter != signer.to_string()) {
+        // DGT's clients name the key with which they sign.
+        let admin_keys = context.admin_keys()?;
+        require!(*emitter == admin_keys.present(signer).to_string(), ForeignEmitter);
+    }
     if let Some(named) = payload.network {
         require!(named == context.network_id(), ForeignNetwork { named });
     }

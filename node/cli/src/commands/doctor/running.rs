@@ -135,7 +135,7 @@ pub(super) fn closed_lines(node: &Connection) -> Result<Option<Finding>> {
     let node = &node.probe(PATIENCE, |client| Ok(Connection::of(client)))?;
     let (voters, lines) = (Voters::read(node)?, admin_keys(node)?);
     let closed = voters.keys.iter().filter_map(|key| key.parse().ok()).filter(|id| lines.line(id).is_none());
-    let is_advised = node.protocol()? >= Protocol::V5 && voters.keys.len() >= 3 && voters.threshold > 1;
+    let is_advised = node.protocol()? >= Protocol::V5 && voters.needs_a_majority();
     let names = Vec::from_iter(closed.filter(|_| is_advised).map(|id| name_of(node, &id))).join(", ");
     Ok((!names.is_empty()).then(|| {
         Finding::warning(
