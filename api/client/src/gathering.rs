@@ -35,6 +35,16 @@ struct Lists {
     count: u64,
 }
 
+/// A post that is under way. It ends also if a token's function panics.
+struct Turn<'a>(&'a Gathering);
+
+impl Drop for Turn<'_> {
+    fn drop(&mut self) {
+        self.0.lock().under_way -= 1;
+        self.0.changed.notify_all();
+    }
+}
+
 type Follower = (Batch, Sender<Share>);
 
 /// What became of a list, for one of its batches.
@@ -71,9 +81,9 @@ impl Gathering {
                 let (mut batches, mut senders): (Vec<_>, Vec<_>) = self.await_turn(lists).into_iter().unzip();
                 batches.insert(0, batch.clone());
                 senders.insert(0, sender);
+                let turn = Turn(self);
                 let answer = send(&batches);
-                self.lock().under_way -= 1;
-                self.changed.notify_all();
+                drop(turn);
                 if batches.len() == 1 {
                     return answer;
                 }

@@ -34,7 +34,8 @@ export class Gathering {
    */
   async post(limit, query, bytes) {
     const alone = async () => (await this.#send(limit, query, [bytes])).data?.[0];
-    if (bytes.length > BATCH_BYTES) return alone();
+    // A caller that is nearly out of time would end the request for all.
+    if (bytes.length > BATCH_BYTES || limit.left() < 1000 * (VERDICT_SECONDS + 1)) return alone();
     const list = (this.#open ??= this.#begin(limit, query.verdict));
     const place = list.contents.push(bytes) - 1;
     if (!this.#underWay || list.contents.length >= MOST_BATCHES) list.leave();
@@ -60,7 +61,7 @@ export class Gathering {
     const contents = [];
     let leave = () => {};
     const answer = new Promise(resolve => {
-      const timer = setTimeout(() => leave(), Math.min(LONGEST_WAIT_MS, limit.left() / 2));
+      const timer = setTimeout(() => leave(), LONGEST_WAIT_MS);
       leave = () => {
         clearTimeout(timer);
         this.#open = undefined;

@@ -96,10 +96,13 @@ impl<'b> Ahead<'b> {
         let accepted = match self.guesses.pop_front()? {
             Some(Guess { result, reads, took_ms }) if reads.hold_after(ground.effects) => {
                 ground.scope.pace.executed(&batch.id, took_ms);
+                helpers.rounds.lock().settle(took_ms, true);
                 Some(result)
             }
             wrong => {
-                *wasted += wrong.map_or_else(Work::default, |guess| guess.result.work);
+                let (work, took_ms) = wrong.map(|it| (it.result.work, it.took_ms)).unwrap_or_default();
+                *wasted += work;
+                helpers.rounds.lock().settle(took_ms, false);
                 self.repeated += 1;
                 None
             }

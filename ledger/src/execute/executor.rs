@@ -109,7 +109,8 @@ pub struct Executor {
 impl Executor {
     /// Creates an executor that uses all cores when parallel execution is worthwhile.
     pub fn new(registry: Arc<dyn FamilyRegistry>) -> Self {
-        let threads = available_parallelism().map_or(1, usize::from);
+        // Each thread takes one of the state file's 100 readers.
+        let threads = available_parallelism().map_or(1, usize::from).min(32);
         Self { registry, helpers: Helpers::beside_one(threads, Rounds::on(threads)) }
     }
 

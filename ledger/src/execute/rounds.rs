@@ -2,7 +2,7 @@
 //!
 //! A round must be long enough to pay for waking the helpers. Its size doubles while nearly all guesses are right, and
 //! is halved when over a quarter are wrong. If even the shortest round fails so, as when all batches change one row,
-//! guessing pauses.
+//! guessing pauses. It also pauses once the wrong guesses have taken longer than the right ones, however few they are.
 
 use super::work::Work;
 
@@ -12,6 +12,9 @@ const MOST_BATCHES: usize = 256;
 /// So many batches are executed in turn for each wrong guess, which keeps the waste at 3 %.
 const PAUSE_PER_REPEAT: usize = 32;
 const LONGEST_PAUSE: usize = 2_048;
+/// The bounds of [`Rounds::balance_ms`].
+const MOST_DEBT_MS: i64 = 50;
+const MOST_CREDIT_MS: i64 = 1_000;
 
 #[derive(Default)]
 pub(super) struct Rounds {
@@ -23,6 +26,8 @@ pub(super) struct Rounds {
     pause: usize,
     /// The estimated time of the recent batches, each.
     nanoseconds: u64,
+    /// The time of the right guesses, less that of the wrong ones.
+    balance_ms: i64,
     /// All guesses so far, and those that were wrong.
     pub(super) guessed: usize,
     pub(super) repeated: usize,
@@ -54,8 +59,17 @@ impl Rounds {
         } else if 4 * repeated > guessed {
             self.size = guessed / 2;
             if self.size < self.shortest() {
-                self.pause = (PAUSE_PER_REPEAT * repeated).min(LONGEST_PAUSE);
+                self.pause = self.pause.max(PAUSE_PER_REPEAT * repeated).min(LONGEST_PAUSE);
             }
+        }
+    }
+
+    /// Notes one guess at once, because a slow one can end its block before its round.
+    pub(super) fn settle(&mut self, took_ms: u64, is_right: bool) {
+        let change_ms = if is_right { took_ms.cast_signed() } else { -took_ms.cast_signed() };
+        self.balance_ms = (self.balance_ms + change_ms).min(MOST_CREDIT_MS);
+        if self.balance_ms < -MOST_DEBT_MS {
+            (self.balance_ms, self.size, self.pause) = (0, 0, LONGEST_PAUSE);
         }
     }
 
@@ -101,6 +115,16 @@ mod tests {
             assert!(wasted < 20_000 / 16, "{wasted} on {threads} threads");
             assert!(run(&mut rounds, 4_000, |_| 0).0.contains(&256), "the pause must end");
         }
+    }
+
+    #[test]
+    fn one_slow_wrong_guess_among_cheap_right_ones_pauses_guessing() {
+        let mut rounds = Rounds { nanoseconds: 2_000_000, ..Rounds::on(2) };
+        (0..8).for_each(|_| rounds.settle(2, true));
+        rounds.settle(60, false);
+        assert_eq!(rounds.next(100), 2);
+        rounds.settle(60, false);
+        assert_eq!(run(&mut rounds, 2_000, |_| 0).0, [0; 0]);
     }
 
     #[test]

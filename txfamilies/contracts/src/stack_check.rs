@@ -46,7 +46,7 @@ fn check(exercises: &[Exercise]) -> Result<(), GrowingStack> {
     ran.map_err(|error| match &store.data().0[..] {
         [first, between @ .., last] if first != last => GrowingStack(format!(
             "the exercise of {} left {} bytes on it",
-            exercises[between.len()],
+            exercises.get(between.len()).map_or_else(|| "an indirect call".to_owned(), Exercise::to_string),
             first.abs_diff(*last)
         )),
         _ => GrowingStack(format!("the check has failed: {error}")),

@@ -6,6 +6,7 @@ and verdicts work as without gathering.
 """
 
 import copy
+import os
 import threading
 from collections.abc import Mapping
 from typing import Any
@@ -37,14 +38,22 @@ class Gathering:
 
     def __init__(self, node: Node) -> None:
         self._node = node
+        self._reset()
+
+    def _reset(self) -> None:
+        self._process = os.getpid()
         self._changed = threading.Condition()
         self._under_way = 0
         self._open: _List | None = None
 
     def post(self, deadline: Deadline, query: Mapping[str, str], content: bytes) -> Any:
         """The answer of `POST /batches` for one encoded batch. It has no `data` while the batch is undecided."""
-        if len(content) > _BATCH_BYTES:
+        # A caller that is nearly out of time would end the request for all.
+        if len(content) > _BATCH_BYTES or deadline.left() < _VERDICT_SECONDS + 1:
             return self._node.ask(deadline, "/batches", query, (_BYTES, content))
+        if self._process != os.getpid():
+            # A forked process lacks the threads that were to post.
+            self._reset()
         with self._changed:
             if self._open is None or self._open.is_full():
                 self._open = _List()
@@ -53,7 +62,10 @@ class Gathering:
             if joined.is_full():
                 self._changed.notify_all()
         if place == 0:
-            self._lead(joined, deadline, query)
+            try:
+                self._lead(joined, deadline, query)
+            finally:
+                joined.is_answered.set()
         elif not joined.is_answered.wait(deadline.left()):
             raise Passing("timed out")
         if (error := joined.error) is None:
@@ -70,8 +82,7 @@ class Gathering:
         query = {"verdict": str(min(int(query["verdict"]), _VERDICT_SECONDS)), "receipts": "true"}
         with self._changed:
             try:
-                patience = min(_LONGEST_WAIT, deadline.left() / 2)
-                self._changed.wait_for(lambda: self._under_way == 0 or led.is_full(), patience)
+                self._changed.wait_for(lambda: self._under_way == 0 or led.is_full(), _LONGEST_WAIT)
             finally:
                 self._open = None if self._open is led else self._open
             self._under_way += 1
@@ -84,4 +95,3 @@ class Gathering:
             with self._changed:
                 self._under_way -= 1
                 self._changed.notify_all()
-            led.is_answered.set()

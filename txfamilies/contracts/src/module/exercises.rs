@@ -90,21 +90,22 @@ pub(crate) fn module(exercises: &[Exercise]) -> Vec<u8> {
     for kind in TYPES.repeat(2) {
         constant(globals.raw(&[kind, 1]), kind, 0).op(Op::End);
     }
-    // No locals; `call 0`, `drop`.
+    // No locals; `call 0`, `drop`. The last exercise is followed by an indirect call, too.
     apply.raw(&[0, 0x10, 0, 0x1a]);
     for (exercise, function) in exercises.iter().zip(3..) {
         functions.raw(&[if matches!(exercise, Exercise::Moves(_)) { 0 } else { 2 }]);
         exercise.call(&mut apply, function);
         apply.raw(&[0x10, 0, 0x1a]);
     }
-    // Function 2 only has `nop` and `return`. It fills the table, which has a slot for each argument.
+    apply.raw(&[0x41, 3, 0x11, 1, 0, 0x1a, 0x10, 0, 0x1a]);
+    // Function 2 only has `nop` and `return`. The table has it for each argument, and then the host function.
     code.number(exercises.len() + 2).sized(&apply.op(Op::End).0).sized(&[0, 0x01, 0x0f, 0x0b]);
     exercises.iter().for_each(|exercise| _ = code.sized(&exercise.body().0));
     out.raw(HEADER).section(1, &types.0).section(2, b"\x01\x04dgt1\x04time\x00\x01").section(3, &functions.0);
     // The memory has room for offsets above 16 bits, and can grow a few times.
-    out.section(4, &[1, 0x70, 0, 3]).section(5, &[1, 1, 2, 4]).section(6, &globals.0);
+    out.section(4, &[1, 0x70, 0, 4]).section(5, &[1, 1, 2, 4]).section(6, &globals.0);
     out.section(7, b"\x01\x05apply\x00\x01")
-        .section(9, &[1, 0, 0x41, 0, 0x0b, 3, 2, 2, 2])
+        .section(9, &[1, 0, 0x41, 0, 0x0b, 4, 2, 2, 2, 0])
         .section(10, &code.0);
     out.0
 }
