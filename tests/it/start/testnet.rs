@@ -123,10 +123,34 @@ fn several_voters_can_rehearse_a_vote() {
     let id = user.json("dgt proposal list")[0]["proposal_id"].take();
     user.ok(&format!("dgt proposal vote {id} accept --key net/keys/admin3.priv"));
     assert_says(&user.ok("dgt settings list"), "blue");
+    assert!(!user.ok("dgt status").contains("closed"));
 
     user.ok(&format!("{create} --compose --out project"));
     assert_says(&user.read("project/docker-compose.yml"), "--nodes=1, --voters=3, ");
     assert_says(&user.run("dgt testnet create --voters 0 --out none").failed(2), "1..=100");
+}
+
+#[test]
+fn a_closed_network_has_named_members_and_its_status_says_so() {
+    let home = Home::new();
+    let create = format!("dgt testnet create --nodes 1 --voters 2 --closed --port-base {}", free_ports(3));
+    let printed = home.user().ok(&format!("{create} --out net"));
+    assert_says_all(
+        &printed,
+        &["alpha has net/keys/admin.priv, and runs c1-1", "beta has net/keys/admin2.priv"],
+    );
+    let node = Start::as_settled(&home.beside("net/dgt_clust/c1/dgt1"), &[]).serve();
+    node.client().wait_ready();
+    let user = node.user();
+    assert_says(
+        &user.ok("dgt status"),
+        "\nprotocol   5\nclosed     only the members and their users may write\n",
+    );
+    user.refused("dgt bgt set a 1", "no member has enrolled it");
+    user.ok("dgt member request beta ann | dgt member enrol - --key net/keys/admin2.priv; dgt bgt set a 1");
+
+    user.ok(&format!("{create} --compose --out project"));
+    assert_says(&user.read("project/docker-compose.yml"), "--voters=2, --closed, ");
 }
 
 #[test]

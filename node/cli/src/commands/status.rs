@@ -10,6 +10,11 @@ use dgt_client::api::{
     Abstention, Following, Health, NodeState, Offender, PrivateState, SignerShare, Transition,
 };
 use dgt_client::{Client, Request, StatusCode};
+use ledger_types::identity::{
+    ANY_KEY, BATCH_SIGNER, DEFAULT_POLICY, TRANSACTOR, policy_address, policy_of, role_address, role_of,
+};
+use ledger_types::proto::families::policy::EntryType;
+use ledger_types::user::Group;
 
 use crate::client::Connection;
 use crate::local_node::Port;
@@ -30,14 +35,20 @@ pub(super) struct Status {
 impl Status {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self.style.format {
-            DocumentFormat::Default => print_status(out, &named_status(&self.connection)?),
+            DocumentFormat::Default => {
+                print_status(out, &named_status(&self.connection)?, rule_lines(&self.connection))
+            }
             format => print_document(out, format, &self.connection.data("/status", &[])?),
         }
     }
 }
 
 /// Prints a node's status as text: one line per field, followed by tables of its links and its processors.
-fn print_status(out: &mut dyn Write, NamedStatus { status, has_epochs }: &NamedStatus) -> Result<()> {
+fn print_status(
+    out: &mut dyn Write,
+    NamedStatus { status, has_epochs }: &NamedStatus,
+    rules: Vec<(&'static str, String)>,
+) -> Result<()> {
     let node = &status.node;
     let lines = [
         ("node", format!("{} at {}", node.name, status.endpoint)),
@@ -60,6 +71,7 @@ fn print_status(out: &mut dyn Write, NamedStatus { status, has_epochs }: &NamedS
         .into_iter()
         .chain(history_lines(node))
         .chain(has_epochs.then(|| ("epoch", node.epoch.to_string())))
+        .chain(rules)
         .chain(membership_lines(node))
         .chain(network_state(node))
         .chain(of_role)
@@ -80,6 +92,34 @@ fn print_status(out: &mut dyn Write, NamedStatus { status, has_epochs }: &NamedS
         print_processors(out, Format::Default, node)?;
     }
     Ok(())
+}
+
+/// Status lines for the protocol, and for a closed network. A node that cannot serve its state still has a status.
+fn rule_lines(node: &Connection) -> Vec<(&'static str, String)> {
+    let Ok(protocol) = node.protocol() else { return Vec::new() };
+    let closed = closure(node).ok().flatten().map(|who| ("closed", format!("only {who} may write")));
+    [("protocol", protocol.to_string())].into_iter().chain(closed).collect()
+}
+
+/// Who may sign batches, unless any key may.
+fn closure(node: &Connection) -> Result<Option<String>> {
+    let mut name = DEFAULT_POLICY.to_owned();
+    for role in [TRANSACTOR, BATCH_SIGNER] {
+        let stored = node.state(&role_address(role))?.and_then(|value| role_of(role, &value));
+        name = stored.map_or(name, |it| it.policy_name);
+    }
+    let Some(policy) = node.state(&policy_address(&name))?.and_then(|value| policy_of(&name, &value)) else {
+        return Ok(None);
+    };
+    let permits = |key: &str| {
+        policy.entries.iter().find(|it| it.key == key).is_some_and(|it| it.r#type() == EntryType::PermitKey)
+    };
+    Ok((!permits(ANY_KEY)).then(|| {
+        match policy.entries.len() == 1 && permits(&Group::EVERYBODY.to_string()) {
+            true => "the members and their users".to_owned(),
+            false => format!("the keys that the policy {name:?} permits"),
+        }
+    }))
 }
 
 fn role(node: &NodeState) -> String {
@@ -266,7 +306,12 @@ mod tests {
 
     fn printed(status: &Value) -> String {
         let mut out = Vec::new();
-        print_status(&mut out, &NamedStatus { status: typed(status).unwrap(), has_epochs: false }).unwrap();
+        print_status(
+            &mut out,
+            &NamedStatus { status: typed(status).unwrap(), has_epochs: false },
+            Vec::new(),
+        )
+        .unwrap();
         String::from_utf8(out).unwrap()
     }
 

@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, value_parser};
-use genesis::NetworkFile;
+use genesis::{Founder, NetworkFile};
 use ledger_types::ValidatorId;
 use txfamilies::settings::AUTHORIZED_KEYS_MAX;
 
-use super::keys::{is_delegate, make_keys};
+use super::keys::{admin_file, is_delegate, make_keys};
 use super::plan::Plan;
 use super::{compose, site, volumes};
 use crate::output::{Cell, Column, Format, List};
@@ -40,6 +40,9 @@ pub(crate) struct Create {
     /// half of them must accept a proposal.
     #[arg(long, default_value_t = 1, value_parser = value_parser!(u16).range(1..=AUTHORIZED_KEYS_MAX as i64))]
     voters: u16,
+    /// Record the voters as the members alpha, beta and so on, and let only them and the users that they enrol write.
+    #[arg(long)]
+    closed: bool,
     /// The network's folder, which must not exist yet.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
@@ -67,7 +70,7 @@ impl Create {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         let plan = Plan::new(self.clusters, self.nodes, self.port_base, self.component)?
             .with_quorum(self.quorum)
-            .with_voters(self.voters);
+            .with_voters(self.voters, self.closed);
         let target = std::path::absolute(&self.out).with_context(|| format!("{}", self.out.display()))?;
         if let Some(user) = self.volumes {
             return volumes::fill(out, &target, &self.name, plan, user);
@@ -153,12 +156,19 @@ fn tell(out: &mut dyn Write, folder: &Path, plan: Plan, network: &NetworkFile) -
         let threshold = network.settings().approval_threshold;
         writeln!(out, "settings  can be changed by {threshold} of {} admin keys", plan.voters())?;
     }
+    for (number, Founder { name, nodes, .. }) in (1..).zip(network.members()) {
+        let runs = if nodes.is_empty() { "no node".to_owned() } else { nodes.join(" ") };
+        writeln!(out, "member    {name} has {folder}/keys/{}.priv, and runs {runs}", admin_file(number))?;
+    }
     writeln!(out)?;
     writeln!(out, "start it     {program} testnet up {folder}")?;
     writeln!(out, "look at it   {program} testnet status {folder}")?;
     writeln!(out, "configure it {program} proposal create KEY=VALUE --key {folder}/keys/admin.priv{url}")?;
     if plan.voters() > 1 {
         writeln!(out, "vote on it   {program} proposal vote ID accept --key {folder}/keys/admin2.priv{url}")?;
+    }
+    if plan.is_closed() {
+        writeln!(out, "enrol a user {program} member enrol USER.priv --key {folder}/keys/admin.priv{url}")?;
     }
     writeln!(out, "stop it      {program} testnet down {folder}")?;
     Ok(())

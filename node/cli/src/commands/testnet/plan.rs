@@ -46,6 +46,8 @@ pub(super) struct Plan {
     quorum: QuorumChoice,
     /// How many admin keys vote on settings.
     voters: u16,
+    /// Whether only the voters and their users may write.
+    is_closed: bool,
 }
 
 impl Plan {
@@ -79,24 +81,30 @@ impl Plan {
             }
             None => {}
         }
-        Ok(Self { clusters, nodes, port_base, has_components, quorum: QuorumChoice::default(), voters: 1 })
+        let quorum = QuorumChoice::default();
+        Ok(Self { clusters, nodes, port_base, has_components, quorum, voters: 1, is_closed: false })
     }
 
     pub(super) fn with_quorum(self, quorum: QuorumChoice) -> Self {
         Self { quorum, ..self }
     }
 
-    pub(super) fn with_voters(self, voters: u16) -> Self {
-        Self { voters, ..self }
+    pub(super) fn with_voters(self, voters: u16, is_closed: bool) -> Self {
+        Self { voters, is_closed, ..self }
+    }
+
+    pub(super) fn is_closed(self) -> bool {
+        self.is_closed
     }
 
     pub(super) fn voters(self) -> u16 {
         self.voters
     }
 
-    /// The flag that chooses the voters, after `separator`. Empty for the default.
+    /// The flags that choose the voters and close the network, each after `separator`. Empty for the default.
     pub(super) fn voters_flag(self, separator: &str) -> String {
-        if self.voters == 1 { String::new() } else { format!("{separator}--voters={}", self.voters) }
+        let voters = (self.voters > 1).then(|| format!("{separator}--voters={}", self.voters));
+        voters.into_iter().chain(self.is_closed.then(|| format!("{separator}--closed"))).collect()
     }
 
     pub(super) fn quorum(self) -> QuorumChoice {
