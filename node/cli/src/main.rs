@@ -14,6 +14,7 @@ mod admin_client;
 mod admin_key;
 mod ask;
 mod attempt;
+mod belongings;
 mod block_0;
 mod claimed_history;
 mod client;

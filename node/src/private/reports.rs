@@ -6,8 +6,8 @@ use std::time::Duration;
 use api::{HolderReport, PrivateError, member_record};
 use futures_util::future::join_all;
 use ledger::store::StoreError;
-use ledger_types::Address;
 use ledger_types::topology::NetKey;
+use ledger_types::{Address, Protocol, setting};
 use tokio::time::timeout;
 use txfamilies::container::Definition;
 use txfamilies::member;
@@ -103,6 +103,8 @@ fn prepare(
         let validator = epoch.topology.validators().find(|(_, it)| it.net_key == node);
         validator.map_or_else(|| node.to_string(), |(_, it)| it.name.clone())
     };
+    let protocol = holder.reader.state(&setting::address(setting::PROTOCOL), chain.height)?;
+    let has_roles = Protocol::read(protocol.as_deref()).is_ok_and(|it| it >= Protocol::V5);
     let mut asked = Vec::new();
     let dropped = if with_dropped { chain.dropped_holders(container)? } else { BTreeMap::new() };
     for member in container.holders().into_iter().chain(dropped.keys().copied()) {
@@ -113,6 +115,10 @@ fn prepare(
         // This node speaks only for its own member, whoever else lists it.
         nodes.retain(|node| Some(*node) != holder.net_key);
         nodes.extend(holder.net_key.filter(|_| holder.setting == Some(member)));
+        // A role that owns the container, or did, has no record. Writers would wait for its report in vain.
+        if has_roles && member_name.is_none() && nodes.is_empty() {
+            continue;
+        }
         for node in nodes.iter().copied().map(Some).chain(nodes.is_empty().then_some(None)) {
             let (member, member_name) = (member.to_string(), member_name.clone());
             let report =

@@ -149,7 +149,7 @@ fn covers_enrolments(role: &str) -> bool {
         || role == identity::family_role(txfamilies::user::FAMILY)
 }
 
-/// Warns of a policy that permits users, but not the admin key that would have to remove them.
+/// Warns of a policy that permits users, but not the admin key that would have to manage them.
 fn check_admin_keys(connection: &Connection, keys: &[&str]) -> Result<()> {
     let groups = Vec::from_iter(keys.iter().filter_map(|key| key.parse::<Group>().ok()));
     let is_locked_out = |member: &PublicKey| {
@@ -161,8 +161,9 @@ fn check_admin_keys(connection: &Connection, keys: &[&str]) -> Result<()> {
     if !groups.is_empty()
         && let Some(member) = users::members(connection)?.0.into_iter().find(is_locked_out)
     {
+        let verbs = if connection.protocol()? >= Protocol::V5 { "enrol or change" } else { "remove" };
         eprintln!(
-            "warning: the policy permits users of {member}, but not that admin key, which then cannot remove them; add \
+            "warning: the policy permits users of {member}, but not that admin key, which then cannot {verbs} them; add \
              \"PERMIT_KEY {member}\""
         );
         confirm("Go on anyway?")?;

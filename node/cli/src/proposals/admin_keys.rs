@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use dgt_client::api::Container;
+use ledger_types::acting::role_key;
 use ledger_types::identity::{ALLOWED_KEYS, POLICY_PREFIX};
 use ledger_types::proto::families::PolicyList;
 use ledger_types::setting::CONTAINER_ADMINS;
@@ -13,12 +14,16 @@ use ledger_types::{Protocol, PublicKey};
 use prost::Message as _;
 
 use super::voter::{Voters, split};
+use crate::belongings;
 use crate::client::Connection;
 use crate::governance::read_setting;
 use crate::names::Names;
 use crate::output::printable;
 use crate::pages::{Window, read_list, read_values};
 use crate::users::{self, COUNTED};
+
+/// Of a member that leaves, so many keys that still have something are named.
+const NAMED: usize = 20;
 
 /// What depends on one admin key.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -41,7 +46,8 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
     let names = Names::of(connection, added.iter().chain(&removed));
     let mut counts =
         BTreeMap::from_iter(added.iter().chain(&removed).map(|key| (key.clone(), Dependents::default())));
-    if connection.protocol()? >= Protocol::V4 && !counts.is_empty() {
+    let has_users = connection.protocol()? >= Protocol::V4;
+    if has_users && !counts.is_empty() {
         // The member that is to go can make this slow, and must not be able to stop the vote that way.
         match count(connection, &mut counts) {
             Ok(true) => {}
@@ -75,7 +81,8 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
             }
         }
         let all @ Dependents { users, policy_entries, writer_entries, containers } = counts[key];
-        if all != Dependents::default() {
+        let has_things = has_users && warn_of_belongings(connection, key, &names);
+        if has_things || all != Dependents::default() {
             eprintln!(
                 "warning: that voids {}, {policy_entries} of the policies' entries and {writer_entries} of the \
                  containers' writers, and the key owns or holds {}. For a new key, see \
@@ -87,6 +94,27 @@ pub(super) fn describe(connection: &Connection, value: &str) -> Result<bool> {
         }
     }
     Ok(has_warned)
+}
+
+/// Names what a member, its roles and its users have not handed over. Returns whether there is anything.
+fn warn_of_belongings(connection: &Connection, key: &str, names: &Names) -> bool {
+    let Ok(id) = key.parse() else { return false };
+    let name = names.get(key).unwrap_or_else(|| format!("{key:.16}"));
+    let mut keys = BTreeMap::from([(id, name.clone())]);
+    let scanned = users::scan(connection, COUNTED, |user| {
+        if user.member == id {
+            keys.extend(user.roles.iter().map(|it| (role_key(&id, it), format!("member:{name}:{it}"))));
+            keys.extend((!user.removed).then(|| (user.key, format!("the key of {name}/{}", user.label))));
+        }
+    });
+    let sentences = scanned.and_then(|_| belongings::sentences(connection, &keys));
+    let sentences =
+        sentences.unwrap_or_else(|error| vec![format!("cannot tell what {name} still has: {error:#}")]);
+    sentences.iter().take(NAMED).for_each(|sentence| eprintln!("warning: {sentence}"));
+    if sentences.len() > NAMED {
+        eprintln!("warning: {} more of its roles and users still have something", sentences.len() - NAMED);
+    }
+    !sentences.is_empty()
 }
 
 /// Returns whether it has seen everything.

@@ -169,7 +169,7 @@ fn a_policy_that_defeats_its_purpose_gets_a_warning() {
     assert_says(&said(only_tellers), "member:*:teller has no user yet");
     assert!(!said("role create transactor.transaction_signer.bgt p").contains("warning"));
     for words in ["role create transactor p", only_tellers] {
-        assert_says(&said(words), "which then cannot remove them");
+        assert_says(&said(words), "which then cannot enrol or change them");
     }
     assert!(!said("policy create p 'PERMIT_KEY member:*'").contains("warning"));
 }

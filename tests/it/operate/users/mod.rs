@@ -1,7 +1,12 @@
 //! `dgt member` and closed networks. `execution::users` has the rules of blocks.
 
+mod admin_keys;
 mod admission;
 mod commands;
 mod common;
 mod founding;
+mod leaving;
+mod owners;
 mod page;
+mod removal;
+mod requests;

@@ -174,7 +174,7 @@ impl<'a> RowChecker<'a> {
         self.progress.clear();
         compared?;
         if self.omission.merges() {
-            self.staged.try_for_each(|line, row| self.omission.check_merged(line, row))?;
+            self.staged.try_for_each(|line, row| self.omission.check_merged(line, &row))?;
         }
         if self.is_rehearsal {
             self.omission.warn_of_losses();

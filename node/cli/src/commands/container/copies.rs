@@ -28,7 +28,10 @@ impl CopiesFlag {
     pub(super) fn check(self, writer: &ContainerWriter, definition: &Definition) -> Result<()> {
         writer.check_holder(definition)?;
         let Some(copies) = self.copies else { return Ok(()) };
-        let (name, holders) = (&definition.name, definition.holders().len());
+        // A role has no nodes.
+        let role = writer.signer.actor().map(|_| writer.public_key());
+        let name = &definition.name;
+        let holders = definition.holders().into_iter().filter(|key| Some(*key) != role).count();
         ensure!(holders > 0, "{name} has no private columns, so --copies does not apply");
         ensure!(usize::from(copies) <= holders, "--copies {copies}: {name} has only {holders} holders");
         ensure!(!writer.wait.is_zero(), "--copies needs a --wait above 0");

@@ -7,6 +7,7 @@ use std::str::FromStr;
 
 use anyhow::{Context as _, Error, Result, bail, ensure};
 use clap::Args;
+use ledger_types::user::Group;
 use ledger_types::{Protocol, PublicKey};
 use query::ColumnList;
 use txfamilies::container::{
@@ -124,7 +125,7 @@ pub(crate) struct AlterContainer {
     #[arg(long, value_name = "KEY")]
     drop_writer: Vec<String>,
     /// Transfer the container to a new owner, given as a public key, a public key file, a name such as alpha,
-    /// or contract:NAME.
+    /// the role member:NAME:ROLE, or contract:NAME.
     #[arg(long, value_name = "KEY")]
     owner: Option<String>,
     /// Add a holder, who gets all private values, also the older ones; may be repeated.
@@ -176,7 +177,13 @@ impl AlterContainer {
             );
             // The node may be behind, or another alteration pending. A removed holder must not return with this one.
             alteration.was = Some(definition.digest());
-            let holders = alteration.holders.iter().flatten().copied().chain(alteration.owner);
+            if definition.options.insert_only && self.drop_holder.is_empty() {
+                holding::keep_old_owner(&definition, &mut alteration);
+            }
+            // A role has no nodes.
+            let is_role = self.owner.as_ref().is_some_and(|owner| owner.starts_with(Group::PREFIX));
+            let owner = alteration.owner.filter(|_| !is_role);
+            let holders = alteration.holders.iter().flatten().copied().chain(owner);
             holding::describe(&writer, holders.filter(|key| !definition.is_holder(key)))?;
         }
         if !self.force {
@@ -315,7 +322,11 @@ fn changed_writers(
     let old = |text: &String| match names::group(node, text)? {
         Some(group) => Ok(group.to_string()),
         None if text == "*" => Ok(text.clone()),
-        None => public_key(node, text).map(|key| key.to_string()),
+        // Another client may have added a later admin key itself.
+        None => match public_key(node, text)? {
+            key if present.contains(&key.to_string()) => Ok(key.to_string()),
+            key => acting::as_id(node, key).map(|id| id.to_string()),
+        },
     };
     let added = added.iter().map(new).collect::<Result<Vec<_>>>()?;
     let removed = removed.iter().map(old).collect::<Result<Vec<_>>>()?;

@@ -114,6 +114,16 @@ pub(super) fn describe(writer: &ContainerWriter, holders: impl IntoIterator<Item
     Ok(())
 }
 
+/// Lets an insert-only container change hands. It cannot lose a holder, and its owner is one.
+pub(super) fn keep_old_owner(old: &Definition, alteration: &mut Alteration) {
+    let Some(privacy) = old.options.private.as_ref() else { return };
+    if alteration.owner.is_some_and(|new| new != old.owner)
+        && alteration.holders.get_or_insert_with(|| privacy.holders.clone()).insert(old.owner)
+    {
+        tell(format_args!("note: {} is insert-only, so its old owner stays a holder", old.name));
+    }
+}
+
 /// Fails if an alteration removes a holder, unless one that stays reports that it has all values.
 pub(super) fn check_removal(
     writer: &ContainerWriter,

@@ -119,15 +119,15 @@ impl<'a> Omission<'a> {
     }
 
     /// Checks a row of a file once it has all the values that it will get.
-    pub(super) fn check_merged(&self, line: u64, row: Row) -> Result<()> {
-        if let Some(at) = self.unfilled(&row).next() {
+    pub(super) fn check_merged(&self, line: u64, row: &Row) -> Result<()> {
+        if let Some(at) = self.unfilled(row).next() {
             let name = &self.column(at).name;
             bail!(
                 "line {line} is a new row, so it needs the column {name}, which is NOT NULL; nothing was imported"
             );
         }
         // The file's own values have been checked, so one that is too large for an index is the old row's.
-        let checked = self.definition.schema.check_row_after(row.clone(), &row).map(drop);
+        let checked = self.definition.schema.check_row_after(row.clone(), row).map(drop);
         checked.map_err(|error| anyhow!("{}; nothing was imported", error.at(format_args!("line {line}"))))
     }
 

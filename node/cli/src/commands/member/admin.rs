@@ -41,7 +41,8 @@ pub(super) struct TermFlags {
     /// A role, such as teller. Give all that the user is to have.
     #[arg(long = "role", value_name = "ROLE", value_delimiter = ',', value_parser = role)]
     pub(super) roles: Vec<String>,
-    /// When the user's rights end: after a time such as 90d or 6mo, when a date begins or at a time in UTC, or `never`.
+    /// When the user's rights end: after a time such as 90d or 6mo, at a time in UTC, or `never`. A date means the
+    /// beginning of that day, so the last day is the one before.
     #[arg(long, value_name = "WHEN", value_parser = expiry)]
     pub(super) expires: Option<Expiry>,
     /// Another label, for a single user.
@@ -99,6 +100,11 @@ fn expiry(text: &str) -> Result<Expiry, &'static str> {
     let after = || span?.as_millis().try_into().ok().map(Expiry::After);
     if let Some(count) = text.strip_suffix('m').filter(|count| count.parse::<u64>().is_ok()) {
         tell(format_args!("warning: {text} is {count} minutes; for months, write {count}mo"));
+    }
+    if at().is_some() && !text.contains(':') {
+        tell(format_args!(
+            "note: the rights end when {text} begins in UTC, so the last day is the one before"
+        ));
     }
     let never = (text == "never").then_some(Expiry::Never);
     never

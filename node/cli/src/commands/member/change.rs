@@ -11,9 +11,8 @@ use ledger_types::user::UserRecord;
 use txfamilies::user::{Payload, Terms, Verb};
 
 use super::admin::{Admin, AdminFlags, TermFlags};
-use super::belongings;
 use crate::ask::tell;
-use crate::users;
+use crate::{belongings, users};
 use dgt::home::keys::read_public;
 
 #[derive(Debug, Args)]
@@ -79,8 +78,18 @@ impl RemoveUsers {
         }
         admin.commit(out)?;
         // Only afterwards, so that a user cannot delay its removal by owning much.
-        if let Err(error) = belongings::warn(&admin.node, &admin.name, &records) {
-            tell(format_args!("warning: cannot tell what the removed keys still have: {error:#}"));
+        let names = records.iter().map(|it| (it.key, format!("the key of {}/{}", admin.name, it.label)));
+        match belongings::sentences(&admin.node, &names.collect()) {
+            Ok(sentences) if sentences.is_empty() => {}
+            Ok(sentences) => {
+                sentences.iter().for_each(|sentence| tell(format_args!("warning: {sentence}")));
+                tell(
+                    "note: what is the company's should belong to a role: docs/operate/users.md#what-a-role-owns",
+                );
+            }
+            Err(error) => {
+                tell(format_args!("warning: cannot tell what the removed keys still have: {error:#}"));
+            }
         }
         Ok(())
     }

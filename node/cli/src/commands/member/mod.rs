@@ -1,7 +1,6 @@
 //! `dgt member`.
 
 mod admin;
-mod belongings;
 mod change;
 mod enrol;
 mod init;

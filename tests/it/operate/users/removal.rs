@@ -1,0 +1,67 @@
+//! Nothing blocks `dgt member remove`, and it names what the key keeps.
+
+use tests::user::{User, assert_says, assert_says_all};
+
+use super::common::{ALPHA, accept, closed, issue_coin};
+
+fn enrol(user: &User, names: &str) {
+    user.ok(&format!(
+        "for it in {names}; do dgt keygen $it --key-dir .; done; dgt member enrol *.priv {ALPHA}"
+    ));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_removal_names_what_the_key_still_has() {
+    let (_network, user) = closed(1);
+    enrol(&user, "ann bob joint idle");
+    issue_coin(&user);
+    user.ok(&format!(
+        "dgt dec payout sale 250007 --to ann.pub --key gamma/admin.priv
+         dgt dec hold credit-1 bob.pub 250000 --until 1h --key ann.priv
+         dgt dec account open --owners 1 ann.pub bob.pub --key joint.priv
+         dgt container create own 'k LONG PRIMARY KEY' --key ann.priv
+         dgt container create other 'k LONG PRIMARY KEY' --writer alpha/ann {ALPHA}"
+    ));
+    let joint = user.ok("dgt dec account id joint.pub");
+    let removed = user.run(&format!("dgt member remove ann idle {ALPHA}"));
+    let expected = format!(
+        "warning: the key of alpha/ann still gets the hold credit-1 back if that is refunded; has 7 coins; is an owner \
+         of the account {}; owns the container own; writes the container other\n",
+        joint.trim()
+    );
+    assert_says_all(&removed.stderr, &[&expected, "users.md#what-a-role-owns"]);
+    assert_eq!(removed.stderr.matches("warning").count(), 1, "{removed:?}");
+    assert_eq!(removed.ok().lines().count(), 2);
+}
+
+#[test]
+fn a_gateway_as_the_only_batch_signer_blocks_no_removal() {
+    let (_network, user) = closed(1);
+    enrol(&user, "ann gateway");
+    user.ok(&format!("dgt proposal create sawtooth.identity.allowed_keys=$(cat alpha/admin.pub) {ALPHA}"));
+    accept(&user, "allowed_keys");
+    user.ok(&format!(
+        "dgt identity policy create gate \"PERMIT_KEY $(cat gateway.pub)\" {ALPHA}
+         dgt identity role create transactor.batch_signer gate {ALPHA}
+         dgt member remove ann {ALPHA}"
+    ));
+    assert_says(
+        &user.ok("dgt status"),
+        "closed     only the keys that the policy \"gate\" permits may write\n",
+    );
+    user.ok(&format!("dgt identity role create transactor.batch_signer members {ALPHA}"));
+    user.refused("dgt bgt set a 1 --key ann.priv", "its member has removed it");
+}
+
+#[test]
+fn a_list_of_families_blocks_no_removal() {
+    let (_network, user) = closed(1);
+    enrol(&user, "ann");
+    user.ok(&format!(
+        r#"dgt proposal create 'sawtooth.validator.transaction_families=[{{"family":"bgt","version":"1.0"}}]' {ALPHA}"#
+    ));
+    accept(&user, "transaction_families");
+    user.ok(&format!("dgt bgt set a 1 --key ann.priv; dgt member remove ann {ALPHA}"));
+    user.refused("dgt bgt set b 1 --key ann.priv", "its member has removed it");
+}
