@@ -65,19 +65,26 @@ impl Testnet {
 
     /// Like [`Self::create`], but uses `program`, which may be another version of `dgt`.
     pub fn create_by(program: &Path, clusters: u16, nodes: u16) -> Self {
-        Self::create_as(program, clusters, nodes, false)
+        Self::create_as(program, clusters, nodes, None)
     }
 
-    fn create_as(program: &Path, clusters: u16, nodes: u16, has_components: bool) -> Self {
+    /// Starts one node of a network in which only its member, alpha, and that member's users may write.
+    pub fn start_closed() -> Self {
+        let mut network = Self::create_as(binary::dgt(), 1, 1, Some("--closed"));
+        network.start_all();
+        network.wait_linked();
+        network
+    }
+
+    fn create_as(program: &Path, clusters: u16, nodes: u16, flag: Option<&str>) -> Self {
         let folder = node::folder();
-        let each = PORTS_PER_NODE + u64::from(has_components);
+        let each = PORTS_PER_NODE + u64::from(flag == Some("--component"));
         let base = free_ports(u64::from(clusters) * u64::from(nodes) * each);
         let numbers = [clusters, nodes, base].map(|number| number.to_string());
         let [clusters, nodes, base] = numbers.each_ref().map(String::as_str);
         let create = ["testnet", "create", "--out", FOLDER, "--clusters", clusters, "--nodes", nodes];
         let mut command = Home::within(&folder, FOLDER).at_home(program);
-        run(command.args(create).args(["--port-base", base]).args(has_components.then_some("--component")))
-            .ok();
+        run(command.args(create).args(["--port-base", base]).args(flag)).ok();
         Self::read(folder)
     }
 

@@ -7,7 +7,7 @@ use crate::processors::wait_registered;
 impl Testnet {
     /// Like [`Self::create`], with a component port on each node.
     pub fn create_with_components(clusters: u16, nodes: u16) -> Self {
-        Self::create_as(binary::dgt(), clusters, nodes, true)
+        Self::create_as(binary::dgt(), clusters, nodes, Some("--component"))
     }
 
     /// Like [`Self::start`], with a component port on each node.

@@ -7,6 +7,7 @@ mod interruptions;
 mod network;
 mod outcomes;
 mod rest;
+mod roles;
 #[path = "../../../../txfamilies/tests/families/dec/vectors.rs"]
 mod vectors;
 mod wallet;

@@ -16,8 +16,10 @@ pub(super) const COIN: &str = include_str!("../../../../node/cli/src/commands/de
 const FAR: usize = 6;
 
 /// The page's transcripts, in the order in which it tells the reader to run them.
-const EXAMPLES: [&str; 10] =
-    ["keys", "issue", "approve", "pay", "repeat", "sell", "hold", "tokens", "exchange", "rejected"];
+const EXAMPLES: [&str; 12] = [
+    "keys", "issue", "approve", "pay", "repeat", "users", "company", "sell", "hold", "tokens", "exchange",
+    "rejected",
+];
 
 /// An extra transcript that covers the commands for which docs/build/money.md has no example.
 const OTHER_COMMANDS: &str = "\

@@ -59,6 +59,9 @@ impl Approve {
                 transfer.payer.flag().join(" ")
             )
         })?;
+        // A command without `by` shows only who really signed it, which may be a role's user or a later admin key.
+        let by = if let Payer::Account(id) = transfer.payer { Some(id) } else { None };
+        signed.account = by.unwrap_or(signed.account);
         let held = pin(node, &coin, &mut signed.payload.command)?;
         let (count, needed) = (pending.approved_by.len(), transfer.signers.needed);
         let approvers = Vec::from_iter(pending.approved_by.keys().map(AccountId::to_string)).join(", ");
@@ -74,7 +77,6 @@ impl Approve {
             approve_command(node, transfer.payer, tid)
         );
         confirm(if count + 1 >= needed { "Approve and execute it?" } else { "Approve it?" })?;
-        let by = matches!(transfer.payer, Payer::Account(_)).then_some(signed.account);
         let mut repeat_with = if named.is_some() { Vec::new() } else { transfer.payer.flag() };
         if self.transaction.is_none() {
             repeat_with.extend(["--transaction".to_owned(), first.to_string()]);

@@ -3,11 +3,12 @@
 
 use std::path::Path;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, bail};
+use ledger_types::user::Group;
 use serde::Deserialize;
 use txfamilies::dec::{AccountId, Charter, CoinDetails, Decimal, Signers, Violation};
 
-use super::lookup::direct_account;
+use super::lookup::{Lookup, direct_account};
 use dgt::text_file::read_text_file;
 
 #[derive(Deserialize)]
@@ -53,12 +54,15 @@ impl TryFrom<toml::Value> for Number {
     }
 }
 
+type Resolve<'a> = &'a dyn Fn(&str) -> Result<AccountId>;
+
 /// Reads a charter file. Paths to key files are relative to the charter's folder.
-pub(super) fn read(path: &Path) -> Result<Charter> {
-    parse(&read_text_file(path)?, path.parent().unwrap_or(path)).with_context(|| path.display().to_string())
+pub(super) fn read(node: Lookup<'_>, path: &Path) -> Result<Charter> {
+    let account = |name: &str| account(node, name, path.parent().unwrap_or(path));
+    parse(&read_text_file(path)?, &account).with_context(|| path.display().to_string())
 }
 
-fn parse(text: &str, folder: &Path) -> Result<Charter> {
+fn parse(text: &str, account: Resolve<'_>) -> Result<Charter> {
     let file: CharterFile = toml::from_str(text)?;
     anyhow::ensure!(file.decimals <= 9, "decimals must be from 0 to 9");
     file.total.0.positive_units(file.decimals).context("total")?;
@@ -70,22 +74,25 @@ fn parse(text: &str, folder: &Path) -> Result<Charter> {
         foundation_share: file.foundation_share.0,
         minting_share: file.minting_share.0,
         burns: file.burns.into(),
-        admin: account(&file.admin, folder)?,
-        issuers: signers(&file.issuers, folder)?,
-        consortium: account(&file.consortium, folder)?,
-        signers: signers(&file.signers, folder)?,
+        admin: account(&file.admin)?,
+        issuers: signers(&file.issuers, account)?,
+        consortium: account(&file.consortium)?,
+        signers: signers(&file.signers, account)?,
         limit: file.limit.0,
         spend_period: file.spend_period,
         details: CoinDetails { symbol, link: file.link, ..CoinDetails::default() },
     })
 }
 
-fn signers(table: &SignersTable, folder: &Path) -> Result<Signers> {
-    let members = table.members.iter().map(|name| account(name, folder)).collect::<Result<_>>()?;
+fn signers(table: &SignersTable, account: Resolve<'_>) -> Result<Signers> {
+    let members = table.members.iter().map(|name| account(name)).collect::<Result<_>>()?;
     Ok(Signers { needed: table.needed, members })
 }
 
-fn account(name: &str, folder: &Path) -> Result<AccountId> {
-    direct_account(name, folder)
-        .with_context(|| format!("{name:?} is not an account, a public key or a .pub file"))?
+fn account(node: Lookup<'_>, name: &str, folder: &Path) -> Result<AccountId> {
+    match direct_account(name, folder) {
+        Some(account) => Ok(node.of_member(account?, name, folder)),
+        None if name.starts_with(Group::PREFIX) => node.party(name),
+        None => bail!("{name:?} is not an account, a public key or a .pub file"),
+    }
 }

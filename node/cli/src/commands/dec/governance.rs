@@ -103,7 +103,7 @@ impl Governance {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self {
             Self::Emission { file, key } => {
-                let charter = charter::read(&file)?;
+                let charter = charter::read(key.node(), &file)?;
                 let wallet = key.wallet()?;
                 let roles = [
                     &[charter.admin, charter.consortium],

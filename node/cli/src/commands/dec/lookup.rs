@@ -97,10 +97,10 @@ impl Lookup<'_> {
     }
 
     /// The account of a member, in place of that of its later admin key. An account's id is taken as it is.
-    fn of_member(self, account: AccountId, name: &str) -> AccountId {
-        let key = name.to_ascii_lowercase().parse().ok().or_else(|| read_public(Path::new(name)).ok());
+    pub(super) fn of_member(self, account: AccountId, name: &str, folder: &Path) -> AccountId {
+        let key = name.to_ascii_lowercase().parse().ok().or_else(|| read_public(&folder.join(name)).ok());
         // `dgt dec account id` works without a node.
-        key.and_then(|key| acting::as_id(self.0, key).ok()).map_or(account, |id| AccountId::of_key(&id))
+        key.and_then(|key| crate::member_ids::as_id(self.0, key).ok()).map_or(account, |id| AccountId::of_key(&id))
     }
 
     /// Resolves an account id (0x...), a public key, a `.pub` file, `contract:NAME`, a member, a role or an alias.
@@ -112,7 +112,7 @@ impl Lookup<'_> {
             return Ok(AccountId::of_key(&key));
         }
         if let Some(account) = direct_account(name, Path::new("")) {
-            return Ok(self.of_member(account?, name));
+            return Ok(self.of_member(account?, name, Path::new("")));
         }
         let alias = self.record::<Alias>(&RecordName::Alias(AccountId::of_text(name)))?;
         let alias = alias
@@ -146,7 +146,7 @@ impl Lookup<'_> {
         }
         let bare_key = name.to_ascii_lowercase().parse::<PublicKey>().ok();
         let id = match &bare_key {
-            Some(key) => AccountId::of_key(&acting::as_id(self.0, *key)?),
+            Some(key) => AccountId::of_key(&crate::member_ids::as_id(self.0, *key)?),
             None => self.account(name)?,
         };
         self.check_owned(id)?;

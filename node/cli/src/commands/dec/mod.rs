@@ -22,7 +22,9 @@ use anyhow::Result;
 use clap::Subcommand;
 
 #[derive(Debug, Subcommand)]
-#[command(after_help = "An account is given as 0x..., a public key, a .pub file, an alias or contract:NAME.")]
+#[command(
+    after_help = "An account is given as 0x..., a public key, a .pub file, an alias, contract:NAME or member:NAME[:ROLE]."
+)]
 pub(super) enum Dec {
     #[command(flatten)]
     Payments(payments::Payments),

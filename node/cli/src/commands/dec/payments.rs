@@ -32,7 +32,7 @@ pub(crate) enum Payments {
         /// has a single owner, you can also give a duration such as 14d.
         #[arg(long, value_name = "TIME", value_parser = Deadline::parse)]
         until: Deadline,
-        /// A third account, which can release or refund the hold.
+        /// An account that can release or refund the hold. From protocol 5 on, it may be the payee.
         #[arg(long, value_name = "ACCOUNT")]
         arbiter: Option<String>,
         /// Call the contract that is the arbiter (--arbiter contract:NAME) with this payload, in the same batch. If the

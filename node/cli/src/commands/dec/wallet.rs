@@ -59,6 +59,10 @@ pub(crate) struct AsOwner {
 }
 
 impl AsKey {
+    pub(super) fn node(&self) -> Lookup<'_> {
+        Lookup(&self.signing.connection)
+    }
+
     pub(super) fn wallet(&self) -> Result<Wallet<'_>> {
         Ok(Wallet { valid: self.valid, ..Wallet::new(&self.signing)? })
     }
@@ -169,9 +173,11 @@ impl<'a> Wallet<'a> {
     }
 
     pub(super) fn payload(&self, command: impl Into<Command>) -> Result<Payload> {
+        let command = command.into();
+        // Whoever reads an order would otherwise take the real signer's account. Other commands must not have `by`.
+        let is_named = self.key.is_for_another() && matches!(command, Command::Order(_));
         Ok(Payload {
-            // Whoever reads the transaction would otherwise take the real signer's account.
-            by: self.by.or(self.key.is_for_another().then(|| self.account())),
+            by: self.by.or(is_named.then(|| self.account())),
             tid: self.tid.clone(),
             now: self.now,
             valid: self.valid,
