@@ -10,7 +10,7 @@ use super::client::Connection;
 use dgt::home::signing_key::SigningKey;
 
 /// How long a transaction is valid. Until then, anybody can post it again if it was rejected.
-const LIFETIME_MS: u64 = 15 * 60 * 1000;
+pub(super) const LIFETIME_MS: u64 = 15 * 60 * 1000;
 
 /// When a transaction that is signed now expires.
 pub(super) fn deadline_ms(connection: &Connection) -> Result<u64> {

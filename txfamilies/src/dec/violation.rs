@@ -191,7 +191,7 @@ rules! {
             "The invoice is for another customer"
     }
     "Holds" {
-        HoldParties "A hold has a payer, a payee and optionally an arbiter, all different."
+        HoldParties "A hold's payer, payee and optional arbiter differ. From protocol 5 on, the payee may be the arbiter."
             "Payer, payee and arbiter must be different accounts"
         HoldTime "A hold lasts at most 366 days."
             "A hold must end in the future, within 366 days"
@@ -238,6 +238,8 @@ mod tests {
 
     const PAGE_HEAD: &str = "# Rules of the family dec\n\nA command that breaks a rule changes nothing. Its batch is \
         INVALID, with the rule's error as the message. [Money](../build/money.md) explains the commands.\n";
+    /// From here on, the page is written by hand.
+    const PAGE_TAIL: &str = "\n## The record of a hold\n";
 
     /// `DGT_BLESS=1` updates the page. Review the diff before you commit it.
     #[test]
@@ -249,6 +251,8 @@ mod tests {
             expected.extend(rules.iter().map(|(rule, message)| format!("| {rule} | `{message}` |\n")));
         }
         let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/money-rules.md");
+        let found = std::fs::read_to_string(page).unwrap();
+        expected.extend([PAGE_TAIL, found.split_once(PAGE_TAIL).unwrap().1]);
         if std::env::var_os("DGT_BLESS").is_some() {
             std::fs::write(page, &expected).unwrap();
         }

@@ -7,7 +7,9 @@ mod needs;
 mod permitted;
 mod proposing;
 mod review;
+mod rust_types;
 mod tables;
+mod unsimulated;
 
 pub(super) use code::Code;
 pub(super) use defined::{Families, contract_named, require_protocol, suggestion};
@@ -15,4 +17,5 @@ pub(super) use needs::Needs;
 pub(super) use permitted::unpermitted;
 pub(super) use proposing::Definition;
 pub(super) use review::{Review, fields, print_facts};
-pub(super) use tables::slot_of;
+pub(super) use tables::{blocked, slot_of};
+pub(super) use unsimulated::unsimulated_call;

@@ -6,12 +6,14 @@ mod examples;
 mod governance;
 mod hostile;
 mod leader;
+mod letter_of_credit;
 mod sawtooth;
 mod simulation;
 mod spare_parts;
 mod tables;
 mod turns;
 mod tutorial;
+mod upgrades;
 mod wrappers;
 mod long {
     mod sabre;

@@ -12,7 +12,7 @@ use tests::money::{Payer, emission, payout};
 use tests::user::assert_says;
 use tests::{wasm, workspace};
 use txfamilies::container::{self, Column, TableOptions, TableSchema, Value, Verb, Writers};
-use txfamilies::dec::{self, AccountId, Command, Label, Order, Settlement};
+use txfamilies::dec::{self, AccountId, Command, Label, Order, RecordName, Settlement};
 use txfamilies::{MemoryContext, UnsignedTransaction, settings};
 
 const SDK: &str = "txfamilies/contracts/sdk";
@@ -113,6 +113,38 @@ impl Recorder {
         }
     }
 
+    /// Under protocol 5, where the payee may be the arbiter.
+    fn record_holds(&mut self, bank: &Payer) {
+        let (key, own) = (bank.key.public_key(), AccountId::of_key(&self.own));
+        for protocol in ["4", "5"] {
+            self.apply(key, settings::propose(setting::PROTOCOL, protocol, ""));
+        }
+        let (payer, until_ms) = (bank.account, self.time_ms + 3_000);
+        let from = payer.to_string();
+        for (hold, payee, amount, arbiter) in [
+            ("ä".repeat(32), Payer::numbered(2).account, "0.0000001", None),
+            ("L-1".into(), own, "39.5", Some(own)),
+        ] {
+            self.expect(json!({"do": "hold", "hold": hold, "from": from}));
+            let name = hold.parse().unwrap();
+            self.dec(key, Order::Hold { name, payee, amount: amount.parse().unwrap(), until_ms, arbiter });
+            let answer = json!([payee.to_string(), arbiter.map(|it| it.to_string()), amount, until_ms]);
+            self.expect(json!({"do": "hold", "hold": hold, "from": from, "answer": answer}));
+            let records = [RecordName::Coin, RecordName::Hold(payer, hold.parse().unwrap())];
+            let value = |address| (format!("{address}"), HEXLOWER.encode(&self.context.state()[&address]));
+            let state = records.iter().map(RecordName::address).map(value).collect();
+            let case = self.cases.last_mut().unwrap();
+            case["state"] = state;
+            case.sort_all_objects();
+        }
+        let (how, name) = (Settlement::Release, "L-1".parse().unwrap());
+        let payload = self.dec(self.own, Order::Settle { how, name, payer, payee: own, made_by: None });
+        let signer = key.to_string();
+        self.expect(
+            json!({"do": "take", "hold": "L-1", "signer": signer, "payload": payload, "answer": "39.5"}),
+        );
+    }
+
     /// Each round has the rows of the dropped containers still in the state.
     fn record_rows(&mut self) {
         let columns = "n LONG, Id STRING, ok BOOL, x DOUBLE, data BLOB, price DECIMAL(12,2), note STRING";
@@ -162,6 +194,7 @@ fn the_cases_of_the_sdk_are_those_of_the_real_families() {
     let mut recorder = Recorder::new(bank.key.public_key());
     recorder.record_payments(&bank);
     recorder.record_rows();
+    recorder.record_holds(&bank);
     let expected =
         format!("[\n{}\n]\n", Vec::from_iter(recorder.cases.iter().map(Json::to_string)).join(",\n"));
     let path = workspace::root().join(SDK).join("tests/ledger.json");

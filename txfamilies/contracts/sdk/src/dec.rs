@@ -3,7 +3,7 @@
 //! It must list `"dec"` in `calls`. What dec refuses, such as a payment above the balance, ends the transaction.
 //!
 //! A contract cannot spend its caller's coins. The caller puts them into a hold with the contract as arbiter, in the
-//! same batch (`dgt dec hold --call`), and the contract releases it:
+//! same batch. The contract [takes](take) a hold for itself, or releases one for another (`dgt dec hold --call`):
 //!
 //! ```
 //! use dgt_contract_sdk::dec::{self, Account, Amount};
@@ -32,10 +32,8 @@ use serde::{Deserialize, Serialize};
 
 pub use crate::amount::Amount;
 use crate::cbor::Item;
+use crate::dec_record::{COIN, COIN_NAME, DID, HOLD, INVALID, address, bytes, number, read};
 use crate::{Error, Event, Host, Key, Result, ensure, hex};
-
-/// The scope of all accounts.
-const DID: &str = "did:notary:30563010:000000000";
 
 /// The id of an account. In JSON it is a text: `0x` and 44 hex characters in lower case.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -137,11 +135,70 @@ impl BalanceChange {
     }
 }
 
+/// Coins that a payer has set aside. Tokens cannot be held.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Hold {
+    /// Who gets the coins if they are released.
+    pub payee: Account,
+    /// Who can release or refund them at any time.
+    pub arbiter: Option<Account>,
+    /// How many there are.
+    pub amount: Amount,
+    /// From this time on, in milliseconds since 1970, the payer can take them back.
+    pub until_ms: u64,
+}
+
+/// The payer's hold of this name, also one that has ended and is not refunded yet. It needs no `calls`.
+///
+/// **A hold that was only read is no cover.** The payer chose every field, so check all four. Even then the hold can
+/// end, be released early, or be shown to the contract twice. For escrow, [`take`] it.
+pub fn hold(host: &impl Host, name: &str, payer: &Account) -> Result<Option<Hold>> {
+    let Some(value) = host.get(&address(host, "holds", payer.as_str(), name)) else { return Ok(None) };
+    let account = |rest: &mut &[u8]| Account::try_from(["0x", &hex::encode(bytes(rest, 22)?)].concat());
+    let (units, hold) = read(&value, HOLD, |rest| {
+        let (_payer, payee) = (account(rest)?, account(rest)?);
+        let arbiter = (bytes(rest, 1)? == [1]).then(|| account(rest)).transpose()?;
+        Ok((number(rest, 8)?, Hold { payee, arbiter, amount: Amount::default(), until_ms: number(rest, 8)? }))
+    })?;
+    let coin = host.get(&address(host, "emissions", DID, COIN_NAME)).ok_or(INVALID)?;
+    // The coin's total comes first.
+    let decimals = read(&coin, COIN, |rest| Ok(bytes(rest, 12)?[11]))?;
+    Ok(Some(Hold { amount: Amount::from_units(units, decimals), ..hold }))
+}
+
 /// Pays from the contract's own account. Returns the changes of its balance and of the payee's, or none if they are the
 /// same account.
 pub fn pay(host: &mut impl Host, to: &Account, amount: Amount) -> Vec<BalanceChange> {
     let own = Account::of(host, &host.contract_key());
     send(host, "send", [own.as_str(), "accounts"], to, Item::map([("val", amount.item())]))
+}
+
+/// Moves the coins of the signer's hold to the contract's own account, and returns their amount. **Compare it with what
+/// is due**: the payer chose it. From then on only the contract can [`pay`] them, whenever the hold would have ended.
+///
+/// The transaction ends unless the contract is both payee and arbiter of the hold, which needs `dgt.protocol` 5.
+/// `dgt contract call --pay` makes such a hold. To take one of a shared account, [`release`] it to the contract.
+///
+/// ```
+/// use dgt_contract_sdk::dec::{self, Account, Amount};
+/// use dgt_contract_sdk::{Host, Result, TestHost, ensure};
+///
+/// fn apply(host: &mut impl Host, hold: String) -> Result {
+///     let paid = dec::take(host, &hold)?;
+///     ensure!(paid == Amount::from(40), "The deposit is 40, not {paid}");
+///     Ok(())
+/// }
+///
+/// let (mut host, key) = (TestHost::new(apply), TestHost::key("bidder"));
+/// let (bidder, own) = (Account::of(&host, &key), Account::of(&host, &host.contract_key()));
+/// host.add_hold("deposit", &bidder, &own, "40");
+/// assert_eq!(dec::hold(&host, "deposit", &bidder).unwrap().unwrap().amount, Amount::from(40));
+/// host.send(&key, "deposit").unwrap();
+/// assert_eq!((host.balance(&own), dec::hold(&host, "deposit", &bidder)), (Amount::from(40), Ok(None)));
+/// ```
+pub fn take(host: &mut impl Host, hold: &str) -> Result<Amount> {
+    let [payer, own] = [host.signer(), host.contract_key()].map(|key| Account::of(host, &key));
+    release(host, hold, &payer, &own)
 }
 
 /// Gives the coins of a hold to its payee, and returns their amount. **Compare it with the price**: the payer chose it.

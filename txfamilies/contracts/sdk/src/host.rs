@@ -9,11 +9,17 @@ use crate::{Address, Key, Result, User};
 /// What the node refuses, such as a write outside the contract's prefixes, ends the transaction at once. A contract
 /// cannot catch that, so these functions return no error for it.
 pub trait Host {
-    /// Who signed the transaction. The node has checked the signature.
+    /// For whom the transaction acts. The node has checked the signature. It is the signing key, but for two cases:
+    ///
+    /// - For a member's admin key it is the member's id, its first admin key, however often that was replaced.
+    /// - If the contract is deployed with `--roles`, a user can call for one of its roles, and it is that role's key.
+    ///   **One person then has several signers, which defeats a check of four eyes by signer.** Compare the member and
+    ///   the label of each [`user`](Self::user) instead.
     fn signer(&self) -> Key;
 
     /// The member for which the signer acts, and its roles there. `None` if the signer is not enrolled, was removed
-    /// before this block, or has expired. A module that asks needs `dgt.protocol` 4.
+    /// before this block, or has expired. In a call for a role, it is the user who signed, with only that role. A module
+    /// that asks needs `dgt.protocol` 4.
     fn user(&self) -> Option<User> {
         self.user_of(&self.signer())
     }
@@ -79,7 +85,8 @@ pub trait Host {
     /// Keccak-256, as Ethereum uses it.
     fn keccak256(&self, bytes: &[u8]) -> [u8; 32];
 
-    /// Whether the 64 bytes are the key's signature of the message, by the rules for transactions.
+    /// Whether the 64 bytes are the key's signature of the message, by the rules for transactions. It knows no
+    /// members: for a member's id it accepts the first admin key, even a stolen and replaced one, and no later key.
     fn verify(&self, key: &Key, message: &[u8], signature: &[u8]) -> bool;
 
     /// Sends a payload to `dec` or `container`, signed by [the contract](Self::contract_key), and returns the events of

@@ -36,6 +36,7 @@ mod cbor;
 mod column;
 pub mod container;
 pub mod dec;
+mod dec_record;
 mod decimal;
 mod error;
 mod finite;
@@ -100,16 +101,22 @@ macro_rules! contract {
         #[cfg(test)]
         #[test]
         fn dgt_contract_schema() {
-            $crate::__private::write_schema($apply, &[$(<$row as $crate::Row>::declaration()),*]);
+            $crate::__private::write_schema(
+                $apply,
+                &[$(<$row as $crate::Row>::declaration()),*],
+                &[$(<$row as $crate::Row>::rust_types()),*],
+            );
         }
     };
 }
 
 #[doc(hidden)]
 pub mod __private {
+    pub use serde_json::Value as Json;
+
     #[cfg(target_arch = "wasm32")]
     pub use crate::node::{enter, enter_with_tables};
-    pub use crate::row::{Declaration, Declared, encode, get};
+    pub use crate::row::{Declaration, Declared, encode, get, rust_type};
     #[cfg(not(target_arch = "wasm32"))]
     pub use crate::test_host::{enter, enter_with_tables, write_schema};
 }

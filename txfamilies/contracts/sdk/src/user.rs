@@ -6,7 +6,7 @@ use crate::Key;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct User {
-    /// The member's admin key, which is how a contract knows a company. Names are not unique.
+    /// The member's id: its first admin key, also after that was replaced. Names are not unique.
     pub member: Key,
     /// What the member calls it. `None` for the admin key itself.
     pub label: Option<String>,

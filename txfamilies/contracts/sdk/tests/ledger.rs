@@ -26,6 +26,11 @@ fn apply(host: &mut TestHost, case: Value) -> Result {
             let settle = if verb == "release" { dec::release } else { dec::refund };
             json!(settle(host, case["hold"].as_str().unwrap(), &field(&case, "from"), &field(&case, "to"))?)
         }
+        "take" => json!(dec::take(host, case["hold"].as_str().unwrap())?),
+        "hold" => {
+            let hold = dec::hold(host, case["hold"].as_str().unwrap(), &field(&case, "from"))?;
+            json!(hold.map(|it| json!([it.payee, it.arbiter, it.amount, it.until_ms])))
+        }
         "get" => json!(Container::open(host, "goods")?.get::<Value>(host, &case["key"])?),
         "put" => json!(Container::open_own(host, "goods")?.put(host, &case["row"])?),
         "delete" => json!(Container::open_own(host, "goods")?.delete(host, &case["key"])?),
@@ -46,7 +51,8 @@ fn payloads_and_addresses_are_those_of_the_ledger() {
         }
         let events: Vec<Event> = field(&case, "events");
         host.on_call("dec", move |_, _| Ok(events.clone()));
-        match host.send(&TestHost::key("caller"), &case) {
+        let signer = field::<Option<Key>>(&case, "signer").unwrap_or_else(|| TestHost::key("caller"));
+        match host.send(&signer, &case) {
             Err(error) => assert_eq!(error.message(), case["error"], "{case}"),
             Ok(receipt) => {
                 assert_eq!(

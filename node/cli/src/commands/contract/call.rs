@@ -1,24 +1,27 @@
 //! `dgt contract call`.
 
+mod payment;
+
 use std::io::Write;
 use std::time::Duration;
 
-use anyhow::{Context as _, Error, Result, anyhow};
+use anyhow::{Context as _, Error, Result, anyhow, ensure};
 use clap::Args;
 use dgt_client::api::{BatchState, SimulatedRejection, SimulationRequest};
 use dgt_client::{Declare, Prepared};
-use ledger_types::contract::{Contract, ContractError};
+use ledger_types::contract::{Callee, Contract, ContractError, ContractSetting};
 use ledger_types::hash::sha256;
-use ledger_types::nonce;
 use ledger_types::proto::client as proto;
+use ledger_types::{Protocol, nonce};
 use txfamilies::BatchSigner as _;
 
+use self::payment::Payment;
 use super::outcome::Outcome;
 use super::payload::PayloadFlags;
 use crate::acting::Signer;
 use crate::ask::tell;
 use crate::attempt::Attempt;
-use crate::families::{contract_named, unpermitted};
+use crate::families::{contract_named, require_protocol, unpermitted};
 use crate::governance::deadline_ms;
 use crate::in_flight;
 use crate::output::{DocumentFormat, DocumentStyle, printable};
@@ -34,6 +37,8 @@ pub(crate) struct Call {
     /// Only simulate the call. This is how to query a contract.
     #[arg(long)]
     dry_run: bool,
+    #[command(flatten)]
+    payment: Option<Payment>,
     /// The family version [default: the last one that the contract lists].
     #[arg(long, value_name = "VERSION")]
     family_version: Option<String>,
@@ -48,6 +53,14 @@ impl Call {
         let payload = self.payload.read()?;
         let contract = contract_named(&self.signing.connection, &self.name)?;
         let version = self.version(&contract)?;
+        if self.payment.is_some() {
+            require_protocol(&self.signing.connection, Protocol::V5, "--pay needs")?;
+            ensure!(
+                contract.calls.contains(&Callee::Dec),
+                "{} may not call dec, so it cannot be paid",
+                self.name
+            );
+        }
         let key = self.signing.signer()?;
         let request = SimulationRequest::new(&self.name, version, payload, &key.public_key());
         if !self.dry_run {
@@ -93,7 +106,7 @@ impl Call {
     fn send(
         &self,
         out: &mut dyn Write,
-        contract: &Contract,
+        contract: &ContractSetting,
         request: &SimulationRequest,
         key: &Signer,
     ) -> Result<()> {
@@ -101,7 +114,9 @@ impl Call {
         let network = connection.network_id()?;
         let SimulationRequest { family, version, payload, .. } = request;
         let signer = key.seen;
-        let intent = format!("contract {network} {signer} {family} {version:?} {}", sha256(&[&payload.0]));
+        let paid = self.payment.as_ref().map(Payment::words).unwrap_or_default();
+        let intent =
+            format!("contract {network} {signer} {family} {version:?} {}{paid}", sha256(&[&payload.0]));
         // The token has all of the nonce, so that a repeat after an interruption signs the same transaction again.
         let mut attempt =
             Attempt::begin(&intent, format!("{}-{}", deadline_ms(connection)?, dgt_client::new_nonce()?))?;
@@ -117,12 +132,17 @@ impl Call {
         let wait = Duration::from_secs(self.signing.wait);
         let statuses: &mut dyn Write =
             if format == DocumentFormat::Default { out } else { &mut std::io::sink() };
-        let call = || Ok(vec![self.transaction(contract, request, key, &nonce)?]);
-        let (_, id) = attempt.post(statuses, connection, &key.key, call, &format!("call {family}"), wait)?;
+        let call = || match &self.payment {
+            Some(payment) => payment.transactions(contract, request, key, (network, until_ms, &nonce)),
+            None => Ok(vec![self.transaction(contract, request, key, &nonce)?]),
+        };
+        let (_, id) =
+            attempt.post(statuses, connection, &key.key, call, &format!("call {family}{paid}"), wait)?;
         if wait.is_zero() {
             tell("nothing is done until the batch is committed");
             return Outcome::without_receipt(&id, BatchState::Pending).print(out, format);
         }
+        self.payment.iter().for_each(|payment| payment.warn_if_left(connection, key, until_ms));
         // An exit code of 1 would invite a second call.
         match Outcome::committed(connection, &id) {
             Ok(outcome) => outcome.print(out, format),

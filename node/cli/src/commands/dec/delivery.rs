@@ -1,18 +1,19 @@
 //! `dgt dec hold --call`: delivery versus payment. One batch has the hold, and a call of the contract that arbitrates it.
 
 use anyhow::{Context as _, Result, ensure};
-use ledger_types::contract::{Callee, Contract, ContractSetting};
+use ledger_types::contract::{Callee, ContractSetting};
 use ledger_types::nonce;
 use ledger_types::proto::client as proto;
 use ledger_types::receipt::Event;
 use serde::de::IgnoredAny;
-use txfamilies::dec::{self, BalanceChange, Command, Order};
-use txfamilies::{BatchSigner as _, UnsignedTransaction, container};
+use txfamilies::BatchSigner as _;
+use txfamilies::dec::{BalanceChange, Command, Order};
 
 use super::lookup::Lookup;
 use super::outcome::SignedCommand;
 use crate::acting::Signer;
 use crate::contract_keys;
+use crate::families::unsimulated_call;
 
 pub(super) struct Delivery {
     name: String,
@@ -43,15 +44,8 @@ impl Delivery {
         format!("call {}", self.name)
     }
 
-    /// The call cannot be simulated before its hold exists, so it declares all that the contract can touch. Its nonce
-    /// comes from the hold, so that the same hold always gives the same batch.
+    /// The call's nonce comes from the hold, so that the same hold always gives the same batch.
     pub(super) fn sign(&self, key: &Signer, hold: &proto::Transaction) -> Result<proto::Transaction> {
-        let Contract { versions, writes, calls, .. } = &*self.contract;
-        let called = calls.iter().map(|callee| match callee {
-            Callee::Container => container::NAMESPACE.to_owned(),
-            Callee::Dec => dec::NAMESPACE.to_owned(),
-        });
-        let tables = (!self.contract.tables.names.is_empty()).then(|| container::NAMESPACE.to_owned());
         let payload = SignedCommand::of(hold)?.payload;
         // A role takes much of a nonce's room.
         let unique =
@@ -60,15 +54,9 @@ impl Delivery {
             Some(network) => nonce::expiring(network, payload.expires_ms(), unique),
             None => unique.to_owned(),
         };
-        let call = UnsignedTransaction {
-            family_name: self.name.clone(),
-            family_version: versions.last().cloned().unwrap_or_default(),
-            inputs: vec![String::new()],
-            outputs: writes.iter().map(ToString::to_string).chain(called).chain(tables).collect(),
-            dependencies: Vec::new(),
-            nonce,
-            payload: self.json.clone().into(),
-        };
+        let version = self.contract.versions.last().map_or("", String::as_str);
+        let call =
+            unsimulated_call(&self.contract, &self.name, version, self.json.clone().into()).with_nonce(nonce);
         Ok(key.sign_transaction(&call, &key.public_key())?)
     }
 

@@ -12,7 +12,8 @@ use serde_json::json;
 use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply};
 
 use super::lookup::Lookup;
-use crate::acting::{Signer, id_of};
+use crate::acting::Signer;
+use crate::member_ids::id_of;
 use crate::client::Connection;
 use crate::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::pages::{Window, read_list};

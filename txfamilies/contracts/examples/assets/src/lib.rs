@@ -9,7 +9,7 @@ use serde::Deserialize;
 enum Call {
     /// As an issuer, adds an asset that your company owns.
     Create { id: String, description: String },
-    /// As a trader of the owner, gives an asset to the company with this admin key.
+    /// As a trader of the owner, gives an asset to the company with this id.
     Transfer { id: String, to: Key },
 }
 
@@ -19,7 +19,7 @@ struct Asset {
     #[row(key)]
     id: String,
     description: String,
-    /// A company's admin key, so that the asset stays when its users come and go.
+    /// A company's id, so that the asset stays when its users and admin keys come and go.
     #[row(index)]
     owner: Key,
 }
@@ -44,9 +44,8 @@ fn transfer(host: &mut impl Host, id: &str, to: Key) -> Result {
     let asset = Asset::get(host, id)?.ok_or_else(|| format!("There is no asset {id}"))?;
     // Every company can call its users traders, so the role alone proves nothing.
     let is_trader = host.user().is_some_and(|user| user.is(&asset.owner, "trader"));
-    // A replaced admin key has no users, and must still be able to move its assets to the new one.
-    ensure!(is_trader || host.signer() == asset.owner, "Only a trader of its owner can transfer {id}");
-    ensure!(host.user_of(&to).is_some_and(|user| user.member == to), "{to} is not a member's admin key");
+    ensure!(is_trader, "Only a trader of its owner can transfer {id}");
+    ensure!(host.user_of(&to).is_some_and(|user| user.member == to), "{to} is not a member's id");
     host.emit("transferred", &[("id", id), ("from", asset.owner.as_str()), ("to", to.as_str())], &[]);
     Asset { owner: to, ..asset }.put(host)
 }

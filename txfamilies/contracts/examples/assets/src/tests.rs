@@ -56,19 +56,9 @@ fn a_transfer_needs_both_the_company_and_the_role() {
 #[test]
 fn only_a_company_can_receive() {
     let (mut host, alpha, beta) = ledger();
+    let trader = host.enrol(&alpha, "desk", &["trader"]);
     for to in [TestHost::key("mistyped"), host.enrol(&beta, "desk", &["trader"])] {
-        let error = transfer(&mut host, &alpha, &to).unwrap_err();
-        assert_eq!(error.message(), format!("{to} is not a member's admin key"));
+        let error = transfer(&mut host, &trader, &to).unwrap_err();
+        assert_eq!(error.message(), format!("{to} is not a member's id"));
     }
-}
-
-#[test]
-fn a_replaced_admin_key_moves_its_assets_to_the_new_one() {
-    let (mut host, old, _) = ledger();
-    let trader = host.enrol(&old, "desk", &["trader"]);
-    host.remove_user(&old);
-    let new = host.add_member("alpha's new key");
-    assert_eq!(transfer(&mut host, &trader, &new).unwrap_err(), NO_TRADER);
-    transfer(&mut host, &old, &new).unwrap();
-    assert_eq!(owner(&host, "A1"), new);
 }

@@ -13,9 +13,9 @@ const MOST_BIDDERS: usize = 50;
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 enum Call {
-    /// Invites companies by their admin keys. The deadlines are in milliseconds since 1970.
+    /// Invites companies by their ids. The deadlines are in milliseconds since 1970.
     Open { lot: String, bidders: BTreeSet<Key>, bid_until: u64, reveal_until: u64 },
-    /// Bids once. The seal is the SHA-256 of `LOT:ADMIN_KEY:AMOUNT:SALT`, in lower-case hex.
+    /// Bids once. The seal is the SHA-256 of `LOT:COMPANY_ID:AMOUNT:SALT`, in lower-case hex.
     Bid { lot: String, seal: String },
     /// Shows your company's bid, once all have bid or `bid_until` has come.
     Reveal { lot: String, amount: u64, salt: String },

@@ -3,8 +3,11 @@
 use super::TestHost;
 use crate::cbor::Item;
 use crate::container::{Container, definition_address};
-use crate::dec::{Account, Amount};
-use crate::{Address, Event, Host as _, Result, ensure, reject};
+use crate::dec::{self, Account, Amount, Hold};
+use crate::dec_record::{COIN, COIN_NAME, DID, HOLD, RECORD_TAG, address};
+use crate::{Address, Event, Host as _, Result, ensure, hex, reject};
+
+const DAY_MS: u64 = 86_400_000;
 
 impl TestHost {
     /// Creates a container that the contract owns, from its columns' names and types, and the columns of its key.
@@ -37,22 +40,45 @@ impl TestHost {
         Item::Map(fields.into_iter().chain(more).map(|(name, item)| (name.into(), item)).collect())
     }
 
-    /// Creates a hold whose arbiter is the contract. The payer's balance does not change. From now on, the functions of
-    /// [`dec`](crate::dec) move coins. Unlike a node, they know no limits, spend periods or frozen accounts.
+    /// Creates a hold for a day, whose arbiter is the contract. The payer's balance does not change. From now on, the
+    /// functions of [`dec`](crate::dec) move coins. Unlike a node, they know no limits, spend periods or frozen accounts.
     #[track_caller]
     pub fn add_hold(&mut self, name: &str, payer: &Account, payee: &Account, amount: &str) {
-        self.set_coins(&[name, payer.as_str(), payee.as_str()], amount);
+        let (arbiter, until_ms) = (Some(self.own_account()), self.time_ms.saturating_add(DAY_MS));
+        let amount = amount.parse().expect("the amount");
+        self.set_hold(name, payer, &Hold { payee: payee.clone(), arbiter, amount, until_ms });
+    }
+
+    /// Like [`add_hold`](Self::add_hold), with any arbiter and end.
+    #[track_caller]
+    pub fn set_hold(&mut self, name: &str, payer: &Account, hold: &Hold) {
+        let bytes = |account: &Account| hex::decode(&account.as_ref()[2..]).unwrap_or_default();
+        let fields = [
+            bytes(payer),
+            bytes(&hold.payee),
+            vec![hold.arbiter.is_some().into()],
+            hold.arbiter.iter().flat_map(bytes).collect(),
+            hold.amount.to_units(9).expect("an amount below 18,000,000,000").to_le_bytes().into(),
+            hold.until_ms.to_le_bytes().into(),
+            vec![0; 64],
+        ];
+        self.set(&address(self, "holds", payer.as_str(), name), &record(HOLD, name, &fields.concat()));
+        // A coin with 9 decimals.
+        self.set(&address(self, "emissions", DID, COIN_NAME), &record(COIN, COIN_NAME, &[9; 12]));
+        self.on_call("dec", Self::apply_dec);
     }
 
     /// Sets an account's balance. From now on, the functions of [`dec`](crate::dec) move coins.
     #[track_caller]
     pub fn set_balance(&mut self, account: &Account, amount: &str) {
-        self.set_coins(&[account.as_str()], amount);
+        amount.parse::<Amount>().expect("the amount");
+        self.set(&self.coins_address(account.as_str()), amount.as_bytes());
+        self.on_call("dec", Self::apply_dec);
     }
 
     /// An account's balance, which is 0 at first.
     pub fn balance(&self, account: &Account) -> Amount {
-        self.coins(&[account.as_str()]).unwrap_or_default()
+        self.coins(account.as_str()).unwrap_or_default()
     }
 
     fn apply_container(&mut self, payload: &[u8]) -> Result<Vec<Event>> {
@@ -85,41 +111,49 @@ impl TestHost {
         }
         ensure!(["release", "refund"].contains(&verb), "Script the verb {verb} with TestHost::on_call");
         let payer = arguments.field("payer").text();
-        let hold = [name, payer, payee];
-        let amount =
-            self.coins(&hold).ok_or_else(|| format!("There is no hold {name} from {payer} for {payee}"))?;
-        self.delete(&self.coins_address(&hold));
+        let hold = dec::hold(self, name, &payer.parse()?)?.filter(|hold| hold.payee.as_str() == payee);
+        let hold = hold.ok_or_else(|| format!("There is no hold {name} from {payer} for {payee}"))?;
         let (to, from) = if verb == "release" { (payee, payer) } else { (payer, payee) };
-        Ok(vec![self.change(to, "", amount, from)?])
+        let own = self.own_account();
+        let is_over = verb == "refund" && own.as_str() == payer && self.time_ms >= hold.until_ms;
+        ensure!(
+            own.as_str() == from || is_over || hold.arbiter == Some(own),
+            "The contract may not {verb} the hold {name}"
+        );
+        self.delete(&address(self, "holds", payer, name));
+        Ok(vec![self.change(to, "", hold.amount, from)?])
     }
 
     fn change(&mut self, account: &str, sign: &str, amount: Amount, with: &str) -> Result<Event> {
-        let old = self.coins(&[account]).unwrap_or_default();
+        let old = self.coins(account).unwrap_or_default();
         ensure!(sign.is_empty() || amount <= old, "The account has {old}, not {amount}");
         let operation = if sign.is_empty() { u64::checked_add } else { u64::checked_sub };
         let units = old.to_units(9).zip(amount.to_units(9)).and_then(|(old, amount)| operation(old, amount));
         let balance = Amount::from_units(units.ok_or("Amount is out of range")?, 9).to_string();
-        self.set(&self.coins_address(&[account]), balance.as_bytes());
+        self.set(&self.coins_address(account), balance.as_bytes());
         let change = format!("{sign}{amount}");
         let attributes = [("account", account), ("change", &change), ("balance", &balance), ("with", with)];
         Ok(Event::new("dec/balance", &attributes))
     }
 
-    /// `owner` is an account, or the name, payer and payee of a hold.
-    fn coins_address(&self, owner: &[&str]) -> Address {
-        Address::from_parts(&[&[0xc2, 0x93, 0x9e], &self.sha256(owner.join(" ").as_bytes())])
+    fn coins_address(&self, account: &str) -> Address {
+        Address::from_parts(&[&[0xc2, 0x93, 0x9e], &self.sha256(account.as_bytes())])
     }
 
-    fn coins(&self, owner: &[&str]) -> Option<Amount> {
-        String::from_utf8(self.get(&self.coins_address(owner))?).ok()?.parse().ok()
+    fn coins(&self, account: &str) -> Option<Amount> {
+        String::from_utf8(self.get(&self.coins_address(account))?).ok()?.parse().ok()
     }
 
-    #[track_caller]
-    fn set_coins(&mut self, owner: &[&str], amount: &str) {
-        amount.parse::<Amount>().expect("the amount");
-        self.set(&self.coins_address(owner), amount.as_bytes());
-        self.on_call("dec", Self::apply_dec);
+    fn own_account(&self) -> Account {
+        Account::of(self, &self.contract_key())
     }
+}
+
+/// As much of dec's value as [`dec::hold`] reads.
+fn record(kind: u8, name: &str, fields: &[u8]) -> Vec<u8> {
+    let record = [&[kind][..], &(name.len() as u32).to_le_bytes(), name.as_bytes(), fields].concat();
+    let head = [RECORD_TAG, record.len() as u8 | 0x80, (record.len() >> 7) as u8];
+    Item::map([(name, Item::Bytes([&head[..], &record].concat()))]).encode()
 }
 
 fn first(list: &Item) -> &Item {

@@ -108,11 +108,30 @@ impl TestHost {
         Key(hex::encode(&Sha256::digest(label)))
     }
 
+    /// The key of a member's role, which is the signer in [`send_as`](Self::send_as).
+    pub fn role_key(member: &Key, role: &str) -> Key {
+        Self::key(&format!("dgt.role.{member}.{role}"))
+    }
+
     /// Applies a transaction whose payload is this value as JSON. If it is rejected, nothing changes. A panic in the
     /// contract is a rejection, as on a node.
     #[track_caller]
     pub fn send(&mut self, signer: &Key, payload: impl Serialize) -> Result<Receipt> {
         self.send_bytes(signer, &serde_json::to_vec(&payload).expect("the payload as JSON"))
+    }
+
+    /// Like [`send`](Self::send), from a user who acts for one of its roles. A node takes that only for a contract that
+    /// is deployed with `--roles`.
+    #[track_caller]
+    pub fn send_as(&mut self, user: &Key, role: &str, payload: impl Serialize) -> Result<Receipt> {
+        let user = self.user_of(user).filter(|user| user.has_role(role));
+        let user = user.ok_or_else(|| format!("The signer is no user with the role {role}"))?;
+        let key = Self::role_key(&user.member, role);
+        let label = user.label.unwrap_or_default();
+        self.users.insert(key.to_string(), format!("{} {label} {role}", user.member));
+        let result = self.send(&key, payload);
+        self.users.remove(key.as_str());
+        result
     }
 
     /// Like [`send`](Self::send), with any bytes as the payload.
@@ -191,7 +210,7 @@ impl TestHost {
         self.settings.insert(key.into(), value.into());
     }
 
-    /// Makes [the key](Self::key) of `name` a member's admin key, and returns it.
+    /// Makes [the key](Self::key) of `name` a member's id, and returns it.
     pub fn add_member(&mut self, name: &str) -> Key {
         let key = Self::key(name);
         self.users.insert(key.to_string(), key.to_string());
@@ -274,8 +293,17 @@ pub fn enter<P: Payload>(_: impl FnOnce(&mut TestHost, P) -> Result) {}
 pub fn enter_with_tables<P: Payload>(_: impl FnOnce(&mut TestHost, P) -> Result, _: &[&[u8]]) {}
 
 /// Hands the JSON Schema of the function's payload, and the tables, to `dgt contract build`.
-pub fn write_schema<P: schemars::JsonSchema>(_: impl FnOnce(&mut TestHost, P) -> Result, tables: &[&[u8]]) {
-    let schema = serde_json::to_string(&schemars::schema_for!(P));
+pub fn write_schema<P: schemars::JsonSchema>(
+    _: impl FnOnce(&mut TestHost, P) -> Result,
+    tables: &[&[u8]],
+    rust_types: &[(&str, serde_json::Value)],
+) {
+    let mut schema = schemars::schema_for!(P);
+    // Earlier versions of dgt pass the schema on unread, so they build and deploy the same module.
+    if !rust_types.is_empty() {
+        schema.insert("x-dgt-tables".into(), rust_types.iter().cloned().collect());
+    }
+    let schema = serde_json::to_string(&schema);
     for (variable, json) in
         [(record::SCHEMA_VARIABLE, schema), (record::TABLES_VARIABLE, serde_json::to_string(tables))]
     {
