@@ -39,6 +39,9 @@ pub struct ContractDefinition {
     /// The allowance of each transaction.
     pub fuel: u64,
     pub paused: bool,
+    /// Whether a call may act for a role.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub roles: bool,
     /// Whether the family `sabre` reaches it.
     pub sabre: bool,
     /// The names of its tables.
@@ -81,6 +84,7 @@ impl From<&ContractSetting> for ContractDefinition {
             code: contract.code.clone(),
             fuel: contract.fuel,
             paused: contract.paused,
+            roles: contract.roles,
             sabre: contract.sabre,
             versions: contract.versions.clone(),
             writes: contract.writes.iter().map(ToString::to_string).collect(),

@@ -11,7 +11,8 @@ use txfamilies::settings::check_value;
 use super::code::Code;
 use super::defined::Families;
 use super::permitted::unpermitted;
-use super::tables::opening;
+use super::rust_types::RustTypes;
+use super::tables::{abandoned, opening};
 use crate::client::Connection;
 use crate::output::printable;
 
@@ -24,6 +25,8 @@ pub(crate) struct Review {
     pub(crate) warnings: Vec<String>,
     /// Why the calls that use a table would be rejected. They are among the warnings, too.
     pub(crate) obstacles: Vec<String>,
+    /// Whether a warning says that rows could be hidden, unreadable or planted.
+    pub(crate) endangers_rows: bool,
 }
 
 impl Review {
@@ -90,6 +93,8 @@ impl Review {
         let tables_of =
             |code: &Code| code.needs.as_ref().map(|needs| needs.tables.clone()).unwrap_or_default();
         let mut present = Vec::new();
+        // `None` if the module stays.
+        let mut replaced_types = old.is_none().then(RustTypes::default);
         let kind = match old {
             None => {
                 facts.push(("key", contract::signer(name).to_string()));
@@ -102,6 +107,7 @@ impl Review {
                     let replaced = Code::stored(connection, &old.code)?;
                     loses_schema = replaced.has_schema() && !code.has_schema();
                     present = tables_of(&replaced);
+                    replaced_types = Some(RustTypes::of(&replaced));
                     facts.push(("replaces", replaced.to_string()));
                 }
                 let changed = fields(old).into_iter().zip(fields(new)).filter(|(old, new)| old != new);
@@ -117,6 +123,12 @@ impl Review {
                 "the new module has no schema of its payloads; `dgt contract build` adds one".to_owned(),
             );
         }
+        if new.roles && !old.is_some_and(|it| it.roles) {
+            warnings.push(format!(
+                "{name} takes calls for roles, so one person can call as several signers; two signers then do not \
+                 prove that two people agree"
+            ));
+        }
         if old.is_none() && families.external.contains_key(name) {
             warnings.push(format!("the contract would hide the external family {name}"));
         }
@@ -126,7 +138,10 @@ impl Review {
                 "the first prefix changes, so {name} may no longer find its state under {first}"
             ));
         }
-        let mut obstacles = Vec::new();
+        // A paused contract is later resumed without a comparison, so an upgrade must tell of its tables now.
+        let only_pauses = new.paused && old.is_some_and(|it| it.code == new.code && it.tables == new.tables);
+        let (mut obstacles, types) = (Vec::new(), RustTypes::of(code));
+        let mut risks = old.map_or(Ok(Vec::new()), |old| abandoned(connection, name, old, new))?;
         for table in &tables_of(code) {
             match opening(
                 connection,
@@ -137,11 +152,16 @@ impl Review {
             )? {
                 Ok(opening) => {
                     facts.push(("table", opening.summary));
-                    warnings.extend(opening.warnings.into_iter().filter(|_| !new.paused));
+                    warnings.extend(opening.warnings.into_iter().filter(|_| !only_pauses));
+                    risks.extend(opening.risk.filter(|_| !only_pauses));
+                    let stored = opening.stored.as_ref();
+                    risks.extend(replaced_types.iter().flat_map(|it| types.misfits(it, table, stored)));
                 }
                 Err(obstacle) => obstacles.push(obstacle),
             }
         }
+        let endangers_rows = !risks.is_empty();
+        warnings.extend(risks);
         // Nothing must stand in the way of a vote to pause.
         if !new.paused {
             warnings.extend(obstacles.iter().cloned());
@@ -162,7 +182,7 @@ impl Review {
             });
             warnings.extend(unpermitted(connection, name, &new.versions)?);
         }
-        Ok(Self { facts, warnings, obstacles })
+        Ok(Self { facts, warnings, obstacles, endangers_rows })
     }
 
     /// Prints the facts to `out`, and the warnings to standard error.
@@ -186,7 +206,7 @@ fn new_overlaps(
 }
 
 /// A contract's definition in words, without its code.
-pub(crate) fn fields(contract: &ContractSetting) -> [Fact; 9] {
+pub(crate) fn fields(contract: &ContractSetting) -> [Fact; 10] {
     let list = |items: Vec<String>| if items.is_empty() { "none".to_owned() } else { items.join(", ") };
     let flag = |is_set| if is_set { "yes" } else { "no" }.to_owned();
     [
@@ -196,6 +216,7 @@ pub(crate) fn fields(contract: &ContractSetting) -> [Fact; 9] {
         ("tables", list(contract.tables.names.clone())),
         ("adopts", list(contract.tables.adopt.iter().map(|id| format!("{:.16}", id.to_string())).collect())),
         ("deadline", flag(contract.deadline)),
+        ("roles", flag(contract.roles)),
         ("fuel", contract.fuel.to_string()),
         ("sabre", flag(contract.sabre)),
         ("paused", flag(contract.paused)),

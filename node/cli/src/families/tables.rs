@@ -1,19 +1,25 @@
 //! Says what a contract's first call will do to its tables, by the rules that the nodes apply.
 
 use anyhow::{Error, Result};
-use ledger_types::TransactionId;
 use ledger_types::contract::{self, ContractSetting};
+use ledger_types::{Protocol, TransactionId};
 use txfamilies::container::{
     Column, Declaration, Definition, DefinitionSlot, Identifier, Opener, TableChange, TableSchema,
 };
 
+use super::code::Code;
 use super::defined::Families;
 use crate::client::Connection;
+use crate::output::shell_word;
 
 /// What opening one table amounts to.
 pub(super) struct Opening {
     pub(super) summary: String,
     pub(super) warnings: Vec<String>,
+    /// Who can still change the rows that the contract adopts.
+    pub(super) risk: Option<String>,
+    /// The container as it is now.
+    pub(super) stored: Option<Definition>,
 }
 
 /// What the state has under a container's name.
@@ -32,16 +38,23 @@ pub(super) fn opening(
     table: &Declaration,
     replaced: Option<&Declaration>,
 ) -> Result<Result<Opening, String>> {
-    let slot = slot_of(connection, &table.name)?;
+    let mut slot = slot_of(connection, &table.name)?;
+    let stored = slot.clone().and_then(|slot| slot.definition_of(&table.name));
+    // A table that another contract has given up is adopted like any container.
+    if let Some(DefinitionSlot::Live(old)) = &mut slot
+        && let Some(other) = old.contract.as_deref().filter(|other| *other != name)
+        && !families.contracts.get(other).is_some_and(|it| lists(it, &table.name))
+        && connection.protocol()? >= Protocol::V5
+    {
+        old.contract = None;
+    }
     let old = slot.clone().and_then(|slot| slot.definition_of(&table.name));
     let by = Opener { contract: name, tables: &new.tables, transaction: TransactionId::ZERO, now_ms: 0 };
     let changed = match table.change(slot.as_ref(), by) {
         Ok(change) => change.map(|TableChange { definition, .. }| definition),
         Err(reason) => return Ok(Err(format!("{reason}. {}", advice(&reason, table, old.as_ref(), new)))),
     };
-    let rival = families.contracts.iter().find(|(other, it)| {
-        *other != name && it.tables.names.iter().any(|listed| table.name.matches(listed))
-    });
+    let rival = families.contracts.iter().find(|(other, it)| *other != name && lists(it, &table.name));
     let mut warnings = Vec::from_iter(rival.filter(|_| old.is_none()).map(|(other, _)| {
         format!(
             "the contract {other} also lists the table {}, and the first to be called gets it",
@@ -49,6 +62,8 @@ pub(super) fn opening(
         )
     }));
     warnings.extend(old.as_ref().and_then(|old| unreadable_rows(name, (table, replaced), old)));
+    let adopted = stored.as_ref().filter(|it| it.contract.as_deref() != Some(name));
+    let risk = adopted.and_then(|it| risk_of_adoption(name, it));
     let summary = match (&old, changed) {
         (_, None) => "unchanged".to_owned(),
         (None, Some(created)) => {
@@ -67,9 +82,10 @@ pub(super) fn opening(
                     None => Some(format!("gains {}", in_words(column))),
                     Some(was) => (was != column).then(|| format!("gains an index on {}", column.name)),
                 });
-            let adoption =
-                old.contract.is_none().then(|| format!("adopted with its rows from {}", old.owner));
-            warnings.extend(adoption.is_some().then(|| risk_of_adoption(name, old)));
+            let adoption = adopted.map(|it| match &it.contract {
+                Some(other) => format!("adopted with its rows from the contract {other}"),
+                None => format!("adopted with its rows from {}", it.owner),
+            });
             Vec::from_iter(adoption.into_iter().chain(columns)).join(", ")
         }
     };
@@ -77,7 +93,56 @@ pub(super) fn opening(
     let is_declared = |column: &&Column| table.schema.columns().iter().any(|it| it.name == column.name);
     let undeclared = old.iter().flat_map(|old| old.schema.columns()).filter(|it| !is_declared(it));
     let kept = String::from_iter(undeclared.map(|it| format!(", keeps {} without a field", it.name)));
-    Ok(Ok(Opening { summary: format!("{}, {summary}{kept}", table.name), warnings }))
+    Ok(Ok(Opening { summary: format!("{}, {summary}{kept}", table.name), warnings, risk, stored }))
+}
+
+fn lists(contract: &ContractSetting, table: &Identifier) -> bool {
+    contract.tables.names.iter().any(|listed| table.matches(listed))
+}
+
+/// Tells of the contract's tables that its `new` definition no longer lists.
+pub(super) fn abandoned(
+    connection: &Connection,
+    name: &str,
+    old: &ContractSetting,
+    new: &ContractSetting,
+) -> Result<Vec<String>> {
+    let mut warnings = Vec::new();
+    for table in old.tables.names.iter().filter_map(|it| it.parse().ok()).filter(|it| !lists(new, it)) {
+        if slot_of(connection, &table)?.is_some_and(|slot| is_table_of(name, &slot)) {
+            let when = if connection.protocol()? < Protocol::V5 { "From dgt.protocol 5 on" } else { "Then" };
+            warnings.push(format!(
+                "{name} no longer lists the table {table}, and stops using its rows. {when}, the keys in \
+                 dgt.container.admins can drop it, and a vote can give it to another contract"
+            ));
+        }
+    }
+    Ok(warnings)
+}
+
+/// Why a contract that is in force cannot open its `tables`. Its module is read only if one of their names is taken.
+pub(crate) fn blocked(connection: &Connection, name: &str, tables: &[String]) -> Result<Vec<String>> {
+    let mut taken: Vec<Identifier> = Vec::new();
+    for table in tables.iter().filter_map(|it| it.parse().ok()) {
+        taken.extend(
+            slot_of(connection, &table)?.is_some_and(|slot| !is_table_of(name, &slot)).then_some(table),
+        );
+    }
+    if taken.is_empty() {
+        return Ok(Vec::new());
+    }
+    let families = Families::read(connection)?;
+    let contract = families.contract(name)?;
+    let declared = Code::stored(connection, &contract.code)?.needs.unwrap_or_default().tables;
+    let mut obstacles = Vec::new();
+    for table in declared.iter().filter(|it| taken.contains(&it.name)) {
+        obstacles.extend(opening(connection, &families, (name, contract), table, None)?.err());
+    }
+    Ok(obstacles)
+}
+
+fn is_table_of(contract: &str, slot: &DefinitionSlot) -> bool {
+    matches!(slot, DefinitionSlot::Live(it) if it.contract.as_deref() == Some(contract))
 }
 
 fn in_words(Column { name, kind, not_null, indexed }: &Column) -> String {
@@ -88,14 +153,26 @@ fn in_words(Column { name, kind, not_null, indexed }: &Column) -> String {
     )
 }
 
-fn risk_of_adoption(contract: &str, definition @ Definition { name, owner, .. }: &Definition) -> String {
-    let others = match *owner == contract::signer(contract) && definition.writer_texts().is_empty() {
-        true => "",
-        false => "its owner, its writers and ",
-    };
-    format!(
-        "until {contract} first opens {name}, {others}any keys in dgt.container.admins can change or drop it"
-    )
+/// `None` if only container admins can interfere. No check of the rows helps otherwise: the contract opens the container
+/// a block after the vote at the earliest.
+fn risk_of_adoption(
+    contract: &str,
+    definition @ Definition { name, owner, .. }: &Definition,
+) -> Option<String> {
+    if let Some(other) = &definition.contract {
+        return Some(format!(
+            "until {contract} first opens {name}, the contract {other} still owns its rows"
+        ));
+    }
+    let writers = definition.writer_texts();
+    (*owner != contract::signer(contract) || !writers.is_empty()).then(|| {
+        let drops = String::from_iter(writers.iter().map(|it| format!(" --drop-writer {}", shell_word(it))));
+        format!(
+            "until {contract} first opens {name}, its owner or its writers can change its rows, even after the last \
+             vote. Once {contract} is proposed, the owner can prevent that with `dgt container alter {name} --owner \
+             contract:{contract}{drops}`. Check the rows after that"
+        )
+    })
 }
 
 /// Only an adopted table can allow NULL where a declaration does not.

@@ -3,7 +3,7 @@
 use std::slice::from_ref;
 use std::sync::Arc;
 
-use ledger_types::contract::{self, ContractSetting};
+use ledger_types::contract::{self, ContractSetting, Tables};
 use ledger_types::{Protocol, TransactionId, nonce, setting};
 use tests::contract_runs::Recorder;
 use tests::load::fresh;
@@ -60,7 +60,11 @@ struct Site {
 impl Site {
     /// The contract `c` may open `t` and `u`. The voter is also an admin of containers.
     fn new() -> Self {
-        let mut site = Self::under(4, Arc::default());
+        Self::with_tables(4)
+    }
+
+    fn with_tables(protocol: u64) -> Self {
+        let mut site = Self::under(protocol, Arc::default());
         site.define("c", |it| it.tables.names = vec!["t".into(), "U".into()]);
         assert_eq!(
             site.send(propose(setting::CONTAINER_ADMINS, &admin().public_key().to_string(), "")),
@@ -156,6 +160,56 @@ fn t1_only_the_contract_changes_its_tables() {
     assert_eq!(site.send(act("t", Verb::Drop)), "OK");
     site.define("c", |_| {});
     assert_eq!(site.get("k LONG, w LONG", 1), b"");
+}
+
+#[test]
+fn t1_ends_for_a_table_that_is_no_longer_listed() {
+    for protocol in [4, 5] {
+        let mut site = Site::with_tables(protocol);
+        let (t, u) = (open("k LONG, v LONG"), open_with("u", "k LONG", TableOptions::default()));
+        assert_eq!(site.call(&[t.clone(), with(b'p', &[1, 5]), u]), "OK");
+        let id = site.table().id;
+        let attempts = |site: &mut Site| {
+            [site.call_as("other", &[t.clone(), with(b'p', &[2, 6])]), site.send(act("u", Verb::Drop))]
+        };
+        site.define("other", |it| it.tables.adopt = vec![id]);
+        let refusals = attempts(&mut site);
+        assert_eq!(refusals[0], "table t: it belongs to contract c");
+        assert!(refusals[1].contains("u is a table of contract c"), "{refusals:?}");
+
+        site.define("c", |it| it.tables = Tables::default());
+        site.define("unvoted", |it| it.tables.names = vec!["t".into()]);
+        assert_eq!(site.call_as("unvoted", from_ref(&t)), refusals[0]);
+        assert!(site.send(put("t", &[&[1, 6]])).contains("is not a writer of t"));
+        if protocol == 4 {
+            assert_eq!(attempts(&mut site), refusals);
+            continue;
+        }
+        assert_eq!(attempts(&mut site), ["OK", "OK"]);
+        assert_eq!(site.call_as("other", &[t.clone(), with(b'g', &[1])]), "OK");
+        assert_eq!(site.chain.reader().receipt(&site.last).unwrap().unwrap().data[0], array(&[1, 5]));
+        site.define("c", |_| {});
+        assert_eq!(site.call(from_ref(&t)), "table t: it belongs to contract other");
+    }
+}
+
+#[test]
+fn a10_a_new_index_freezes_no_row() {
+    const REFUSAL: &str = "table t, s: an indexed value can have at most 1024 bytes";
+    let put = |key: u8, letter: u8, number: u8| {
+        (b'p', [&[0x83, key, 0x79, 4, 1][..], &[letter; 1_025], &[number]].concat())
+    };
+    for (protocol, outcome) in [(4, REFUSAL), (5, "OK")] {
+        let mut site = Site::with_tables(protocol);
+        assert_eq!(site.call(&[open("k LONG, s STRING, n LONG"), put(1, b'a', 1)]), "OK");
+        let indexed = open("k LONG, s* STRING, n LONG");
+        assert_eq!(site.call(from_ref(&indexed)), "OK");
+        assert_eq!(site.call(&[indexed.clone(), put(1, b'a', 2)]), outcome);
+        assert_eq!(site.call(&[open("k LONG, n LONG"), with(b'p', &[1, 3])]), outcome);
+        for new_value in [put(1, b'b', 2), put(2, b'a', 2)] {
+            assert_eq!(site.call(&[indexed.clone(), new_value]), REFUSAL);
+        }
+    }
 }
 
 #[test]

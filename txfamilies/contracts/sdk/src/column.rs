@@ -31,7 +31,8 @@ impl Value<'_> {
 
 /// A type that a field of a [`Row`](trait@crate::Row) can have.
 ///
-/// `#[derive(Column)]` stores an enum without fields as a STRING: the variant's name in snake case.
+/// `#[derive(Column)]` stores an enum without fields as a STRING: the variant's name in snake case. To rename
+/// a variant and keep its rows, give it `#[column(name = "OLD_NAME")]`.
 pub trait Column: Sized {
     /// The column's type, unless the field names another.
     const TYPE: &'static str;
@@ -43,6 +44,12 @@ pub trait Column: Sized {
 
     /// `None` if the stored value does not fit.
     fn from_value(value: Value<'_>) -> Option<Self>;
+
+    /// The type's path, and the stored names of an enum's variants.
+    #[doc(hidden)]
+    fn rust_type() -> (&'static str, &'static [&'static str]) {
+        (std::any::type_name::<Self>(), &[])
+    }
 }
 
 /// What can be given for a key's field of the type `T`: that type, a reference to it, or a `&str` for a `String`.
@@ -79,6 +86,10 @@ impl<T: Column> Column for Option<T> {
 
     fn from_value(value: Value<'_>) -> Option<Self> {
         if matches!(value, Value::Null) { Some(None) } else { T::from_value(value).map(Some) }
+    }
+
+    fn rust_type() -> (&'static str, &'static [&'static str]) {
+        T::rust_type()
     }
 }
 

@@ -39,6 +39,7 @@ use crate::{Column, Error, Host, Result, Value};
 /// | `insert_only` | the struct | Rows can be neither changed nor deleted |
 /// | `key` | a field | It is part of the key. `get` and `delete` take these fields in their order |
 /// | `index` | a field | SQL gets an index on it |
+/// | `name = "NAME"` | a field | The column's name, in place of the field's. It keeps the values of a renamed field |
 /// | `type = "TIMESTAMP"` | a field | The column's type, in place of that of its [`Column`](trait@Column) |
 /// | `default`, `default = 5`, `default = "EUR"` | a field | The column allows NULL, which reads as this value. A text is parsed |
 ///
@@ -47,6 +48,21 @@ use crate::{Column, Error, Host, Result, Value};
 pub trait Row {
     #[doc(hidden)]
     fn declaration() -> &'static [u8];
+
+    /// The table's name, and [`rust_type`] of each column by its name.
+    #[doc(hidden)]
+    fn rust_types() -> (&'static str, serde_json::Value);
+}
+
+/// What `dgt contract deploy` compares with the module that it replaces. Paths are left out, since moving a type changes
+/// no row.
+pub fn rust_type<T: Column>() -> serde_json::Value {
+    let (path, variants) = T::rust_type();
+    let name = String::from_iter(path.split_inclusive(['<', ' ']).filter_map(|it| it.rsplit("::").next()));
+    match variants {
+        [] => serde_json::json!({"rust": name}),
+        _ => serde_json::json!({"rust": name, "variants": variants}),
+    }
 }
 
 pub struct Declaration {

@@ -180,6 +180,30 @@ mod tests {
     }
 
     #[test]
+    fn a_value_from_before_its_index_can_stay() {
+        #[derive(Row)]
+        #[row(table = "things")]
+        struct Unindexed {
+            #[row(key)]
+            id: String,
+            #[row(key)]
+            number: i64,
+            flag: bool,
+            #[row(type = "INTEGER")]
+            count: u64,
+            #[row(name = "type")]
+            kind: Option<String>,
+        }
+        let (mut host, kind) = (TestHost::new(apply), Some("a".repeat(1_025)));
+        Unindexed { id: String::new(), number: 0, flag: false, count: 0, kind: kind.clone() }
+            .put(&mut host)
+            .unwrap();
+        send(&mut host, json!({"put": {"type": kind, "count": 1}})).unwrap();
+        let error = send(&mut host, json!({"put": {"type": "b".repeat(1_025)}})).unwrap_err();
+        assert!(error.message().contains("an indexed value"), "{error}");
+    }
+
+    #[test]
     fn a_table_that_cannot_be_extended_rejects_the_call() {
         #[derive(Row)]
         #[row(table = "log", insert_only)]

@@ -100,6 +100,9 @@ impl Deploy {
         let definition = Definition::contract(name, old, Some(&new));
         let splits_votes = definition.warn_of_rivals(connection)?;
         let Some(admin) = admin else { return Ok(writeln!(out, "dry run: nothing was sent")?) };
+        if review.endangers_rows {
+            confirm("Deploy it anyway?")?;
+        }
         if splits_votes {
             confirm("Make a second proposal?")?;
         }

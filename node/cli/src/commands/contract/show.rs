@@ -10,7 +10,7 @@ use serde_json::json;
 
 use super::schema;
 use crate::client::Connection;
-use crate::families::{Code, Families, contract_named, fields, print_facts, unpermitted};
+use crate::families::{Code, Families, blocked, contract_named, fields, print_facts, unpermitted};
 use crate::output::{Cell, Column, DocumentFormat, Format, List, Row, print_document, printable};
 
 const COLUMNS: &[Column] = &[
@@ -28,27 +28,30 @@ pub(super) fn list(out: &mut dyn Write, connection: &Connection, format: Format)
         // The reason may be an old protocol or node.
         Families::with_contracts(connection)?;
     }
-    List::new(out, format, COLUMNS).print_all(&Vec::from_iter(contracts.iter().map(|it| row(it, format))))
+    let rows = contracts.iter().map(|it| row(connection, it, format)).collect::<Result<Vec<_>>>()?;
+    List::new(out, format, COLUMNS).print_all(&rows)
 }
 
-fn row(DeployedContract { name, definition, module, .. }: &DeployedContract, format: Format) -> Row {
+fn row(connection: &Connection, contract: &DeployedContract, format: Format) -> Result<Row> {
+    let DeployedContract { name, definition, module, .. } = contract;
     let state = match module.problem {
         _ if definition.paused => "paused",
         Some(_) => "no_valid_code",
+        None if !blocked(connection, name, &definition.tables)?.is_empty() => "blocked",
         None => "running",
     };
     let list = |items: &[String]| match format {
         Format::Json | Format::Yaml => Cell::Json(items.into()),
         Format::Default | Format::Csv => Cell::Text(items.join(",")),
     };
-    vec![
+    Ok(vec![
         Cell::shown(name),
         Cell::shown(&state),
         list(&definition.versions),
         list(&definition.writes),
         list(&definition.calls),
         module.hash.as_ref().map_or(Cell::Json(json!(null)), Cell::id),
-    ]
+    ])
 }
 
 pub(super) fn show(
@@ -75,7 +78,8 @@ pub(super) fn show(
     }
     print_facts(out, &facts)?;
     out.flush()?;
-    if let Some(obstacle) = unpermitted(connection, name, &definition.versions)? {
+    let unpermitted = unpermitted(connection, name, &definition.versions)?;
+    for obstacle in blocked(connection, name, &definition.tables.names)?.into_iter().chain(unpermitted) {
         eprintln!("warning: {}", printable(&obstacle));
     }
     Ok(())

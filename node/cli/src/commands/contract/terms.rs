@@ -1,11 +1,16 @@
 //! Works out the definition that `dgt contract deploy` proposes.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
-use ledger_types::contract::{Callee, Contract, ContractSetting, DEFAULT_FUEL, MAX_FUEL, default_prefix};
-use ledger_types::external::parse_writes;
+use ledger_types::contract::{
+    Callee, Contract, ContractSetting, DEFAULT_FUEL, MAX_FUEL, Tables, default_prefix,
+};
+use ledger_types::external::{LIST_ITEMS, parse_writes};
 use ledger_types::{AddressPrefix, Hash, TransactionId};
 use serde_json::json;
+use txfamilies::container::Opener;
 
 use crate::client::Connection;
 use crate::families::{Families, Needs, slot_of};
@@ -34,6 +39,9 @@ pub(super) struct Terms {
     /// Take only calls that name this network and a deadline [default: `deadline` in its Cargo.toml].
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     deadline: Option<bool>,
+    /// Take calls with `--as ROLE`, whose signer is the role's key. One person can then call as several signers.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    roles: Option<bool>,
     /// Let it take over existing containers with their rows, as its tables of the same names. Separate them by commas.
     #[arg(long, value_name = "TABLES", value_delimiter = ',')]
     adopt: Vec<String>,
@@ -87,11 +95,16 @@ impl Terms {
             paused: old.is_some_and(|it| it.paused),
         });
         new.deadline = self.deadline.or(needs.deadline).unwrap_or(old.is_some_and(|it| it.deadline));
+        new.roles = self.roles.unwrap_or(old.is_some_and(|it| it.roles));
         new.tables.names = needs.tables.iter().map(|table| table.name.to_string()).collect();
-        new.tables.adopt = old.map(|it| it.tables.adopt.clone()).unwrap_or_default();
-        new.tables.adopt.extend(self.adopted(connection, needs)?);
-        new.tables.adopt.sort_unstable();
-        new.tables.adopt.dedup();
+        let mut adopt = BTreeSet::from_iter(self.adopted(connection, needs)?);
+        adopt.extend(old.iter().flat_map(|it| &it.tables.adopt));
+        // Only then, so that the same command finds its definition unchanged once the contract has opened the tables.
+        if adopt.len() > LIST_ITEMS {
+            let needed = needing_adoption(connection, (name, &new.tables), needs)?;
+            adopt.retain(|id| needed.contains(id));
+        }
+        new.tables.adopt = Vec::from_iter(adopt);
         ContractSetting::parse(&new.to_json()).with_context(|| format!("cannot deploy {name}"))
     }
 
@@ -139,6 +152,21 @@ impl Terms {
         ];
         advice.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.to_owned()).collect()
     }
+}
+
+/// The ids of the containers that the contract cannot open unless `adopt` lists them. `tables` lists none.
+fn needing_adoption(
+    connection: &Connection,
+    (contract, tables): (&str, &Tables),
+    needs: &Needs,
+) -> Result<Vec<TransactionId>> {
+    let by = Opener { contract, tables, transaction: TransactionId::ZERO, now_ms: 0 };
+    let mut ids = Vec::new();
+    for table in &needs.tables {
+        let slot = slot_of(connection, &table.name)?.filter(|slot| table.change(Some(slot), by).is_err());
+        ids.extend(slot.and_then(|slot| slot.definition_of(&table.name)).map(|it| it.id));
+    }
+    Ok(ids)
 }
 
 fn callees(is_wanted: impl Fn(&Callee) -> bool) -> Vec<Callee> {

@@ -7,7 +7,7 @@ use dgt_client::api::DeployedContract;
 use super::report::Finding;
 use super::running::PATIENCE;
 use crate::client::Connection;
-use crate::families::{Families, unpermitted};
+use crate::families::{Families, blocked, unpermitted};
 
 /// Returns the number of contracts, too. The findings are warnings, because the node itself is sound.
 pub(super) fn findings(node: &Connection) -> Result<(usize, Vec<Finding>)> {
@@ -33,9 +33,10 @@ pub(super) fn findings(node: &Connection) -> Result<(usize, Vec<Finding>)> {
                 format!("store its module with `dgt contract deploy`, or run `dgt contract remove {name}`");
             findings.push(Finding::warning(format!("the contract {name} has no valid code: {reason}"), fix));
         }
-        let what = || format!("calls of the contract {name} are rejected");
-        findings
-            .extend(unpermitted(node, name, &definition.versions)?.map(|fix| Finding::warning(what(), fix)));
+        let unpermitted = unpermitted(node, name, &definition.versions)?;
+        for fix in blocked(node, name, &definition.tables)?.into_iter().chain(unpermitted) {
+            findings.push(Finding::warning(format!("calls of the contract {name} are rejected"), fix));
+        }
     }
     Ok((contracts.len(), findings))
 }

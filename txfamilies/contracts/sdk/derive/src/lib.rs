@@ -4,7 +4,8 @@ use proc_macro2::TokenStream;
 use quote::{ToTokens as _, quote};
 use syn::ext::IdentExt as _;
 use syn::{
-    Data, DeriveInput, Error, Field, Ident, Lit, LitStr, Path, Result, Token, Type, parse_macro_input,
+    Data, DeriveInput, Error, Field, Ident, Lit, LitStr, Path, Result, Token, Type, Variant,
+    parse_macro_input,
 };
 
 #[proc_macro_derive(Row, attributes(row))]
@@ -12,7 +13,7 @@ pub fn derive_row(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     row(&parse_macro_input!(input)).unwrap_or_else(Error::into_compile_error).into()
 }
 
-#[proc_macro_derive(Column)]
+#[proc_macro_derive(Column, attributes(column))]
 pub fn derive_column(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     column(&parse_macro_input!(input)).unwrap_or_else(Error::into_compile_error).into()
 }
@@ -21,6 +22,8 @@ pub fn derive_column(input: proc_macro::TokenStream) -> proc_macro::TokenStream 
 struct Member<'a> {
     field: &'a Ident,
     rust_type: &'a Type,
+    /// The column's name, if it is not the field's.
+    column: Option<LitStr>,
     is_key: bool,
     is_indexed: bool,
     kind: Option<LitStr>,
@@ -31,13 +34,14 @@ struct Member<'a> {
 impl<'a> Member<'a> {
     fn of(field: &'a Field) -> Result<Self> {
         let name = field.ident.as_ref().ok_or_else(|| Error::new_spanned(field, "a column needs a name"))?;
-        let (is_key, is_indexed, kind, default) = Default::default();
-        let mut this = Self { field: name, rust_type: &field.ty, is_key, is_indexed, kind, default };
+        let (column, is_key, is_indexed, kind, default) = Default::default();
+        let mut this = Self { field: name, rust_type: &field.ty, column, is_key, is_indexed, kind, default };
         for attribute in field.attrs.iter().filter(|it| it.path().is_ident("row")) {
             attribute.parse_nested_meta(|meta| {
                 match word(&meta.path).as_str() {
                     "key" => this.is_key = true,
                     "index" => this.is_indexed = true,
+                    "name" => this.column = Some(meta.value()?.parse()?),
                     "type" => this.kind = Some(meta.value()?.parse()?),
                     "default" if meta.input.peek(Token![=]) => {
                         this.default = Some(match meta.value()?.parse()? {
@@ -49,7 +53,7 @@ impl<'a> Member<'a> {
                     "private" => return Err(meta.error(NO_PRIVACY)),
                     _ => {
                         return Err(
-                            meta.error("expected key, index, type = \"TYPE\", default or default = VALUE")
+                            meta.error("expected key, index, name = \"NAME\", type = \"TYPE\", default or default = VALUE")
                         );
                     }
                 }
@@ -60,7 +64,7 @@ impl<'a> Member<'a> {
     }
 
     fn name(&self) -> String {
-        self.field.unraw().to_string()
+        self.column.as_ref().map_or_else(|| self.field.unraw().to_string(), LitStr::value)
     }
 
     fn declared(&self) -> TokenStream {
@@ -108,6 +112,7 @@ fn row(input: &DeriveInput) -> Result<TokenStream> {
     let key = quote!(&[#(#key_fields.to_key()?),*]);
     let (declared, read) = (members.iter().map(Member::declared), members.iter().map(Member::read));
     let fields = members.iter().map(|it| it.field);
+    let (names, rust_types) = (members.iter().map(Member::name), members.iter().map(|it| it.rust_type));
     Ok(quote! {
         const _: () = {
             use ::dgt_contract_sdk::__private as sdk;
@@ -123,6 +128,10 @@ fn row(input: &DeriveInput) -> Result<TokenStream> {
             impl ::dgt_contract_sdk::Row for #ident {
                 fn declaration() -> &'static [u8] {
                     &DECLARATION
+                }
+
+                fn rust_types() -> (&'static str, sdk::Json) {
+                    (#table, ::core::iter::FromIterator::from_iter([#((#names, sdk::rust_type::<#rust_types>())),*]))
                 }
             }
 
@@ -179,12 +188,18 @@ fn word(path: &Path) -> String {
 
 fn column(DeriveInput { ident, data, .. }: &DeriveInput) -> Result<TokenStream> {
     let variants = match data {
-        Data::Enum(data) if data.variants.iter().all(|it| it.fields.is_empty()) => {
-            Vec::from_iter(data.variants.iter().map(|it| &it.ident))
-        }
+        Data::Enum(data) if data.variants.iter().all(|it| it.fields.is_empty()) => &data.variants,
         _ => return Err(Error::new_spanned(ident, "a column must be an enum whose variants have no fields")),
     };
-    let names = Vec::from_iter(variants.iter().map(|it| snake_case(&it.unraw().to_string())));
+    let mut names = Vec::new();
+    for variant in variants {
+        let name = stored_name(variant)?;
+        if names.contains(&name) {
+            return Err(Error::new_spanned(variant, format!("another variant is stored as {name:?}, too")));
+        }
+        names.push(name);
+    }
+    let variants = Vec::from_iter(variants.iter().map(|it| &it.ident));
     Ok(quote! {
         impl ::dgt_contract_sdk::Column for #ident {
             const TYPE: &'static str = "STRING";
@@ -200,8 +215,26 @@ fn column(DeriveInput { ident, data, .. }: &DeriveInput) -> Result<TokenStream> 
                     _ => ::core::option::Option::None,
                 }
             }
+
+            fn rust_type() -> (&'static str, &'static [&'static str]) {
+                (::core::stringify!(#ident), &[#(#names),*])
+            }
         }
     })
+}
+
+fn stored_name(variant: &Variant) -> Result<String> {
+    let mut name = snake_case(&variant.ident.unraw().to_string());
+    for attribute in variant.attrs.iter().filter(|it| it.path().is_ident("column")) {
+        attribute.parse_nested_meta(|meta| {
+            if !meta.path.is_ident("name") {
+                return Err(meta.error("expected name = \"NAME\""));
+            }
+            name = meta.value()?.parse::<LitStr>()?.value();
+            Ok(())
+        })?;
+    }
+    Ok(name)
 }
 
 /// As serde's `rename_all`, so that a variant is spelled alike in payloads and in rows.

@@ -115,8 +115,13 @@ impl Container {
     }
 
     pub(super) fn store(&self, host: &mut TestHost, mut row: Vec<Item>, place: &str) -> Result {
-        let columns = Column::all_of(&self.definition);
+        let mut columns = Column::all_of(&self.definition);
         row.resize(columns.len(), Item::Null);
+        // A value may be older than its index, and can stay whatever its size.
+        let stored = self.find(host, &self.key_of(&row), place).ok().flatten().unwrap_or_default();
+        for (column, (new, old)) in columns.iter_mut().zip(row.iter().zip(&stored)) {
+            column.is_indexed &= new != old;
+        }
         let accepted = columns.into_iter().zip(row).map(|(column, value)| accept(column, value, place));
         let mut row = accepted.collect::<Result<Vec<_>>>()?;
         while row.pop_if(|last| *last == Item::Null).is_some() {}
