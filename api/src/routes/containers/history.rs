@@ -9,7 +9,7 @@ use ledger::Reader;
 use ledger::reader::ReadError;
 use ledger_types::Address;
 use ledger_types::receipt::Receipt;
-use txfamilies::container::{Definition, StoredRow, find_row, row_to_json};
+use txfamilies::container::{ContainerChange, Definition, StoredRow, find_row, row_to_json};
 
 use super::page::response_bytes;
 use super::records;
@@ -113,9 +113,15 @@ fn changes_in<'a>(
     reader.for_each_receipt(height, |encoded| {
         let unreadable = || missing(&format_args!("a receipt of block {height}"));
         let receipt = Receipt::decode(Bytes::copy_from_slice(encoded)).map_err(|_| unreadable())?;
-        if let Some(write) = receipt.state_changes.into_iter().find(|it| it.address == address) {
+        if let Some(write) = receipt.state_changes.iter().find(|it| it.address == address) {
             let transaction = transactions.find(|it| it.id == receipt.transaction).ok_or_else(unreadable)?;
-            writes.push((transaction.id, transaction.signer, write.value));
+            // Anybody may sweep, even a row that does not exist. That changes nothing that a reader can see.
+            let is_deletion = |it: &ContainerChange| matches!(it, ContainerChange::Deleted(..));
+            if write.value.is_some()
+                || ContainerChange::of(transaction, &receipt).map_err(damaged)?.iter().any(is_deletion)
+            {
+                writes.push((transaction.id, transaction.signer, write.value.clone()));
+            }
         }
         Ok::<_, ReadError>(())
     })?;

@@ -1,7 +1,11 @@
 //! The history of a row, over REST, in the Rust client and on the command line.
 
+use ledger_types::Address;
+use ledger_types::signature::Curve;
 use serde_json::{Value, json};
+use tests::load::{alice, key};
 use tests::tables::{act, add, batch, create, delete, put, put_texts};
+use txfamilies::batch_of;
 use txfamilies::container::Verb;
 
 use super::node::RowNode;
@@ -50,4 +54,21 @@ fn a_history_has_every_transaction_with_the_names_and_types_of_the_columns() {
     commit(&[create("t", "k LONG")]);
     assert_eq!(client.row_history("t", "2").count(), 0);
     assert_eq!(user.json(&format!("dgt container history t 2 --head {}", changes[0].block_id))[0]["v"], 20);
+}
+
+#[test]
+fn a_stranger_who_sweeps_a_row_in_the_block_that_creates_it_has_not_deleted_it() {
+    let node = RowNode::start(&[]);
+    let row = || put("t", &[&[1, 10]]);
+    node.client().commit(&batch(&[create("t", "k LONG, v LONG"), row()]));
+    let address = node.pages("/containers/t/rows?limit=1", "address").concat().remove(0);
+    let address: Address = address.as_str().unwrap().parse().unwrap();
+    node.client().commit(&batch(&[delete("t", 1)]));
+
+    // One batch puts both into one block.
+    let owner = key(Curve::Ed25519, "owner");
+    let sweep = act("t", Verb::Sweep(vec![address.into()])).sign(&alice(), &owner.public_key());
+    node.client().commit(&batch_of(&owner, vec![sweep, row().sign(&owner, &owner.public_key())]));
+    let signers = node.pages("/containers/t/history?key=1", "signer").concat();
+    assert_eq!(signers, vec![json!(owner.public_key().to_string()); 3]);
 }
