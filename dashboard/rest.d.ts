@@ -44,7 +44,7 @@ declare namespace Rest {
   type HolderReports = { data: Array<HolderReport>; link?: string };
   type Inclusion = { block: FinalBlock; content: string; domain: string; id: string; leaf_count: number; leaf_index: number; path: Array<string>; root: "entries_root" | "receipts_root"; transaction_index: number };
   type InclusionAnswer = { data: Inclusion; link: string };
-  type KeyName = { expires_ms?: string; key: string; kind: "member" | "user" | "removed" | "expired" | "void" | "contract"; member?: string; name: string; roles?: Array<string> };
+  type KeyName = { expires_ms?: string; key: string; kind: "member" | "retired" | "user" | "removed" | "expired" | "void" | "contract" | "role"; member?: string; name: string; roles?: Array<string> };
   type KeyNames = { data: Array<KeyName>; link: string };
   type LegacyGates = { data: Record<string, { addr: string; cluster?: string; gate?: Validator; this?: boolean }>; link: string };
   type Link = { data?: Array<BatchStatus>; link: string };

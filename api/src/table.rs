@@ -212,7 +212,7 @@ pub(crate) fn routes() -> Vec<Route> { vec![
         }, &[TooManyStreams]),
     route(SCRAPE, "/metrics", metrics::scrape, "getMetrics", "Metrics for Prometheus", &[],
         text("application/openmetrics-text", "OpenMetrics text."), &[]),
-    route(READ, "/names", names::list, "getNames", "The members, users and contracts behind public keys",
+    route(READ, "/names", names::list, "getNames", "The members, users, roles and contracts behind keys",
         &[Keys, After],
         json("KeyNames", "Those of the keys that have a name, in the order of the request."),
         &[KeysInvalid, TooManyIds, InvalidResourceId, BatchNotFound]),

@@ -18,6 +18,7 @@ use super::deltas::{BlockDelta, Deltas};
 use super::key_order::KeyOrder;
 use super::members::NameCache;
 use super::modules::Modules;
+use super::preimages::Preimages;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::http::limits::ApiLimits;
 use crate::http::turns::{Claimant, Turn, Turns};
@@ -66,6 +67,7 @@ pub(crate) struct ApiContext {
     pub(crate) limits: ApiLimits,
     pub(crate) permissions: HeadPermissions,
     pub(crate) members: NameCache,
+    pub(crate) preimages: Preimages,
     pub(crate) aliases: AliasFinder,
     pub(crate) key_order: KeyOrder,
     pub(crate) modules: Arc<Mutex<Modules>>,
@@ -99,6 +101,7 @@ impl ApiContext {
         Self {
             permissions: HeadPermissions::new(api.reader.clone()),
             members: NameCache::default(),
+            preimages: Preimages::default(),
             aliases: AliasFinder::default(),
             key_order: KeyOrder::new(api.scratch.clone()),
             modules: Arc::default(),
@@ -107,7 +110,8 @@ impl ApiContext {
             bodies: semaphore(bodies),
             answers: semaphore(answers),
             heavy: semaphore(heavy),
-            simulations: Turns::new((heavy / 2).max(1) * (cores / 4).max(1)),
+            // Each takes one of the state file's 100 readers, which blocks need, too.
+            simulations: Turns::new(((heavy / 2).max(1) * (cores / 4).max(1)).min(32).max(heavy / 2)),
             streams: semaphore(streams),
             messages: semaphore(messages),
             building: Semaphore::new(heavy),

@@ -102,8 +102,9 @@ impl Parameter {
                 ("query", "id", true, text("^[0-9a-f]{8,128}$"), "An id, or at least its first 8 characters.")
             }
             Keys => {
-                let schema = text("^([0-9a-f]{2}){32,33}(,([0-9a-f]{2}){32,33})*$");
-                ("query", "key", true, schema, "Public keys, separated by commas.")
+                let schema =
+                    text("^(([0-9a-f]{2}){32,33}|0x[0-9a-f]{44})(,(([0-9a-f]{2}){32,33}|0x[0-9a-f]{44}))*$");
+                ("query", "key", true, schema, "Public keys or accounts, separated by commas.")
             }
             Signer => {
                 let description = "Return only transactions signed by this key. The search stops after 100 ms, \

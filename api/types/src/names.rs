@@ -11,13 +11,14 @@ pub struct KeyName {
     /// A user's expiry, in milliseconds since 1970.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires_ms: Option<U64>,
+    /// The public key or the account that was asked for. An account has the name of the key from which it is derived.
     pub key: String,
     pub kind: KeyKind,
-    /// The id of the member that has enrolled a user, or that has this later admin key.
+    /// The id of the member that has enrolled a user, or that has this role or later admin key.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub member: Option<String>,
-    /// `MEMBER`, `MEMBER/LABEL` or `contract:NAME`. If a user's member has no name of its own, `MEMBER` is the first
-    /// 16 characters of its key.
+    /// `MEMBER`, `MEMBER/LABEL`, `member:MEMBER:ROLE` or `contract:NAME`. If the member has no name of its own,
+    /// `MEMBER` is the first 16 characters of its key.
     pub name: String,
     /// A user's roles.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -39,5 +40,7 @@ words! {
         /// A former user, whose member's admin key no longer votes.
         Void = "void",
         Contract = "contract",
+        /// The key of a role that a user of the member has, or had when it was removed.
+        Role = "role",
     } else Other
 }

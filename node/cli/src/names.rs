@@ -11,7 +11,7 @@ use ledger_types::user::{Group, check_role};
 use ledger_types::{Protocol, PublicKey};
 use serde_json::Value;
 
-use crate::acting::as_id;
+use crate::member_ids::as_id;
 use crate::ask::tell;
 use crate::client::Connection;
 use crate::families::{require_protocol, suggestion};
@@ -29,7 +29,7 @@ impl Names {
         let keys = BTreeSet::from_iter(texts.into_iter().filter_map(|text| key(text.as_ref())));
         let found = node.ask(|node| node.names(&Vec::from_iter(keys))).unwrap_or_default();
         let shown = found.into_iter().map(|it| match it.kind {
-            KeyKind::Member | KeyKind::User | KeyKind::Contract => (it.key, it.name),
+            KeyKind::Member | KeyKind::User | KeyKind::Role | KeyKind::Contract => (it.key, it.name),
             lapse => (it.key, format!("{} [{lapse}]", it.name)),
         });
         Self(shown.map(|(key, name)| (key, printable(&name))).collect())

@@ -1,6 +1,9 @@
 //! Tests that the dashboard shows names in the place of keys, and only to those whose names they are.
 
+use ledger_types::acting::role_key;
 use serde_json::{Value, json};
+use tests::node::Home;
+use txfamilies::dec::AccountId;
 
 use crate::operate::dashboard::browser::Browser;
 use crate::operate::dashboard::lone::lone;
@@ -87,4 +90,40 @@ fn members_users_and_groups_have_names_and_a_stranger_cannot_take_one() {
     browser.eval(&format!("performance.clearResourceTimings(); {FROM_NEXT_PAGE}"));
     browser.go("containers").eval(&format!("{LOOKUPS}.then(probe.settled)"));
     browser.see(&format!("forever {}", short(&admin)));
+}
+
+#[test]
+fn the_node_names_roles_and_accounts_but_not_those_of_a_stranger() {
+    let node = Home::new().start();
+    let operator = node.operator();
+    operator.ok(r#"
+        cp "$DGT_HOME"/keys/admin.{priv,pub} .
+        for name in ann stranger; do dgt keygen $name --key-dir .; done
+        dgt member set alpha --no-nodes --key admin.priv
+        dgt member set beta --no-nodes --force --key stranger.priv
+        dgt member enrol ann.priv --role maker --key admin.priv
+    "#);
+    let [admin, ann, stranger] = ["admin", "ann", "stranger"].map(|name| {
+        operator.read(&format!("{name}.pub")).trim().rsplit(':').next().unwrap().parse().unwrap()
+    });
+    let [maker, checker] = ["maker", "checker"].map(|role| role_key(&admin, role));
+    let accounts = [admin, ann, maker, checker, stranger].map(|key| AccountId::of_key(&key).to_string());
+    // The last has a wrong checksum.
+    let path = format!("/names?key={maker},{},0x{}", accounts.join(","), "0".repeat(44));
+    let names = || {
+        let found = node.client().get(&path)["data"].take();
+        Vec::from_iter(found.as_array().unwrap().iter().map(|it| json!([it["key"], it["kind"], it["name"]])))
+    };
+    let mut expected = vec![
+        json!([maker.to_string(), "role", "member:alpha:maker"]),
+        json!([accounts[0], "member", "alpha"]),
+        json!([accounts[1], "user", "alpha/ann"]),
+        json!([accounts[2], "role", "member:alpha:maker"]),
+    ];
+    assert_eq!(names(), expected);
+
+    operator.ok("dgt member enrol stranger.priv --label bob --role checker --key admin.priv");
+    expected.push(json!([accounts[3], "role", "member:alpha:checker"]));
+    expected.push(json!([accounts[4], "user", "alpha/bob"]));
+    assert_eq!(names(), expected);
 }
