@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use genesis::{NetworkFile, NetworkFileError, NetworkSettings};
-use ledger::backup::{FileDigest, Rollbacks, Votes, digest};
+use ledger::backup::{FileDigest, Rollbacks, Undone, Votes, digest};
 use ledger::execute::{BlockTemplate, Executed, Executor, PendingBatch, ProposedEntry, Unhurried};
 use ledger::{GenesisBlock, Head, Ledger, LedgerError, OpenOptions, Reader};
 use ledger_types::contract::ContractEngine;
@@ -151,6 +151,10 @@ impl Chain {
         self.ledger.as_mut().expect("the chain should be open").execute_with(executor);
     }
 
+    pub(crate) fn guess_always(&mut self) {
+        self.execute_with(Executor::always_guessing(Arc::new(WithProbe(self.families.clone())), 2, 4));
+    }
+
     pub(crate) fn reopen(&mut self) {
         self.ledger = Some(self.try_open(false).unwrap());
     }
@@ -162,12 +166,18 @@ impl Chain {
 
     /// Rolls back to the head. That undoes nothing, but gives the network a new id.
     pub(crate) fn roll_back(&mut self) {
-        let rollback = Rollback { height: self.head().height, block: self.head().id };
+        self.roll_back_to(self.head());
+    }
+
+    pub(crate) fn roll_back_to(&mut self, head: Head) -> Undone {
+        let rollback = Rollback { height: head.height, block: head.id };
         self.genesis.lineage = self.genesis.lineage.clone().then(rollback);
         self.close();
         let files = Rollbacks::open(&self.data(), MAP_BYTES, &self.genesis.lineage).unwrap();
+        let undone = files.check(&rollback).unwrap();
         files.run(&rollback, &NoVotes).unwrap();
         self.reopen();
+        undone
     }
 
     /// Commits a block with these batches, in order. A batch with a missing dependency is rejected.

@@ -1,10 +1,12 @@
 //! Tests for execution through the ledger's public interface, with real transaction families and real files.
 
+mod acting;
 mod boundaries;
 mod chain;
 mod containers;
 mod contracts;
 mod external;
+mod members;
 mod parallel;
 mod permissions;
 mod protocol_2;
@@ -172,6 +174,13 @@ fn a_transaction_takes_effect_once_under_any_valid_signature() {
         assert_eq!(chain.rejection(&batch).unwrap().reason, Reason::DuplicateTransaction);
     }
     assert_eq!(chain.value("a"), Some(16));
+
+    // It reads no state, so only its content tells that the second guess is wrong.
+    chain.guess_always();
+    let first = probe("note").sign(&bob, &bob.public_key());
+    let [twin, first] = [signed_again(&first, &bob), first].map(|it| batch_of(&bob, vec![it]));
+    chain.commit(&[first, twin.clone()]);
+    assert_eq!(chain.rejection(&twin).unwrap().reason, Reason::DuplicateTransaction);
 }
 
 #[test]

@@ -123,6 +123,7 @@ const AFTER_PROTOCOL_4: &[&str] = &[
     "txfamilies/src/settings/admin_keys.rs",
     " was replaced, and signs nothing",
     " is or was an admin key",
+    " has been a user, so no member",
     "A member has no vote on the replacement",
     "version 1.1 only removes users",
 ];
@@ -132,6 +133,8 @@ const NO_REJECTION_4: &[&str] = &[
     // Details, which only a simulation shows.
     "it needs protocol ",
     "no table with this number is open",
+    // The reason of a lint attribute.
+    "it only tells known fields",
     // The reasons why code is unreachable.
     "a dropped table is created again",
     "an open table is live",

@@ -2,114 +2,22 @@
 
 use std::slice::from_ref;
 
-use genesis::{Founder, NetworkFile};
 use ledger::permissions::HeadPermissions;
-use ledger_types::identity::ALLOWED_KEYS;
-use ledger_types::proto::client as proto;
+use ledger_types::NetworkId;
 use ledger_types::proto::families::policy::EntryType::{DenyKey, PermitKey};
-use ledger_types::setting::{AUTHORIZED_KEYS, PROTOCOL};
-use ledger_types::signature::Curve;
-use ledger_types::{NetworkId, PrivateKey, PublicKey, contract};
-use tests::load::{fresh, key, raw};
-use tests::notes::{call, definition, module};
+use ledger_types::setting::PROTOCOL;
+use tests::load::{fresh, raw};
+use tests::notes::call;
 use tests::tables::{columns, name, put};
 use tests::users::{enrolment, terms};
 use txfamilies::container::{self, Alteration, Groups, TableOptions, TableSchema, Writers};
 use txfamilies::member::{self, MemberRecord};
 use txfamilies::settings::propose;
-use txfamilies::user::{Payload, Terms, Verb};
-use txfamilies::{UnsignedTransaction, code, identity};
+use txfamilies::user::{Payload, Verb};
+use txfamilies::{UnsignedTransaction, identity};
 
-use crate::execution::chain::{Chain, network_with, verified};
-
-const OK: &str = "OK";
-
-fn named(name: &str) -> PrivateKey {
-    key(Curve::Ed25519, name)
-}
-
-fn public(name: &str) -> PublicKey {
-    named(name).public_key()
-}
-
-fn write() -> UnsignedTransaction {
-    tests::probe::probe("delete")
-}
-
-/// A chain whose members are `admin` and `beta`. Either decides a vote alone.
-struct Site {
-    chain: Chain,
-    /// The time of the next block.
-    now_ms: u64,
-}
-
-impl Site {
-    fn of(network: &NetworkFile) -> Self {
-        let chain = Chain::of(network);
-        let mut site = Self { now_ms: chain.header().time_ms + 1, chain };
-        site.vote_for(&["admin", "beta"]);
-        site
-    }
-
-    fn open(protocol: u64) -> Self {
-        Self::of(&network_with(Some(protocol), &[(ALLOWED_KEYS, &public("admin").to_string())]).unwrap())
-    }
-
-    fn closed() -> Self {
-        let alpha = Founder { name: "alpha".into(), admin_key: public("admin"), nodes: vec!["c1-1".into()] };
-        Self::of(&network_with(Some(4), &[]).unwrap().with_members(vec![alpha], true).unwrap())
-    }
-
-    fn vote_for(&mut self, members: &[&str]) {
-        let keys = Vec::from_iter(members.iter().map(|name| public(name).to_string())).join(",");
-        self.ok("admin", propose(AUTHORIZED_KEYS, &keys, ""));
-    }
-
-    /// Commits one block, and returns `OK` or the rejection for each batch.
-    fn block(&mut self, batches: &[proto::Batch]) -> Vec<String> {
-        self.chain.commit_at(self.now_ms, batches);
-        self.now_ms += 1;
-        let outcome = |batch| match self.chain.is_committed(batch) {
-            true => OK.to_owned(),
-            false => self.chain.rejection(batch).unwrap().message,
-        };
-        batches.iter().map(outcome).collect()
-    }
-
-    fn send(&mut self, signer: &str, transaction: UnsignedTransaction) -> String {
-        self.block(&[fresh(&named(signer), [transaction])]).remove(0)
-    }
-
-    #[track_caller]
-    fn ok(&mut self, signer: &str, transaction: UnsignedTransaction) {
-        assert_eq!(self.send(signer, transaction), OK);
-    }
-
-    #[track_caller]
-    fn refuses(&mut self, signer: &str, transaction: UnsignedTransaction, words: &str) {
-        let outcome = self.send(signer, transaction);
-        assert!(outcome.contains(words), "{outcome}");
-    }
-
-    fn enrolment(&self, member: &str, user: &str, sequence: u64, terms: Terms) -> UnsignedTransaction {
-        enrolment((self.chain.slot(0).network_id, public(member)), &named(user), sequence, terms)
-            .transaction()
-    }
-
-    fn enrol(&mut self, member: &str, user: &str, roles: &[&str], expires_ms: Option<u64>) {
-        self.ok(member, self.enrolment(member, user, 1, terms(user, roles, expires_ms)));
-    }
-
-    fn deploy(&mut self) {
-        let code = module(include_str!("../../vectors/protocol-4/user.wat"));
-        self.ok("admin", code::parts(&code).remove(0).1);
-        self.ok("admin", propose(&contract::key("who"), &definition("who", &code).to_json(), ""));
-    }
-}
-
-fn change(user: &str, sequence: u64, verb: Verb) -> UnsignedTransaction {
-    Payload { key: public(user), sequence, verb }.transaction()
-}
+use crate::execution::chain::verified;
+use crate::execution::members::{OK, Site, change, named, public, write};
 
 fn groups(texts: &[String]) -> Groups {
     texts.iter().map(|text| text.parse().unwrap()).collect()
@@ -154,7 +62,7 @@ fn check_t4(mut site: Site, act: fn() -> UnsignedTransaction, [removed, expired,
 #[test]
 fn t4_holds_in_a_block() {
     let causes = ["its member has removed it", "its enrolment has expired", "is no longer a member"];
-    check_t4(Site::closed(), write, causes);
+    check_t4(Site::closed(4), write, causes);
 }
 
 #[test]
@@ -173,7 +81,7 @@ fn t4_holds_in_a_contract() {
 
 #[test]
 fn t4_admission_goes_by_the_clock_or_by_a_head_that_is_ahead_of_it() {
-    let mut site = Site::closed();
+    let mut site = Site::closed(4);
     let expires_ms = site.now_ms + 100;
     site.enrol("beta", "temp", &[], Some(expires_ms));
     let (permissions, batch) =
@@ -244,7 +152,7 @@ fn a_group_has_only_the_users_of_its_member_with_its_role() {
 
 #[test]
 fn no_member_can_touch_the_user_of_another() {
-    let mut site = Site::closed();
+    let mut site = Site::closed(4);
     let any = || terms("x", &[], None);
     // A consent for another member, sequence, network or key is none.
     let ours = (site.chain.slot(0).network_id, public("beta"));
@@ -284,7 +192,7 @@ fn no_member_can_touch_the_user_of_another() {
 
 #[test]
 fn no_old_transaction_returns_a_removed_user() {
-    let mut site = Site::closed();
+    let mut site = Site::closed(4);
     let ann = || terms("ann", &["teller"], None);
     let by_admin = |transaction| fresh(&named("admin"), [transaction]);
     // These two are rejected, and so not spent.
@@ -310,7 +218,7 @@ fn no_old_transaction_returns_a_removed_user() {
 
 #[test]
 fn a_new_admin_key_takes_over_the_users_that_consent_but_none_that_were_removed() {
-    let mut site = Site::closed();
+    let mut site = Site::closed(4);
     site.enrol("beta", "ann", &[], None);
     site.enrol("beta", "thief", &[], None);
     site.ok("beta", change("thief", 2, Verb::Remove));
