@@ -2,37 +2,19 @@
 
 use anyhow::{Context as _, Error, Result, ensure};
 use ledger_types::acting::{Actor, role_key};
-use ledger_types::admin_keys::AdminKeys;
 use ledger_types::proto::client as proto;
 use ledger_types::user::{Group, User, check_role};
-use ledger_types::{NetworkId, Protocol, PublicKey, Signature, nonce, setting};
+use ledger_types::{NetworkId, Protocol, PublicKey, Signature, nonce};
 use txfamilies::{BatchSigner, UnsignedTransaction};
 
 use crate::ask::{confirm, tell};
 use crate::client::Connection;
 use crate::families::require_protocol;
+use crate::member_ids::admin_keys;
 use crate::{names, users};
 use dgt::home::agent_key::AgentError;
 use dgt::home::keys::read_public;
 use dgt::home::signing_key::SigningKey;
-
-pub(super) fn admin_keys(node: &Connection) -> Result<AdminKeys> {
-    Ok(AdminKeys::read(node.setting_value(setting::ADMIN_KEYS)?.as_deref()))
-}
-
-/// The key under which the ledger knows this signer: its member's id, if it is a later admin key.
-pub(super) fn id_of(node: &Connection, key: &SigningKey) -> Result<PublicKey> {
-    Ok(admin_keys(node)?.id_of(&key.public_key()))
-}
-
-/// What a later admin key is given belongs to a key that its member uses only with `--as`. So its id gets it instead.
-pub(super) fn as_id(node: &Connection, key: PublicKey) -> Result<PublicKey> {
-    let id = admin_keys(node)?.id_of(&key);
-    if id != key {
-        tell(format_args!("note: {key} is an admin key of the member {id}, which is meant instead"));
-    }
-    Ok(id)
-}
 
 /// The key of `member:NAME:ROLE`, or `None` for a text that is no group.
 pub(super) fn role_named(node: &Connection, text: &str) -> Result<Option<PublicKey>> {

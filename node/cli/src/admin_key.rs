@@ -7,8 +7,8 @@ use clap::Args;
 use ledger_types::PrivateKey;
 use ledger_types::signature::Curve;
 
-use crate::acting::admin_keys;
 use crate::client::Connection;
+use crate::member_ids::admin_keys;
 use dgt::home::Home;
 use dgt::home::keys::{ADMIN, KeyFiles, read_pair};
 use dgt::home::signing_key::SigningKey;

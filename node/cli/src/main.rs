@@ -33,6 +33,7 @@ mod in_flight;
 mod joining;
 mod local_node;
 mod log;
+mod member_ids;
 mod membership;
 mod names;
 mod node_flags;

@@ -11,11 +11,11 @@ use ledger_types::user::{Group, check_role};
 use ledger_types::{Protocol, PublicKey};
 use serde_json::Value;
 
-use crate::member_ids::as_id;
 use crate::ask::tell;
 use crate::client::Connection;
 use crate::families::{require_protocol, suggestion};
 use crate::holders::member_key;
+use crate::member_ids::as_id;
 use crate::output::{Cell, Format, Row, printable, terminal_width};
 use crate::users;
 

@@ -2,7 +2,7 @@
 
 use ledger_types::signature::Curve;
 use tests::load::fresh;
-use tests::measure::{Figures, Output, Shape, Stand, at_most};
+use tests::measure::{Figures, Output, Shape, Stand, at_most, number_from_env};
 use tests::users::{enrolment, terms};
 
 use super::{Full, Kind, prepare, runs};
@@ -58,7 +58,10 @@ fn enrol(stand: &mut Stand, signing: &str) {
 fn run(stand: &mut Stand, is_closed: bool, words: &str, per_second: f64) -> Figures {
     stand.begin();
     if is_closed {
-        stand.network().user().ok(CLOSE);
+        let replacements = (0..number_from_env("DGT_BENCH_REPLACED", 0_u32))
+            .map(|old| format!("\ndgt member replace-key admin-{}.priv --key admin-{old}.priv", old + 1));
+        let replacements = String::from_iter(replacements);
+        stand.network().user().ok(&format!("{CLOSE}\ncp net/keys/admin.priv admin-0.priv{replacements}"));
         stand.network().wait_same_head();
     }
     stand.measure(words, per_second)

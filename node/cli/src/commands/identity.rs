@@ -23,6 +23,7 @@ use crate::client::{Connection, UrlFlag};
 use crate::families::Families;
 use crate::governance::read_setting;
 use crate::local_node::HomeFlag;
+use crate::member_ids::as_id;
 use crate::output::{Cell, Column, List, ListStyle, Row};
 use crate::pages::{Window, read_values};
 use crate::{governance, names, submit, users};
@@ -176,7 +177,13 @@ impl Identity {
         let connection = &self.url.or(HomeFlag::default());
         match self.command {
             Command::Policy(PolicyCommand::Create { name, mut entries, signing }) => {
-                for (_, key) in &mut entries {
+                for (kind, key) in &mut entries {
+                    if let (EntryType::PermitKey, Ok(permitted)) = (*kind, key.parse())
+                        && let id = as_id(connection, permitted)?
+                        && id != permitted
+                    {
+                        *key = id.to_string();
+                    }
                     names::new_group(connection, key)?.inspect(|group| *key = group.to_string());
                 }
                 if let Some(slip) = slip(&entries) {

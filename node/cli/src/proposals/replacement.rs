@@ -2,12 +2,12 @@
 
 use anyhow::Result;
 use ledger_types::admin_keys::Step;
-use ledger_types::{Protocol, PublicKey, setting};
+use ledger_types::{Protocol, PublicKey, identity, setting};
 
 use super::voter::Voters;
-use crate::acting::admin_keys;
 use crate::ask::tell;
 use crate::client::Connection;
+use crate::member_ids::admin_keys;
 use crate::names::Names;
 
 fn step_in(node: &Connection, key: &str, value: &str) -> Option<Step> {
@@ -31,6 +31,9 @@ pub(super) fn summary(node: &Connection, key: &str, value: &str) -> Option<Strin
 
 /// Tells a voter what is at stake. Returns whether it has warned.
 pub(super) fn describe(node: &Connection, key: &str, value: &str) -> bool {
+    if [identity::ALLOWED_KEYS, setting::CONTAINER_ADMINS].contains(&key) {
+        return warn_of_later_keys(node, value);
+    }
     let Some(Step { id, new: Some((new, _)) }) = step_in(node, key, value) else { return false };
     let name = name_of(node, &id);
     tell(format_args!(
@@ -38,6 +41,17 @@ pub(super) fn describe(node: &Connection, key: &str, value: &str) -> bool {
          with {name} in person, or by a channel that you trust"
     ));
     true
+}
+
+/// A later key signs as its member's id, so a list that has it gives no right.
+fn warn_of_later_keys(node: &Connection, list: &str) -> bool {
+    let all = admin_keys(node).unwrap_or_default();
+    let later =
+        identity::allowed_keys(list).filter_map(|key| key.parse().ok()).filter(|key| all.is_later(key));
+    let warn = |key| {
+        tell(format_args!("warning: {key} has no effect here; list its member's id {}", all.id_of(&key)))
+    };
+    later.map(warn).count() > 0
 }
 
 /// What remains to be done after a vote has replaced a key.

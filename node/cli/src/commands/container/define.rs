@@ -22,6 +22,7 @@ use super::writer::ContainerWriter;
 use crate::acting;
 use crate::ask::tell;
 use crate::client::Connection;
+use crate::member_ids::as_id;
 use crate::output::printable;
 use crate::signing::Signing;
 use crate::{contract_keys, names};
@@ -325,7 +326,7 @@ fn changed_writers(
         // Another client may have added a later admin key itself.
         None => match public_key(node, text)? {
             key if present.contains(&key.to_string()) => Ok(key.to_string()),
-            key => acting::as_id(node, key).map(|id| id.to_string()),
+            key => as_id(node, key).map(|id| id.to_string()),
         },
     };
     let added = added.iter().map(new).collect::<Result<Vec<_>>>()?;
@@ -344,7 +345,7 @@ fn signer(node: &Connection, text: &str) -> Result<PublicKey> {
     }
     let key = public_key(node, text)?;
     ensure!(key.has_private_key(), "{key} cannot be anybody's public key; is it mistyped?");
-    acting::as_id(node, key)
+    as_id(node, key)
 }
 
 fn public_key(node: &Connection, text: &str) -> Result<PublicKey> {

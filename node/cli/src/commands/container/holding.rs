@@ -14,10 +14,10 @@ use txfamilies::container::{
 };
 
 use super::writer::ContainerWriter;
-use crate::acting::as_id;
 use crate::ask::{confirm, tell};
 use crate::client::Connection;
 use crate::holders::{confirmations, member_key, record_of};
+use crate::member_ids::as_id;
 use crate::names;
 use crate::output::printable;
 

@@ -15,6 +15,7 @@ use txfamilies::dec::{
 use crate::ask::{confirm, tell};
 use crate::client::Connection;
 use crate::contract_keys;
+use crate::member_ids::as_id;
 use crate::pages::{End, Window, read_values};
 use crate::readable::events_of;
 use crate::{acting, names, users};
@@ -100,7 +101,7 @@ impl Lookup<'_> {
     pub(super) fn of_member(self, account: AccountId, name: &str, folder: &Path) -> AccountId {
         let key = name.to_ascii_lowercase().parse().ok().or_else(|| read_public(&folder.join(name)).ok());
         // `dgt dec account id` works without a node.
-        key.and_then(|key| crate::member_ids::as_id(self.0, key).ok()).map_or(account, |id| AccountId::of_key(&id))
+        key.and_then(|key| as_id(self.0, key).ok()).map_or(account, |id| AccountId::of_key(&id))
     }
 
     /// Resolves an account id (0x...), a public key, a `.pub` file, `contract:NAME`, a member, a role or an alias.
@@ -146,7 +147,7 @@ impl Lookup<'_> {
         }
         let bare_key = name.to_ascii_lowercase().parse::<PublicKey>().ok();
         let id = match &bare_key {
-            Some(key) => AccountId::of_key(&crate::member_ids::as_id(self.0, *key)?),
+            Some(key) => AccountId::of_key(&as_id(self.0, *key)?),
             None => self.account(name)?,
         };
         self.check_owned(id)?;

@@ -13,8 +13,8 @@ use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply
 
 use super::lookup::Lookup;
 use crate::acting::Signer;
-use crate::member_ids::id_of;
 use crate::client::Connection;
+use crate::member_ids::id_of;
 use crate::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::pages::{Window, read_list};
 use dgt::clock::utc;

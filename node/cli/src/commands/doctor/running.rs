@@ -15,8 +15,8 @@ use txfamilies::topology::Membership;
 
 use super::machine::{CLOCK_FIX, CLOCK_MS, chain_ahead};
 use super::report::Finding;
-use crate::acting::admin_keys;
 use crate::client::Connection;
+use crate::member_ids::admin_keys;
 use crate::node_status::{saturated, why_not_voting};
 use crate::proposals::Voters;
 use crate::proposals::replacement::name_of;

@@ -12,12 +12,12 @@ use ledger_types::{Protocol, PublicKey};
 use txfamilies::container::timestamp;
 use txfamilies::user::{self, Payload, Terms, Verb};
 
-use crate::acting::id_of;
 use crate::admin_key::AdminKey;
 use crate::ask::{confirm, tell};
 use crate::client::{Connection, UrlFlag};
 use crate::families::{require_protocol, unpermitted};
 use crate::local_node::HomeFlag;
+use crate::member_ids::id_of;
 use crate::names::Names;
 use crate::{governance, submit, users};
 use dgt::home::signing_key::SigningKey;

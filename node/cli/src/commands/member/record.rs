@@ -13,10 +13,10 @@ use ledger_types::{Protocol, nonce};
 use txfamilies::BatchSigner as _;
 use txfamilies::member::{self, MemberRecord};
 
-use crate::acting::id_of;
 use crate::ask::{confirm, tell};
 use crate::client::Connection;
 use crate::holders::record_of;
+use crate::member_ids::id_of;
 use crate::output::{Cell, Column, List, ListStyle, printable};
 use crate::pages::{Window, read_values};
 use crate::{submit, users};

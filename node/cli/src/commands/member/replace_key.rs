@@ -10,11 +10,11 @@ use ledger_types::admin_keys::{Step, consent};
 use ledger_types::{Protocol, PublicKey, setting};
 use txfamilies::BatchSigner as _;
 
-use crate::acting::{admin_keys, id_of};
 use crate::ask::{confirm, tell};
 use crate::client::{Connection, UrlFlag};
 use crate::families::require_protocol;
 use crate::local_node::HomeFlag;
+use crate::member_ids::{admin_keys, id_of};
 use crate::names;
 use crate::proposals::Voting;
 use crate::proposals::replacement::{name_of, warn_of_opening};

@@ -13,10 +13,10 @@ use txfamilies::BatchSigner as _;
 use txfamilies::user::consent;
 
 use super::admin::label;
-use crate::acting::admin_keys;
 use crate::ask::tell;
 use crate::client::Connection;
 use crate::families::require_protocol;
+use crate::member_ids::admin_keys;
 use crate::names::{self, Names};
 use crate::signing::client_key;
 use crate::users;

@@ -9,9 +9,9 @@ use ledger_types::{VoteKey, setting};
 use rustix::fs::{Access, access};
 use txfamilies::topology::Membership;
 
-use crate::acting::id_of;
 use crate::client::Connection;
 use crate::governance::read_setting;
+use crate::member_ids::id_of;
 use crate::membership::signer::NodeSigner;
 use crate::process::holder;
 use dgt::home::Home;
