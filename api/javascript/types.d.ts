@@ -32,6 +32,14 @@ export interface Signer {
   readonly publicKey: string;
   sign(message: Uint8Array): Promise<Uint8Array>;
 }
+/** A user's key that acts as a `role`; see `actAs`. Blocks keep its `publicKey`. */
+export interface Actor extends Signer {
+  /** The member's id. */
+  readonly member: string;
+  readonly role: string;
+  /** What families and contracts see as the signer. */
+  readonly roleKey: string;
+}
 /** What a transaction asks of a family. A contract is a family, too. */
 export interface Call {
   family: string;
@@ -44,7 +52,7 @@ export interface Draft extends Call {
   outputs: string[];
   /** The ids of transactions that must be committed first. */
   dependencies?: string[];
-  /** With `Client.networkId()`, it is valid on that network only. */
+  /** With `Client.networkId()`, it is valid on that network only. An `Actor` needs that. */
   network?: string;
   /** Random by default. */
   nonce?: string;
@@ -249,11 +257,18 @@ export interface Transfer {
   /** From your own records, such as an invoice's number. For 7 days, it makes the payment happen only once. */
   transferId: string;
 }
+/** Coins for a contract. `transferId` is also the hold's name. */
+export interface Hold extends Omit<Transfer, 'to'> {
+  /** If the contract leaves the coins in the hold, the payer can refund them after this time. An hour by default. */
+  lastsMs?: number;
+}
 /** Coins have moved. If `isRepeat`, an earlier transaction with this transfer id moved them. */
 export interface Payment {
   status: 'paid';
   transactionId: string;
   isRepeat: boolean;
+  /** After a `hold` that is no repeat, what the call did. */
+  receipt?: Receipt;
 }
 /** An approval was counted, and nothing is paid yet. */
 export interface PendingApproval {
@@ -273,11 +288,11 @@ export interface BalanceChange {
   transactionId: string;
 }
 export interface KeyName {
-  /** MEMBER, MEMBER/LABEL or contract:NAME. */
+  /** MEMBER, MEMBER/LABEL, member:MEMBER:ROLE or contract:NAME. */
   name: string;
-  /** The last three are former users. `void`: its member's admin key no longer votes. */
-  kind: 'member' | 'user' | 'contract' | 'removed' | 'expired' | 'void';
-  /** The admin key that enrolled a user. */
+  /** `retired`: a later admin key that was replaced. The last three are former users; `void`: of a former member. */
+  kind: 'member' | 'retired' | 'user' | 'role' | 'contract' | 'removed' | 'expired' | 'void';
+  /** For a user, a role or a later admin key, its member's id. */
   member: string | null;
   roles: string[];
   expires: Date | null;

@@ -1,9 +1,11 @@
 //! Lists contracts, and simulates transactions.
 
+use std::fmt::Display;
+
 use dgt_api_types::{Data, DeployedContract, Simulation, SimulationRequest};
 use ledger_types::acting::Actor;
 use ledger_types::proto::client::Batch;
-use ledger_types::{Address, PrivateKey, limits, nonce};
+use ledger_types::{Address, NetworkId, PrivateKey, limits, nonce};
 use serde_json::json;
 use txfamilies::UnsignedTransaction;
 
@@ -47,7 +49,11 @@ impl Client {
         self.simulate_for(None, request)
     }
 
-    fn simulate_for(&self, actor: Option<&Actor>, request: &SimulationRequest) -> Result<Simulation> {
+    pub(crate) fn simulate_for(
+        &self,
+        actor: Option<&Actor>,
+        request: &SimulationRequest,
+    ) -> Result<Simulation> {
         let request = self.waiting(Request::post("/simulate", &json!(request)));
         let request = actor.iter().fold(request, |request, actor| request.query("as", actor));
         self.call::<Data<Simulation>>(&request).map(|answer| answer.data)
@@ -112,14 +118,23 @@ impl Client {
         payload: impl Into<Vec<u8>>,
     ) -> Result<Batch> {
         let request = SimulationRequest::new(contract, version, payload.into(), &key.public_key());
-        let (name, all) = (format!("{contract} {version}"), || vec![String::new()]);
-        let seen = || self.position().and_then(|position| position.network);
-        let (network, time_ms, inputs, outputs) = match self.node().known_contracts.find(&name, seen()) {
+        sign_final(key, [self.unsimulated(None, request)?]).map_err(|error| self.unsigned(&error))
+    }
+
+    /// The transaction of [`Client::sign_call`].
+    pub(crate) fn unsimulated(
+        &self,
+        actor: Option<&Actor>,
+        request: SimulationRequest,
+    ) -> Result<UnsignedTransaction> {
+        let (name, all) = (format!("{} {}", request.family, request.version), || vec![String::new()]);
+        let seen = self.position().and_then(|position| position.network);
+        let (network, time_ms, inputs, outputs) = match self.node().known_contracts.find(&name, seen) {
             Some((network, time_ms)) => (network, time_ms, all(), all()),
             None => {
-                let Simulation { may_declare_all, time_ms, inputs, outputs, .. } = self.simulate(&request)?;
-                let network =
-                    seen().map_or_else(|| self.status().map(|status| status.node.network_id), Ok)?;
+                let Simulation { may_declare_all, time_ms, inputs, outputs, .. } =
+                    self.simulate_for(actor, &request)?;
+                let network = self.network_id()?;
                 let time_ms = believed_ms(time_ms.0);
                 if may_declare_all {
                     self.node().known_contracts.add(&name, network, time_ms);
@@ -138,13 +153,17 @@ impl Client {
             payload: payload.0,
             ..Default::default()
         };
-        let nonce = new_nonce().map(|unique| nonce::expiring(network, time_ms + CALL_VALID_MS, unique));
-        nonce
-            .and_then(|nonce| sign_final(key, [call.with_nonce(nonce)]))
-            .map_err(|error| self.unsigned(&error))
+        let unique = new_nonce().map_err(|error| self.unsigned(&error))?;
+        Ok(call.with_nonce(nonce::expiring(network, time_ms + CALL_VALID_MS, unique)))
     }
 
-    fn unsigned(&self, error: &std::io::Error) -> Error {
+    /// It usually needs no request, because each answer tells it.
+    pub(crate) fn network_id(&self) -> Result<NetworkId> {
+        let seen = self.position().and_then(|position| position.network);
+        seen.map_or_else(|| self.status().map(|status| status.node.network_id), Ok)
+    }
+
+    pub(crate) fn unsigned(&self, error: &impl Display) -> Error {
         Error::InvalidRequest { url: self.url().to_owned(), problem: error.to_string() }
     }
 }

@@ -1,6 +1,6 @@
 // Pays with the contract `token`, and shows its table as it changes.
 
-import { Client, Contract, DgtError, Rejected, Undecided } from 'dgt-client';
+import { Client, Contract, DgtError, Rejected, Undecided, WouldBeRejected, enrolmentRequest } from 'dgt-client';
 import { ownKey } from './key.js';
 import * as page from './page.js';
 
@@ -46,15 +46,20 @@ async function follow() {
     if (isFirst || events.length) await refresh();
     events.filter(it => it.type !== 'dgt/call').forEach(page.showEvent);
     page.showConnection('');
+    page.showEnrolment(false);
     isFirst = false;
   }
 }
 
 page.start(key.publicKey, pay);
+page.offerRequest((member, label) => enrolmentRequest(client, key, member, label));
 for (;;) {
   await follow().catch(error => {
     if (!(error instanceof DgtError)) throw error;
-    page.showConnection(`Not up to date: ${error.message}`);
+    // A closed network refuses even a stranger's query. Once the key is enrolled, the next attempt succeeds.
+    const isStranger = error instanceof WouldBeRejected && error.isForbidden;
+    if (isStranger) page.showEnrolment(true);
+    page.showConnection(isStranger ? '' : `Not up to date: ${error.message}`);
   });
   await new Promise(resume => setTimeout(resume, RETRY_MS));
 }

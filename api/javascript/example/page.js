@@ -12,12 +12,15 @@ function element(tag, ...content) {
   return made;
 }
 
+/** @type {(form: string) => HTMLInputElement[]} */
+const inputsOf = form => Array.from(find(`[name=${form}]`).querySelectorAll('input'));
+
 /** @type {(publicKey: string, pay: (to: string, amount: bigint) => Promise<void>) => void} */
 export function start(publicKey, pay) {
-  const [to, amount] = Array.from(document.querySelectorAll('input'));
-  const button = find('button');
+  const [to, amount] = inputsOf('pay');
+  const button = find('[name=pay] button');
   find('#key').textContent = publicKey;
-  find('form').onsubmit = async event => {
+  find('[name=pay]').onsubmit = async event => {
     event.preventDefault();
     button.toggleAttribute('disabled', true);
     showOutcome('Paying…');
@@ -27,11 +30,34 @@ export function start(publicKey, pay) {
   button.toggleAttribute('disabled', false);
 }
 
+/** @type {(write: (member: string, label: string) => Promise<string>) => void} */
+export function offerRequest(write) {
+  const link = /** @type {HTMLAnchorElement} */ (find('#saving a'));
+  find('[name=ask]').onsubmit = async event => {
+    event.preventDefault();
+    const [member, label] = inputsOf('ask').map(it => it.value.trim());
+    find('#saving').hidden = true;
+    try {
+      const request = await write(member, label);
+      [link.href, link.download] = [`data:text/plain,${encodeURIComponent(`${request}\n`)}`, `${label}.request`];
+      find('#request').textContent = request;
+      find('#saving').hidden = false;
+    } catch (error) {
+      find('#request').textContent = `${error}`;
+    }
+  };
+}
+
+/** @param {boolean} isNeeded */
+export function showEnrolment(isNeeded) {
+  find('#enrolment').hidden = !isNeeded;
+}
+
 /** @type {(text: string, options?: { isUndecided?: boolean }) => void} */
 export function showOutcome(text, { isUndecided = false } = {}) {
   find('#outcome').textContent = text;
-  find('button').textContent = isUndecided ? 'Send it again' : 'Sign and pay';
-  document.querySelectorAll('input').forEach(it => (it.readOnly = isUndecided));
+  find('[name=pay] button').textContent = isUndecided ? 'Send it again' : 'Sign and pay';
+  inputsOf('pay').forEach(it => (it.readOnly = isUndecided));
 }
 
 /** @param {string} text */

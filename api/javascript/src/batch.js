@@ -13,6 +13,7 @@ import {
   checked,
   checkedBytes,
   checkedOptions,
+  isActor,
 } from './forms.js';
 import { subtle } from './key.js';
 
@@ -32,6 +33,8 @@ const idOf = async (signer, header) => checked(toHex(checkedBytes(await signer.s
 export async function signTransaction(signer, draft) {
   checkSigner(signer);
   const { network, dependencies = [], nonce = toHex(randomBytes(16)), batcher = signer.publicKey } = draft;
+  const actor = isActor(signer) ? `@${signer.member}.${signer.role}` : '';
+  if (actor && network === undefined) throw new TypeError('a transaction for a role needs the field network');
   // The caller may use its buffer again.
   const payload = concat(checkedBytes(draft.payload));
   const header = encodeMessage({
@@ -40,7 +43,7 @@ export async function signTransaction(signer, draft) {
     3: draft.family,
     4: draft.version,
     5: draft.inputs.map(it => checked(it, PREFIX)),
-    6: network === undefined ? nonce : `dgt-network:${checked(network, NETWORK)}:${nonce}`,
+    6: network === undefined ? nonce : `dgt-network:${checked(network, NETWORK)}${actor}:${nonce}`,
     7: draft.outputs.map(it => checked(it, PREFIX)),
     9: toHex(new Uint8Array(await subtle().digest('SHA-512', payload))),
     10: checked(signer.publicKey, PUBLIC_KEY),

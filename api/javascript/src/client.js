@@ -18,6 +18,7 @@ import {
   checkedBytes,
   checkedInteger,
   checkedOptions,
+  isActor,
 } from './forms.js';
 import { Gathering } from './gathering.js';
 import { encodeJson } from './json.js';
@@ -28,6 +29,7 @@ import { toParameter } from './values.js';
 /** @typedef {{ inputs: string[], outputs: string[], timeMs: number }} Declared */
 
 const [HEAD_NOT_FOUND, BATCH_NOT_FOUND, STATE_NOT_FOUND] = [50, 71, 75];
+const SIGNER_NOT_PERMITTED = 10;
 const DAY_MS = 86_400_000;
 /** A payment that is postdated by this much expires while its transfer id still protects it. */
 const BELIEVED_AHEAD_MS = 3 * DAY_MS;
@@ -131,29 +133,31 @@ export class Client {
   }
 
   /**
-   * What a transaction of the public key `signer` would do now. Throws `WouldBeRejected` if it would fail.
-   * @param {string} signer
+   * What a transaction of a public key or an actor would do now. Throws `WouldBeRejected` if it would fail.
+   * @param {string | Dgt.Actor} signer
    * @param {Dgt.Call} call
    * @returns {Promise<Dgt.Simulation>}
    */
   async simulate(signer, call) {
     const data = await this.#simulate(signer, call);
     const reason = reading(() => data.rejection && [data.rejection.message, data.rejection.detail].filter(Boolean));
-    if (reason) throw new WouldBeRejected(reason.join(': '));
+    if (reason) throw new WouldBeRejected(reason.join(': '), data.rejection.reason === SIGNER_NOT_PERMITTED);
     return reading(() => simulationOf(data));
   }
 
-  /** @type {(signer: string, call: Dgt.Call) => Promise<any>} */
+  /** @type {(signer: string | Dgt.Actor, call: Dgt.Call) => Promise<any>} */
   async #simulate(signer, { family, version, payload }) {
-    const draft = { family, version, payload: toBase64(checkedBytes(payload)), signer: checked(signer, PUBLIC_KEY) };
-    const [query, body] = [this.#terms(), { type: 'application/json', bytes: encodeJson(draft) }];
+    const [key, as] = isActor(signer) ? [signer.publicKey, `${signer.member}.${signer.role}`] : [signer];
+    const draft = { family, version, payload: toBase64(checkedBytes(payload)), signer: checked(key, PUBLIC_KEY) };
+    const query = { ...this.#terms(), as };
+    const body = { type: 'application/json', bytes: encodeJson(draft) };
     const policy = { behind: [BATCH_NOT_FOUND], sent: body.bytes.length };
     return (await this.#nodes.run((node, limit) => node.ask(limit, '/simulate', query, body), policy)).data;
   }
 
   /**
    * Simulates only if it does not know the contract, and ignores a rejection.
-   * @type {(signer: string, call: Dgt.Call) => Promise<Declared>}
+   * @type {(signer: string | Dgt.Actor, call: Dgt.Call) => Promise<Declared>}
    */
   async #declareUnchecked(signer, call) {
     const [name, now] = [`${call.family} ${call.version}`, performance.now()];
@@ -167,7 +171,7 @@ export class Client {
     return data.may_declare_all === true ? { inputs: [''], outputs: [''], timeMs } : { inputs, outputs, timeMs };
   }
 
-  /** @type {(signer: string, call: Dgt.Call, exact: boolean) => Promise<Declared>} */
+  /** @type {(signer: string | Dgt.Actor, call: Dgt.Call, exact: boolean) => Promise<Declared>} */
   async #declare(signer, call, exact) {
     const { time, reads, writes, inputs, outputs } = await this.simulate(signer, call);
     return {
@@ -187,8 +191,8 @@ export class Client {
     checkSigner(signer);
     const { exact = false, final, simulate = true } = checkedOptions(options, 'exact', 'final', 'simulate');
     if (exact && !simulate) throw new RangeError('only a simulation finds the exact addresses');
-    const { publicKey } = signer;
-    const declared = simulate ? this.#declare(publicKey, call, exact) : this.#declareUnchecked(publicKey, call);
+    const caller = isActor(signer) ? signer : signer.publicKey;
+    const declared = simulate ? this.#declare(caller, call, exact) : this.#declareUnchecked(caller, call);
     const { inputs, outputs, timeMs } = await declared;
     const transaction = await signTransaction(signer, {
       ...call,

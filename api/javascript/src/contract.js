@@ -1,7 +1,7 @@
 // A contract whose calls and answers are JSON, as the SDK makes them.
 
 import { reading } from './errors.js';
-import { checkSigner, checkedOptions } from './forms.js';
+import { checkSigner, checkedOptions, isActor } from './forms.js';
 import { decodeJson, encodeJson } from './json.js';
 
 /** A query needs a signer, but no signature. This is the base point of ed25519. */
@@ -35,7 +35,8 @@ export class Contract {
    * @returns {Promise<any>} Undefined if the contract gave no answer.
    */
   async query(command) {
-    const [answer] = (await this.#client.simulate(this.#signer?.publicKey ?? ANYBODY, this.#callOf(command))).data;
+    const caller = isActor(this.#signer) ? this.#signer : (this.#signer?.publicKey ?? ANYBODY);
+    const [answer] = (await this.#client.simulate(caller, this.callOf(command))).data;
     return answer && reading(() => decodeJson(answer));
   }
 
@@ -46,7 +47,7 @@ export class Contract {
    */
   async prepare(command, options) {
     if (!this.#signer) throw new TypeError('a call needs a key: new Contract(client, name, key)');
-    return this.#client.prepare(this.#signer, this.#callOf(command), options);
+    return this.#client.prepare(this.#signer, this.callOf(command), options);
   }
 
   /**
@@ -59,8 +60,12 @@ export class Contract {
     return this.#client.commit(await this.prepare(command, { exact, final, simulate }));
   }
 
-  /** @param {unknown} command */
-  #callOf(command) {
+  /**
+   * A command as `Wallet.hold` takes it.
+   * @param {unknown} command
+   * @returns {Dgt.Call}
+   */
+  callOf(command) {
     return { family: this.name, version: this.version, payload: encodeJson(command) };
   }
 }

@@ -61,7 +61,14 @@ export class Rejected extends DgtError {
 }
 
 /** A simulation was rejected, so nothing was sent. */
-export class WouldBeRejected extends DgtError {}
+export class WouldBeRejected extends DgtError {
+  /** @param {string} [reason] */
+  constructor(reason, isForbidden = false) {
+    super(reason);
+    /** Whether the signer is not permitted, such as a key that no member of a closed network has enrolled. */
+    this.isForbidden = isForbidden;
+  }
+}
 
 /** A batch may be committed, now or later. Submit the same `batch` again, or wait for `batchId`. */
 export class Undecided extends DgtError {

@@ -49,6 +49,9 @@ function expect(value, isRight, description) {
 export const checkSigner = signer =>
   expect(signer, typeof signer?.sign === 'function', 'a Key, or an object with publicKey and sign');
 
+/** @type {(signer: unknown) => signer is Dgt.Actor} */
+export const isActor = signer => 'roleKey' in Object(signer);
+
 /** @type {(batch: Dgt.Batch) => void} */
 export const checkBatch = batch =>
   expect(batch, Array.isArray(batch?.transactions), 'a batch from prepare, signBatch or decodeBatch');

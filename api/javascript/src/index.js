@@ -21,5 +21,6 @@ export {
 } from './errors.js';
 export { decodeJson, encodeJson } from './json.js';
 export { Key } from './key.js';
+export { actAs, enrolmentRequest, idOf, roleKey } from './members.js';
 export { proveState, proveTransaction } from './proofs.js';
 export { Wallet, accountOf } from './wallet.js';

@@ -1,19 +1,40 @@
 // Payments with the network's coin, the family `dec`.
 
 import { balanceChangeOf, integerOf, timeOf } from './answers.js';
-import { signBatch, signTransaction } from './batch.js';
-import { COIN_ADDRESS, SCOPE, accountAddress, accountOfText, withChecksum } from './core/addresses.js';
-import { fromText } from './core/codec/bytes.js';
+import { randomBytes, signBatch, signTransaction } from './batch.js';
+import {
+  COIN_ADDRESS,
+  SCOPE,
+  accountAddress,
+  accountOfText,
+  decAddress,
+  shortHash,
+  withChecksum,
+} from './core/addresses.js';
+import { fromText, toHex } from './core/codec/bytes.js';
 import { encodeCbor } from './encode.js';
 import { BadAnswer, Pruned, Rejected, TransferIdUsed, Undecided, hasCode, reading } from './errors.js';
-import { DECIMAL, PUBLIC_KEY, TEXT, checkSigner, checked, checkedOptions } from './forms.js';
+import {
+  DECIMAL,
+  PUBLIC_KEY,
+  TEXT,
+  checkSigner,
+  checked,
+  checkedBytes,
+  checkedInteger,
+  checkedOptions,
+  isActor,
+} from './forms.js';
+import { idOf } from './members.js';
 import { decimalOf } from './values.js';
 
-/** @typedef {Dgt.Transfer & { amount: string }} Order A transfer whose fields have been checked. */
+/** @typedef {Dgt.Transfer & { amount: string, verb: string }} Order A transfer whose fields have been checked. */
+/** @typedef {{ signer: Dgt.Signer, network: string, nowMs: number }} Signing */
 
 const ACCOUNT_NOT_FOUND = 120;
 /** Before protocol 5, anyone can post a rejected payment again until it expires. */
 const VALID_SECONDS = 300n;
+const HOLD_LASTS_MS = 3_600_000;
 const ID_IS_SPENT_FOR_MS = 7 * 86_400_000;
 const SEARCHED_CHANGES = 10_000;
 
@@ -23,10 +44,14 @@ const SEARCHED_CHANGES = 10_000;
  */
 export const accountOf = publicKey => accountOfText(checked(publicKey, PUBLIC_KEY));
 
-/** An account: that of `signer`, or another `account` of which the signer is an owner. Reading needs no signer. */
+/**
+ * An account: that of `signer`, or another `account` of which the signer is an owner. Reading needs no signer.
+ * An actor has its role's account. With a later admin key, the first call changes `account` to that of the id.
+ */
 export class Wallet {
   #client;
   #signer;
+  #isIdentified;
 
   /**
    * @param {import('./client.js').Client} client
@@ -35,15 +60,24 @@ export class Wallet {
    */
   constructor(client, signer, options = {}) {
     if (signer) checkSigner(signer);
-    const { account = signer && accountOf(signer.publicKey) } = checkedOptions(options, 'account');
+    const key = isActor(signer) ? signer.roleKey : signer?.publicKey;
+    const { account = key && accountOf(key) } = checkedOptions(options, 'account');
     this.#client = client;
     this.#signer = signer;
-    /** @readonly */
+    this.#isIdentified = options.account !== undefined || isActor(signer);
     this.account = checkedAccount(account);
+  }
+
+  /** Asks only once, because a transfer id prevents a second payment only from the same account. */
+  async #identify() {
+    if (!this.#signer || this.#isIdentified) return;
+    this.account = accountOf(await idOf(this.#client, this.#signer.publicKey));
+    this.#isIdentified = true;
   }
 
   /** The coins in the account, as a decimal. One that has never received any has '0'. */
   async balance() {
+    await this.#identify();
     try {
       const { data } = await this.#client.get(`/dec/accounts/${this.account}`);
       return reading(() => checked(data.balance, DECIMAL));
@@ -60,6 +94,7 @@ export class Wallet {
    */
   async *history(options = {}) {
     const { head, complete = true } = checkedOptions(options, 'head', 'complete');
+    await this.#identify();
     let base;
     try {
       for await (const { data, paging } of this.#client.pages(`/dec/accounts/${this.account}/history`, { head })) {
@@ -92,10 +127,42 @@ export class Wallet {
     return this.#send(transfer, false);
   }
 
+  /**
+   * Pays a contract: holds the coins for it, and makes the call. Both take effect or neither. Repeats are as for `pay`.
+   * @param {Dgt.Hold} hold
+   * @param {Dgt.Call} call See `Contract.callOf`.
+   * @returns {Promise<Dgt.Payment>}
+   */
+  async hold(hold, { family, version, payload }) {
+    const { amount, transferId, lastsMs = HOLD_LASTS_MS } = checkedOptions(hold, 'amount', 'transferId', 'lastsMs');
+    const to = accountOf(shortHash(`dgt.contract.${checked(family, TEXT)}`, 64));
+    const order = { verb: 'hold', to, amount: decimalOf(amount), transferId: checkedTransferId(transferId) };
+    // No simulation sees the hold, so none can tell the addresses.
+    const call = { family, version, payload: checkedBytes(payload), inputs: [''], outputs: [''] };
+    const signing = await this.#begin();
+    const { signer, network, nowMs } = signing;
+    const fields = { arbiter: to, now: true, until: secondsOf(nowMs + Number(checkedInteger(lastsMs))) };
+    const written = decAddress('holds', transferId, this.account);
+    const held = await this.#sign(signing, order, [transferId, 'holds'], fields, written);
+    const nonce = `until=${nowMs + 1000 * Number(VALID_SECONDS)}:${toHex(randomBytes(16))}`;
+    const called = await signTransaction(signer, { ...call, network, nonce });
+    const batch = await signBatch(signer, [held, called], { final: true });
+    try {
+      return { status: 'paid', transactionId: held.id, isRepeat: false, receipt: await this.#client.commit(batch) };
+    } catch (error) {
+      if (!(error instanceof Rejected)) throw error;
+      return this.#repeated(order, batch, error);
+    }
+  }
+
   /** @type {(transfer: Dgt.Transfer, now: boolean) => Promise<Dgt.Payment | Dgt.PendingApproval>} */
   async #send({ to, amount, transferId }, now) {
-    const order = { to: checkedAccount(to), amount: decimalOf(amount), transferId: checkedTransferId(transferId) };
-    const batch = await this.#sign(order, now);
+    checkedAccount(to);
+    const order = { verb: 'send', to, amount: decimalOf(amount), transferId: checkedTransferId(transferId) };
+    const signing = await this.#begin();
+    if (to === this.account) throw new RangeError('the payee is the payer');
+    const sent = await this.#sign(signing, order, [this.account, 'accounts'], { now }, accountAddress(to));
+    const batch = await signBatch(signing.signer, [sent], { final: true });
     let receipt;
     try {
       receipt = await this.#client.commit(batch);
@@ -116,23 +183,31 @@ export class Wallet {
     throw new Undecided(batch, 'it is committed, but its receipt shows neither this payment nor an approval');
   }
 
-  /** @type {(order: Order, now: boolean) => Promise<Dgt.Batch>} */
-  async #sign({ to, amount, transferId }, now) {
-    const [signer, by] = [this.#signer, this.account];
-    if (!signer) throw new TypeError('paying needs a key: new Wallet(client, key)');
-    if (to === by) throw new RangeError('the payee is the payer');
-    // It has milliseconds, since an approval counts only if it is later than its signer's last `cancel`.
-    const timestamp = `${await this.#client.now()}`.replace(/\d{3}$/, '.$&');
-    const send = { by, now, tid: transferId, val: amount };
+  /** @returns {Promise<Signing>} */
+  async #begin() {
+    if (!this.#signer) throw new TypeError('paying needs a key: new Wallet(client, key)');
+    await this.#identify();
+    return { signer: this.#signer, nowMs: await this.#client.now(), network: await this.#client.networkId() };
+  }
+
+  /**
+   * @param {Signing} signing
+   * @param {Order} order
+   * @param {[name: string, group: string]} subject
+   * @param {object} fields
+   * @param {string} written The address that changes besides the account's.
+   */
+  #sign({ signer, network, nowMs }, { verb, to, amount, transferId }, subject, fields, written) {
+    const all = { by: this.account, ...fields, tid: transferId, val: amount };
     const command = encodeCbor({
-      Name: [by, 'accounts', SCOPE],
+      Name: [...subject, SCOPE],
       To: [[to, 'accounts', SCOPE]],
-      Value: { network: await this.#client.networkId(), send, timestamp, valid: VALID_SECONDS },
-      Verb: 'send',
+      Value: { network, [verb]: all, timestamp: secondsOf(nowMs), valid: VALID_SECONDS },
+      Verb: verb,
     });
-    const [payload, outputs] = [encodeCbor({ val: command }), [by, to].map(accountAddress)];
-    const draft = { family: 'dec', version: '1.0', payload, inputs: [...outputs, COIN_ADDRESS], outputs };
-    return signBatch(signer, [await signTransaction(signer, draft)], { final: true });
+    const [payload, outputs] = [encodeCbor({ val: command }), [accountAddress(this.account), written]];
+    const inputs = [...outputs, COIN_ADDRESS];
+    return signTransaction(signer, { family: 'dec', version: '1.0', payload, inputs, outputs, network });
   }
 
   /**
@@ -146,7 +221,7 @@ export class Wallet {
       const context = `it was rejected (${rejection.message}), but the search for an earlier payment failed: `;
       throw new Undecided(batch, error, context);
     });
-    if (earlier?.verb === 'send' && isPaid(order, earlier)) {
+    if (earlier?.verb === order.verb && isPaid(order, earlier)) {
       return { status: 'paid', transactionId: earlier.transactionId, isRepeat: true };
     }
     if (earlier) {
@@ -178,6 +253,12 @@ export class Wallet {
     return undefined;
   }
 }
+
+/**
+ * With milliseconds, since an approval counts only if it is later than its signer's last `cancel`.
+ * @type {(ms: number) => string}
+ */
+const secondsOf = ms => `${ms}`.replace(/\d{3}$/, '.$&');
 
 /** @type {(order: Order, entry: { other: string, change?: string }) => boolean} */
 const isPaid = ({ to, amount }, { other, change }) =>

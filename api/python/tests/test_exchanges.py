@@ -82,9 +82,10 @@ def test_one_request_has_the_verdict_and_the_receipt(connections, node, client, 
     proxy.routes.clear()
     for _ in range(20):
         found = client.call(key, "intkey", "1.0", cbor2.dumps({"Verb": "inc", "Name": name, "Value": 1}))
-    node.fund(dgt.account_of(key.public), 1)
-    dgt.Wallet(client, key).pay(dgt.account_of(dgt.Key.generate().public), 1, transfer_id="a")
-    assert proxy.routes == ["/simulate", "/batches"] * 20 + ["/dag", "/batches"]
+    node.fund(dgt.account_of(key.public), 2)
+    for transfer_id in "ab":
+        dgt.Wallet(client, key).pay(dgt.account_of(dgt.Key.generate().public), 1, transfer_id=transfer_id)
+    assert proxy.routes == ["/simulate", "/batches"] * 20 + ["/names"] + ["/dag", "/batches"] * 2
     assert found == client.receipt(found["id"])
     assert len(connections) == 1
 

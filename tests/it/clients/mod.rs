@@ -9,6 +9,7 @@ mod javascript;
 mod load_balancer;
 mod load_generator;
 mod many_calls;
+mod members;
 mod openapi;
 mod python;
 mod rust;

@@ -15,9 +15,9 @@ export const shortHash = (text, digits) => toHex(sha256(text)).slice(0, digits);
 /** @type {(name: string) => string} */
 export const containerAddress = name => (CONTAINER_NAMESPACE + shortHash(name.toLowerCase(), 16)).padEnd(70, '0');
 
-/** @type {(group: string, name: string) => string} */
-export const decAddress = (group, name) =>
-  DEC_NAMESPACE + shortHash(group, 2) + shortHash(SCOPE, 22) + shortHash(name, 40);
+/** @type {(group: string, name: string, scope?: string) => string} */
+export const decAddress = (group, name, scope = SCOPE) =>
+  DEC_NAMESPACE + shortHash(group, 2) + shortHash(scope, 22) + shortHash(name, 40);
 
 export const COIN_ADDRESS = decAddress('emissions', COIN);
 

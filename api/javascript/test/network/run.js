@@ -4,6 +4,9 @@
 // genesis    the output of `dgt genesis show`
 // bank       { secret, publicKey } of a key that has coins
 // shared     a public key whose account has coins, and needs the approvals of `bank` and `partner`
+// officer    the key of a user of `member`, which is called alpha, with the role treasurer
+// leaver     the key of a removed user, and in `request` what `dgt member request` prints for it
+// later      the present admin key of `member`, whose account has coins
 // vectors    tests/vectors/ed25519.json
 // slips      tests/vectors/slips.json
 // kill       a function that has the first node killed soon
@@ -13,6 +16,7 @@ import * as encodings from './encodings.js';
 import * as events from './events.js';
 import * as faults from './faults.js';
 import * as killed from './killed.js';
+import * as members from './members.js';
 import * as money from './money.js';
 import * as privacy from './private.js';
 import * as rows from './rows.js';
@@ -25,7 +29,7 @@ export async function run(site) {
       error => `FAILED ${name}: ${error.stack}`,
     );
   const outcomes = [];
-  for (const module of [encodings, contracts, rows, privacy, money, events, faults, killed]) {
+  for (const module of [encodings, contracts, rows, privacy, money, members, events, faults, killed]) {
     outcomes.push(...(await Promise.all(Object.entries(module).map(outcomeOf))));
   }
   return outcomes;

@@ -19,7 +19,8 @@ from ._errors import (
     WouldBeRejected,
 )
 from ._events import Block
-from ._keys import Curve, Key
+from ._keys import Actor, Curve, Key
+from ._members import act_as, enrolment_request, id_of, role_key
 from ._money import BalanceChange, Payment, PendingApproval, Wallet, account_of
 from ._names import KeyName
 from ._receipts import Receipt
@@ -29,6 +30,7 @@ from ._transactions import Batch, Transaction
 from ._values import Value
 
 __all__ = [
+    "Actor",
     "BadAnswer",
     "BalanceChange",
     "Batch",
@@ -66,4 +68,8 @@ __all__ = [
     "Wallet",
     "WouldBeRejected",
     "account_of",
+    "act_as",
+    "enrolment_request",
+    "id_of",
+    "role_key",
 ]

@@ -29,7 +29,7 @@ from ._failover import Failover
 from ._gathering import Gathering
 from ._holders import check_holder, containers_of
 from ._http import Deadline, Node, Passing, Stale, Token
-from ._keys import Key
+from ._keys import Actor, Key
 from ._names import KeyName, name_of
 from ._receipts import Receipt, receipt_of
 from ._session import POSITION, Session
@@ -114,6 +114,8 @@ class Client:
         self._gatherings = {node: Gathering(node) for node in nodes if gather}
         # The contracts whose calls may declare all addresses: when that was learned, and the chain's time then.
         self._known_contracts: dict[tuple[str, str], tuple[float, float]] = {}
+        # For `id_of`: since when it remembers, and the id of each key.
+        self._ids: tuple[float, dict[str, str]] = -math.inf, {}
 
     def __repr__(self) -> str:
         return f"<Client of {', '.join(node.name for node in self._nodes.nodes)}>"
@@ -434,18 +436,20 @@ class Client:
                 names |= {found["key"]: name_of(found) for found in answer["data"]}
         return names
 
-    def simulate(self, signer: str, family: str, version: str, payload: bytes) -> Simulation:
-        """What a transaction of the public key `signer` would do now. Raises `WouldBeRejected` if it would fail."""
+    def simulate(self, signer: str | Actor, family: str, version: str, payload: bytes) -> Simulation:
+        """What a transaction of a public key or an `Actor` would do now. Raises `WouldBeRejected` if it would fail."""
         found = self._simulate(signer, family, version, payload)
         with reading_answer():
             if rejection := found["rejection"]:
                 raise WouldBeRejected(rejection["message"], rejection["detail"])
         return simulation_of(found)
 
-    def _simulate(self, signer: str, family: str, version: str, payload: bytes) -> Any:
+    def _simulate(self, signer: str | Actor, family: str, version: str, payload: bytes) -> Any:
+        query = self._after() | self._freshness()
+        if isinstance(signer, Actor):
+            query["as"], signer = f"{signer.member}.{signer.role}", signer.public
         draft = {"family": family, "version": version, "payload": base64.b64encode(_checked_payload(payload)).decode()}
         body = ("application/json", json.dumps({**draft, "signer": checked(signer, PUBLIC_KEY)}).encode())
-        query = self._after() | self._freshness()
         answer = self._nodes.run(
             lambda node, deadline: node.ask(deadline, "/simulate", query, body), [_BATCH_NOT_FOUND]
         )
@@ -459,13 +463,15 @@ class Client:
         batch = self.prepare(key, family, version, payload, exact=exact, final=True, simulate=simulate)
         return self._commit(batch, dict)
 
-    def _declare_unchecked(self, key: Key, family: str, version: str, payload: bytes) -> tuple[list[str], list[str], float]:
+    def _declare_unchecked(
+        self, key: Key, family: str, version: str, payload: bytes
+    ) -> tuple[list[str], list[str], float]:
         """The inputs, the outputs and the chain's time. It simulates only if it does not know the contract."""
         _checked_payload(payload)
         since, seconds = self._known_contracts.get((family, version), (-math.inf, 0.0))
         if (age := time.monotonic() - since) < _REMEMBERED_SECONDS:
             return [""], [""], seconds + age
-        found = self._simulate(key.public, family, version, payload)
+        found = self._simulate(_as_simulated(key), family, version, payload)
         simulation = simulation_of(found)
         seconds = simulation.time.timestamp()
         if found.get("may_declare_all") is not True:
@@ -474,7 +480,15 @@ class Client:
         return [""], [""], seconds
 
     def prepare(
-        self, key: Key, family: str, version: str, payload: bytes, *, exact: bool = False, final: bool = False, simulate: bool = True
+        self,
+        key: Key,
+        family: str,
+        version: str,
+        payload: bytes,
+        *,
+        exact: bool = False,
+        final: bool = False,
+        simulate: bool = True,
     ) -> Batch:
         """Simulates a transaction, declares the namespaces that it used, and signs it. It is valid for 5 minutes.
 
@@ -483,7 +497,7 @@ class Client:
         addresses, and needs a simulation only once a minute.
         """
         if simulate:
-            simulation = self.simulate(key.public, family, version, payload)
+            simulation = self.simulate(_as_simulated(key), family, version, payload)
             inputs = simulation.reads if exact and len(simulation.reads) <= _MOST_DECLARED else simulation.inputs
             outputs = simulation.writes if exact and len(simulation.writes) <= _MOST_DECLARED else simulation.outputs
             seconds = simulation.time.timestamp()
@@ -518,6 +532,10 @@ class Client:
             raise OutcomeUnknown(
                 f"it is committed, but reading its receipt failed: {error}", batch.id, batch
             ) from error
+
+
+def _as_simulated(key: Key) -> str | Actor:
+    return key if isinstance(key, Actor) else key.public
 
 
 def _checked_payload(payload: bytes) -> bytes:

@@ -1,6 +1,7 @@
 """Private keys, and the files of `dgt keygen`: NAME.priv and NAME.pub, each with one line of hex."""
 
 import codecs
+import hashlib
 import os
 import re
 import secrets
@@ -94,6 +95,30 @@ class Key:
 
     def __repr__(self) -> str:
         return f"<Key {self.curve}, public {self.public}>"
+
+
+class Actor(Key):
+    """A user's key that acts as a `role` of the member with the id `member`. `act_as` makes one.
+
+    Families and contracts see `role_key` as its signer, while blocks keep `public`.
+    """
+
+    def __init__(self, key: Key, member: str, role: str) -> None:
+        self._user, self.curve, self.public = key, key.curve, key.public
+        self.member, self.role, self.role_key = member, role, key_of_role(member, role)
+
+    def save(self, path: str | os.PathLike[str]) -> None:
+        self._user.save(path)
+
+    def sign(self, message: bytes) -> str:
+        return self._user.sign(message)
+
+    def __repr__(self) -> str:
+        return f"<Actor {self.public} as {self.member}.{self.role}>"
+
+
+def key_of_role(member: str, role: str) -> str:
+    return hashlib.sha256(f"dgt.role.{member}.{role}".encode()).hexdigest()
 
 
 def checked_key(key: Key | None) -> Key | None:

@@ -2,9 +2,10 @@
 
 import hashlib
 import re
+import secrets
 import unicodedata
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta, timezone
 from decimal import Decimal
 from itertools import islice
@@ -12,10 +13,12 @@ from typing import Any
 
 import cbor2
 
-from ._client import Client
+from ._client import Client, _checked_payload
 from ._errors import BadAnswer, Error, NodeError, OutcomeUnknown, Rejected, TransferIdUsed, reading_answer
 from ._keccak import keccak256
-from ._keys import Key, checked_key
+from ._keys import Actor, Key, checked_key
+from ._members import id_of
+from ._receipts import Receipt, receipt_of
 from ._transactions import Batch, Transaction, checked
 from ._values import decimal_of, decimal_text, plain, time_of
 
@@ -29,7 +32,10 @@ _SEARCHED_CHANGES = 10_000
 
 @dataclass(frozen=True)
 class Payment:
-    """Coins have moved. If `is_repeat`, an earlier transaction with this transfer id moved them."""
+    """Coins have moved. If `is_repeat`, an earlier transaction with this transfer id moved them.
+
+    After a `hold` that is no repeat, `receipt` has what the call did.
+    """
 
     payer: str
     payee: str
@@ -37,6 +43,7 @@ class Payment:
     transfer_id: str
     transaction_id: str
     is_repeat: bool
+    receipt: Receipt | None = field(default=None, repr=False)
 
 
 @dataclass(frozen=True)
@@ -91,28 +98,39 @@ def _checked_transfer_id(text: str) -> str:
     return plain(text)
 
 
-def address(group: str, name: str) -> str:
-    parts = ((group, 2), (_DID, 22), (name, 40))
+def address(group: str, name: str, scope: str = _DID) -> str:
+    parts = ((group, 2), (scope, 22), (name, 40))
     return "c2939e" + "".join(hashlib.sha256(text.encode()).hexdigest()[:length] for text, length in parts)
 
 
 class Wallet:
-    """An account: that of `key`, or another `account` of which the key is an owner. Reading needs no key."""
+    """An account: that of `key`, or another `account` of which the key is an owner. Reading needs no key.
+
+    An `Actor` has its role's account. With a later admin key, the first call changes `account` to that of the id.
+    """
 
     def __init__(self, client: Client, key: Key | None = None, *, account: str | None = None) -> None:
         self._client, self._key = client, checked_key(key)
+        self._is_identified = account is not None or isinstance(key, Actor)
         if account is None:
             if key is None:
                 raise ValueError("a wallet needs a key or an account")
-            account = account_of(key.public)
+            account = account_of(key.role_key if isinstance(key, Actor) else key.public)
         self.account = _checked_account(account)
         self.address = address("accounts", self.account)
 
     def __repr__(self) -> str:
         return f"<Wallet {self.account}>"
 
+    def _identify(self) -> None:
+        """Asks only once, because a transfer id prevents a second payment only from the same account."""
+        if self._key is not None and not self._is_identified:
+            self.account = account_of(id_of(self._client, self._key.public))
+            self.address, self._is_identified = address("accounts", self.account), True
+
     def balance(self) -> Decimal:
         """The coins in the account. One that has never received any has 0."""
+        self._identify()
         try:
             answer = self._client.get(f"/dec/accounts/{self.account}")
         except NodeError as error:
@@ -124,6 +142,7 @@ class Wallet:
 
     def history(self, *, head: str | None = None) -> Iterator[BalanceChange]:
         """The changes of the balance, newest first. `head` is the id of a past block."""
+        self._identify()
         query = {} if head is None else {"head": head}
         try:
             for item in self._client.items(f"/dec/accounts/{self.account}/history", query):
@@ -157,32 +176,83 @@ class Wallet:
         """Approves a payment from an account with several owners. The last approval that is needed pays."""
         return self._send(to, amount, transfer_id, now=False)
 
+    def hold(
+        self,
+        amount: Decimal | int,
+        call: tuple[str, str, bytes],
+        *,
+        transfer_id: str,
+        lasts: timedelta = timedelta(hours=1),
+    ) -> Payment:
+        """Pays a contract: holds the coins for it, and makes the `call`, which is its name, a version and a payload.
+
+        Both take effect or neither. The hold's name is `transfer_id`, and repeats are as for `pay`. If the contract
+        leaves the coins in the hold, the payer can refund them once the time `lasts` is over.
+        """
+        contract, version, payload = call
+        to = account_of(hashlib.sha256(f"dgt.contract.{contract}".encode()).hexdigest())
+        transfer_id, value, payload = _checked_transfer_id(transfer_id), decimal_text(amount), _checked_payload(payload)
+        key, network, now_ms = self._begin()
+        until = _timestamp(now_ms + lasts // timedelta(milliseconds=1))
+        arguments = {"arbiter": to, "now": True, "tid": transfer_id, "until": until, "val": value}
+        written = address("holds", transfer_id, self.account)
+        hold = self._order(key, network, now_ms, "hold", (transfer_id, "holds"), to, arguments, written)
+        # No simulation sees the hold, so none can tell the addresses.
+        nonce = f"until={now_ms + 1000 * _VALID_SECONDS}:{secrets.token_hex(16)}"
+        called = Transaction.sign(
+            key, contract, version, payload, inputs=[""], outputs=[""], network=network, nonce=nonce
+        )
+        batch = Batch.sign(key, [hold, called], final=True)
+        try:
+            receipt = self._client._commit(batch, receipt_of)
+        except Rejected as rejection:
+            return self._earlier_payment(batch, "hold", to, Decimal(amount), transfer_id, rejection)
+        return Payment(self.account, to, Decimal(amount), transfer_id, hold.id, is_repeat=False, receipt=receipt)
+
     def _send(self, to: str, amount: Decimal | int, transfer_id: str, now: bool) -> Payment | PendingApproval:
         to, transfer_id = _checked_account(to), _checked_transfer_id(transfer_id)
-        batch = self._sign(to, amount, transfer_id, now)
+        arguments = {"now": now, "tid": transfer_id, "val": decimal_text(amount)}
+        key, network, now_ms = self._begin()
+        if to == self.account:
+            raise ValueError("the payee is the payer")
+        subject, written = (self.account, "accounts"), address("accounts", to)
+        send = self._order(key, network, now_ms, "send", subject, to, arguments, written)
+        batch = Batch.sign(key, [send], final=True)
         try:
             return self._client._commit(batch, lambda receipt: self._outcome(receipt, to, Decimal(amount), transfer_id))
         except Rejected as rejection:
-            return self._earlier_payment(batch, to, Decimal(amount), transfer_id, rejection)
+            return self._earlier_payment(batch, "send", to, Decimal(amount), transfer_id, rejection)
 
-    def _sign(self, to: str, amount: Decimal | int, transfer_id: str, now: bool) -> Batch:
+    def _begin(self) -> tuple[Key, str, int]:
+        """The key, the network's id and the chain's time."""
         if self._key is None:
             raise ValueError("this wallet has no key")
-        if to == self.account:
-            raise ValueError("the payee is the payer")
-        arguments = {"by": self.account, "now": now, "tid": transfer_id, "val": decimal_text(amount)}
-        network, timestamp = self._client.network_id(), _timestamp(self._client.now_ms())
+        self._identify()
+        return self._key, self._client.network_id(), self._client.now_ms()
+
+    def _order(
+        self,
+        key: Key,
+        network: str,
+        now_ms: int,
+        verb: str,
+        subject: tuple[str, str],
+        to: str,
+        arguments: Mapping[str, object],
+        written: str,
+    ) -> Transaction:
+        """`subject` is a record's name and group, and `written` the address that changes besides the account's."""
+        validity = {"network": network, "timestamp": _timestamp(now_ms), "valid": _VALID_SECONDS}
         command = {
-            "Name": [self.account, "accounts", _DID],
+            "Name": [*subject, _DID],
             "To": [[to, "accounts", _DID]],
-            "Value": {"network": network, "send": arguments, "timestamp": timestamp, "valid": _VALID_SECONDS},
-            "Verb": "send",
+            "Value": {verb: {"by": self.account, **arguments}, **validity},
+            "Verb": verb,
         }
-        outputs = [self.address, address("accounts", to)]
+        outputs = [self.address, written]
         inputs = [*outputs, address("emissions", "_DEC_EMISSION_KEY_")]
         payload = cbor2.dumps({"val": cbor2.dumps(command)})
-        transaction = Transaction.sign(self._key, "dec", "1.0", payload, inputs=inputs, outputs=outputs)
-        return Batch.sign(self._key, [transaction], final=True)
+        return Transaction.sign(key, "dec", "1.0", payload, inputs=inputs, outputs=outputs, network=network)
 
     def _outcome(
         self, receipt: dict[str, Any], to: str, amount: Decimal, transfer_id: str
@@ -200,7 +270,7 @@ class Wallet:
         raise BadAnswer("the receipt shows neither this payment nor an approval")
 
     def _earlier_payment(
-        self, batch: Batch, to: str, amount: Decimal, transfer_id: str, rejection: Rejected
+        self, batch: Batch, verb: str, to: str, amount: Decimal, transfer_id: str, rejection: Rejected
     ) -> Payment:
         """Finds the payment that a rejected one repeats, or raises.
 
@@ -218,7 +288,7 @@ class Wallet:
                     break
                 # Incoming payments have the ids of their own payers.
                 if entry.transfer_id == transfer_id and entry.change < 0:
-                    if (entry.verb, entry.other, entry.change.copy_negate()) == ("send", to, amount):
+                    if (entry.verb, entry.other, entry.change.copy_negate()) == (verb, to, amount):
                         return Payment(self.account, to, amount, transfer_id, entry.transaction_id, is_repeat=True)
                     used_for = f"{entry.verb} {entry.change.copy_negate():f} to {entry.other}"
                     raise TransferIdUsed(f"the transfer id {transfer_id!r} was used for something else: {used_for}")

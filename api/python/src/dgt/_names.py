@@ -9,10 +9,11 @@ from ._values import time_of
 
 @dataclass(frozen=True)
 class KeyName:
-    """`name` is MEMBER, MEMBER/LABEL or contract:NAME. `kind` is "member", "user" or "contract", or for a former user
-    "removed", "expired" or "void" (its member's admin key no longer votes).
+    """`name` is MEMBER, MEMBER/LABEL, member:MEMBER:ROLE or contract:NAME.
 
-    Only users, also former ones, have `member`, which is the admin key that enrolled them, `roles` and `expires`.
+    `kind` is "member", "user", "role" or "contract", "retired" for a later admin key that was replaced, or for a former
+    user "removed", "expired" or "void" (its member no longer votes). Users, also former ones, have `roles` and
+    `expires`. They, roles and later admin keys have `member`, their member's id.
     """
 
     name: str

@@ -7,7 +7,7 @@ import warnings
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from ._keys import Key
+from ._keys import Actor, Key
 from ._values import plain
 
 ID = ("[0-9a-f]{128}", "an id of 128 lower-case hex characters")
@@ -62,11 +62,15 @@ class Transaction:
         """Signs a payload of any family.
 
         `inputs` and `outputs` are the addresses or prefixes that it reads and writes. With `network`, which is
-        `Client.network_id()`, it is valid on that network only. The nonce is random unless given. `batcher` is the
-        public key that will sign the batch, if that is not `key`.
+        `Client.network_id()`, it is valid on that network only; an `Actor` needs that. The nonce is random unless
+        given. `batcher` is the public key that will sign the batch, if that is not `key`.
         """
         if nonce is None:
             nonce = secrets.token_hex(16)
+        if isinstance(key, Actor):
+            if network is None:
+                raise ValueError("a transaction for a role needs network=client.network_id()")
+            network = f"{network}@{key.member}.{key.role}"
         if network is not None:
             nonce = f"dgt-network:{network}:{nonce}"
         batcher = batcher or key.public

@@ -10,6 +10,10 @@ pub(crate) const MARKUP: &str = "<img src=x onerror=alert(1)><b>bold</b>";
 /// A transfer of this amount emits no event of the contract's own, as in the first half of the tutorial.
 pub(crate) const QUIET_AMOUNT: u64 = 99;
 
+const TAKE: &str = "match call {
+    Call::Buy { hold } => dgt_contract_sdk::dec::take(host, &hold).and_then(|paid| host.answer(&paid.to_string())),
+";
+
 /// Packs a copy of `api/javascript`, and installs it without a registry in the folder `app`, beside copies of its tests
 /// and its example. Only `with_types` does `npm` run `tsc`, which takes seconds.
 pub(crate) fn install(user: &User, with_types: bool) {
@@ -44,7 +48,7 @@ pub(crate) fn deploy_token(user: &User, options: &str) {
     ));
 }
 
-/// The template with the tutorial's event, and a column of text.
+/// The template with the tutorial's event, a column of text, and a call that takes a hold.
 fn token_source() -> String {
     let credit = format!(
         r#"if amount != {QUIET_AMOUNT} {{
@@ -57,6 +61,8 @@ fn token_source() -> String {
         ("    balance: u64,\n", "    balance: u64,\n    memo: String,\n"),
         ("balance: OPENING_BALANCE }", "balance: OPENING_BALANCE, memo: String::new() }"),
         ("Wallet { balance: payee.balance", &credit),
+        ("enum Call {\n", "enum Call {\n    Buy { hold: String },\n"),
+        ("    match call {\n", TAKE),
     ];
     let template = workspace::root().join("txfamilies/contracts/template/src/lib.rs");
     edits.iter().fold(std::fs::read_to_string(template).unwrap(), |source, (old, new)| {

@@ -1,4 +1,4 @@
-//! The web application in `api/javascript/example`. With `DGT_SCREENSHOTS=`, its picture is saved in
+//! The web application in `api/javascript/example`. With `DGT_SCREENSHOTS=`, its pictures are saved in
 //! `target/screenshots`.
 
 use std::io::{BufRead as _, BufReader};
@@ -15,8 +15,6 @@ use tests::wait::wait;
 use tests::workspace;
 
 use super::common::{MARKUP, QUIET_AMOUNT, deploy_token, eval, install, open};
-
-const PICTURE: &str = "javascript-example.png";
 
 struct Server(Child);
 
@@ -40,7 +38,7 @@ impl Drop for Server {
 
 #[test]
 #[ignore = "needs Node.js, npm, Chromium and the WebAssembly target"]
-fn the_example_signs_in_the_browser_and_follows_the_table() {
+fn the_example_signs_in_the_browser_follows_the_table_and_asks_for_enrolment() {
     let node = Home::new().start();
     let user = node.operator();
     install(&user, false);
@@ -71,11 +69,29 @@ fn the_example_signs_in_the_browser_and_follows_the_table() {
     user.ok(&call(1));
     see(tab, &format!("contract/token/paid to={key} amount=1 memo={MARKUP}"));
     assert_eq!(eval(tab, "document.querySelectorAll('img, b').length"), 0);
-    assert_eq!(tab.events.iter().find(|event| event["method"] == "Runtime.exceptionThrown"), None);
+    save_picture(tab, "javascript-example.png");
 
-    if std::env::var("DGT_SCREENSHOTS").is_ok_and(|text| PICTURE.contains(&text)) {
-        save_picture(tab);
-    }
+    user.ok("cp $DGT_HOME/keys/admin.* .
+        dgt member set alpha --no-nodes --key admin.priv
+        dgt proposal create sawtooth.identity.allowed_keys=$(cat admin.pub) --key admin.priv
+        dgt identity policy create members 'PERMIT_KEY member:*' --key admin.priv
+        dgt identity role create transactor members --key admin.priv");
+    open(tab, &url);
+    see(tab, "Ask to be enrolled");
+    submit(tab, "ask", [("member", "Alpha"), ("label", "teller-7")]);
+    see(tab, "one of the names [alpha]");
+    submit(tab, "ask", [("member", "alpha"), ("label", "teller-7")]);
+    see(tab, &format!("dgt-request teller-7 {key}"));
+    save_picture(tab, "javascript-enrolment.png");
+    let folder = json!({"behavior": "allow", "downloadPath": user.file("downloads")});
+    tab.call_browser("Browser.setDownloadBehavior", &folder);
+    eval(tab, "document.querySelector('#saving a').click()");
+    user.wait_for("cat downloads/teller-7.request", "dgt-request");
+    user.ok("dgt member enrol downloads/teller-7.request --key admin.priv");
+    see(tab, &format!("Token Your wallet Key {key} Balance {}", 999_976 + QUIET_AMOUNT));
+    pay(tab, &payee, "7");
+    see(tab, "Paid 7.");
+    assert_eq!(tab.events.iter().find(|event| event["method"] == "Runtime.exceptionThrown"), None);
 }
 
 fn see(tab: &mut Chromium, words: &str) {
@@ -86,19 +102,25 @@ fn see(tab: &mut Chromium, words: &str) {
 }
 
 fn pay(tab: &mut Chromium, to: &str, amount: &str) {
-    let form = "const form = document.forms[0]";
-    eval(
-        tab,
-        &format!("{{ {form}; form.to.value = '{to}'; form.amount.value = '{amount}'; form[2].click() }}"),
-    );
+    submit(tab, "pay", [("to", to), ("amount", amount)]);
 }
 
-fn save_picture(tab: &mut Chromium) {
+fn submit(tab: &mut Chromium, form: &str, fields: [(&str, &str); 2]) {
+    for (name, value) in fields {
+        eval(tab, &format!("document.forms.{form}.{name}.value = '{value}'"));
+    }
+    eval(tab, &format!("document.forms.{form}[2].click()"));
+}
+
+fn save_picture(tab: &mut Chromium, name: &str) {
+    if !std::env::var("DGT_SCREENSHOTS").is_ok_and(|text| name.contains(&text)) {
+        return;
+    }
     let metrics = json!({"width": 1100, "height": 720, "deviceScaleFactor": 1, "mobile": false});
     tab.call("Emulation.setDeviceMetricsOverride", &metrics);
     let picture = tab.call("Page.captureScreenshot", &json!({}));
     let folder = workspace::target_dir().join("screenshots");
     std::fs::create_dir_all(&folder).unwrap();
     let png = BASE64_STANDARD.decode(picture["data"].as_str().unwrap()).unwrap();
-    std::fs::write(folder.join(PICTURE), png).unwrap();
+    std::fs::write(folder.join(name), png).unwrap();
 }

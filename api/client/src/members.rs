@@ -1,0 +1,69 @@
+//! Members, their roles, and requests to become a user.
+
+use dgt_api_types::KeyKind;
+use ledger_types::acting::Actor;
+use ledger_types::user::{self, UserRecord, check_label, check_role};
+use ledger_types::{PrivateKey, PublicKey};
+use txfamilies::user::consent;
+
+use crate::client::Client;
+use crate::error::{Error, Result};
+
+/// A `member` is given by its name, its id or a later admin key.
+impl Client {
+    /// What families see as this signer: the member's id for a later admin key, and otherwise the key itself.
+    pub fn id_of(&self, key: &PublicKey) -> Result<PublicKey> {
+        let names = match self.names(&[*key]) {
+            // An old node, or a proxy that passes only some routes.
+            Err(error @ Error::Http { .. })
+                if error.status().is_some_and(|it| it.is_client_error()) && !error.is_temporary() =>
+            {
+                Vec::new()
+            }
+            names => names?,
+        };
+        let admin = names.into_iter().find(|it| matches!(it.kind, KeyKind::Member | KeyKind::Retired));
+        admin.and_then(|it| it.member).map_or(Ok(*key), |id| self.key_in("/names", &id))
+    }
+
+    /// The key that owns what a role owns. Nothing checks that a user has the role. The network needs protocol 5.
+    pub fn role_key(&self, member: &str, role: &str) -> Result<PublicKey> {
+        self.role_of(member, role).map(|role| role.key())
+    }
+
+    /// The text of `dgt member request`, for the member's administrator. The label stays on the ledger for ever.
+    pub fn enrolment_request(&self, signer: &PrivateKey, member: &str, label: &str) -> Result<String> {
+        check_label(label).map_err(|problem| self.unsigned(&problem))?;
+        let (key, member, network) = (signer.public_key(), self.member_id(member)?, self.network_id()?);
+        let record = self.at_newest().state(&user::address(&key))?.and_then(|it| UserRecord::decode(&it));
+        let sequence = record.map_or(1, |it| it.sequence.saturating_add(1));
+        let signature = signer.sign(consent(network, &member, &key, sequence).as_bytes());
+        Ok(format!("dgt-request {label} {key} {member} {network} {sequence} {signature}"))
+    }
+
+    pub(crate) fn role_of(&self, member: &str, role: &str) -> Result<Actor> {
+        check_role(role).map_err(|problem| self.unsigned(&problem))?;
+        // This fails before protocol 5, where an old node would simulate for the user, and nobody could spend for the role.
+        self.confirm()?;
+        Ok(Actor::Role { member: self.member_id(member)?, role: role.to_owned() })
+    }
+
+    fn member_id(&self, member: &str) -> Result<PublicKey> {
+        if let Ok(key) = member.parse() {
+            return self.id_of(&key);
+        }
+        let keys = self.status()?.node.members.into_iter().map(|it| self.key_in("/status", &it.key));
+        // Unlike the status, these leave out a name that resembles another's.
+        let mut names = self.names(&keys.collect::<Result<Vec<_>>>()?)?;
+        names.retain(|it| it.kind == KeyKind::Member);
+        let found = names.iter().find(|it| it.name == member).ok_or_else(|| {
+            let names = Vec::from_iter(names.iter().map(|it| &it.name));
+            self.unsigned(&format!("expected a member's id, or one of the names {names:?}"))
+        })?;
+        self.key_in("/names", &found.key)
+    }
+
+    fn key_in(&self, path: &str, text: &str) -> Result<PublicKey> {
+        text.parse().map_err(|_| self.unexpected(path, "a member's key is malformed"))
+    }
+}

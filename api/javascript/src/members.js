@@ -1,0 +1,95 @@
+// Members, their roles, and requests to become a user. A member is given by its name, its id or a later admin key.
+
+import { integerOf, listOf } from './answers.js';
+import { shortHash } from './core/addresses.js';
+import { fromText, toHex } from './core/codec/bytes.js';
+import { NodeError, Unsupported, reading } from './errors.js';
+import { ID, PUBLIC_KEY, checkSigner, checked, checkedBytes } from './forms.js';
+import { decodeJson } from './json.js';
+
+/** @typedef {import('./client.js').Client} Client */
+
+/** @type {import('./forms.js').Form} */
+const ROLE = [/^[a-z0-9_.-]{1,32}$/, 'a role of 1 to 32 characters from a-z 0-9 _ . -'];
+/** @type {import('./forms.js').Form} */
+const LABEL = [/^[\w.-]{1,64}$/, 'a label of 1 to 64 characters from A-Z a-z 0-9 _ . -'];
+const USERS = '00d002';
+/** A key may become an admin key at any time. */
+const REMEMBERED_MS = 60_000;
+/** @type {WeakMap<Client, { since: number, ids: Map<string, string> }>} */
+const remembered = new WeakMap();
+
+/**
+ * A signer that signs everything for a role of its user. Before protocol 5, it throws `NodeError` with code 154.
+ * @type {(client: Client, signer: Dgt.Signer, member: string, role: string) => Promise<Dgt.Actor>}
+ */
+export async function actAs(client, signer, member, role) {
+  checkSigner(signer);
+  return { ...(await roleOf(client, member, role)), publicKey: signer.publicKey, sign: it => signer.sign(it) };
+}
+
+/**
+ * The public key that owns what a role owns. Pay its `accountOf`. Nothing checks that a user has the role.
+ * @type {(client: Client, member: string, role: string) => Promise<string>}
+ */
+export const roleKey = async (client, member, role) => (await roleOf(client, member, role)).roleKey;
+
+/**
+ * What families see as this signer: the member's id for a later admin key, and otherwise the key itself.
+ * @type {(client: Client, publicKey: string) => Promise<string>}
+ */
+export async function idOf(client, publicKey) {
+  const [last, now] = [remembered.get(client), performance.now()];
+  const known = last && now - last.since < REMEMBERED_MS ? last : { since: now, ids: new Map() };
+  remembered.set(client, known);
+  if (!known.ids.has(publicKey)) known.ids.set(publicKey, await readId(client, publicKey));
+  return known.ids.get(publicKey);
+}
+
+/**
+ * The text of `dgt member request`, for the member's administrator. The label stays on the ledger for ever.
+ * @type {(client: Client, signer: Dgt.Signer, member: string, label: string) => Promise<string>}
+ */
+export async function enrolmentRequest(client, signer, member, label) {
+  checkSigner(signer);
+  checked(label, LABEL);
+  const key = checked(signer.publicKey, PUBLIC_KEY);
+  const [id, network] = [await memberId(client, member), await client.networkId()];
+  const record = await client.state(USERS + shortHash(key, 64));
+  const sequence = record ? reading(() => integerOf(`${decodeJson(record).sequence}`)) + 1n : 1n;
+  const signature = await signer.sign(fromText(`dgt-enrol:${network}:${id}:${key}:${sequence}`));
+  return ['dgt-request', label, key, id, network, sequence, checked(toHex(checkedBytes(signature)), ID)].join(' ');
+}
+
+/** @type {(client: Client, member: string, role: string) => Promise<Omit<Dgt.Actor, keyof Dgt.Signer>>} */
+async function roleOf(client, member, role) {
+  checked(role, ROLE);
+  // This fails before protocol 5, where an old node would simulate for the user, and nobody could spend for the role.
+  await client.fresh().get('/dag', { limit: 1 });
+  const id = await memberId(client, member);
+  return { member: id, role, roleKey: shortHash(`dgt.role.${id}.${role}`, 64) };
+}
+
+/** @type {(client: Client, member: string) => Promise<string>} */
+async function memberId(client, member) {
+  if (PUBLIC_KEY[0].test(member)) return readId(client, member);
+  const { data } = await client.get('/status');
+  const keys = reading(() => listOf(data.node.members ?? [], it => checked(it.key, PUBLIC_KEY)));
+  // Unlike the status, these leave out a name that resembles another's.
+  const named = [...(await client.names(keys))].filter(([, it]) => it.kind === 'member');
+  const [id] = named.find(([, it]) => it.name === member) ?? [];
+  if (id) return id;
+  throw new RangeError(`expected a member's id, or one of the names [${named.map(([, it]) => it.name).join(', ')}]`);
+}
+
+/** @type {(client: Client, publicKey: string) => Promise<string>} */
+async function readId(client, publicKey) {
+  try {
+    const { kind = '', member } = (await client.names([publicKey])).get(publicKey) ?? {};
+    return member && ['member', 'retired'].includes(kind) ? reading(() => checked(member, PUBLIC_KEY)) : publicKey;
+  } catch (error) {
+    // An old node, or a proxy that passes only some routes.
+    if (error instanceof Unsupported || (error instanceof NodeError && error.code === null)) return publicKey;
+    throw error;
+  }
+}

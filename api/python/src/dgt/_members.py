@@ -1,0 +1,83 @@
+"""Members, their roles, and requests to become a user. A member is given by its name, its id or a later admin key."""
+
+import hashlib
+import json
+import re
+import time
+
+from ._client import Client
+from ._errors import NodeError, Unsupported, reading_answer
+from ._keys import Actor, Key, checked_key, key_of_role
+from ._transactions import PUBLIC_KEY, checked
+
+_ROLE = ("[a-z0-9_.-]{1,32}", "a role of 1 to 32 characters from a-z 0-9 _ . -")
+_LABEL = ("[A-Za-z0-9_.-]{1,64}", "a label of 1 to 64 characters from A-Z a-z 0-9 _ . -")
+_USERS = "00d002"
+# A key may become an admin key at any time.
+_REMEMBERED_SECONDS = 60
+
+
+def act_as(client: Client, key: Key, member: str, role: str) -> Actor:
+    """A key that signs everything for a role of its user. Before protocol 5, it raises `NodeError` with code 154."""
+    checked_key(key)
+    return Actor(key, *_role_of(client, member, role))
+
+
+def role_key(client: Client, member: str, role: str) -> str:
+    """The public key that owns what a role owns. Pay its `account_of`. Nothing checks that a user has the role."""
+    return key_of_role(*_role_of(client, member, role))
+
+
+def id_of(client: Client, public_key: str) -> str:
+    """What families see as this signer: the member's id for a later admin key, and otherwise the key itself."""
+    since, ids = client._ids
+    if time.monotonic() - since > _REMEMBERED_SECONDS:
+        since, ids = client._ids = time.monotonic(), {}
+    if public_key not in ids:
+        ids[public_key] = _read_id(client, public_key)
+    return ids[public_key]
+
+
+def enrolment_request(client: Client, key: Key, member: str, label: str) -> str:
+    """The text of `dgt member request`, for the member's administrator. The label stays on the ledger for ever."""
+    checked_key(key)
+    label, member, network = checked(label, _LABEL), _member_id(client, member), client.network_id()
+    record = client.state(_USERS + hashlib.sha256(key.public.encode()).hexdigest())
+    with reading_answer():
+        sequence = 1 if record is None else int(json.loads(record)["sequence"]) + 1
+    signature = key.sign(f"dgt-enrol:{network}:{member}:{key.public}:{sequence}".encode())
+    return f"dgt-request {label} {key.public} {member} {network} {sequence} {signature}"
+
+
+def _role_of(client: Client, member: str, role: str) -> tuple[str, str]:
+    role = checked(role, _ROLE)
+    # This fails before protocol 5, where an old node would simulate for the user, and nobody could spend for the role.
+    client.fresh().get("/dag", {"limit": 1})
+    return _member_id(client, member), role
+
+
+def _member_id(client: Client, member: str) -> str:
+    if re.fullmatch(PUBLIC_KEY[0], member):
+        return _read_id(client, member)
+    status = client.get("/status")
+    with reading_answer():
+        keys = [checked(it["key"], PUBLIC_KEY) for it in status["data"]["node"].get("members", ())]
+    # Unlike the status, these leave out a name that resembles another's.
+    names = {it.name: key for key, it in client.names(keys).items() if it.kind == "member"}
+    if member not in names:
+        raise ValueError(f"expected a member's id, or one of the names {sorted(names)}")
+    return names[member]
+
+
+def _read_id(client: Client, public_key: str) -> str:
+    try:
+        name = client.names([public_key]).get(public_key)
+    except (NodeError, Unsupported) as error:
+        # An old node, or a proxy that passes only some routes.
+        if isinstance(error, NodeError) and error.code is not None:
+            raise
+        return public_key
+    if name is None or name.member is None or name.kind not in ("member", "retired"):
+        return public_key
+    with reading_answer():
+        return checked(name.member, PUBLIC_KEY)
