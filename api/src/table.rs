@@ -263,7 +263,7 @@ pub(crate) fn routes() -> Vec<Route> { vec![
         "Executes an unsigned transaction, without any effect",
         &[After, Text("as", "For whom the signer acts: a member's id and its role as `ID.ROLE`, or a later admin key.")],
         json("SimulationAnswer", "What the transaction would do, or why it would be rejected."),
-        &[SimulationInvalid, NotSimulated, SimulationsBusy, InvalidResourceId, BatchNotFound])
+        &[SignerInvalid, SimulationInvalid, NotSimulated, SimulationsBusy, InvalidResourceId, BatchNotFound])
         .body(Body { media: "application/json", schema: "Draft", description: "The transaction." }),
     route(LOCAL, "/snapshot", snapshots::manifest, "getSnapshot",
         "A recent snapshot of the state; starts to build one if there is none",

@@ -109,7 +109,7 @@ impl Client {
     /// Signs a call, which expires in 15 minutes and whose rejection is final. It declares all addresses, and so needs
     /// a simulation only once a minute. Where the node or the network does not allow that, it needs one each time.
     ///
-    /// Unlike [`Client::prepare`], it gives no early error: an invalid call is rejected by a block.
+    /// Unlike [`Client::prepare`], it gives an early error only then: otherwise a block rejects an invalid call.
     pub fn sign_call(
         &self,
         key: &PrivateKey,
@@ -132,13 +132,16 @@ impl Client {
         let (network, time_ms, inputs, outputs) = match self.node().known_contracts.find(&name, seen) {
             Some((network, time_ms)) => (network, time_ms, all(), all()),
             None => {
-                let Simulation { may_declare_all, time_ms, inputs, outputs, .. } =
+                let Simulation { may_declare_all, time_ms, inputs, outputs, rejection, .. } =
                     self.simulate_for(actor, &request)?;
                 let network = self.network_id()?;
                 let time_ms = believed_ms(time_ms.0);
                 if may_declare_all {
                     self.node().known_contracts.add(&name, network, time_ms);
                     (network, time_ms, all(), all())
+                } else if let Some(rejection) = rejection {
+                    // It has not found all the addresses.
+                    return Err(self.unsigned(&format!("it would be rejected: {}", rejection.message)));
                 } else {
                     (network, time_ms, inputs, outputs)
                 }

@@ -139,10 +139,7 @@ export class Client {
    * @returns {Promise<Dgt.Simulation>}
    */
   async simulate(signer, call) {
-    const data = await this.#simulate(signer, call);
-    const reason = reading(() => data.rejection && [data.rejection.message, data.rejection.detail].filter(Boolean));
-    if (reason) throw new WouldBeRejected(reason.join(': '), data.rejection.reason === SIGNER_NOT_PERMITTED);
-    return reading(() => simulationOf(data));
+    return accepted(await this.#simulate(signer, call));
   }
 
   /** @type {(signer: string | Dgt.Actor, call: Dgt.Call) => Promise<any>} */
@@ -156,7 +153,7 @@ export class Client {
   }
 
   /**
-   * Simulates only if it does not know the contract, and ignores a rejection.
+   * Simulates only if it does not know the contract.
    * @type {(signer: string | Dgt.Actor, call: Dgt.Call) => Promise<Declared>}
    */
   async #declareUnchecked(signer, call) {
@@ -166,7 +163,8 @@ export class Client {
     const { since, found } = known ? last : { since: now, found: this.#simulate(signer, call) };
     this.#knownContracts.set(name, { since, found });
     const data = await found;
-    const { time, inputs, outputs } = reading(() => simulationOf(data));
+    // A rejected simulation has not found all the addresses.
+    const { time, inputs, outputs } = data.may_declare_all === true ? reading(() => simulationOf(data)) : accepted(data);
     const timeMs = time.getTime() + Math.max(Math.floor(now - since), 0);
     return data.may_declare_all === true ? { inputs: [''], outputs: [''], timeMs } : { inputs, outputs, timeMs };
   }
@@ -358,4 +356,11 @@ export class Client {
     };
     return follow(this.#nodes, query, signal);
   }
+}
+
+/** @type {(data: any) => Dgt.Simulation} */
+function accepted(data) {
+  const reason = reading(() => data.rejection && [data.rejection.message, data.rejection.detail].filter(Boolean));
+  if (reason) throw new WouldBeRejected(reason.join(': '), data.rejection.reason === SIGNER_NOT_PERMITTED);
+  return reading(() => simulationOf(data));
 }

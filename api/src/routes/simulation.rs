@@ -7,6 +7,7 @@ use std::thread;
 use axum::extract::{Request, State};
 use dgt_api_types::{SimulatedRejection, SimulationRequest, U64};
 use ledger::execute::{Draft, Invalid, Simulation, SimulationError, Simulator};
+use ledger_types::acting::Actor;
 use ledger_types::{AddressPrefix, limits};
 
 use crate::body;
@@ -26,12 +27,13 @@ const NICENESS: i32 = 10;
 /// `POST /simulate`. It only reads, so a node that refuses batches serves it, too.
 pub(crate) async fn simulate(State(shared): State<Arc<ApiContext>>, request: Request) -> ApiResult {
     let (parts, body) = request.into_parts();
+    let actor = Call::of(&parts).query.get("as").map(str::parse).transpose();
+    let actor = actor.map_err(|reason| ApiError::echo(ErrorKind::SignerInvalid, reason))?;
     let mut body = body::read_up_to(&shared, &parts.headers, body, BODY_BYTES).await?;
     // The memory that is reserved for the body now covers the draft.
     let bytes = std::mem::take(&mut body.bytes);
-    let actor = Call::of(&parts).query.get("as").map(str::to_owned);
     let parse = move |_: &ApiContext| {
-        parse(&bytes, actor.as_deref()).map_err(|it| ApiError::echo(ErrorKind::SimulationInvalid, &it))
+        parse(&bytes, actor).map_err(|it| ApiError::echo(ErrorKind::SimulationInvalid, &it))
     };
     let draft = Arc::clone(&shared).heavy(parse).await?;
     AuditNote::of(&parts.extensions).detail(&format!("{} {}", draft.family, draft.version));
@@ -73,7 +75,7 @@ fn at_low_priority(work: impl FnOnce() -> ApiResult + Send) -> ApiResult {
 }
 
 /// The content type is not needed, so that a plain `curl -d` works.
-fn parse(body: &[u8], actor: Option<&str>) -> Result<Draft, String> {
+fn parse(body: &[u8], actor: Option<Actor>) -> Result<Draft, String> {
     let text = str::from_utf8(body).map_err(|_| "the body is not UTF-8")?.trim_start_matches('\u{feff}');
     let SimulationRequest { family, payload, signer, version } =
         serde_json::from_str(text).map_err(|error| error.to_string())?;
@@ -89,7 +91,7 @@ fn parse(body: &[u8], actor: Option<&str>) -> Result<Draft, String> {
     let signer = signer
         .parse()
         .map_err(|_| "the signer must be a public key of 64 or 66 lower-case hex characters")?;
-    Ok(Draft { family, version, payload: payload.0, signer, actor: actor.map(str::parse).transpose()? })
+    Ok(Draft { family, version, payload: payload.0, signer, actor })
 }
 
 fn shape(simulation: Simulation) -> dgt_api_types::Simulation {

@@ -438,11 +438,7 @@ class Client:
 
     def simulate(self, signer: str | Actor, family: str, version: str, payload: bytes) -> Simulation:
         """What a transaction of a public key or an `Actor` would do now. Raises `WouldBeRejected` if it would fail."""
-        found = self._simulate(signer, family, version, payload)
-        with reading_answer():
-            if rejection := found["rejection"]:
-                raise WouldBeRejected(rejection["message"], rejection["detail"])
-        return simulation_of(found)
+        return _accepted(self._simulate(signer, family, version, payload))
 
     def _simulate(self, signer: str | Actor, family: str, version: str, payload: bytes) -> Any:
         query = self._after() | self._freshness()
@@ -472,10 +468,11 @@ class Client:
         if (age := time.monotonic() - since) < _REMEMBERED_SECONDS:
             return [""], [""], seconds + age
         found = self._simulate(_as_simulated(key), family, version, payload)
-        simulation = simulation_of(found)
-        seconds = simulation.time.timestamp()
         if found.get("may_declare_all") is not True:
-            return simulation.inputs, simulation.outputs, seconds
+            # A rejected simulation has not found all the addresses.
+            simulation = _accepted(found)
+            return simulation.inputs, simulation.outputs, simulation.time.timestamp()
+        seconds = simulation_of(found).time.timestamp()
         self._known_contracts[family, version] = time.monotonic(), seconds
         return [""], [""], seconds
 
@@ -532,6 +529,13 @@ class Client:
             raise OutcomeUnknown(
                 f"it is committed, but reading its receipt failed: {error}", batch.id, batch
             ) from error
+
+
+def _accepted(found: Any) -> Simulation:
+    with reading_answer():
+        if rejection := found["rejection"]:
+            raise WouldBeRejected(rejection["message"], rejection["detail"])
+    return simulation_of(found)
 
 
 def _as_simulated(key: Key) -> str | Actor:
