@@ -68,7 +68,7 @@ fn deploy(network: &Testnet, name: &str) {
     let stamp = built.duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos();
     let folder = wasm::target_dir().join(format!("projects/{stamp}"));
     // The load is signed in advance, for any network.
-    user.with("KEPT", folder).ok(&format!(
+    user.with("CARGO_TARGET_DIR", folder.join("target")).with("KEPT", folder).ok(&format!(
         r#"[ -d "$KEPT/{name}" ] || {{ mkdir -p "$KEPT" && cp -r {name} "$KEPT"; }}
         dgt contract deploy "$KEPT/{name}" --deadline=false --key net/keys/admin.priv"#
     ));

@@ -67,9 +67,15 @@ fn a_member_keeps_everything_through_two_replacements_and_a_vote() {
         owns_everything(delta, old, "voted");
     }
     // The first key has cast one of the three votes.
-    as_admin(beta, "dgt proposal vote $(dgt proposal list --filter colour -F csv | tail -n 1 | cut -d, -f1) accept");
+    as_admin(
+        beta,
+        "dgt proposal vote $(dgt proposal list --filter colour -F csv | tail -n 1 | cut -d, -f1) accept",
+    );
     assert_says(
-        &as_admin(gamma, "dgt proposal vote $(dgt proposal list --filter colour -F csv | tail -n 1 | cut -d, -f1) accept"),
+        &as_admin(
+            gamma,
+            "dgt proposal vote $(dgt proposal list --filter colour -F csv | tail -n 1 | cut -d, -f1) accept",
+        ),
         "applied colour",
     );
 }
