@@ -9,6 +9,41 @@ type Tone = 'good' | 'warn' | 'bad' | 'plain';
 /** A table column: its heading, a function that renders its cell for a row, and an optional CSS class. */
 type Column<Row> = [string, (row: Row) => Content, string?];
 type Fact = [string, Content];
+type Field = { field: string; value: string };
+/** The element that a selector such as `form.search` makes. */
+type ElementOf<Selector> = Selector extends `${infer Tag}.${string}`
+  ? ElementOf<Tag>
+  : Selector extends keyof HTMLElementTagNameMap
+    ? HTMLElementTagNameMap[Selector]
+    : HTMLElement;
+
+/** What the node's routes answer. */
+interface Routes {
+  batch_statuses: Rest.BatchStatuses;
+  containers: Rest.ContainerList;
+  dag: Rest.VertexList;
+  dec: Rest.CoinAnswer;
+  'dec/accounts': Rest.AccountList;
+  'dec/aliases': Rest.Aliases;
+  find: Rest.Matches;
+  names: Rest.KeyNames;
+  network: Rest.HistoryAnswer;
+  outcomes: Rest.Outcomes;
+  receipts: Rest.Receipts;
+  speed: Rest.Speed;
+  state: Rest.StateList;
+  topology: Rest.TopologyAnswer;
+  transactions: Rest.TransactionList;
+  tx_families: Rest.Families;
+  [path: `batches/${string}`]: Rest.BatchAnswer;
+  [path: `blocks/${string}/certificate`]: Rest.CertificateAnswer;
+  [path: `blocks/${string}/rejections`]: Rest.Rejections;
+  [path: `state/${string}/history`]: Rest.RevisionList;
+  [path: `transactions/${string}`]: Rest.TransactionAnswer;
+}
+type Answer<Path> = Path extends keyof Routes ? Routes[Path] : any;
+
+type Get = (signal: AbortSignal, path: string, query?: Query, credentials?: RequestCredentials) => Promise<any>;
 
 /** One visit to a page. The page's URL is `#/PAGE/ITEM?QUERY`. */
 interface Visit {
@@ -16,25 +51,43 @@ interface Visit {
   query: Record<string, string | undefined>;
   /** Fires when the user leaves the page. */
   signal: AbortSignal;
-  get(path: string, query?: Query): Promise<any>;
+  get<Path extends string>(path: Path, query?: Query): Promise<Answer<Path>>;
   /** This page's URL with some parameters changed. */
   with(changes: Query): string;
 }
 type Page = (visit: Visit) => Content;
-/** Fetches and draws a part of a page. */
-type Loader = (visit: Visit) => Promise<Content>;
+/** Fetches something: by default a part of a page, which it draws. */
+type Loader<Given extends unknown[] = [], Result = Content> = (visit: Visit, ...given: Given) => Promise<Result>;
+type Loading = <Given extends unknown[]>(visit: Visit, load: Loader<Given>, ...given: Given) => HTMLElement;
+/** Draws what it is given. */
+type Part<Given extends unknown[]> = (...given: Given) => Content;
+
+/** One interpretation of a search text. `hex` is empty unless the text is hexadecimal. */
+type Finder = (visit: Visit, hex: string) => Promise<{ kind: string; label: string; to: string }[]>;
 
 type NodeStatus = Rest.Node['node'];
 type PeerLink = NodeStatus['links'][0];
+type Peer = { name: string | null; validator: string };
 type Validator = Rest.Validator & { cluster: string };
+/** What a failed request throws. */
+type Failure = Error & { code?: number; isRefusal?: boolean };
 /** A live stream outage: why reading the status failed too, when the last one arrived, and the retry delay. */
-type Outage = { error?: Error & { isRefusal: boolean }; heardAt: number | undefined; retrySeconds: number };
+type Outage = { error?: Failure; heardAt: number | undefined; retrySeconds: number };
+type ProcessorFamily = NonNullable<NodeStatus['processors']>[0];
+type Registration = ProcessorFamily['registered'][0];
+type Led = Pick<Rest.Vertex, 'proposer' | 'proposer_name'>;
+type Committee = { epoch?: string; validators: Validator[] };
+/** The name of the validator at a place. */
+type NameOf = (place: string) => string;
+type Step = { ms: number | null; stage: string; sentence: string };
 interface LiveEvents {
   status: Rest.Node;
   blocks: Rest.LiveBlocks;
   view: Rest.View;
   outage: Outage | null;
 }
+
+type Watch = <K extends keyof LiveEvents>(kind: K, draw: (data: LiveEvents[K]) => void, signal?: AbortSignal) => void;
 
 type ReceiptEvent = Dgt.ProvenEvent;
 /** An account, one of the coin's pools, a public key, or a name with its address in the state. */
@@ -45,22 +98,33 @@ type Done = 'paid' | 'held' | 'refunded' | 'done';
 type Movement = { from?: Party; to?: Party; amount?: string; unit?: string; done?: Done; brief?: string };
 /** The tone is `warn` if what was asked for has not happened, or is not known to have. */
 type Outcome = { tone: Tone; label: string };
-/** A committed transaction and what it did. `record` has further fields for downloads. */
-type Deed = Movement & { id: string; time_ms: string; outcome: Outcome; record: Record<string, any> };
+type Effect = Movement & { outcome: Outcome };
+/** A committed transaction and what it did. `actor` is the key for which it acts. `record` is for downloads. */
+type Deed = Effect & { id: string; actor?: string; time_ms: string; record: Record<string, any> };
+/** When a transaction was committed, and with which events. */
+type Place = Pick<Rest.Outcome, 'time_ms' | 'events'>;
+type Accounts = Party['account'][];
 /** The names of accounts. If `truncated`, the node did not look at all aliases. */
 type Aliases = Map<string, string[]> & { truncated: boolean };
+
+type Proposal = ReturnType<typeof import('./web/families/settings.js').decodeProposals>[0];
+/** A role, or a policy. */
+type Permission = { type: string; name: string; policy_name?: string; entries?: string[][] };
+type Voting = { keys: string; needed: string | number; proposals: Proposal[] };
+
+type MovementDecoder = (bytes: Bytes, signer: string, events: ReceiptEvent[]) => Movement;
 
 /** The decoders of a transaction family. They may throw on invalid input. */
 interface Family {
   names: string[];
-  /** Describes in one sentence what a transaction does. */
-  payload(bytes: Bytes): string;
+  /** Describes in one sentence what a transaction does. It is given what `fields` returns. */
+  payload(fields: any, bytes: Bytes): string;
   /** The payload's fields by name. */
   fields(bytes: Bytes): object;
   /** The payload that it passes on to a contract. */
   carried?(bytes: Bytes): Bytes;
-  /** The parties and the amount. By default, a transaction is from its signer. */
-  movement?(bytes: Bytes, signer: string, events: ReceiptEvent[]): Movement;
+  /** The parties and the amount. By default they are those of its last payment, or else it is from its signer. */
+  movement?: MovementDecoder;
   /** Whether a committed transaction may have been a mere approval or vote. */
   collectsVotes?: boolean;
   state?: {
@@ -78,8 +142,11 @@ interface Family {
 type Trust = Dgt.Trust;
 type StateValue = Dgt.StateValue;
 type ProvenTransaction = Dgt.ProvenTransaction;
+type Sent = Omit<ProvenTransaction, 'batch'>;
 type Claim = Dgt.Claim;
 type Verdict = Dgt.Verdict;
+/** `receipt` is the path of a second proof, without which a transaction's proof does not show its outcome. */
+type Check = { label?: string; path: string; receipt?: string; shown: unknown[]; proven: (claim: Claim) => unknown[] };
 
 /** A state value in words. `value` is null if there is none. */
 type Described = { name: string; value: string | null };

@@ -99,14 +99,10 @@ function showOutage(outage) {
   );
 }
 
-const searchField = {
-  type: 'search',
-  name: 'search',
-  placeholder: words.searchHint,
-  'aria-label': labels.search,
-  required: true,
-};
-const searchForm = /** @type {HTMLFormElement} */ (form('form.search', searchField, it => href('search', it)));
+const searchForm = form(
+  { type: 'search', name: 'search', placeholder: words.searchHint, 'aria-label': labels.search, required: true },
+  it => href('search', it),
+);
 document.querySelector('header')?.append(menu, searchForm, identity);
 document.body.append(banner, main, el('footer', {}, version, link(urlOf('docs'), words.rest), shortcuts()));
 watch('status', ({ node }) => {

@@ -1,6 +1,6 @@
 // Writes objects as CSV (RFC 4180).
 
-/** @type {(value: unknown) => string} */
+/** @param {unknown} value */
 function cell(value) {
   const text = value && typeof value === 'object' ? JSON.stringify(value) : `${value ?? ''}`;
   // Spreadsheets treat text that starts with =, +, @ or - as a formula.
@@ -8,7 +8,7 @@ function cell(value) {
   return `"${isFormula ? "'" : ''}${text.replaceAll('"', '""')}"`;
 }
 
-/** @type {(rows: any[]) => string} */
+/** @param {any[]} rows */
 export function toCsv(rows) {
   const names = [...new Set(rows.flatMap(Object.keys))];
   return [names, ...rows.map(row => names.map(name => row[name]))]

@@ -22,17 +22,17 @@ export function notation(value) {
     .join(', ')}}`;
 }
 
-/** @type {(bytes: Bytes) => string} */
+/** @param {Bytes} bytes */
 export const guess = bytes =>
   attempt(() => toText(bytes)) ?? attempt(() => notation(decodeCbor(bytes))) ?? toHex(bytes);
 
-/** @type {(value: any) => boolean} */
+/** @param {any} value */
 export const isMap = value =>
   !!value && typeof value === 'object' && !Array.isArray(value) && !(value instanceof Uint8Array);
 
 /**
  * Lists the fields of nested maps under dotted names. Each row of a list of rows is a field, too.
- * @type {(map: object, prefix?: string) => { field: string, value: string }[]}
+ * @type {(map: object, prefix?: string) => Field[]}
  */
 export const flatten = (map, prefix = '') =>
   Object.entries(map).flatMap(([key, item]) => {

@@ -7,20 +7,16 @@ const LONGEST = 65_536;
 
 /**
  * Throws unless the text is JSON of a size that somebody might read.
- * @type {(text: string) => string}
+ * @param {string} text
  */
 export function indented(text) {
   if (text.length > LONGEST) throw new RangeError('json');
   JSON.parse(text);
   let depth = 0;
-  const line = (level = depth) => (depth > LEVELS ? '' : `\n${'  '.repeat(level)}`);
+  const line = (inner = depth, level = inner) => (inner > LEVELS ? '' : `\n${'  '.repeat(level)}`);
   const spaced = (/** @type {string} */ token) => {
     if (token === '[' || token === '{') return token + line(++depth);
-    if (token === ']' || token === '}') {
-      const before = line(depth - 1);
-      depth--;
-      return before + token;
-    }
+    if (token === ']' || token === '}') return line(depth, --depth) + token;
     if (token === ',') return token + (line() || ' ');
     if (token === ':') return ': ';
     return token[0] === '"' ? token : token.replace(/\s/g, '');

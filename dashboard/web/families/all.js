@@ -9,6 +9,7 @@ import { dec } from './dec.js';
 import { identity } from './identity.js';
 import { intkey } from './intkey.js';
 import { member } from './member.js';
+import { paymentsOf } from './outcome.js';
 import { settings } from './settings.js';
 import { topology } from './topology.js';
 import { user } from './user.js';
@@ -29,18 +30,20 @@ export const addressesOf = name => FAMILIES.flatMap(family => family.state?.addr
 /** @type {(family: string, base64: string) => string} */
 export function describePayload(family, base64) {
   const bytes = fromBase64(base64);
-  return attempt(() => familyOf(family)?.payload(bytes)) ?? guess(bytes);
+  const decoder = familyOf(family);
+  return attempt(() => decoder?.payload(decoder.fields(bytes), bytes)) ?? guess(bytes);
 }
 
-/** @type {(family: string, base64: string) => { field: string, value: string }[] | undefined} */
+/** @type {(family: string, base64: string) => Field[] | undefined} */
 export function payloadFields(family, base64) {
   const fields = attempt(() => familyOf(family)?.fields(fromBase64(base64)));
   return fields && flatten(fields);
 }
 
-/** @type {(transaction: Omit<ProvenTransaction, 'batch'>, events: ReceiptEvent[]) => Movement} */
+/** @type {(transaction: Sent, events: ReceiptEvent[]) => Movement} */
 export const movementOf = ({ family, signer, payload }, events) =>
-  attempt(() => familyOf(family)?.movement?.(fromBase64(payload), signer, events)) ?? { from: { key: signer } };
+  attempt(() => familyOf(family)?.movement?.(fromBase64(payload), signer, events)) ??
+  paymentsOf(events).pop() ?? { from: { key: signer } };
 
 /** @type {Describer} */
 export function describeState({ address, data }) {

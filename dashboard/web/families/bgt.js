@@ -3,29 +3,21 @@
 import { Message, decodeCbor } from '../client.js';
 import { families as words } from '../words/en.js';
 import { number } from '../words/format.js';
-import { byName, sentence } from './common.js';
+import { byName, namedAddress, sentence } from './common.js';
 
 const namespace = '449095';
 
 /** @type {Family} */
 export const bgt = {
   names: ['bgt'],
-  payload(bytes) {
-    const { Verb, Name, Value, To } = decodeCbor(bytes);
-    return sentence(words.bgt[Verb], Name, Value, To);
-  },
+  payload: ({ Verb, Name, Value, To }) => sentence(words.bgt[Verb], Name, Value, To),
   fields: decodeCbor,
   movement(bytes, signer) {
     const { Verb, Name, Value, To } = decodeCbor(bytes);
-    const wallet = (/** @type {string} */ name) => ({ name, address: byName(namespace)(name)[0] });
+    const wallet = (/** @type {string} */ name) => ({ name, address: namedAddress(namespace, name) });
     const sum = { amount: `${Value}`, unit: 'bgt' };
     if (Verb === 'trans') return { ...sum, from: wallet(Name), to: wallet(To), done: 'paid' };
     return Verb === 'dec' ? { ...sum, from: wallet(Name) } : { ...sum, from: { key: signer }, to: wallet(Name) };
   },
-  state: {
-    namespace,
-    title: words.bgt.title,
-    entries: bytes => Object.entries(decodeCbor(bytes)).map(([name, it]) => [name, number(new Message(it).integer(4))]),
-    addresses: byName(namespace),
-  },
+  state: byName(namespace, words.bgt.title, it => number(new Message(it).integer(4))),
 };

@@ -1,6 +1,6 @@
 // Helpers shared by several families' decoders.
 
-import { sha512, shortHash, toHex } from '../client.js';
+import { decodeCbor, sha512, shortHash, toHex } from '../client.js';
 import { fill } from '../words/format.js';
 
 /**
@@ -13,8 +13,19 @@ export const sentence = (template, ...values) =>
     ...values.map(it => (typeof it !== 'string' || /^[\p{L}\p{N}_.-]+$/u.test(it) ? it : JSON.stringify(it))),
   );
 
-/** @type {(namespace: string) => (name: string) => string[]} */
-export const byName = namespace => name => [namespace + toHex(sha512(name)).slice(64)];
+/** @type {(namespace: string, name: string) => string} */
+export const namedAddress = (namespace, name) => namespace + toHex(sha512(name)).slice(64);
+
+/**
+ * A state of CBOR maps from names to values.
+ * @type {(namespace: string, title: string, describe: (value: any) => string) => Family['state']}
+ */
+export const byName = (namespace, title, describe) => ({
+  namespace,
+  title,
+  entries: bytes => Object.entries(decodeCbor(bytes)).map(([name, it]) => [name, describe(it)]),
+  addresses: name => [namedAddress(namespace, name)],
+});
 
 /**
  * The address of a dotted key. The key is split into four parts at its first three dots, and each part is hashed.

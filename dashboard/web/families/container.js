@@ -16,8 +16,7 @@ export const definitionAddress = address =>
 /** @type {Family} */
 export const container = {
   names: ['container'],
-  payload(bytes) {
-    const { Verb, Name, Of, Until, ...fields } = decodeCbor(bytes);
+  payload({ Verb, Name, Of, Until, ...fields }) {
     const rows = fields.Rows ?? fields.Keys;
     const count = fill(rows?.length === 1 ? words.oneRow : words.manyRows, rows?.length ?? 0);
     return fill(words.verbs[Verb], sentence('{0}', Name), count, notation(rows ?? fields));
@@ -26,6 +25,7 @@ export const container = {
   state: {
     namespace,
     title: labels.containers,
+    hasKeys: true,
     entries(bytes) {
       const stored = decodeCbor(bytes);
       if (Array.isArray(stored)) return [[words.storedRow, notation(stored.slice(1))]];

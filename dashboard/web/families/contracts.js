@@ -11,7 +11,7 @@ const EXECUTE_CONTRACT = 3;
 /** @type {Family} */
 export const code = {
   names: ['dgt_code'],
-  payload: bytes => fill(words.store, fill(words.part, bytes.length, toHex(sha256(bytes)))),
+  payload: it => fill(words.store, fill(words.part, it.bytes, it.sha256)),
   fields: bytes => ({ bytes: bytes.length, sha256: toHex(sha256(bytes)) }),
   state: {
     namespace: '00c0de',
@@ -31,10 +31,7 @@ function execution(bytes) {
 /** @type {Family} */
 export const sabre = {
   names: ['sabre'],
-  payload(bytes) {
-    const call = execution(bytes);
-    return `${sentence(words.call, call.text(1), call.text(2))} ${guess(call.bytes(5))}`;
-  },
+  payload: (it, bytes) => `${sentence(words.call, it.contract, it.version)} ${guess(execution(bytes).bytes(5))}`,
   fields: bytes => ({ contract: execution(bytes).text(1), version: execution(bytes).text(2) }),
   carried: bytes => execution(bytes).bytes(5),
 };

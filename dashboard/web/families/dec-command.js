@@ -1,6 +1,6 @@
 // The payloads of the dec family: what a command asks for. Only its receipt says whether that was done.
 
-import { COIN, decodeCbor } from '../client.js';
+import { COIN, accountOfText, decodeCbor } from '../client.js';
 import { attempt, isMap, notation } from '../codec/guess.js';
 import { decVerbs, families } from '../words/en.js';
 import { fill } from '../words/format.js';
@@ -8,7 +8,7 @@ import { sentence } from './common.js';
 
 const words = families.dec;
 
-/** @type {(item: any) => any} */
+/** @param {any} item */
 const asMap = item => (item instanceof Uint8Array ? decodeCbor(item) : item);
 
 /**
@@ -17,7 +17,7 @@ const asMap = item => (item instanceof Uint8Array ? decodeCbor(item) : item);
  */
 const unwrap = ({ payload, ...rest }) => ({ ...rest, ...asMap(payload) });
 
-/** @type {(bytes: Bytes) => { verb: string, name: string, to: string | undefined, fields: any }} */
+/** @param {Bytes} bytes */
 function decode(bytes) {
   const { Verb: verb, Name, To, Value } = asMap(decodeCbor(bytes).val);
   const value = unwrap(unwrap(asMap(Value)));
@@ -35,14 +35,14 @@ function expand(item, depth) {
   return Object.fromEntries(Object.entries(map).map(([key, it]) => [key, expand(it, depth - 1)]));
 }
 
-/** @type {(bytes: Bytes) => object} */
+/** @param {Bytes} bytes */
 export function commandFields(bytes) {
   const { val, ...rest } = expand(bytes, 8);
   // `rest` is kept apart: the node ignores it, so it must not pass for a part of the command.
   return { ...val, ignored: Object.keys(rest).length ? rest : undefined };
 }
 
-/** @type {(bytes: Bytes) => string} */
+/** @param {Bytes} bytes */
 export function describeCommand(bytes) {
   const { verb, name, to, fields } = decode(bytes);
   const { val, ...rest } = fields;
@@ -64,19 +64,19 @@ const DONE = { send: 'paid', pay: 'paid', faucet: 'paid', release: 'paid', hold:
 export const doneBy = verb => (verb === 'token_transfer' ? 'paid' : (DONE[verb] ?? 'done'));
 
 /** @type {(verb: string, tid: string | null | undefined, subject?: string) => string} */
-export const briefly = (verb, tid, subject = undefined) =>
+export const briefly = (verb, tid, subject) =>
   (decVerbs[verb] ?? verb.replace('_', ' ')) +
   (subject ? sentence(' {0}', subject) : '') +
   (tid ? sentence(words.tid, tid) : '');
 
-/** @type {(bytes: Bytes, signersAccount: () => string, events: ReceiptEvent[]) => Movement} */
-export function commandMovement(bytes, signersAccount, events) {
+/** @type {MovementDecoder} */
+export function commandMovement(bytes, signer, events) {
   const { verb, name, to, fields } = decode(bytes);
   const isToken = verb.startsWith('token_');
   const isOwn = ['send', 'pay', 'cancel', 'account', 'opts'].includes(verb) && name !== COIN;
-  /** @type {(account: string | undefined) => Party | undefined} */
+  /** @param {string} [account] */
   const party = account => (account ? { account } : undefined);
-  const actor = () => party(isOwn ? name : (fields.by ?? signersAccount()));
+  const actor = () => party(isOwn ? name : (fields.by ?? accountOfText(signer.toLowerCase())));
   const payment = () => [name === COIN ? { pool: fields.pool ?? 'foundation' } : actor(), party(to), fields.val];
   /** @type {Record<string, () => any[]>} */
   const ways = {

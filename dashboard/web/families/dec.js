@@ -1,6 +1,6 @@
 // The dec family: the coin, accounts and tokens.
 
-import { DEC_NAMESPACE, Message, Reader, accountOfText, decAddress, decodeCbor, toInteger, toText } from '../client.js';
+import { DEC_NAMESPACE, Message, Reader, decAddress, decodeCbor, toInteger, toText } from '../client.js';
 import { notation } from '../codec/guess.js';
 import { families as words } from '../words/en.js';
 import { amount, fill } from '../words/format.js';
@@ -12,10 +12,10 @@ import { commandFields, commandMovement, describeCommand } from './dec-command.j
  */
 const [ACCOUNT, ALIAS, HOLD, TOKEN, HOLDING, ITEM] = [3, 4, 6, 7, 8, 9];
 
-/** @type {(id: string) => string} */
+/** @param {string} id */
 export const aliasAddress = id => decAddress('aliases', id);
 
-/** @type {(text: string) => boolean} */
+/** @param {string} text */
 export const isAccount = text => /^0x[0-9a-f]{44}$/.test(text);
 
 /** @type {(units: bigint, decimals: number) => string} */
@@ -26,7 +26,7 @@ function fromUnits(units, decimals) {
 
 /**
  * Describes a Borsh-encoded record, reading only its first fields.
- * @type {(reader: Reader) => string | undefined}
+ * @param {Reader} reader
  */
 function describeRecord(reader) {
   const integer = (length = 8) => toInteger(reader.take(length).slice().reverse());
@@ -61,9 +61,9 @@ function describeRecord(reader) {
 /** @type {Family} */
 export const dec = {
   names: ['dec'],
-  payload: describeCommand,
+  payload: (_, bytes) => describeCommand(bytes),
   fields: commandFields,
-  movement: (bytes, signer, events) => commandMovement(bytes, () => accountOfText(signer.toLowerCase()), events),
+  movement: commandMovement,
   collectsVotes: true,
   state: {
     namespace: DEC_NAMESPACE,

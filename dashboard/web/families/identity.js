@@ -8,33 +8,34 @@ const namespace = '00001d';
 const [POLICIES, ROLES] = [`${namespace}00`, `${namespace}01`];
 const [POLICY, PERMIT] = [1, 1];
 
-/** @type {(isPolicy: boolean, item: Message) => string[]} */
-function describe(isPolicy, item) {
-  const { policy, role, permit, deny } = words.identity;
-  if (!isPolicy) return [sentence(role, item.text(1)), sentence(policy, item.text(2))];
-  const rules = item.messages(2).map(entry => sentence(entry.choice(1) === PERMIT ? permit : deny, entry.text(2)));
-  return [sentence(policy, item.text(1)), rules.join(', ')];
+/** @type {(isPolicy: boolean, item: Message) => Permission} */
+function decode(isPolicy, item) {
+  if (!isPolicy) return { type: 'ROLE', name: item.text(1), policy_name: item.text(2) };
+  const entries = item.messages(2).map(it => [it.choice(1) === PERMIT ? 'PERMIT_KEY' : 'DENY_KEY', it.text(2)]);
+  return { type: 'POLICY', name: item.text(1), entries };
+}
+
+/** @type {(fields: Permission) => string[]} */
+function describe({ name, policy_name, entries }) {
+  const { policy, role } = words.identity;
+  if (!entries) return [sentence(role, name), sentence(policy, policy_name)];
+  return [sentence(policy, name), entries.map(([type, key]) => sentence(words.identity[type], key)).join(', ')];
 }
 
 /** @type {Family} */
 export const identity = {
   names: ['sawtooth_identity'],
-  payload(bytes) {
-    const payload = new Message(bytes);
-    return describe(payload.choice(1) === POLICY, payload.message(2)).join(': ');
-  },
+  payload: fields => describe(fields).join(': '),
   fields(bytes) {
     const payload = new Message(bytes);
-    const item = payload.message(2);
-    if (payload.choice(1) !== POLICY) return { type: 'ROLE', name: item.text(1), policy_name: item.text(2) };
-    const entries = item.messages(2).map(it => [it.choice(1) === PERMIT ? 'PERMIT_KEY' : 'DENY_KEY', it.text(2)]);
-    return { type: 'POLICY', name: item.text(1), entries };
+    return decode(payload.choice(1) === POLICY, payload.message(2));
   },
   state: {
     namespace,
     title: words.identity.title,
     hasKeys: true,
-    entries: (bytes, address) => new Message(bytes).messages(1).map(it => describe(address.startsWith(POLICIES), it)),
+    entries: (bytes, address) =>
+      new Message(bytes).messages(1).map(it => describe(decode(address.startsWith(POLICIES), it))),
     addresses: name => [POLICIES + shortHash(name, 62), dottedAddress(ROLES, name)],
   },
 };

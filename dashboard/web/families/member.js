@@ -13,10 +13,7 @@ const count = ({ length }) => fill(length === 1 ? words.member.one : words.membe
 /** @type {Family} */
 export const member = {
   names: ['dgt_member'],
-  payload(bytes) {
-    const { Name, Nodes } = decodeCbor(bytes);
-    return fill(words.member.set, sentence('{0}', Name), count(Nodes));
-  },
+  payload: ({ Name, Nodes }) => fill(words.member.set, sentence('{0}', Name), count(Nodes)),
   fields: decodeCbor,
   state: {
     namespace,

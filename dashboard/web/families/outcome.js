@@ -3,29 +3,46 @@
 
 import { outcomes as words } from '../words/en.js';
 import { fill } from '../words/format.js';
+import { isAccount } from './dec.js';
 import { doneBy } from './dec-command.js';
 import { VOTE } from './settings.js';
 
-/** @type {(events: Rest.Receipt['events']) => ReceiptEvent[]} */
+/** @param {Rest.Receipt['events']} events */
 export const eventsOf = events =>
   events.map(({ event_type = '', attributes }) => ({
     type: event_type,
     values: Object.fromEntries(attributes.map(({ key = '', value = '' }) => [key, value])),
   }));
 
+/**
+ * A payment has an event for each of its accounts, but a hold only for the payer's.
+ * @type {(events: ReceiptEvent[]) => Movement[]}
+ */
+export const paymentsOf = events =>
+  events.flatMap(({ type, values: it }) => {
+    if (type !== 'dec/balance' || (it.change.startsWith('-') && it.verb !== 'hold')) return [];
+    return { ...partiesOf(it), amount: it.change.replace('-', ''), done: doneBy(it.verb) };
+  });
+
+/** @type {(change: Record<string, any>) => Movement} */
+export function partiesOf(it) {
+  const [own, other] = [{ account: it.account }, isAccount(it.with) ? { account: it.with } : { pool: it.with }];
+  return it.change.startsWith('-') ? { from: own, to: other } : { from: other, to: own };
+}
+
 /** @type {Outcome} */
 export const REJECTED = { tone: 'bad', label: words.rejected };
 /** @type {Outcome} */
 export const UNPROVEN = { tone: 'warn', label: words.unproven };
 
-/** @type {(done: Done) => Outcome} */
-export const completed = done => ({ tone: done === 'paid' ? 'good' : 'plain', label: words[done] });
+/** @type {(done?: Done) => Outcome} */
+export const completed = (done = 'done') => ({ tone: done === 'paid' ? 'good' : 'plain', label: words[done] });
 
 /**
  * `done` is what the payload asks for, if the payload is known.
  * @type {(events: ReceiptEvent[], done?: Done) => Outcome}
  */
-export function outcomeOf(events, done = undefined) {
+export function outcomeOf(events, done) {
   const find = (/** @type {string} */ type) => events.find(it => it.type === type)?.values;
   // A contract can both approve one payment and make another.
   const tally = !find('dec/balance') && find('dec/approval');

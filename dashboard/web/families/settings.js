@@ -12,26 +12,25 @@ const [PROPOSE, ACCEPT] = [1, 1];
 /** @type {(bytes: Bytes) => string[][]} */
 export const decodeSettings = bytes => new Message(bytes).messages(1).map(entry => [entry.text(1), entry.text(2)]);
 
-/** @type {(proposal: Message) => string} */
-const describeProposal = proposal => sentence(words.settings.propose, proposal.text(1), proposal.text(2));
+/** @type {(name: string, value: string) => string} */
+function describeProposal(name, value) {
+  if (name !== 'dgt.admin_keys') return sentence(words.settings.propose, name, value);
+  return sentence(value.includes(' ') ? words.settings.replace : words.settings.open, ...value.split(' '));
+}
 
-/** @param {string} value */
-export const decodeProposals = value =>
-  new Message(fromBase64(value)).messages(1).map(candidate => ({
-    id: candidate.text(1),
-    summary: describeProposal(candidate.message(2)),
-    votes: candidate.messages(3).map(vote => ({ key: vote.text(1), accepts: vote.choice(2) === ACCEPT })),
-  }));
+/** @param {string} base64 */
+export const decodeProposals = base64 =>
+  new Message(fromBase64(base64)).messages(1).map(candidate => {
+    const [setting, value] = [1, 2].map(field => candidate.message(2).text(field));
+    const votes = candidate.messages(3).map(vote => ({ key: vote.text(1), accepts: vote.choice(2) === ACCEPT }));
+    return { id: candidate.text(1), setting, value, summary: describeProposal(setting, value), votes };
+  });
 
 /** @type {Family} */
 export const settings = {
   names: ['sawtooth_settings', 'dgt_settings'],
-  payload(bytes) {
-    const payload = new Message(bytes);
-    const data = payload.message(2);
-    if (payload.choice(1) === PROPOSE) return describeProposal(data);
-    return sentence(data.choice(2) === ACCEPT ? words.settings.accept : words.settings.reject, data.text(1));
-  },
+  payload: ({ setting, value, vote, proposal_id }) =>
+    vote ? sentence(words.settings[vote], proposal_id) : describeProposal(setting, value),
   fields(bytes) {
     const payload = new Message(bytes);
     const data = payload.message(2);

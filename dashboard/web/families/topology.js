@@ -9,10 +9,7 @@ const ACTS = ['unset', 'ready', 'rotate', 'address'];
 /** @type {Family} */
 export const topology = {
   names: ['dgt_topology'],
-  payload(bytes) {
-    const payload = new Message(bytes);
-    return sentence(words.topology[ACTS[payload.choice(1)]], payload.text(2), payload.text(3), payload.text(5));
-  },
+  payload: ({ act, change, vote_key, address }) => sentence(words.topology[act], change, vote_key, address),
   fields(bytes) {
     const payload = new Message(bytes);
     const act = ACTS[payload.choice(1)];

@@ -15,10 +15,8 @@ const terms = (roles = [], expires = null) =>
 /** @type {Family} */
 export const user = {
   names: ['dgt_user'],
-  payload(bytes) {
-    const { Verb, Key, Label = '', Roles, Expires } = decodeCbor(bytes);
-    return sentence(words.user[Verb], Key.slice(0, 16), Label) + terms(Roles, Expires);
-  },
+  payload: ({ Verb, Key, Label = '', Roles, Expires }) =>
+    sentence(words.user[Verb], Key.slice(0, 16), Label) + terms(Roles, Expires),
   fields: decodeCbor,
   movement: (bytes, signer) => ({ from: { key: signer }, to: { key: `${decodeCbor(bytes).Key}` } }),
   state: {

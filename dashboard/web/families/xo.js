@@ -9,10 +9,7 @@ const namespace = '5b7349';
 /** @type {Family} */
 export const xo = {
   names: ['xo'],
-  payload(bytes) {
-    const [name, action, space] = toText(bytes).split(',');
-    return sentence(words.xo[action], name, space);
-  },
+  payload: ({ name, action, space = '' }) => sentence(words.xo[action], name, space),
   fields(bytes) {
     const [name, action, space] = toText(bytes).split(',');
     return { name, action, space: space || undefined };

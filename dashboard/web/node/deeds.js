@@ -1,5 +1,6 @@
 // Reads what transactions did, and the aliases of accounts. Neither takes a request for each item.
 
+import { shortHash } from '../client.js';
 import { attempt } from '../codec/guess.js';
 import { describePayload, familyOf, movementOf } from '../families/all.js';
 import { eventsOf, outcomeOf } from '../families/outcome.js';
@@ -7,7 +8,7 @@ import { RestError } from './rest.js';
 
 const ANSWER_TOO_LARGE = 103;
 
-/** @type {(id: string) => string} */
+/** @param {string} id */
 const storageKey = id => `alias ${id}`;
 
 /**
@@ -18,11 +19,10 @@ export const rememberAlias = (id, name) => void attempt(() => localStorage.setIt
 
 /**
  * The known names of the accounts' aliases, oldest first.
- * @type {(visit: Visit, accounts: (string | undefined)[]) => Promise<Aliases>}
+ * @type {Loader<[Accounts], Aliases>}
  */
 export async function readAliases({ get }, accounts) {
   const account = [...new Set(accounts)].filter(Boolean).join();
-  /** @type {Pick<Rest.Aliases, 'data' | 'truncated'>} */
   const { data, truncated } = account ? await get('dec/aliases', { account }) : { data: [], truncated: false };
   const aliases = Object.assign(new Map(), { truncated });
   for (const it of data) {
@@ -32,17 +32,20 @@ export async function readAliases({ get }, accounts) {
   return aliases;
 }
 
-/** @type {(transaction: Rest.Transaction, place: Pick<Rest.Outcome, 'time_ms' | 'events'>) => Deed} */
+/** @type {(transaction: Rest.Transaction, place: Place) => Deed} */
 export function deedOf({ header, header_signature, payload }, { time_ms, events }) {
   const [family, signer] = [header.family_name, header.signer_public_key];
   const movement = movementOf({ family, signer, payload }, eventsOf(events));
   const [action, outcome] = [describePayload(family, payload), outcomeOf(eventsOf(events), movement.done)];
+  const [, key, role] = /^dgt-network:\w+@(\w+)(\.[^:]+)?/.exec(header.nonce) ?? [];
+  const actor = role ? shortHash(`dgt.role.${key}${role}`, 64) : key;
   const summary = outcome.tone === 'warn' ? `${outcome.label}: ${action}` : action;
   return {
     // The payload of a contract or an external family does not say whose it is.
     brief: familyOf(family) ? action : `${family}: ${action}`,
     ...movement,
     id: header_signature,
+    actor,
     time_ms,
     outcome,
     record: { id: header_signature, family, summary, signer, payload },
@@ -51,12 +54,11 @@ export function deedOf({ header, header_signature, payload }, { time_ms, events 
 
 /**
  * Takes at most a page of committed transactions, because their ids go into one URL.
- * @type {(visit: Visit, transactions: Rest.Transaction[]) => Promise<Deed[]>}
+ * @type {Loader<[Rest.Transaction[]], Deed[]>}
  */
 export async function readDeeds(visit, transactions) {
   if (!transactions.length) return [];
   try {
-    /** @type {Rest.Outcomes} */
     const { data } = await visit.get('outcomes', { id: transactions.map(it => it.header_signature).join() });
     return transactions.map((it, at) => deedOf(it, data[at]));
   } catch (error) {
@@ -68,5 +70,5 @@ export async function readDeeds(visit, transactions) {
   }
 }
 
-/** @type {(deeds: Movement[]) => (string | undefined)[]} */
+/** @param {Movement[]} deeds */
 export const accountsOf = deeds => deeds.flatMap(it => [it.from?.account, it.to?.account]);

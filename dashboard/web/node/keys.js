@@ -33,7 +33,6 @@ export class KeyNames {
 
   async read() {
     const keys = this.waiting.slice(0, KEYS);
-    /** @type {Rest.KeyName[]} */
     const names = (await this.get('names', { key: keys.join() }).catch(() => {}))?.data ?? [];
     const at = performance.now();
     // A live page meets ever new signers.

@@ -1,22 +1,25 @@
 // Look-ups that several pages need.
 
+import { fromBase64 } from '../client.js';
+import { dottedAddress } from '../families/common.js';
+import { SETTINGS, VOTE, decodeProposals, decodeSettings } from '../families/settings.js';
 import { frame as words } from '../words/en.js';
 import { fill, parseHeight, parseTime } from '../words/format.js';
 import { RestError } from './rest.js';
 
-/** @type {(height: bigint | string) => string} */
+/** @param {bigint | string} height */
 export const position = height => `0x${BigInt(height).toString(16)}`;
 
-/** @type {(message: string) => Error} */
+/** @param {string} message */
 export const notFound = message => new RestError({ title: words.notFound, message });
 
-/** @type {(visit: Visit, height?: bigint) => Promise<Rest.Vertex>} */
+/** @type {Loader<[bigint?], Rest.Vertex>} */
 export const blockAt = async ({ get }, height) =>
   (await get('dag', { limit: 1, start: height === undefined ? null : position(height) })).data[0];
 
 /**
  * Finds a block by id or height, or the newest block as of a date and time. Defaults to the head.
- * @type {(visit: Visit, wanted?: string) => Promise<Rest.Vertex>}
+ * @type {Loader<[string?], Rest.Vertex>}
  */
 export async function findBlock(visit, wanted = '') {
   if (/^[0-9a-f]{128}$/.test(wanted)) return (await visit.get(`dag/${wanted}`)).data;
@@ -28,10 +31,9 @@ export async function findBlock(visit, wanted = '') {
   return blockAt(visit, height);
 }
 
-/** @type {(visit: Visit, time: number, high: bigint) => Promise<Rest.Vertex>} */
+/** @type {Loader<[number, bigint], Rest.Vertex>} */
 async function searchByTime(visit, time, high) {
   if (Number.isNaN(time)) throw notFound(words.badMoment);
-  /** @type {Rest.VertexList} */
   const { paging } = await visit.get('dag', { limit: 1 });
   let found;
   for (let low = BigInt(paging.base ?? 0); low < high; ) {
@@ -46,18 +48,31 @@ async function searchByTime(visit, time, high) {
 
 /**
  * Reads the value at an address. Uses `/state?address=`, which does not treat a missing value as an error.
- * @type {(visit: Visit, address: string, head?: string) => Promise<StateValue>}
+ * @type {Loader<[string, string?], StateValue>}
  */
 export const valueAt = async ({ get }, address, head) => ({
   address,
   data: (await get('state', { address, head })).data[0]?.data ?? null,
 });
 
+/** @type {Loader<[string, string?], string>} */
+export async function readSetting(visit, name, head = undefined) {
+  const { data } = await valueAt(visit, dottedAddress(SETTINGS, name), head);
+  return decodeSettings(fromBase64(data ?? '')).find(([key]) => key === name)?.[1] ?? '';
+}
+
+/** @type {Loader<[string?], Voting>} */
+export async function readVoting(visit, head = undefined) {
+  const [keys, threshold, open] = await Promise.all(
+    ['authorized_keys', 'approval_threshold', 'proposals'].map(it => readSetting(visit, VOTE + it, head)),
+  );
+  return { keys, needed: threshold || 1, proposals: decodeProposals(open) };
+}
+
 export const byPlace = new Intl.Collator('en', { numeric: true }).compare;
 
-/** @type {(visit: Visit) => Promise<Validator[]>} */
+/** @type {Loader<[], Validator[]>} */
 export async function readValidators({ get }) {
-  /** @type {Rest.TopologyAnswer} */
   const { data } = await get('topology');
   return Object.values(data.children)
     .flatMap(({ name, children }) => Object.values(children).map(validator => ({ ...validator, cluster: name })))

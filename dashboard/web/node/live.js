@@ -21,7 +21,7 @@ export const nodeTime = () => Date.now() + clockOffset;
 
 /**
  * Calls `draw` now with the newest event of this kind, if any. Calls it again on updates, at most once per frame.
- * @type {<K extends keyof LiveEvents>(kind: K, draw: (data: LiveEvents[K]) => void, signal?: AbortSignal) => void}
+ * @type {Watch}
  */
 export function watch(kind, draw, signal = undefined) {
   const notify = () => kind in newest && draw(/** @type {LiveEvents} */ (newest)[kind]);
@@ -75,7 +75,7 @@ async function retryLater() {
   const { signal } = connection;
   // Check whether the node is reachable. The stream can fail while the node is up: the node may have too many streams,
   // or a proxy may buffer the events.
-  /** @type {Outage['error']} */
+  /** @type {Failure | undefined} */
   let error;
   const status = await get(signal, 'status').catch(it => void (error = it));
   // While the browser asks for a token, only requests without credentials pass.

@@ -17,7 +17,7 @@ export function titleOf(families, address) {
 
 /**
  * Like `describeState`, with the names that the containers of these values have at the block `head`.
- * @type {(visit: Visit, values: { address: string }[], head: string) => Promise<Describer>}
+ * @type {Loader<[StateValue[], string], Describer>}
  */
 export async function readDescriber(visit, values, head) {
   const wanted = [...new Set(values.flatMap(it => definitionAddress(it.address) ?? []))].slice(0, CONTAINERS);

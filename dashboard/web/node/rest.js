@@ -21,7 +21,7 @@ export function queryString(query = {}) {
  */
 export const urlOf = (path, query) => new URL(`../${path}${queryString(query)}`, location.href).href;
 
-/** @type {(signal: AbortSignal, path: string, query?: Query, credentials?: RequestCredentials) => Promise<any>} */
+/** @type {Get} */
 export async function get(signal, path, query = {}, credentials = undefined) {
   const limit = new TimeLimit(TIMEOUT_MS, signal);
   try {

@@ -5,7 +5,7 @@ import { HISTORY_NOT_KEPT } from '../node/rest.js';
 import { outcomeBadge, transactionList } from '../parts/deeds.js';
 import { el } from '../parts/dom.js';
 import { badge, blockLink, id, longText } from '../parts/inline.js';
-import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
+import { card, commands, curl, dgt, facts, loading, note, page } from '../parts/layout.js';
 import { signerLink } from '../parts/names.js';
 import { ROWS, pager } from '../parts/table.js';
 import { checks, frame, labels, ledger as words } from '../words/en.js';
@@ -15,23 +15,10 @@ import { checkBar } from './check-bar.js';
 /** @type {Record<Rest.BatchStatus['status'], Tone>} */
 const TONES = { COMMITTED: 'plain', INVALID: 'bad', PENDING: 'warn', UNKNOWN: 'plain' };
 
-/** @type {Page} */
-export const batch = visit => [heading(labels.batch), loading(visit, content)];
-
-/** @type {Loader} */
-async function content(visit) {
+export const batch = page(labels.batch, async visit => {
   const { get, item } = visit;
-  /** @type {Rest.BatchStatuses} */
-  const {
-    data: [
-      {
-        status,
-        reason,
-        invalid_transactions: [invalid],
-      },
-    ],
-  } = await get('batch_statuses', { id: item });
-  /** @type {[Rest.Matches, Rest.BatchAnswer | false]} */
+  const { status, reason, invalid_transactions } = (await get('batch_statuses', { id: item })).data[0];
+  const [invalid] = invalid_transactions;
   const [found, batch] = await Promise.all([
     get('find', { id: item }),
     status === 'COMMITTED' && get(`batches/${item}`).catch(unlessPruned),
@@ -58,22 +45,18 @@ async function content(visit) {
       ),
     ),
     status === 'COMMITTED' && !batch && note(words.batchPruned),
-    batch &&
-      card(
-        labels.transactions,
-        loading(visit, () => transactions(visit, batch.data)),
-      ),
+    batch && card(labels.transactions, loading(visit, transactions, batch.data)),
     commands(curl('batch_statuses', { id: item }), dgt('batch status', item)),
   ];
-}
+});
 
-/** @type {(error: { code?: number }) => false} */
+/** @type {(error: Failure) => false} */
 function unlessPruned(error) {
   if (error.code !== HISTORY_NOT_KEPT) throw error;
   return false;
 }
 
-/** @type {(visit: Visit, batch: Rest.Batch) => Promise<Content>} */
+/** @type {Loader<[Rest.Batch]>} */
 function transactions(visit, { transactions: all }) {
   const first = Number(visit.query.start) in all ? Number(visit.query.start) : 0;
   const end = Math.min(first + ROWS, all.length);

@@ -23,19 +23,16 @@ export function block(visit) {
 /** @type {Loader} */
 async function content(visit) {
   const block = await findBlock(visit, visit.item);
-  const {
-    block_num,
-    parents: [parent],
-  } = block;
+  const [parent] = block.parents;
   // Block 0 has no certificate, so use a state proof, which also contains the block's header.
   const path = parent
     ? `blocks/${block.id}/certificate`
     : `state/${SETTINGS.padEnd(70, '0')}?proof=true&head=${block.id}`;
-  /** @type {(claim: Claim) => unknown[]} */
+  /** @type {Check['proven']} */
   const proven = ({ header: it }) => [it.id, it.height, it.time, it.view, it.proposer, it.receipts, it.stateRoot];
   const shown = [
     block.id,
-    block_num,
+    block.block_num,
     block.time_ms,
     block.view,
     block.proposer,
@@ -48,22 +45,19 @@ async function content(visit) {
       'div.columns',
       {},
       card(labels.details, blockFacts(block)),
-      card(words.decidedBy, parent ? loading(visit, () => signers(visit, block)) : note(words.genesis)),
+      card(words.decidedBy, parent ? loading(visit, signers, block) : note(words.genesis)),
     ),
-    card(
-      labels.transactions,
-      loading(visit, () => transactions(visit, block)),
-    ),
-    loading(visit, () => rejections(visit, block)),
+    card(labels.transactions, loading(visit, transactions, block)),
+    loading(visit, rejections, block),
     commands(
       curl(`dag/${block.id}`),
-      dgt('block show', block_num),
-      dgt('export transactions --format csv --from', block_num, '--to', block_num),
+      dgt('block show', block.block_num),
+      dgt('export transactions --format csv --from', block.block_num, '--to', block.block_num),
     ),
   ];
 }
 
-/** @type {(block: Rest.Vertex) => Content} */
+/** @type {Part<[Rest.Vertex]>} */
 function blockFacts(block) {
   const height = BigInt(block.block_num);
   return [
@@ -84,17 +78,15 @@ function blockFacts(block) {
   ];
 }
 
-/** @type {(visit: Visit, block: Rest.Vertex) => Promise<Content>} */
+/** @type {Loader<[Rest.Vertex]>} */
 async function signers({ get }, block) {
-  /** @type {Rest.CertificateAnswer} */
   const { data } = await get(`blocks/${block.id}/certificate`);
-  /** @type {Rest.HistoryAnswer} */
   const { data: network } = await get('network', { from_epoch: data.epoch });
   const { topology } = data.epoch === '0' ? network : network.epochs[0];
   return signerTable(block, data, topology);
 }
 
-/** @type {(visit: Visit, block: Rest.Vertex) => Promise<Content>} */
+/** @type {Loader<[Rest.Vertex]>} */
 async function transactions(visit, block) {
   // The transaction list continues into older blocks, so count the rows already shown to find where this block ends.
   const seen = Number(visit.query.seen) || 0;
@@ -109,13 +101,12 @@ async function transactions(visit, block) {
   return transactionList(
     visit,
     data,
-    pager(visit, data.length < left && paging.next_position, { seen: seen + data.length }),
+    pager(visit, data.length < left ? paging.next_position : undefined, { seen: seen + data.length }),
   );
 }
 
-/** @type {(visit: Visit, block: Rest.Vertex) => Promise<Content>} */
+/** @type {Loader<[Rest.Vertex]>} */
 async function rejections({ get }, block) {
-  /** @type {Rest.Rejections} */
   const { data } = await get(`blocks/${block.id}/rejections`);
   return (
     data.length > 0 &&

@@ -2,20 +2,18 @@
 
 import { findBlock, position } from '../node/ledger.js';
 import { blockLink, idLink, leaderOf, time } from '../parts/inline.js';
-import { baseNote, card, commands, curl, dgt, heading, loading, momentForm, note } from '../parts/layout.js';
+import { baseNote, card, commands, curl, dgt, note, page } from '../parts/layout.js';
 import { ROWS, footer, pageLink, table } from '../parts/table.js';
 import { labels, ledger as words, network } from '../words/en.js';
 import { fill, number } from '../words/format.js';
 
-/** @type {Page} */
-export const blocks = visit => [heading(labels.blocks, momentForm(visit, words.jump)), loading(visit, content)];
+export const blocks = page(labels.blocks, content, words.jump);
 
 /** @type {Loader} */
 async function content(visit) {
   const [head, first] = await Promise.all([findBlock(visit), findBlock(visit, visit.query.at)]);
-  const [newest, height, page] = [head.block_num, first.block_num, ROWS].map(BigInt);
+  const [newest, height, step] = [head.block_num, first.block_num, ROWS].map(BigInt);
   const query = { start: position(height), limit: ROWS };
-  /** @type {Rest.VertexList} */
   const { data, paging } = await visit.get('dag', query);
   const rows = table(foldEmpty(data), [
     [
@@ -40,8 +38,8 @@ async function content(visit) {
       baseNote(paging),
       footer(
         () => data,
-        pageLink(words.newer, height < newest && visit.with({ at: height + page < newest ? height + page : null })),
-        pageLink(words.older, paging.next_position && visit.with({ at: height - page })),
+        pageLink(words.newer, height < newest && visit.with({ at: height + step < newest ? height + step : null })),
+        pageLink(words.older, paging.next_position && visit.with({ at: height - step })),
       ),
     ),
     newest === 0n && card('', note(network.idle), dgt('bgt set alice 100')),

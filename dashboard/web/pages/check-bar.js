@@ -19,10 +19,10 @@ export const TRUST_KEY = `trust ${location.pathname}`;
 /** @type {() => Trust | undefined} */
 export const storedTrust = () => attempt(() => JSON.parse(localStorage[TRUST_KEY]));
 
-/** @type {(visit: Visit, proof: unknown) => Promise<Verdict>} */
+/** @type {Loader<[unknown], Verdict>} */
 export const verdictOn = async ({ get }, proof) => verify(proof, (await get('network')).data, storedTrust());
 
-/** @type {(proof: any) => Content} */
+/** @type {Part<[any]>} */
 export const verifyCommand = proof =>
   command(
     'dgt',
@@ -34,10 +34,7 @@ export const verifyCommand = proof =>
 
 /**
  * Each check also compares the `proven` values with the `shown` values, because a valid proof may be for another item.
- * `receipt` is the path of a second proof, without which a transaction's proof does not show its outcome.
- * @param {Visit} visit
- * @param {string} question
- * @param {{ label?: string, path: string, receipt?: string, shown: unknown[], proven: (claim: Claim) => unknown[] }[]} checks
+ * @type {Part<[Visit, string, ...Check[]]>}
  */
 export function checkBar(visit, question, ...checks) {
   const result = el('div.result', { tabindex: -1 });
@@ -78,14 +75,14 @@ export function checkBar(visit, question, ...checks) {
   );
 }
 
-/** @type {(claim: Claim) => Movement & { outcome: Outcome }} */
+/** @type {(claim: Claim) => Effect} */
 function provenDeed({ transaction, events }) {
   const movement = transaction ? movementOf(transaction, events ?? []) : {};
   const isOpen = !events && familyOf(transaction?.family ?? '')?.collectsVotes;
   return { ...movement, outcome: isOpen ? UNPROVEN : outcomeOf(events ?? [], movement.done) };
 }
 
-/** @type {(verdict: Verdict) => Content} */
+/** @type {Part<[Verdict]>} */
 export function showVerdict(verdict) {
   if (verdict.result === 'invalid')
     return notice('bad', verdict.reason === reasons.epoch ? words.incomplete : words.invalid, verdict.reason);

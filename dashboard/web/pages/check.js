@@ -22,10 +22,7 @@ export function check(visit) {
     if (!file) return;
     // Clear the input, so that the same file can be chosen again.
     target.value = '';
-    replace(
-      result,
-      loading(visit, () => checkFile(visit, file)),
-    );
+    replace(result, loading(visit, checkFile, file));
     result.focus();
   };
   showTrust();
@@ -50,7 +47,7 @@ function trustForm(changed) {
     el('div', { tabindex: -1 }),
   ];
   const save = () => {
-    const parsed = parseTrust(/** @type {HTMLTextAreaElement} */ (field).value);
+    const parsed = parseTrust(field.value);
     if (parsed && attempt(() => (localStorage[TRUST_KEY] = JSON.stringify(parsed)))) return changed();
     replace(problem, notice('bad', parsed ? words.noStorage : words.badTrust));
     problem.focus();
@@ -71,7 +68,7 @@ function trustForm(changed) {
   ];
 }
 
-/** @type {(visit: Visit, file: File) => Promise<Content>} */
+/** @type {Loader<[File]>} */
 async function checkFile(visit, file) {
   const bytes = new Uint8Array(await file.slice(0, FILE_BYTES).arrayBuffer());
   // Windows PowerShell saves files as UTF-16 with a byte order mark.

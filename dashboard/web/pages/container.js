@@ -2,9 +2,9 @@
 
 import { findBlock } from '../node/ledger.js';
 import { el } from '../parts/dom.js';
-import { blockLink, href, id, idLink, link, text, time, visible } from '../parts/inline.js';
+import { blockAndTime, href, id, idLink, link, text, visible } from '../parts/inline.js';
 import { card, commands, curl, dgt, facts, form, heading, loading, momentForm, note } from '../parts/layout.js';
-import { keyId, signerLink } from '../parts/names.js';
+import { keyId, signerLink, textWithNames } from '../parts/names.js';
 import { list, pageLink, pager } from '../parts/table.js';
 import { labels, ledger, containers as words } from '../words/en.js';
 import { fill, period } from '../words/format.js';
@@ -14,10 +14,10 @@ const SHOWN_ROWS = 25;
 const SHOWN_COLUMNS = 16;
 const NUMERIC = /^(BYTE|SHORT|INTEGER|LONG|FLOAT|DOUBLE|DECIMAL)/;
 
-/** @type {(it: Rest.Container) => string} */
+/** @param {Rest.Container} it */
 export const kindOf = it => words.kinds[it.kind] + (it.insert_only ? `, ${words.insertOnly}` : '');
 
-/** @type {(it: Rest.Container) => string} */
+/** @param {Rest.Container} it */
 export const retentionOf = it => (it.keep_ms ? period(it.keep_ms) : words.forever);
 
 /** @type {Page} */
@@ -49,25 +49,20 @@ async function content(visit) {
     ),
     card(
       words.rows,
-      el(
-        'div.heading',
-        {},
-        note(ledger.afterBlock, blockLink(block.block_num), ' · ', time(block.time_ms)),
-        rowTools(visit, data),
-      ),
+      el('div.heading', {}, note(ledger.afterBlock, blockAndTime(block)), rowTools(visit, data)),
       loading(visit, rows),
     ),
     commands(curl(path), curl(`${path}/rows`, query), dgt('container rows', data.name)),
   ];
 }
 
-/** @type {(entry: string) => Content} */
+/** @type {Part<[string]>} */
 function writer(entry) {
   if (entry.includes('*')) return entry === '*' ? words.anyone : el('span.id', {}, text(entry));
   return entry.startsWith('member:') ? keyId(entry) : signerLink(entry);
 }
 
-/** @type {(it: Rest.Container, at?: string) => Content} */
+/** @type {Part<[Rest.Container, string?]>} */
 const details = (it, at) =>
   facts(
     [labels.kind, kindOf(it)],
@@ -80,19 +75,18 @@ const details = (it, at) =>
     [labels.address, id(it.address, href('value', it.address, { at }))],
   );
 
-/** @type {(it: Rest.Container) => Content} */
+/** @type {Part<[Rest.Container]>} */
 const columnList = ({ columns }) =>
   list(columns, [
     [labels.name, it => text(it.name)],
     [words.type, it => [it.type, it.not_null && `, ${words.notNull}`, it.indexed && `, ${words.indexed}`]],
   ]);
 
-/** @type {(visit: Visit, it: Rest.Container) => Content} */
+/** @type {Part<[Visit, Rest.Container]>} */
 function rowTools(visit, { key }) {
   const { first, reverse } = visit.query;
   return [
     form(
-      'form.tools',
       { name: 'first', value: first, placeholder: key[0] },
       first => visit.with({ first, start: null }),
       words.startAt,
@@ -104,7 +98,7 @@ function rowTools(visit, { key }) {
   ];
 }
 
-/** @type {(visit: Visit, it: Rest.Container, page: Rest.RowList, block: Rest.Vertex) => Content} */
+/** @type {Part<[Visit, Rest.Container, Rest.RowList, Rest.Vertex]>} */
 function rowList(visit, { columns }, { data, paging }, block) {
   const pages = pager(visit, paging.next_position, { at: block.block_num });
   if (!data.length) return [note(words.noRows), el('div.footer', {}, pages)];
@@ -117,7 +111,7 @@ function rowList(visit, { columns }, { data, paging }, block) {
     .slice(0, SHOWN_COLUMNS)
     .map(({ name, type }) => [
       name,
-      row => (row[name] === null ? el('em', {}, 'NULL') : text(`${row[name]}`, 60)),
+      row => (row[name] === null ? el('em', {}, 'NULL') : textWithNames(`${row[name]}`, 60)),
       NUMERIC.test(type) ? 'number' : '',
     ]);
   shown.push([labels.details, row => link(href('value', addresses.get(row), { at: visit.query.at }), labels.history)]);

@@ -2,7 +2,7 @@
 
 import { findBlock } from '../node/ledger.js';
 import { href, link, text } from '../parts/inline.js';
-import { card, commands, curl, dgt, heading, loading, momentForm, note } from '../parts/layout.js';
+import { card, commands, curl, dgt, note, page } from '../parts/layout.js';
 import { signerLink } from '../parts/names.js';
 import { pager, records } from '../parts/table.js';
 import { labels, ledger, containers as words } from '../words/en.js';
@@ -12,18 +12,13 @@ import { kindOf, retentionOf } from './container.js';
 /** The page size. The node paginates by address and we can sort by name only within a page, so pages are large. */
 const LISTED = 1000;
 
-/** @type {Page} */
-export const containers = visit => [
-  heading(labels.containers, momentForm(visit, ledger.asOf)),
-  loading(visit, content),
-];
+export const containers = page(labels.containers, content, ledger.asOf);
 
 /** @type {Loader} */
 async function content(visit) {
   const { at, start } = visit.query;
   const block = await findBlock(visit, at);
   const query = { head: block.id, start, limit: LISTED };
-  /** @type {Rest.ContainerList} */
   const { data, paging } = await visit.get('containers', query);
   if (!data.length && !start && !paging.next)
     return card('', note(words.none), dgt('container create readings', 'ts TIMESTAMP PRIMARY KEY, value DOUBLE'));

@@ -1,23 +1,35 @@
 // The Contracts page: what the members have deployed. Commands and problems are a module's texts.
 
+import { attempt } from '../codec/guess.js';
+import { readSetting, readVoting } from '../node/ledger.js';
 import { badge, href, id, link, text } from '../parts/inline.js';
-import { card, command, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
-import { labels, contracts as words } from '../words/en.js';
+import { card, command, commands, curl, dgt, facts, loading, note, notice, page } from '../parts/layout.js';
+import { labels, ledger, contracts as words } from '../words/en.js';
 import { fill, number } from '../words/format.js';
 
-/** @type {Page} */
-export const contracts = visit => [heading(labels.contracts), loading(visit, content)];
-
-/** @type {Loader} */
-async function content({ get }) {
-  /** @type {[Rest.Families, Rest.ContainerList]} */
+export const contracts = page(labels.contracts, async visit => {
+  const { get } = visit;
   const [{ data }, containers] = await Promise.all([get('tx_families'), get('containers', { limit: 1000 })]);
-  const cards = data.flatMap(it => (it.contract ? card(it.name, details(it.contract, it.commands, containers)) : []));
+  const { needed, proposals } = await readVoting(visit);
+  const cards = data.flatMap(({ name, contract, commands }) => {
+    const own = proposals.filter(it => it.setting === `dgt.contract.${name}`);
+    const notices = own.map(it => loading(visit, pending, it, needed));
+    return contract ? card(name, notices, details(contract, commands, containers)) : [];
+  });
   if (!cards.length) return card('', note(words.none), command('dgt', 'contract', 'new', 'token'));
   return [cards, commands(curl('tx_families'), dgt('contract list'))];
+});
+
+/** @type {Loader<[Proposal, Voting['needed']]>} */
+async function pending(visit, { setting, value, votes }, needed) {
+  const old = await readSetting(visit, setting);
+  const [before, after] = [old, value].map(it => attempt(() => JSON.parse(it)) ?? {});
+  const changed = Object.keys({ ...before, ...after }).filter(it => `${before[it]}` !== `${after[it]}`);
+  const tally = link(href('state'), fill(ledger.threshold, votes.filter(it => it.accepts).length, needed));
+  return notice('warn', value ? fill(words.upgrade, changed.join(', ')) : words.removal, tally);
 }
 
-/** @type {(contract: Rest.DeployedContract, verbs: string[], containers: Rest.ContainerList) => Content} */
+/** @type {Part<[Rest.DeployedContract, string[], Rest.ContainerList]>} */
 function details({ name, key, definition: it, module: { bytes, hash, problem } }, verbs, { data, paging }) {
   const state = it.paused ? badge('warn', words.paused) : !problem && badge('good', words.active);
   const calls = link(href('transactions', '', { family: name }), words.calls);

@@ -5,21 +5,17 @@ import { readAliases } from '../node/deeds.js';
 import { valueAt } from '../node/ledger.js';
 import { transactionList } from '../parts/deeds.js';
 import { el } from '../parts/dom.js';
-import { href, id, link, text, time, visible } from '../parts/inline.js';
-import { card, commands, curl, dgt, facts, heading, loading, note, strip } from '../parts/layout.js';
+import { href, link, text, time, visible } from '../parts/inline.js';
+import { card, commands, curl, dgt, facts, loading, note, page, strip } from '../parts/layout.js';
+import { keyId } from '../parts/names.js';
 import { accountLink } from '../parts/parties.js';
 import { ROWS, list, pageLink, pager } from '../parts/table.js';
 import { labels, ledger, money as words } from '../words/en.js';
 import { amount } from '../words/format.js';
 import { accountState, signers } from './account.js';
 
-/** @type {Page} */
-export const money = visit => [heading(labels.money), loading(visit, content)];
-
-/** @type {Loader} */
-async function content(visit) {
+export const money = page(labels.money, async visit => {
   if (!(await valueAt(visit, COIN_ADDRESS)).data) return card('', note(words.noCoin), dgt('dec emission coin.toml'));
-  /** @type {Rest.CoinAnswer} */
   const { data: coin } = await visit.get('dec');
   const figures = [
     [words.supply, coin.supply],
@@ -33,8 +29,8 @@ async function content(visit) {
     [words.minting, amount(coin.pools.minting)],
     [words.sale, amount(coin.pools.sale)],
     [words.issuers, signers(coin.issuers)],
-    [words.admin, id(coin.admin)],
-    [words.consortium, [id(coin.consortium), el('div', {}, signers(coin.signers))]],
+    [words.admin, keyId(coin.admin)],
+    [words.consortium, [keyId(coin.consortium), el('div', {}, signers(coin.signers))]],
   );
   return [
     strip(...figures.map(([name, value]) => [name, amount(value), visible(coin.symbol ?? coin.name)])),
@@ -42,11 +38,10 @@ async function content(visit) {
     el('div.columns', {}, card(words.accounts, loading(visit, accounts)), card(words.coin, terms)),
     commands(curl('dec'), curl('dec/accounts'), dgt('dec supply --check'), dgt('dec account list')),
   ];
-}
+});
 
 /** @type {Loader} */
 async function accounts(visit) {
-  /** @type {Rest.AccountList} */
   const { data, paging } = await visit.get('dec/accounts', { start: visit.query.start, limit: ROWS });
   const aliases = await readAliases(
     visit,

@@ -34,7 +34,7 @@ class NetworkPage {
   isPaused = false;
   boxes = { health: el('div.stack'), strip: el('div'), hint: el('div'), validators: el('div'), blocks: el('div') };
   processors = el('div.stack');
-  /** @type {{ validators: Validator[], views: Rest.View[], at: number, view?: string }} */
+  /** @type {Committee & { views: Rest.View[], at: number, view?: string }} */
   committee = { validators: [], views: [], at: 0 };
   /** @type {Rest.Speed['data']} */
   speed = { interval_seconds: 0, intervals: [] };
@@ -49,10 +49,8 @@ class NetworkPage {
   }
 
   async load() {
-    const {
-      boxes,
-      visit: { signal },
-    } = this;
+    const { boxes } = this;
+    const { signal } = this.visit;
     await Promise.all([this.readCommittee(), this.readSpeed()]);
     watch('view', view => this.player.offer(view), signal);
     watch('blocks', chain => this.drawChain(chain), signal);
@@ -94,11 +92,8 @@ class NetworkPage {
   }
 
   drawStatus() {
-    const {
-      node,
-      boxes,
-      committee: { validators, views },
-    } = this;
+    const { node, boxes } = this;
+    const { validators, views } = this.committee;
     this.player.committee = { epoch: node?.epoch, validators };
     if (!node || this.isPaused) return;
     patch(boxes.health, health(node, validators), backlogCard(node));

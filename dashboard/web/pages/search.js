@@ -12,8 +12,6 @@ import { list, table } from '../parts/table.js';
 import { containers, frame, labels, ledger as words, money } from '../words/en.js';
 import { number, parseHeight } from '../words/format.js';
 
-/** @typedef {(visit: Visit, hex: string) => Promise<{ kind: string, label: string, to: string }[]>} Finder */
-
 /** @type {Page} */
 export const search = visit => [heading(labels.search, text(visit.item, 70)), loading(visit, content)];
 
@@ -69,7 +67,6 @@ async function byHeight(visit) {
 /** @type {Finder} */
 async function byId({ get }, hex) {
   if (hex.length < 8 || hex.length > 128) return [];
-  /** @type {Rest.Matches} */
   const { data } = await get('find', { id: hex });
   return data.map(({ kind, id }) => {
     const page = kind === 'block' || kind === 'transaction' ? kind : 'batch';

@@ -1,15 +1,13 @@
 // The State page: lists the namespaces, and the selected namespace's values. For settings, also shows the voting rules.
 
-import { fromBase64 } from '../client.js';
-import { dottedAddress } from '../families/common.js';
-import { SETTINGS, VOTE, decodeProposals, decodeSettings } from '../families/settings.js';
-import { findBlock, valueAt } from '../node/ledger.js';
+import { SETTINGS } from '../families/settings.js';
+import { findBlock, readVoting } from '../node/ledger.js';
 import { readDescriber, titleOf } from '../node/names.js';
 import { el } from '../parts/dom.js';
-import { badge, blockLink, href, id, longText, time } from '../parts/inline.js';
+import { badge, blockAndTime, href, id, longText } from '../parts/inline.js';
 import { valueList } from '../parts/items.js';
 import { card, commands, curl, dgt, facts, heading, loading, momentForm, note } from '../parts/layout.js';
-import { signerLink } from '../parts/names.js';
+import { signerLink, textWithNames } from '../parts/names.js';
 import { ROWS, pager, records } from '../parts/table.js';
 import { labels, ledger as words } from '../words/en.js';
 import { fill } from '../words/format.js';
@@ -19,18 +17,12 @@ export function state(visit) {
   const prefix = visit.item || SETTINGS;
   return [
     heading(labels.state, momentForm(visit, words.asOf)),
-    el(
-      'div.sidebar',
-      {},
-      loading(visit, () => namespaces(visit, prefix)),
-      loading(visit, () => values(visit, prefix)),
-    ),
+    el('div.sidebar', {}, loading(visit, namespaces, prefix), loading(visit, values, prefix)),
   ];
 }
 
-/** @type {(visit: Visit, prefix: string) => Promise<Content>} */
+/** @type {Loader<[string]>} */
 async function namespaces({ get, query: { at } }, prefix) {
-  /** @type {Rest.Families} */
   const { data } = await get('tx_families');
   const all = new Set(data.flatMap(family => family.namespaces.map(namespace => namespace.slice(0, 6))));
   return el(
@@ -50,19 +42,18 @@ async function namespaces({ get, query: { at } }, prefix) {
   );
 }
 
-/** @type {(visit: Visit, prefix: string) => Promise<Content>} */
+/** @type {Loader<[string]>} */
 async function values(visit, prefix) {
   const { at, start } = visit.query;
   const block = await findBlock(visit, at);
   const query = { address: prefix, head: block.id, start, limit: ROWS };
-  /** @type {[Rest.StateList, Rest.Families]} */
   const [{ data, paging }, families] = await Promise.all([visit.get('state', query), visit.get('tx_families')]);
   const describe = await readDescriber(visit, data, block.id);
   return [
-    prefix === SETTINGS && loading(visit, () => rules(visit, block.id)),
+    prefix === SETTINGS && loading(visit, rules, block.id),
     card(
       titleOf(families.data, prefix) ?? prefix,
-      note(words.afterBlock, blockLink(block.block_num), ' · ', time(block.time_ms)),
+      note(words.afterBlock, blockAndTime(block)),
       data.length
         ? valueList(data, at, pager(visit, paging.next_position, { at: block.block_num }), describe)
         : [note(words.noValues), dgt('bgt set alice 100')],
@@ -71,26 +62,21 @@ async function values(visit, prefix) {
   ];
 }
 
-/** @type {(visit: Visit, head: string) => Promise<Content>} */
+/** @type {Loader<[string]>} */
 async function rules(visit, head) {
-  const [keys, threshold, open] = await Promise.all(
-    ['authorized_keys', 'approval_threshold', 'proposals'].map(async name => {
-      const { data } = await valueAt(visit, dottedAddress(SETTINGS, VOTE + name), head);
-      return decodeSettings(fromBase64(data ?? '')).find(([key]) => key === VOTE + name)?.[1] ?? '';
-    }),
-  );
-  const [voters, proposals] = [keys.split(',').flatMap(key => key.trim() || []), decodeProposals(open)];
+  const { keys, needed, proposals } = await readVoting(visit, head);
+  const voters = keys.split(',').flatMap(key => key.trim() || []);
   return card(
     words.rules,
     facts(
-      [words.needed, fill(words.threshold, threshold || 1, voters.length)],
+      [words.needed, fill(words.threshold, needed, voters.length)],
       [words.voters, voters.map(key => [signerLink(key), ' '])],
       [words.proposals, !proposals.length && words.none],
     ),
     proposals.length > 0 &&
       records(proposals, [
-        [labels.action, it => longText(it.summary, 200), 'wide'],
-        [labels.status, it => fill(words.threshold, it.votes.filter(vote => vote.accepts).length, threshold || 1)],
+        [labels.action, it => longText(it.summary, 200, textWithNames), 'wide'],
+        [labels.status, it => fill(words.threshold, it.votes.filter(vote => vote.accepts).length, needed)],
         [
           labels.votes,
           it =>

@@ -2,47 +2,39 @@
 
 import { fromBase64 } from '../client.js';
 import { describePayload } from '../families/all.js';
-import { eventsOf } from '../families/outcome.js';
+import { completed, eventsOf, paymentsOf } from '../families/outcome.js';
 import { accountsOf, deedOf, readAliases } from '../node/deeds.js';
 import { findBlock, valueAt } from '../node/ledger.js';
 import { readDescriber } from '../node/names.js';
-import { deedFacts } from '../parts/deeds.js';
+import { deedFacts, deedList } from '../parts/deeds.js';
 import { badge, blockLink, href, id, idLink, link, longText, text, time } from '../parts/inline.js';
 import { familyLink, namedValue } from '../parts/items.js';
-import { card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';
-import { signerLink } from '../parts/names.js';
+import { card, commands, curl, dgt, facts, loading, note, page } from '../parts/layout.js';
+import { actingAs, signerLink, textWithNames } from '../parts/names.js';
 import { bytesView, payloadView } from '../parts/payload.js';
-import { list } from '../parts/table.js';
-import { checks, labels, ledger as words } from '../words/en.js';
+import { ROWS, list } from '../parts/table.js';
+import { checks, labels, ledger as words, money } from '../words/en.js';
 import { checkBar } from './check-bar.js';
 
-/** @type {Page} */
-export const transaction = visit => [heading(labels.transaction), loading(visit, content)];
-
-/** @type {Loader} */
-async function content(visit) {
+export const transaction = page(labels.transaction, async visit => {
   const { get, item } = visit;
-  /** @type {Rest.TransactionAnswer} */
   const { data } = await get(`transactions/${encodeURIComponent(item)}`);
-  /** @type {[Rest.Receipts, Rest.Matches]} */
-  const [
-    {
-      data: [receipt],
-    },
-    found,
-  ] = await Promise.all([get('receipts', { id: item }), get('find', { id: item })]);
+  const [receipts, found] = await Promise.all([get('receipts', { id: item }), get('find', { id: item })]);
+  const [receipt] = receipts.data;
   const block = await findBlock(visit, `${found.data.find(it => it.kind === 'transaction')?.block_id}`);
   const deed = deedOf(data, { time_ms: block.time_ms, events: receipt.events });
   const { family, signer, payload } = deed.record;
   const aliases = await readAliases(visit, accountsOf([deed]));
+  const events = eventsOf(receipt.events);
+  const payments = paymentsOf(events).map(it => ({ ...deed, ...it, outcome: completed(it.done), brief: family }));
   const changes = receipt.state_changes.map(it => ({
     address: it.address,
     data: it.type === 'SET' ? (it.value ?? '') : null,
   }));
   const describe = await readDescriber(visit, changes, block.id);
-  const place = [item, block.block_num, block.time_ms, JSON.stringify(eventsOf(receipt.events))];
+  const place = [item, block.block_num, block.time_ms, JSON.stringify(events)];
   const blobs = [...receipt.events.map(it => it.data ?? ''), ...receipt.data];
-  /** @type {(claim: Claim) => unknown[]} */
+  /** @type {Check['proven']} */
   const provenPlace = it => [it.transactionId, it.header.height, it.header.time, JSON.stringify(it.events)];
   return [
     checkBar(
@@ -69,21 +61,22 @@ async function content(visit) {
         [labels.status, [badge('plain', words.final), words.inBlock, blockLink(block.block_num)]],
         [labels.time, time(block.time_ms)],
         [labels.id, id(item)],
-        [labels.signer, signerLink(signer)],
+        [labels.signer, [signerLink(signer), actingAs(deed.actor)]],
         [labels.family, [familyLink(family), ' ', text(data.header.family_version)]],
         [labels.nonce, data.header.nonce && text(data.header.nonce, 256)],
       ),
     ),
+    payments.length > 1 && card(money.payments, await deedList(visit, payments.slice(0, ROWS))),
     card(words.changes, changes.length ? changeList(visit, changes, block, describe) : note(words.noChanges)),
     card(labels.payload, payloadView(family, payload)),
     related(data, receipt),
     commands(curl(`transactions/${item}`), dgt('transaction show', item), dgt('transaction proof', item)),
   ];
-}
+});
 
-/** @type {(visit: Visit, changes: StateValue[], block: Rest.Vertex, describe: Describer) => Content} */
+/** @type {Part<[Visit, StateValue[], Rest.Vertex, Describer]>} */
 function changeList(visit, changes, { parents: [parent] }, describe) {
-  /** @type {(address: string) => Content} */
+  /** @type {Part<[string]>} */
   const before = address =>
     loading({ ...visit, with: query => href('value', address, query) }, async () =>
       namedValue(address, parent ? describe(await valueAt(visit, address, parent)).value : null),
@@ -91,7 +84,7 @@ function changeList(visit, changes, { parents: [parent] }, describe) {
   return list(
     changes.map(it => ({ ...describe(it), ...it })),
     [
-      [labels.name, it => it.name && link(href('value', it.address), text(it.name, 48))],
+      [labels.name, it => it.name && link(href('value', it.address), textWithNames(it.name, 48))],
       [words.before, it => before(it.address), 'wide'],
       [words.after, it => namedValue(it.address, it.value), 'wide'],
       [labels.address, it => idLink('value', it.address)],
@@ -99,7 +92,7 @@ function changeList(visit, changes, { parents: [parent] }, describe) {
   );
 }
 
-/** @type {(transaction: Rest.Transaction, receipt: Rest.Receipt) => Content} */
+/** @type {Part<[Rest.Transaction, Rest.Receipt]>} */
 const related = ({ header: { dependencies } }, { events, data }) => [
   dependencies.length > 0 &&
     card(

@@ -5,22 +5,10 @@ import { readDeeds } from '../node/deeds.js';
 import { findBlock, position, valueAt } from '../node/ledger.js';
 import { readDescriber } from '../node/names.js';
 import { el } from '../parts/dom.js';
-import { blockLink, href, id, link, longText, text, time } from '../parts/inline.js';
+import { blockAndTime, blockLink, href, id, link, longText, time } from '../parts/inline.js';
 import { namedValue, valueText } from '../parts/items.js';
-import {
-  baseNote,
-  card,
-  commands,
-  curl,
-  dgt,
-  facts,
-  heading,
-  loading,
-  momentForm,
-  note,
-  redirect,
-} from '../parts/layout.js';
-import { signerLink } from '../parts/names.js';
+import { baseNote, card, commands, curl, dgt, facts, loading, note, page, redirect } from '../parts/layout.js';
+import { actingAs, signerLink, textWithNames } from '../parts/names.js';
 import { pager, records } from '../parts/table.js';
 import { checks, labels, ledger as words } from '../words/en.js';
 import { fill } from '../words/format.js';
@@ -29,15 +17,12 @@ import { checkBar } from './check-bar.js';
 /** How many transactions to show per block. Their ids all go into one URL, whose length proxies limit. */
 const WRITERS = 2;
 
-/** @type {Page} */
-export const value = visit => [heading(labels.value, momentForm(visit, words.asOf)), loading(visit, content)];
+export const value = page(labels.value, content, words.asOf);
 
 /** @type {Loader} */
 async function content(visit) {
-  const {
-    item: address,
-    query: { at },
-  } = visit;
+  const { item: address } = visit;
+  const { at } = visit.query;
   if (address.length !== 70) return redirect(href('state', address, { at }));
   const block = await findBlock(visit, at);
   const stored = await valueAt(visit, address, block.id);
@@ -62,17 +47,14 @@ async function content(visit) {
       facts(
         [labels.name, name && longText(name)],
         [labels.value, valueText(value, longText)],
-        [words.afterBlock, [blockLink(block.block_num), ' · ', time(block.time_ms)]],
+        [words.afterBlock, blockAndTime(block)],
         [
           labels.address,
           [id(address), ' ', link(href('state', namespace, { at }), stateOf(address)?.title ?? namespace)],
         ],
       ),
     ),
-    card(
-      labels.history,
-      loading(visit, () => history(visit, block, describe)),
-    ),
+    card(labels.history, loading(visit, history, block, describe)),
     commands(
       curl(`state/${address}/history`),
       dgt('state show', address, '--head', block.id),
@@ -81,20 +63,15 @@ async function content(visit) {
   ];
 }
 
-/** @type {(visit: Visit, block: Rest.Vertex, describe: Describer) => Promise<Content>} */
+/** @type {Loader<[Rest.Vertex, Describer]>} */
 async function history(visit, block, describe) {
-  const {
-    get,
-    item: address,
-    query: { start = position(block.block_num) },
-  } = visit;
-  /** @type {Rest.RevisionList} */
+  const { get, item: address } = visit;
+  const { start = position(block.block_num) } = visit.query;
   const { data, paging, oldest_state } = await get(`state/${address}/history`, { start });
   const { next_position, base = '0' } = paging;
   const oldest = BigInt(oldest_state);
   const end = oldest > BigInt(base) ? !next_position && note(fill(words.pruned, oldest)) : baseNote(paging);
   if (!data.length) return end || note(words.noHistory);
-  /** @type {Rest.TransactionList} */
   const writers = await get('transactions', { id: data.flatMap(it => it.transactions.slice(-WRITERS)).join() });
   const deeds = await readDeeds(visit, writers.data);
   const rows = data.map(it => ({
@@ -102,7 +79,7 @@ async function history(visit, block, describe) {
     ...describe({ address, data: it.value }),
     writers: deeds
       .filter(deed => it.transactions.includes(deed.id))
-      .map(deed => deed.record)
+      .map(deed => Object.assign({ actor: deed.actor }, deed.record))
       .reverse(),
   }));
   return [
@@ -115,12 +92,12 @@ async function history(visit, block, describe) {
         [
           words.changedBy,
           ({ writers, transactions: { length } }) => [
-            writers.map(it => el('div', {}, link(href('transaction', it.id), text(it.summary, 80)))),
+            writers.map(it => el('div', {}, link(href('transaction', it.id), textWithNames(it.summary, 80)))),
             length > writers.length && el('small', {}, fill(words.moreWriters, length - writers.length)),
           ],
           'wide',
         ],
-        [labels.signer, it => it.writers.map(({ signer }) => el('div', {}, signerLink(signer)))],
+        [labels.signer, it => it.writers.map(by => el('div', {}, signerLink(by.signer), actingAs(by.actor)))],
       ],
       pager(visit, next_position),
     ),

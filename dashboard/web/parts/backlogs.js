@@ -7,7 +7,7 @@ import { card, note } from './layout.js';
 import { signerLink } from './names.js';
 import { table } from './table.js';
 
-/** @type {(node: NodeStatus) => Content} */
+/** @type {Part<[NodeStatus]>} */
 export function backlogCard({ backlogs = [], rejected = [] }) {
   const rows = [
     ...backlogs.slice(0, 4).flatMap(backlog => backlog.signers.map(it => ({ ...it, backlog }))),

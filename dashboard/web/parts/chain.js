@@ -1,24 +1,26 @@
 // The figures with their charts, and the newest blocks on the Network page.
 
 import { labels, network as words } from '../words/en.js';
-import { duration, fill, number } from '../words/format.js';
+import { duration, fill, number, rounded } from '../words/format.js';
 import { chart } from './chart.js';
 import { el } from './dom.js';
 import { blockLink, leaderOf } from './inline.js';
 import { strip } from './layout.js';
 import { table } from './table.js';
 
-/** @type {(rate: number) => string} */
-const rounded = rate => number(Number(rate.toFixed(rate < 10 ? 1 : 0)));
-
-/** @type {(node: NodeStatus, chain: Rest.LiveBlocks, speed: Rest.Speed['data']) => Content} */
+/** @type {Part<[NodeStatus, Rest.LiveBlocks, Rest.Speed['data']]>} */
 export function figures(node, { blocks, finality_ms }, { interval_seconds: seconds, intervals }) {
   const { p50, p99 } = finality_ms;
   const rates = intervals.map(it => it.transactions / seconds);
   const [means, longest] = [intervals.map(it => it.mean_ms ?? 0), intervals.map(it => it.longest_ms ?? 0)];
-  const perSecond = (/** @type {number} */ rate) => `${rounded(rate)} ${words.perSecond}`;
+  const perSecond = (/** @type {number} */ rate) => `${number(rounded(rate))} ${words.perSecond}`;
   const all = strip(
-    [words.throughput, rounded(rates.at(-1) ?? 0), words.perSecond, chart(words.throughput, seconds, perSecond, rates)],
+    [
+      words.throughput,
+      number(rounded(rates.at(-1) ?? 0)),
+      words.perSecond,
+      chart(words.throughput, seconds, perSecond, rates),
+    ],
     [
       labels.finalAfter,
       duration(p50),
@@ -32,7 +34,7 @@ export function figures(node, { blocks, finality_ms }, { interval_seconds: secon
   return el('div.speed', {}, all);
 }
 
-/** @type {(chain: Rest.LiveBlocks, now: number) => Content} */
+/** @type {Part<[Rest.LiveBlocks, number]>} */
 export const newestBlocks = ({ blocks }, now) =>
   table(blocks, [
     [labels.height, it => blockLink(it.block_num)],

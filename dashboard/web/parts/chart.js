@@ -8,7 +8,7 @@ import { el } from './dom.js';
 const FEWEST_BARS = 12;
 const HEIGHT = 100;
 
-/** @type {(value: number) => number} */
+/** @param {number} value */
 function roundUp(value) {
   const unit = 10 ** Math.floor(Math.log10(value));
   return unit * ([1, 2, 5].find(step => step * unit >= value) ?? 10);

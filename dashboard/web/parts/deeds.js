@@ -2,19 +2,20 @@
 
 import { accountsOf, readAliases, readDeeds } from '../node/deeds.js';
 import { labels, money } from '../words/en.js';
-import { amount, shortTime } from '../words/format.js';
+import { amount } from '../words/format.js';
 import { el } from './dom.js';
-import { badge, href, link, text } from './inline.js';
+import { badge, href, link, text, time } from './inline.js';
 import { note } from './layout.js';
+import { actingAs, textWithNames } from './names.js';
 import { partyLink, partyText } from './parties.js';
 import { footer, table } from './table.js';
 
-/** @type {(outcome: Outcome) => HTMLElement} */
+/** @type {Part<[Outcome]>} */
 export const outcomeBadge = ({ tone, label }) => badge(tone, label);
 
 /**
  * An amount that did not move is pale.
- * @type {(deed: Movement & { outcome: Outcome }) => Content}
+ * @type {Part<[Effect]>}
  */
 const amountOf = it =>
   it.amount !== undefined &&
@@ -22,9 +23,9 @@ const amountOf = it =>
 
 /**
  * Accounts are shown in full, because somebody could search for a key whose account begins and ends like another.
- * @type {(deed: Movement & { outcome: Outcome }, aliases?: Aliases) => Fact[]}
+ * @type {(deed: Effect, aliases?: Aliases) => Fact[]}
  */
-export const deedFacts = (deed, aliases = undefined) => [
+export const deedFacts = (deed, aliases) => [
   [labels.outcome, el('span.verdict', {}, outcomeBadge(deed.outcome))],
   [labels.from, !deed.from?.key && partyLink(deed.from, aliases, true)],
   [labels.to, partyLink(deed.to, aliases, true)],
@@ -42,24 +43,18 @@ const download = it => ({
   outcome: it.outcome.label,
 });
 
-/** @type {(ms: string) => HTMLElement} */
-function moment(ms) {
-  const date = new Date(Number(ms));
-  return el('time', { datetime: date.toISOString(), title: date.toISOString() }, shortTime(date));
-}
-
-/** @type {(visit: Visit, deeds: Deed[], pager?: Content, more?: Column<Deed>[]) => Promise<Content>} */
-export async function deedList(visit, deeds, pager, more = []) {
+/** @type {Loader<[Deed[], Content?, Column<Deed>[]?]>} */
+export async function deedList(visit, deeds, pager = null, more = []) {
   const aliases = await readAliases(visit, accountsOf(deeds));
   /** @type {Column<Deed>[]} */
   const columns = [
-    [labels.time, it => link(href('transaction', it.id), moment(it.time_ms)), 'when'],
-    [labels.from, it => partyLink(it.from, aliases), 'side'],
+    [labels.time, it => link(href('transaction', it.id), time(it.time_ms, true)), 'when'],
+    [labels.from, it => [partyLink(it.from, aliases), it.from?.key && actingAs(it.actor)], 'side'],
     [labels.to, it => partyLink(it.to, aliases), 'side'],
     [labels.amount, amountOf, 'number.sum'],
     [labels.outcome, it => outcomeBadge(it.outcome), 'outcome'],
     ...more,
-    [labels.action, it => link(href('transaction', it.id), text(it.brief ?? '')), 'wide.brief'],
+    [labels.action, it => link(href('transaction', it.id), textWithNames(it.brief ?? '')), 'wide.brief'],
   ];
   return el(
     'div.deeds',
@@ -70,6 +65,6 @@ export async function deedList(visit, deeds, pager, more = []) {
   );
 }
 
-/** @type {(visit: Visit, transactions: Rest.Transaction[], pager?: Content) => Promise<Content>} */
+/** @type {Loader<[Rest.Transaction[], Content?]>} */
 export const transactionList = async (visit, transactions, pager) =>
   deedList(visit, await readDeeds(visit, transactions), pager);

@@ -10,14 +10,15 @@ function collect(content, nodes) {
 }
 
 /**
- * @param {string} selector A tag with its classes, such as `p.note`.
+ * @template {string} Selector
+ * @param {Selector} selector A tag with its classes, such as `p.note`.
  * @param {Attributes} attributes A value that is a function becomes a listener for the event named by its key.
  * @param {Content[]} content
  */
 export function el(selector, attributes = {}, ...content) {
   const [tag, ...classes] = selector.split('.').filter(Boolean);
   const namespace = `http://www.w3.org/${SVG_TAGS.has(tag) ? '2000/svg' : '1999/xhtml'}`;
-  const element = /** @type {HTMLElement} */ (document.createElementNS(namespace, tag));
+  const element = /** @type {ElementOf<Selector>} */ (document.createElementNS(namespace, tag));
   if (classes.length) element.setAttribute('class', classes.join(' '));
   for (const [name, value] of Object.entries(attributes)) {
     if (typeof value === 'function') element.addEventListener(name, value);

@@ -17,10 +17,10 @@ const TONES = { STABLE: 'good', UNSTABLE: 'warn', WAIT: 'bad', INIT_WAIT: 'bad' 
 /** @type {(node: NodeStatus) => Tone} */
 const toneOf = node => TONES[node.network_state ?? ''] ?? 'plain';
 
-/** @type {(node: NodeStatus) => Content} */
+/** @type {Part<[NodeStatus]>} */
 export const stateBadge = node => badge(toneOf(node), node.network_state ?? words.replica);
 
-/** @type {(link: PeerLink) => boolean} */
+/** @param {PeerLink} link */
 export const hasWrongClock = link => Math.abs(link.clock_offset_ms ?? 0) > CLOCK_TOLERANCE_MS;
 
 /** @type {(node: NodeStatus, link: PeerLink) => number} */
@@ -31,7 +31,7 @@ export const blocksBehind = (node, link) =>
 export const isLagging = (node, link) =>
   link.why_not_voting === 'behind' || (link.is_up && blocksBehind(node, link) > LAG_TOLERANCE_BLOCKS);
 
-/** @type {(node: NodeStatus, validators: Validator[]) => Content} */
+/** @type {Part<[NodeStatus, Validator[]]>} */
 export function health(node, validators) {
   const isWell = node.duty === 'votes' && node.is_ready && !node.catching_up;
   const hindered = { behind: words.isBehind, outvoted: words.isOutvoted }[String(node.why_not_voting)];
@@ -84,11 +84,11 @@ function arithmetic(node, validators) {
     : `${total} ${fill(words.clusterQuorum, ...cluster)}`;
 }
 
-/** @type {(node: NodeStatus) => Content} */
+/** @type {Part<[NodeStatus]>} */
 function problems(node) {
   const { fault, catching_up, height, final_height, links, offenders, following, joining, leaving, change } = node;
   const { obstacle, is_ready, base, ids_height } = node;
-  /** @type {(tone: Tone, texts: string[], who: { name: string | null, validator: string }[]) => Content} */
+  /** @type {Part<[Tone, string[], Peer[]]>} */
   const about = (tone, [title, fix], who) =>
     who.length > 0 && notice(tone, fill(title, who.map(it => visible(it.name ?? it.validator)).join(', ')), fix);
   /** @type {(texts: string[], isIt: (link: PeerLink) => unknown) => Content} */

@@ -8,22 +8,22 @@ import { href, id, link, text } from './inline.js';
 import { textWithNames } from './names.js';
 import { records } from './table.js';
 
-/** @type {(family: string) => Content} */
+/** @type {Part<[string]>} */
 export const familyLink = family => link(href('transactions', '', { family }), text(family));
 
-/** @type {(value: string | null, show?: typeof text) => Content} */
+/** @type {Part<[string | null, typeof text?]>} */
 export const valueText = (value, show = text) => (value === null ? el('em', {}, labels.noValue) : show(value));
 
-/** @type {(address: string, value: string | null) => Content} */
+/** @type {Part<[string, string | null]>} */
 export const namedValue = (address, value) => valueText(value, stateOf(address)?.hasKeys ? textWithNames : text);
 
-/** @type {(address: string, name: string) => Content} */
+/** @type {Part<[string, string]>} */
 const meaningOf = (address, name) =>
   address.startsWith(SETTINGS) && el('div', {}, el('small', {}, settingMeanings.get(name)));
 
 /**
  * Without `describe`, as in a proof, it shows no name that is only the node's word.
- * @type {(values: StateValue[], at?: string, pager?: Content, describe?: Describer) => Content}
+ * @type {Part<[StateValue[], string?, Content?, Describer?]>}
  */
 export const valueList = (values, at, pager, describe) =>
   records(

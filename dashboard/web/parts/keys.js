@@ -5,7 +5,7 @@ import { el } from './dom.js';
 import { button } from './inline.js';
 import { facts } from './layout.js';
 
-/** @type {(by: number) => void} */
+/** @param {number} by */
 function moveRow(by) {
   const rows = [...document.querySelectorAll('tbody tr')].filter(row => row.querySelector('a'));
   rows[rows.findIndex(row => row.contains(document.activeElement)) + by]?.querySelector('a')?.focus();
@@ -14,20 +14,19 @@ function moveRow(by) {
 /** Installs the key listener. Returns the help dialog and the button that opens it. */
 export function shortcuts() {
   // Single-key shortcuts interfere with speech input, so they can be turned off.
-  const enabled = /** @type {HTMLInputElement} */ (el('input', { type: 'checkbox', checked: true }));
-  const dialog = /** @type {HTMLDialogElement} */ (
+  const enabled = el('input', { type: 'checkbox', checked: true });
+  /** @type {HTMLDialogElement} */
+  const dialog = el(
+    'dialog',
+    { 'aria-label': words.shortcuts },
+    el('h2', {}, words.shortcuts),
+    facts(...Object.entries(words.keys)),
     el(
-      'dialog',
-      { 'aria-label': words.shortcuts },
-      el('h2', {}, words.shortcuts),
-      facts(...Object.entries(words.keys)),
-      el(
-        'div.tools',
-        {},
-        el('label', {}, enabled, words.useShortcuts),
-        button(words.close, () => dialog.close()),
-      ),
-    )
+      'div.tools',
+      {},
+      el('label', {}, enabled, words.useShortcuts),
+      button(words.close, () => dialog.close()),
+    ),
   );
   /** @type {Record<string, () => unknown>} */
   const actions = {

@@ -9,28 +9,28 @@ import { showNames } from './names.js';
 
 const STATE_NOT_KEPT = 113;
 
-/** @type {(title: string, ...tools: Content[]) => HTMLElement} */
+/** @type {Part<[string, ...Content[]]>} */
 export const heading = (title, ...tools) => el('div.heading', {}, el('h1', { tabindex: -1 }, title), tools);
 
-/** @type {(title: string, ...content: Content[]) => HTMLElement} */
+/** @type {Part<[string, ...Content[]]>} */
 export const card = (title, ...content) => el('section.card', {}, title && el('h2', {}, title), content);
 
-/** @type {(...content: Content[]) => HTMLElement} */
+/** @type {Part<[...Content[]]>} */
 export const note = (...content) => el('p.note', {}, content);
 
 /**
  * Says on the last page of a list that it ends at the node's base.
- * @type {(paging: Rest.Paging) => Content}
+ * @type {Part<[Rest.Paging]>}
  */
 export const baseNote = ({ base, next_position }) =>
   !next_position && base && note(fill(words.belowBase, BigInt(base)));
 
-/** @type {(tone: Tone, title: string, ...content: Content[]) => HTMLElement} */
+/** @type {Part<[Tone, string, ...Content[]]>} */
 export const notice = (tone, title, ...content) => el(`div.notice.${tone}`, {}, el('strong', {}, title), ' ', content);
 
 /**
  * Renders [label, value] pairs, omitting those without a value.
- * @type {(...pairs: Fact[]) => HTMLElement}
+ * @type {Part<[...Fact[]]>}
  */
 export const facts = (...pairs) =>
   el(
@@ -39,7 +39,7 @@ export const facts = (...pairs) =>
     pairs.map(([name, value]) => value && [el('dt', {}, name), el('dd', {}, value)]),
   );
 
-/** @type {(...figures: Content[][]) => HTMLElement} */
+/** @type {Part<[...Content[][]]>} */
 export const strip = (...figures) =>
   el(
     'dl.strip',
@@ -51,14 +51,14 @@ export const strip = (...figures) =>
 
 /**
  * Shows grey placeholder rows, then replaces them with the content or the error.
- * @type {(visit: Visit, load: (visit: Visit) => Promise<Content>) => HTMLElement}
+ * @type {Loading}
  */
-export function loading(visit, load) {
+export function loading(visit, load, ...given) {
   const box = el('div.stack');
   const run = async () => {
     box.ariaBusy = 'true';
     replace(box);
-    replace(box, await load(visit).catch(error => failure(visit, error, run)));
+    replace(box, await load(visit, ...given).catch(error => failure(visit, error, run)));
     // Names may have arrived while the content was not on the page yet.
     showNames(box);
     box.ariaBusy = null;
@@ -68,12 +68,21 @@ export function loading(visit, load) {
 }
 
 /**
+ * A page with one part. With `asOf`, which is its label, the heading has a field for a height or date.
+ * @type {(title: string, load: Loader, asOf?: string) => Page}
+ */
+export const page = (title, load, asOf) => visit => [
+  heading(title, asOf && momentForm(visit, asOf)),
+  loading(visit, load),
+];
+
+/**
  * Navigates to another page. The promise never resolves, so the placeholder stays until the new page appears.
  * @type {(href: string) => Promise<Content>}
  */
 export const redirect = href => new Promise(() => location.replace(href));
 
-/** @type {(visit: Visit, error: Error & { code?: number }, retry: () => void) => HTMLElement} */
+/** @type {Part<[Visit, Failure, () => void]>} */
 export function failure(visit, { name, message, code }, retry) {
   // Nothing has gone wrong, and another try would not help.
   if (code === HISTORY_NOT_KEPT) return notice('plain', name, text(message, 500));
@@ -88,9 +97,9 @@ export function failure(visit, { name, message, code }, retry) {
   );
 }
 
-/** @type {(selector: string, input: Attributes, go: (value: string) => string, label?: string) => HTMLElement} */
-export function form(selector, input, go, label = undefined) {
-  const field = /** @type {HTMLInputElement} */ (el('input', { autocomplete: 'off', spellcheck: 'false', ...input }));
+/** @type {(input: Attributes, go: (value: string) => string, label?: string) => HTMLFormElement} */
+export function form(input, go, label = undefined) {
+  const field = el('input', { autocomplete: 'off', spellcheck: 'false', ...input });
   const submit = (/** @type {Event} */ event) => {
     event.preventDefault();
     const before = location.href;
@@ -98,19 +107,19 @@ export function form(selector, input, go, label = undefined) {
     // Reload the page even if the URL is unchanged, because the same query may have a new result.
     if (location.href === before) dispatchEvent(new Event('hashchange'));
   };
-  return el(selector, { submit }, label ? [el('label', {}, label, field), el('button', {}, words.go)] : field);
+  if (!label) return el('form.search', { submit }, field);
+  return el('form.tools', { submit }, el('label', {}, label, field), el('button', {}, words.go));
 }
 
-/** @type {(visit: Visit, label: string) => HTMLElement} */
+/** @type {Part<[Visit, string]>} */
 export const momentForm = (visit, label) =>
   form(
-    'form.tools',
     { name: 'at', value: visit.query.at, placeholder: words.moment },
     at => visit.with({ at, start: null }),
     `${label} (${TIME_ZONE})`,
   );
 
-/** @type {(...parts: string[]) => HTMLElement} */
+/** @type {Part<[...string[]]>} */
 export function command(...parts) {
   const line = parts
     .map(part => (/^[\w./:=-]+$/.test(part) ? part : `'${visible(part).replaceAll("'", "'\\''")}'`))
@@ -118,12 +127,12 @@ export function command(...parts) {
   return el('p.command', {}, el('code', {}, line), copyButton(line));
 }
 
-/** @type {(subcommand: string, ...parts: string[]) => HTMLElement} */
+/** @type {Part<[string, ...string[]]>} */
 export const dgt = (subcommand, ...parts) =>
   command('dgt', ...subcommand.split(' '), ...parts, '--url', urlOf('').slice(0, -1));
 
-/** @type {(path: string, query?: Query) => HTMLElement} */
+/** @type {Part<[string, Query?]>} */
 export const curl = (path, query) => command('curl', urlOf(path, query));
 
-/** @type {(...lines: Content[]) => HTMLElement} */
+/** @type {Part<[...Content[]]>} */
 export const commands = (...lines) => el('details', {}, el('summary', {}, words.commands), lines);

@@ -1,18 +1,19 @@
-// Draws keys, and groups such as `member:KEY:ROLE`. The name replaces the key when the node has told it.
+// Draws keys, accounts, and groups such as `member:KEY:ROLE`. The name replaces the key when the node has told it.
 
 import { KeyNames } from '../node/keys.js';
+import { labels } from '../words/en.js';
 import { el, patch } from './dom.js';
 import { copyButton, href, shortened, visible } from './inline.js';
 
 const KEY = '[0-9a-f]{64}(?:[0-9a-f]{2})?';
-const KEY_OR_GROUP = new RegExp(`\\b(member:${KEY}\\b(?::[\\w.-]{1,32})?|${KEY}\\b)`);
-const IN_FORCE = ['member', 'user', 'contract'];
+const KEY_OR_GROUP = new RegExp(`\\b(member:${KEY}\\b(?::[\\w.-]{1,32})?|${KEY}\\b|0x[0-9a-f]{44}\\b)`);
+const IN_FORCE = ['member', 'user', 'role', 'contract'];
 /** About how many characters a key takes when it is drawn. */
 const WIDTH = 16;
 
 /**
  * The key itself, or that of the group's member. Empty for any other text, which would fail the whole request.
- * @type {(value: string) => string}
+ * @param {string} value
  */
 const keyOf = value => (KEY_OR_GROUP.exec(value)?.[0] === value ? (value.split(':')[1] ?? value) : '');
 
@@ -24,11 +25,11 @@ export const startNames = ({ get }) => void (names = new KeyNames(get, () => sho
 
 /**
  * Searches the page, because `patch` may have moved a key to another element.
- * @type {(root: ParentNode) => void}
+ * @param {ParentNode} root
  */
 export const showNames = root => root.querySelectorAll('.key').forEach(showName);
 
-/** @type {(element: Element) => void} */
+/** @param {Element} element */
 function showName(element) {
   const value = element.getAttribute('title') ?? '';
   const key = keyOf(value);
@@ -39,23 +40,26 @@ function showName(element) {
   patch(element, visible(value.replace(key, () => found.name) + lapse));
 }
 
-/** @type {(value: string, href?: string) => HTMLElement} */
-export function keyText(value, href = undefined) {
+/** @type {Part<[string, string?, boolean?]>} */
+export function keyText(value, href = undefined, isOnlyName = false) {
   const key = keyOf(value);
   const short = key ? value.replace(key, shortened) : shortened(value);
-  const element = el(`${href ? 'a' : 'span'}.key`, { href, title: value }, short);
+  const element = el(`${href ? 'a' : 'span'}.key`, { href, title: value }, !isOnlyName && short);
   if (key) names.ask(key);
   showName(element);
   return element;
 }
 
-/** @type {(value: string, href?: string) => HTMLElement} */
+/** @type {Part<[string, string?]>} */
 export const keyId = (value, href) => el('span.id', {}, keyText(value, href), copyButton(value));
 
-/** @type {(key: string) => HTMLElement} */
+/** @type {Part<[string]>} */
 export const signerLink = key => keyId(key, href('transactions', '', { signer: key }));
 
-/** @type {(value: string, limit?: number) => HTMLElement} */
+/** @type {Part<[string?]>} */
+export const actingAs = key => key && el('div', {}, el('em', {}, labels.as), ' ', keyText(key));
+
+/** @type {Part<[string, number?]>} */
 export function textWithNames(value, limit = 140) {
   let left = limit;
   const parts = value.split(KEY_OR_GROUP).map((part, at) => {

@@ -17,13 +17,13 @@ import { list } from './table.js';
 const lines = (json, limit = Infinity) =>
   el('code', {}, json.slice(0, limit).split('\n').map(visible).join('\n'), json.length > limit && '…');
 
-/** @type {(bytes: Bytes) => Content} */
+/** @type {Part<[Bytes]>} */
 export function bytesView(bytes) {
   const json = attempt(() => indented(toText(bytes)));
   return json ? longText(json, 1200, lines) : longText(guess(bytes), 300);
 }
 
-/** @type {(family: string, base64: string) => Content} */
+/** @type {Part<[string, string]>} */
 export function payloadView(family, base64) {
   const [bytes, fields, raw] = [fromBase64(base64), payloadFields(family, base64), el('code')];
   const carried = attempt(() => familyOf(family)?.carried?.(bytes));

@@ -18,7 +18,7 @@ export const compareViews = (a, b) => Number(BigInt(a.epoch) - BigInt(b.epoch) |
 export class Player {
   /** @type {Rest.View | undefined} */
   shown;
-  /** @type {Parameters<typeof namesIn>[1]} */
+  /** @type {Committee} */
   committee = { validators: [] };
   /** @type {Rest.View | undefined} */
   #newest;

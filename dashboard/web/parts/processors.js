@@ -1,25 +1,23 @@
 // The families whose rules run in transaction processors. Names, versions and causes may be a processor's texts.
 
-import { labels, processors as words } from '../words/en.js';
+import { labels, network, processors as words } from '../words/en.js';
 import { duration, fill, number } from '../words/format.js';
 import { el } from './dom.js';
 import { badge, text, visible } from './inline.js';
 import { card, note, notice } from './layout.js';
 import { ROWS, table } from './table.js';
 
-/** @typedef {NonNullable<NodeStatus['processors']>[0]} ProcessorFamily */
-
 /** @type {Record<string, Tone>} */
 const TONES = { serving: 'good', resting: 'warn', unserved: 'bad', outvoted: 'bad', not_enabled: 'warn' };
 
-/** @type {(node: NodeStatus) => Content} */
+/** @type {Part<[NodeStatus]>} */
 export function unservedNotice({ processors = [], has_component_port }) {
   const names = processors.filter(it => it.state === 'unserved').map(it => visible(it.name));
   const fix = has_component_port ? words.start : words.closed;
   return names.length > 0 && notice('bad', fill(words.unserved, names.join(', ')), fix);
 }
 
-/** @type {(node: NodeStatus) => Content} */
+/** @type {Part<[NodeStatus]>} */
 export function processorCard({ processors = [], time_ms }) {
   if (processors.length === 0) return null;
   // Enabled families come first, so that no number of registrations hides them.
@@ -40,13 +38,13 @@ export function processorCard({ processors = [], time_ms }) {
   );
 }
 
-/** @type {(registered: ProcessorFamily['registered'][0]) => string} */
+/** @type {(registered: Registration) => string} */
 const registration = ({ version, connections, is_answering }) =>
   is_answering ? (connections > 1 ? `${version} ×${connections}` : version) : fill(words.silent, version);
 
-/** @type {(family: ProcessorFamily, nowMs: string) => Content} */
+/** @type {Part<[ProcessorFamily, string]>} */
 function failure({ last_failure }, nowMs) {
   if (!last_failure) return '–';
   const age = duration(Math.max(1000, Number(nowMs) - Number(last_failure.time_ms)));
-  return [fill(words.ago, age), el('small.trouble', {}, text(last_failure.cause, 300))];
+  return [fill(network.ago, age), el('small.trouble', {}, text(last_failure.cause, 300))];
 }

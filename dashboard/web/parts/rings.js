@@ -1,7 +1,7 @@
 // Draws a consensus view at one moment. The leader's cluster is the inner ring; the other clusters share the outer one.
 
 import { byPlace } from '../node/ledger.js';
-import { rings as words } from '../words/en.js';
+import { labels, rings as words } from '../words/en.js';
 import { number } from '../words/format.js';
 import { el } from './dom.js';
 
@@ -15,7 +15,7 @@ const GAP = 0.02;
 /** @type {(ms: number | null, now: number) => boolean} */
 export const hasHappened = (ms, now) => ms !== null && ms <= now;
 
-/** @type {(validator: string) => string} */
+/** @param {string} validator */
 const clusterOf = validator => validator.split('-')[0];
 
 /** @type {(radius: number, turn: number) => string[]} */
@@ -24,7 +24,7 @@ const point = (radius, turn) =>
 
 /**
  * Draws a validator as a dot. The left half shows a NOTARIZE vote, the right half FINALIZE, and a cross NULLIFY.
- * @type {(votes: boolean[], r: number) => Content}
+ * @type {Part<[boolean[], number]>}
  */
 export function dot([notarize, finalize, nullify], r) {
   const half = (sweep = 0) => `M0 ${-r}A${r} ${r} 0 0 ${sweep} 0 ${r}Z`;
@@ -37,39 +37,24 @@ export function dot([notarize, finalize, nullify], r) {
   ];
 }
 
-/** @type {(view: Rest.View, now: number, stage: string, nameOf: (place: string) => string) => Content} */
+/** @type {Part<[Rest.View, number, string, NameOf]>} */
 export function rings(view, now, stage, nameOf) {
   const all = Object.keys(view.votes).sort(byPlace);
   const inner = all.filter(validator => clusterOf(validator) === clusterOf(view.leader));
   const leader = inner.indexOf(view.leader);
+  const outer = all.filter(validator => !inner.includes(validator));
   return [
-    ring(
-      view,
-      now,
-      all.filter(validator => !inner.includes(validator)),
-      OUTER,
-      view.notarized_ms,
-      nameOf,
-    ),
-    ring(
-      view,
-      now,
-      [...inner.slice(leader), ...inner.slice(0, leader)],
-      INNER,
-      view.certified_ms ?? view.notarized_ms,
-      nameOf,
-    ),
-    el('text', { y: -24 }, view.block_num ? words.block : words.view),
+    ring(view, now, outer, OUTER, nameOf),
+    ring(view, now, [...inner.slice(leader), ...inner.slice(0, leader)], INNER, nameOf),
+    el('text', { y: -24 }, view.block_num ? labels.block : labels.view),
     el('text.height', {}, number(view.block_num ?? view.view)),
     el('text.stage', { y: 24 }, stage),
   ];
 }
 
-/**
- * @type {(view: Rest.View, now: number, validators: string[], radius: number, closedAt: number | null,
- *   nameOf: (place: string) => string) => Content}
- */
-function ring(view, now, validators, radius, closedAt, nameOf) {
+/** @type {Part<[Rest.View, number, string[], number, NameOf]>} */
+function ring(view, now, validators, radius, nameOf) {
+  const closedAt = (radius === INNER ? view.certified_ms : null) ?? view.notarized_ms;
   const isFinal = hasHappened(view.final_ms, now);
   const isNullified = !isFinal && hasHappened(view.nullified_ms, now);
   const isClosed = isFinal || (!isNullified && hasHappened(closedAt, now));
@@ -84,7 +69,7 @@ function ring(view, now, validators, radius, closedAt, nameOf) {
     votes: view.votes[validator].map(ms => hasHappened(ms, now)),
   }));
   const reach = Math.min(0.42 * share, 0.2);
-  /** @type {(part: typeof seats) => string} */
+  /** @param {typeof seats} part */
   const arcs = part =>
     part
       .map(({ turn }) => `M${point(radius, turn - reach)}A${radius} ${radius} 0 0 1 ${point(radius, turn + reach)}`)

@@ -6,35 +6,20 @@ import { badge, text, visible } from './inline.js';
 import { note } from './layout.js';
 import { table } from './table.js';
 
-/** @type {(block: Rest.Vertex, certificate: Rest.Certificate, topology: Dgt.Topology) => Content} */
+/** @type {Part<[Rest.Vertex, Rest.Certificate, Dgt.Topology]>} */
 export function signerTable(block, { sections, statement }, { clusters }) {
   const signed = new Set(sections.flatMap(section => section.signers.map(signer => signer.name)));
   const rows = clusters.map(({ name, validators }) => ({ name, all: validators.flatMap(it => it.name || []) }));
-  /** @type {(tone: Tone, names: string[]) => Content} */
-  const badges = (tone, names) => names.map(name => [badge(tone, visible(name)), ' ']);
+  /** @type {(hasSigned: boolean) => Part<[typeof rows[0]]>} */
+  const badges = hasSigned => row =>
+    row.all.map(name => signed.has(name) === hasSigned && [badge(hasSigned ? 'good' : 'plain', visible(name)), ' ']);
   return [
     table(
       rows.filter(it => it.all.length),
       [
         [labels.cluster, it => text(it.name)],
-        [
-          words.signed,
-          it =>
-            badges(
-              'good',
-              it.all.filter(name => signed.has(name)),
-            ),
-          'wide',
-        ],
-        [
-          words.notSigned,
-          it =>
-            badges(
-              'plain',
-              it.all.filter(name => !signed.has(name)),
-            ),
-          'wrap',
-        ],
+        [words.signed, badges(true), 'wide'],
+        [words.notSigned, badges(false), 'wrap'],
       ],
     ),
     note(

@@ -4,17 +4,15 @@ import { rings as words } from '../words/en.js';
 import { fill } from '../words/format.js';
 import { visible } from './inline.js';
 
-/** @typedef {{ ms: number | null, stage: string, sentence: string }} Step */
-
 /**
  * Looks up the names of a view's validators. In another epoch, others may have held the places, so these stay places.
- * @type {(view: Rest.View, committee: { epoch?: string, validators: Validator[] }) => (place: string) => string}
+ * @type {(view: Rest.View, committee: Committee) => NameOf}
  */
 export function namesIn(view, { epoch, validators }) {
   return place => visible(validators.find(it => it.validator === place && view.epoch === epoch)?.name ?? place);
 }
 
-/** @type {(view: Rest.View, nameOf?: (place: string) => string) => Step[]} */
+/** @type {(view: Rest.View, nameOf?: NameOf) => Step[]} */
 export function stepsOf(view, nameOf = String) {
   const silent = Object.keys(view.votes).filter(validator => view.votes[validator].every(ms => ms === null));
   const silentNames = silent.map(nameOf).join(', ');
@@ -36,16 +34,12 @@ export function stepsOf(view, nameOf = String) {
 
 /**
  * Returns three playback times per step, so that the votes appear gradually. In real time, most would appear at once.
- * @type {(view: Rest.View) => number[]}
+ * @param {Rest.View} view
  */
 export function momentsOf(view) {
-  const votes = Object.values(view.votes)
-    .flat()
-    .flatMap(ms => ms ?? [])
-    .sort((a, b) => a - b);
-  const ends = stepsOf(view)
-    .flatMap(step => step.ms ?? [])
-    .sort((a, b) => a - b);
+  const [votes, ends] = [Object.values(view.votes).flat(), stepsOf(view).map(step => step.ms)].map(times =>
+    times.flatMap(ms => ms ?? []).sort((a, b) => a - b),
+  );
   const moments = ends.flatMap((end, at) => {
     const arrivals = votes.filter(ms => ms > ends[at - 1] && ms < end);
     return [...[1, 2].map(third => arrivals[Math.ceil((third * arrivals.length) / 3) - 1] ?? ends[at - 1] ?? 0), end];

@@ -50,7 +50,7 @@ export function list(rows, columns, pager = null) {
  */
 export const records = (rows, columns, pager) => el('div.records', {}, list(rows, columns, pager));
 
-/** @type {(rows: () => unknown[], ...tools: Content[]) => HTMLElement} */
+/** @type {Part<[() => unknown[], ...Content[]]>} */
 export const footer = (rows, ...tools) =>
   el(
     'div.footer',
@@ -61,10 +61,10 @@ export const footer = (rows, ...tools) =>
     el('span.tools', {}, tools),
   );
 
-/** @type {(label: string, href: string | false | undefined) => Content} */
+/** @type {Part<[string, string | false | undefined]>} */
 export const pageLink = (label, href) => href && el('a.button', { href }, label);
 
-/** @type {(visit: Visit, next: string | undefined, more?: Query) => Content} */
+/** @type {Part<[Visit, string | undefined, Query?]>} */
 export const pager = (visit, next, more) => [
   pageLink(words.first, visit.query.start && visit.with({ start: null, seen: null })),
   pageLink(words.next, next && visit.with({ start: next, ...more })),

@@ -11,7 +11,10 @@ import { table } from './table.js';
 
 const LOW_DISK_BYTES = 2 ** 30;
 
-/** @type {(node: NodeStatus, validators: Validator[], views: Rest.View[]) => Content} */
+/** @type {Part<[string, unknown]>} */
+const marked = (value, isWrong) => (isWrong ? badge('warn', value) : value);
+
+/** @type {Part<[NodeStatus, Validator[], Rest.View[]]>} */
 export function validatorTable(node, validators, views) {
   // Skip the newest view, whose votes may still be on their way.
   const ended = views.slice(1).filter(view => view.outcome !== 'OPEN' && view.epoch === node.epoch);
@@ -38,14 +41,7 @@ export function validatorTable(node, validators, views) {
       [labels.role, it => roleOf(node, it)],
       [labels.link, ({ peer, validator }) => (peer ? linkState(peer) : validator === node.name ? words.self : '–')],
       [labels.behind, ({ peer }) => (peer?.final_height ? behind(node, peer) : '–'), 'number'],
-      [
-        labels.clock,
-        ({ peer }) => {
-          const offset = duration(peer?.clock_offset_ms);
-          return peer && hasWrongClock(peer) ? badge('warn', offset) : offset;
-        },
-        'number',
-      ],
+      [labels.clock, ({ peer }) => marked(duration(peer?.clock_offset_ms), peer && hasWrongClock(peer)), 'number'],
       [
         labels.missed,
         it => number(ended.filter(view => view.votes[it.validator]?.every(ms => ms === null)).length),
@@ -63,7 +59,7 @@ export function validatorTable(node, validators, views) {
 
 /**
  * Several members can list the same validator, or choose the same name. Only their keys tell them apart.
- * @type {(node: NodeStatus, validator: Validator) => Content}
+ * @type {Part<[NodeStatus, Validator]>}
  */
 function membersOf({ members = [] }, { name }) {
   const found = members.filter(it => it.validators.includes(name));
@@ -71,16 +67,13 @@ function membersOf({ members = [] }, { name }) {
   return links.length > 0 ? links : '–';
 }
 
-/** @type {(seconds: number | null | undefined) => string} */
+/** @param {number | null | undefined} seconds */
 const uptime = seconds => (typeof seconds === 'number' ? duration(1000 * Math.max(seconds, 1)) : words.unknown);
 
-/** @type {(bytes: string | null | undefined) => Content} */
-function freeDisk(bytes) {
-  if (!bytes) return words.unknown;
-  return Number(bytes) < LOW_DISK_BYTES ? badge('warn', byteSize(Number(bytes))) : byteSize(Number(bytes));
-}
+/** @type {Part<[string | null | undefined]>} */
+const freeDisk = bytes => (bytes ? marked(byteSize(Number(bytes)), Number(bytes) < LOW_DISK_BYTES) : words.unknown);
 
-/** @type {(node: NodeStatus, validator: Validator) => Content} */
+/** @type {Part<[NodeStatus, Validator]>} */
 function roleOf(node, { name, validator }) {
   if (node.offenders.some(it => it.name === name)) return badge('bad', words.byzantine);
   if (node.links.some(link => link.validator === validator && link.is_voting === false))
@@ -88,15 +81,12 @@ function roleOf(node, { name, validator }) {
   return node.leader === validator ? el('b', {}, words.leads) : words.votes;
 }
 
-/** @type {(link: PeerLink) => Content} */
+/** @type {Part<[PeerLink]>} */
 const linkState = ({ is_up, saturation: it, trouble }) => [
   it ? badge('warn', words.isSaturated) : is_up ? badge('good', words.up) : badge('bad', words.down),
   it && el('small.trouble', {}, fill(words.unsent, byteSize(Number(it.unsent_bytes)), duration(it.waited_ms))),
   trouble && el('small.trouble', {}, visible(trouble)),
 ];
 
-/** @type {(node: NodeStatus, link: PeerLink) => Content} */
-function behind(node, link) {
-  const blocks = number(blocksBehind(node, link));
-  return isLagging(node, link) ? badge('warn', blocks) : blocks;
-}
+/** @type {Part<[NodeStatus, PeerLink]>} */
+const behind = (node, link) => marked(number(blocksBehind(node, link)), isLagging(node, link));

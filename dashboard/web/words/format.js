@@ -4,38 +4,34 @@ const NUMBER = new Intl.NumberFormat();
 const AMOUNT = new Intl.NumberFormat(undefined, { maximumFractionDigits: 20 });
 const LOCAL_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'long' });
 const SHORT_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'short', timeStyle: 'medium' });
-/** @type {[number, string][]} */
-const UNITS = [
-  [864e5, 'day'],
-  [36e5, 'hour'],
-  [6e4, 'minute'],
-  [1e3, 'second'],
-  [1, 'millisecond'],
-];
-const DURATIONS = UNITS.map(([size, unit]) => ({
+const UNITS = { day: 864e5, hour: 36e5, minute: 6e4, second: 1e3, millisecond: 1 };
+const DURATIONS = Object.entries(UNITS).map(([unit, size]) => ({
   size,
   unit: new Intl.NumberFormat(undefined, { style: 'unit', unit }),
 }));
 
-/** @type {(value: number | bigint | string) => string} */
+/** @param {number | bigint | string} value */
 export const number = value => NUMBER.format(typeof value === 'string' ? BigInt(value) : value);
 
 /**
  * Formats an amount given as a decimal string. Intl formats strings exactly, whereas a number would be rounded.
- * @type {(text: string) => string}
+ * @param {string} text
  */
 export const amount = text => AMOUNT.format(/** @type {any} */ (text));
 
-/** @type {(ms: number | null | undefined) => string} */
+/** @param {number} value */
+export const rounded = value => Number(value.toFixed(Math.abs(value) < 10 ? 1 : 0));
+
+/** @param {number | null | undefined} ms */
 export function duration(ms) {
   if (typeof ms !== 'number') return '–';
   const { size, unit } = DURATIONS.find(({ size }) => Math.abs(ms) >= size) ?? DURATIONS[4];
-  return unit.format(Number((ms / size).toFixed(Math.abs(ms / size) < 10 && size <= 1e3 ? 1 : 0)));
+  return unit.format(size <= 1e3 ? rounded(ms / size) : Number((ms / size).toFixed()));
 }
 
 /**
  * Like `duration`, but never rounded.
- * @type {(ms: number) => string}
+ * @param {number} ms
  */
 export function period(ms) {
   const { size, unit } = DURATIONS.find(({ size }) => ms % size === 0) ?? DURATIONS[4];
@@ -44,17 +40,12 @@ export function period(ms) {
 
 export const TIME_ZONE = LOCAL_TIME.resolvedOptions().timeZone;
 
-/** @type {(date: Date) => string} */
-export const localTime = date => LOCAL_TIME.format(date);
+export const [localTime, shortTime] = [LOCAL_TIME.format, SHORT_TIME.format];
 
-/** @type {(date: Date) => string} */
-export const shortTime = date => SHORT_TIME.format(date);
-
-/** @type {(bytes: number) => string} */
+/** @param {number} bytes */
 export function byteSize(bytes) {
   const power = bytes >= 2 ** 40 ? 4 : bytes >= 2 ** 30 ? 3 : 2;
-  const size = bytes / 1024 ** power;
-  return `${number(Number(size.toFixed(size < 10 ? 1 : 0)))} ${'MGT'[power - 2]}iB`;
+  return `${number(rounded(bytes / 1024 ** power))} ${'MGT'[power - 2]}iB`;
 }
 
 /**
@@ -73,7 +64,7 @@ export const parseHeight = text =>
 
 /**
  * Parses an ISO 8601 date and time, by default in the local time zone. A date alone means the end of that day.
- * @type {(text: string) => number}
+ * @param {string} text
  */
 export function parseTime(text) {
   const [, day, time = '23:59:59.999'] = /^(\d{4}-\d\d-\d\d)(?:[ T](.+))?$/.exec(text) ?? [];

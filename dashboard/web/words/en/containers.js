@@ -21,7 +21,7 @@ export const containers = {
   startAt: 'Start at key',
   ascending: 'Lowest key first',
   descending: 'Highest key first',
-  someColumns: 'The first {0} of {1} columns. Downloads include every column.',
+  someColumns: 'The first {0} of {1} columns. Downloads have all.',
   dropped: 'dropped',
   storedRow: 'stored row',
   oneRow: '1 row',

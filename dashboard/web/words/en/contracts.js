@@ -5,6 +5,8 @@ export const contracts = {
   active: 'active',
   paused: 'paused',
   invalid: 'no valid code',
+  upgrade: 'An upgrade is proposed. It changes: {0}.',
+  removal: 'Its removal is proposed.',
   calls: 'Its transactions',
   versions: 'Versions',
   commands: 'Commands',

@@ -6,6 +6,7 @@ export const labels = {
   address: 'Address',
   age: 'Age',
   amount: 'Amount',
+  as: 'as',
   batch: 'Batch',
   batches: 'Batches',
   behind: 'Behind',

@@ -13,10 +13,9 @@ export const ledger = {
   decidedBy: 'Who decided it',
   signed: 'Voted FINALIZE',
   notSigned: 'Not included',
-  signers: '{0} of {1} validators signed. A certificate needs only a quorum, so the others may just have been late.',
+  signers: '{0} of {1} validators signed. A certificate needs only a quorum, so the others may have been late.',
   byDescendant: ' They signed block {0}, which makes its ancestors final.',
-  genesis:
-    'Block 0 has no certificate: nobody votes on it. It is derived from the network file that the members agreed on.',
+  genesis: 'Block 0 has no certificate: nobody votes on it. It is derived from the network file.',
   noTransactions: 'This block committed no transactions.',
   rejections: 'Rejected batches',
   invalidTransaction: 'Invalid transaction',
@@ -37,7 +36,7 @@ export const ledger = {
   },
   namespaces: 'Namespaces',
   afterBlock: 'After block ',
-  noValues: 'There are no values here. To create one, open a wallet:',
+  noValues: 'There are no values here. Create one:',
   rules: 'Who votes on a change',
   needed: 'A change needs',
   threshold: '{0} of {1} votes',
@@ -53,7 +52,7 @@ export const ledger = {
   pruned: 'The history ends here: the state before block {0} is no longer kept.',
   match: 'Match',
   searchHelp: [
-    'Search for a height, an id (8 characters suffice), an address, a public key, a validator, an alias, or an exact name.',
+    'Search for a height, an id (or its first 8 characters), an address, a public key, a validator, an alias, or an exact name.',
     'A transaction that is pending or was rejected is found only by the id of its batch.',
   ],
 };
@@ -84,10 +83,18 @@ export const families = {
   settings: {
     title: 'Settings',
     propose: 'propose {0} = {1}',
-    accept: 'accept proposal {0}',
-    reject: 'reject proposal {0}',
+    replace: 'propose to replace the admin key of {0} with {1}',
+    open: 'let a vote replace the admin key of {0}',
+    ACCEPT: 'accept proposal {0}',
+    REJECT: 'reject proposal {0}',
   },
-  identity: { title: 'Permissions', policy: 'policy {0}', role: 'role {0}', permit: 'permit {0}', deny: 'deny {0}' },
+  identity: {
+    title: 'Permissions',
+    policy: 'policy {0}',
+    role: 'role {0}',
+    PERMIT_KEY: 'permit {0}',
+    DENY_KEY: 'deny {0}',
+  },
   xcert: {
     title: 'Certificates',
     set: 'add the certificate of {0}',

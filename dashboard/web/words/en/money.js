@@ -28,7 +28,7 @@ export const money = {
   aliases: 'Aliases',
   alias: 'Alias',
   aliasTitle: 'The alias {0}',
-  someAliases: 'The ledger has too many aliases to look at all. An account may have one that is not shown.',
+  someAliases: 'The ledger has too many aliases, so some may not be shown.',
   pool: '{0} pool',
   key: 'key',
   holds: 'Holds',

@@ -21,7 +21,7 @@ export const network = {
   isOutvoted: 'has a wrong processor',
   duties: {
     votes: 'is ready to vote',
-    asks: 'has just started and is asking its peers for its last votes',
+    asks: 'has just started and asks its peers for its last votes',
     forgot: 'has lost its vote history and is waiting for its peers',
     silent: 'may have lost votes and will vote again in a later view',
     follows: 'follows the chain without voting',
@@ -46,11 +46,11 @@ export const network = {
   saturated: ['Saturated link to {0}.', 'If it lasts, the link is too slow for the load, or that node is too busy.'],
   mute: ['Linked, but not voting: {0}.', 'Run “dgt status” there to see why.'],
   outvoted: ['Wrong processor: {0}.', 'Run “dgt doctor” there.'],
-  lagging: ['Lagging: {0}.', 'If the gap does not shrink, run “dgt doctor” there.'],
-  clocks: ['The clock is off on {0}.', 'Check the time service (NTP) there and on this node.'],
+  lagging: ['Lagging: {0}.', 'If it lasts, run “dgt doctor” there.'],
+  clocks: ['The clock is off on {0}.', 'Check the time (NTP) there and on this node.'],
   source: 'Cannot follow {0}:',
   pause: 'Pause',
-  resume: 'Resume live updates',
+  resume: 'Resume',
   throughput: 'Throughput',
   perSecond: 'tx/s',
   latency: 'Time to finality, mean and longest',
@@ -65,8 +65,8 @@ export const network = {
   blocks: 'blocks',
   agreement: 'How the nodes agree',
   newestBlocks: 'Newest blocks',
-  idle: 'Nothing to show yet: blocks are made only when there are transactions. Try one:',
-  noVotes: 'A replica receives no votes. Open the dashboard of a validator to watch them.',
+  idle: 'Blocks are made only when there are transactions. Try one:',
+  noVotes: 'A replica receives no votes. Watch them on a validator.',
   self: 'this node',
   up: 'up',
   down: 'down',
@@ -78,7 +78,7 @@ export const network = {
   atPlace: ' (place {0})',
   byzantine: 'Byzantine',
   columns:
-    'Behind: lag in blocks, reported once a second; up to {0} is normal. Clock: offset from this node’s clock; up to {1} either way is normal.',
+    'Behind: lag in blocks, reported once a second; up to {0} is normal. Clock: offset from this node’s; up to {1} is normal.',
   members: ' Member: who says that it runs the validator.',
   missed: ' Missed: views in which it did not vote, out of the last {0}.',
   noOffenders: 'No validator is known to be Byzantine.',
@@ -93,10 +93,8 @@ export const backlogs = {
 };
 
 export const rings = {
-  picture: 'A diagram of one view’s votes, described in the adjacent list',
+  picture: 'One view’s votes, as described in the list',
   caption: 'View {0} in slow motion. A view is one attempt to decide a block; validators take turns as its leader.',
-  block: 'Block',
-  view: 'View',
   leads: ' leads',
   nobody: 'nobody',
   proposed: ['Proposed', '{0} proposes block {1}. Each validator executes it and, if it is valid, votes NOTARIZE.'],
@@ -113,5 +111,5 @@ export const rings = {
   earlier: '← Earlier',
   replay: 'Replay',
   later: 'Later →',
-  speed: 'Playback time per view',
+  speed: 'Time per view',
 };

@@ -3,7 +3,7 @@
 export const processors = {
   title: 'Transaction processors',
   unserved: 'No processor answers for {0}.',
-  start: 'Start or restart it. “dgt doctor” on this node’s machine has the details.',
+  start: 'Start or restart it, or run “dgt doctor” on this node’s machine.',
   closed: 'The component port is closed: set component.address.',
   states: {
     serving: 'serving',
@@ -22,6 +22,5 @@ export const processors = {
   waiting: 'Waiting',
   dropped: 'Dropped',
   lastFailure: 'Last failure',
-  ago: '{0} ago',
   more: '“dgt processor list” shows the rest.',
 };

@@ -28,9 +28,9 @@ export const checks = {
   trusted: 'Proofs are checked against this network.',
   forget: 'Forget it',
   badTrust: 'The lines “network”, “committee” and “block 0” are needed. Paste the whole output.',
-  noStorage: 'This browser does not let the page store anything.',
+  noStorage: 'This browser does not let the page store it.',
   file: 'A proof from another node',
-  fileHelp: 'Choose a JSON file with a certificate or a proof. It stays in this browser.',
+  fileHelp: 'A JSON file with a certificate or a proof. It stays in this browser.',
 };
 
 export const reasons = {

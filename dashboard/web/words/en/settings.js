@@ -2,7 +2,7 @@
 
 export const settingMeanings = new Map([
   ['dgt.consensus.block_max_bytes', 'The maximum block size'],
-  ['dgt.consensus.delta0_ms', 'The initial estimate of the network delay'],
+  ['dgt.consensus.delta0_ms', 'The first estimate of the network delay'],
   ['dgt.consensus.delta_max_ms', 'The largest estimate of the network delay'],
   ['dgt.consensus.processor_ms', 'How long a leader asks its transaction processors about one batch'],
   ['dgt.consensus.routing', 'Whether arbitrators carry votes between clusters'],

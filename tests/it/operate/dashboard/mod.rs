@@ -1,6 +1,7 @@
 //! Tests the dashboard in a real Chromium browser. With `DGT_SCREENSHOTS=`, screenshots of every page in each of its
 //! states are saved in `target/screenshots`.
 
+mod application;
 mod browser;
 mod calls;
 mod containers;
