@@ -30,7 +30,7 @@ declare namespace Rest {
   type Container = { address: string; columns: Array<Column>; contract?: string; id: string; insert_only: boolean; keep_ms: number | null; key: Array<string>; kind: "COLLECTION" | "TIME_SERIES"; name: string; owner: string; private?: { columns: Array<Column>; holders: Array<string> }; writers: Array<string> };
   type ContainerAnswer = { data: Container; head: string; link: string };
   type ContainerList = { data: Array<Container>; head: string; link: string; paging: Paging };
-  type DeployedContract = { definition: { adopt?: Array<string>; calls: Array<string>; code: Array<string>; deadline?: boolean; fuel: number; paused: boolean; sabre: boolean; tables?: Array<string>; versions: Array<string>; writes: Array<string> }; key: string; module: { bytes: number | null; hash: string | null; problem: string | null; schema: unknown }; name: string };
+  type DeployedContract = { definition: { adopt?: Array<string>; calls: Array<string>; code: Array<string>; deadline?: boolean; fuel: number; paused: boolean; roles?: boolean; sabre: boolean; tables?: Array<string>; versions: Array<string>; writes: Array<string> }; key: string; module: { bytes: number | null; hash: string | null; problem: string | null; schema: unknown }; name: string };
   type Epoch = { certificate: string | null; epoch: string; header: string; topology: Committee };
   type Error = { error: { code: number; message: string; title: string } };
   type Families = { data: Array<Family>; link: string };
@@ -70,7 +70,7 @@ declare namespace Rest {
   type RowProof = { block: FinalBlock; body?: string; columns: Array<string>; container: string; key: string; state: Array<{ address: string; proof: string; value: string | null }>; status: "PRESENT" | "ABSENT" | "EXPIRED" | "NO_CONTAINER"; values: Array<Cell> | null };
   type RowsAnswer = RowList | { data: RowProof; head: string; link: string };
   type Signers = { members: Array<string>; needed: number };
-  type Simulation = { data: Array<string>; events: Array<{ attributes: Array<{ key?: string; value?: string }>; data?: string; event_type?: string }>; fuel: number; head: string; inputs: Array<string>; needs_deadline: boolean; outputs: Array<string>; reads: Array<string>; rejection: { detail: string | null; message: string; reason: number } | null; state_changes: Array<{ address: string; type: "SET" | "DELETE"; value?: string }>; time_ms: string; writes: Array<string> };
+  type Simulation = { data: Array<string>; events: Array<{ attributes: Array<{ key?: string; value?: string }>; data?: string; event_type?: string }>; fuel: number; head: string; inputs: Array<string>; may_declare_all: boolean; needs_deadline: boolean; outputs: Array<string>; reads: Array<string>; rejection: { detail: string | null; message: string; reason: number } | null; state_changes: Array<{ address: string; type: "SET" | "DELETE"; value?: string }>; time_ms: string; writes: Array<string> };
   type SimulationAnswer = { data: Simulation; link?: string };
   type Snapshot = { block_num: string; certificate: string | null; header: string; manifest: string };
   type SnapshotAnswer = { data: Snapshot; link: string };

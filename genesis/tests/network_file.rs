@@ -56,7 +56,7 @@ fn network(shape: &[usize], keys: usize, threshold: u32) -> NetworkFile {
 fn executed(file: &NetworkFile) -> MemoryContext {
     let mut context = MemoryContext::new(file.time_ms());
     for batch in file.batches().expect("building the genesis batches should succeed") {
-        context.begin_block().expect("the earlier batches should select a known protocol");
+        context.adopt_protocol().expect("the earlier batches should select a known protocol");
         for transaction in &batch.transactions {
             context.apply(&registry(), transaction).expect("each genesis transaction should succeed");
         }

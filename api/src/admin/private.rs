@@ -32,6 +32,12 @@ pub(super) async fn accept(State(admin): State<AdminContext>, request: Request) 
             let unknown = "that key has replaced no member's admin key, as far as this node knows";
             let key =
                 key.filter(|key| admin_keys.is_later(key)).ok_or(AdminError::Conflict(unknown.to_owned()))?;
+            if admin_keys.is_retired(&key) {
+                return Err(AdminError::Conflict(
+                    "that key was replaced: ask its member for the present one".to_owned(),
+                )
+                .into());
+            }
             let nodes = member_record(&shared.api.reader, &admin_keys.id_of(&key))?.map(|it| it.nodes);
             store.accept_key(key)?;
             note.detail(&key.to_string());

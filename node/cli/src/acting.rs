@@ -7,7 +7,6 @@ use ledger_types::user::{Group, User, check_role};
 use ledger_types::{NetworkId, Protocol, PublicKey, Signature, nonce};
 use txfamilies::{BatchSigner, UnsignedTransaction};
 
-use crate::ask::{confirm, tell};
 use crate::client::Connection;
 use crate::families::require_protocol;
 use crate::member_ids::admin_keys;
@@ -31,10 +30,10 @@ pub(super) fn receiving_role(node: &Connection, text: &str) -> Result<Option<Pub
     let (Some(key), Some(group)) = (role_named(node, text)?, names::group(node, text)?) else {
         return Ok(None);
     };
-    if !names::has_users(node, &group)? {
-        tell(format_args!("warning: {text} has no user yet; `dgt member users` lists the roles"));
-        confirm("Go on anyway?")?;
-    }
+    ensure!(
+        names::has_users(node, &group)?,
+        "{text} has no user, so nothing was sent. `dgt member users` lists the roles; for a new one, enrol a user first"
+    );
     Ok(Some(key))
 }
 
@@ -50,11 +49,15 @@ pub(super) struct Signer {
 }
 
 impl Signer {
+    pub(super) fn known_as(seen: PublicKey, key: SigningKey) -> Self {
+        Self { key, seen, user: None, actor: None }
+    }
+
     /// `acting` is the value of `--as`.
     pub(super) fn new(node: &Connection, key: SigningKey, acting: Option<&str>) -> Result<Self> {
         let admin_keys = admin_keys(node)?;
         let id = admin_keys.id_of(&key.public_key());
-        let Some(text) = acting else { return Ok(Self { key, seen: id, user: None, actor: None }) };
+        let Some(text) = acting else { return Ok(Self::known_as(id, key)) };
         require_protocol(node, Protocol::V5, "--as needs")?;
         let members = users::members(node)?;
         let standing = members.standing(&id, node.now_ms()?, |address| node.state(address))?;
@@ -72,10 +75,15 @@ impl Signer {
                 Actor::Role { member: record.map_or(id, |it| it.member), role: text.to_owned() }
             }
         };
+        let roles = standing.clone().into_user().map(|user| Vec::from_iter(user.roles).join(", "));
+        let hint = roles
+            .filter(|it| !it.is_empty())
+            .map(|it| format!(" (this key's roles: {it})"))
+            .unwrap_or_default();
         let user = actor
             .admit((id, standing), &members, &admin_keys)
             .map_err(Error::msg)
-            .context("nothing was sent")?;
+            .with_context(|| format!("nothing was sent{hint}"))?;
         // The ledger lets any key that is no member act for roles of its own, but a stranger never means that.
         let is_own = matches!(actor, Actor::Role { member, .. } if member == id);
         ensure!(

@@ -61,6 +61,9 @@ impl AdminKey {
         [Some(key), earlier].into_iter().flatten().find(is_authorized).with_context(|| {
             let path = path.display();
             let authorized = authorized.join(", ");
+            let id = admin_keys.id_of(&public);
+            let public =
+                if id == public { public.to_string() } else { format!("{public}, which signs as {id},") };
             format!("{path}: the key {public} is not authorized to {action}; authorized keys: {authorized}")
         })
     }

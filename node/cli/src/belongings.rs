@@ -60,13 +60,14 @@ fn claims_on_record(record: DecRecord) -> Vec<(AccountId, String)> {
         Vec::from_iter(signers.members.iter().map(|member| (*member, what.to_owned())))
     };
     match record {
-        DecRecord::Account(account) => match &account.owners {
-            Owners::Several(owners) => each(owners, &format!("is an owner of the account {}", account.id)),
-            Owners::Key if account.balance > 0 => {
-                vec![(account.id, format!("has {} coins", account.amount(account.balance)))]
+        DecRecord::Account(account) => {
+            let coins = format!("has {} coins", account.amount(account.balance));
+            let mut claims = Vec::from_iter((account.balance > 0).then_some((account.id, coins)));
+            if let Owners::Several(owners) = &account.owners {
+                claims.extend(each(owners, &format!("is an owner of the account {}", account.id)));
             }
-            _ => Vec::new(),
-        },
+            claims
+        }
         DecRecord::Coin(coin) => [
             vec![(coin.charter.admin, "is the coin's admin".to_owned())],
             each(&coin.charter.issuers, "is an issuer of the coin"),

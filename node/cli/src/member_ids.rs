@@ -25,3 +25,11 @@ pub(super) fn as_id(node: &Connection, key: PublicKey) -> Result<PublicKey> {
     }
     Ok(id)
 }
+
+/// Like [`as_id`], for a command that also works without a node.
+pub(super) fn as_id_if_known(node: &Connection, key: PublicKey) -> PublicKey {
+    as_id(node, key).unwrap_or_else(|_| {
+        tell("note: no node was reached. If this key has replaced an admin key, give the member's first key instead");
+        key
+    })
+}

@@ -31,6 +31,14 @@ impl Signing {
         self.signer_at(&self.connection)
     }
 
+    /// For a command that needs no member's id, and so works through a gateway that takes only posts.
+    pub(super) fn signer_without_id(&self) -> Result<Signer> {
+        match self.acting {
+            Some(_) => self.signer(),
+            None => client_key(self.key.as_deref()).map(|key| Signer::known_as(key.public_key(), key)),
+        }
+    }
+
     pub(super) fn signer_at(&self, node: &Connection) -> Result<Signer> {
         Signer::new(node, client_key(self.key.as_deref())?, self.acting.as_deref())
     }

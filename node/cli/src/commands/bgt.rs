@@ -131,7 +131,7 @@ impl Change {
 
 impl Posting {
     fn submit(&self, out: &mut dyn Write, payload: &Payload) -> Result<()> {
-        let key = self.signing.signer()?;
+        let key = self.signing.signer_without_id()?;
         // Any response will do. Without one, no batch must be announced or noted as unfinished.
         self.signing.connection.ask(|node| node.send(&Request::get("/healthz")))?;
         let intent = format!("bgt {} {payload:?}", key.seen);

@@ -83,7 +83,7 @@ impl Rollback {
         for (id, key) in &undone.admin_keys {
             eprintln!(
                 "warning: this undoes the admin key {key} of the member {id}. The key before it signs again, even a \
-                 stolen one, so run `dgt member replace-key` again first"
+                 stolen one, so run `dgt member replace-key` again as soon as the network is back"
             );
         }
         if self.dry_run {

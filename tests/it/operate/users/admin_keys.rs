@@ -110,6 +110,7 @@ fn endow(site: &FullSite) {
         as_admin(&site.alpha, command);
     }
     alpha.ok("dgt container create tills 'id LONG PRIMARY KEY' --as teller");
+    alpha.refused("dgt container alter tills --owner member:alpha:teler --as teller", "has no user");
     as_admin(&site.alpha, "dgt container create own 'id LONG PRIMARY KEY'");
 }
 
@@ -149,6 +150,7 @@ fn a6_values_wait_for_the_operators(site: &FullSite) {
             &accept(&alpha.user().read("consortium.pub")).failed(1),
             "has replaced no member's admin key",
         );
+        assert_says(&accept(&alpha.user().read("alpha/third.pub")).failed(1), "that key was replaced");
         accept(&key).ok();
     }
     beta.user().wait_for(read, "of-voted");

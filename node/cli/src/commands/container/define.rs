@@ -82,6 +82,11 @@ impl CreateContainer {
                 !is_role || !privacy.holders.is_empty(),
                 "a role has no nodes, so nobody would keep the private values: add --holder with its member's name"
             );
+            if writer.signer.user.as_ref().is_some_and(|user| !privacy.holders.contains(&user.member)) {
+                tell(
+                    "warning: the role's own member is no --holder, so its nodes can neither write nor read these values",
+                );
+            }
             let holders = privacy.holders.iter().copied().chain((!is_role).then(|| writer.public_key()));
             holding::describe(&writer, BTreeSet::from_iter(holders))?;
             if let Some(age) = options.keep_ms.map(age_in_words) {

@@ -133,6 +133,8 @@ pub(super) fn check_removal(
     let Some(privacy) = &old.options.private else { return Ok(()) };
     let mut staying = alteration.holders.clone().unwrap_or_else(|| privacy.holders.clone());
     staying.insert(alteration.owner.unwrap_or(old.owner));
+    // A role has no nodes, and so no values.
+    staying.extend(writer.signer.user.as_ref().map(|_| writer.public_key()));
     // An insert-only container rejects the change.
     if staying.is_superset(&old.holders()) || old.options.insert_only {
         return Ok(());

@@ -122,7 +122,7 @@ fn choose<'a>(
     }
     lines.extend(foreign.iter().take(EXAMINED).map(|(Transfer { payer, .. }, _)| {
         format!(
-            "{tid} is pending for {payer}, but the key of {signer} is not one of its signers; check --key"
+            "{tid} is pending for {payer}, but the key of {signer} is not one of its signers; check --key and --as"
         )
     }));
     if lines.is_empty() {

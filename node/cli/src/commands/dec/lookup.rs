@@ -15,7 +15,7 @@ use txfamilies::dec::{
 use crate::ask::{confirm, tell};
 use crate::client::Connection;
 use crate::contract_keys;
-use crate::member_ids::as_id;
+use crate::member_ids::{as_id, as_id_if_known};
 use crate::pages::{End, Window, read_values};
 use crate::readable::events_of;
 use crate::{acting, names, users};
@@ -100,8 +100,7 @@ impl Lookup<'_> {
     /// The account of a member, in place of that of its later admin key. An account's id is taken as it is.
     pub(super) fn of_member(self, account: AccountId, name: &str, folder: &Path) -> AccountId {
         let key = name.to_ascii_lowercase().parse().ok().or_else(|| read_public(&folder.join(name)).ok());
-        // `dgt dec account id` works without a node.
-        key.and_then(|key| as_id(self.0, key).ok()).map_or(account, |id| AccountId::of_key(&id))
+        key.map_or(account, |key| AccountId::of_key(&as_id_if_known(self.0, key)))
     }
 
     /// Resolves an account id (0x...), a public key, a `.pub` file, `contract:NAME`, a member, a role or an alias.

@@ -14,7 +14,7 @@ use txfamilies::dec::{Account, AccountId, Decimal, NAMESPACE, RecordName, Supply
 use super::lookup::Lookup;
 use crate::acting::Signer;
 use crate::client::Connection;
-use crate::member_ids::id_of;
+use crate::member_ids::as_id_if_known;
 use crate::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
 use crate::pages::{Window, read_list};
 use dgt::clock::utc;
@@ -83,8 +83,7 @@ impl Whose {
         let key = read_private(&file, Curve::Ed25519)?;
         let seen = match &self.acting {
             Some(role) => Signer::new(&self.connection, key, Some(role))?.seen,
-            // `dgt dec account id` works without a node.
-            None => id_of(&self.connection, &key).unwrap_or_else(|_| key.public_key()),
+            None => as_id_if_known(&self.connection, key.public_key()),
         };
         Ok(AccountId::of_key(&seen))
     }

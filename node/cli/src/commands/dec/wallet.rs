@@ -253,7 +253,9 @@ impl<'a> Wallet<'a> {
                 ));
                 if let Some((payer, tid)) = transfer {
                     let approve = approve_command(self.node, payer, tid);
-                    tell(format_args!("a co-signer approves it, with its own --key, by:\n  {approve}"));
+                    tell(format_args!(
+                        "a co-signer approves it, with its own --key and any --as, by:\n  {approve}"
+                    ));
                 }
                 let subject = tid.as_ref().map_or_else(|| "this".to_owned(), Label::to_string);
                 writeln!(out, "{approvals} of {needed} have approved {subject}")?;

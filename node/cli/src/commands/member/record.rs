@@ -16,7 +16,7 @@ use txfamilies::member::{self, MemberRecord};
 use crate::ask::{confirm, tell};
 use crate::client::Connection;
 use crate::holders::record_of;
-use crate::member_ids::id_of;
+use crate::member_ids::{admin_keys, id_of};
 use crate::output::{Cell, Column, List, ListStyle, printable};
 use crate::pages::{Window, read_values};
 use crate::{submit, users};
@@ -118,7 +118,10 @@ impl ListMembers {
                 twin.name
             ));
         }
-        let voters = users::members(&self.connection)?.0;
+        let (voters, admin_keys) = (users::members(&self.connection)?.0, admin_keys(&self.connection)?);
+        for it in records.iter().filter(|it| admin_keys.is_retired(&it.key)) {
+            tell(format_args!("note: {} now signs with {}", it.name, admin_keys.present(&it.key)));
+        }
         let row = |it: &MemberRecord| {
             let votes = Cell::Json(voters.contains(&it.key).into());
             vec![

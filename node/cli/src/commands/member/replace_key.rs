@@ -15,9 +15,9 @@ use crate::client::{Connection, UrlFlag};
 use crate::families::require_protocol;
 use crate::local_node::HomeFlag;
 use crate::member_ids::{admin_keys, id_of};
-use crate::names;
 use crate::proposals::Voting;
 use crate::proposals::replacement::{name_of, warn_of_opening};
+use crate::{names, users};
 use dgt::home::keys::{ADMIN, KeyFiles, generate, read_private};
 use dgt::home::signing_key::SigningKey;
 
@@ -89,12 +89,13 @@ impl ReplaceKey {
             "{} is or was an admin key: name a new file",
             file.display()
         );
+        ensure!(users::record(node, &key)?.is_none(), "{} is or was a user: name a new file", file.display());
         let step =
             Step { id, new: Some((key, new.try_sign(consent(node.network_id()?, &id, &key).as_bytes())?)) };
         if self.lost.is_none() {
             self.take(out, node, step)?;
             tell(format_args!(
-                "Sign with --key {} from now on. Keep the old key in a safe: a rollback can bring it back",
+                "Once that is applied, sign with --key {}. Keep the old key in a safe: a rollback can bring it back",
                 file.display()
             ));
             return Ok(());
@@ -125,8 +126,13 @@ fn create(file: &Path) -> Result<SigningKey> {
     let name = name
         .with_context(|| format!("{}: the name of a new key's file must end with .priv", file.display()))?;
     let folder = file.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let key = generate(ADMIN)?;
-    KeyFiles::new(folder, name).write(&key, false)?;
+    let (files, key) = (KeyFiles::new(folder, name), generate(ADMIN)?);
+    ensure!(
+        !files.public.exists(),
+        "{} exists without its .priv file: name a new file",
+        files.public.display()
+    );
+    files.write(&key, false)?;
     tell(format_args!("created a new key: {}", file.display()));
     Ok(key)
 }
