@@ -49,7 +49,7 @@ fn warn_of_later_keys(node: &Connection, list: &str) -> bool {
     let later =
         identity::allowed_keys(list).filter_map(|key| key.parse().ok()).filter(|key| all.is_later(key));
     let warn = |key| {
-        tell(format_args!("warning: {key} has no effect here; list its member's id {}", all.id_of(&key)))
+        tell(format_args!("warning: {key} has no effect here; list its member's id {}", all.id_of(&key)));
     };
     later.map(warn).count() > 0
 }

@@ -35,10 +35,16 @@ mod tests {
     fn every_character_of_a_key_is_checked_and_compared() {
         for length in [64, 66] {
             let plain: Key = "0".repeat(length).parse().unwrap();
-            for (place, character) in (0..length).flat_map(|place| ('\0'..='\u{ff}').map(move |it| (place, it))) {
+            for (place, character) in
+                (0..length).flat_map(|place| ('\0'..='\u{ff}').map(move |it| (place, it)))
+            {
                 let rest = (length - place).saturating_sub(character.len_utf8());
                 let key = format!("{}{character}{}", "0".repeat(place), "0".repeat(rest)).parse::<Key>();
-                assert_eq!(key.is_ok(), matches!(character, '0'..='9' | 'a'..='f'), "{character:?} at {place}");
+                assert_eq!(
+                    key.is_ok(),
+                    matches!(character, '0'..='9' | 'a'..='f'),
+                    "{character:?} at {place}"
+                );
                 assert_eq!(key.is_ok_and(|key| key == plain), character == '0');
             }
         }
