@@ -110,14 +110,16 @@ fn changes_in<'a>(
     let (block_id, time_ms) = (block.id(), U64(block.header.time_ms));
     let mut transactions = block.batches().flat_map(|batch| &batch.transactions);
     let mut writes = Vec::new();
+    let mut exists = !matches!(reader.state(&address, height.saturating_sub(1)), Ok(None));
     reader.for_each_receipt(height, |encoded| {
         let unreadable = || missing(&format_args!("a receipt of block {height}"));
         let receipt = Receipt::decode(Bytes::copy_from_slice(encoded)).map_err(|_| unreadable())?;
         if let Some(write) = receipt.state_changes.iter().find(|it| it.address == address) {
             let transaction = transactions.find(|it| it.id == receipt.transaction).ok_or_else(unreadable)?;
-            // Anybody may sweep, even a row that does not exist. That changes nothing that a reader can see.
+            // Anybody may sweep a row that does not exist, which deletes nothing.
             let is_deletion = |it: &ContainerChange| matches!(it, ContainerChange::Deleted(..));
-            if write.value.is_some()
+            if std::mem::replace(&mut exists, write.value.is_some())
+                || exists
                 || ContainerChange::of(transaction, &receipt).map_err(damaged)?.iter().any(is_deletion)
             {
                 writes.push((transaction.id, transaction.signer, write.value.clone()));
