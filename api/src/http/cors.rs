@@ -11,7 +11,7 @@ use super::link::forwarded_host;
 impl Cors {
     /// The layer that adds the CORS headers, or `None` if CORS is off. Ignores origins that are not valid header
     /// values.
-    pub(crate) fn layer(&self, has_login: bool) -> Option<CorsLayer> {
+    pub(crate) fn layer(&self) -> Option<CorsLayer> {
         let origins = match self {
             Self::Off => return None,
             Self::Any => AllowOrigin::any(),
@@ -19,8 +19,8 @@ impl Cors {
                 AllowOrigin::list(origins.iter().filter_map(|origin| HeaderValue::from_str(origin).ok()))
             }
         };
-        let mut headers = vec![CONTENT_TYPE, HeaderName::from_static("last-event-id")];
-        headers.extend(has_login.then_some(AUTHORIZATION));
+        // A page cannot know whether this node needs its token.
+        let headers = [CONTENT_TYPE, HeaderName::from_static("last-event-id"), AUTHORIZATION];
         let exposed = [
             run_headers::HEIGHT,
             run_headers::HEAD,

@@ -27,7 +27,7 @@ use crate::table;
 /// Builds the router for a node's API. Every GET route also supports HEAD. With `clients`, some or all requests need a
 /// login.
 pub fn router(state: ApiState, limits: ApiLimits, clients: Option<Arc<dyn ClientDirectory>>) -> Router {
-    let cors = limits.cors.layer(clients.is_some());
+    let cors = limits.cors.layer();
     let login = clients.map(|clients| Arc::new(Login::new(clients, &limits.cors)));
     let shared = Arc::new(ApiContext::new(state, limits));
     let (mut router, mut legacy) = (Router::new(), Router::new());

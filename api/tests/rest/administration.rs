@@ -179,6 +179,7 @@ async fn only_permitted_origins_get_cors_headers() {
     let (get, preflight) = ask(some.clone(), "https://a.example").await;
     assert!(get.contains("access-control-allow-origin: https://a.example"), "{get}");
     assert!(preflight.head.contains("access-control-allow-methods: get,post"), "{}", preflight.head);
+    assert!(preflight.head.contains(",authorization"), "also without a login: {}", preflight.head);
     let (get, _) = ask(some, "https://b.example").await;
     assert!(!get.contains("access-control-allow-origin"), "{get}");
 }
