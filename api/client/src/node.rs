@@ -10,7 +10,7 @@ use dgt_api_types::transfer::time_for;
 use ureq::config::RedirectAuthHeaders;
 use ureq::http::header::{AUTHORIZATION, RETRY_AFTER, WWW_AUTHENTICATE};
 use ureq::http::{self, Method};
-use ureq::{Agent, AsSendBody, Body};
+use ureq::{AsSendBody, Body};
 
 use crate::credentials::Credentials;
 use crate::error::{Error, Result, TransportError};
@@ -18,6 +18,7 @@ use crate::gathering::Gathering;
 use crate::known_contracts::KnownContracts;
 use crate::request::{Request, Response, TimeLimit};
 use crate::transport::paced::{self, Pace};
+use crate::transport::ways::Ways;
 use crate::transport::{self, Proxies, pinned};
 use crate::url::{base, check, has_token, is_own_machine, parsed, without_password};
 
@@ -72,9 +73,9 @@ impl Rules {
 
 #[derive(Clone)]
 pub(crate) struct Node {
-    /// Without credentials, which only the agent has.
+    /// Without credentials, which only the agents have.
     pub(crate) url: String,
-    agent: Agent,
+    ways: Ways,
     rules: Rules,
     /// When the node's last answer asked to be left alone, and for how long.
     resting: Arc<Mutex<Option<(Instant, Duration)>>>,
@@ -121,8 +122,8 @@ impl Node {
             config = config.tls_config(transport::tls().disable_verification(true).build());
         }
         let proxies = if rules.uses_proxy { Proxies::of_environment() } else { Proxies::default() };
-        let agent = transport::agent(config.build(), proxies, pins.filter(|_| url.starts_with("https:")));
-        Ok(Self { url, agent, rules, resting: Arc::default(), gathering, known_contracts: Arc::default() })
+        let ways = Ways::new(&url, config.build(), proxies, pins.filter(|_| url.starts_with("https:")));
+        Ok(Self { url, ways, rules, resting: Arc::default(), gathering, known_contracts: Arc::default() })
     }
 
     /// What is left of the node's last `Retry-After`.
@@ -197,11 +198,13 @@ impl Node {
         }
         let is_read = request.method == Method::GET;
         let (time, pace) = self.rules.time_of(request);
+        let began = Instant::now();
+        let agent = self.ways.choose(&self.url, self.rules.timeout.min(time.unwrap_or(Duration::MAX)));
+        let time = time.map(|time| time.saturating_sub(began.elapsed()).max(time / 2));
         let step = finite(self.rules.silence.or(pace.map(|pace| pace.patience)));
         let probed = matches!(request.time, TimeLimit::WhileAlive).then(|| self.clone());
         paced::set(pace, probed.map(|node| Arc::new(move || node.is_alive()) as _));
-        let mut configured = self
-            .agent
+        let mut configured = agent
             .configure_request(head.body(body)?)
             .timeout_global(finite(time))
             .timeout_resolve(step)
@@ -212,7 +215,7 @@ impl Node {
             // The same host may redirect to another port.
             configured = configured.redirect_auth_headers(RedirectAuthHeaders::Never);
         }
-        let response = self.agent.run(configured.build());
+        let response = agent.run(configured.build()).inspect_err(|_| self.ways.forget());
         // The probe holds the agent, which must not outlive its client.
         paced::set(pace, None);
         response

@@ -5,21 +5,19 @@ mod forward;
 pub(crate) mod paced;
 pub(crate) mod pinned;
 mod proxy;
+pub(crate) mod ways;
 
 use std::sync::{Arc, LazyLock};
 
-use ureq::config::{Config, ConfigBuilder, RedirectAuthHeaders};
+use ureq::config::{ConfigBuilder, RedirectAuthHeaders};
 use ureq::http::header::{AUTHORIZATION, LOCATION};
 use ureq::http::{Request, Response};
 use ureq::middleware::MiddlewareNext;
 use ureq::tls::{Certificate, RootCerts, TlsConfig, TlsConfigBuilder};
 use ureq::typestate::AgentScope;
-use ureq::unversioned::transport::{Connector as _, RustlsConnector, TcpConnector};
 use ureq::{Agent, Body, SendBody};
 
 use crate::url::{authorization, masked, parsed};
-use paced::PacedConnector;
-use pinned::{PinnedConnector, Pins};
 pub(crate) use proxy::Proxies;
 
 /// The system's root certificates, or those in `SSL_CERT_FILE` and `SSL_CERT_DIR`.
@@ -31,14 +29,6 @@ static ROOTS: LazyLock<RootCerts> = LazyLock::new(|| {
     }
     found.certs.iter().map(|der| Certificate::from_der(der).to_owned()).into()
 });
-
-/// An agent that asks `proxies` and `pins` for each connection, so that neither a redirect nor a renewed certificate can
-/// mislead it. It checks all ports without a pin as `config` says.
-pub(crate) fn agent(config: Config, proxies: Proxies, pins: Option<Arc<dyn Pins>>) -> Agent {
-    let plain = proxies.clone().chain(TcpConnector::default());
-    let secured = plain.chain(PinnedConnector(pins)).chain(RustlsConnector::default());
-    Agent::with_parts(config, secured.chain(PacedConnector), proxies)
-}
 
 /// The configuration for requests to the node at `url`, whose credentials it adds. HTTP error statuses are returned as
 /// responses, not as errors. So are redirects: ureq would repeat a POST as a GET, and a source must not be able to

@@ -1,13 +1,15 @@
 //! Forward proxies. `127.1` is this machine, but the commands do not know that.
 
-use std::io::{Read as _, Write as _};
+use std::io::{self, Read as _, Write as _};
+use std::net::{Shutdown, TcpStream};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use parking_lot::Mutex;
 use tests::binary::{Ran, run};
 use tests::front::{response, serve, serve_at};
 use tests::node::{Home, Node};
-use tests::user::assert_says_all;
+use tests::user::{assert_says, assert_says_all};
 
 /// The proxy's `ann:s@fe`.
 const LOGIN: &str = "basic yw5uonnazmu=";
@@ -42,6 +44,21 @@ impl Proxy {
     }
 }
 
+/// A proxy that answers plain requests with `plain`, and allows `CONNECT` to the server at `url`.
+fn tunnelling(url: &str, plain: &'static str) -> String {
+    let address = url.replace("http://", "");
+    serve_at("127.0.0.1:0", move |request, mut client| {
+        if !request.head.starts_with("CONNECT ") {
+            return client.write_all(&response(plain));
+        }
+        let mut server = TcpStream::connect(&address)?;
+        client.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
+        let (mut near, mut far) = (client.try_clone()?, server.try_clone()?);
+        std::thread::spawn(move || io::copy(&mut near, &mut far).and(far.shutdown(Shutdown::Write)));
+        io::copy(&mut server, &mut client).and(client.shutdown(Shutdown::Write))
+    })
+}
+
 fn dgt(node: &Node, variables: &[(&str, &str)], words: &str) -> Ran {
     let mut command = node.home().command();
     command.env_clear().env("HOME", node.home().scratch("")).envs(variables.iter().copied());
@@ -68,6 +85,43 @@ fn plain_http_is_forwarded_and_https_is_tunnelled() {
     // A TLS handshake begins with 22.
     assert_says_all(&secure.take()[0], &["connect node.corp.test:443 ", LOGIN, "first byte 22"]);
     assert_eq!(plain.take(), [""; 0]);
+}
+
+#[test]
+fn plain_http_takes_a_tunnel_if_only_that_reaches_the_node() {
+    let node = Home::new().start();
+    let (url, posts) = (node.client().url().to_owned(), Arc::<AtomicUsize>::default());
+    let counted = posts.clone();
+    let front = serve(move |request| {
+        counted.fetch_add(request.posts_batches().into(), Ordering::Relaxed);
+        request.pass_to(&url)
+    });
+    let only_connect = |plain| tunnelling(&front, plain);
+    let answering = |status| serve(move |_| response(status));
+    let both = |plain| vec![("HTTP_PROXY", plain), ("HTTPS_PROXY", only_connect("405 Not Allowed"))];
+    let cases = [
+        vec![("http_proxy", only_connect("403 Forbidden"))],
+        vec![("https_proxy", only_connect("405 Not Allowed"))],
+        vec![("ALL_PROXY", only_connect("501 Not Implemented"))],
+        both(answering("502 Bad Gateway")),
+        both(answering("200 This site is blocked")),
+        both(serve(|_| Vec::new())),
+        both("socks5://127.0.0.1:1".to_owned()),
+    ];
+    for (at, variables) in cases.iter().enumerate() {
+        let variables = Vec::from_iter(variables.iter().map(|(name, value)| (*name, value.as_str())));
+        dgt(&node, &variables, &format!("bgt set w{at} 7 --url http://127.1:1")).ok();
+        assert_eq!(node.user().ok(&format!("dgt bgt show w{at}")), format!("w{at} 7\n"));
+        assert_eq!(posts.swap(0, Ordering::Relaxed), 1, "{variables:?}");
+    }
+
+    // While the node is down, the refusal of a plain request must not make a failure look final.
+    let down =
+        serve(|it| response(if it.head.starts_with("CONNECT ") { "503 Down" } else { "403 Forbidden" }));
+    let words = format!("block list --url {}", front.replace("127.0.0.1", "127.1"));
+    assert_says(&dgt(&node, &[("ALL_PROXY", &down)], &words).failed(1), "503");
+    // The node could be reached directly.
+    assert_says(&dgt(&node, &[("ALL_PROXY", &answering("403 Forbidden"))], &words).failed(1), "403");
 }
 
 #[test]

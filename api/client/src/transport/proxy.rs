@@ -14,7 +14,7 @@ use ureq::{Error, Proxy, ProxyProtocol};
 
 use super::exempt::is_exempt;
 use super::forward::Forwarded;
-use crate::url::is_own_machine;
+use crate::url::{is_own_machine, parsed};
 
 /// The proxies for plain HTTP and for HTTPS, or why they cannot be used. The default has none.
 #[derive(Clone, Debug, Default)]
@@ -22,6 +22,7 @@ pub(crate) struct Proxies {
     http: Option<Result<Proxy, String>>,
     https: Option<Result<Proxy, String>>,
     exempt: String,
+    tunnels_http: bool,
 }
 
 impl Proxies {
@@ -35,7 +36,15 @@ impl Proxies {
             http: first(["ALL_PROXY", "HTTP_PROXY", "HTTPS_PROXY"]),
             https: first(["ALL_PROXY", "HTTPS_PROXY", "HTTP_PROXY"]),
             exempt: ["NO_PROXY", "no_proxy"].map(|name| value(name).unwrap_or_default()).join(","),
+            tunnels_http: false,
         }
+    }
+
+    /// The proxies that treat plain HTTP like HTTPS. `None` unless they would forward a request for `url`.
+    pub(super) fn tunnelling(&self, url: &str) -> Option<Self> {
+        let url = parsed(url).filter(|url| url.scheme_str() == Some("http"))?;
+        let is_direct = matches!(self.of(&url), Ok(None));
+        (!is_direct).then(|| Self { http: self.https.clone(), tunnels_http: true, ..self.clone() })
     }
 
     fn of(&self, url: &Uri) -> Result<Option<Proxy>, Error> {
@@ -99,7 +108,7 @@ impl Connector for Proxies {
             register_shutdown: details.register_shutdown.clone(),
             ..*details
         };
-        if details.needs_tls() {
+        if details.needs_tls() || self.tunnels_http {
             let config = config.proxy(Some(proxy)).build();
             let tunnel = ConnectProxyConnector::default()
                 .connect(&onward(details.uri, &config, self.empty()), None::<()>)?;
