@@ -2,6 +2,9 @@
 
 export as namespace Dgt;
 
+/** A `Uint8Array` that `Blob`, `fetch` and WebCrypto accept. From TypeScript 5.9 on, not every one is. */
+export type Bytes = ReturnType<InstanceType<typeof TextEncoder>['encode']>;
+
 // Connecting
 
 export interface ClientOptions {
@@ -30,7 +33,7 @@ export type Query = Record<string, string | number | bigint | boolean | null | u
 export interface Signer {
   /** In lower-case hex. */
   readonly publicKey: string;
-  sign(message: Uint8Array): Promise<Uint8Array>;
+  sign(message: Bytes): Promise<Uint8Array>;
 }
 /** A user's key that acts as a `role`; see `actAs`. Blocks keep its `publicKey`. */
 export interface Actor extends Signer {
@@ -84,14 +87,14 @@ export interface BatchOptions {
 export interface LedgerEvent {
   type: string;
   attributes: [key: string, value: string][];
-  data: Uint8Array;
+  data: Bytes;
 }
 export interface Effects {
   /** A contract's answers. */
-  data: Uint8Array[];
+  data: Bytes[];
   events: LedgerEvent[];
   /** The new value of each changed address, or null if it was deleted. */
-  changes: Map<string, Uint8Array | null>;
+  changes: Map<string, Bytes | null>;
 }
 export interface Receipt extends Effects {
   transactionId: string;
@@ -151,6 +154,8 @@ export interface EventBlock {
 /** A LONG is a bigint, a DECIMAL a string, a TIMESTAMP a Date and a BLOB a Uint8Array. */
 export type Value = boolean | number | bigint | string | Date | Uint8Array | null;
 export type Row = Record<string, Value>;
+/** A row that was read. */
+export type FoundRow = Record<string, Exclude<Value, Uint8Array> | Bytes>;
 /** A key of several columns is an array. */
 export type RowKey = Value | Value[];
 export type ColumnType =
@@ -214,10 +219,10 @@ export interface RowChange {
   time: Date;
   transactionId: string;
   signer: string;
-  row: Row | null;
+  row: FoundRow | null;
 }
 export interface PutOptions {
-  /** Allows a public text that looks like private values. */
+  /** Writes a public text that looks like private values, without an error or a warning. */
   publish?: boolean;
   /** None of the rows may exist. A `_version` of null says that of one row. */
   ifAbsent?: boolean;

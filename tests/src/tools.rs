@@ -38,6 +38,11 @@ pub fn python_with_sdk() -> PathBuf {
     installed("sawtooth-sdk/bin/python")
 }
 
+/// The folder with the `tsc` of a current TypeScript. The one on `PATH` is Debian's, which is old.
+pub fn current_typescript() -> PathBuf {
+    installed("typescript/lib/node_modules/typescript/bin")
+}
+
 /// Returns a command prefix that runs a program with its clock shifted by `offset`.
 pub fn at_another_time(offset: &str) -> Vec<OsString> {
     require("faketime");

@@ -23,7 +23,7 @@ const FIRST_ROUND = [15 << 3, 1];
 /** @type {(length: number) => Uint8Array} */
 export const randomBytes = length => crypto.getRandomValues(new Uint8Array(length));
 
-/** @type {(signer: Dgt.Signer, header: Uint8Array) => Promise<string>} */
+/** @type {(signer: Dgt.Signer, header: Dgt.Bytes) => Promise<string>} */
 const idOf = async (signer, header) => checked(toHex(checkedBytes(await signer.sign(header))), ID);
 
 /**
@@ -69,7 +69,7 @@ export async function signBatch(signer, transactions, options = {}) {
 /**
  * A protobuf `BatchList` with this batch, for `POST /batches` or `dgt batch submit`.
  * It refuses a batch with private values: without them, its rows would commit and never be readable.
- * @type {(batch: Dgt.Batch) => Uint8Array}
+ * @type {(batch: Dgt.Batch) => Dgt.Bytes}
  */
 export function encodeBatch(batch) {
   checkBatch(batch);

@@ -280,6 +280,7 @@ export class Client {
    * The value at an address, or null. `head` is the id of a past block.
    * @param {string} address
    * @param {{ head?: string }} options
+   * @returns {Promise<Dgt.Bytes | null>}
    */
   async state(address, options = {}) {
     const { head } = checkedOptions(options, 'head');

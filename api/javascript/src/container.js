@@ -142,7 +142,7 @@ export class Container {
   /**
    * The rows in key order, as of one block.
    * @param {Dgt.RangeOptions} [options]
-   * @returns {AsyncGenerator<Dgt.Row, void>}
+   * @returns {AsyncGenerator<Dgt.FoundRow, void>}
    */
   async *rows(options = {}) {
     const { head } = checkedOptions(options, 'from', 'to', 'reverse', 'head', 'private', 'complete', 'version');
@@ -174,7 +174,9 @@ export class Container {
     if (prunedTo && complete) throw new Pruned(prunedTo);
   }
 
-  /** @type {(definition: Dgt.Definition, query: Dgt.Query, options: Dgt.ReadOptions) => AsyncGenerator<Dgt.Row>} */
+  /**
+   * @type {(definition: Dgt.Definition, query: Dgt.Query, options: Dgt.ReadOptions) => AsyncGenerator<Dgt.FoundRow>}
+   */
   async *#read({ head, columns, privateColumns }, query, options) {
     const all = options.private ? [...columns, ...privateColumns, STATUS] : columns;
     const path = `/containers/${this.name}/rows`;

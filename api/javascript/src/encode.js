@@ -5,7 +5,7 @@ import { TEXT, checked, isRecord } from './forms.js';
 
 /**
  * `concat` takes each part as an argument, and a list may have more items than a call can have arguments.
- * @type {(parts: Uint8Array[]) => Uint8Array}
+ * @type {(parts: Uint8Array[]) => Dgt.Bytes}
  */
 function joined(parts) {
   const bytes = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
@@ -21,7 +21,7 @@ const varint = value => (value < 128 ? [value] : [(value & 127) | 128, ...varint
 
 /**
  * A protobuf message of texts and bytes, by field number. An empty field is left out, but not an empty item of a list.
- * @type {(fields: Record<number, string | Uint8Array | (string | Uint8Array)[]>) => Uint8Array}
+ * @type {(fields: Record<number, string | Uint8Array | (string | Uint8Array)[]>) => Dgt.Bytes}
  */
 export const encodeMessage = fields =>
   joined(
@@ -31,7 +31,7 @@ export const encodeMessage = fields =>
     }),
   );
 
-/** @type {(major: number, argument: number | bigint) => Uint8Array} */
+/** @type {(major: number, argument: number | bigint) => Dgt.Bytes} */
 function head(major, argument) {
   if (argument < 24) return Uint8Array.of((major << 5) | Number(argument));
   const power = [8n, 16n, 32n, 64n].findIndex(bits => argument < 1n << bits);
@@ -41,7 +41,7 @@ function head(major, argument) {
 
 /**
  * The reverse of `decodeCbor`: a bigint becomes an integer, and a number a float, even if it is whole.
- * @type {(value: unknown) => Uint8Array}
+ * @type {(value: unknown) => Dgt.Bytes}
  */
 export function encodeCbor(value) {
   if (value === null) return Uint8Array.of(0xf6);

@@ -5,7 +5,7 @@ import { BadAnswer, DENIALS, NodeError, Passing, messageOf } from './errors.js';
 import { checked, checkedOptions } from './forms.js';
 import { FOREIGN, POSITION_HEADER } from './session.js';
 
-/** @typedef {{ type: string, bytes: Uint8Array }} Body */
+/** @typedef {{ type: string, bytes: Dgt.Bytes }} Body */
 
 const PASSING_STATUSES = [408, 429, 500, 502, 503, 504];
 const FRESH_UNSUPPORTED = 154;

@@ -3,12 +3,13 @@
 import { fromText, toText } from './core/codec/bytes.js';
 import { isRecord } from './forms.js';
 
-/** A string, with its colon if it is a key, or a number. */
-const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"(\s*:)?|-?\d[\d.eE+-]*/g;
+/** A string, with its colon if it is a key, or a number. A group for each escape would overflow the stack. */
+const TOKEN = /"[^]*?(?<!\\)(?:\\\\)*"(\s*:)?|-?\d[\d.eE+-]*/g;
+const BYTES = 'JSON cannot hold bytes, so pass hex, base64 or an array of numbers';
 
 /**
  * Like `JSON.stringify`, as UTF-8. A bigint becomes an integer. What JSON would lose, such as NaN, is refused.
- * @type {(value: unknown) => Uint8Array}
+ * @type {(value: unknown) => Dgt.Bytes}
  */
 export const encodeJson = value => fromText(textOf(value));
 
@@ -22,7 +23,12 @@ function textOf(value) {
     return JSON.stringify(value);
   }
   if (Array.isArray(value)) return `[${Array.from(value, textOf)}]`;
-  if (typeof value?.toJSON === 'function') return textOf(value.toJSON());
+  if (typeof value?.toJSON === 'function') {
+    // Only a Buffer of Node.js is both.
+    if (value instanceof Uint8Array) console.warn(`dgt: a Buffer is sent as {"type":"Buffer","data":[...]}; ${BYTES}`);
+    return textOf(value.toJSON());
+  }
+  if (value instanceof Uint8Array) throw new TypeError(BYTES);
   if (!isRecord(value)) throw new TypeError(`JSON cannot hold this ${Object.prototype.toString.call(value)}`);
   const pairs = Object.entries(value).filter(([, item]) => item !== undefined);
   return `{${pairs.map(([key, item]) => `${JSON.stringify(key)}:${textOf(item)}`)}}`;

@@ -13,7 +13,7 @@ export function subtle() {
   return crypto.subtle;
 }
 
-/** @type {(text?: string) => Uint8Array} */
+/** @type {(text?: string) => Dgt.Bytes} */
 const fromJwk = (text = '') => fromBase64(`${text.replaceAll('-', '+').replaceAll('_', '/')}=`);
 
 /** An ed25519 key. Unless it is `extractable`, no script can read its secret, but any script of the page can sign. */
@@ -74,8 +74,12 @@ export class Key {
     return toHex(fromJwk((await subtle().exportKey('jwk', this.pair.privateKey)).d));
   }
 
-  /** @param {Uint8Array} message */
+  /**
+   * @param {Uint8Array} message
+   * @returns {Promise<Dgt.Bytes>}
+   */
   async sign(message) {
-    return new Uint8Array(await subtle().sign(ED25519, this.pair.privateKey, message));
+    const bytes = /** @type {Dgt.Bytes} */ (message);
+    return new Uint8Array(await subtle().sign(ED25519, this.pair.privateKey, bytes));
   }
 }

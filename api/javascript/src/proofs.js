@@ -22,7 +22,7 @@ async function claimOf(client, trust, document) {
  * @param {Dgt.Trust} trust
  * @param {string} address
  * @param {{ head?: string }} options
- * @returns {Promise<{ value: Uint8Array | null, block: Dgt.Header }>}
+ * @returns {Promise<{ value: Dgt.Bytes | null, block: Dgt.Header }>}
  */
 export async function proveState(client, trust, address, options = {}) {
   const { head } = checkedOptions(options, 'head');

@@ -39,7 +39,7 @@ function dateOf(value) {
   return value;
 }
 
-/** @typedef {{ write: (value: unknown) => Cell, read: (found: any) => Dgt.Value }} Conversion */
+/** @typedef {{ write: (value: unknown) => Cell, read: (found: any) => Dgt.FoundRow[string] }} Conversion */
 
 /** @type {(bits: number) => Conversion} */
 const small = bits => ({ write: it => checkedInteger(it, bits), read: it => Number(checkedInteger(it, bits)) });
@@ -85,7 +85,7 @@ export function within(place, convert) {
 export const toCell = ({ name, type }, value) =>
   value == null ? null : within(`column ${name} (${type})`, () => conversionOf(type).write(value));
 
-/** @type {(columns: Dgt.Column[], found: unknown[]) => Dgt.Row} */
+/** @type {(columns: Dgt.Column[], found: unknown[]) => Dgt.FoundRow} */
 export function rowOf(columns, found) {
   if (found.length !== columns.length) throw new RangeError('a row does not fit its columns');
   return Object.fromEntries(

@@ -2,8 +2,9 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { fromBase64 } from '../src/core/codec/bytes.js';
+import { fromBase64, fromHex, toBase64, toHex, toText } from '../src/core/codec/bytes.js';
 import { decodeCbor } from '../src/core/codec/cbor.js';
+import { decodeJson, encodeJson } from '../src/json.js';
 
 const bytes = hex => new Uint8Array(Buffer.from(hex, 'hex'));
 
@@ -30,4 +31,33 @@ test('malformed input is refused', () => {
     assert.throws(() => decodeCbor(bytes(hex)), SyntaxError, hex);
   }
   for (const text of ['YQ', 'YR==', ' YQ==', null]) assert.throws(() => fromBase64(text));
+});
+
+test('hex and base64 are those of Node.js', () => {
+  for (const length of [0, 1, 2, 256, 1023, 1024, 1025, 5000]) {
+    const value = new Uint8Array(length).map((_, at) => 255 - at);
+    const [hex, base64] = ['hex', 'base64'].map(form => Buffer.from(value).toString(form));
+    assert.deepEqual([toHex(value), toBase64(value)], [hex, base64]);
+    assert.deepEqual([fromHex(hex, length), fromBase64(base64)], [value, value]);
+  }
+  for (const text of ['abc', 'AB', '0g']) assert.throws(() => fromHex(text, text.length / 2), SyntaxError, text);
+});
+
+test('a broken text leaves nothing behind', () => {
+  assert.throws(() => toText(bytes('e282')), TypeError);
+  assert.equal(toText(bytes('efbbbf61')), '\ufeffa');
+});
+
+test('JSON keeps strings with any number of escapes', () => {
+  const value = { '\\': ['', '\\', '"', '\\"1', '\\\\', 2n, '":'], long: '\n'.repeat(6e6) };
+  assert.deepEqual(decodeJson(encodeJson(value)), value);
+});
+
+test('bytes do not become JSON in silence', ({ mock }) => {
+  mock.method(console, 'warn', () => {});
+  assert.throws(() => encodeJson({ pdf: Uint8Array.of(1) }), /pass hex, base64/);
+  assert.equal(toText(encodeJson([new Date(0)])), '["1970-01-01T00:00:00.000Z"]');
+  assert.equal(toText(encodeJson({ pdf: Buffer.of(1) })), '{"pdf":{"type":"Buffer","data":[1]}}');
+  assert.equal(console.warn.mock.calls.length, 1);
+  assert.match(console.warn.mock.calls[0].arguments[0], /a Buffer .* pass hex, base64/);
 });

@@ -1,6 +1,7 @@
 // What a consumer's compiler must accept and refuse. It is not run.
 
 import { Client, Container, Contract, Key, NodeError, Undecided, Wallet, accountOf, signTransaction } from 'dgt-client';
+import { encodeBatch, encodeCbor, encodeJson } from 'dgt-client';
 import type { Batch, EventBlock, Receipt, Row, Signer } from 'dgt-client';
 
 const client = new Client([{ url: 'https://a.example', token: async () => 'token' }, 'https://b.example']);
@@ -17,6 +18,21 @@ for await (const block of client.subscribe(['dec/*', { type: 'a', where: { b: 'c
 }
 const details = (error: unknown): Batch | number | null | undefined =>
   error instanceof Undecided ? error.batch : error instanceof NodeError ? error.code : null;
+
+// The package takes any bytes, and the web's functions take those that it gives.
+declare const anyBytes: Uint8Array, privateKey: CryptoKey;
+const own: Signer = {
+  publicKey: '',
+  sign: async message => new Uint8Array(await crypto.subtle.sign('Ed25519', privateKey, message)),
+};
+const files = new Container(client, 'files', own);
+await files.put([{ ...(await files.get('a')), pdf: anyBytes }]);
+const pdf = (await files.get('a'))?.pdf;
+if (pdf instanceof Uint8Array) new Blob([pdf]);
+const batch = await client.prepare(own, { family: 'xo', version: '1.0', payload: anyBytes });
+await fetch('/batches', { method: 'POST', body: encodeBatch(batch) });
+new Blob([encodeCbor(1n), encodeJson(1n), (await client.state('')) ?? '', ...receipt.data, receipt.events[0].data]);
+new Blob([await (await Key.generate()).sign(anyBytes)]);
 
 // @ts-expect-error An amount is never a float.
 await new Wallet(client, key).pay({ to: '', amount: 12.5, transferId: 'a' });

@@ -8,7 +8,7 @@ import { concat, framed, fromHex, fromInteger, toBase64, toHex, toInteger } from
 import { committeeOf } from '../src/core/proof/committee.js';
 import { isSigned } from '../src/core/proof/ed25519.js';
 import { checkInclusion } from '../src/core/proof/inclusion.js';
-import { reasons } from '../src/core/proof/reasons.js';
+import { reasons } from '../src/core/proof/ensure.js';
 import { sha256, sha512, sha512_256 } from '../src/core/proof/sha2.js';
 import { checkState } from '../src/core/proof/state.js';
 import { verify } from '../src/core/proof/verify.js';

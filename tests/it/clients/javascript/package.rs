@@ -46,8 +46,7 @@ fn the_installed_package_works_in_node_and_chromium_while_a_node_is_killed() {
     let mut network = Testnet::create(1, 4);
     let user = network.home(0).user().with("DGT_HOME", network.home(0).path());
     install(&user, true);
-    user.ok("cd app; tsc --strict --noEmit --skipDefaultLibCheck --target es2022 --module node16 --allowJs --checkJs \
-         test/consumer.ts example/main.js >&2");
+    check_types(&user);
 
     let origin = serve_files(user.file("app"));
     let site = prepare(&mut network, &user, &origin);
@@ -56,6 +55,23 @@ fn the_installed_package_works_in_node_and_chromium_while_a_node_is_killed() {
     network.start_node(0);
     await_health(&network);
     assert_eq!(run_in_chromium(&mut network, &origin, &site), in_node);
+}
+
+#[test]
+#[ignore = "needs Node.js, npm and TypeScript"]
+fn a_current_typescript_packs_the_package() {
+    let home = tests::node::Home::new();
+    install(&home.user().with_programs(tools::current_typescript()), true);
+    check_types(&home.user());
+}
+
+/// Whichever compiler has packed the package, a strict project may use it with the old and with the current one.
+fn check_types(user: &User) {
+    let current = user.clone().with_programs(tools::current_typescript());
+    for user in [user, &current] {
+        user.ok("cd app; tsc --strict --noEmit --skipDefaultLibCheck --target es2022 --module node16 --allowJs --checkJs \
+             test/consumer.ts example/main.js >&2");
+    }
 }
 
 /// Starts the network, and gives it what `test/network/run.js` describes.

@@ -1,6 +1,6 @@
 // Keccak-256, from which the ids of accounts and aliases are derived. It differs from SHA3-256 only in its padding.
 
-import { concat } from '../codec/bytes.js';
+import { concat, fromInteger } from '../codec/bytes.js';
 
 const RATE = 136;
 
@@ -42,5 +42,5 @@ export function keccak256(...parts) {
     for (let at = 0; at < RATE / 8; at++) lanes[at] ^= input.getBigUint64(start + 8 * at, true);
     permute(lanes);
   }
-  return Uint8Array.from({ length: 32 }, (_, at) => Number((lanes[at >> 3] >> BigInt(8 * (at % 8))) & 0xffn));
+  return concat(...lanes.slice(0, 4).map(lane => fromInteger(lane, 8).reverse()));
 }

@@ -39,10 +39,7 @@ function readSiblings(reader) {
   const bitmap = bitsOf(reader.take(Math.ceil(count / 8)));
   ensure(count <= 256 && !bitmap.includes('1', count), 'encoding');
   const siblings = Array.from(bitmap.slice(0, count), bit => (bit === '1' ? reader.take(32) : EMPTY));
-  ensure(
-    siblings.every(sibling => sibling === EMPTY || toHex(sibling) !== toHex(EMPTY)),
-    'encoding',
-  );
+  for (const sibling of siblings) ensure(sibling === EMPTY || toHex(sibling) !== toHex(EMPTY), 'encoding');
   reader.finish();
   return siblings;
 }

@@ -1,9 +1,8 @@
 // Verifies a proof or a certificate by the same rules as `dgt verify-proof` and `dgt verify-certificate`.
 
 import { anchorOf, checkFinal } from './anchor.js';
-import { Invalid, ensure } from './ensure.js';
+import { Invalid, ensure, reasons } from './ensure.js';
 import { checkInclusion } from './inclusion.js';
-import { reasons } from './reasons.js';
 import { checkState } from './state.js';
 
 /**
