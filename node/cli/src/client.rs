@@ -258,12 +258,20 @@ impl Connection {
 
 /// A line to append to a failure that the TLS library words in its own terms.
 pub(super) fn certificate_hint(failure: &str) -> &'static str {
-    // A database's certificate fails in the same terms, but not as a request to a node.
-    if failure.contains("no answer") && failure.contains("CaUsedAsEndEntity") {
-        "\nhint: the node's certificate is marked as an authority. Make it with basicConstraints=CA:FALSE, which \
-         `openssl req` takes after -addext"
-    } else {
-        ""
+    match failure {
+        // A database's certificate fails in the same terms, but not as a request to a node.
+        _ if !failure.contains("no answer") => "",
+        _ if failure.contains("CaUsedAsEndEntity") => {
+            "\nhint: the node's certificate is marked as an authority. Make it with basicConstraints=CA:FALSE, which \
+             `openssl req` takes after -addext"
+        }
+        _ if failure.contains("UnknownIssuer") => {
+            "\nhint: to trust the certificate, set SSL_CERT_FILE to a file with that of its issuer"
+        }
+        _ if failure.contains("does it need https") => {
+            "\nhint: give the node's https URL with --url, or for its REST interface in DGT_API_URL"
+        }
+        _ => "",
     }
 }
 

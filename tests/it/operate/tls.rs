@@ -85,7 +85,11 @@ fn commands_and_replicas_use_https_only_with_a_trusted_certificate() {
     let (chain, key) = certificate(&home, "node");
     let node = start(&home, &chain, &key).serve();
     let url = node.client().url();
-    node.user().refused("dgt bgt set alice 1", "invalid peer certificate");
+    assert_says_all(
+        &node.user().fails("dgt bgt set alice 1"),
+        &["invalid peer certificate", "SSL_CERT_FILE"],
+    );
+    node.user().refused(&format!("dgt block list --url {}", url.replace("https", "http")), "DGT_API_URL");
     node.user().ok("SSL_CERT_FILE=node.pem dgt bgt set alice 1");
     let replica_home = Home::new();
     let trusting = ["env".into(), format!("SSL_CERT_FILE={}", chain.display()).into()];

@@ -91,8 +91,9 @@ impl SetMember {
         submit::post(out, node, batch, &what, Duration::from_secs(self.wait))?;
         if !record.nodes.is_empty() {
             tell(format_args!(
-                "To hold private values, each of these nodes needs the setting private.member={}",
-                record.key
+                "To hold private values, each of these nodes needs the setting private.member={key}\n\
+                 With Compose, that is the variable DGT_PRIVATE_MEMBER: '{key}'",
+                key = record.key
             ));
         }
         Ok(())
