@@ -59,7 +59,12 @@ pub enum SetError {
         /// the store ends.
         blocks: String,
     },
-    #[error("{}: the set belongs to network {found}, but this node belongs to {expected}", path.display())]
+    #[error(
+        "{}: the set belongs to network {found}, but this node belongs to {expected}. If the network was rolled back, \
+         the network file is outdated: get a member's etc/network.toml, and pass it with --network, or put it into \
+         the folder of the Compose project",
+        path.display()
+    )]
     OtherNetwork { path: PathBuf, found: NetworkId, expected: NetworkId },
     #[error("{}: already exists{advice}", path.display())]
     Exists {

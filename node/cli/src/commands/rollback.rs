@@ -101,6 +101,11 @@ impl Rollback {
             out,
             "Run this on all other nodes. Start the nodes once all have printed the same network id."
         )?;
+        writeln!(
+            out,
+            "Save {} in place of your copies, such as site/network.toml, and make a new backup set.",
+            network.display()
+        )?;
         Ok(())
     }
 }

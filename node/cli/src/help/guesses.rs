@@ -40,6 +40,7 @@ pub(super) const GUESSES: &[(&str, &str)] = &[
         "to prove a transaction, use `dgt transaction proof`; a row, `dgt container rows --proof`",
     ),
     ("prove, proof", "to check a proof, use `dgt verify-proof`"),
+    ("fork, hardfork, hard-fork", "to continue from an agreed block under a new id, use `dgt rollback`"),
     ("restore, recover", "to restore a node from a backup set, use `dgt backup restore`"),
 ];
 

@@ -74,6 +74,8 @@ fn another_network_file_changes_the_service_so_that_compose_restarts_it() {
 
     home.user().ok(r#"printf '[[rollback]]\nheight = 1\nblock = "%0128d"\n' 1 >> site/network.toml"#);
     home.user().refused(&deploy, "has a rollback that the given network lacks");
+    let with_new_file = deploy.replace("network.toml", "site/network.toml");
+    home.user().refused(&with_new_file, "a rollback has changed the id");
 }
 
 #[test]

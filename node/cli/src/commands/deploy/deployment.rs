@@ -201,12 +201,13 @@ fn selected<'a>(company: &'a Company, names: &[String]) -> Result<Vec<&'a Compan
 
 fn verified(path: &Path, id: NetworkId) -> Result<NetworkFile> {
     let network = read_network(path)?;
-    let found = network.genesis().with_context(|| path.display().to_string())?.lineage.current();
-    ensure!(
-        found == id,
-        "{} belongs to network {found}, not to {id}: ask for the right file",
-        path.display()
-    );
+    let lineage = network.genesis().with_context(|| path.display().to_string())?.lineage;
+    let found = lineage.current();
+    let advice = match lineage.as_of(id) {
+        Some(_) => "a rollback has changed the id, so confirm the new one with the other members",
+        None => "ask for the right file. After a rollback, that is a node's etc/network.toml",
+    };
+    ensure!(found == id, "{} belongs to network {found}, not to {id}: {advice}", path.display());
     Ok(network)
 }
 
