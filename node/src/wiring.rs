@@ -116,6 +116,10 @@ impl OpenNode {
     pub(crate) fn open(settings: NodeSettings) -> Result<Self> {
         let home = settings.home;
         home.check_access()?;
+        // A node runs without some of its files, such as the private store and the SQL file.
+        if let Some((path, ownership)) = home.ownership().and_then(|it| Some((it.first_unusable()?, it))) {
+            tracing::warn!("{} belongs to another user: {}", path.display(), ownership.fix());
+        }
         private::check_settings(&settings.own)?;
         // `Identity::read` writes nothing, so a refused start leaves no new files behind.
         let identity = Identity::read(&home, &settings.own, settings.network.as_deref(), settings.operator)?;

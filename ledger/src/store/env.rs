@@ -73,8 +73,14 @@ impl File {
         Self::open_with(path, options, EnvFlags::empty())
     }
 
-    pub(crate) fn open_existing(path: &Path) -> Result<Self, StoreError> {
-        Self::open(path, FileOptions::EXISTING)
+    /// Opens a file for a caller that only reads. If this user may not write to it, it is opened read-only.
+    pub fn open_existing(path: &Path) -> Result<Self, StoreError> {
+        match Self::open(path, FileOptions::EXISTING) {
+            Err(error) if error.is_denied() => {
+                Self::open_with(path, FileOptions::EXISTING, EnvFlags::READ_ONLY)
+            }
+            opened => opened,
+        }
     }
 
     /// Opens a file that nothing writes to. It is opened read-only and without LMDB's lock file, so that tools of any
@@ -103,7 +109,7 @@ impl File {
             return Err(failed("opening")(missing.into()));
         }
         let reader_table = ReaderTable::of(&path);
-        let env = open_patiently(&path, options, access, &name)?;
+        let env = open_patiently(&path, options, access, &reader_table, &name)?;
         let transaction = env.read_txn().map_err(failed("reading"))?;
         let records = env
             .open_databases_and_commit(transaction, |opener, transaction| {
@@ -251,11 +257,16 @@ fn open_patiently(
     path: &Path,
     options: FileOptions,
     mut access: EnvFlags,
+    table: &ReaderTable,
     name: &str,
 ) -> Result<Env<WithoutTls>, StoreError> {
     let deadline = Instant::now() + STOCK_TOOL_PATIENCE;
     loop {
-        match open_env(path, options, access) {
+        let is_free = access.contains(EnvFlags::NO_LOCK)
+            || table.take_over().map_err(StoreError::io(name, "replacing its lock file"))?;
+        // A tool that holds another user's table is waited for like one that holds ours.
+        let held = Err(heed::Error::Mdb(MdbError::VersionMismatch));
+        match if is_free { open_env(path, options, access) } else { held } {
             Ok(env) => return Ok(env),
             Err(heed::Error::Mdb(MdbError::VersionMismatch)) if Instant::now() < deadline => {
                 tracing::warn!(

@@ -101,6 +101,11 @@ impl StoreError {
         }
     }
 
+    /// Whether this user lacks a permission.
+    pub fn is_denied(&self) -> bool {
+        matches!(self, Self::Failed { source: heed::Error::Io(error), .. } if error.kind() == ErrorKind::PermissionDenied)
+    }
+
     pub(crate) fn io(
         file: impl std::fmt::Display,
         operation: &'static str,

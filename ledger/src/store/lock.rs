@@ -1,10 +1,12 @@
 //! Advisory locks on a node's files. The operating system releases a lock when the process that holds it exits.
 
 use std::fs::{File, OpenOptions, TryLockError};
-use std::io::{ErrorKind, Read as _, Seek as _, Write as _};
+use std::io::{ErrorKind, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
 use thiserror::Error;
+
+use super::foreign_lock;
 
 #[derive(Debug, Error)]
 pub enum LockError {
@@ -31,11 +33,14 @@ impl FileLock {
     pub fn take(path: &Path) -> Result<Self, LockError> {
         let io = |source| LockError::Io { path: path.to_owned(), source };
         loop {
+            if foreign_lock::is_in_the_way(path) && !foreign_lock::remove(path).map_err(io)? {
+                return Err(held(path));
+            }
             let mut open = OpenOptions::new();
             let mut file = open.read(true).write(true).create(true).truncate(false).open(path).map_err(io)?;
             match file.try_lock() {
                 Ok(()) => {}
-                Err(TryLockError::WouldBlock) => return Err(held(file, path)),
+                Err(TryLockError::WouldBlock) => return Err(held(path)),
                 Err(TryLockError::Error(source)) => return Err(io(source)),
             }
             // The previous owner may have removed the file after we opened it but before we locked it. Our lock would
@@ -66,17 +71,16 @@ impl FileLock {
         };
         match file.try_lock() {
             Ok(()) => Ok(Self { file: Some(file), path: path.to_owned() }),
-            Err(TryLockError::WouldBlock) => Err(held(file, path)),
+            Err(TryLockError::WouldBlock) => Err(held(path)),
             Err(TryLockError::Error(source)) => Err(io(source)),
         }
     }
 }
 
 /// Builds the [`LockError::Held`] error, with the process id read from the lock file.
-fn held(mut file: File, path: &Path) -> LockError {
-    let mut holder = String::new();
-    let known = file.read_to_string(&mut holder).is_ok() && !holder.trim().is_empty();
-    let holder = if known { holder.trim().to_owned() } else { "unknown".to_owned() };
+fn held(path: &Path) -> LockError {
+    let text = std::fs::read_to_string(path).unwrap_or_default();
+    let holder = Some(text.trim()).filter(|id| !id.is_empty()).unwrap_or("unknown").to_owned();
     LockError::Held { path: path.to_owned(), holder }
 }
 
@@ -111,6 +115,11 @@ impl ReaderTable {
         Self(table.into())
     }
 
+    /// Makes way if the table is another user's. Returns `false` if a process still has the data file open through it.
+    pub(super) fn take_over(&self) -> std::io::Result<bool> {
+        Ok(!foreign_lock::is_in_the_way(&self.0) || foreign_lock::remove(&self.0)?)
+    }
+
     /// Unlinks the table's file. Processes that have the file open keep using it. Other processes create a new file.
     pub(super) fn unlink(&self) {
         let _ = std::fs::remove_file(&self.0);
@@ -123,6 +132,9 @@ impl ReaderTable {
             // On a read-only file system no process can have a reader table.
             Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::ReadOnlyFilesystem) => {
                 return Ok(false);
+            }
+            Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+                return foreign_lock::is_held(&self.0);
             }
             table => table?,
         };

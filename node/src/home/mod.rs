@@ -12,6 +12,7 @@ pub mod member;
 pub mod names;
 pub mod network_file;
 pub mod node_keys;
+pub mod ownership;
 pub mod peers;
 pub mod ports_file;
 pub mod refusal;
@@ -28,6 +29,7 @@ use anyhow::{Context as _, Result};
 use ledger::store::{FileKind, FileName};
 use rustix::fs::{Access, access};
 
+use crate::home::ownership::Ownership;
 use crate::home::refusal::{Refusal, Subject};
 use crate::home::volume::group_of_volume;
 use crate::reason::SANDBOX_HINT;
@@ -80,7 +82,8 @@ impl Home {
     pub fn check_access(&self) -> Result<(), Refusal> {
         let data = self.data();
         let files = FileKind::ALL.map(|kind| FileName::newest_in(&data, kind).path_in(&data));
-        let locks = [self.vote_lock(), self.data().join("node.lock")];
+        // A lock file that this user may not write is taken over.
+        let locks = [self.vote_lock(), data.join("node.lock")].into_iter().filter(|lock| !lock.is_file());
         let folders = self.written().into_iter().map(|path| (path, true));
         let others = files.into_iter().chain(locks).map(|path| (path, false));
         folders.chain(others).try_for_each(|(path, is_folder)| self.check_place(&path, is_folder))
@@ -117,6 +120,11 @@ impl Home {
         }
     }
 
+    /// `None` if the folder does not exist.
+    pub fn ownership(&self) -> Option<Ownership<'_>> {
+        self.owner().map(|(user, group)| Ownership { home: &self.root, user, group })
+    }
+
     /// A suggested fix, if the error is caused by missing permissions.
     pub fn fix_for_access(&self, error: &anyhow::Error) -> Option<String> {
         let home = self.root.display();
@@ -127,11 +135,9 @@ impl Home {
             )),
             ErrorKind::PermissionDenied => {
                 let user = rustix::process::geteuid().as_raw();
-                Some(match self.owner() {
-                    Some((owner, group)) if owner == user => {
-                        format!("chown -R {owner}:{group} {home} && chmod -R u+rwX {home}")
-                    }
-                    Some((owner, _)) => format!(
+                Some(match self.ownership() {
+                    Some(ownership) if ownership.user == user => ownership.fix(),
+                    Some(Ownership { user: owner, .. }) => format!(
                         "run this command as user {owner}, who owns {home}, or run `chown -R {user} {home}` \
                          if the node is to run as user {user}"
                     ),

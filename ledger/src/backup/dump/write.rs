@@ -8,7 +8,7 @@ use flate2::write::GzEncoder;
 
 use super::DumpError;
 use super::text::{DATA_END, Encoding, HEADER_END};
-use crate::store::{File, FileOptions, FileStats, HeldFile, KeyValue, pages, seal};
+use crate::store::{File, FileStats, HeldFile, KeyValue, pages, seal};
 
 const BUFFER_BYTES: usize = 256 << 10;
 
@@ -23,7 +23,7 @@ pub fn dump(
 ) -> Result<u64, DumpError> {
     // Check the pages first, because reading a damaged one could crash LMDB.
     pages::check_structure(path)?;
-    write_dump(&File::open(path, FileOptions::EXISTING)?, encoding, out, progress)
+    write_dump(&File::open_existing(path)?, encoding, out, progress)
 }
 
 /// Like [`dump`], for an open file.

@@ -62,6 +62,7 @@ use self::container::ContainerCommand;
 use self::verify_certificate::VerifyCertificate;
 use self::verify_proof::VerifyProof;
 use super::output::Stdout;
+use super::own_node::OwnNode;
 use super::submit::NotCommitted;
 use super::{help, in_flight, log};
 use dgt::reason::reason;
@@ -223,7 +224,9 @@ pub(crate) fn run() -> ExitCode {
         Err(error) if out.is_closed() && !error.is::<NotCommitted>() => ExitCode::SUCCESS,
         Err(error) => {
             let advice = in_flight::advice().map(|advice| format!("\n{advice}")).unwrap_or_default();
-            let reason = reason(&error);
+            let mut reason = reason(&error);
+            let owner = OwnNode::noted().and_then(|own| own.home.ownership()?.explain(&reason));
+            reason.extend(owner.map(|cause| format!("; {cause}")));
             log::last_words(&format!("error: {reason}{}{advice}", crate::client::certificate_hint(&reason)));
             ExitCode::FAILURE
         }

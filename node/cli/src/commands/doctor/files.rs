@@ -1,5 +1,6 @@
 //! Checks the files of a stopped node, and predicts how the node will handle them when it next starts.
 
+use std::io::{Error, ErrorKind};
 use std::path::Path;
 
 use genesis::Genesis;
@@ -46,6 +47,10 @@ pub(super) fn files(
         Err(LedgerError::NoLedger(_)) => (Vec::new(), None),
         // Missing permissions are already reported by `folder::folder`.
         Err(LedgerError::Lock(LockError::Io { .. })) => (Vec::new(), None),
+        Err(LedgerError::Store(error)) if error.is_denied() => {
+            let fix = home.fix_for_access(&Error::from(ErrorKind::PermissionDenied).into());
+            (Vec::from_iter(fix.map(|fix| Finding::error(error.to_string(), fix))), None)
+        }
         Err(error) => {
             let missed = missed_rollback(&error, &genesis.lineage)
                 .map(|rollback| LedgerError::NotRolledBack { rollback });

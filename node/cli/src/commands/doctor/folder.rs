@@ -1,24 +1,24 @@
 //! Checks the node's folder and keys: owners, permissions and contents.
 
-use std::fs::Metadata;
-use std::io::ErrorKind;
+use std::io::{ErrorKind, Write};
 use std::os::unix::fs::MetadataExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
+
+use anyhow::{Context as _, Result, ensure};
 
 use super::report::{Finding, Severity};
+use crate::output::printable;
 use dgt::config::{file_values, has_password};
 use dgt::home::Home;
 use dgt::home::keys::{ADMIN, KeyFiles};
 use dgt::home::node_keys::{read, unreadable};
-use dgt::home::volume::group_of_volume;
+use dgt::home::ownership::Part;
 use dgt::home::vote_keys::VoteKeys;
 
 /// The permission bits for owner, group and others.
 const ALL: u32 = 0o777;
 /// The permission bits for group and others.
 const STRANGERS: u32 = 0o077;
-/// A folder that `mkfs` creates in a new file system. It does not belong to the node.
-const OF_THE_DISK: &str = "lost+found";
 const EVERYBODY_READS: u32 = 0o004;
 const EVERYBODY_WRITES: u32 = 0o002;
 const STRANGERS_WRITE: u32 = 0o022;
@@ -42,22 +42,10 @@ pub(super) fn folder(home: &Home) -> Vec<Finding> {
             )];
         }
     };
-    let Some((uid, gid)) = home.owner() else { return Vec::new() };
+    let Some(ownership) = home.ownership() else { return Vec::new() };
+    let (uid, foreign) = (ownership.user, ownership.foreign());
     let mut findings = Vec::new();
-    let mut foreign = Vec::new();
-    let mut open = Vec::new();
-    for (path, metadata) in parts(home) {
-        let is_written = [home.keys(), home.data()].iter().any(|folder| path.starts_with(folder));
-        let is_own = metadata.uid() == uid || is_own_volume(home, &path);
-        if !is_own && (is_written || metadata.mode() & EVERYBODY_READS == 0) {
-            foreign.push(path.clone());
-        }
-        if metadata.is_dir() && metadata.mode() & EVERYBODY_WRITES != 0 {
-            open.push(path);
-        }
-    }
-    if let Some(first) = foreign.first() {
-        let home = home.path().display();
+    if let Some(Part { path: first, .. }) = foreign.first() {
         let what = match foreign.len() - 1 {
             0 => format!("{} belongs to another user, not the node's user", first.display()),
             more => {
@@ -67,9 +55,12 @@ pub(super) fn folder(home: &Home) -> Vec<Finding> {
                 )
             }
         };
-        findings.push(Finding::error(what, format!("chown -R {uid}:{gid} {home}")));
+        findings.push(Finding::error(what, ownership.fix()));
     }
-    for path in open {
+    let is_open = |part: &Part| {
+        part.found.is_dir() && part.found.mode() & EVERYBODY_WRITES != 0 && part.path.starts_with(home.path())
+    };
+    for Part { path, .. } in ownership.parts().into_iter().filter(is_open) {
         let path = path.display();
         findings.push(Finding::error(format!("all users can write to {path}"), format!("chmod o-w {path}")));
     }
@@ -88,28 +79,38 @@ pub(super) fn folder(home: &Home) -> Vec<Finding> {
     findings
 }
 
-/// Whether root lends this mount point to the node's group. In a pod, nobody could change that.
-fn is_own_volume(home: &Home, folder: &Path) -> bool {
-    group_of_volume(folder).is_some_and(|group| home.owner().is_some_and(|(_, gid)| gid == group))
-}
-
-/// The folder and its readable entries, two levels deep.
-fn parts(home: &Home) -> Vec<(PathBuf, Metadata)> {
-    let entries = |path: &Path| {
-        std::fs::read_dir(path).into_iter().flatten().filter_map(|entry| Some(entry.ok()?.path()))
-    };
-    let top: Vec<PathBuf> = entries(home.path()).collect();
-    let below: Vec<PathBuf> = top.iter().flat_map(|path| entries(path)).collect();
-    let all = std::iter::once(home.path().to_owned()).chain(top).chain(below);
-    let all = all.filter(|path| path.file_name().is_none_or(|name| name != OF_THE_DISK));
-    all.filter_map(|path| Some((path.clone(), std::fs::symlink_metadata(&path).ok()?))).collect()
+/// Gives the node's user what [`folder`] finds to be another user's.
+pub(super) fn fix_owners(out: &mut dyn Write, home: &Home) -> Result<()> {
+    let ownership = home.ownership().with_context(|| format!("{} does not exist", home.path().display()))?;
+    let (results, mut failures) = (ownership.give_back(), 0);
+    for (path, result) in &results {
+        let path = path.to_string_lossy();
+        match result {
+            Ok(()) => writeln!(out, "{}: given to user {}", printable(&path), ownership.user)?,
+            Err(error) => {
+                eprintln!("{}: {error}", printable(&path));
+                failures += 1;
+            }
+        }
+    }
+    ensure!(
+        failures == 0,
+        "{failures} of {} files are unchanged; as root, {}",
+        results.len(),
+        ownership.fix()
+    );
+    if results.is_empty() {
+        writeln!(out, "{}: user {} has all that the node needs", home.path().display(), ownership.user)?;
+    }
+    Ok(())
 }
 
 /// Checks that each key is readable, that only the owner can access private keys, and that each private key matches its
 /// public key. Missing keys are left for `Identity` to report, because the set of required keys depends on the network.
 pub(super) fn keys(home: &Home) -> Vec<Finding> {
     let mut findings = Vec::new();
-    let forbidden = if is_own_volume(home, &home.keys()) { EVERYBODY_WRITES } else { STRANGERS_WRITE };
+    let is_volume = home.ownership().is_some_and(|it| it.is_own_volume(&home.keys()));
+    let forbidden = if is_volume { EVERYBODY_WRITES } else { STRANGERS_WRITE };
     if let Ok(metadata) = std::fs::metadata(home.keys())
         && metadata.mode() & forbidden != 0
     {

@@ -1,6 +1,7 @@
 //! `dgt doctor`: finds problems with a node and its machine, and says how to fix them.
 //!
-//! It changes nothing, and works whether the node is running or not. It reports only what it can observe.
+//! It changes nothing without `--fix-owners`, and works whether the node is running or not. It reports only what it can
+//! observe.
 
 mod agents;
 mod contracts;
@@ -64,6 +65,9 @@ pub(super) struct Doctor {
     /// Warn if the disk has less than this many GiB free.
     #[arg(long, default_value_t = 1, value_name = "GIB", value_parser = clap::value_parser!(u64).range(0..=1_000_000))]
     free_gib: u64,
+    /// Check nothing, but give the files of other users to the user who owns the node's folder. Needs root.
+    #[arg(long, conflicts_with = "format")]
+    fix_owners: bool,
     #[command(flatten)]
     style: DocumentStyle,
 }
@@ -71,6 +75,9 @@ pub(super) struct Doctor {
 impl Doctor {
     /// Fails if there are errors, but not for warnings alone.
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        if self.fix_owners {
+            return folder::fix_owners(out, &Home::new(&self.node.home)?);
+        }
         let report = self.examine()?;
         report.print(out, self.style.format)?;
         match report.errors() {

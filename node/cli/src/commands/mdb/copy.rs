@@ -8,7 +8,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result};
 use ledger::private::mode_of_copy;
-use ledger::store::{self, Copying, FileOptions, pages};
+use ledger::store::{self, Copying, pages};
 
 use super::{NO_PREVIOUS, Options, Tool};
 use crate::files::lock_to_read;
@@ -31,7 +31,7 @@ pub(super) fn run(options: &Options, _out: &mut dyn Write) -> Result<()> {
     } else {
         Copying::AsIs
     };
-    let source = store::File::open(options.file(), FileOptions::EXISTING)?;
+    let source = store::File::open_existing(options.file())?;
     match options.operand(1) {
         // LMDB writes directly to a file descriptor, so pass it a duplicate of stdout.
         None => source.copy_to(&mut File::from(std::io::stdout().as_fd().try_clone_to_owned()?), copying)?,

@@ -3,7 +3,7 @@
 use std::io::Write;
 
 use anyhow::{Result, bail};
-use ledger::store::{File, FileOptions, FileStats, is_open_somewhere};
+use ledger::store::{File, FileStats, is_open_somewhere};
 
 use super::{NO_NAMED, NO_PREVIOUS, Options, Tool};
 use crate::files::lock_to_read;
@@ -28,7 +28,7 @@ pub(super) fn run(options: &Options, out: &mut dyn Write) -> Result<()> {
     if options.has('r') && is_open_somewhere(path)? {
         bail!("{}: another process has this file open", path.display());
     }
-    let file = File::open(path, FileOptions::EXISTING)?;
+    let file = File::open_existing(path)?;
     let stats = file.read()?.stats()?;
     if options.has('e') {
         print_environment(out, &stats)?;
