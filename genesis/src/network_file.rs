@@ -51,9 +51,13 @@ pub enum NetworkFileError {
     #[error("settings.other must not contain {key}")]
     NotFree { key: &'static str },
     #[error(
-        "settings.protocol: {protocol} is invalid; this dgt supports {} to {}, or omit the line to use protocol 1",
+        "settings.protocol: {protocol} is invalid; this dgt supports {} to {}{}",
         PROTOCOLS.start(),
-        PROTOCOLS.end()
+        PROTOCOLS.end(),
+        match protocol > PROTOCOLS.end() {
+            true => ". Install the newer version that made this file; with another number, it is another network",
+            false => ", or omit the line to use protocol 1",
+        }
     )]
     Protocol { protocol: u64 },
     #[error(
