@@ -14,6 +14,7 @@ fn an_archive_restores_like_its_folder() {
             "nested",
             "tar -cf set.tar --format pax sets; dgt backup verify set.tar; dgt backup restore set.tar",
         ),
+        ("below", "mkdir -p etc/etc; cp -a sets etc/etc; tar -c etc | dgt backup restore -"),
     ] {
         let new = on_new_machine(&user, folder);
         assert_says(&new.ok(&format!("{restore}; dgt client list")), "teller");
@@ -60,4 +61,7 @@ fn dumps_without_a_manifest_restore_only_if_they_are_a_ledger() {
     assert_says(&restored.stderr, "other.lmdb.dump is not a dump of one of the node's files");
     assert_says_all(&restored.ok(), &["clean", "teller"]);
     assert_eq!(home.beside("new").digests(), home.digests());
+    // The set's own `etc` comes before its dumps here.
+    let below = "mkdir etc; mv dumps etc; tar -c etc/dumps/{etc,*.dump} | dgt backup restore --dumps -; dgt client list";
+    assert_says(&on_new_machine(&user, "below").ok(below), "teller");
 }

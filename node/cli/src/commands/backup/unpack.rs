@@ -16,6 +16,9 @@ use dgt::reason::reason;
 
 /// More than the largest manifest lists.
 const MAX_ENTRIES: usize = 200_000;
+/// Linux opens no longer path.
+const MAX_PATH_BYTES: usize = 4096;
+const ETC: &str = "etc";
 
 pub(super) struct Unpacked {
     given: PathBuf,
@@ -88,6 +91,8 @@ impl Unpacked {
 fn unpack(input: impl Read, folder: &Path) -> Result<()> {
     let mut archive = tar::Archive::new(input);
     let mut count = 0;
+    // Whether a folder `etc` is in the set or leads to it shows only once a dump has come.
+    let (mut set, mut waiting) = (None, Vec::new());
     for entry in archive.entries()? {
         // The library's messages quote the bytes that it took for a header.
         let mut entry = entry.map_err(|_| match count {
@@ -102,7 +107,14 @@ fn unpack(input: impl Read, folder: &Path) -> Result<()> {
         if kind.is_dir() || kind.is_pax_global_extensions() {
             continue;
         }
-        let name = name_in_set(&entry.path()?)?;
+        let whole: PathBuf =
+            entry.path()?.components().filter(|it| matches!(it, Component::Normal(_))).collect();
+        ensure!(whole.as_os_str().len() <= MAX_PATH_BYTES, "the archive has a name that is too long");
+        let last = whole.file_name().context("the archive has a file without a name")?;
+        if set.is_none() && last.to_string_lossy().contains(".lmdb.dump") {
+            set = whole.parent().map(Path::to_owned);
+        }
+        let name = name_in_set(&whole, set.as_deref().unwrap_or(Path::new("")));
         let shown = printable(&name.to_string_lossy());
         // Its holes would let a tiny archive fill the disk.
         ensure!(!kind.is_gnu_sparse(), "{shown} is a sparse file, which no set has");
@@ -110,27 +122,40 @@ fn unpack(input: impl Read, folder: &Path) -> Result<()> {
             eprintln!("warning: {shown} is left out, because it is not a regular file in the archive");
             continue;
         }
-        let path = folder.join(&name);
-        fs::create_dir_all(path.parent().unwrap_or(folder))?;
-        let mode = entry.header().mode()? & 0o777 | 0o400;
-        let mut file = match File::options().write(true).create_new(true).mode(mode).open(&path) {
-            Err(error) if error.kind() == ErrorKind::AlreadyExists => {
-                bail!("the archive has {shown} twice, but must have only one set")
-            }
-            file => file.with_context(|| shown.clone())?,
+        let path = if set.is_none() && name.starts_with(ETC) {
+            let path = folder.join(format!(".waiting-{count}"));
+            waiting.push((path.clone(), whole));
+            path
+        } else {
+            free_place(folder, &name)?
         };
+        let mode = entry.header().mode()? & 0o777 | 0o400;
+        let file = File::options().write(true).create_new(true).mode(mode).open(&path);
+        let mut file = file.with_context(|| shown.clone())?;
         let copied = io::copy(&mut entry, &mut file).with_context(|| shown.clone())?;
         ensure!(copied == entry.size(), "the archive is truncated: it ends within {shown}");
     }
     ensure!(count > 0, "it is empty");
+    let set = set.unwrap_or_default();
+    for (path, whole) in waiting {
+        fs::rename(path, free_place(folder, &name_in_set(&whole, &set))?)?;
+    }
     Ok(())
 }
 
-/// Drops the folders that lead to the set. Only `etc`, beside stock dumps, is a folder within it.
-fn name_in_set(path: &Path) -> Result<PathBuf> {
-    let is_plain = |part: &Component<'_>| matches!(part, Component::Normal(_));
-    let parts = Vec::from_iter(path.components().filter(is_plain));
-    let etc = parts.iter().position(|part| part.as_os_str() == "etc");
-    let first = etc.or(parts.len().checked_sub(1)).context("the archive has a file without a name")?;
-    Ok(parts[first..].iter().collect())
+/// Drops the folders that lead to the set, whose dumps are in `set`. Only `etc`, beside stock dumps, is a folder within
+/// it.
+fn name_in_set(path: &Path, set: &Path) -> PathBuf {
+    let parts = Vec::from_iter(path);
+    let shared = parts.iter().zip(set).take_while(|(part, of_set)| *part == of_set).count();
+    let etc = parts.iter().skip(shared).position(|part| *part == ETC).map(|index| shared + index);
+    parts.iter().skip(etc.unwrap_or(parts.len().saturating_sub(1))).collect()
+}
+
+fn free_place(folder: &Path, name: &Path) -> Result<PathBuf> {
+    let path = folder.join(name);
+    let shown = name.to_string_lossy();
+    ensure!(!path.exists(), "the archive has {} twice, but must have only one set", printable(&shown));
+    fs::create_dir_all(path.parent().unwrap_or(folder))?;
+    Ok(path)
 }
