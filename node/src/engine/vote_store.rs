@@ -126,7 +126,7 @@ pub(super) fn foresee(
     // A replica's folder looks like that of a validator that has lost its vote history. But a replica has never voted,
     // so do not report a loss.
     let is_replica = start.previous.is_none() && loaded.damaged.is_empty() && host.file.is_none();
-    Ok(doubt(&start, &loaded, topology).filter(|_| !is_replica))
+    Ok(explain(&start, &loaded, topology).filter(|_| !is_replica).map(|(what, _)| what))
 }
 
 /// What the files show, for a dry run of a start. The epoch and the random bytes affect only the records that a dry run
@@ -156,51 +156,57 @@ pub(super) fn passes_by_itself(start: &Start, topology: &Topology) -> bool {
 
 /// If the node cannot vote immediately after starting, returns an explanation for the operator.
 pub(super) fn doubt(start: &Start, loaded: &LoadedRecords, topology: &Topology) -> Option<String> {
+    explain(start, loaded, topology).map(|(what, if_it_lasts)| what + if_it_lasts)
+}
+
+/// The explanation, and what to add once the node has waited in vain.
+fn explain(start: &Start, loaded: &LoadedRecords, topology: &Topology) -> Option<(String, &'static str)> {
     match start.standing {
         Standing::Trusted => None,
         Standing::Observer => {
             let damaged: Vec<String> = loaded.damaged.iter().map(|key| HEXLOWER.encode(key)).collect();
-            Some(format!(
+            let what = format!(
                 "pbft_consensus-01.lmdb is damaged (record {}): this node does not vote. Start it with \
                  --restored to make it ask its peers for its last votes, or with --trust-vote-store if no \
                  vote can have been lost",
                 damaged.join(", ")
-            ))
+            );
+            Some((what, ""))
         }
         _ if start.standing == Standing::Old || loaded.records.iter().any(is_guarded) => {
-            let cause =
-                "pbft_consensus-01.lmdb is older than this node's last votes, as happens after a restore";
-            Some(match has_peers(topology) {
-                true if !clusters::has_spare(topology) => format!(
-                    "{cause}: this node does not vote. Its peers cannot tell how far it may have voted, \
+            let (effect, if_it_lasts) = match has_peers(topology) {
+                true if !clusters::has_spare(topology) => (
+                    ": this node does not vote. Its peers cannot tell how far it may have voted, \
                      since the quorum needs every node: run `dgt rollback` on all nodes, to a block \
                      that all of them have. If no vote can have been lost, `dgt start --trust-vote-store` makes \
-                     this node vote again"
+                     this node vote again",
+                    "",
                 ),
-                false => format!(
-                    "{cause}. Have other validators joined since the backup? Then run `dgt join` for this folder, with \
+                false => (
+                    ". Have other validators joined since the backup? Then run `dgt join` for this folder, with \
                      the URL of one of them; going on alone would fork the chain. If not, start this node once with \
                      `dgt start --trust-vote-store`, and it continues from its newest block. Anything committed after \
-                     the backup is then lost, since no other node has it"
+                     the backup is then lost, since no other node has it",
+                    "",
                 ),
-                true => format!(
-                    "{cause}: this node does not vote until enough peers have told it how far it may have \
+                true => (
+                    ": this node does not vote until enough peers have told it how far it may have \
                      voted, and then votes again by itself. Start any nodes that are down. \
-                     Do not restore another node before then. If too \
-                     many were restored at once, this wait never ends: run `dgt rollback` on all nodes, to \
-                     a block that all of them have. If no vote can have been lost, `dgt start --trust-vote-store` \
-                     makes this node vote again"
+                     Do not restore another node before then",
+                    ". If no vote can have been lost, `dgt start --trust-vote-store` makes this node vote again",
                 ),
-            })
+            };
+            let cause =
+                "pbft_consensus-01.lmdb is older than this node's last votes, as happens after a restore";
+            Some((format!("{cause}{effect}"), if_it_lasts))
         }
-        Standing::Copied => Some(
+        Standing::Copied => Some((
             "keys/vote-generation is a copy, so this node was either moved or restored: it votes again by itself \
-             once every validator has answered and none has seen a later vote. Start any nodes that are down. If \
-             all are up and this persists, too many were restored from old copies: run `dgt rollback` on all \
-             nodes, to a block that all of them have. If the node was only moved and another one cannot be \
-             started, `dgt start --trust-vote-store` makes it vote"
+             once every validator has answered and none has seen a later vote. Start any nodes that are down"
                 .to_owned(),
-        ),
+            ". If the node was only moved and another one cannot be started, stop it, run `dgt next-start \
+             --trust-vote-store`, and start it again",
+        )),
         Standing::Current | Standing::Unproven | Standing::Old => None,
     }
 }
