@@ -3,6 +3,7 @@
 mod gaps;
 mod network;
 mod private;
+mod votes;
 
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -97,6 +98,9 @@ impl Restore {
         let network = Network::choose(&self.place, self.network.as_deref(), saved.as_ref().ok())?;
         let staged = with_progress(|progress| self.stage(set, data, network.as_ref(), progress))?;
         let notes = self.check(out, &staged, network.as_ref()).with_context(failure)?;
+        let guard = |network: &Network| votes::guard(staged.folder(), home, &network.genesis);
+        let unguarded = network.as_ref().filter(|_| !self.no_ledger).map_or(Ok(None), guard);
+        let unguarded = unguarded.with_context(failure)?;
         let maker = match &saved {
             Ok(_) if !self.dumps => Maker::This,
             Err(error) if error.is::<OtherNode>() => {
@@ -141,7 +145,7 @@ impl Restore {
             ),
             Some(Origin::Folder | Origin::Given) => None,
         });
-        gaps.extend(home.into_iter().flat_map(gaps::of));
+        gaps.extend(home.into_iter().flat_map(gaps::of).chain(unguarded));
         gaps.iter().for_each(|gap| eprintln!("warning: {}", printable(gap)));
         network.filter(|_| !self.no_ledger).map_or(Ok(()), |network| advise(out, data, &network.genesis))
     }
