@@ -1,6 +1,6 @@
 //! A set is checked against the network file with which the node will start.
 
-use tests::user::assert_says;
+use tests::user::{assert_says, assert_says_all};
 
 use super::{on_new_machine, owner};
 
@@ -57,4 +57,28 @@ fn a_newer_network_file_rolls_the_set_back_and_an_older_one_does_not_undo_that()
                 dgt backup restore set --replace --network newer.toml; grep a.example moved/etc/network.toml"#);
     user.ok(r#"cp network.toml other.toml; printf '[[rollback]]\nheight = 1\nblock = "%0128d"\n' 1 >> other.toml"#);
     new.refused("dgt backup restore set --replace --network other.toml", "restore into an empty folder");
+}
+
+#[test]
+fn a_set_from_after_a_rollback_is_restored_with_the_file_from_before() {
+    let (home, user) = owner();
+    let node = home.start();
+    let head = node.client().head();
+    node.stop();
+    assert_says(&home.on_folder(&head.rollback()).ok(), "in place of your copies, such as site/network.toml");
+    user.ok(r#"dgt backup create set; printf '[addresses]\nc1-1 = "a.example:1"\n' >> network.toml"#);
+
+    let new = on_new_machine(&user, "new").with("DGT_NETWORK_FILE", "network.toml");
+    assert_says(&new.ok("dgt backup restore set 2>&1"), "a rollback that the given network file lacks");
+    let shown = new.ok("dgt verify > /dev/null; dgt genesis show new/etc/network.toml");
+    assert_says_all(&shown, &[&head.id, "a.example:1"]);
+    assert_eq!(home.beside("new").digests(), home.digests());
+
+    // Without the keys that open the set's file, or against the node's own file, only a member can vouch for it.
+    let outdated = "the network file is outdated";
+    user.refused("dgt backup restore set --home keyless --network network.toml", outdated);
+    on_new_machine(&user, "own").refused(
+        "mkdir -p own/etc; cp network.toml own/etc; dgt backup restore set --network network.toml",
+        outdated,
+    );
 }

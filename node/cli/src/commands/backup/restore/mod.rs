@@ -143,6 +143,11 @@ impl Restore {
                  --network FILE"
                     .to_owned(),
             ),
+            Some(Origin::SetAhead) => Some(
+                "the set is from after a rollback that the given network file lacks, so the node has the set's file. \
+                 Save its etc/network.toml in place of your copy, such as site/network.toml"
+                    .to_owned(),
+            ),
             Some(Origin::Folder | Origin::Given) => None,
         });
         gaps.extend(home.into_iter().flat_map(gaps::of).chain(unguarded));

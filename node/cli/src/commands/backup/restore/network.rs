@@ -26,6 +26,8 @@ pub(super) enum Origin {
     Given,
     /// The set's configuration, which cannot know of later rollbacks.
     Set,
+    /// The set's configuration, because it has a rollback that `--network` lacks.
+    SetAhead,
 }
 
 impl Network {
@@ -37,12 +39,12 @@ impl Network {
     ) -> Result<Option<Self>> {
         let from = |origin| move |genesis| Self { genesis, origin };
         let stored = place.network_file()?;
+        let parse = |file| anyhow::Ok(NetworkFile::parse(&read_text(file, MAX_BYTES)?)?.genesis()?);
+        let saved = saved.and_then(Configuration::network_file).map(parse).transpose();
         let Some(path) = given else {
             if let Some(stored) = stored {
                 return Ok(Some(from(Origin::Folder)(read_network(&stored)?)));
             }
-            let parse = |file| anyhow::Ok(NetworkFile::parse(&read_text(file, MAX_BYTES)?)?.genesis()?);
-            let saved = saved.and_then(Configuration::network_file).map(parse).transpose();
             return Ok(saved
                 .context("the set's network file is invalid; pass --network")?
                 .map(from(Origin::Set)));
@@ -50,7 +52,13 @@ impl Network {
         let given = read_network(path)?;
         // As at a start, the given file replaces an invalid one.
         let Some(own) = stored.and_then(|file| read_network(&file).ok()) else {
-            return Ok(Some(from(Origin::Given)(given)));
+            // A rollback changes only the node's own file, so one that is kept elsewhere is easily outdated.
+            let is_ahead =
+                |it: &Genesis| it.lineage != given.lineage && given.lineage.is_begin_of(&it.lineage);
+            return Ok(Some(match saved.ok().flatten().filter(is_ahead) {
+                Some(saved) => from(Origin::SetAhead)(addressed(&saved, &given, &saved)?),
+                None => from(Origin::Given)(given),
+            }));
         };
         if given.lineage.is_begin_of(&own.lineage) {
             return Ok(Some(from(Origin::Folder)(own)));
@@ -65,12 +73,10 @@ impl Network {
             data.display(),
             own.lineage.current()
         );
-        // As at a start, addresses stay unless the given file has its own.
-        let file = match own.lineage.is_begin_of(&given.lineage) && given.file.addresses().is_empty() {
-            true => given.file.clone().with_addresses(own.file.addresses().clone())?,
-            false => given.file.clone(),
-        };
-        Ok(Some(from(Origin::Given)(Genesis { file, ..given })))
+        Ok(Some(from(Origin::Given)(match own.lineage.is_begin_of(&given.lineage) {
+            true => addressed(&given, &given, &own)?,
+            false => given,
+        })))
     }
 
     /// The network as it was when it had this id, which staging has checked.
@@ -78,6 +84,13 @@ impl Network {
         let lineage = self.genesis.lineage.as_of(id).unwrap_or_else(|| self.genesis.lineage.clone());
         Genesis { lineage, ..self.genesis.clone() }
     }
+}
+
+/// As at a start, the `earlier` addresses stay unless the `given` file has its own.
+fn addressed(network: &Genesis, given: &Genesis, earlier: &Genesis) -> Result<Genesis> {
+    let source = if given.file.addresses().is_empty() { earlier } else { given };
+    let file = network.file.clone().with_addresses(source.file.addresses().clone())?;
+    Ok(Genesis { file, ..network.clone() })
 }
 
 /// Applies the rollbacks that were agreed between `then` and `now` to the staged files in `folder`. Returns a note for
