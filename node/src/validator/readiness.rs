@@ -132,7 +132,7 @@ impl Readiness {
                 };
                 // Do not advise a rollback in a single-node network, since there are no peers to agree on one.
                 let others = shortage.filter(|it| it.kind == ObstacleKind::TooFewVote && has_peers(term));
-                let others = others.map(|it| format!(". {}", it.detail)).unwrap_or_default();
+                let others = others.map_or_else(|| turnout.missing(), |it| format!(". {}", it.detail));
                 Err(ObstacleKind::NotVoting.because(format!("{own}{others}{}", turnout.if_left_behind())))
             }
             Activity::Follows { handover, .. }

@@ -87,16 +87,27 @@ impl<'a> Turnout<'a> {
         })
     }
 
+    /// A rollback is advised last, and only when all are heard: a missing validator may be all that the others wait for.
     fn too_few_vote(&self) -> String {
+        let missing = self.missing();
+        let advice = match missing.is_empty() {
+            false => {
+                "Bring those back first: moved nodes vote once every validator has answered. If one is lost for good, \
+                 see docs/operate/recovery.md, Restored nodes"
+            }
+            true => {
+                "If this persists, too many nodes were restored at once. If their files were saved after the old nodes \
+                 had stopped for good, as in a move, stop each, run `dgt next-start --trust-vote-store`, and start it. \
+                 Otherwise stop all nodes, back up the one with the newest block, and run `dgt rollback` on each, to a \
+                 block that all of them have"
+            }
+        };
         format!(
             "Of {} validators, {} must vote (the quorum), but {} may have lost their vote history or wait for \
-             nodes that did, so no block can become final{}. Start any nodes that are down. If this persists, too many \
-             nodes were restored at once: stop all nodes, back up the one with the newest block, and run `dgt rollback` \
-             on each, to a block that all of them have",
+             nodes that did, so no block can become final{missing}. {advice}",
             self.validators.len(),
             self.committee.quorum().flat_quorum(),
             names::list(self.committee.topology(), self.those(&[Presence::Abstains])),
-            self.missing(),
         )
     }
 
@@ -136,7 +147,7 @@ impl<'a> Turnout<'a> {
     }
 
     /// Sentences to append to a message, which name the validators that are not heard.
-    fn missing(&self) -> String {
+    pub(super) fn missing(&self) -> String {
         let named = |wanted| {
             Some(names::list(self.committee.topology(), self.those(wanted))).filter(|list| !list.is_empty())
         };
@@ -187,6 +198,14 @@ mod tests {
             detail.contains("but c1-2 may have lost their") && detail.contains("not voting: c1-3"),
             "{detail}"
         );
+    }
+
+    #[test]
+    fn a_rollback_is_the_last_advice_and_only_if_nobody_is_missing() {
+        let advice = |last| shortage([Abstains, Abstains, Abstains, last], 0).unwrap().detail;
+        assert!(!advice(Absent).contains("rollback") && !advice(Mute).contains("rollback"));
+        let all_up = advice(Abstains);
+        assert!(all_up.split_once("--trust-vote-store").unwrap().1.contains("dgt rollback"), "{all_up}");
     }
 
     #[test]

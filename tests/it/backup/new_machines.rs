@@ -182,6 +182,26 @@ mod long {
 
     #[test]
     #[ignore = "slow"]
+    fn nodes_that_were_moved_without_their_keys_folder_advise_what_needs_no_rollback() {
+        const TRUST: &str = "next-start --trust-vote-store";
+        let mut network = Testnet::start(1, 4);
+        network.commit_until_all_vote("before");
+        network.stop_all();
+        for index in 0..network.len() {
+            let set = network.home(index).scratch(&format!("set-{index}"));
+            network.home(index).on_folder(&format!("backup create {set:?}")).ok();
+            replace(&network, index, &set);
+        }
+        network.start_all();
+        network.client(0).wait_refusal(&format!("as in a move, stop each, run `dgt {TRUST}`"));
+        network.stop_all();
+        (0..network.len()).for_each(|index| drop(network.home(index).on_folder(TRUST).ok()));
+        network.start_all();
+        check(network);
+    }
+
+    #[test]
+    #[ignore = "slow"]
     fn every_node_recommends_a_rollback_when_too_many_are_replaced_at_once() {
         let mut network = Testnet::start(1, 4);
         let backups = back_up(&mut network);

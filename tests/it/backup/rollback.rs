@@ -296,7 +296,11 @@ fn a_network_can_be_moved_and_a_rolled_back_copy_is_a_separate_network() {
 
     // Move the network to other folders and ports.
     let mut moved = network.moved("moved");
-    moved.start_all();
+    (0..3).for_each(|index| moved.start_node(index));
+    until("a quorum is heard", || moved.status(0), |status| status["is_quorum_heard"] == true);
+    let advice = moved.client(0).wait_refusal("keys/vote-generation is a copy");
+    assert!(advice.contains("Missing: c1-4") && !advice.contains("dgt rollback"), "{advice}");
+    moved.start_node(3);
     moved.wait_ready();
     assert_eq!(moved.wait_same_head(), head);
     moved.commit_until_all_vote("in the new place");

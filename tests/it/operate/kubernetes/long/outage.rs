@@ -78,7 +78,7 @@ fn three_reverted_data_claims_commit_nothing_until_a_rollback() {
         run(std::process::Command::new("cp").arg("-rT").arg(company.file("snapshot")).arg(data)).ok();
         company.run("start");
     });
-    together(three, |company| company.wait_for("dgt healthcheck", "dgt rollback"));
+    together(three, |company| company.wait_for("dgt healthcheck", "Missing: d1"));
     alpha.wait_for("dgt status", "3 of 4 heard");
     alpha.try_on("a1", "dgt bgt trans alice bob 69 --wait 5").failed(1);
     together(three, |company| {
