@@ -50,7 +50,7 @@ impl Recipes {
     }
 
     fn with_compose_and_stock_tools() -> Self {
-        let [dump, load] = ["dump", "restore-dumps"].map(|name| block("docker", name).replace("c1-1", "a1"));
+        let [dump, load] = ["dump", "restore-dumps"].map(|name| block("four-companies", name));
         let sets = Self::with_compose();
         let (import, _) = sets.restore.rsplit_once('\n').unwrap();
         let restore = format!("{import}\n{}", load.replace("DUMPS", "../dumps/a1-*.tar"));

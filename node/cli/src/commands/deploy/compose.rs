@@ -92,7 +92,7 @@ fn services(deployment: &Deployment) -> Result<String> {
             "\nnetworks:\n  default:\n    enable_ipv6: true\n    ipam: {{config: [{{subnet: \"{subnet}\"}}]}}"
         )?;
     }
-    text += "\n# Never snapshot or copy a volume with keys: it is how a node notices that its data is old.\n";
+    text += "\n# Never snapshot a volume with keys, and copy it only to move the node: it shows that data is old.\n";
     Ok(text + "volumes:\n" + &volumes)
 }
 

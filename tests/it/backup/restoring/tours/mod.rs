@@ -5,6 +5,7 @@ mod recovery;
 mod long {
     mod compose;
     mod moving;
+    mod volumes;
 }
 
 use tests::docker::compose_program;
@@ -53,6 +54,12 @@ fn fill(script: &str, placeholders: &[(&str, &str)]) -> String {
 fn run(company: &Company, script: &str, placeholders: &[(&str, &str)]) -> String {
     let names = [("alpha", company.name()), ("a1", company.node())];
     company.user().ok(&fill(script, &[placeholders, &names].concat()))
+}
+
+/// Like [`run`], in the folder of the Compose project.
+#[track_caller]
+fn in_site(company: &Company, script: &str, placeholders: &[(&str, &str)]) -> String {
+    run(company, &format!("cd site\n{script}"), placeholders)
 }
 
 /// The id of the network in the administrator's file.

@@ -2,23 +2,18 @@
 
 use serde_json::Value;
 use tests::docker::{Project, Release, host_address, image};
-use tests::full_site::{Company, Form, FullSite};
+use tests::full_site::{Company, DEALS, Form, FullSite};
 use tests::node::{self, Home};
 use tests::postgres::Certificate;
 use tests::testnet::free_ports;
 use tests::user::{User, assert_says};
 
 use crate::backup::restoring::tours::{
-    accept, fill, has_own_value, head, id_of, lines, quoted, read, run, takes_part, write_own_value,
+    accept, fill, has_own_value, head, id_of, in_site, lines, quoted, read, run, takes_part, write_own_value,
 };
 
 const PAGE: &str = "four-companies";
 const FIFTH: &str = "A fifth company";
-
-#[track_caller]
-fn in_site(company: &Company, script: &str, placeholders: &[(&str, &str)]) -> String {
-    run(company, &format!("cd site\n{script}"), placeholders)
-}
 
 /// The commands that make a set, and those that restore it.
 fn backup_recipes() -> (String, [String; 3]) {
@@ -55,6 +50,40 @@ fn with_compose_the_companies_vote_renew_upgrade_and_rotate() {
     replace_damaged_files(beta);
     do_the_tasks(beta);
     has_own_value(&site);
+}
+
+#[test]
+#[ignore = "needs Docker, root, openssl and ssh-agent"]
+fn with_compose_a_company_logs_in_and_becomes_a_holder() {
+    let site = FullSite::start(Form::Compose);
+    let FullSite { alpha, delta, .. } = &site;
+    let page = read(PAGE);
+    // The site's nodes all have a private store. This one goes back to what "The login" leaves.
+    delta.stop();
+    let settings = fill(&page.block("login-settings"), &[("a1", delta.node())]);
+    delta.user().save("site/docker-compose.override.yml", settings);
+    let place = format!("$(docker volume inspect -f '{{{{.Mountpoint}}}}' {})", volume(delta));
+    let prepare = "rm ~/.dgt/credentials; cp ../teller.token ../tls/authority.crt .; docker compose up -d";
+    in_site(delta, &format!("rm {place}/data/private-01.lmdb*; {prepare}"), &[]);
+    delta.wait_ready();
+
+    let log_in = page.block("log-in").replace("https://HOST:8108", &delta.url());
+    let logged_in = |script: &str, key: &str| {
+        in_site(delta, &format!("unset DGT_API_URL SSL_CERT_FILE\n{log_in}{script}"), &[("KEY", key)])
+    };
+    assert_says(&logged_in("! dgt container rows deals --private 2>&1", ""), "private.member");
+    let hold = page.block("hold");
+    let printed = logged_in(&format!("{} 2>&1", hold.lines().next().unwrap()), "");
+    let (_, after) = printed.split_once("DGT_PRIVATE_MEMBER: '").expect("the variable is named");
+    logged_in(&hold, after.split('\'').next().unwrap());
+
+    let holder = quoted(PAGE, "Becoming a holder", "--holder").replace("alpha", "delta");
+    alpha.user().ok(&format!("dgt container alter deals {holder} --key alpha/admin.priv"));
+    // Only the dealer's token is left to give the right.
+    delta.on_node("client remove teller").ok();
+    for (_, terms) in DEALS {
+        delta.user().wait_for("dgt container rows deals --private", terms);
+    }
 }
 
 fn renew_the_certificate(site: &FullSite, company: &Company) {

@@ -1,0 +1,103 @@
+//! The recipes of docs/operate/four-companies.md that replace what is in the volumes: a move, a rollback and `mdb_load`.
+
+use tests::docker::host_address;
+use tests::full_site::{Company, Form, FullSite};
+use tests::testnet::free_ports;
+use tests::user::assert_says;
+
+use crate::backup::restoring::tours::{
+    has_own_value, head, id_of, in_site, lines, quoted, read, takes_part, write_own_value,
+};
+
+const PAGE: &str = "four-companies";
+
+#[track_caller]
+fn follow(company: &Company, name: &str, placeholders: &[(&str, &str)]) -> String {
+    in_site(company, &read(PAGE).block(name), placeholders)
+}
+
+fn network_id(company: &Company) -> String {
+    company.client().status().unwrap().node.network_id.to_string()
+}
+
+#[test]
+#[ignore = "needs Docker, root, the LMDB tools, openssl and ssh-agent"]
+fn with_compose_all_move_then_roll_back_and_come_back_from_a_set_and_with_mdb_load() {
+    tests::tools::require("mdb_load");
+    let site = FullSite::start(Form::Compose);
+    write_own_value(&site);
+    move_all(&site);
+    roll_back(&site);
+    restore_with_the_old_file(&site.alpha);
+    load_with_the_stock_tool(&site.beta);
+    has_own_value(&site);
+}
+
+/// Another port stands for another address. Nothing answers at the old ones afterwards.
+fn move_all(site: &FullSite) {
+    let ports = site.companies().map(|_| free_ports(1));
+    for (company, port) in site.companies().into_iter().zip(ports) {
+        let announce =
+            read(PAGE).block("announce").replace("HOST:8101", &format!("{}:{port}", host_address()));
+        in_site(company, &announce, &[]);
+    }
+    let before = head(site);
+    for (company, port) in site.companies().into_iter().zip(ports) {
+        follow(company, "move-out", &[]);
+        company.lose_machine();
+        in_site(company, &format!(r#"sed -i 's/- "[0-9]*:8101"/- "{port}:8101"/' docker-compose.yml"#), &[]);
+    }
+    for company in [&site.alpha, &site.beta, &site.gamma] {
+        follow(company, "move-in", &[]);
+    }
+    let advice = site.alpha.user().wait_for("dgt status", "Missing: d1");
+    assert!(!advice.contains("dgt rollback"), "{advice}");
+    follow(&site.delta, "move-in", &[]);
+    site.start_all();
+    assert_eq!(head(site), before);
+    site.companies().into_iter().for_each(takes_part);
+    has_own_value(site);
+    assert_eq!(network_id(&site.alpha), id_of(&site.alpha));
+}
+
+fn roll_back(site: &FullSite) {
+    let (height, block) = head(site);
+    site.alpha.user().ok("dgt bgt set undone 1");
+    site.wait_same_head();
+    for company in site.companies() {
+        in_site(company, &quoted(PAGE, "Rolling back", "docker compose"), &[]);
+    }
+    for company in site.companies() {
+        follow(company, "roll-back", &[("HEIGHT", &height), ("BLOCK", &block)]);
+    }
+    site.companies().into_iter().for_each(takes_part);
+    site.alpha.user().fails("dgt bgt show undone");
+    let id = network_id(&site.alpha);
+    assert_ne!(id, id_of(&site.alpha));
+    for company in site.companies() {
+        assert_says(&in_site(company, "dgt genesis show network.toml", &[]), &id);
+    }
+}
+
+/// The company has kept `site` from before the rollback, and a set from after it.
+fn restore_with_the_old_file(company: &Company) {
+    follow(company, "back-up", &[]);
+    company.lose_machine();
+    let restore = read(PAGE).block("restore").replace("SET", "../sets/a1-*.tar");
+    let printed = in_site(company, &format!("exec 2>&1; cp ../network.toml .\n{restore}"), &[]);
+    assert_says(&printed, "such as site/network.toml");
+    takes_part(company);
+}
+
+fn load_with_the_stock_tool(company: &Company) {
+    follow(company, "dump", &[]);
+    let load = read(PAGE).block("load").replace("DUMPS", "../dumps/a1-*.tar");
+    assert_says(
+        &in_site(company, &format!("set +e; exec 2>&1\n{load}echo exit $?"), &[]),
+        "has data\nexit 1",
+    );
+    company.lose_machine();
+    let [import, _, up] = lines(PAGE, "restore");
+    in_site(company, &format!("{import}\n{load}{up}"), &[]);
+    takes_part(company);
+}
