@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{
-    BodyStatus, Definition, DefinitionSlot, Identifier, Payload, Row, RowError, Verb,
+    BodyStatus, Definition, DefinitionSlot, Identifier, Payload, Row, RowError, Slip, Verb,
 };
 
 use crate::client::Client;
@@ -39,9 +39,19 @@ impl SealedPut {
     /// Each row has its public values without the commitment, and then the private ones. The salts are random, so to
     /// retry, post the same batch and bodies again. `now_ms` is from [`Client::now_ms`].
     ///
-    /// It fails if a public text [looks like private values](Definition::check_for_slips).
+    /// It fails on a certain [`Slip`], and logs a warning of the first possible one.
     pub fn new(container: &Definition, rows: Vec<Row>, now_ms: u64) -> io::Result<Self> {
-        rows.iter().try_for_each(|row| container.check_for_slips(row, false)).map_err(invalid)?;
+        let mut possible = None;
+        for (at, row) in rows.iter().enumerate() {
+            match container.slip_in(row, false) {
+                Some(Slip::Certain(slip)) => return Err(invalid(slip)),
+                Some(Slip::Possible(slip)) => _ = possible.get_or_insert((at, slip)),
+                None => {}
+            }
+        }
+        if let Some((at, slip)) = possible {
+            tracing::warn!("rows[{at}]: {slip}; if you mean it, use SealedPut::publishing");
+        }
         Self::publishing(container, rows, now_ms)
     }
 

@@ -26,7 +26,9 @@ export function encodeRows(definition, rows, { rowsPrefix, publish }) {
   const keyNames = definition.key.map(it => it.name);
   /** @type {Map<string, number>} */
   const firstWithKey = new Map();
-  return rows.map((row, index) =>
+  /** @type {string | undefined} */
+  let warning;
+  const encoded = rows.map((row, index) =>
     within(`rows[${index}]`, () => {
       const cells = cellsOf(definition, row);
       const byName = new Map([...cells].map(([{ name }, cell]) => [name, cell]));
@@ -39,13 +41,16 @@ export function encodeRows(definition, rows, { rowsPrefix, publish }) {
       firstWithKey.set(keyText, index);
       if (!rowsPrefix) return { key, cells: pick(definition.columns) };
 
-      const slip = !publish && slipIn(cells, keyNames);
-      if (slip) throw new RangeError(`${slip}; separate the values, or set publish`);
+      const slip = publish ? undefined : slipIn(cells, keyNames);
+      if (slip?.isCertain) throw new RangeError(`${slip.reason}; separate the values, or set publish`);
+      if (slip) warning ??= `dgt: rows[${index}]: ${slip.reason}; if you mean it, set publish`;
       const { body, commitment } = seal({ id: definition.id, rowsPrefix }, key, pick(definition.privateColumns));
       byName.set(COMMITMENT, commitment);
       return { key, cells: pick(definition.columns), body };
     }),
   );
+  if (warning) console.warn(warning);
+  return encoded;
 }
 
 /**

@@ -2,22 +2,30 @@
 
 /** What separates the cells of a line, or a name from its value. */
 const SEPARATOR = /[,;\t|=]/;
+/** What precedes a name that is whole, unlike the end of `max_price` or a link's `?price`. */
+const BOUNDARY = `(?<![^\\s,;|"'])`;
 
 /**
- * Why a public text of the row seems to contain the private values that it lacks. The reason quotes no value.
- * @type {(row: Map<Dgt.Column, import('./values.js').Cell>, key: string[]) => string | undefined}
+ * Why a public text of the row seems to contain the private values that it lacks. The slip `isCertain` if the text
+ * names a private column. The reason quotes no value.
+ * @param {Map<Dgt.Column, import('./values.js').Cell>} row
+ * @param {string[]} key
+ * @returns {{ isCertain: boolean, reason: string } | undefined}
  */
 export function slipIn(row, key) {
   const isEmpty = (/** @type {unknown} */ it) => it === null || it === '' || (it instanceof Uint8Array && !it.length);
   const lacking = [...row].filter(([column, cell]) => column.private && isEmpty(cell)).map(([{ name }]) => name);
   const hasOnlyKey = [...row].every(([{ name }, cell]) => key.includes(name) || isEmpty(cell));
-  for (const [column, text] of row) {
-    if (column.private || typeof text !== 'string') continue;
-    const refusal = `column ${column.name}: this text would be public for ever, but`;
-    const named = text.includes('=') && lacking.find(name => assignmentTo(name).test(text));
-    if (named) return `${refusal} it contains "${named}=", and that private column is empty`;
-    if (hasOnlyKey && key.includes(column.name) && text.split(SEPARATOR).filter(it => it.trim()).length > 1) {
-      return `${refusal} it looks like several values, and the other columns are empty`;
+  for (const isCertain of [true, false]) {
+    for (const [column, text] of row) {
+      if (column.private || typeof text !== 'string') continue;
+      const risk = `column ${column.name}: this text ${isCertain ? 'would' : 'will'} be public for ever, but`;
+      const named = text.includes('=') && lacking.find(name => assignmentTo(name, isCertain).test(text));
+      if (named) return { isCertain, reason: `${risk} it contains "${named}=", and that private column is empty` };
+      if (isCertain || !hasOnlyKey || !key.includes(column.name)) continue;
+      if (text.split(SEPARATOR).filter(it => it.trim()).length > 1) {
+        return { isCertain, reason: `${risk} it looks like several values, and the other columns are empty` };
+      }
     }
   }
   return undefined;
@@ -25,7 +33,9 @@ export function slipIn(row, key) {
 
 /**
  * A very short name does not count as the end of a word.
- * @type {(name: string) => RegExp}
+ * @type {(name: string, isWhole: boolean) => RegExp}
  */
-const assignmentTo = name =>
-  new RegExp(`${name.length > 2 ? '' : '(?<![a-z])'}${name.replace(/\W/g, '\\$&')}[ "']*=`, 'i');
+function assignmentTo(name, isWhole) {
+  const start = isWhole ? BOUNDARY : name.length > 2 ? '' : '(?<![a-z])';
+  return new RegExp(`${start}${name.replace(/\W/g, '\\$&')}[ "']*=`, 'i');
+}

@@ -63,12 +63,17 @@ def test_slips_are_those_of_the_vectors(client, name):
     table = dgt.Container(client, name, MEMBER)
     private = [dgt.Column(it, "STRING", private=True) for it in ("price", "v")]
     table.create([dgt.Column("id", "STRING"), dgt.Column("name", "STRING"), *private], ["id"])
-    for cells, words in json.loads((Path(__file__).parents[3] / "tests/vectors/slips.json").read_text())["id"]:
+    vectors = json.loads((Path(__file__).parents[3] / "tests/vectors/slips.json").read_bytes())
+    for cells, verdict, words in vectors["id"]:
         rows = [dict(zip(["id", "name", "price", "v"], cells, strict=True))]
-        if words:
+        if verdict == "refuse":
             with pytest.raises(ValueError, match=words):
                 table.put(rows)
-        table.put(rows, publish=bool(words))
+        elif verdict == "warn":
+            with pytest.warns(dgt.SlipWarning, match=words):
+                table.put(rows)
+            assert table.get(cells[0])["name"] == cells[1]
+        table.put(rows, publish=verdict != "accept")
         assert table.get(cells[0])["name"] == cells[1]
     table.drop(erase=True)
 

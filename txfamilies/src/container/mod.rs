@@ -55,6 +55,7 @@ pub use open_table::{KnownTables, OpenTable};
 pub use payload::{Alteration, FAMILY, Payload, VERSION, Verb};
 pub use private::{BodyStatus, COMMITMENT, Privacy, STATUS_COLUMN, commitment};
 pub use schema::{Column, RowError, TableSchema};
+pub use slips::Slip;
 pub use stored::{DefinitionSlot, StoredRow, encoded_len};
 pub use value::{ColumnType, Row, Value};
 pub(crate) use words::describe_state;

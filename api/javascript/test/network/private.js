@@ -36,12 +36,20 @@ export async function anIncompleteResultIsAnError({ nodes, member }) {
 export async function slipsAreThoseOfTheVectors({ nodes, member, slips }) {
   const columns = { id: 'STRING', name: 'STRING', price: 'STRING PRIVATE', v: 'STRING PRIVATE' };
   const table = await newContainer(new Client(nodes[0]), columns, ['id'], { holders: [member] });
-  const check = async ([[id, name, price, v], words]) => {
-    const put = options => table.put([{ id, name, price, v }], options);
-    if (words) await fails(put(), new RegExp(`RangeError: .*${words}`));
-    await put({ publish: !!words });
-  };
-  equal((await Promise.all(slips.id.map(check))).length > 0, true);
+  const [{ warn }, warnings] = [console, []];
+  console.warn = text => warnings.push(text);
+  try {
+    const put = ([[id, name, price, v]], options) => table.put([{ id, name, price, v }], options);
+    for (const slip of slips.id) {
+      const [, verdict, words] = slip;
+      await (verdict === 'refuse' ? fails(put(slip), new RegExp(`RangeError: .*${words}`)) : put(slip));
+      equal(warnings.splice(0).map(it => it.includes(words)), verdict === 'warn' ? [true] : []);
+    }
+    equal((await Promise.all(slips.id.map(it => put(it, { publish: true })))).length > 0, true);
+    equal(warnings, []);
+  } finally {
+    console.warn = warn;
+  }
 }
 
 export async function aNodeThatIsNoHolderGetsNoValues({ nodes, member }) {

@@ -15,7 +15,16 @@ from typing import Any, cast
 import cbor2
 
 from ._client import Client
-from ._errors import BadAnswer, ErasureWarning, NodeError, PrunedWarning, Unsupported, reading_answer, report_unreadable
+from ._errors import (
+    BadAnswer,
+    ErasureWarning,
+    NodeError,
+    PrunedWarning,
+    SlipWarning,
+    Unsupported,
+    reading_answer,
+    report_unreadable,
+)
 from ._keys import Key, checked_key
 from ._slips import slip_in
 from ._transactions import Batch, Transaction, checked, listed
@@ -178,8 +187,9 @@ class Container:
         exist. Otherwise this raises a `Rejected` that `is_conflict`.
 
         Private columns need a holder's node, and a token with the right to private values. Without `publish`, a public
-        text that looks like private values is a `ValueError`. Without `erase`, an `ErasureWarning` comes first if a
-        row lacks a private column that has a value.
+        text with `NAME=` of an empty private column is a `ValueError`, and one that only looks like private values
+        gives a `SlipWarning`. Without `erase`, an `ErasureWarning` comes first if a row lacks a private column that
+        has a value.
         """
         rows = _at_most_a_batch(rows)
         definition = self._current(if_absent or any(isinstance(row, Mapping) and _VERSION in row for row in rows))
@@ -189,6 +199,7 @@ class Container:
         rows_prefix = self._rows_prefix(definition) if private else b""
         cells, bodies, first_with_key = [], [], dict[tuple[object, ...], int]()
         omitted: dict[str, list[int]] = {}
+        warning = None
         for index, row in enumerate(rows):
             if not isinstance(row, Mapping):
                 raise TypeError("expected a list of rows, each a dict from column names to values")
@@ -220,7 +231,9 @@ class Container:
                 named = {column.name: cell for column, cell in encoded.items()}
                 slip = slip_in(named, [it.name for it in definition.primary_key], [it.name for it in private])
                 if slip and not publish:
-                    raise ValueError(f"rows[{index}]: {slip}; separate the values, or pass publish=True")
+                    if slip.is_certain:
+                        raise ValueError(f"rows[{index}]: {slip.reason}; separate the values, or pass publish=True")
+                    warning = warning or f"rows[{index}]: {slip.reason}; if you mean it, pass publish=True"
                 body = secrets.token_bytes(_SALT_BYTES) + cbor2.dumps([encoded[column] for column in private])
                 address = rows_prefix + _row_suffix(key)
                 if left_out and not erase:
@@ -229,6 +242,8 @@ class Container:
                 encoded[_COMMITMENT] = hashlib.sha256(context + body).digest()
                 bodies.append(body)
             cells.append([encoded[column] for column in definition.columns])
+        if warning:
+            warnings.warn(warning, SlipWarning, stacklevel=2)
         if bodies:
             self._warn_of_erasure(self._count_losses(omitted))
         self._submit("put", [{"Of": definition.id, "Rows": part} for part in _parts(cells)], bodies, expected)

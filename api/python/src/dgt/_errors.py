@@ -118,6 +118,10 @@ class ErasureWarning(UserWarning):
     """All holders are about to erase private values, which nothing brings back."""
 
 
+class SlipWarning(UserWarning):
+    """A text that looks like private values is about to become public for ever."""
+
+
 def report_unreadable(rows: int, *, complete: bool, stacklevel: int) -> None:
     """`stacklevel` is as for `warnings.warn` in the caller."""
     if rows and complete:

@@ -2,27 +2,39 @@
 
 import re
 from collections.abc import Collection, Mapping
+from itertools import product
+from typing import NamedTuple
 
 # What separates the cells of a line, or a name from its value.
 _SEPARATOR = re.compile(r"[,;\t|=]")
+# What precedes a name that is whole, unlike the end of `max_price` or a link's `?price`.
+_BOUNDARY = r"""(?u:(?<![^\s,;|"']))"""
 
 
-def slip_in(row: Mapping[str, object], key: Collection[str], private: Collection[str]) -> str | None:
-    """Why a public text of the row seems to contain the private values that it lacks. The reason quotes no value."""
+class Slip(NamedTuple):
+    """It is certain if the text names a private column. The reason quotes no value."""
+
+    is_certain: bool
+    reason: str
+
+
+def slip_in(row: Mapping[str, object], key: Collection[str], private: Collection[str]) -> Slip | None:
+    """Why a public text of the row seems to contain the private values that it lacks."""
     empty = {name for name, value in row.items() if value in (None, "", b"")}
-    for name, text in row.items():
+    for is_certain, (name, text) in product((True, False), row.items()):
         if name in private or not isinstance(text, str):
             continue
-        refusal = f"column {name}: this text would be public for ever, but"
+        risk = f"column {name}: this text {'would' if is_certain else 'will'} be public for ever, but"
         for lacking in (column for column in private if "=" in text and column in empty):
             # A very short name does not count as the end of a word.
-            start = "" if len(lacking) > 2 else "(?<![a-z])"
+            start = _BOUNDARY if is_certain else "" if len(lacking) > 2 else "(?<![a-z])"
             if re.search(f"{start}{re.escape(lacking)}[ \"']*=", text, re.IGNORECASE | re.ASCII):
-                return f'{refusal} it contains "{lacking}=", and that private column is empty'
+                return Slip(is_certain, f'{risk} it contains "{lacking}=", and that private column is empty')
         if (
-            name in key
+            not is_certain
+            and name in key
             and sum(bool(cell.strip()) for cell in _SEPARATOR.split(text)) > 1
             and all(other in key or other in empty for other in row)
         ):
-            return f"{refusal} it looks like several values, and the other columns are empty"
+            return Slip(False, f"{risk} it looks like several values, and the other columns are empty")
     return None

@@ -18,9 +18,7 @@ fn commands_refuse_what_cannot_be_undone() {
     let export = json!({"container": "deals", "containerFile": "grid.csv", "columnSet": columns, "rowKeySet": ["id"], "version": "5.6.0"});
     members.at(0).save("grid_properties.json", export.to_string());
     members.at(0).save("grid.csv", format!("\"$\",\"deals\"\nD-2,{MARKER}\n"));
-    members.at(0).save("spaced.csv", format!("ID,No te\nD-2,{MARKER}\n"));
-    members.at(0).save("cell.csv", format!("id,note,contract\n\"D-2,{MARKER},00\",,\n"));
-    members.at(0).save("cells.csv", format!("\"id,note\"\n\"D-2,{MARKER}\"\n"));
+    members.at(0).save("cell.csv", format!("id,note,contract\n\"D-2,note={MARKER}\",,\n"));
     let head = members.network.client(0).head();
     let stranger = members.key(9).public_key().to_string();
     for (command, words) in [
@@ -28,13 +26,7 @@ fn commands_refuse_what_cannot_be_undone() {
         ("container import dealz deals.csv --create --key m9.priv", "the column note is private in deals"),
         ("container import dealz deals.csv --create --dry-run --key m0.priv", "note is private in deals"),
         ("container import dealz deals.csv --key m0.priv", "no container dealz; did you mean deals?\n"),
-        ("container import dealz spaced.csv --create --key m0.priv", "note is private in deals"),
-        ("container import dealz cells.csv --create --key m0.priv", "note is private in deals"),
         ("container import deals cell.csv --key m0.priv", "line 2, id: this text would be public for ever"),
-        (
-            "container import deals <(printf 'id,note\\n\"D-2,x\",\\n') --set contract=00 --key m0.priv",
-            "several values",
-        ),
         ("container put deals id=D-2,note=secret --key m0.priv", "it contains \"note=\""),
         ("container put deals 'id=D-2 note=secret' contract=00 --merge --key m0.priv", "or add --publish"),
         ("container alter deals --holder m9.pub --drop-holder m9.pub --key m0.priv", "name the same key"),
@@ -67,12 +59,44 @@ fn commands_refuse_what_cannot_be_undone() {
     assert_eq!(members.marked_files(0), [STORE]);
     members.at(0).ok("dgt container put deals id=D-1 contract=00 --replace --key m0.priv");
     assert_eq!(members.note(0, "D-1"), (serde_json::Value::Null, "ok".into()));
-    let listed = vec![vec![Value::Text("D-2,D-3".to_owned())]];
-    assert!(SealedPut::new(&members.definition(0, "deals"), listed, 0).is_err());
-    members.at(0).ok("dgt container put deals id=D-2,D-3 --publish --key m0.priv");
+    let seal = |id: &str| {
+        let row = vec![Value::Text(id.to_owned()), Value::Null, Value::Null];
+        SealedPut::new(&members.definition(0, "deals"), vec![row], 0).is_ok()
+    };
+    assert_eq!(["D-2,note=x", "2024|0017"].map(seal), [false, true]);
+    members.at(0).ok("dgt container put deals id=D-2,note=x --publish --key m0.priv");
 
     members.at(0).ok("dgt member set m0 --no-nodes --key m0.priv");
     members.at(0).refused("dgt container put deals id=D-4 note=x --key m0.priv", "nothing was sent");
+}
+
+#[test]
+#[ignore = "needs script"]
+fn a_possible_slip_warns_a_script_and_asks_a_person() {
+    let members = Members::with_deals(1, "");
+    let user = members.at(0);
+    user.save("cell.csv", "id,note\nD-1,a\n\"D-2,x\",\n\"D-3,y\",\n");
+    user.save("spaced.csv", "ID,No te\nD-2,x\n");
+    user.save("cells.csv", "\"id,note\"\n\"D-2,x\"\n");
+    for (command, words) in [
+        ("put deals 'id=2024|0017'", "several values"),
+        ("put deals id=CN=gw1,O=Bank", "if you mean it, add --publish"),
+        ("put deals 'id=https://shop.example/list?foot_note=1' contract=00", "it contains \"note=\""),
+        ("import deals cell.csv --set contract=00", "2 rows may have private values in public; line 3, id"),
+        ("import spaced spaced.csv --create", "note is private in deals"),
+        ("import cells cells.csv --create", "note is private in deals"),
+    ] {
+        let (command, head) =
+            (format!("dgt container {command} --key m0.priv"), members.network.client(0).head());
+        assert_says_all(&user.at_terminal(&command, "n\n").stdout, &[words, "[y/N]", "cancelled"]);
+        assert_eq!(members.network.client(0).head(), head);
+        let ran = user.run(&command);
+        assert_says_all(&ran.stderr, &["warning: ", words]);
+        ran.ok();
+    }
+    assert_eq!(user.ok("dgt container rows deals -F csv | tail -n +2 | wc -l"), "6\n");
+    let meant = user.run("dgt container put deals 'id=2024|0018' --publish --key m0.priv");
+    assert_eq!((meant.code, meant.stderr.as_str()), (Some(0), ""));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use ledger_types::setting::{CONTAINER_ADMINS, PROTOCOL};
 use serde_json::{Value as Json, json};
-use txfamilies::container::{BodyStatus, Value};
+use txfamilies::container::{BodyStatus, Slip, Value};
 use txfamilies::settings::propose;
 
 use super::tables::{OTHER, OWNER, Tables, table};
@@ -137,11 +137,13 @@ fn slips_are_those_of_the_vectors() {
             let row = Vec::from_iter(
                 case[0].as_array().unwrap().iter().map(|cell| value(cell).unwrap_or(Value::Null)),
             );
-            match (definition.check_for_slips(&row, key == "row_no"), case[1].as_str()) {
-                (Ok(()), None) => {}
-                (Err(slip), Some(words)) if slip.reason.contains(words) => {}
-                (found, _) => panic!("{case}: {found:?}"),
-            }
+            let (verdict, reason) = match definition.slip_in(&row, key == "row_no") {
+                Some(Slip::Certain(slip)) => ("refuse", slip.reason),
+                Some(Slip::Possible(slip)) => ("warn", slip.reason),
+                None => ("accept", String::new()),
+            };
+            assert!(case[1] == verdict && reason.contains(case[2].as_str().unwrap()), "{case}: {reason}");
+            assert_eq!(definition.check_for_slips(&row, key == "row_no").is_ok(), verdict == "accept");
         }
     }
 }

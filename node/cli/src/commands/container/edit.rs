@@ -20,7 +20,7 @@ use super::holding::{PublishFlag, SlipGuard};
 use super::omitted::{Omission, OmissionFlags};
 use super::remote;
 use super::writer::{ContainerWriter, Needs, back_off};
-use crate::ask::tell;
+use crate::ask::{confirm, tell};
 use crate::signing::Signing;
 use crate::submit::NotCommitted;
 
@@ -65,9 +65,10 @@ impl PutRow {
             None => Needs::Nothing,
         };
         let (writer, began) = (ContainerWriter::new(&self.signing, &[], needs)?, Instant::now());
+        let mut has_warned = false;
         loop {
             let mut said = Vec::new();
-            let written = self.write(&mut said, &writer, expected);
+            let written = self.write(&mut said, &writer, expected, &mut has_warned);
             let is_overtaken = expected.is_none() && written.as_ref().is_err_and(NotCommitted::is_conflict);
             if is_overtaken && back_off(began, writer.wait) {
                 continue;
@@ -92,6 +93,7 @@ impl PutRow {
         out: &mut dyn Write,
         writer: &ContainerWriter,
         expected: Option<Option<Hash>>,
+        has_warned: &mut bool,
     ) -> Result<(Definition, Vec<Address>)> {
         let definition = writer.definition(&self.name)?;
         self.copies.check(writer, &definition)?;
@@ -116,7 +118,12 @@ impl PutRow {
             is_numbered: false,
             constants: Vec::new(),
         };
-        guard.check(&row).map_err(|slip| anyhow!("{slip}; nothing was written"))?;
+        if let Some(slip) = guard.check(&row).map_err(|slip| anyhow!("{slip}; nothing was written"))?
+            && !std::mem::replace(has_warned, true)
+        {
+            tell(format_args!("warning: {slip}"));
+            confirm("Publish it?")?;
+        }
         let omitted = (0..row.len()).filter(|at| row[*at] == Value::Null).collect();
         let mut omission = Omission::new(&whole, self.omission.of(&definition), omitted);
         let mut row = self.omission.schema_to_read(schema).check_row(row)?;

@@ -10,7 +10,7 @@ use dgt_client::api::{Container, HolderReport};
 use import::gist;
 use ledger_types::PublicKey;
 use txfamilies::container::{
-    Alteration, Column, Definition, Identifier, Privacy, RowError, TableSchema, Value,
+    Alteration, Column, Definition, Identifier, Privacy, RowError, Slip, TableSchema, Value,
 };
 
 use super::writer::ContainerWriter;
@@ -46,21 +46,22 @@ pub(super) struct SlipGuard<'a> {
 }
 
 impl SlipGuard<'_> {
-    /// Checks a whole row as the user gave it, before it is merged with an existing one.
-    pub(super) fn check(&self, row: &[Value]) -> Result<(), RowError> {
+    /// Checks a whole row as the user gave it, before it is merged with an existing one. Fails on a certain slip, and
+    /// returns a possible one.
+    pub(super) fn check(&self, row: &[Value]) -> Result<Option<RowError>, RowError> {
         if self.flag.publish || self.container.options.private.is_none() {
-            return Ok(());
+            return Ok(None);
         }
         let given = |(at, value): (usize, &Value)| {
             if self.constants.contains(&at) { Value::Null } else { value.clone() }
         };
-        let checked = self
-            .container
-            .check_for_slips(&Vec::from_iter(row.iter().enumerate().map(given)), self.is_numbered);
-        checked.map_err(|slip| RowError {
-            reason: format!("{}; separate the values, or add --publish", slip.reason),
-            ..slip
-        })
+        let advised =
+            |slip: RowError, advice| RowError { reason: format!("{}; {advice}", slip.reason), ..slip };
+        match self.container.slip_in(&Vec::from_iter(row.iter().enumerate().map(given)), self.is_numbered) {
+            Some(Slip::Certain(slip)) => Err(advised(slip, "separate the values, or add --publish")),
+            Some(Slip::Possible(slip)) => Ok(Some(advised(slip, "if you mean it, add --publish"))),
+            None => Ok(None),
+        }
     }
 }
 
@@ -159,7 +160,8 @@ pub(super) fn check_removal(
 }
 
 /// Guards against a public copy of a container with private columns, as after a mistyped name. Anybody can create a
-/// look-alike, so a script only gets a warning if another key has created it and the node denies it the values.
+/// look-alike, so a script only gets a warning if another key has created it and the node denies it the values. So it
+/// does if the columns are merely similar.
 pub(super) fn check_not_private(
     writer: &ContainerWriter,
     planned: &Definition,
@@ -176,6 +178,7 @@ pub(super) fn check_not_private(
         let name = gist(name);
         gists.contains(&name) || lone.is_some_and(|heading| heading.contains(&name))
     };
+    let has_exactly = |name: &str| planned.schema.columns().iter().any(|column| column.name.matches(name));
     let is_cut =
         lone.is_some() && planned.schema.columns().iter().any(|it| it.name.as_str().len() > UNCUT_CHARACTERS);
     let client = writer.nodes.client.retrying_for(writer.nodes.patience);
@@ -188,7 +191,10 @@ pub(super) fn check_not_private(
     let (mut containers, mut warning) = (client.containers(), None);
     for container in containers.by_ref().take(COMPARED_CONTAINERS) {
         let Container { name, id, key, owner, private, .. } = container?;
-        let column = private.into_iter().flat_map(|it| it.columns).find(|column| is_cut || has(&column.name));
+        let columns = private.map_or_else(Vec::new, |it| it.columns);
+        let named = columns.iter().find(|column| has_exactly(&column.name));
+        let is_certain = named.is_some() && key.iter().all(|name| has_exactly(name));
+        let column = named.or_else(|| columns.iter().find(|column| is_cut || has(&column.name)));
         let Some(column) = column.filter(|_| key.iter().all(|name| has(name) || gist(name) == ROW_NUMBER))
         else {
             continue;
@@ -198,6 +204,10 @@ pub(super) fn check_not_private(
             "the column {column} is private in {shown}, but {} would publish it for ever",
             planned.name
         );
+        if !is_certain {
+            warning.get_or_insert(risk);
+            continue;
+        }
         let advice = format!("Did you mean to import into {shown}? If not, run `dgt container create` first");
         match (!is_own(id, owner)).then(|| writer.check_private_access(&name)) {
             None | Some(Ok(())) => bail!("{risk}. {advice}"),
