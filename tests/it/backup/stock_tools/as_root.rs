@@ -3,6 +3,7 @@
 use std::io::Read as _;
 use std::process::{Child, Stdio};
 
+use ledger::store::FileName;
 use tests::docker::USER;
 use tests::full_site::{Form, FullSite};
 use tests::lmdb::{BLOCK, MERKLE};
@@ -58,6 +59,7 @@ fn the_lock_files_of_every_store_are_taken_over() {
     let site = FullSite::create(Form::Folders);
     let node = Lent::new(site.alpha.home());
     let digests = node.root.ok("$AS_NODE digest");
+    let pairs = FileName::pairs_in(&node.home.data());
     let leave = |tool: &str| {
         node.root.ok(&format!(
             "cd $DGT_HOME; rm -f data/*-lock; for file in data/*.lmdb; do {tool} -n $file | cat > /dev/null; done
@@ -81,7 +83,8 @@ fn the_lock_files_of_every_store_are_taken_over() {
         assert!(!node.start().serve().stop().contains("another user"));
         // Nothing writes to a closed file, so it is read without a lock file.
         let left = node.root.ok("find $DGT_HOME -user 0 -printf '%f\\n' | sort");
-        assert_eq!(left, "block-01.lmdb-lock\ntxn-receipts-01.lmdb-lock\n");
+        let closed = |store| (1..pairs).map(move |number| format!("{store}-{number:02}.lmdb-lock\n"));
+        assert_eq!(left, String::from_iter(closed("block").chain(closed("txn-receipts"))));
     }
 }
 
@@ -135,6 +138,7 @@ fn what_roots_own_commands_leave_is_given_back_but_no_target_of_a_link() {
     ));
     node.root.refused("dgt doctor --fix-owners", "its folder is not the node's");
     assert_eq!(node.root.ok(&format!("stat -c %u disk/{MERKLE}")), "0\n");
+    node.root.ok(&format!("chown {USER} disk"));
     let refusal = node.start().refusal();
     node.root.ok(&refusal[refusal.find("chown").unwrap()..]);
     node.start().serve().stop();
