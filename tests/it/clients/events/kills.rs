@@ -3,13 +3,12 @@
 
 use std::net::TcpStream;
 use std::process::Command;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 use std::thread::{scope, sleep};
 use std::time::Duration;
 
 use dgt_client::api::EventBlock;
 use tests::client::Client;
-use tests::load::batch;
 use tests::measure::number_from_env;
 use tests::processors::Processor;
 use tests::random::Random;
@@ -17,7 +16,7 @@ use tests::testnet::{Testnet, free_ports};
 use tests::tools;
 use tests::wait::{until, wait};
 
-use super::common::{emitting, with_notes};
+use super::common::{Stop, emit_until, with_notes};
 
 /// Starts nginx with its defaults for everything but its files, and returns its URL. It takes the nodes in turn.
 fn nginx(network: &Testnet) -> (Processor, String) {
@@ -44,31 +43,6 @@ fn nginx(network: &Testnet) -> (Processor, String) {
         Processor::start(command.arg("-p").arg(user.file("")).args(["-c", "nginx.conf", "-e", "nginx.log"]));
     wait("nginx listens", || TcpStream::connect(("127.0.0.1", port)).map_err(|error| error.to_string()));
     (nginx, format!("http://127.0.0.1:{port}"))
-}
-
-/// Ends the load also if the test fails.
-struct Stop<'a>(&'a AtomicBool);
-
-impl Drop for Stop<'_> {
-    fn drop(&mut self) {
-        self.0.store(true, Ordering::Relaxed);
-    }
-}
-
-/// Returns the transaction and the data of each event, in order. Some blocks have none.
-fn emit_until(is_over: &AtomicBool, client: &Client) -> Vec<(String, String)> {
-    let mut emitted = Vec::new();
-    for round in (0..).take_while(|_| !is_over.load(Ordering::Relaxed)) {
-        let texts = Vec::from_iter((0..round % 4).map(|at| format!("{round}.{at}")));
-        if texts.is_empty() {
-            client.commit(&batch(&format!("quiet {round}")));
-            continue;
-        }
-        let batch = emitting(&Vec::from_iter(texts.iter().map(String::as_str)));
-        client.commit(&batch);
-        emitted.extend(batch.transactions.into_iter().map(|it| it.header_signature).zip(texts));
-    }
-    emitted
 }
 
 #[test]

@@ -4,3 +4,4 @@ mod command;
 mod common;
 mod kills;
 mod positions;
+mod rotation;

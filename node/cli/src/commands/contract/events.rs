@@ -1,14 +1,18 @@
 //! `dgt contract events`.
 
 mod journal;
+mod position_file;
+mod tail;
+mod watched;
 
 use std::io::Write;
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use clap::{Args, ValueEnum};
-use dgt_client::api::{EventBlock, EventSelector, FilterType, Position};
+use dgt_client::api::{ErrorKind, EventBlock, EventSelector, FilterType, Position, U64};
 use dgt_client::{Client, EventSubscription};
 
 use super::outcome;
@@ -17,7 +21,7 @@ use crate::client::Connection;
 use crate::in_flight::warn_of_retry;
 use crate::output::printable;
 use dgt::clock::utc;
-use journal::Journal;
+use journal::{Journal, Start};
 
 /// How often a block without selected events is written, only for its position.
 const POSITION_EVERY: Duration = Duration::from_secs(60);
@@ -42,7 +46,8 @@ pub(crate) struct FollowEvents {
     #[arg(long, value_name = "POSITION")]
     after: Option<Position>,
     /// Append the lines of `-F json` to this file. If it has any, continue after the last, whatever --from and --after
-    /// say. A file keeps to one contract, with the same kinds and filters.
+    /// say. If it was rotated, continue after it unless they are given. A file keeps to one contract, with the same
+    /// kinds and filters.
     #[arg(long, value_name = "FILE", conflicts_with = "format")]
     append: Option<PathBuf>,
     /// End at the block that is the newest now.
@@ -76,9 +81,10 @@ fn pair(text: &str) -> Result<(String, String), &'static str> {
 
 impl FollowEvents {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
-        let select = self.selectors();
-        let (mut journal, stored) =
-            self.append.as_deref().map(|path| Journal::open(path, &select)).transpose()?.unzip();
+        self.warn_of_slips();
+        let first = self.after.map(|it| it.height.saturating_add(1)).or(self.from);
+        let open = |path| Journal::open(path, &self.selectors(), first.map_or(Start::Unknown, Start::At));
+        let mut journal = self.append.as_deref().map(open).transpose()?;
         let client = self.connection.with_fallbacks(&self.fallback, warn_of_retry)?;
         // If no node answers now, the URL is probably wrong, so these requests do not wait.
         let connection = Connection::of(&client);
@@ -86,18 +92,31 @@ impl FollowEvents {
             tell(format_args!("warning: there is no contract {:?} now; see `dgt contract list`", self.name));
         }
         let last = self.once.then(|| connection.ask(Client::head)).transpose()?.map(|it| it.block_num);
+        while self.follow(&client, last, journal.as_mut(), out)?.is_continue() {
+            journal = journal.map(Journal::reopen).transpose()?;
+        }
+        Ok(())
+    }
 
-        let events = client.retrying_for(Duration::from_secs(self.wait)).events(select);
+    /// Subscribes once. It breaks at the block `last`, and continues if the journal must be opened again.
+    fn follow(
+        &self,
+        client: &Client,
+        last: Option<U64>,
+        mut journal: Option<&mut Journal>,
+        out: &mut dyn Write,
+    ) -> Result<ControlFlow<()>> {
+        let events = client.clone().retrying_for(Duration::from_secs(self.wait)).events(self.selectors());
         let events = self.from.into_iter().fold(events, EventSubscription::starting_at);
         let mut written: Option<Instant> = None;
-        let stored = stored.flatten();
+        let stored = journal.as_deref().and_then(Journal::position);
         if stored.or(self.after).is_none() && self.from.zip(last).is_some_and(|(from, last)| from > last.0) {
-            return Ok(());
+            return Ok(ControlFlow::Break(()));
         }
         if let Some((position, last)) = stored.or(self.after).zip(last) {
             // The node itself refuses a position that it knows to be undone or foreign.
             ensure!(
-                position.height <= last.0 || !is_of_network(&connection, position)?,
+                position.height <= last.0 || !is_of_network(&Connection::of(client), position)?,
                 "the events continue after block {}, but the newest block of {} is {last}. If the network was restored \
                  from a backup, the later events are undone; begin again with --from",
                 position.height,
@@ -105,14 +124,31 @@ impl FollowEvents {
             );
         }
         for block in events.after(stored.or(self.after)) {
-            let block = block?;
+            let block = match (block, journal.as_deref_mut().filter(|it| it.is_remembered())) {
+                // Whoever makes a new network deletes the file, and does not know of the position file.
+                (Err(error), Some(remembered)) if error.is(ErrorKind::PositionForeign) => {
+                    remembered.forget("the node is on another network");
+                    return self.follow(client, last, journal, out);
+                }
+                (block, Some(_)) => {
+                    block.context("continuing after the rotated file; --from begins elsewhere")?
+                }
+                (block, None) => block?,
+            };
+            if journal.as_deref().is_some_and(Journal::is_changed) {
+                return Ok(ControlFlow::Continue(()));
+            }
             // The node confirms the file's last block without its events. A second line would seem to replace them.
             let is_stored = stored.is_some_and(|it| it.height == block.position.height);
             let is_last = last.is_some_and(|last| block.block_num >= last);
             let is_due = is_last || written.is_none_or(|it| it.elapsed() >= POSITION_EVERY);
             if !block.events.is_empty() || is_due && !is_stored {
                 match &mut journal {
-                    Some(journal) => journal.append(&block)?,
+                    Some(journal) => {
+                        if !journal.append(&block)? {
+                            return Ok(ControlFlow::Continue(()));
+                        }
+                    }
                     None => print(out, self.format, &block)?,
                 }
                 written = Some(Instant::now());
@@ -121,7 +157,22 @@ impl FollowEvents {
                 break;
             }
         }
-        Ok(())
+        Ok(ControlFlow::Break(()))
+    }
+
+    /// A contract may give its events any name, so these kinds are taken as they are.
+    fn warn_of_slips(&self) {
+        let start = format!("contract/{}/", self.name);
+        for kind in &self.kinds {
+            let names = kind.split(',').map(|it| it.trim().trim_start_matches(&start));
+            let meant = Vec::from_iter(names).join(" ");
+            if meant != *kind {
+                tell(format_args!(
+                    "warning: {kind:?} selects only the type {start}{kind}; did you mean `dgt contract events {} {meant}`?",
+                    self.name
+                ));
+            }
+        }
     }
 
     fn selectors(&self) -> Vec<EventSelector> {

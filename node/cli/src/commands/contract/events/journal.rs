@@ -1,22 +1,54 @@
 //! A file with a line of JSON for each block. Events and their position are in the same line, so no crash can store
 //! one without the other. A line also has the selection, since its position says nothing about other events.
+//!
+//! The file's last block says where to continue, so lines that were removed from its end are written again. Only for a
+//! file without lines does the position file count. It is written after the line: a crash in between, and then a
+//! rotation, repeats that block and skips none.
+//!
+//! If somebody else changes the file, it is opened again by the same rules as at a start.
 
-use std::fs::{File, TryLockError};
-use std::io::{BufReader, Read as _, Seek as _, SeekFrom, Write as _};
-use std::os::unix::fs::FileExt as _;
+use std::fmt::Display;
+use std::fs::{DirEntry, File};
+use std::io::{ErrorKind, Write as _};
+use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use dgt_client::api::{EventBlock, EventSelector, Position};
-use serde::{Deserialize, Serialize};
+use ledger::durable::{file_id, sync_folder};
+use serde::Serialize;
 
-const LINE_START: &[u8] = br#"{"block_id":""#;
-const FOREIGN: &str = "it has other content than events; choose a new file";
+use super::position_file::{PositionFile, Written};
+use super::tail::{BlockLine, Tail};
+use super::watched::WatchedFile;
+use crate::ask::{confirm, tell};
+use crate::files::is_stream;
+
+/// The time for an editor or logrotate to finish what it has begun.
+const SETTLING: Duration = Duration::from_millis(500);
+/// How long before a file was emptied its copy may have been made.
+const COPY_AGE: Duration = Duration::from_secs(60);
 
 pub(super) struct Journal {
     path: PathBuf,
-    file: File,
     select: Vec<EventSelector>,
+    file: WatchedFile,
+    id: [u8; 8],
+    position_file: Option<PositionFile>,
+    written: Option<Written>,
+    start: Start,
+}
+
+/// What decides where a file without lines begins.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Start {
+    /// The command line, with this height.
+    At(u64),
+    /// The position file, if it has a position.
+    Unknown,
+    /// The lines that this process has seen.
+    Begun,
 }
 
 #[derive(Serialize)]
@@ -26,124 +58,283 @@ struct Line<'a> {
     select: &'a [EventSelector],
 }
 
-#[derive(Deserialize)]
-struct LastLine {
-    position: Position,
-    /// The lines of `-F json` lack it.
-    select: Option<Vec<EventSelector>>,
-}
-
 impl Journal {
-    /// Also returns the last position. A line that a crash has cut short is removed.
-    pub(super) fn open(path: &Path, select: &[EventSelector]) -> Result<(Self, Option<Position>)> {
-        let open = || {
-            let file = File::options().read(true).append(true).create(true).open(path)?;
-            ensure!(file.metadata()?.is_file(), "it is not a regular file");
-            match file.try_lock() {
-                Err(TryLockError::WouldBlock) => bail!("another process appends to it"),
-                locked => locked?,
+    pub(super) fn open(path: &Path, select: &[EventSelector], start: Start) -> Result<Self> {
+        Self::open_after(path, 0o666, select, start, None)
+    }
+
+    pub(super) fn reopen(self) -> Result<Self> {
+        std::thread::sleep(SETTLING);
+        let Self { path, select, file, position_file, written, start, .. } = self;
+        let mode = file.metadata().mode();
+        drop((file, position_file));
+        Self::open_after(&path, mode, &select, start, written)
+    }
+
+    fn open_after(
+        path: &Path,
+        mode: u32,
+        select: &[EventSelector],
+        start: Start,
+        known: Option<Written>,
+    ) -> Result<Self> {
+        let open = || -> Result<Self> {
+            let file =
+                WatchedFile::open(path, File::options().read(true).append(true).create(true).mode(mode))?;
+            let tail = Tail::of(file.file())?;
+            ensure!(
+                tail.last.as_ref().is_none_or(|last| last.follows(select)),
+                "it follows another contract, kind or filter, which its last line shows; choose a new file"
+            );
+            let position_file = position_file(path, select)?;
+            let written = known.or_else(|| position_file.as_ref()?.read());
+            let (id, path, select) = (file_id(path)?, path.to_owned(), select.to_vec());
+            let mut journal = Self { path, select, file, id, position_file, written, start };
+            journal.mend(&tail)?;
+            match &tail.last {
+                Some(last) => journal.continue_after(last, tail.has_foreign_lines),
+                None => journal.continue_without_lines()?,
             }
-            let position = recover(&file, select)?;
+            journal.file.accept_own_messages()?;
+            journal.store_position()?;
             // If a power loss took a new file away, the next run would begin at a later block.
-            File::open(path.canonicalize()?.parent().unwrap_or(path))?.sync_all()?;
-            Ok((Self { path: path.to_owned(), file, select: select.to_vec() }, position))
+            sync_folder(journal.path.canonicalize()?.parent().unwrap_or(&journal.path))?;
+            Ok(journal)
         };
         open().with_context(|| format!("opening {}", path.display()))
     }
 
-    pub(super) fn append(&mut self, block: &EventBlock) -> Result<()> {
-        let line = serde_json::to_string(&Line { block, select: &self.select })? + "\n";
-        let written = self.file.write_all(line.as_bytes()).and_then(|()| self.file.sync_data());
-        written.with_context(|| format!("writing {}", self.path.display()))
+    /// The block after which the events continue.
+    pub(super) fn position(&self) -> Option<Position> {
+        self.written.map(|it| it.position)
     }
-}
 
-/// Changes nothing unless the file ends as a journal does.
-fn recover(mut file: &File, select: &[EventSelector]) -> Result<Option<Position>> {
-    let length = file.metadata()?.len();
-    let whole = line_start(file, length)?;
-    let mut torn = vec![0; (length - whole).min(LINE_START.len() as u64) as usize];
-    file.read_exact_at(&mut torn, whole)?;
-    // After a power loss, what was not synced may be zeros.
-    ensure!(LINE_START.starts_with(&torn) || (whole > 0 && torn.iter().all(|byte| *byte == 0)), FOREIGN);
-    let mut position = None;
-    if whole > 0 {
-        let start = file.seek(SeekFrom::Start(line_start(file, whole - 1)?))?;
-        let last: LastLine =
-            serde_json::from_reader(BufReader::new(file.take(whole - start))).with_context(|| {
-                format!("{FOREIGN}, or if a crash has damaged the last line, cut it to {start} bytes")
-            })?;
-        ensure!(
-            last.select.is_none_or(|stored| stored == select),
-            "it follows another contract, kind or filter, which its last line shows; choose a new file"
-        );
-        position = Some(last.position);
+    /// Whether only the position file vouches for [`Self::position`].
+    pub(super) fn is_remembered(&self) -> bool {
+        self.written.is_some() && self.start != Start::Begun
     }
-    file.set_len(whole)?;
-    Ok(position)
-}
 
-/// The offset after the last line break before `end`, or 0.
-fn line_start(file: &File, mut end: u64) -> Result<u64> {
-    let mut buffer = [0; 8192];
-    while end > 0 {
-        let start = end.saturating_sub(buffer.len() as u64);
-        let piece = &mut buffer[..(end - start) as usize];
-        file.read_exact_at(piece, start)?;
-        if let Some(at) = piece.iter().rposition(|byte| *byte == b'\n') {
-            return Ok(start + at as u64 + 1);
+    /// Makes this a first start.
+    pub(super) fn forget(&mut self, reason: impl Display) {
+        if let Some(Written { position, .. }) = self.written.take() {
+            self.warn(format_args!(
+                "had the position {position}, but {reason}. It begins with the next block"
+            ));
         }
-        end = start;
     }
-    Ok(0)
+
+    /// Whether the journal must be opened again.
+    pub(super) fn is_changed(&self) -> bool {
+        self.file.is_changed() || self.position_file.as_ref().is_some_and(PositionFile::is_changed)
+    }
+
+    /// Returns `false` if the journal must be opened again, and the block does not count as written.
+    pub(super) fn append(&mut self, block: &EventBlock) -> Result<bool> {
+        let line = serde_json::to_string(&Line { block, select: &self.select })? + "\n";
+        let bytes = line.len() as u64;
+        let length = self.file.metadata().len() + bytes;
+        let appended = self.file.write(length, |mut file| file.write_all(line.as_bytes()));
+        if !appended.with_context(|| format!("writing {}", self.path.display()))? {
+            // Alone in a file that was just emptied, the line would hide those that the file's copy lacks.
+            if length > bytes && self.file.file().metadata()?.len() == bytes {
+                self.file.file().set_len(0)?;
+            }
+            self.warn(format_args!(
+                "was changed while block {} was written, which may be repeated",
+                block.block_num
+            ));
+            return Ok(false);
+        }
+        self.has_line(block.position);
+        self.store_position().map(|()| true)
+    }
+
+    fn has_line(&mut self, position: Position) {
+        (self.written, self.start) = (Some(Written { position, file: Some(self.id) }), Start::Begun);
+    }
+
+    fn continue_after(&mut self, last: &BlockLine, has_foreign_lines: bool) {
+        let height = last.position.height;
+        if has_foreign_lines {
+            self.warn(format_args!(
+                "ends with other text than events. It stays, and they continue after block {height}"
+            ));
+        }
+        match self.written.map(|it| (it.position.height, it.file == Some(self.id))) {
+            Some((before, _)) if before > height => self.warn(format_args!(
+                "ends with block {height}, but had reached block {before}. The blocks in between are written again"
+            )),
+            // The line went into the file just after it was emptied.
+            Some((before, true)) if before < height && last.is_first => self.warn_of_truncation(before),
+            _ => {}
+        }
+        self.has_line(last.position);
+    }
+
+    fn continue_without_lines(&mut self) -> Result<()> {
+        match (self.written.take(), self.start) {
+            (None, Start::At(_)) => {}
+            (None, _) => self.warn(
+                "has no position, so it begins with the next block. If this is not the first start, events may be \
+                 missing: begin a new file with --after and the last position that you have",
+            ),
+            (Some(Written { position: Position { height, .. }, .. }), Start::At(first)) => {
+                if first != height.saturating_add(1) {
+                    self.warn(format_args!(
+                        "had reached block {height}, but has no lines now, so it begins with block {first}. To continue \
+                         after a rotation, leave out --from and --after"
+                    ));
+                    confirm("Go on?")?;
+                }
+            }
+            (Some(Written { mut position, file }), _) => {
+                if file == Some(self.id) {
+                    // The lines that came between the copy and the truncation are in neither file.
+                    match self.end_of_copy() {
+                        Some(copied) => position = std::cmp::min_by_key(position, copied, |it| it.height),
+                        None => self.warn_of_truncation(position.height),
+                    }
+                }
+                if file.is_some() {
+                    let (path, height) = (self.path.display(), position.height);
+                    tell(format_args!("note: {path} has no lines any more, and continues after block {height}"));
+                }
+                self.written = Some(Written { position, file: None });
+            }
+        }
+        Ok(())
+    }
+
+    /// The last position in a copy such as `FILE.1`, made just before the file was emptied.
+    fn end_of_copy(&self) -> Option<Position> {
+        let (path, emptied) = (self.path.canonicalize().ok()?, self.file.metadata().modified().ok()?);
+        let name = path.file_name()?.as_encoded_bytes();
+        let end = |entry: DirEntry| {
+            entry.file_name().as_encoded_bytes().strip_prefix(name).filter(|rest| !rest.is_empty())?;
+            let made = entry.metadata().ok().filter(|it| it.is_file())?.modified().ok()?;
+            emptied.duration_since(made).ok().filter(|age| *age <= COPY_AGE)?;
+            let last = Tail::of(&File::open(entry.path()).ok()?).ok()?.last?;
+            last.follows(&self.select).then_some((made, last.position))
+        };
+        let ends = path.parent()?.read_dir().ok()?.flatten().filter_map(end);
+        ends.max_by_key(|(made, position)| (*made, position.height)).map(|(_, position)| position)
+    }
+
+    /// Lets the next line begin on a line of its own. If the file changes meanwhile, the next block notices that.
+    fn mend(&mut self, tail: &Tail) -> Result<()> {
+        let line_break = if tail.lacks_line_break { "\n" } else { "" };
+        if tail.lacks_line_break || tail.length < self.file.metadata().len() {
+            self.file.write(tail.length + line_break.len() as u64, |mut file| {
+                file.set_len(tail.length).and_then(|()| file.write_all(line_break.as_bytes()))
+            })?;
+        }
+        Ok(())
+    }
+
+    fn store_position(&mut self) -> Result<()> {
+        let Some((file, written)) = self.position_file.as_mut().zip(self.written) else { return Ok(()) };
+        file.store(written).with_context(|| format!("writing {}", PositionFile::path(&self.path).display()))
+    }
+
+    fn warn_of_truncation(&self, height: u64) {
+        self.warn(format_args!(
+            "was emptied in place. If its copy ends before block {height}, events are missing: fetch them with --after. \
+             A rotation that renames the file loses none"
+        ));
+    }
+
+    fn warn(&self, text: impl Display) {
+        tell(format_args!("warning: {} {text}", self.path.display()));
+    }
+}
+
+/// The events do not depend on it, so the folder need not be writable.
+fn position_file(events: &Path, select: &[EventSelector]) -> Result<Option<PositionFile>> {
+    match (!is_stream(events)).then(|| PositionFile::open(events, select)).transpose() {
+        Err(error) if error.kind() != ErrorKind::WouldBlock => {
+            let path = PositionFile::path(events);
+            tell(format_args!(
+                "warning: cannot write {}, so a rotation may lose the position: {error}",
+                path.display()
+            ));
+            Ok(None)
+        }
+        opened => Ok(opened?),
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use dgt_client::api::{Base64, EmittedEvent, Event, U64};
-    use ledger_types::{BlockId, TransactionId};
+    use std::fs;
+    use std::path::{Path, PathBuf};
 
-    use super::{EventBlock, FOREIGN, Journal, Position};
+    use dgt_client::api::{Base64, EmittedEvent, Event, U64};
+    use ledger_types::{BlockId, NetworkId, TransactionId};
+    use tempfile::TempDir;
+
+    use super::{EventBlock, Journal, Position, Result, Start};
 
     fn block(height: u64) -> EventBlock {
         let event =
-            Event { attributes: Vec::new(), data: Base64::from(vec![7; 9_000]), event_type: "a\n".into() };
+            Event { attributes: Vec::new(), data: Base64::from(vec![7; 9_000]), event_type: "ä\n".into() };
         EventBlock {
             block_id: BlockId([1; 64]),
             block_num: U64(height),
             events: vec![EmittedEvent { event, transaction_id: TransactionId::ZERO }],
-            position: Position { height, block: BlockId([1; 64]), network: None },
+            position: Position { height, block: BlockId([1; 64]), network: Some(NetworkId::ZERO) },
             time_ms: U64(0),
         }
     }
 
+    fn open(path: &Path) -> Result<Journal> {
+        Journal::open(path, &[], Start::At(1))
+    }
+
+    fn file_with(content: &[u8]) -> (TempDir, PathBuf) {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("events");
+        fs::write(&path, content).unwrap();
+        (folder, path)
+    }
+
     #[test]
     fn a_line_counts_only_when_it_is_whole() {
-        let file = tempfile::NamedTempFile::new().unwrap();
-        let (mut journal, _) = Journal::open(file.path(), &[]).unwrap();
-        (1..=2).for_each(|height| journal.append(&block(height)).unwrap());
-        assert!(format!("{:#}", Journal::open(file.path(), &[]).err().unwrap()).contains("another process"));
-        let both = std::fs::read(file.path()).unwrap();
+        let (_folder, path) = file_with(b"");
+        let mut journal = open(&path).unwrap();
+        (1..=2).for_each(|height| assert!(journal.append(&block(height)).unwrap()));
+        assert!(format!("{:#}", open(&path).err().unwrap()).contains("another process"));
+        let both = fs::read(&path).unwrap();
         let line = both.len() / 2;
-        for kept in [0, 1, 20, line - 1, line, line + 1, line + 9_000, 2 * line - 1, 2 * line] {
-            let file = tempfile::NamedTempFile::new().unwrap();
-            std::fs::write(file.path(), &both[..kept]).unwrap();
-            let (_, position) = Journal::open(file.path(), &[]).unwrap();
-            assert_eq!(position.map_or(0, |it| it.height as usize), kept / line, "{kept}");
-            assert_eq!(std::fs::read(file.path()).unwrap(), both[..kept / line * line], "{kept}");
+        let near_ends = [0, 1, 20, line - 2, line - 1, line, line + 1, line + 9_000];
+        for cut in near_ends.into_iter().chain((2 * line - 396..=2 * line).step_by(33)) {
+            let zeros = vec![0; cut % 2 * 100];
+            let (_folder, path) = file_with(&[&both[..cut], &zeros].concat());
+            let (position, lines) = (open(&path).unwrap().position(), (cut + 1) / line);
+            assert_eq!(position.map_or(0, |it| it.height as usize), lines, "{cut}");
+            assert_eq!(fs::read(&path).unwrap(), both[..lines * line], "{cut}");
         }
     }
 
     #[test]
     fn another_file_is_left_as_it_is() {
-        for text in ["a secret key", "a\nb\n", "\n", "{}\n{", "\0\0"] {
-            let file = tempfile::NamedTempFile::new().unwrap();
-            std::fs::write(file.path(), text).unwrap();
-            assert!(
-                format!("{:#}", Journal::open(file.path(), &[]).err().unwrap()).contains(FOREIGN),
-                "{text:?}"
-            );
-            assert_eq!(std::fs::read_to_string(file.path()).unwrap(), text);
+        for text in ["a secret key", "a\nb\n", "{}\n{", "{\"block_id\":\"1\"}", "\0\0", "{\0\"\0\n\0"] {
+            let (folder, path) = file_with(text.as_bytes());
+            assert!(format!("{:#}", open(&path).err().unwrap()).contains("other content"), "{text:?}");
+            assert_eq!(fs::read_to_string(path).unwrap(), text);
+            assert_eq!(folder.path().read_dir().unwrap().count(), 1);
         }
+    }
+
+    #[test]
+    fn a_line_does_not_count_if_its_file_has_lost_its_name() {
+        let (_folder, path) = file_with(b"");
+        let mut journal = open(&path).unwrap();
+        assert!(journal.append(&block(u64::MAX - 1)).unwrap());
+        fs::remove_file(&path).unwrap();
+        assert!(format!("{:#}", open(&path).err().unwrap()).contains("another process"));
+        assert!(!journal.append(&block(u64::MAX)).unwrap());
+        drop(journal);
+        let position = Journal::open(&path, &[], Start::Unknown).unwrap().position();
+        assert_eq!(position, Some(block(u64::MAX - 1).position));
     }
 }
