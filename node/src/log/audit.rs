@@ -1,7 +1,8 @@
 //! The audit log: one line of JSON for each request, in daily files or on standard error.
 
 use std::io::{self, Write};
-use std::path::Path;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context as _, Result};
@@ -22,14 +23,7 @@ impl AuditFiles {
     /// `log` is the queue of the ordinary log.
     pub(crate) fn open(folder: &Path, log: Option<LogQueue>) -> Result<Self> {
         let context = || format!("log.audit: cannot write to {}", folder.display());
-        std::fs::create_dir_all(folder).with_context(context)?;
-        let files = RollingFileAppender::builder()
-            .rotation(Rotation::DAILY)
-            .filename_prefix("audit")
-            .filename_suffix("jsonl")
-            .max_log_files(FILES_KEPT)
-            .build(folder)
-            .with_context(context)?;
+        let files = DailyFiles::open(folder).with_context(context)?;
         Ok(Self(LogQueue::to(AuditWriter { files, log }).with_context(context)?))
     }
 
@@ -44,16 +38,49 @@ impl Drop for AuditFiles {
     }
 }
 
+struct DailyFiles {
+    folder: PathBuf,
+    appender: RollingFileAppender,
+    /// The inode of the file that the appender has open.
+    inode: Option<u64>,
+}
+
+impl DailyFiles {
+    fn open(folder: &Path) -> Result<Self> {
+        std::fs::create_dir_all(folder)?;
+        let appender = RollingFileAppender::builder()
+            .rotation(Rotation::DAILY)
+            .filename_prefix("audit")
+            .filename_suffix("jsonl")
+            .max_log_files(FILES_KEPT)
+            .build(folder)?;
+        Ok(Self { folder: folder.to_owned(), appender, inode: Self::todays_inode(folder) })
+    }
+
+    fn todays_inode(folder: &Path) -> Option<u64> {
+        let name = format!("audit.{:.10}.jsonl", clock::utc(clock::wall_ms()));
+        folder.join(name).metadata().ok().map(|it| it.ino())
+    }
+
+    /// If today's file was renamed, compressed or deleted, the lines go to a new one.
+    fn write(&mut self, lines: &[u8]) -> Result<()> {
+        if Self::todays_inode(&self.folder) != self.inode {
+            *self = Self::open(&self.folder)?;
+        }
+        Ok(self.appender.write_all(lines)?)
+    }
+}
+
 /// The audit files. If a write fails, for example because the disk is full, the lines go to the ordinary log so that
 /// they are not lost.
 struct AuditWriter {
-    files: RollingFileAppender,
+    files: DailyFiles,
     log: Option<LogQueue>,
 }
 
 impl Write for AuditWriter {
     fn write(&mut self, lines: &[u8]) -> io::Result<usize> {
-        if let Err(error) = self.files.write_all(lines) {
+        if let Err(error) = self.files.write(lines) {
             tracing::error!(%error, "cannot write to the audit log; writing its lines here instead");
             self.log.as_ref().map_or_else(|| emit(lines), |log| log.put(lines));
         }
@@ -61,7 +88,7 @@ impl Write for AuditWriter {
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.files.flush()
+        self.files.appender.flush()
     }
 }
 

@@ -108,6 +108,19 @@ fn thirty_daily_files_are_kept() {
 }
 
 #[test]
+fn a_file_that_is_rotated_is_begun_again() {
+    let site = Administered::start();
+    let user = site.home.user().with("AUDIT", site.home.path().join("audit"));
+    for (habit, filter) in
+        [("mv $AUDIT/* .", "warn"), ("sed -i 1d $AUDIT/*", "info"), ("rm -r $AUDIT", "off")]
+    {
+        user.ok(habit);
+        site.dgt("", &format!("log {filter}")).ok();
+        user.wait_for("cat $AUDIT/*", &format!(r#""detail":"{filter}""#));
+    }
+}
+
+#[test]
 fn without_a_folder_the_lines_go_to_standard_error() {
     let site = Administered::start_in(Home::new(), &["log.audit="]);
     site.dgt("", "log off").ok();
