@@ -6,15 +6,16 @@ use dgt_api_types::{EventFilter, EventSelector, FilterType};
 use regex_automata::Input;
 use regex_automata::dfa::{Automaton as _, StartKind, dense};
 use regex_automata::nfa::thompson;
-use regex_automata::util::syntax;
+use regex_syntax::ParserBuilder;
 use regex_syntax::ast::parse::Parser;
 use regex_syntax::ast::{Ast, ClassSet, ClassSetItem, Flag, Flags};
+use regex_syntax::hir::{Class, ClassBytes, ClassBytesRange, Hir, HirKind, Repetition};
 
 /// The subscriptions of one connection.
 pub const SUBSCRIPTIONS: usize = 64;
 /// The filters in all subscriptions of one connection.
 pub const FILTERS: usize = 64;
-/// How many of these filters may be regular expressions. Each reads every byte of a block's attributes at most once.
+/// How many of these filters may be regular expressions. Each reads every byte of a block's attributes at most twice.
 pub const EXPRESSIONS: usize = 16;
 /// The length of an event type, and of a filter's key or text.
 pub const FILTER_TEXT_BYTES: usize = 1024;
@@ -37,8 +38,14 @@ struct Filter {
 enum Pattern {
     Equal(String),
     /// A deterministic automaton takes one step for each byte, whatever the expression and the text are.
-    Expression(Box<dense::DFA<Vec<u32>>>),
+    Expression {
+        by_bytes: Box<Dfa>,
+        /// `None` if it would be the same, or too large.
+        by_characters: Option<Box<Dfa>>,
+    },
 }
+
+type Dfa = dense::DFA<Vec<u32>>;
 
 impl Selection {
     /// The error is for the subscriber.
@@ -115,30 +122,65 @@ impl Pattern {
                 "with the flag u, it can have neither the flag i nor a class such as \\w or \\pL",
             ));
         }
-        let limit = Some(AUTOMATON_BYTES);
-        let automaton = dense::Config::new().start_kind(StartKind::Unanchored).accelerate(false);
-        let built = dense::Builder::new()
-            .configure(automaton.dfa_size_limit(limit).determinize_size_limit(limit))
-            // With Unicode, `\w` alone would exceed the limit.
-            .syntax(syntax::Config::new().unicode(false).utf8(false))
-            .thompson(thompson::Config::new().utf8(false).nfa_size_limit(limit))
-            .build(text);
-        built.map(|automaton| Self::Expression(Box::new(automaton))).map_err(|error| {
-            let causes = std::iter::successors(Some(&error as &dyn Error), |&error| error.source());
-            let cause = causes.last().map(ToString::to_string).unwrap_or_default();
-            let advice =
-                if error.is_size_limit_exceeded() { "; begin it with ^, or simplify it" } else { "" };
-            refusal(&(cause + advice))
+        // With Unicode, `\w` alone would exceed the limit.
+        let parsed = ParserBuilder::new().unicode(false).utf8(false).build().parse(text);
+        let bytes = parsed.map_err(|error| refusal(&error.to_string()))?;
+        let characters = Some(by_characters(&bytes)).filter(|it| *it != bytes);
+        Ok(Self::Expression {
+            by_bytes: automaton(&bytes).map_err(|cause| refusal(&cause))?,
+            by_characters: characters.and_then(|it| automaton(&it).ok()),
         })
     }
 
     fn matches(&self, value: &str) -> bool {
+        let finds = |it: &Dfa| matches!(it.try_search_fwd(&Input::new(value).earliest(true)), Ok(Some(_)));
         match self {
             Self::Equal(wanted) => wanted == value,
-            Self::Expression(automaton) => {
-                matches!(automaton.try_search_fwd(&Input::new(value).earliest(true)), Ok(Some(_)))
+            // Subscribers may have written `..` for a character of two bytes.
+            Self::Expression { by_bytes, by_characters } => {
+                finds(by_bytes) || !value.is_ascii() && by_characters.as_deref().is_some_and(finds)
             }
         }
+    }
+}
+
+/// The error is for the subscriber.
+fn automaton(expression: &Hir) -> Result<Box<Dfa>, String> {
+    let explain = |error: &dyn Error, is_too_large: bool| {
+        let causes = std::iter::successors(Some(error), |&error| error.source());
+        let cause = causes.last().map(ToString::to_string).unwrap_or_default();
+        cause + if is_too_large { "; begin it with ^, or simplify it" } else { "" }
+    };
+    let limit = Some(AUTOMATON_BYTES);
+    let config = thompson::Config::new().utf8(false).which_captures(thompson::WhichCaptures::None);
+    let nfa = thompson::Compiler::new().configure(config.nfa_size_limit(limit)).build_from_hir(expression);
+    let nfa = nfa.map_err(|error| explain(&error, error.size_limit().is_some()))?;
+    let config = dense::Config::new().start_kind(StartKind::Unanchored).accelerate(false);
+    let dfa = dense::Builder::new()
+        .configure(config.dfa_size_limit(limit).determinize_size_limit(limit))
+        .build_from_nfa(&nfa);
+    dfa.map(Box::new).map_err(|error| explain(&error, error.is_size_limit_exceeded()))
+}
+
+/// The expression in which a class that takes any byte beyond ASCII, such as `.` or `[^,]`, takes a whole character.
+/// Values are valid UTF-8, so that is a first byte and the bytes that continue it.
+fn by_characters(expression: &Hir) -> Hir {
+    let continuing = ClassBytes::new([ClassBytesRange::new(0x80, 0xbf)]);
+    match expression.kind() {
+        HirKind::Class(Class::Bytes(class))
+            if class.iter().any(|it| it.start() <= 0x80 && it.end() == 0xff) =>
+        {
+            let mut first = class.clone();
+            first.difference(&continuing);
+            let sub = Box::new(Hir::class(Class::Bytes(continuing)));
+            let rest = Hir::repetition(Repetition { min: 0, max: None, greedy: true, sub });
+            Hir::concat(vec![Hir::class(Class::Bytes(first)), rest])
+        }
+        HirKind::Repetition(it) => Hir::repetition(it.with(by_characters(&it.sub))),
+        HirKind::Capture(group) => by_characters(&group.sub),
+        HirKind::Concat(parts) => Hir::concat(parts.iter().map(by_characters).collect()),
+        HirKind::Alternation(parts) => Hir::alternation(parts.iter().map(by_characters).collect()),
+        HirKind::Empty | HirKind::Literal(_) | HirKind::Class(_) | HirKind::Look(_) => expression.clone(),
     }
 }
 

@@ -110,6 +110,26 @@ async fn filters_select_events_and_the_position_advances_without_any() {
 }
 
 #[tokio::test]
+async fn a_dot_stands_for_a_character_or_a_byte() {
+    let node = Node::start().await;
+    emit(&node, &["Müller", "Miller", "M€ller", "Mü😀er"]).await;
+    for (text, expected) in [
+        ("^M.ller$", "1MüllerMillerM€ller"),
+        ("^M..ller$", "1Müller"),
+        ("^M[^i]l", "1MüllerM€ller"),
+        (r"(?i)^mü(\W|x)er$", "1Mü😀er"),
+        ("^.{5}$", "1Mü😀er"),
+        ("^.{4}$", "1"),
+    ] {
+        let filter = json!({"key": "value", "match_string": text, "filter_type": "REGEX_ANY"});
+        let select = json!([{"event_type": "put/set", "filters": [filter]}]).to_string();
+        let mut stream = open(&node, &select, "from=1").await;
+        next(&mut stream).await;
+        assert_eq!(brief(&next(&mut stream).await), expected, "{text}");
+    }
+}
+
+#[tokio::test]
 async fn a_node_that_is_behind_waits_and_then_checks_the_block() {
     let (ahead, behind) = (Node::start().await, Node::start().await);
     emit(&ahead, &["a"]).await;
