@@ -129,11 +129,12 @@ pub(crate) fn routes() -> Vec<Route> { vec![
     route(READ, "/containers/{name}/history", containers::history::list, "getRowHistory",
         "The changes to a row, newest first",
         &[PathName, RowKey, Head, Start,
-            OwnLimit("The maximum number of changes on a page. The default is 20, the maximum 100."), After],
+            OwnLimit("The maximum number of changes on a page. The default is 20, the maximum 100."),
+            Reverse("block_num"), After],
         json("RowChangeList", "One change for each transaction that wrote or deleted the row, going back as far as \
                                the height `oldest_state`, or `paging.base` if that is higher."),
-        &[CountInvalid, HeadNotFound, PagingInvalid, InvalidResourceId, BatchNotFound, StateNotKept, ContainerNotFound,
-            ContainerNameInvalid, RowKeyInvalid, HistoryNotKept]),
+        &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept,
+            ContainerNotFound, ContainerNameInvalid, RowKeyInvalid, HistoryNotKept]),
     route(READ, "/containers/{name}/rows", containers::rows, "getRows", "The rows of a container, in key order",
         &[PathName,
             Text("key", "Return only the row with this key. Give a composite key as a JSON array, any other as text. \

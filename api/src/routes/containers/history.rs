@@ -1,5 +1,6 @@
 //! `/containers/{name}/history`: what each transaction made of one row.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use axum::extract::State;
@@ -17,7 +18,8 @@ use crate::http::call::Call;
 use crate::http::envelope;
 use crate::http::error::{ApiError, ApiResult, ErrorKind};
 use crate::http::paging::{Listed, Page};
-use crate::reading::committed::{block_at, missing};
+use crate::http::query::SortOrder;
+use crate::reading::committed::{block_at, header_at, missing};
 use crate::reading::heights::parse_height;
 use crate::reading::scan::damaged;
 use crate::reading::shared::ApiContext;
@@ -46,27 +48,30 @@ pub(crate) async fn list(State(shared): State<Arc<ApiContext>>, call: Call) -> A
             let reader = &shared.api.reader;
             let request = call.query.page(&shared.limits)?.bounded(DEFAULT_REVISIONS, MOST_REVISIONS);
             let (pin, state) = shared.state_at(call.query.head()?)?;
-            let start = request.start().map_or(Some((pin.height, 0)), parse_start);
-            let (height, skipped) = start.filter(|it| it.0 <= pin.height).ok_or(ErrorKind::PagingInvalid)?;
+            let order = call.query.order("block_num")?;
+            let first = if order == SortOrder::Reversed { (0, usize::MAX) } else { (pin.height, 0) };
+            let start = request.start().map_or(Some(first), parse_start);
+            let start = start.filter(|it| it.0 <= pin.height).ok_or(ErrorKind::PagingInvalid)?;
             let definition = records::existing(state, call.segment_before_last())?;
             let address = address_of(&definition, call.query.get("key"))?;
+            let row = RowHistory { reader, definition: &definition, address, order };
 
-            let mut next = Some(height);
+            let mut next = Some(start.0);
             let heights = std::iter::from_fn(|| {
-                let found = reader.revision(&address, next?).transpose()?.map(|revision| revision.height);
-                next = found.as_ref().ok().and_then(|height| height.checked_sub(1));
+                let found = match order {
+                    SortOrder::Usual => row.last_write(next?),
+                    SortOrder::Reversed => row.first_write(next?..=pin.height),
+                };
+                let step = if order == SortOrder::Reversed { 1 } else { -1 };
+                let found = found.transpose()?;
+                next = found.as_ref().ok().and_then(|height| height.checked_add_signed(step));
                 Some(found)
             });
-            let changes = heights
-                .flat_map(|at| {
-                    let skipped = |at| if at == height { skipped } else { 0 };
-                    let read = at.and_then(|at| changes_in(reader, at, skipped(at), &definition, address));
-                    let (changes, error) =
-                        read.map_or_else(|it| (None, Some(Err(it))), |it| (Some(it), None));
-                    changes.into_iter().flatten().chain(error)
-                })
-                // The addresses of a dropped container come into use again after 255 drops.
-                .take_while(|it| !matches!(it, Ok(it) if it.change.time_ms.0 < definition.created_ms));
+            let changes = heights.flat_map(|at| {
+                let read = at.and_then(|at| row.changes_in(at, (at == start.0).then_some(start.1)));
+                let (changes, error) = read.map_or_else(|it| (None, Some(Err(it))), |it| (Some(it), None));
+                changes.into_iter().flatten().chain(error)
+            });
             let page = Page::collect(changes, &request)?.cut_by(reader.base());
             let List { data, head, link, paging } = page.into_list(&call.percent_encoded(), &request, pin.id);
             let data = data.into_iter().map(|placed| placed.change).collect();
@@ -97,48 +102,89 @@ fn address_of(definition: &Definition, key: Option<&str>) -> ApiResult<Address> 
     Ok(read)
 }
 
-/// The changes of a block, newest first. The state has only the last of them, so they come from the receipts. A row
-/// can be far larger with its names and NULLs, so it gets them only when it is asked for.
-fn changes_in<'a>(
-    reader: &Reader,
-    height: u64,
-    skipped: usize,
+#[derive(Clone, Copy)]
+struct RowHistory<'a> {
+    reader: &'a Reader,
     definition: &'a Definition,
     address: Address,
-) -> Result<impl Iterator<Item = Result<PlacedChange, ReadError>> + use<'a>, ReadError> {
-    let block = block_at(reader, height)?;
-    let (block_id, time_ms) = (block.id(), U64(block.header.time_ms));
-    let mut transactions = block.batches().flat_map(|batch| &batch.transactions);
-    let mut writes = Vec::new();
-    let mut exists = !matches!(reader.state(&address, height.saturating_sub(1)), Ok(None));
-    reader.for_each_receipt(height, |encoded| {
-        let unreadable = || missing(&format_args!("a receipt of block {height}"));
-        let receipt = Receipt::decode(Bytes::copy_from_slice(encoded)).map_err(|_| unreadable())?;
-        if let Some(write) = receipt.state_changes.iter().find(|it| it.address == address) {
-            let transaction = transactions.find(|it| it.id == receipt.transaction).ok_or_else(unreadable)?;
-            // Anybody may sweep a row that does not exist, which deletes nothing.
-            let is_deletion = |it: &ContainerChange| matches!(it, ContainerChange::Deleted(..));
-            if std::mem::replace(&mut exists, write.value.is_some())
-                || exists
-                || ContainerChange::of(transaction, &receipt).map_err(damaged)?.iter().any(is_deletion)
-            {
-                writes.push((transaction.id, transaction.signer, write.value.clone()));
+    order: SortOrder,
+}
+
+impl RowHistory<'_> {
+    /// The highest block up to this height that wrote to the row.
+    fn last_write(self, height: u64) -> Result<Option<u64>, ReadError> {
+        let Some(revision) = self.reader.revision(&self.address, height)? else { return Ok(None) };
+        // The addresses of a dropped container come into use again after 255 drops.
+        let is_own = header_at(self.reader, revision.height)?.time_ms >= self.definition.created_ms;
+        Ok(is_own.then_some(revision.height))
+    }
+
+    /// The lowest of these blocks that wrote to the row. The state only leads backwards, so this is a binary search.
+    fn first_write(self, heights: RangeInclusive<u64>) -> Result<Option<u64>, ReadError> {
+        let (mut low, mut end, mut first) = (*heights.start(), heights.end() + 1, None);
+        while low < end {
+            let middle = low.midpoint(end);
+            match self.last_write(middle)?.filter(|it| heights.contains(it)) {
+                Some(write) => (end, first) = (write, Some(write)),
+                None => low = middle + 1,
             }
         }
-        Ok::<_, ReadError>(())
-    })?;
-    let schema = &definition.schema;
-    Ok(writes.into_iter().rev().enumerate().skip(skipped).map(move |(later, (id, signer, value))| {
-        let stored = value.as_deref().map(StoredRow::decode).transpose().map_err(damaged)?;
-        let names = schema.columns().iter().map(|column| column.name.as_str().to_owned());
-        let change = RowChange {
-            block_id,
-            block_num: U64(height),
-            row: stored.map(|it| names.zip(row_to_json(schema, &it.values)).collect()),
-            signer: signer.to_string(),
-            time_ms,
-            transaction_id: id,
+        Ok(first)
+    }
+
+    /// The changes of a block, from the one that has `start` later ones. The state has only the last of them, so they come
+    /// from the receipts. A row can be far larger with its names and NULLs, so it gets them only when it is asked for.
+    fn changes_in(
+        self,
+        height: u64,
+        start: Option<usize>,
+    ) -> Result<impl Iterator<Item = Result<PlacedChange, ReadError>>, ReadError> {
+        let Self { reader, definition, address, order } = self;
+        let block = block_at(reader, height)?;
+        let (block_id, time_ms) = (block.id(), U64(block.header.time_ms));
+        let mut transactions = block.batches().flat_map(|batch| &batch.transactions);
+        let mut writes = Vec::new();
+        let mut exists = !matches!(reader.state(&address, height.saturating_sub(1)), Ok(None));
+        reader.for_each_receipt(height, |encoded| {
+            let unreadable = || missing(&format_args!("a receipt of block {height}"));
+            let receipt = Receipt::decode(Bytes::copy_from_slice(encoded)).map_err(|_| unreadable())?;
+            if let Some(write) = receipt.state_changes.iter().find(|it| it.address == address) {
+                let transaction =
+                    transactions.find(|it| it.id == receipt.transaction).ok_or_else(unreadable)?;
+                // Anybody may sweep a row that does not exist, which deletes nothing.
+                let is_deletion = |it: &ContainerChange| matches!(it, ContainerChange::Deleted(..));
+                if std::mem::replace(&mut exists, write.value.is_some())
+                    || exists
+                    || ContainerChange::of(transaction, &receipt).map_err(damaged)?.iter().any(is_deletion)
+                {
+                    writes.push((transaction.id, transaction.signer, write.value.clone()));
+                }
+            }
+            Ok::<_, ReadError>(())
+        })?;
+        let schema = &definition.schema;
+        let mut writes = Vec::from_iter(writes.into_iter().rev().enumerate());
+        if order == SortOrder::Reversed {
+            writes.reverse();
+        }
+        let is_before = move |later: usize| {
+            start
+                .is_some_and(|start| if order == SortOrder::Reversed { later > start } else { later < start })
         };
-        Ok(PlacedChange { later, change })
-    }))
+        Ok(writes.into_iter().skip_while(move |it| is_before(it.0)).map(
+            move |(later, (id, signer, value))| {
+                let stored = value.as_deref().map(StoredRow::decode).transpose().map_err(damaged)?;
+                let names = schema.columns().iter().map(|column| column.name.as_str().to_owned());
+                let change = RowChange {
+                    block_id,
+                    block_num: U64(height),
+                    row: stored.map(|it| names.zip(row_to_json(schema, &it.values)).collect()),
+                    signer: signer.to_string(),
+                    time_ms,
+                    transaction_id: id,
+                };
+                Ok(PlacedChange { later, change })
+            },
+        ))
+    }
 }

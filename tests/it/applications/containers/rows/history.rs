@@ -29,6 +29,9 @@ fn a_history_has_every_transaction_with_the_names_and_types_of_the_columns() {
     let rows = [Value::Null, new, old(12), Value::Null, old(11), old(10)];
     for limit in [1, 2, 3, 100] {
         assert_eq!(node.pages(&format!("/containers/t/history?key=-1&limit={limit}"), "row").concat(), rows);
+        let reversed =
+            node.pages(&format!("/containers/t/history?key=-1&limit={limit}&reverse"), "row").concat();
+        assert_eq!(Vec::from_iter(reversed.into_iter().rev()), rows);
     }
     let client = dgt_client::Client::new(node.client().url()).unwrap();
     let changes: Vec<_> = client.row_history("T", "-1").map(Result::unwrap).collect();
