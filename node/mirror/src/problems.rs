@@ -2,6 +2,7 @@
 
 use tokio_postgres::Client;
 
+use crate::columns::decode_definition;
 use crate::error::Result;
 use crate::schema::begin;
 
@@ -29,6 +30,8 @@ pub struct MirrorProblems {
     pub unpublished: Vec<Unpublished>,
     /// Whether the outbox has any refused rows, new or not.
     pub has_unpublished: bool,
+    /// The containers with private columns to which a table is published.
+    pub private: Vec<String>,
 }
 
 pub(crate) async fn inspect(client: &mut Client) -> Result<MirrorProblems> {
@@ -36,7 +39,8 @@ pub(crate) async fn inspect(client: &mut Client) -> Result<MirrorProblems> {
     database.batch_execute("SET LOCAL jit = off; SELECT ledger.survey_all()").await?;
     let any = "SELECT EXISTS (SELECT FROM ledger.outbox WHERE height IS NULL AND refusal IS NOT NULL)";
     let has_unpublished = database.query_one(any, &[]).await?.try_get(0)?;
-    let mut found = MirrorProblems { tables: Vec::new(), unpublished: Vec::new(), has_unpublished };
+    let mut found =
+        MirrorProblems { tables: Vec::new(), unpublished: Vec::new(), has_unpublished, private: Vec::new() };
     for row in database.query("SELECT * FROM ledger.problems ORDER BY name, received", &[]).await? {
         found.tables.push(TableProblem {
             container: row.try_get("name")?,
@@ -52,6 +56,13 @@ pub(crate) async fn inspect(client: &mut Client) -> Result<MirrorProblems> {
             rows: row.try_get("count")?,
             reason: row.try_get("reason")?,
         });
+    }
+    let published = "SELECT DISTINCT ON (name) name, encoded FROM ledger.definitions JOIN ledger.published p \
+                     ON (name, id) = (p.container, container_id) ORDER BY name, step";
+    for row in database.query(published, &[]).await? {
+        if decode_definition(row.try_get("encoded")?)?.options.private.is_some() {
+            found.private.push(row.try_get("name")?);
+        }
     }
     database.commit().await?;
     Ok(found)

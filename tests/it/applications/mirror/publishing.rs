@@ -60,6 +60,20 @@ fn values_arrive_unchanged_whatever_the_clerks_settings() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
+fn the_feed_warns_of_a_table_that_is_published_to_a_private_container() {
+    let site = publishing("k LONG");
+    site.user().ok(
+        "dgt container create deals 'k LONG PRIMARY KEY, price LONG PRIVATE' --insert-only --key .dgt/keys/member.priv",
+    );
+    site.sync();
+    site.sql("CREATE TABLE own (LIKE containers.deals); SELECT ledger.publish('own', 'deals')");
+    let said = run(site.publishing_feed().arg("--once")).stderr;
+    assert_says(&said, "container deals: a table is published to it, but private values");
+    assert_eq!(said.lines().count(), 1, "{said}");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL"]
 fn an_insert_fails_if_the_ledger_would_refuse_or_round_it() {
     let site = Mirrored::start();
     site.commit(&[

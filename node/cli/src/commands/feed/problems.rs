@@ -19,6 +19,7 @@ pub(super) struct ProblemWarnings {
     /// The last warning about each table that still has a problem.
     tables: BTreeMap<(String, bool), TableWarning>,
     refused_rows: i64,
+    private: Vec<String>,
 }
 
 impl ProblemWarnings {
@@ -39,6 +40,13 @@ impl ProblemWarnings {
             };
             self.tables.insert(table, warning);
         }
+        for container in found.private.iter().filter(|it| !self.private.contains(it)) {
+            warn(&format!(
+                "container {container}: a table is published to it, but private values are never published, so no \
+                 holder can read them. Call ledger.detach, and write with `dgt container put`"
+            ));
+        }
+        self.private = found.private;
         for Unpublished { container, rows, reason } in found.unpublished {
             warn(&format!(
                 "container {container}: {} of ledger.outbox could not be published: {reason}",
