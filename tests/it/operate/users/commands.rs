@@ -61,6 +61,11 @@ fn mistakes_are_named_before_anything_is_sent() {
         user.refused(&format!("dgt member enrol {words} {ALPHA}"), error);
     }
     assert!(!user.fails(&format!("dgt member enrol secret {ALPHA}")).contains(user.read("secret").trim()));
+    user.save("words", "a ".repeat(30 << 20));
+    user.refused(
+        &format!("ulimit -d 262144; dgt member enrol - {ALPHA} < words"),
+        "request 1 is not the 7 words",
+    );
     user.refused("dgt member enrol ann.request --key ann.priv", "is not authorized to have users");
     user.refused("dgt member request alpah ann", "did you mean \"alpha\"?");
     assert_says(&user.run("dgt member request alpha $(cat bob.pub)").failed(2), "must not look like a key");

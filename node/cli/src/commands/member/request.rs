@@ -52,14 +52,16 @@ impl Request {
     /// quotes the text, which may be a private key.
     pub(super) fn parse_all(text: &str) -> Result<Vec<Self>> {
         // Files that are joined may each have a byte-order mark, and lack their last line break.
-        let text = text.replace('\u{feff}', " ");
-        let words = Vec::from_iter(text.split_whitespace().flat_map(|word| match word.strip_suffix(MARK) {
+        let words = text.split(|it: char| it.is_whitespace() || it == '\u{feff}').filter(|it| !it.is_empty());
+        let mut words = words.flat_map(|word| match word.strip_suffix(MARK) {
             Some(signature) if signature.parse::<Signature>().is_ok() => vec![signature, MARK],
             _ => vec![word],
-        }));
-        ensure!(!words.is_empty(), "it is empty; did `dgt member request` fail?");
-        let parse = |(words, number): (&[&str], u32)| {
-            let [MARK, label, key, member, network, sequence, signature] = words else {
+        });
+        ensure!(words.clone().next().is_some(), "it is empty; did `dgt member request` fail?");
+        let requests =
+            std::iter::from_fn(|| Some(Vec::from_iter(words.by_ref().take(7))).filter(|it| !it.is_empty()));
+        let parse = |(words, number): (Vec<&str>, u32)| {
+            let [MARK, label, key, member, network, sequence, signature] = &words[..] else {
                 bail!(
                     "request {number} is not the 7 words that `dgt member request` prints, beginning with {MARK}; \
                      other text must go, and a public key alone is not enough"
@@ -76,7 +78,7 @@ impl Request {
             };
             parsed().with_context(|| format!("the request of {label} is damaged: its key has not signed it"))
         };
-        words.chunks(7).zip(1..).map(parse).collect()
+        requests.zip(1..).map(parse).collect()
     }
 }
 
@@ -109,7 +111,7 @@ impl RequestEnrolment {
         let (member, members) = (names::member(node, &self.member)?, users::members(node)?);
         let signer = client_key(self.key.as_deref())?;
         let key = signer.public_key();
-        let is_admin = members.0.contains(&key) || admin_keys(node)?.is_in_a_line(&key);
+        let is_admin = members.0.contains(&key) || admin_keys(node)?.has_had_a_replacement(&key);
         ensure!(!is_admin, "this is a member's admin key; a user needs a key of its own");
         let old = users::record(node, &key)?;
         let names = Names::of(node, [key, member].map(|key| key.to_string()));
