@@ -108,14 +108,21 @@ pub(crate) fn put(number: u32, value: &[u8]) -> Verified<Batch> {
 
 /// A batch that sets how many versions of the state the network keeps.
 pub(crate) fn keep_versions(versions: u64) -> Verified<Batch> {
-    let entry = setting_entry(setting::KEEP_VERSIONS, &versions.to_string());
-    batch(&[(setting::address(setting::KEEP_VERSIONS), &entry, &[])])
+    set_setting(setting::KEEP_VERSIONS, &versions.to_string())
+}
+
+pub(crate) fn set_setting(key: &str, value: &str) -> Verified<Batch> {
+    batch(&[(setting::address(key), &setting_entry(key, value), &[])])
 }
 
 /// A batch after whose block the chain has protocol 3.
 pub(crate) fn protocol_3() -> Verified<Batch> {
-    let entry = |key: &str, value: &str| Entry { key: key.to_owned(), value: value.to_owned() };
-    let entries = vec![entry(setting::PROTOCOL, "3"), entry(setting::PROTOCOL_BEFORE, "2")];
+    protocol(3)
+}
+
+pub(crate) fn protocol(number: u64) -> Verified<Batch> {
+    let entry = |key: &str, value: u64| Entry { key: key.to_owned(), value: value.to_string() };
+    let entries = vec![entry(setting::PROTOCOL, number), entry(setting::PROTOCOL_BEFORE, number - 1)];
     batch(&[(setting::address(setting::PROTOCOL), &Setting { entries }.encode_to_vec(), &[])])
 }
 

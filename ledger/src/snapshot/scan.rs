@@ -79,8 +79,13 @@ impl<'a> StateScan<'a> {
         if !(self.end..=self.reader.head().height).contains(&height) {
             return Err(SnapshotError::OutOfReach { height });
         }
-        for (address, value) in block_records(self.reader, height)? {
-            self.fan.push(&address, Some(&value))?;
+        let records = match block_records(self.reader, height) {
+            // The rest of the copy needs no kept state. If there were records, the root tells.
+            Err(StoreError::NoState { .. }) => None,
+            records => Some(records?),
+        };
+        for (address, value) in records.iter().flatten() {
+            self.fan.push(address, Some(value))?;
         }
         for height in self.begin + 1..=height {
             self.writer.check()?;
@@ -89,7 +94,10 @@ impl<'a> StateScan<'a> {
             }
         }
         let manifest = StateManifest(self.writer.chunks_of(self.fan)?);
-        manifest.chunks(&block.state_root)?;
+        manifest.chunks(&block.state_root).map_err(|error| match error {
+            SnapshotError::OtherRoot { .. } if records.is_none() => SnapshotError::Pruned { height },
+            error => error,
+        })?;
         match manifest.encode().len() <= StateManifest::MAX_BYTES {
             true => Ok(manifest),
             false => Err(SnapshotError::TooLarge),
@@ -138,11 +146,7 @@ impl Page {
 
 /// The values of `block_info` at a height. No receipt has them, so they are read last, and all at once.
 fn block_records(reader: &Reader, height: u64) -> Result<Vec<(Address, Bytes)>, StoreError> {
-    let config = match reader.state(&block_info::CONFIG, height) {
-        // The rest of the copy needs no kept state. If a record is missing for it, the root tells.
-        Err(StoreError::NoState { .. }) => None,
-        config => config?,
-    };
+    let config = reader.state(&block_info::CONFIG, height)?;
     let heights = config.as_deref().and_then(block_info::recorded).into_iter().flatten();
     let mut values = Vec::from_iter(config.clone().map(|config| (block_info::CONFIG, config)));
     for address in heights.map(block_info::address) {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use ledger_types::limits::STATE_VALUE_BYTES;
-use ledger_types::{Address, BlockHeader};
+use ledger_types::{Address, BlockHeader, block_info};
 use proptest::prelude::*;
 use tempfile::TempDir;
 
@@ -16,7 +16,7 @@ use super::super::{ChunkPath, SnapshotError, StateChunk, StateManifest, StateSca
 use super::{State, Taken, changes_at, download, ledger_in, read, state_of};
 use crate::state::{key_hash, tree};
 use crate::store::{File, FileKind, Snapshot, StoreError, schema};
-use crate::testing::{NETWORK, address, commit, put, several};
+use crate::testing::{NETWORK, address, commit, protocol, put, set_setting, several};
 
 type Change = (Address, Option<Bytes>);
 
@@ -154,6 +154,26 @@ fn a_scan_is_brought_to_one_block_while_values_change_and_old_states_are_pruned(
     let block = reader.header(height).unwrap().unwrap();
     let manifest = scan.finish(&block).unwrap();
     assert_eq!(download(folder.path(), &manifest, &block.state_root), state_of(&reader, height));
+}
+
+#[test]
+fn a_scan_fails_for_a_pruned_state_only_if_it_needs_that_for_block_info() {
+    for validators in ["other", "block_info"] {
+        let [data, folder] = [(); 2].map(|()| tempfile::tempdir().unwrap());
+        let ledger = ledger_in(data.path());
+        commit(&ledger, &[protocol(4), set_setting(block_info::SETTING, validators)]);
+        commit(&ledger, &[]);
+        let reader = ledger.reader();
+        let scan = StateScan::run(&reader, folder.path(), &|| true).unwrap();
+        let block = reader.header(scan.end()).unwrap().unwrap();
+        while reader.oldest_state().unwrap() <= block.height {
+            commit(&ledger, &[]);
+        }
+        let error = scan.finish(&block).err().map(|it| it.to_string());
+        let pruned =
+            format!("the state of block {} was pruned while the snapshot was built: try again", block.height);
+        assert_eq!(error, (validators == "block_info").then_some(pruned));
+    }
 }
 
 #[test]

@@ -109,6 +109,7 @@ impl Builder {
         Err(match error {
             SnapshotError::NoRoom { .. } => "its disk has no room for one",
             SnapshotError::OutOfReach { .. } => "it lacks the finalization of its newest block",
+            SnapshotError::Pruned { .. } => "the state was pruned during the build; try again",
             _ => "the build failed, and the node's log has the reason",
         })
     }
