@@ -221,7 +221,7 @@ impl TransactionFamily for UserFamily {
         let record = payload.record(old.as_ref(), (member, &members), context.block_time_ms());
         let record = record.map_err(ApplyError::Invalid)?;
         if let Payload { key, sequence, verb: Verb::Enrol(_, signature) } = &payload {
-            if context.admin_keys()?.is_in_a_line(key) {
+            if context.admin_keys()?.has_had_a_replacement(key) {
                 return Err(ApplyError::Invalid(format!("{key} is or was an admin key, and can be no user")));
             }
             context.count_steps(CONSENT_STEPS)?;

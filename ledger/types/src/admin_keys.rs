@@ -94,6 +94,12 @@ impl AdminKeys {
         self.is_later(key) || self.lines.contains_key(key)
     }
 
+    /// Whether the key has replaced another, or was replaced. Block 0 opens lines unasked, so an open line alone must not
+    /// take from a former member's key what it could do under protocol 4.
+    pub fn has_had_a_replacement(&self, key: &PublicKey) -> bool {
+        self.is_later(key) || self.is_retired(key)
+    }
+
     pub fn is_retired(&self, key: &PublicKey) -> bool {
         self.present(&self.id_of(key)) != *key
     }

@@ -67,7 +67,9 @@ impl Signer {
             None if let Ok(key) = text.parse() => Actor::LaterKey(key),
             _ => {
                 check_role(text).map_err(Error::msg).with_context(|| format!("--as {text:?}"))?;
-                let record = users::record(node, &id)?.filter(|_| !admin_keys.is_in_a_line(&id));
+                // A former member that another has enrolled still has its own roles.
+                let record = users::record(node, &id)?
+                    .filter(|user| user.roles.contains(text) || !admin_keys.is_in_a_line(&id));
                 ensure!(
                     !members.0.contains(&id),
                     "an admin key has no roles; sign with the key of a user who has the role {text}"
