@@ -10,6 +10,7 @@ use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
 use dgt_client::url::masked;
 
 use super::ask::{confirm, tell};
+use super::default_node::{has_other_admin_port, has_other_ledger};
 use super::node_flags::settings_of;
 use super::output::printable;
 use super::own_node::{Naming, OwnNode, open_ports};
@@ -99,7 +100,10 @@ impl Port {
         let default = self.default_url();
         let named = OwnNode::noted().filter(|own| own.naming != Naming::Nothing);
         let url = match named.map(|own| (self.url_in(&own.home, true), &own.home)) {
-            Some((Ok(url), _)) => url,
+            Some((Ok(url), home)) => {
+                self.warn_of_default_node(home, &url);
+                url
+            }
             // A folder without a ledger only holds keys or a network file.
             Some((Err(error), home)) if has_ledger(&home.data()) => {
                 tell(format_args!("warning: {error:#}. This command goes to {default} instead"));
@@ -111,6 +115,19 @@ impl Port {
             _ => default.to_owned(),
         };
         Ok(chosen.get_or_init(|| url).clone())
+    }
+
+    fn warn_of_default_node(self, home: &Home, url: &str) {
+        let (default, folder) = (self.default_url(), home.path().display());
+        let variable = match self {
+            Self::Rest if has_other_ledger(home, url, default) => "DGT_API_URL",
+            Self::Admin if has_other_admin_port(url, default) => "DGT_ADMIN_URL",
+            _ => return,
+        };
+        tell(format_args!(
+            "warning: this command goes to the node in {folder}, at {url}, and not to the one at {default}. Say which \
+             you mean with --url or {variable}"
+        ));
     }
 
     /// For a node that has not published its ports, such as one of release 0.2.0: its settings, if this port can be its

@@ -22,6 +22,7 @@ mod commands;
 mod compose_file;
 mod contract_keys;
 mod credentials;
+mod default_node;
 mod families;
 mod files;
 mod freshness;

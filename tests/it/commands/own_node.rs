@@ -130,15 +130,21 @@ fn an_export_takes_a_stopped_node_s_files_and_otherwise_asks_the_node_in_the_var
     node.home().user().refused("dgt export blocks", "name a node with --home or --url");
 }
 
+fn words(words: &[&str]) -> Vec<OsString> {
+    words.iter().map(OsString::from).collect()
+}
+
+/// The default ports are free only in a network of the test's own.
+fn alone() -> Vec<OsString> {
+    tools::require("ip");
+    words(&["unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh"])
+}
+
 #[test]
 #[ignore = "needs root and ip"]
 fn the_default_address_is_the_last_resort_and_is_named() {
-    tools::require("ip");
-    let words = |words: &[&str]| Vec::from_iter(words.iter().map(OsString::from));
-    // The default ports are free only in a network of the test's own.
-    let alone = words(&["unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "sh"]);
     let home = Home::new();
-    let first = Start::as_settled(&home, &alone).serve();
+    let first = Start::as_settled(&home, &alone()).serve();
     let inside = format!("--net=/proc/{}/ns/net", first.pid());
     let other = home.beside("other");
     let second = Start::under(&other, &words(&["nsenter", &inside])).serve();
@@ -155,4 +161,31 @@ fn the_default_address_is_the_last_resort_and_is_named() {
     }
     let asked = user.at_terminal(&format!("nsenter {inside} dgt log warn"), "n\n");
     assert_says(&asked.stdout, "cancelled");
+}
+
+#[test]
+#[ignore = "needs root and ip"]
+fn a_command_warns_if_its_folder_leads_it_past_another_node_at_the_default_address() {
+    let home = Home::new();
+    let first = Start::as_settled(&home, &alone()).serve();
+    let inside = words(&["nsenter", &format!("--net=/proc/{}/ns/net", first.pid())]);
+    let [other, replica] = ["other", "replica"].map(|name| home.beside(name));
+    let _other = Start::under(&other, &inside).serve();
+    let network = home.path().join("etc/network.toml");
+    let following = Start::under(&replica, &inside).arg("--network").arg(network);
+    let _replica = following.arg("--follow").arg("http://127.0.0.1:8108").serve();
+    let warning = |folder: &Home, line: &str| {
+        let ran = home.user().under(inside.clone()).with("DGT_HOME", folder.path()).run(line);
+        assert_eq!(ran.code, Some(0), "{line}: {ran:?}");
+        ran.stderr.lines().filter(|line| line.starts_with("warning")).collect::<String>()
+    };
+
+    for line in ["dgt bgt set alice 1", "dgt proposal create a.b=c --home $DGT_HOME", "dgt status"] {
+        assert_says(&warning(&other, line), "not to the one at http://127.0.0.1:8108");
+    }
+    assert_says(&warning(&replica, "dgt log"), "not to the one at http://127.0.0.1:8115");
+    // The ledger is the same, or the node was named.
+    assert_eq!(warning(&replica, "dgt status"), "");
+    assert_eq!(warning(&home, "dgt status; dgt log"), "");
+    assert_eq!(warning(&other, "dgt status --home $DGT_HOME; DGT_API_URL=127.0.0.1:8108 dgt status"), "");
 }
