@@ -3,8 +3,9 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
-use crate::tools;
+use crate::{binary, tools, workspace};
 
 /// A release, named by its commit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,6 +27,17 @@ impl Released {
 
     pub fn dgt(self) -> PathBuf {
         tools::installed(&format!("dgt-{}", self.0))
+    }
+
+    /// Writes these paths of the release's sources into a folder.
+    pub fn unpack(self, paths: &str, folder: &Path) {
+        tools::require("git");
+        let script = format!("mkdir -p \"$0\"; git archive {} {paths} | tar -xmC \"$0\"", self.0);
+        let mut shell = Command::new("bash");
+        binary::run(
+            shell.args(["-eo", "pipefail", "-c", &script]).arg(folder).current_dir(workspace::root()),
+        )
+        .ok();
     }
 
     /// Returns a wrapper command for [`run_under`](crate::testnet::Testnet::run_under). The wrapper runs the released

@@ -1,4 +1,5 @@
 //! What released versions wrote, and networks in which they run.
 
 mod samples;
+mod scripts;
 mod upgrade;

@@ -1,7 +1,5 @@
 //! Runs the examples of 0.2.0 and 0.3.0, unchanged, against today's libraries and node.
 
-use std::process::Command;
-
 use dgt_client::families::UnsignedTransaction;
 use dgt_client::types::Address;
 use dgt_client::types::signature::Curve;
@@ -29,14 +27,8 @@ mod released {
 
 /// A user whose folder has these paths of the release.
 fn with_released(home: &Home, release: Released, paths: &str) -> User {
-    tools::require("git");
-    // With the user's `HOME`, git would lack the settings that let it read somebody else's clone.
-    let mut git = Command::new("git");
-    git.current_dir(workspace::root()).args(["archive", "--output"]).arg(home.scratch("release.tar"));
-    binary::run(git.arg(release.commit()).args(paths.split(' '))).ok();
-    let user = home.user().with("today", workspace::root());
-    user.ok("tar -xmf release.tar");
-    user
+    release.unpack(paths, &home.scratch(""));
+    home.user().with("today", workspace::root())
 }
 
 #[test]
