@@ -7,7 +7,7 @@ use txfamilies::container::{ColumnType, Identifier, timestamp};
 
 use crate::layout::FileLayout;
 use crate::notation::{Notation, number_value};
-use crate::number::{WrittenNumber, currency_in, narrowed};
+use crate::number::{WrittenNumber, currency_in};
 use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecord};
 use crate::source::quoted;
@@ -46,8 +46,7 @@ pub(crate) struct Clues {
     is_between_semicolons: bool,
     /// The dates that a spreadsheet has recognized and may have swapped, or `None` if that cannot have happened.
     swappable: Option<CellTally>,
-    /// The first two currencies or other units, each with its first cell.
-    units: Vec<(String, String)>,
+    has_currency: bool,
 }
 
 impl Clues {
@@ -108,14 +107,7 @@ impl Clues {
         kind: Option<ColumnType>,
     ) {
         let Some(number) = readings.iter().flatten().next() else { return };
-        if let Some(unit) = &number.unit
-            && self.units.len() < 2
-            && self.units.iter().all(|(known, _)| known != unit)
-        {
-            // In a sheet, the unit is not part of the text.
-            let cell = if narrowed(text).contains(unit) { text } else { &format!("{text} {unit}") };
-            self.units.push((unit.clone(), format!("{} in {place}", quoted(cell))));
-        }
+        self.has_currency = self.has_currency || number.unit.as_deref().and_then(currency_in).is_some();
         // A cell that is invalid in both notations must not affect how the valid cells are read.
         let is_invalid = |kind| readings.iter().flatten().all(|number| number_value(kind, number).is_err());
         if readings[0] == readings[1] || kind.is_some_and(is_invalid) {
@@ -139,7 +131,7 @@ impl Clues {
     }
 
     pub(crate) fn has_currency(&self) -> bool {
-        self.units.iter().any(|(unit, _)| currency_in(unit).is_some())
+        self.has_currency
     }
 
     /// Decides the notation of the column `name`, and explains the decision in `notes`. `file` has the clues of all
@@ -150,19 +142,6 @@ impl Clues {
         file: &[&Self],
         notes: &mut Vec<String>,
     ) -> Result<Notation, String> {
-        let (noun, nouns) = if self.has_currency() { ("currency", "currencies") } else { ("unit", "units") };
-        match &self.units[..] {
-            [] => {}
-            [(unit, _)] => {
-                notes.push(format!("column {name}: the {noun} {} is not stored", unit.escape_debug()));
-            }
-            [(_, one), (_, other), ..] => {
-                return Err(format!(
-                    "column {name}: {one} and {other} have different {nouns}; give the {noun} its own column, \
-                     or keep them as text (with --create: --type {name}=STRING)"
-                ));
-            }
-        }
         let (flag, [american, european]) = match self.is_about_dates {
             true => ("--dates", ["mdy", "dmy"]),
             false => ("--decimal", ["point", "comma"]),

@@ -5,6 +5,7 @@ use std::io::{Read, Seek};
 use crate::encoding::TextEncoding;
 use crate::options::CsvOptions;
 use crate::records::{CsvRecord, CsvRecords, Dialect};
+use crate::separator::{self, SeparatorChoice};
 use crate::source::ImportError;
 use crate::spool::RecordSpool;
 use crate::{json, xlsx};
@@ -19,6 +20,9 @@ impl<T: Read + Seek> Rereadable for T {}
 pub struct TableFile<'a> {
     content: TableContent<'a>,
     notes: Vec<String>,
+    /// `None` while a CSV file may have any of the usual separators.
+    choice: Option<SeparatorChoice>,
+    has_two_readings: bool,
 }
 
 enum TableContent<'a> {
@@ -32,8 +36,10 @@ impl<'a> TableFile<'a> {
         let mut notes = Vec::new();
         let start = start_of(&mut file)?;
         if start.starts_with(b"PK\x03\x04") {
-            let sheet = xlsx::read(&mut file, &options.workbook, &mut notes)?;
-            return Ok(Self { content: TableContent::Sheet(sheet), notes });
+            let (sheet, has_two_readings) = xlsx::read(&mut file, &options.workbook, &mut notes)?;
+            // A sheet suggests no decimal sign.
+            let choice = Some(0.into());
+            return Ok(Self { content: TableContent::Sheet(sheet), notes, choice, has_two_readings });
         }
         if let Some(what) = unreadable_format(&start) {
             return Err(format!("this is {what}").into());
@@ -56,7 +62,10 @@ impl<'a> TableFile<'a> {
             }
             true => return Err("--columns: JSON names its values; use --map KEY=COLUMN".to_owned().into()),
         };
-        Ok(Self { content, notes })
+        // JSON counts as separated by commas, which suggests decimal points.
+        let is_json = matches!(content, TableContent::Json(_));
+        let separator = if is_json { Some(b',') } else { options.separator.map(|it| it.0) };
+        Ok(Self { content, notes, choice: separator.map(Into::into), has_two_readings: false })
     }
 
     /// The assumptions that were made about the file, for display to the user.
@@ -64,13 +73,31 @@ impl<'a> TableFile<'a> {
         &self.notes
     }
 
-    /// The separators that the file may have. JSON counts as separated by commas, which suggests decimal points. A
-    /// sheet suggests nothing.
-    pub(crate) fn separators(&self) -> &'static [u8] {
-        match self.content {
-            TableContent::Csv(..) => b",;\t|",
-            TableContent::Sheet(_) => b"\0",
-            TableContent::Json(_) => b",",
+    /// Whether this is a workbook that may give other rows with [`CellReading::Plain`](crate::CellReading::Plain), and
+    /// the options leave the reading open.
+    pub fn has_two_readings(&self) -> bool {
+        self.has_two_readings
+    }
+
+    /// The separators that the file may have.
+    pub(crate) fn separators(&self) -> Vec<u8> {
+        self.choice.as_ref().map_or_else(|| separator::USUAL.into(), |choice| vec![choice.separator])
+    }
+
+    pub(crate) fn separator_choice(&self) -> Option<&SeparatorChoice> {
+        self.choice.as_ref()
+    }
+
+    /// Keeps the first choice, so that the rows are split as they were when the columns were inferred.
+    pub(crate) fn settle(&mut self, choice: SeparatorChoice) {
+        self.choice.get_or_insert(choice);
+    }
+
+    /// Adds the doubt about the separator to an error, which it may have caused.
+    pub(crate) fn explain(&self, error: ImportError) -> ImportError {
+        match (error, self.choice.as_ref().and_then(|choice| choice.doubt.as_ref())) {
+            (ImportError::Invalid(reason), Some(doubt)) => format!("{reason}\n{doubt}").into(),
+            (error, _) => error,
         }
     }
 

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 use std::iter;
 
-use crate::header::{filled, is_remark, is_value};
-use crate::records::CsvRecord;
+use crate::header::{filled, is_remark};
+use crate::records::{CsvRecord, is_value};
 use crate::source::ImportError;
 
 /// The most lines that the footnotes are taken to have.

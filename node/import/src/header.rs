@@ -8,15 +8,17 @@ use txfamilies::container::{Identifier, TableSchema};
 
 use crate::file::TableFile;
 use crate::names::{self, CellUse, gist};
-use crate::number::DecimalSign;
 use crate::options::CsvOptions;
-use crate::records::{CsvCell, CsvRecord};
+use crate::records::{CsvCell, CsvRecord, RECORD_BYTES, is_value};
+use crate::separator::{Separator, SeparatorChoice};
+use crate::shape::{FileShape, RecordOutline};
 use crate::source::ImportError;
-use crate::time::looks_like_time;
 
 /// How many records at the start of the file are searched for the header. The header need not be the first record,
 /// because a title may precede it.
 const SEARCHED: usize = 20;
+/// How many records show the shape of the file. Beyond [`SEARCHED`], they also end after [`RECORD_BYTES`].
+const SAMPLED: usize = 200;
 /// A record with more cells is no header, even if most of them are to be ignored.
 const WIDEST: usize = 5 * COLUMNS;
 /// The most lines that a title is taken to have.
@@ -39,19 +41,21 @@ struct FileStart {
     separator: u8,
     /// Never empty.
     records: Vec<CsvRecord>,
+    shape: FileShape,
 }
 
 impl CsvHeader {
-    /// Finds the header by the names of the schema's columns or, if there is no schema yet, by its shape.
+    /// Finds the header by the names of the schema's columns, which also prove the separator. Without such names, the
+    /// shape of the file decides the separator first.
     pub(crate) fn find(
         file: &mut TableFile<'_>,
         schema: Option<&TableSchema>,
         options: &CsvOptions,
     ) -> Result<Self, ImportError> {
-        let mut starts = FileStart::read_all(file, options.header_line)?;
+        let mut starts = FileStart::read_all(file, options)?;
         if !options.headings.is_empty() {
             let fits = |_: &FileStart, record: &CsvRecord| record.cells.len() == options.headings.len();
-            let separator = starts[best(&starts, fits).0].separator;
+            let separator = by_shape(file, starts, |starts| best(starts, fits).0)?.separator;
             return Ok(Self {
                 separator,
                 record: None,
@@ -63,14 +67,19 @@ impl CsvHeader {
         let (start, at) = match schema {
             Some(schema) => {
                 starts.iter_mut().filter(|_| is_first).for_each(|start| start.records.truncate(1));
-                by_names(&starts, schema, options)?
+                let (start, at) = by_names(&starts, schema, options)?;
+                (starts.swap_remove(start), at)
             }
             None => {
-                let start = (0..starts.len()).rev().max_by_key(|at| starts[*at].regularity()).unwrap_or(0);
-                (start, if is_first { 0 } else { starts[start].only_header()? })
+                let most_regular = |starts: &[FileStart]| {
+                    (0..starts.len()).rev().max_by_key(|at| starts[*at].regularity()).unwrap_or(0)
+                };
+                let start = by_shape(file, starts, most_regular)?;
+                let at = if is_first { 0 } else { start.only_header()? };
+                (start, at)
             }
         };
-        let FileStart { separator, records: mut above } = starts.swap_remove(start);
+        let FileStart { separator, records: mut above, .. } = start;
         let record = above.drain(at..).next();
         let headings = record.iter().flat_map(|it| &it.cells).map(|cell| cell.text.clone()).collect();
         Ok(Self { separator, record, headings, above })
@@ -88,17 +97,26 @@ impl CsvHeader {
 }
 
 impl FileStart {
-    fn read_all(file: &mut TableFile<'_>, header_line: Option<u64>) -> Result<Vec<Self>, ImportError> {
+    fn read_all(file: &mut TableFile<'_>, options: &CsvOptions) -> Result<Vec<Self>, ImportError> {
+        let (header_line, width) = (options.header_line, Some(options.headings.len()).filter(|it| *it > 0));
         let mut starts = Vec::new();
         let mut failure = None;
-        for &separator in file.separators() {
+        for separator in file.separators() {
             let is_above = |record: &CsvRecord| header_line.is_some_and(|line| record.line < line);
-            let mut records = Vec::new();
+            let (mut records, mut outlines, mut bytes) = (Vec::new(), Vec::new(), 0);
             for record in
-                file.records(separator)?.skip_while(|it| it.as_ref().is_ok_and(is_above)).take(SEARCHED)
+                file.records(separator)?.skip_while(|it| it.as_ref().is_ok_and(is_above)).take(SAMPLED)
             {
                 match record {
-                    Ok(record) if record.cells.len() <= WIDEST => records.push(record),
+                    Ok(record) if record.cells.len() <= WIDEST => {
+                        bytes += record.text.len();
+                        outlines.extend((!record.text.trim().is_empty()).then(|| RecordOutline::of(&record)));
+                        if records.len() < SEARCHED {
+                            records.push(record);
+                        } else if bytes > RECORD_BYTES {
+                            break;
+                        }
+                    }
                     // The error may be due to a wrong separator. Report it only if no separator gives a record.
                     other => {
                         let too_wide =
@@ -109,7 +127,7 @@ impl FileStart {
                 }
             }
             if records.first().is_some_and(|first| header_line.is_none_or(|line| first.line == line)) {
-                starts.push(Self { separator, records });
+                starts.push(Self { separator, records, shape: FileShape::new(&outlines, width) });
             }
         }
         let empty =
@@ -117,8 +135,21 @@ impl FileStart {
         if starts.is_empty() { Err(failure.unwrap_or(empty.into())) } else { Ok(starts) }
     }
 
-    /// Ranks the separator: the right one gives many records with the same number of cells, and splits the header too.
-    /// Commas also occur in values, so they lose a tie.
+    /// What the separator makes of the file, and the flags that choose this reading.
+    fn reading(&self) -> (String, String) {
+        let separator = Separator(self.separator);
+        let flag = format!("--separator {separator}");
+        match self.shape.first_line().filter(|line| *line > SEARCHED as u64) {
+            _ if self.shape.is_single_column => ("one column".to_owned(), flag),
+            Some(line) => {
+                (format!("{separator}s from line {line} on"), format!("{flag} --header-line {line}"))
+            }
+            None => (format!("{separator}s between its cells"), flag),
+        }
+    }
+
+    /// Ranks plausible separators: the right one gives many records with the same number of cells, and splits the header
+    /// too. Commas also occur in values, so they lose a tie.
     fn regularity(&self) -> impl Ord + use<> {
         let widths = self.records.iter().filter(|it| it.flaw.is_none()).map(|it| it.cells.len());
         let count = |width| widths.clone().filter(|it| *it == width).count();
@@ -196,6 +227,42 @@ impl FileStart {
     }
 }
 
+/// Chooses among the separators that the shape of the file does not rule out, and settles the file on it.
+///
+/// Released versions took the one that `prefer` returns. Scripts rely on that, so it stays if it is plausible, and a
+/// rival only causes a warning.
+fn by_shape(
+    file: &mut TableFile<'_>,
+    mut starts: Vec<FileStart>,
+    prefer: impl Fn(&[FileStart]) -> usize,
+) -> Result<FileStart, String> {
+    let preferred = starts[prefer(&starts)].separator;
+    let is_plausible = |it: &&FileStart| {
+        (it.shape.is_sound || it.separator == preferred)
+            && !starts.iter().any(|other| other.shape.rules_out(&it.shape))
+    };
+    let plausible: Vec<_> = starts.iter().filter(is_plausible).map(|it| it.separator).collect();
+    starts.retain(|it| plausible.is_empty() || plausible.contains(&it.separator));
+    let chosen = starts.remove(prefer(&starts));
+    let (reading, flags) = chosen.reading();
+    // All separators that the file lacks give the same single column.
+    starts.sort_by_key(|it| it.shape.is_single_column);
+    starts.dedup_by(|one, other| one.shape.is_single_column && other.shape.is_single_column);
+    let rivals = starts.iter().filter(|it| it.shape.rivals(&chosen.shape));
+    let (others, other_flags): (Vec<_>, Vec<_>) = rivals.map(FileStart::reading).unzip();
+    let doubt = (!others.is_empty()).then(|| {
+        let (others, other_flags) = (others.join(" or "), other_flags.join(", or "));
+        format!("the file seems to have {reading}, but may have {others}; add {flags}, or {other_flags}")
+    });
+    let is_preferred = chosen.separator == preferred;
+    if !is_preferred && let Some(doubt) = doubt {
+        return Err(doubt);
+    }
+    let note = (!is_preferred).then(|| format!("the file has {reading}; if not, add --separator SIGN"));
+    file.settle(SeparatorChoice { separator: chosen.separator, note, doubt });
+    Ok(chosen)
+}
+
 /// The positions of the file start and of the record with the highest score. On a tie, the earliest record wins.
 fn best<S: Ord>(starts: &[FileStart], score: impl Fn(&FileStart, &CsvRecord) -> S) -> (usize, usize) {
     let places =
@@ -236,9 +303,10 @@ fn by_names(
     let (start, at) = best(starts, |_, record| (named(record).len(), !record.cells.iter().any(is_value)));
     let chosen = &starts[start].records[at];
     if named(chosen).is_empty() && options.header_line.is_none() {
-        let flags = "add --map HEADING=COLUMN, or --columns if the file has no header";
+        let flags = "add --map HEADING=COLUMN, --header-line NUMBER if it is further down, --separator SIGN, or \
+            --columns NAMES if the file has no header";
         return Err(format!(
-            "found no header with any of the columns {}; {flags}",
+            "found no header with any of the columns {} in the first {SEARCHED} lines; {flags}",
             names::listed_names(&columns)
         ));
     }
@@ -340,15 +408,6 @@ pub fn resembles_header(headings: &[String], cells: &[impl AsRef<str>]) -> bool 
 
 pub(crate) fn filled(record: &CsvRecord) -> impl Iterator<Item = &CsvCell> {
     record.cells.iter().filter(|cell| !cell.text.trim().is_empty())
-}
-
-/// Whether the cell is a number or a time, which a heading hardly is.
-pub(crate) fn is_value(cell: &CsvCell) -> bool {
-    let text = cell.text.trim();
-    text.len() < 100
-        && (DecimalSign::Point.read(text).is_some()
-            || DecimalSign::Comma.read(text).is_some()
-            || looks_like_time(text))
 }
 
 /// Whether the record is like `# exported today` or `Account:,123`. `width` is that of the file's rows.

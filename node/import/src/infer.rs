@@ -8,12 +8,13 @@ use txfamilies::container::{Column, ColumnType, Identifier, TableSchema};
 
 use crate::clues::{Clues, IgnoredNumbers, number_readings};
 use crate::file::TableFile;
-use crate::header::{CsvHeader, filled, is_value};
+use crate::header::{CsvHeader, filled};
 use crate::layout::FileLayout;
 use crate::names::{self, gist, is_heading};
 use crate::notation::Notation;
 use crate::options::{ColumnNotation, CsvOptions};
 use crate::profile::{ColumnProfile, is_serial};
+use crate::records::is_value;
 use crate::source::{ImportError, quoted};
 use crate::table::ROW_NO;
 use crate::time::looks_like_time;
@@ -47,6 +48,14 @@ impl InferredSchema {
         options: &CsvOptions,
         wishes: &SchemaWishes,
     ) -> Result<Self, ImportError> {
+        Self::infer(file, options, wishes).map_err(|error| file.explain(error))
+    }
+
+    fn infer(
+        file: &mut TableFile<'_>,
+        options: &CsvOptions,
+        wishes: &SchemaWishes,
+    ) -> Result<Self, ImportError> {
         let header = CsvHeader::find(file, None, options)?;
         let headed = headed_names(&header.headings, options, wishes)?;
         let names: Vec<_> = headed.iter().map(|(_, name)| name.clone()).collect();
@@ -76,7 +85,7 @@ impl InferredSchema {
             }
             ignored.add(&layout, &record, options);
             let label = total_label(&record).filter(|_| layout.minds_totals);
-            let is_total = layout.is_total(&record);
+            let is_total = layout.drops_extras && layout.is_total(&record);
             let mut key = "";
             for (at, cell, text) in layout.cells(&record, options, |_| false).filter(|it| !it.1.is_invalid())
             {

@@ -8,10 +8,12 @@ use crate::header::{CsvHeader, HeaderEcho, LaterHeader};
 use crate::names::{CellUse, checked_uses};
 use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecord};
+use crate::row_end::RowEnd;
+use crate::separator::Separator;
 use crate::source::{ImportError, quoted};
 use crate::totals::TotalLines;
 
-const FOOTNOTE: &str =
+pub(crate) const FOOTNOTE: &str =
     "this is a note below the table; add --totals skip, or --totals keep to read it as a row";
 
 pub(crate) struct FileLayout {
@@ -20,21 +22,25 @@ pub(crate) struct FileLayout {
     pub(crate) uses: Vec<CellUse>,
     /// Whether a space follows each separator in the header. If so, all lines are assumed to be padded this way.
     is_padded: bool,
+    row_end: Option<RowEnd>,
     /// `None` if the format has no header that could come again.
     echo: Option<HeaderEcho>,
     /// Whether totals and footnotes are told from rows.
     pub(crate) minds_totals: bool,
+    /// Whether footnotes, and totals that only the sheet declares, are left out. If the import would stop at them
+    /// instead, they stay rows with a warning, because released scripts import them.
+    pub(crate) drops_extras: bool,
 }
 
 impl FileLayout {
     pub(crate) fn new(
-        file: &TableFile<'_>,
+        file: &mut TableFile<'_>,
         header: CsvHeader,
         columns: &[Identifier],
         options: &CsvOptions,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, ImportError> {
         if let Some(CsvRecord { line, flaw: Some(flaw), .. }) = &header.record {
-            return Err(format!("line {line}: {flaw}"));
+            return Err(format!("line {line}: {flaw}").into());
         }
         let uses = checked_uses(&header.headings, columns, options)?;
         let is_padded = header.record.is_some()
@@ -42,7 +48,11 @@ impl FileLayout {
             && header.headings[1..uses.len()].iter().all(|heading| heading.starts_with(' '));
         let echo = (!file.has_keys()).then(|| HeaderEcho::new(&header, columns));
         let minds_totals = !file.has_keys() && options.totals != Some(TotalLines::Keep);
-        Ok(Self { header, uses, is_padded, echo, minds_totals })
+        let drops_extras = options.totals == Some(TotalLines::Skip) || options.rejects_lines;
+        let row_end = RowEnd::find(header.records(file)?, header.headings.len(), header.separator, is_padded)
+            .filter(|_| uses.len() > 1)
+            .map(|end| RowEnd { cut_value: end.cut_value.filter(|_| options.separator.is_none()), ..end });
+        Ok(Self { header, uses, is_padded, row_end, echo, minds_totals, drops_extras })
     }
 
     /// The separator between the cells, if there are several.
@@ -76,7 +86,7 @@ impl FileLayout {
         let mut other_header = None;
         let mut mark = move |mut record: CsvRecord| {
             let flaw = match (self.echo.as_ref().and_then(|echo| echo.recognize(&record)), other_header) {
-                _ if record.is_footnote => Some(FOOTNOTE.to_owned()),
+                _ if record.is_footnote && self.drops_extras => Some(FOOTNOTE.to_owned()),
                 (Some(LaterHeader::Same), _) => {
                     other_header = None;
                     Some(self.repeated_header().to_owned())
@@ -110,7 +120,9 @@ impl FileLayout {
     pub(crate) fn misfit(&self, record: &CsvRecord) -> Option<String> {
         let found = record.cells.len();
         if found < self.uses.len() {
-            return Some(format!("expected {} cells, found {found}", self.uses.len()));
+            let flag =
+                if found == 1 { "; if the file has another separator, add --separator SIGN" } else { "" };
+            return Some(format!("expected {} cells, found {found}{flag}", self.uses.len()));
         }
         let width = self.header.headings.len();
         let is_unnamed = |index| self.uses.get(index).is_none_or(|it| *it == CellUse::Unnamed);
@@ -121,12 +133,27 @@ impl FileLayout {
             .find(|(index, cell)| is_unnamed(*index) && !cell.text.trim().is_empty())
         {
             Some((index, cell)) => {
-                let flags = "; add --map =COLUMN or --ignore '', or --header-line NUMBER if another line is the header";
-                let flags = if index < width { flags } else { "" };
+                let flags = match width {
+                    _ if index < width => {
+                        "; add --map =COLUMN or --ignore '', or --header-line NUMBER if another line is the header"
+                    }
+                    1 => "; add --header-line NUMBER if another line is the header, or --separator SIGN",
+                    _ => "",
+                };
                 Some(format!("cell {} has no heading, but contains {}{flags}", index + 1, quoted(&cell.text)))
             }
             // Even an empty extra cell suggests that a separator within a value has shifted the cells.
-            None => (found > width).then(|| format!("expected {width} cells, found {found}")),
+            None if found > width => match self.row_end.as_ref().filter(|end| end.cells == found) {
+                Some(RowEnd { cut_value, .. }) => cut_value.as_ref().map(|value| {
+                    let separator = Separator(self.header.separator);
+                    format!(
+                        "expected {width} cells, found {found}; put values such as {value} in quotes or, if the rows \
+                         only end with a {separator}, add --separator {separator}"
+                    )
+                }),
+                None => Some(format!("expected {width} cells, found {found}")),
+            },
+            None => None,
         }
     }
 

@@ -6,6 +6,7 @@ use txfamilies::container::Identifier;
 
 use crate::encoding::TextEncoding;
 use crate::number::DecimalSign;
+use crate::separator::Separator;
 use crate::time::{DateOrder, TimeOptions};
 use crate::totals::TotalLines;
 use crate::xlsx::WorkbookOptions;
@@ -14,6 +15,7 @@ use crate::xlsx::WorkbookOptions;
 #[derive(Clone, Debug, Default)]
 pub struct CsvOptions {
     pub encoding: Option<TextEncoding>,
+    pub separator: Option<Separator>,
     pub workbook: WorkbookOptions,
     pub decimal: Option<DecimalSign>,
     pub times: TimeOptions,
@@ -23,6 +25,8 @@ pub struct CsvOptions {
     pub times_in_order: bool,
     pub header_line: Option<u64>,
     pub totals: Option<TotalLines>,
+    /// Whether the import goes on without the bad lines.
+    pub rejects_lines: bool,
     /// Strings that are read as NULL, in addition to the empty cell.
     pub nulls: Vec<String>,
     /// The headings to use for a file that has no header.

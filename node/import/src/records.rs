@@ -12,6 +12,7 @@ use txfamilies::container::ColumnType;
 use crate::encoding::TextEncoding;
 use crate::number::{DecimalSign, WrittenNumber};
 use crate::source::ImportError;
+use crate::time::looks_like_time;
 
 /// The size limit of a record. It is several times the size of the largest valid row written as text.
 pub(crate) const RECORD_BYTES: usize = 1 << 20;
@@ -43,6 +44,8 @@ pub(crate) enum CellKind {
     Number,
     /// A `Number` that the sheet shows with words.
     Labelled(Box<NumberLabel>),
+    /// A `Number` that the sheet shows multiplied by 100.
+    Percentage,
     /// A number with more digits than a spreadsheet keeps.
     Approximate,
     /// The cell has no value, for this reason.
@@ -75,7 +78,10 @@ impl CsvCell {
     }
 
     pub(crate) fn is_number(&self) -> bool {
-        matches!(self.kind, CellKind::Number | CellKind::Labelled(_) | CellKind::Approximate)
+        matches!(
+            self.kind,
+            CellKind::Number | CellKind::Labelled(_) | CellKind::Percentage | CellKind::Approximate
+        )
     }
 
     /// The value of a cell that [is a number](Self::is_number).
@@ -117,6 +123,15 @@ impl CsvCell {
     }
 }
 
+/// Whether the cell is a number or a time, which a heading hardly is.
+pub(crate) fn is_value(cell: &CsvCell) -> bool {
+    let text = cell.text.trim();
+    text.len() < 100
+        && (DecimalSign::Point.read(text).is_some()
+            || DecimalSign::Comma.read(text).is_some()
+            || looks_like_time(text))
+}
+
 #[derive(Debug)]
 pub(crate) struct CsvRecord {
     pub(crate) line: u64,
@@ -127,6 +142,13 @@ pub(crate) struct CsvRecord {
     pub(crate) flaw: Option<String>,
     /// Whether it is a remark below the table.
     pub(crate) is_footnote: bool,
+}
+
+impl CsvRecord {
+    /// The number of cells up to the last one that has text.
+    pub(crate) fn filled_width(&self) -> usize {
+        self.cells.iter().rposition(|cell| !cell.text.trim().is_empty()).map_or(0, |at| at + 1)
+    }
 }
 
 /// An iterator over the records of a file. It skips empty lines. Lines may end with LF, CR LF or CR.
@@ -227,7 +249,8 @@ impl PartialRecord {
             }
             _ if byte == dialect.separator => self.end_cell(),
             (Quoting::AfterQuote | Quoting::Closed, _) => {
-                self.has_text_after_quote |= byte != b' ';
+                // Some banks add a tab, so that a spreadsheet leaves the value as it is.
+                self.has_text_after_quote |= !matches!(byte, b' ' | b'\t');
                 self.quoting = Quoting::Closed;
             }
             (Quoting::Undecided, b'"') => {

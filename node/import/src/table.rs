@@ -8,7 +8,7 @@ use crate::clock_change::RepeatedHours;
 use crate::clues::{CellTally, Clues, IgnoredNumbers, number_readings};
 use crate::file::TableFile;
 use crate::header::{CsvHeader, filled, is_remark};
-use crate::layout::FileLayout;
+use crate::layout::{FOOTNOTE, FileLayout};
 use crate::names::{CellUse, is_heading};
 use crate::notation::{Notation, advise_rounding, boolean_word, is_integer, is_numeric, number_value};
 use crate::number::has_leading_zero;
@@ -16,6 +16,7 @@ use crate::options::CsvOptions;
 use crate::records::{CellKind, CsvCell, CsvRecord};
 use crate::source::{ImportError, SourceRow, key_times, quoted};
 use crate::totals::{TotalLines, TotalWatch};
+use crate::units::UnitWatch;
 
 /// The name of a key that numbers the rows.
 pub(crate) const ROW_NO: &str = "row_no";
@@ -50,6 +51,14 @@ impl<'a> CsvTable<'a> {
         schema: &'a TableSchema,
         options: &'a CsvOptions,
     ) -> Result<Self, ImportError> {
+        Self::scan(file, schema, options).map_err(|error| file.explain(error))
+    }
+
+    fn scan(
+        file: &mut TableFile<'_>,
+        schema: &'a TableSchema,
+        options: &'a CsvOptions,
+    ) -> Result<Self, ImportError> {
         let names: Vec<Identifier> = schema.columns().iter().map(|column| column.name.clone()).collect();
         if let Some((name, _)) = options.notations.iter().find(|(name, _)| !names.contains(name)) {
             return Err(format!("--notation: there is no column {name}").into());
@@ -61,6 +70,7 @@ impl<'a> CsvTable<'a> {
             options: options.for_column(name),
             is_later: BTreeMap::new(),
         };
+        let choice = file.separator_choice();
         let mut table = Self {
             template: template(schema, &layout, options)?,
             readers: names.iter().map(reader).collect(),
@@ -69,8 +79,8 @@ impl<'a> CsvTable<'a> {
             layout,
             numbered: None,
             totals: BTreeSet::new(),
-            notes: Vec::new(),
-            warnings: Vec::new(),
+            notes: Vec::from_iter(choice.and_then(|it| it.note.clone())),
+            warnings: Vec::from_iter(choice.and_then(|it| it.doubt.clone())),
         };
         table.supply_missing_columns()?;
         table.survey_records(file)?;
@@ -90,7 +100,7 @@ impl<'a> CsvTable<'a> {
         &self.notes
     }
 
-    /// Describes lines that will be imported although they may not be rows.
+    /// Describes what will be imported although it may be misread, or may not be a row.
     pub fn warnings(&self) -> &[String] {
         &self.warnings
     }
@@ -117,7 +127,9 @@ impl<'a> CsvTable<'a> {
         file: &'r mut TableFile<'_>,
     ) -> Result<impl Iterator<Item = Result<SourceRow, ImportError>> + use<'r, 'a>, ImportError> {
         let row = |record: CsvRecord, index| SourceRow {
-            values: self.values(&record, index),
+            values: self
+                .values(&record, index)
+                .map_err(|error| if record.is_footnote { FOOTNOTE.to_owned().into() } else { error }),
             key_times: match self.options.times.truncates {
                 true => key_times(self.schema, self.cells(&record).map(|(at, _, text)| (at, text))),
                 false => String::new(),
@@ -204,13 +216,14 @@ impl<'a> CsvTable<'a> {
         let mut clues: Vec<_> = columns.iter().map(new_clues).collect();
         let mut ignored = IgnoredNumbers::new(&self.layout);
         let mut totals = TotalWatch::default();
-        let mut footnote = None;
+        let mut units = vec![UnitWatch::default(); columns.len()];
+        let (mut footnote, mut declared) = (None, Vec::new());
         let (mut multiline, mut gap, mut zeros) = (None, None, CellTally::default());
         let mut next_line = self.layout.header.record.as_ref().map_or(1, |header| header.line + 1);
         for record in self.layout.records(file)? {
             let record = record?;
-            if record.is_footnote {
-                footnote = footnote.or(Some(record.line));
+            footnote = footnote.or(record.is_footnote.then_some(record.line));
+            if record.is_footnote && self.layout.drops_extras {
                 continue;
             }
             multiline = multiline.or(record.text.contains(['\r', '\n']).then_some(record.line));
@@ -225,6 +238,8 @@ impl<'a> CsvTable<'a> {
                 } else if is_numeric(kind) {
                     let readings = number_readings(cell, options);
                     clues[at].add_number(text, place, &readings, Some(kind));
+                    let unit = readings.iter().flatten().find_map(|number| number.unit.as_deref());
+                    units[at].add(&record, cell, unit, self.cells(&record).map(|(.., text)| text));
                     if is_integer(kind) && has_leading_zero(text) {
                         zeros.add(text, place);
                     }
@@ -233,8 +248,13 @@ impl<'a> CsvTable<'a> {
             }
             ignored.add(&self.layout, &record, self.options);
             if self.layout.minds_totals {
-                totals.add(&record, &numbers, self.layout.is_total(&record));
+                let is_declared = self.layout.is_total(&record);
+                declared.extend(is_declared.then_some(record.line));
+                totals.add(&record, &numbers, is_declared && self.layout.drops_extras);
             }
+        }
+        for (units, column) in units.iter().zip(columns) {
+            units.conclude(&column.name, &mut self.notes, &mut self.warnings)?;
         }
         let all: Vec<_> = clues.iter().chain(ignored.clues()).collect();
         for ((clues, column), reader) in clues.iter().zip(columns).zip(&mut self.readers) {
@@ -257,9 +277,21 @@ impl<'a> CsvTable<'a> {
                 }
             ));
         }
-        let footnote = footnote.filter(|_| skips);
-        self.notes
-            .extend(footnote.map(|line| format!("skipping the notes below the table, from line {line} on")));
+        let flags = "add --totals skip, or --totals keep";
+        self.warnings.extend(declared.iter().find(|line| !self.totals.contains(line)).map(|line| {
+            format!("line {line} is a total in the sheet, and as a row would double every sum; {flags}")
+        }));
+        match footnote {
+            Some(line) if skips => {
+                self.notes.push(format!("skipping the notes below the table, from line {line} on"));
+            }
+            Some(line) if !self.layout.drops_extras => {
+                self.warnings.push(format!(
+                    "line {line} looks like a note below the table, but is read as a row; {flags}"
+                ));
+            }
+            _ => {}
+        }
         Ok(())
     }
 

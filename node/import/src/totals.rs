@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::str::FromStr;
 
 use crate::clues::{CellTally, NumberReadings};
-use crate::header::{filled, is_value};
+use crate::header::filled;
 use crate::names::words;
 use crate::number::WrittenNumber;
-use crate::records::CsvRecord;
+use crate::records::{CsvRecord, is_value};
 
 /// As [`words`] spells them.
 const TOTALS: &str = "total totals subtotal sum summe gesamt gesamtsumme gesamtbetrag gesamtergebnis insgesamt \

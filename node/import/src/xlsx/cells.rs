@@ -1,12 +1,14 @@
 //! What a cell of a sheet means, given its value and its format.
 
 use std::collections::{BTreeSet, HashMap};
+use std::str::FromStr;
 
 use calamine::{DataRef, Style};
 use jiff::SignedDuration;
 use jiff::civil::date;
 
 use super::format::{Appearance, CellFormat, SectionForm, TimeForm, built_in, filled};
+use super::plain::PlainFormat;
 use crate::records::{CellKind, CsvCell, NumberLabel};
 use crate::source::quoted;
 
@@ -17,50 +19,78 @@ pub(super) const QUOTED: &str = "\"\"@";
 pub(super) const DIGITS: usize = 15;
 pub(super) const DAY_MS: i64 = 86_400_000;
 
+/// The smallest number with more than [`DIGITS`] digits.
+const INEXACT: f64 = 1e15;
 /// A time of day that adds up past midnight has a count of days, too. No real date lies in a spreadsheet's first year.
 const FIRST_YEAR: i64 = 366;
+
+/// How much of a cell's format becomes part of its value.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum CellReading {
+    /// What the sheet shows, such as `INV-1001`.
+    #[default]
+    Shown,
+    /// What version 0.2.0 read, such as `1001`.
+    Plain,
+}
 
 /// The number formats of a workbook.
 pub(super) struct CellStyles {
     /// For each style, the position of its format. Many styles differ only in font or colour.
     positions: Vec<usize>,
-    /// Each format, and whether it is [`QUOTED`]. The first is for the cells without a style.
-    formats: Vec<(CellFormat, bool)>,
+    /// The first is for the cells without a style.
+    formats: Vec<StyleFormat>,
     is_1904: bool,
+}
+
+#[derive(Default)]
+struct StyleFormat {
+    shown: CellFormat,
+    plain: PlainFormat,
+    /// Whether it is [`QUOTED`].
+    is_quoted: bool,
 }
 
 impl CellStyles {
     /// `redefined` has the ids of the built-in formats for which the workbook gives a code.
     pub(super) fn new(styles: &[Style], redefined: &BTreeSet<u32>, is_1904: bool) -> Self {
-        let (mut formats, mut known) = (vec![Default::default()], HashMap::new());
+        let (mut formats, mut known) = (vec![StyleFormat::default()], HashMap::new());
         let mut positions = Vec::new();
         for format in styles.iter().map(|style| style.number_format.as_ref()) {
             let id = format.and_then(|it| it.format_id).filter(|id| !redefined.contains(id));
-            let code = id.and_then(built_in).or(format.map(|it| it.format_code.as_str())).unwrap_or_default();
-            positions.push(*known.entry(code).or_insert_with(|| {
-                formats.push((CellFormat::new(code), code == QUOTED));
+            let given = format.map_or("", |it| it.format_code.as_str());
+            let code = id.and_then(built_in).unwrap_or(given);
+            positions.push(*known.entry((code, given)).or_insert_with(|| {
+                let (shown, plain) = (CellFormat::new(code), PlainFormat::new(given));
+                formats.push(StyleFormat { shown, plain, is_quoted: code == QUOTED });
                 formats.len() - 1
             }));
         }
         Self { positions, formats, is_1904 }
     }
 
-    fn format(&self, style: usize) -> &(CellFormat, bool) {
+    fn format(&self, style: usize) -> &StyleFormat {
         &self.formats[self.positions.get(style).copied().unwrap_or(0)]
     }
 
     pub(super) fn is_percentage(&self, style: usize) -> bool {
-        self.format(style).0.is_percentage()
+        self.format(style).shown.is_percentage()
     }
 
-    pub(super) fn cell(&self, value: &DataRef<'_>, style: usize) -> CsvCell {
-        let (format, is_quoted) = self.format(style);
+    pub(super) fn cell(&self, value: &DataRef<'_>, style: usize, reading: CellReading) -> CsvCell {
+        let StyleFormat { shown, plain, is_quoted } = self.format(style);
+        let is_plain = reading == CellReading::Plain;
         let text = |text: &str| {
-            let text = match format.text.as_ref().filter(|_| !text.trim().is_empty()) {
+            let text = match shown.text.as_ref().filter(|_| !is_plain && !text.trim().is_empty()) {
                 Some(section) => section.around(text),
                 None => text.to_owned(),
             };
             CsvCell { text, is_quoted: *is_quoted, ..CsvCell::default() }
+        };
+        let number = |number: f64| match reading {
+            _ if !number.is_finite() => CsvCell::invalid("#NUM!", format!("{number} is not a number")),
+            CellReading::Shown => self.shown_number(number, shown),
+            CellReading::Plain => plain_number(number, plain),
         };
         match value {
             DataRef::Empty => text(""),
@@ -68,9 +98,12 @@ impl CellStyles {
             DataRef::String(string) => text(string),
             DataRef::DateTimeIso(time) | DataRef::DurationIso(time) => CsvCell::plain(time),
             DataRef::Bool(value) => CsvCell::plain(&value.to_string()),
-            DataRef::Int(number) => self.number(*number as f64, format),
-            DataRef::Float(number) => self.number(*number, format),
-            DataRef::DateTime(time) => self.number(time.as_f64(), format),
+            DataRef::Int(value) => number(*value as f64),
+            DataRef::Float(value) => number(*value),
+            DataRef::DateTime(time) if is_plain => {
+                self.time(time.as_f64(), if time.is_duration() { TimeForm::Duration } else { TimeForm::Date })
+            }
+            DataRef::DateTime(time) => number(time.as_f64()),
             DataRef::Error(error) => {
                 let error = error.to_string().escape_debug().to_string();
                 CsvCell::invalid(
@@ -81,23 +114,21 @@ impl CellStyles {
         }
     }
 
-    fn number(&self, number: f64, format: &CellFormat) -> CsvCell {
-        if !number.is_finite() {
-            return CsvCell::invalid("#NUM!", format!("{number} is not a number"));
-        }
+    fn time(&self, days: f64, form: TimeForm) -> CsvCell {
+        time_text(days, form, self.is_1904).map_or_else(
+            || CsvCell::invalid("#####", format!("{days} is shown as a date, but is none")),
+            |time| CsvCell::plain(&time),
+        )
+    }
+
+    fn shown_number(&self, number: f64, format: &CellFormat) -> CsvCell {
         let appearance = format.appearance(number);
         let section = appearance.section;
         match (&section.form, appearance.stand_in) {
             // Zero is no day. It is what a formula makes of an empty cell.
             (SectionForm::Time(TimeForm::Date), Some(text)) if number == 0.0 => CsvCell::plain(text),
-            (SectionForm::Time(form), _) => time_text(number, *form, self.is_1904).map_or_else(
-                || CsvCell::invalid("#####", format!("{number} is shown as a date, but is none")),
-                |time| CsvCell::plain(&time),
-            ),
-            _ if number.abs() >= 1e15 => {
-                let text = if number.abs() < 1e19 { number.to_string() } else { format!("{number:e}") };
-                CsvCell { kind: CellKind::Approximate, ..CsvCell::plain(&text) }
-            }
+            (SectionForm::Time(form), _) => self.time(number, *form),
+            _ if number.abs() >= INEXACT => approximate(number),
             (form, _) => {
                 let text = with_decimals(without_noise(number, section.decimals), section.decimals);
                 if let SectionForm::Code(code) = form
@@ -112,6 +143,22 @@ impl CellStyles {
             }
         }
     }
+}
+
+fn plain_number(number: f64, format: &PlainFormat) -> CsvCell {
+    if number.abs() >= INEXACT {
+        return approximate(number);
+    }
+    let text = with_decimals(without_noise(number, format.decimals), format.decimals);
+    match format.code(&text) {
+        Some(code) => CsvCell::plain(&code),
+        None => CsvCell { text, kind: CellKind::Number, ..CsvCell::default() },
+    }
+}
+
+fn approximate(number: f64) -> CsvCell {
+    let text = if number.abs() < 1e19 { number.to_string() } else { format!("{number:e}") };
+    CsvCell { text, kind: CellKind::Approximate, ..CsvCell::default() }
 }
 
 /// A number, with the words that the format shows beside it or instead of it.
@@ -135,7 +182,8 @@ fn quantity(text: String, format: &CellFormat, appearance: &Appearance<'_>) -> C
             is_name: section.is_name,
         }),
     };
-    let kind = label.map_or(CellKind::Number, |label| CellKind::Labelled(Box::new(label)));
+    let bare = if section.is_percentage { CellKind::Percentage } else { CellKind::Number };
+    let kind = label.map_or(bare, |label| CellKind::Labelled(Box::new(label)));
     CsvCell { text, kind, ..CsvCell::default() }
 }
 
@@ -193,4 +241,16 @@ fn time_text(days: f64, form: TimeForm, is_1904: bool) -> Option<String> {
     };
     let day = first.checked_add(SignedDuration::from_hours(ms / DAY_MS * 24)).ok()?;
     Some(if ms % DAY_MS == 0 { day.to_string() } else { format!("{day}T{}", clock(ms % DAY_MS)) })
+}
+
+impl FromStr for CellReading {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match text {
+            "shown" => Ok(Self::Shown),
+            "plain" => Ok(Self::Plain),
+            _ => Err("expected shown or plain"),
+        }
+    }
 }

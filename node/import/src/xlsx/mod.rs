@@ -4,10 +4,12 @@ mod archive;
 mod cells;
 mod format;
 mod package;
+mod plain;
 mod sheet;
 mod sums;
 mod writer;
 
+pub use cells::CellReading;
 pub(crate) use sheet::read;
 pub use sheet::{HiddenRows, MergedCells, WorkbookOptions};
 pub use writer::WorkbookWriter;

@@ -9,7 +9,7 @@ use std::str::FromStr;
 use calamine::{DataRef, Dimensions, Reader as _, Sheet, SheetType, SheetVisible, Xlsx};
 
 use super::archive::SharedArchive;
-use super::cells::CellStyles;
+use super::cells::{CellReading, CellStyles};
 use super::package::{SheetLayout, WorkbookPackage, damaged};
 use super::sums;
 use crate::records::{CsvCell, RECORD_BYTES};
@@ -22,6 +22,8 @@ pub struct WorkbookOptions {
     pub sheet: Option<String>,
     pub hidden_rows: Option<HiddenRows>,
     pub merged_cells: Option<MergedCells>,
+    /// Without an answer, the cells are read as they are shown.
+    pub cells: Option<CellReading>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,11 +39,12 @@ pub enum MergedCells {
     FirstRow,
 }
 
+/// Also returns whether the user has left open how to read the cells, although it matters for one of them.
 pub(crate) fn read(
     file: impl Read + Seek,
     options: &WorkbookOptions,
     notes: &mut Vec<String>,
-) -> Result<RecordSpool, ImportError> {
+) -> Result<(RecordSpool, bool), ImportError> {
     let file = SharedArchive::new(file).map_err(damaged)?;
     let mut package = WorkbookPackage::open(&file)?;
     let mut workbook = Xlsx::new(&file).map_err(damaged)?;
@@ -67,14 +70,19 @@ pub(crate) fn read(
     let mut cells = workbook.worksheet_cells_reader(&name).map_err(damaged)?;
     let styles = CellStyles::new(cells.styles(), &package.redefined_formats, is_1904);
     let (mut current, mut row, mut row_bytes) = (0, BTreeMap::new(), 0);
-    let mut percentage = None;
+    let (mut percentage, mut has_two_readings) = (None, false);
     while let Some((found, style)) = cells.next_cell_with_style_id().map_err(damaged)? {
         let (position, value) = (found.get_position(), found.get_value());
         let mut cell =
             match formulas.next() == Some(true) && is_uncalculated(value, package.wants_calculation) {
                 true => CsvCell::invalid("#FORMULA", UNCALCULATED.to_owned()),
-                false => styles.cell(value, style),
+                false => styles.cell(value, style, options.cells.unwrap_or_default()),
             };
+        if options.cells.is_none() && !has_two_readings {
+            let plain = styles.cell(value, style, CellReading::Plain);
+            has_two_readings =
+                cell.label().is_some() || cell.text != plain.text || cell.is_number() != plain.is_number();
+        }
         cell.is_total = sums.next() == Some(true) || total_rows.contains(position);
         if cell.is_null() {
             continue;
@@ -95,7 +103,7 @@ pub(crate) fn read(
     }
     rows.add(current, row)?;
     notes.extend(percentage.map(|at| format!("{} is a percentage; 19% is read as 0.19", address(at))));
-    Ok(rows.spool)
+    Ok((rows.spool, has_two_readings))
 }
 
 const UNCALCULATED: &str =

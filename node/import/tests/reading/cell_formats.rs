@@ -1,6 +1,6 @@
 //! What a number format makes of a cell.
 
-use import::CsvOptions;
+use import::{CellReading, CsvOptions};
 use proptest::prelude::{ProptestConfig, prop, proptest};
 use rust_xlsxwriter::Format;
 
@@ -37,12 +37,13 @@ fn assert_means(format: &str, numbers: &[f64], expected: &str) {
 }
 
 #[test]
-fn a_column_has_one_currency_or_unit() {
+fn a_column_with_several_currencies_or_units_gets_a_warning() {
     let mixed =
         column(&[(100.0, "[$€-407]#,##0.00"), (100.0, "[$$-409]#,##0.00"), (-100.0, "[$¥-411]#,##0")]);
-    let refusal = r#""100.00 €" in line 4 and "100.00 $" in line 5 have different currencies"#;
-    assert_says(&inferred(&mixed), refusal);
-    assert_says(&read_as("DOUBLE", &mixed), refusal);
+    let numbers = |file: &[u8]| into("id LONG; the_value DOUBLE", file, &CsvOptions::default());
+    let warning = r#"warning: column the_value: "100.00 €" in line 4 and "100.00 $" in line 5 have different currencies"#;
+    assert_says(&numbers(&mixed), warning);
+    assert_eq!(inferred(&mixed), "DECIMAL(18,2) 100.00|100.00|-100.00");
     assert_eq!(read_as("STRING", &mixed), "1|€100.00\n2|$100.00\n3|-¥100");
     for (one, other) in [
         (ACCOUNTING, r#"#,##0.00\ "zł""#),
@@ -50,14 +51,37 @@ fn a_column_has_one_currency_or_unit() {
         ("0.00 USD", "0.00 EUR"),
         (r#"0,"k€""#, r#"0,"k$""#),
         (r#"0.0 "kg""#, r#"General" lb""#),
+        ("0%", r#"0"%""#),
     ] {
-        assert_says(&read_as("DOUBLE", &column(&[(5.0, one), (5.0, other)])), "have different");
+        assert_says(&numbers(&column(&[(5.0, one), (5.0, other)])), "have different");
     }
-    let euros = column(&[(5.0, "[$€-407]0"), (6.0, r#"0.00\ "€""#), (7.0, "General")]);
+    let euros = column(&[(5.0, "[$€-407]0"), (6.0, r#"0.00\ "EUR""#), (7.0, "General")]);
     let rows = into("id LONG; the_value LONG", &euros, &CsvOptions::default());
     assert_says(&rows, "the currency € is not stored");
-    assert!(rows.ends_with("\n1|5\n2|6\n3|7"), "{rows}");
+    assert!(rows.ends_with("\n1|5\n2|6\n3|7") && !rows.contains("warning"), "{rows}");
     assert_means("[$¥-411]#,##0", &[1e10], "DECIMAL(18,2) 10000000000.00");
+}
+
+#[test]
+fn a_row_that_names_its_currency_loses_nothing() {
+    let statement = |rows: &str| {
+        into("id LONG; ccy STRING; amount LONG", &format!("id,ccy,amount\n{rows}"), &CsvOptions::default())
+    };
+    assert_eq!(statement("1,USD,$5\n2,eur,6 €"), "1|USD|5\n2|eur|6");
+    assert_says(&statement("1,USD,$5\n2,USD,6 €"), "have different currencies");
+    assert_says(&statement("1,,$5\n2,,6 USD"), "have different currencies");
+    assert!(statement("1,,5 €\n2,,EUR 6").ends_with("the currency € is not stored\n1|NULL|5\n2|NULL|6"));
+}
+
+#[test]
+fn the_plain_reading_keeps_words_only_around_zeros() {
+    let mut options = CsvOptions::default();
+    options.workbook.cells = Some(CellReading::Plain);
+    let formats = [r#""INV-"0"#, r#""A-"000"#, "#00", r#"0.0 "kg""#, "(0)", r#"[=7]"open";0"#, "hh:mm"];
+    assert_eq!(
+        read("STRING".parse().unwrap(), column(&formats.map(|format| (7.0, format))), &options),
+        "1|7\n2|A-007\n3|7\n4|7.0\n5|7\n6|7\n7|1900-01-07"
+    );
 }
 
 #[test]

@@ -59,7 +59,8 @@ fn errors_name_their_cause() {
         (b"id,the_value\n1,\"a\"b\n", "line 2: a cell continues after its closing quote"),
         (b"id,the_value\r\n1,\"a\r\nb\"\r\n\r\n2", "line 5: expected 2 cells, found 1"),
         (b"id,the_value\n1,a,b\n", "line 2: cell 3 has no heading"),
-        (b"id,the_value\n1,000,\n", "line 2: expected 2 cells, found 3"),
+        (b"id,the_value\n1,000,\n", r#"line 2: expected 2 cells, found 3; put values such as "1,000" in"#),
+        (b"id,the_value\n1,a\n2,b,\n", "line 3: expected 2 cells, found 3"),
         (b"id,the_value\n,a\n", "line 2, id: NULL is not allowed"),
     ] {
         assert_says(&strings(file), words);

@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::hash::{BuildHasher as _, RandomState};
 use std::path::Path;
 use std::process::Command;
 
@@ -12,9 +11,10 @@ use import::{CsvOptions, DecimalSign, TimeOptions};
 use rust_xlsxwriter::{Format, Worksheet};
 use txfamilies::container::timestamp;
 
+use crate::dice::{Dice, variable};
 use crate::workbooks::saved;
-use crate::{created, read};
-use samples::{Dice, SampleSheet};
+use crate::{created, into, read};
+use samples::SampleSheet;
 
 mod samples;
 
@@ -24,10 +24,7 @@ const FILES_PER_CALL: usize = 200;
 #[test]
 #[ignore = "needs LibreOffice"]
 fn a_sheet_and_what_it_shows_import_alike() {
-    let variable = |name| std::env::var(name).ok().map(|it| it.parse::<u64>().unwrap());
-    let seed = variable("DGT_SEED").unwrap_or_else(|| RandomState::new().hash_one(()));
-    println!("DGT_SEED={seed}");
-    let mut dice = Dice(seed);
+    let mut dice = Dice::seeded();
     let samples: Vec<_> =
         (0..variable("DGT_SHEETS").unwrap_or(200)).map(|_| SampleSheet::new(&mut dice)).collect();
     let manual = include_str!("../../../../docs/reference/import-and-sql.md");
@@ -129,10 +126,14 @@ fn compare(sample: &SampleSheet, workbook: &[u8], csv: &str) -> Result<&'static 
     }
 }
 
-/// Whether the column of values becomes a STRING, and the values; or the first error.
+/// Whether the column of values becomes a STRING, and the values; or the first error or warning.
 fn values(file: &[u8], options: &CsvOptions) -> Result<(bool, Vec<String>), String> {
     let columns = created(file, options)?;
     let kind = columns.rsplit(' ').next().unwrap();
+    let remarks = into(&columns, file, options);
+    if let Some(warning) = remarks.lines().find_map(|line| line.strip_prefix("warning: ")) {
+        return Err(warning.to_owned());
+    }
     let rows = read(kind.parse().unwrap(), file, options);
     let value = |row: &str| match row.split_once('|').unwrap_or((row, "")) {
         (id, value) if id.parse::<u32>().is_ok() => Ok(value.to_owned()),

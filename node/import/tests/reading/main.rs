@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod cell_formats;
+mod dice;
 mod encodings;
 mod griddb;
 mod headers;
@@ -9,6 +10,7 @@ mod inferring;
 mod json;
 mod layout;
 mod long;
+mod separators;
 mod sheet_totals;
 mod spellings;
 mod values;

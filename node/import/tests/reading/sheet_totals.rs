@@ -9,6 +9,7 @@ use crate::{assert_says, created, into};
 const PARTS: &str = "code STRING; price LONG";
 const ROWS: &str = "\nbolt|10\nnut|20\npin|60";
 const QUESTION: &str = "line 5: this is a total of other lines; add --totals skip";
+const WARNING: &str = "warning: line 5 is a total in the sheet";
 
 fn parts() -> Worksheet {
     let mut sheet = Worksheet::new();
@@ -27,9 +28,15 @@ fn totals(totals: TotalLines) -> CsvOptions {
     CsvOptions { totals: Some(totals), ..CsvOptions::default() }
 }
 
+fn rejecting() -> CsvOptions {
+    CsvOptions { rejects_lines: true, ..CsvOptions::default() }
+}
+
 #[track_caller]
 fn assert_is_total(file: &[u8]) {
-    assert_says(&into(PARTS, file, &CsvOptions::default()), QUESTION);
+    let rows = into(PARTS, file, &CsvOptions::default());
+    assert!(rows.contains(WARNING) && rows.ends_with("\nYhteensä|90"), "{rows}");
+    assert_says(&into(PARTS, file, &rejecting()), QUESTION);
     assert!(into(PARTS, file, &totals(TotalLines::Skip)).ends_with(ROWS));
     assert!(into(PARTS, file, &totals(TotalLines::Keep)).ends_with("\nYhteensä|90"));
 }
@@ -51,7 +58,7 @@ fn the_total_row_of_a_table_is_a_total_in_any_language() {
     for (from, to) in
         [(r#"totalsRowCount="1""#, r#"totalsRowCount="0""#), ("A1:B5", "D1:E5"), ("../tables", "gone")]
     {
-        assert_says(&into(PARTS, &edited(&file, from, to), &CsvOptions::default()), "\nYhteensä|90");
+        assert_says(&into(PARTS, &edited(&file, from, to), &rejecting()), "\nYhteensä|90");
     }
 }
 
@@ -65,7 +72,7 @@ fn a_formula_that_sums_up_the_cells_above_is_a_total() {
     let others =
         ["B4", "B4+30", "MAX(B$1:B4)+30", "-SUM(B2:B4)", "SUM(A2:A4)", "SUM(B6:B9)", "SUM(May!B2:B4)"];
     for formula in others.into_iter().chain(["SUBTOTAL(3,B$1:B4)", "B3*B4", "MAX(B4,90)"]) {
-        let rows = into(PARTS, &saved([with_formula(formula)]), &CsvOptions::default());
+        let rows = into(PARTS, &saved([with_formula(formula)]), &rejecting());
         assert!(rows.ends_with("\nYhteensä|90"), "{formula}: {rows}");
     }
 }
@@ -76,7 +83,7 @@ fn only_the_sums_in_imported_columns_count() {
     sheet.write(0, 2, "qty").unwrap().write(4, 2, Formula::new("SUM(C2:C4)").set_result("3")).unwrap();
     let shared = edited(&saved([sheet]), "<f>SUM(B2", r#"<f t="shared" si="0" ref="B5:C5">SUM(B2"#);
     let shared = edited(&shared, "<f>SUM(C2:C4)</f>", r#"<f t="shared" si="0"/>"#);
-    let options = CsvOptions { ignores_others: true, ..CsvOptions::default() };
+    let options = CsvOptions { ignores_others: true, ..rejecting() };
     assert_says(&into("code STRING; qty LONG", &shared, &options), QUESTION);
     assert!(into("code STRING", &shared, &options).ends_with("\nYhteensä"));
 }
@@ -97,16 +104,19 @@ fn a_note_below_the_table_is_no_row() {
     sheet.write_column(5, 0, ["Source: the annual report", "Provisional"]).unwrap();
     let csv = |end: &str| format!("code,price\nbolt,10\nnut,20\npin,60\n{end}").into_bytes();
     for file in [saved([sheet]), csv(",\nQuelle:,Destatis"), csv("\n* without tax")] {
-        assert_says(
-            &into(PARTS, &file, &CsvOptions::default()),
-            "line 6: this is a note below the table; add",
-        );
+        assert_says(&into(PARTS, &file, &rejecting()), "line 6: this is a note below the table; add");
         let rows = into(PARTS, &file, &totals(TotalLines::Skip));
         assert!(
             rows.ends_with(&format!("skipping the notes below the table, from line 6 on{ROWS}")),
             "{rows}"
         );
     }
+    let rows = into(PARTS, &csv("\nSource: us,"), &CsvOptions::default());
+    assert!(rows.contains("warning: line 6 looks like a note") && rows.ends_with("\nSource: us"), "{rows}");
+    assert_says(
+        &into(PARTS, &csv("\n* without tax"), &CsvOptions::default()),
+        "line 6: this is a note below",
+    );
     assert!(into(PARTS, &csv("\nSource: us,"), &totals(TotalLines::Keep)).ends_with("\nSource: us"));
     for end in ["\nwasher,", "Kit: small,", "\nKit: small,\nwasher,1", "\"a\nb\",1\nKit: small,"] {
         assert!(!into(PARTS, &csv(end), &CsvOptions::default()).contains("below the table"), "{end}");

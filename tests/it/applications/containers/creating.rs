@@ -97,3 +97,38 @@ fn readings_are_imported_across_the_clock_change() {
         "2024-10-27T00:00:00.000Z,2\n2024-10-27T01:00:00.000Z,3\n",
     );
 }
+
+#[test]
+fn the_files_of_banks_are_split_where_they_mean_it() {
+    let (user, _node) = lone();
+    user.save(
+        "tabs.csv",
+        "Text,Amount,Ccy\nSHOP,\"-1.00\"\t,HKD\nPAY,\"2,500.00\"\t,HKD\nRENT,\"-9.00\"\t,HKD\n",
+    );
+    user.save("ends.csv", "Text,Amount,Ccy\nSHOP,-1.00,HKD,\nPAY,2500.00,HKD,\nRENT,-9.00,HKD,\n");
+    user.save("bare.csv", "SHOP;-1,00;HKD\nPAY;2500,00;HKD\nRENT;-9,00;HKD\n");
+    user.refused("dgt container import bare bare.csv --create", "add --columns NAMES");
+    for (name, flags) in [("tabs", ""), ("ends", ""), ("bare", "--columns text,amount,ccy")] {
+        user.ok(&format!("dgt container import {name} {name}.csv --create {flags}"));
+        assert_eq!(
+            user.ok(&format!("dgt container export {name}")),
+            "row_no,text,amount,ccy\n1,SHOP,-1.00,HKD\n2,PAY,2500.00,HKD\n3,RENT,-9.00,HKD\n"
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs script"]
+fn a_doubtful_separator_gets_a_warning_and_a_question() {
+    let (user, _node) = lone();
+    user.save("t.csv", "a,b;c\nd,e;f\n");
+    let import = "dgt container import t t.csv --create --columns x,y";
+    assert_says(&user.at_terminal(import, "n\n").stdout, "cancelled");
+    assert_says(
+        &user.ok(&format!("{import} 2>&1")),
+        "warning: the file seems to have commas between its cells",
+    );
+    assert_eq!(user.ok("dgt container export t"), "row_no,x,y\n1,a,b;c\n2,d,e;f\n");
+    user.ok("dgt container import u t.csv --create --columns x,y --separator ';'");
+    assert_eq!(user.ok("dgt container export u"), "row_no,x,y\n1,\"a,b\",c\n2,\"d,e\",f\n");
+}

@@ -10,6 +10,7 @@ mod omitted;
 mod page;
 mod rows;
 mod types;
+mod workbooks;
 mod long {
     mod kills;
 }

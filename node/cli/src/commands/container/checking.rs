@@ -1,23 +1,22 @@
 //! The first phase of an import: decides which rows to send. Nothing here writes to the ledger.
 
-use anyhow::{Error, Result, bail, ensure};
-use dgt_client::Client;
+use anyhow::{Result, bail, ensure};
 use import::{SourceRow, StagedRow, StagedRows, Staging};
 use ledger_types::{Address, Hash};
-use txfamilies::container::{Definition, Row, RowError, StoredRow, row_version};
+use txfamilies::container::{Definition, Row, RowError, StoredRow};
 
 use super::erasure::Erasure;
+use super::existing::{ExistingRow, ExistingRows};
 use super::failover::Failover;
 use super::holding::SlipGuard;
 use super::omitted::{Omission, OmissionFlags};
 use super::rejects::RejectsFile;
-use super::remote;
+use crate::ask::{confirm, tell};
 use crate::output::{printable, rows_text};
 use crate::progress::Progress;
 
 /// The maximum number of bad lines to report when the import fails.
 const EXPLAINED: u64 = 20;
-const COMPARED_AT_ONCE: usize = 100;
 
 /// Counts of the rows that an import skips, by reason.
 #[derive(Default)]
@@ -45,6 +44,8 @@ pub(super) struct RowChecker<'a> {
     protection: Option<String>,
     omission: Omission<'a>,
     slips: Option<SlipGuard<'a>>,
+    /// The first possible slip with its line, and how many rows have one.
+    doubts: Option<(String, u64)>,
     /// Whether an earlier pass has reported the bad lines and copied them to the file of rejects.
     has_reported: bool,
     is_rehearsal: bool,
@@ -70,6 +71,7 @@ impl<'a> RowChecker<'a> {
             progress,
             omission,
             slips: None,
+            doubts: None,
             has_reported: false,
             is_rehearsal: false,
         })
@@ -86,7 +88,7 @@ impl<'a> RowChecker<'a> {
         Self { staged, omission: Omission::new(self.definition, flags, columns), ..self }
     }
 
-    pub(super) fn refuse_slips(&mut self, guard: SlipGuard<'a>) {
+    pub(super) fn guard_against_slips(&mut self, guard: SlipGuard<'a>) {
         self.slips = Some(guard);
     }
 
@@ -138,13 +140,17 @@ impl<'a> RowChecker<'a> {
             self.skipped.expired += 1;
             return Ok(None);
         }
-        if let Err(problem) = self
+        let checked = self
             .omission
             .check_supplied(&values, absent)
-            .and_then(|()| self.slips.iter().try_for_each(|guard| guard.check(&values)))
             .and_then(|()| definition.check_time(&values, self.now_ms))
-        {
-            return Ok(Some(problem));
+            .and_then(|()| self.slips.as_ref().map_or(Ok(None), |guard| guard.check(&values)));
+        match checked {
+            Err(problem) => return Ok(Some(problem)),
+            Ok(Some(slip)) => {
+                self.doubts.get_or_insert_with(|| (slip.at(format_args!("line {line}")), 0)).1 += 1;
+            }
+            Ok(None) => {}
         }
         let address = definition.row_address(&definition.schema.key_of(&values));
         let row = StoredRow { drops: definition.drops, values };
@@ -170,6 +176,12 @@ impl<'a> RowChecker<'a> {
             "found errors in {}, so nothing was imported; correct them, or add --rejects FILE to import the rest",
             rows_text(self.skipped.bad)
         );
+        if let Some((first, rows)) = &self.doubts {
+            tell(format_args!("warning: {} may have private values in public; {first}", rows_text(*rows)));
+            if !self.is_rehearsal {
+                confirm("Publish them?")?;
+            }
+        }
         let compared = self.skip_unchanged(nodes, stored);
         self.progress.clear();
         compared?;
@@ -188,40 +200,16 @@ impl<'a> RowChecker<'a> {
     /// Removes staged rows that already exist on the ledger with the same values, so that a repeated import sends only
     /// the missing rows.
     fn skip_unchanged(&mut self, nodes: &Failover, stored: &Definition) -> Result<()> {
-        let prefix = self.definition.rows_prefix();
         let all = self.staged.count();
-        let mut next = self.staged.first_from(&Address::ZERO)?;
-        let mut limit = 1;
+        let mut existing = ExistingRows::new(nodes, stored);
         let mut compared = 0;
-        while let Some(from) = next {
-            let page = nodes.retry(|node| {
-                // Before protocol 5, only readiness says that a node is not far behind.
-                node.ask(Client::ready)?;
-                remote::values(node, prefix, from, limit)
-            })?;
-            let (mut shared, mut existing, mut versions) = (0, Vec::new(), Vec::new());
-            for (address, value) in &page.values {
-                if self.staged.first_from(address)? == Some(*address) {
-                    shared += 1;
-                    let old = StoredRow::decode(value).map_err(Error::msg)?;
-                    if old.drops == stored.drops {
-                        existing.push((*address, old.values));
-                        versions.push(row_version(value));
-                    }
-                }
+        while let Some(rows) = existing.next(&self.staged)? {
+            compared += rows.len() as u64;
+            // A commitment changes with its salt, so the private values are compared.
+            for ExistingRow { address, values, version } in rows {
+                self.compare(&address, values, version)?;
             }
-            // A commitment changes with its salt, so the private values are compared. Few at a time, as each may be large.
-            for (some, versions) in existing.chunks(COMPARED_AT_ONCE).zip(versions.chunks(COMPARED_AT_ONCE)) {
-                let whole = nodes.retry(|node| remote::whole_rows(node, stored, some))?;
-                for (((address, _), old), version) in some.iter().zip(whole).zip(versions) {
-                    self.compare(address, old, *version)?;
-                }
-            }
-            // If few of the fetched rows also occur in the import file, keep the next page small.
-            limit = (shared * 10).clamp(10, remote::LARGEST_PAGE);
-            compared += shared as u64;
             self.progress.show("compare", "rows", compared, Some(all));
-            next = page.next.map(|next| self.staged.first_from(&next)).transpose()?.flatten();
         }
         self.skipped.unchanged = all - self.staged.count();
         Ok(())

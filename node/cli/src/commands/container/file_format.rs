@@ -5,8 +5,8 @@ use std::str::FromStr;
 
 use clap::Args;
 use import::{
-    ColumnNotation, CsvOptions, DateOrder, DecimalSign, HiddenRows, LocalZone, MergedCells, TextEncoding,
-    TimeOptions, TotalLines, WorkbookOptions,
+    CellReading, ColumnNotation, CsvOptions, DateOrder, DecimalSign, HiddenRows, LocalZone, MergedCells,
+    Separator, TextEncoding, TimeOptions, TotalLines, WorkbookOptions,
 };
 use txfamilies::container::Identifier;
 
@@ -37,6 +37,9 @@ impl From<TimeFlags> for TimeOptions {
 #[derive(Clone, Debug, Default, PartialEq, Args)]
 #[command(next_help_heading = "CSV files")]
 pub(super) struct CsvFlags {
+    /// The sign between the cells: comma, semicolon, tab, bar, or another such as ~ [default: detected].
+    #[arg(long, value_name = "SIGN")]
+    separator: Option<Separator>,
     /// The decimal separator: comma or point [default: detected for each column].
     #[arg(long, value_name = "SIGN")]
     decimal: Option<DecimalSign>,
@@ -95,11 +98,14 @@ struct WorkbookFlags {
     /// Where the value of merged cells belongs: every-row or first-row [default: stop].
     #[arg(long, value_name = "ROWS")]
     merged_cells: Option<MergedCells>,
+    /// How to read formatted cells: shown, as in INV-1001, or plain, as in 1001 and as version 0.2.0 did [default: shown].
+    #[arg(long, value_name = "READING")]
+    cells: Option<CellReading>,
 }
 
 impl From<WorkbookFlags> for WorkbookOptions {
-    fn from(WorkbookFlags { sheet, hidden_rows, merged_cells }: WorkbookFlags) -> Self {
-        Self { sheet, hidden_rows, merged_cells }
+    fn from(WorkbookFlags { sheet, hidden_rows, merged_cells, cells }: WorkbookFlags) -> Self {
+        Self { sheet, hidden_rows, merged_cells, cells }
     }
 }
 
@@ -112,6 +118,7 @@ impl CsvFlags {
     pub(super) fn into_options(self, times: TimeOptions) -> CsvOptions {
         CsvOptions {
             encoding: self.encoding,
+            separator: self.separator,
             workbook: self.workbook.into(),
             decimal: self.decimal,
             times,
@@ -119,6 +126,7 @@ impl CsvFlags {
             times_in_order: self.times_in_order,
             header_line: self.header_line,
             totals: self.totals,
+            rejects_lines: false,
             nulls: self.null,
             headings: self.columns,
             mapped: self.map,

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Error, Result, bail, ensure};
 use clap::Args;
 use dgt_client::api::Row;
-use import::{CsvTable, InferredSchema, TableFile};
+use import::{CellReading, CsvOptions, CsvTable, InferredSchema, TableFile};
 use txfamilies::container::limits::ROWS_PER_TRANSACTION;
 use txfamilies::container::{Identifier, TableOptions};
 
@@ -20,6 +20,7 @@ use super::holding::{PublishFlag, SlipGuard, check_not_private};
 use super::inferring::{CreationFlags, column_list};
 use super::names::new_name;
 use super::omitted::OmissionFlags;
+use super::readings::{ChosenReading, ReadingTrial};
 use super::rejects::RejectsFile;
 use super::target::ImportTarget;
 use super::upload::upload;
@@ -100,10 +101,22 @@ impl ImportRows {
             true => ("standard input".to_owned(), spool(io::stdin())),
             false => (path.display().to_string(), open_seekable(path)),
         };
-        let file = file.with_context(|| format!("reading {label}"))?;
+        let source = file.with_context(|| format!("reading {label}"))?;
         let options = self.csv.clone().into_options(self.times.clone().into());
-        let mut file = TableFile::open(file, &options).context(label.clone())?;
+        let options = CsvOptions { rejects_lines: self.rejects.is_some(), ..options };
+        let mut file = TableFile::open(&source, &options).context(label.clone())?;
         print_notes(file.notes());
+        let mut reading = ChosenReading::default();
+        if file.has_two_readings() {
+            let mut plainly = options.clone();
+            plainly.workbook.cells = Some(CellReading::Plain);
+            let mut plain = TableFile::open(&source, &plainly).context(label.clone())?;
+            let (existing, creation, omission) = (existing.as_ref(), &self.creation, self.omission);
+            let trial = ReadingTrial { writer, name, existing, creation, omission, options: &options };
+            reading = trial.choose(&mut file, &mut plain).context(label.clone())?;
+            reading.warning.iter().for_each(|warning| eprintln!("warning: {warning}"));
+            file = if reading.is_plain { plain } else { file };
+        }
         let target = match existing {
             Some(target) => target,
             None => plan(
@@ -129,7 +142,7 @@ impl ImportRows {
         let mut checker = RowChecker::new(&whole, writer.now_ms(), rejects.as_mut())?;
         let is_constant =
             |at: &usize| options.constants.iter().any(|(name, _)| *name == schema.columns()[*at].name);
-        checker.refuse_slips(SlipGuard {
+        checker.guard_against_slips(SlipGuard {
             flag: self.publish,
             container: &target.definition,
             is_numbered: table.numbered_column().is_some(),
@@ -158,7 +171,7 @@ impl ImportRows {
             }
             return Ok(());
         }
-        if !table.warnings().is_empty() {
+        if reading.is_risky || !table.warnings().is_empty() {
             confirm("Import the file anyway?")?;
         }
         let definition = target.create_if_missing(out, writer)?;

@@ -2,6 +2,8 @@
 
 use import::DateOrder::{self, Dmy, Mdy, Ymd};
 
+use crate::dice::Dice;
+
 // The words with which import-and-sql.md explains why a sheet gives something else than its CSV file.
 const PERCENTAGE: &str = "a percentage, a fraction";
 const SCALED: &str = "a number in thousands";
@@ -27,21 +29,7 @@ const CURRENCIES: [(&str, &str); 9] = [
     ("", "\" kr\""),
 ];
 
-/// SplitMix64.
-pub(super) struct Dice(pub(super) u64);
-
 impl Dice {
-    fn below(&mut self, limit: u64) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (mixed ^ (mixed >> 31)) % limit
-    }
-
-    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
-        choices[self.below(choices.len() as u64) as usize]
-    }
-
     /// A whole number with up to this many digits.
     fn whole(&mut self, digits: u64) -> f64 {
         let limit = 10_u64.pow(1 + self.below(digits) as u32);

@@ -1,0 +1,74 @@
+//! Finds the rows of the ledger that have the keys of an import's rows.
+
+use anyhow::{Error, Result};
+use dgt_client::Client;
+use import::StagedRows;
+use ledger_types::{Address, Hash};
+use txfamilies::container::{Definition, Row, StoredRow, row_version};
+
+use super::failover::Failover;
+use super::remote;
+
+/// Private values are fetched for few rows at a time, as each may be large.
+const FETCHED_AT_ONCE: usize = 100;
+
+pub(super) struct ExistingRow {
+    pub(super) address: Address,
+    /// The whole row, or `None` if the node cannot read its private values.
+    pub(super) values: Option<Row>,
+    pub(super) version: Hash,
+}
+
+/// Walks through a container by address, and jumps over the parts for which nothing is staged.
+pub(super) struct ExistingRows<'a> {
+    nodes: &'a Failover,
+    /// The container as the ledger has it.
+    stored: &'a Definition,
+    next: Option<Address>,
+    limit: usize,
+    /// What is left of the last page.
+    found: Vec<((Address, Row), Hash)>,
+}
+
+impl<'a> ExistingRows<'a> {
+    pub(super) fn new(nodes: &'a Failover, stored: &'a Definition) -> Self {
+        Self { nodes, stored, next: Some(Address::ZERO), limit: 1, found: Vec::new() }
+    }
+
+    /// The next few rows. Between the calls, the caller may change the staged rows that it has been given.
+    pub(super) fn next(&mut self, staged: &StagedRows) -> Result<Option<Vec<ExistingRow>>> {
+        while self.found.is_empty() {
+            let Some(from) = self.next.map(|next| staged.first_from(&next)).transpose()?.flatten() else {
+                return Ok(None);
+            };
+            self.fetch_page(staged, from)?;
+        }
+        let (rows, versions): (Vec<_>, Vec<_>) =
+            self.found.drain(..self.found.len().min(FETCHED_AT_ONCE)).unzip();
+        let whole = self.nodes.retry(|node| remote::whole_rows(node, self.stored, &rows))?;
+        let row = |(((address, _), values), version)| ExistingRow { address, values, version };
+        Ok(Some(rows.into_iter().zip(whole).zip(versions).map(row).collect()))
+    }
+
+    fn fetch_page(&mut self, staged: &StagedRows, from: Address) -> Result<()> {
+        let page = self.nodes.retry(|node| {
+            // Before protocol 5, only readiness says that a node is not far behind.
+            node.ask(Client::ready)?;
+            remote::values(node, self.stored.rows_prefix(), from, self.limit)
+        })?;
+        let mut shared = 0;
+        for (address, value) in &page.values {
+            if staged.first_from(address)? == Some(*address) {
+                shared += 1;
+                let old = StoredRow::decode(value).map_err(Error::msg)?;
+                if old.drops == self.stored.drops {
+                    self.found.push(((*address, old.values), row_version(value)));
+                }
+            }
+        }
+        // If few of the fetched rows also occur in the import file, keep the next page small.
+        self.limit = (shared * 10).clamp(10, remote::LARGEST_PAGE);
+        self.next = page.next;
+        Ok(())
+    }
+}

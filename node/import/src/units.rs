@@ -1,0 +1,105 @@
+//! Notices a column whose numbers have different currencies or units. Only the numbers are stored.
+
+use txfamilies::container::Identifier;
+
+use crate::number::{currency_in, narrowed};
+use crate::records::{CellKind, CsvCell, CsvRecord};
+use crate::source::quoted;
+
+/// The signs of currencies, each with the codes that it can stand for.
+const SIGNS: &str = "€=EUR £=GBP ₹=INR ₩=KRW ₽=RUB руб.=RUB ₺=TRY ₪=ILS ₫=VND ₴=UAH ₦=NGN ₱=PHP ฿=THB 円=JPY 元=CNY \
+    US$=USD A$=AUD C$=CAD R$=BRL HK$=HKD NZ$=NZD S$=SGD zł=PLN Kč=CZK Ft=HUF Fr.=CHF SFr.=CHF Rp=IDR lei=RON \
+    $=USD,AUD,CAD,HKD,MXN,NZD,SGD ¥=JPY,CNY ￥=JPY,CNY kr=DKK,ISK,NOK,SEK kr.=DKK,ISK,NOK,SEK Rs=INR,LKR,PKR Rs.=INR,LKR,PKR";
+/// Stands for the unit of a real percentage, which holds 0.19 where a cell with the literal unit `%` holds 19.
+const HUNDREDTHS: &str = "";
+
+/// The first two units that differ, each with its first cell.
+#[derive(Clone, Default)]
+struct FirstUnits(Vec<(String, String)>);
+
+#[derive(Clone, Default)]
+pub(crate) struct UnitWatch {
+    all: FirstUnits,
+    /// Those that are part of a cell's text, and not of its format.
+    written: FirstUnits,
+    /// Whether some row has no imported cell that names its unit.
+    loses_unit: bool,
+}
+
+impl FirstUnits {
+    fn add(&mut self, unit: &str, cell: impl FnOnce() -> String) {
+        if self.0.len() < 2 && self.0.iter().all(|(known, _)| known != unit && code(known) != code(unit)) {
+            self.0.push((unit.to_owned(), cell()));
+        }
+    }
+}
+
+impl UnitWatch {
+    /// `unit` is that of the cell's number, and `imported` has the texts of all imported cells of its record.
+    pub(crate) fn add<'a>(
+        &mut self,
+        record: &CsvRecord,
+        cell: &CsvCell,
+        unit: Option<&str>,
+        mut imported: impl Iterator<Item = &'a str>,
+    ) {
+        let is_percentage = matches!(cell.kind, CellKind::Percentage);
+        let Some(unit) = unit.or(is_percentage.then_some(HUNDREDTHS)) else { return };
+        let described = || describe(cell.text.trim(), unit, record.line);
+        self.all.add(unit, described);
+        if !cell.is_number() {
+            self.written.add(unit, described);
+        }
+        self.loses_unit = self.loses_unit || is_percentage || !imported.any(|text| names(text.trim(), unit));
+    }
+
+    /// Text with different units is refused. Formats with different units get a warning, because released scripts
+    /// import them.
+    pub(crate) fn conclude(
+        &self,
+        name: &Identifier,
+        notes: &mut Vec<String>,
+        warnings: &mut Vec<String>,
+    ) -> Result<(), String> {
+        let is_money = self.all.0.iter().any(|(unit, _)| currency_in(unit).is_some());
+        let (noun, nouns) = if is_money { ("currency", "currencies") } else { ("unit", "units") };
+        let mixed = |units: &FirstUnits| {
+            let [(first, one), (second, other)] = &units.0[..] else { return None };
+            let cure = match [first, second].iter().any(|unit| *unit == HUNDREDTHS) {
+                true => "give all its cells the same format".to_owned(),
+                false => format!("give the {noun} its own column"),
+            };
+            Some(format!(
+                "column {name}: {one} and {other} have different {nouns}; {cure}, \
+                 or keep them as text (with --create: --type {name}=STRING)"
+            ))
+        };
+        match &self.all.0[..] {
+            _ if !self.loses_unit => {}
+            [(unit, _)] if unit != HUNDREDTHS => {
+                notes.push(format!("column {name}: the {noun} {} is not stored", unit.escape_debug()));
+            }
+            _ => warnings.extend(mixed(&self.written).map_or(Ok(mixed(&self.all)), Err)?),
+        }
+        Ok(())
+    }
+}
+
+fn describe(text: &str, unit: &str, line: u64) -> String {
+    match unit {
+        HUNDREDTHS => format!("the percentage {text} in line {line}"),
+        _ if narrowed(text).contains(unit) => format!("{} in line {line}", quoted(text)),
+        // In a sheet, the unit is not part of the text.
+        _ => format!("{} in line {line}", quoted(&format!("{text} {unit}"))),
+    }
+}
+
+/// `EUR` for `€`. A sign of several currencies gives all their codes, and any other unit itself.
+fn code(unit: &str) -> &str {
+    SIGNS.split(' ').find_map(|entry| entry.strip_prefix(unit)?.strip_prefix('=')).unwrap_or(unit)
+}
+
+/// Whether a cell says what the unit says, as `USD` does for `$`.
+fn names(text: &str, unit: &str) -> bool {
+    text == unit || code(unit).split(',').any(|it| it.eq_ignore_ascii_case(code(text)))
+}
