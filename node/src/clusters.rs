@@ -43,7 +43,7 @@ pub fn spare_anywhere(topology: &Topology) -> usize {
 }
 
 /// Whether there is at least one node whose failure would not break the quorum.
-pub fn has_spare(topology: &Topology) -> bool {
+pub(crate) fn has_spare(topology: &Topology) -> bool {
     occupied(topology).any(|(index, _)| spare_in(topology, index) > 0)
 }
 

@@ -50,7 +50,12 @@ impl SealedPut {
             }
         }
         if let Some((at, slip)) = possible {
-            tracing::warn!("rows[{at}]: {slip}; if you mean it, use SealedPut::publishing");
+            let warning = format!("rows[{at}]: {slip}; if you mean it, use SealedPut::publishing");
+            tracing::warn!("{warning}");
+            // The value is public for ever, so a program without a log must not miss this.
+            if tracing::dispatcher::get_default(tracing::Dispatch::is::<tracing::subscriber::NoSubscriber>) {
+                let _ = io::Write::write_fmt(&mut io::stderr(), format_args!("warning: {warning}\n"));
+            }
         }
         Self::publishing(container, rows, now_ms)
     }

@@ -110,14 +110,25 @@ impl Ownership<'_> {
                  with this node's container and image"
             );
         }
-        let mut tops = vec![self.home.to_owned()];
+        let (mut tops, mut elsewhere) = (vec![self.home.to_owned()], None);
         for Part { path, .. } in self.foreign() {
-            if !tops.iter().any(|top| path.starts_with(top)) {
-                tops.push(path);
+            // The node's user decides where links lead, and root pastes this command.
+            let is_in_own_folder =
+                path.parent().and_then(|it| it.metadata().ok()).is_some_and(|it| it.uid() == *user);
+            match tops.iter().any(|top| path.starts_with(top)) {
+                true => {}
+                false if is_in_own_folder => tops.push(path),
+                false => elsewhere = elsewhere.or(Some(path)),
             }
         }
-        let tops = Vec::from_iter(tops.iter().map(|top| top.to_string_lossy())).join(" ");
-        format!("chown -R {user}:{group} {tops} && chmod -R u+rwX {tops}")
+        let tops = Vec::from_iter(tops.iter().map(|top| shell_word(top))).join(" ");
+        let command = format!("chown -R {user}:{group} {tops} && chmod -R u+rwX {tops}");
+        match elsewhere {
+            Some(path) => {
+                format!("a link leads to {path:?}; if that is the node's, add it to this command: {command}")
+            }
+            None => command,
+        }
     }
 
     /// The cause and the fix, if an error's text says that a foreign part cannot be opened, and lacks them.
@@ -194,4 +205,12 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
 
 fn target_of(link: &Path) -> Option<PathBuf> {
     link.is_symlink().then(|| link.canonicalize().ok()).flatten()
+}
+
+fn shell_word(path: &Path) -> String {
+    let text = path.to_string_lossy();
+    match text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_./".contains(&byte)) {
+        true => text.into_owned(),
+        false => format!("'{}'", text.replace('\'', r"'\''")),
+    }
 }

@@ -132,8 +132,10 @@ fn nodes_replaced_without_waiting_recover_or_all_name_the_command_that_helps() {
     replace_all_in_haste(true);
 }
 
-/// Replaces the first node's machine, from a set that is older than its first vote. Returns the restore's warnings.
-fn restore_without_a_vote(network: &mut Testnet) -> String {
+#[test]
+#[ignore = "slow"]
+fn a_restore_from_a_set_without_a_vote_names_the_command_against_signing_twice() {
+    let mut network = Testnet::create(1, 4);
     network.start_node(0);
     network.stop(0);
     network.home(0).on_folder("backup create set").ok();
@@ -141,25 +143,15 @@ fn restore_without_a_vote(network: &mut Testnet) -> String {
     network.commit_until_all_vote("before");
     network.stop_all();
     std::fs::remove_file(network.home(0).path().join("keys/vote-generation")).unwrap();
-    let restored = network.home(0).on_folder("backup restore set --replace");
-    assert_eq!(restored.code, Some(0), "{restored:?}");
-    restored.stderr
-}
+    let warnings = network.home(0).on_folder("backup restore set --replace").stderr;
+    assert!(warnings.contains("dgt next-start --restored"), "{warnings}");
 
-#[test]
-#[ignore = "slow"]
-fn a_node_from_a_set_without_a_vote_does_not_take_itself_for_new() {
-    let mut network = Testnet::create(1, 4);
-    assert!(!restore_without_a_vote(&mut network).contains("--restored"));
+    network.home(0).on_folder("next-start --restored").ok();
     network.start_node(0);
     assert_eq!(network.status(0)["duty"], "forgot");
     (1..4).for_each(|index| network.start_node(index));
     wait_until_it_votes(&network, 0);
     check(network);
-
-    // Here nobody could tell it how far it has voted.
-    let warnings = restore_without_a_vote(&mut Testnet::create(1, 2));
-    assert!(warnings.contains("dgt next-start --restored"), "{warnings}");
 }
 
 mod long {

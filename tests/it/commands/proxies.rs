@@ -120,6 +120,12 @@ fn plain_http_takes_a_tunnel_if_only_that_reaches_the_node() {
         serve(|it| response(if it.head.starts_with("CONNECT ") { "503 Down" } else { "403 Forbidden" }));
     let words = format!("block list --url {}", front.replace("127.0.0.1", "127.1"));
     assert_says(&dgt(&node, &[("ALL_PROXY", &down)], &words).failed(1), "503");
+    let url = node.client().url().to_owned();
+    let gateway = serve(move |it| match it.target().ends_with("/healthz") {
+        true => response("404 Not Found"),
+        false => it.pass_to(&url),
+    });
+    dgt(&node, &[("HTTP_PROXY", &gateway), ("HTTPS_PROXY", &down)], &words).ok();
     // The node could be reached directly.
     assert_says(&dgt(&node, &[("ALL_PROXY", &answering("403 Forbidden"))], &words).failed(1), "403");
 }

@@ -28,7 +28,7 @@ pub(crate) struct Ways {
     usual: Agent,
     /// Only for plain HTTP behind a proxy.
     tunnel: Option<Agent>,
-    /// The one through which the node has answered.
+    /// The one through which the node has answered, or a server in front of it.
     found: Arc<Mutex<Option<Agent>>>,
 }
 
@@ -61,10 +61,11 @@ impl Ways {
         // In an open tunnel, a refusal is not the proxy's.
         let tunnelled = (forwarded < Reach::Node).then(|| probe(tunnel, url, limit, &[]));
         let (way, reach) = match tunnelled {
-            Some(tunnelled) if tunnelled > forwarded => (tunnel, tunnelled),
+            Some(Reach::Node) => (tunnel, Reach::Node),
+            Some(tunnelled) if forwarded == Reach::Blocked && tunnelled > forwarded => (tunnel, tunnelled),
             _ => (&self.usual, forwarded),
         };
-        if reach == Reach::Node {
+        if matches!(reach, Reach::Node | Reach::Other) {
             *self.found() = Some(way.clone());
         }
         way.clone()

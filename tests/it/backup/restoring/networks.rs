@@ -77,6 +77,10 @@ fn a_set_from_after_a_rollback_is_restored_with_the_file_from_before() {
     // Without the keys that open the set's file, or against the node's own file, only a member can vouch for it.
     let outdated = "the network file is outdated";
     user.refused("dgt backup restore set --home keyless --network network.toml", outdated);
+    user.ok(r#"mkdir dumps; cp -r "$DGT_HOME/etc" dumps
+               for file in "$DGT_HOME"/data/*.lmdb; do dgt dump "$file" -o "dumps/${file##*/}.dump"; done"#);
+    on_new_machine(&user, "loaded")
+        .refused("dgt backup restore dumps --dumps --network network.toml", outdated);
     on_new_machine(&user, "own").refused(
         "mkdir -p own/etc; cp network.toml own/etc; dgt backup restore set --network network.toml",
         outdated,

@@ -136,12 +136,18 @@ fn what_roots_own_commands_leave_is_given_back_but_no_target_of_a_link() {
     node.root.ok(&format!(
         "install -d -m 755 disk; install -m 600 $DGT_HOME/data/{MERKLE} disk; ln -sf ~/disk/{MERKLE} $DGT_HOME/data"
     ));
-    node.root.refused("dgt doctor --fix-owners", "its folder is not the node's");
+    let refusal = node.root.fails("dgt doctor --fix-owners");
+    assert_says(&refusal, "its folder is not the node's");
+    assert!(refusal.trim_end().ends_with(&node.fix()), "{refusal}");
     assert_eq!(node.root.ok(&format!("stat -c %u disk/{MERKLE}")), "0\n");
     node.root.ok(&format!("chown {USER} disk"));
     let refusal = node.start().refusal();
     node.root.ok(&refusal[refusal.find("chown").unwrap()..]);
     node.start().serve().stop();
+
+    node.root
+        .refused("chown 0 $DGT_HOME $DGT_HOME/data; dgt doctor --fix-owners", "the node's user is unknown");
+    assert_eq!(node.root.ok("find $DGT_HOME/keys -user 0"), "");
 }
 
 mod long {

@@ -141,6 +141,10 @@ fn a_file_without_a_position_says_so_and_obeys_its_flags() {
     user.ok("rm log");
     assert_says(&subscriber.once("other"), "log has no position");
 
+    // As after a reset of the network, which keeps its id.
+    user.ok(r#"rm log; sed -i 's/"position":"/&9/' .log.position"#);
+    assert_says(&subscriber.once("other"), "but the newest block of");
+
     user.ok("rm log");
     let other = with_notes(1);
     assert_says(&subscriber.once(&format!("other --url {}", other.client(0).url())), "had the position");

@@ -113,6 +113,13 @@ impl FollowEvents {
         if stored.or(self.after).is_none() && self.from.zip(last).is_some_and(|(from, last)| from > last.0) {
             return Ok(ControlFlow::Break(()));
         }
+        // Whoever resets a network deletes the file, and does not know of the position file.
+        if let Some(remembered) = journal.as_deref_mut().filter(|it| it.is_remembered())
+            && let Some((_, newest)) = stored.zip(last).filter(|(position, last)| position.height > last.0)
+        {
+            remembered.forget(format_args!("the newest block of {} is {newest}", client.url()));
+            return self.follow(client, last, journal, out);
+        }
         if let Some((position, last)) = stored.or(self.after).zip(last) {
             // The node itself refuses a position that it knows to be undone or foreign.
             ensure!(
@@ -125,7 +132,6 @@ impl FollowEvents {
         }
         for block in events.after(stored.or(self.after)) {
             let block = match (block, journal.as_deref_mut().filter(|it| it.is_remembered())) {
-                // Whoever makes a new network deletes the file, and does not know of the position file.
                 (Err(error), Some(remembered)) if error.is(ErrorKind::PositionForeign) => {
                     remembered.forget("the node is on another network");
                     return self.follow(client, last, journal, out);

@@ -82,6 +82,11 @@ pub(super) fn folder(home: &Home) -> Vec<Finding> {
 /// Gives the node's user what [`folder`] finds to be another user's.
 pub(super) fn fix_owners(out: &mut dyn Write, home: &Home) -> Result<()> {
     let ownership = home.ownership().with_context(|| format!("{} does not exist", home.path().display()))?;
+    ensure!(
+        ownership.user != 0 || ownership.parts().iter().all(|part| part.found.uid() == 0),
+        "root owns {}, but not all in it, so the node's user is unknown: give that user the folder first",
+        home.path().display()
+    );
     let (results, mut failures) = (ownership.give_back(), 0);
     for (path, result) in &results {
         let path = path.to_string_lossy();

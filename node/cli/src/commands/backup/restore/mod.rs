@@ -95,12 +95,14 @@ impl Restore {
     fn restore(&self, out: &mut dyn Write, set: &Unpacked, data: &Path, home: Option<&Home>) -> Result<()> {
         let failure = || format!("{}: nothing was restored", set.name());
         let saved = self.saved(set.folder(), home)?;
-        let network = Network::choose(&self.place, self.network.as_deref(), saved.as_ref().ok())?;
+        // Nothing seals the file beside dumps, so it never overrules a given one.
+        let offered = saved.as_ref().ok().filter(|_| !self.dumps || self.network.is_none());
+        let network = Network::choose(&self.place, self.network.as_deref(), offered)?;
         let staged = with_progress(|progress| self.stage(set, data, network.as_ref(), progress))?;
         let notes = self.check(out, &staged, network.as_ref()).with_context(failure)?;
-        let guard = |network: &Network| votes::guard(staged.folder(), home, &network.genesis);
-        let unguarded = network.as_ref().filter(|_| !self.no_ledger).map_or(Ok(None), guard);
-        let unguarded = unguarded.with_context(failure)?;
+        let warn = |network: &Network| votes::warning(staged.folder(), home, &network.genesis);
+        let voteless = network.as_ref().filter(|_| !self.no_ledger).map_or(Ok(None), warn);
+        let voteless = voteless.with_context(failure)?;
         let maker = match &saved {
             Ok(_) if !self.dumps => Maker::This,
             Err(error) if error.is::<OtherNode>() => {
@@ -150,7 +152,7 @@ impl Restore {
             ),
             Some(Origin::Folder | Origin::Given) => None,
         });
-        gaps.extend(home.into_iter().flat_map(gaps::of).chain(unguarded));
+        gaps.extend(home.into_iter().flat_map(gaps::of).chain(voteless));
         gaps.iter().for_each(|gap| eprintln!("warning: {}", printable(gap)));
         network.filter(|_| !self.no_ledger).map_or(Ok(()), |network| advise(out, data, &network.genesis))
     }

@@ -3,19 +3,16 @@
 use std::path::Path;
 
 use anyhow::Result;
+use consensus::RecordKey;
 use consensus::record::ARCHIVE_TAG;
-use consensus::{Record, RecordKey};
 use genesis::Genesis;
-use ledger::store::epochs;
 
 use crate::place::committee_in;
-use dgt::clusters::has_spare;
 use dgt::home::vote_keys::VoteKeys;
 use dgt::home::{Home, unused};
 
-/// Marks such a set's staged vote store as outdated, so that the node asks its peers, as after any other restore.
-/// Returns a warning instead if the peers could never answer.
-pub(super) fn guard(staged: &Path, home: Option<&Home>, genesis: &Genesis) -> Result<Option<String>> {
+/// It only warns: if all validators were restored from such sets, none could tell the others how far they have voted.
+pub(super) fn warning(staged: &Path, home: Option<&Home>, genesis: &Genesis) -> Result<Option<String>> {
     // That file shows whether the node has run since.
     if home.is_some_and(|home| home.vote_generation_file().exists()) {
         return Ok(None);
@@ -28,18 +25,7 @@ pub(super) fn guard(staged: &Path, home: Option<&Home>, genesis: &Genesis) -> Re
         [] => home.is_some_and(|home| VoteKeys::read(home).is_ok_and(|it| it.seat_in(&committee).is_some())),
         _ => return Ok(None),
     };
-    if !is_validator || committee.validators().count() == 1 {
-        return Ok(None);
-    }
-    if !has_spare(&committee) {
-        return Ok(Some(
-            "the set has no vote, so the node takes itself for new. If it has voted since the backup, it may sign \
-             twice: then run `dgt next-start --restored` before you start it"
-                .to_owned(),
-        ));
-    }
-    let epoch = epochs::newest_in(staged)?.map_or(0, |epoch| epoch.number);
-    let guard = Record::Guard { epoch, bound: None };
-    votes.write(&[(guard.key().encode(), Some(guard.value()))])?;
-    Ok(None)
+    let warning = "the set has no vote, so the node takes itself for new. If it has voted since the backup, it may sign \
+                   twice: then run `dgt next-start --restored` before you start it";
+    Ok((is_validator && committee.validators().count() > 1).then(|| warning.to_owned()))
 }

@@ -326,6 +326,13 @@ mod tests {
     }
 
     #[test]
+    fn the_commands_own_messages_are_no_other_content() {
+        let (_folder, path) = file_with(b"note: events has no lines any more\nwarning: no answer\n");
+        assert!(open(&path).unwrap().append(&block(1)).unwrap());
+        assert_eq!(open(&path).unwrap().position(), Some(block(1).position));
+    }
+
+    #[test]
     fn a_line_does_not_count_if_its_file_has_lost_its_name() {
         let (_folder, path) = file_with(b"");
         let mut journal = open(&path).unwrap();

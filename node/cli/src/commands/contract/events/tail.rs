@@ -10,6 +10,8 @@ use serde::Deserialize;
 
 const LINE_START: &[u8] = br#"{"block_id":""#;
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+/// A script may send standard error to the same file.
+const OWN_MESSAGES: [&str; 3] = ["note: ", "warning: ", "error: "];
 const FOREIGN: &str = "it has other content than events, or is not UTF-8; move it away, or choose a new file";
 /// How far back the last block is looked for. A block's line has at most half as many bytes.
 const SEARCHED_BYTES: u64 = 512 << 20;
@@ -84,7 +86,8 @@ impl Line {
         let mut head = vec![0; (end - start).min(64) as usize];
         file.read_exact_at(&mut head, start)?;
         let text = head.strip_prefix(BYTE_ORDER_MARK).unwrap_or(&head);
-        if text.trim_ascii().is_empty() && head.len() as u64 == end - start {
+        let is_own_message = OWN_MESSAGES.iter().any(|start| text.starts_with(start.as_bytes()));
+        if is_own_message || text.trim_ascii().is_empty() && head.len() as u64 == end - start {
             return Ok(Self::Blank);
         }
         let from = file.seek(SeekFrom::Start(start + (head.len() - text.len()) as u64))?;
