@@ -177,7 +177,7 @@ fn invalid_networks_are_refused_with_a_specific_message() {
             s.other.insert("sawtooth.validator.transaction_families".into(), "[]".into());
         }),
         ("settings.protocol: 6 is invalid; this dgt supports 2 to 5. Install the newer", |s, _| {
-            s.protocol = Some(6)
+            s.protocol = Some(6);
         }),
         ("settings.protocol: 1 is invalid", |s, _| s.protocol = Some(1)),
         ("settings.other must not contain dgt.protocol", |s, _| {

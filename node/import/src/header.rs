@@ -10,7 +10,7 @@ use crate::file::TableFile;
 use crate::names::{self, CellUse, gist};
 use crate::options::CsvOptions;
 use crate::records::{CsvCell, CsvRecord, RECORD_BYTES, is_value};
-use crate::separator::{Separator, SeparatorChoice};
+use crate::separator::{RARE, Separator, SeparatorChoice};
 use crate::shape::{FileShape, RecordOutline};
 use crate::source::ImportError;
 
@@ -258,6 +258,16 @@ fn by_shape(
     if !is_preferred && let Some(doubt) = doubt {
         return Err(doubt);
     }
+    let is_in_every_line = |sign: &&str| {
+        let counts = Vec::from_iter(chosen.records.iter().map(|it| it.text.matches(sign).count()));
+        counts.len() > 1 && counts.iter().all(|count| *count > 0 && *count == counts[0])
+    };
+    let doubt = doubt.or_else(|| {
+        let sign = RARE.iter().find(is_in_every_line).filter(|_| chosen.shape.is_single_column)?;
+        Some(format!(
+            "the file seems to have one column; if {sign} separates its cells, add --separator '{sign}'"
+        ))
+    });
     let note = (!is_preferred).then(|| format!("the file has {reading}; if not, add --separator SIGN"));
     file.settle(SeparatorChoice { separator: chosen.separator, note, doubt });
     Ok(chosen)

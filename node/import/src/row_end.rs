@@ -25,28 +25,37 @@ impl RowEnd {
     ) -> Option<Self> {
         let records = records.take(SAMPLED).map_while(Result::ok);
         let rows = records.filter(|it| it.flaw.is_none() && it.cells.len() >= width && it.filled_width() > 0);
-        let (mut cells, mut has_point) = (None, false);
-        // For each decimal sign, the first value that may have been cut, as long as every row has one.
-        let mut cut_values = [None, None];
-        for (index, row) in rows.enumerate() {
-            if row.cells.len() == width || *cells.get_or_insert(row.cells.len()) != row.cells.len() {
-                return None;
-            }
-            let texts = || row.cells.iter().map(|cell| cell.text.trim());
-            has_point =
-                has_point || texts().any(|it| it.contains('.') && DecimalSign::Point.read(it).is_some());
-            for (sign, first) in [DecimalSign::Point, DecimalSign::Comma].into_iter().zip(&mut cut_values) {
-                let value = row.cells.windows(2).find_map(|pair| {
-                    let [left, right] = pair else { return None };
-                    let whole = format!("{}{}{}", left.text, char::from(separator), right.text);
-                    let is_bare = pair.iter().all(|it| !it.is_quoted && !it.text.trim().is_empty());
-                    let is_prose = !is_padded && separator != b'\t' && right.text.starts_with(' ');
-                    (is_bare && (is_prose || sign.read(whole.trim()).is_some())).then_some(whole)
-                });
-                *first = if index == 0 { value.as_deref().map(quoted) } else { value.and(first.take()) };
-            }
+        let mut rows = Vec::from_iter(rows);
+        // A footer may lack the last separator.
+        let footer = rows.iter().rev().take_while(|row| row.cells.len() == width).count();
+        rows.truncate(rows.len() - if footer * 2 < rows.len() { footer } else { 0 });
+        let cells = rows.first()?.cells.len();
+        if cells == width || rows.iter().any(|row| row.cells.len() != cells) {
+            return None;
         }
-        let [with_point, with_comma] = cut_values;
-        Some(Self { cells: cells?, cut_value: with_point.or(with_comma.filter(|_| !has_point)) })
+        let is_number = |sign: DecimalSign, text: &str| sign.read(text.trim()).is_some();
+        let mut texts = rows.iter().flat_map(|row| &row.cells).map(|cell| &cell.text);
+        let has_point = texts.any(|text| text.contains('.') && is_number(DecimalSign::Point, text));
+        let cut_value = |row: &CsvRecord, sign: DecimalSign| {
+            row.cells.windows(2).find_map(|pair| {
+                let [left, right] = pair else { return None };
+                let joined = |right: &str| format!("{}{}{right}", left.text, char::from(separator));
+                // A unit may follow a number.
+                let digits = right.text.split(' ').next().unwrap_or_default();
+                let is_bare = pair.iter().all(|it| !it.is_quoted && !it.text.trim().is_empty());
+                let is_prose = !is_padded && separator != b'\t' && right.text.starts_with(' ');
+                // Beside numbers with a point, only cents suggest a decimal comma.
+                let is_likely = matches!(sign, DecimalSign::Point) || !has_point || digits.len() == 2;
+                let is_cut =
+                    [&right.text, digits].iter().any(|it| !it.is_empty() && is_number(sign, &joined(it)));
+                (is_bare && (is_prose || is_likely && is_cut)).then(|| quoted(&joined(&right.text)))
+            })
+        };
+        let in_every_row =
+            |sign| rows.iter().map(|row| cut_value(row, sign)).reduce(|first, next| next.and(first))?;
+        Some(Self {
+            cells,
+            cut_value: [DecimalSign::Point, DecimalSign::Comma].into_iter().find_map(in_every_row),
+        })
     }
 }

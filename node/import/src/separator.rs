@@ -5,6 +5,8 @@ use std::str::FromStr;
 
 /// The separators that are detected.
 pub(crate) const USUAL: &[u8] = b",;\t|";
+/// These are only suggested, because releases have read such files as one column.
+pub(crate) const RARE: [&str; 3] = ["~", "^", "#"];
 const NAMES: [(u8, &str); 4] = [(b',', "comma"), (b';', "semicolon"), (b'\t', "tab"), (b'|', "bar")];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

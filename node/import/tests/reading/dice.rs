@@ -10,6 +10,7 @@ pub(crate) fn variable(name: &str) -> Option<u64> {
 }
 
 impl Dice {
+    #[allow(clippy::print_stdout, reason = "a failed test shows its seed")]
     pub(crate) fn seeded() -> Self {
         let seed = variable("DGT_SEED").unwrap_or_else(|| RandomState::new().hash_one(()));
         println!("DGT_SEED={seed}");

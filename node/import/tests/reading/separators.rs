@@ -161,7 +161,6 @@ fn a_random_table_imports_as_written_or_names_the_flag_that_helps() {
             "{file:?} with {flag}: {outcome:?}"
         );
     }
-    println!("{unaided} of {count} tables need no --separator");
     assert!(unaided * 10 >= count * 8, "only {unaided} of {count} tables need no --separator");
 }
 
@@ -172,6 +171,7 @@ fn a_file_of_one_column_is_not_split() {
         assert_eq!((outcome.columns, outcome.rows.len()), (vec!["alpha".to_owned()], 2));
         assert_eq!(outcome.warnings + &outcome.errors, "");
     }
+    assert_says(&create("alpha~beta\nRent~850.00\nPay~10.00\n").warnings, "add --separator '~'");
     let names = "alpha\nSmith, John\nDoe, Jane\n";
     assert_says(
         &create(names).warnings,
@@ -217,9 +217,16 @@ fn a_long_title_is_not_imported_and_names_its_flag() {
 fn rows_may_end_with_a_separator_unless_it_can_come_from_a_value() {
     let outcome = create("alpha,beta,gamma,delta\nBTC,5.38,1,2,\nETH,5.60,3,4,\n");
     assert_eq!(outcome.rows, ["1|BTC|5.38|1|2", "2|ETH|5.60|3|4"], "{outcome:?}");
-    for (rows, value) in
-        [("a,1,5,\nb,2,5,", "1,5"), ("a,1,250.50,", "1,250.50"), ("Doe, Jane,5.5,", "Doe, Jane")]
-    {
+    let outcome = create("alpha,beta\nRent,850.00,\nPay,2.10,\nBalance,7.00\n");
+    assert_eq!(outcome.rows, ["1|Rent|850.00", "2|Pay|2.10", "3|Balance|7.00"], "{outcome:?}");
+    for (rows, value) in [
+        ("a,1,5,\nb,2,5,", "1,5"),
+        ("a,1,250.50,", "1,250.50"),
+        ("Doe, Jane,5.5,", "Doe, Jane"),
+        ("a,1.250,50,\nb,19,90,", "1.250,50"),
+        ("a,19,90 EUR,\nb,5,10 S,", "19,90 EUR"),
+        ("1.5,19,90,\n2.5,850,50,", "19,90"),
+    ] {
         let outcome = create(&format!("alpha,beta,gamma\n{rows}"));
         assert_says(&outcome.errors, &format!("put values such as {value:?} in quotes"));
     }

@@ -54,6 +54,8 @@ fn a_row_is_not_stored_again_under_the_key_of_the_other_reading() {
     assert_says_all(&refusal, &["line 3 would be stored twice", "--cells plain"]);
     user.ok("dgt container import old t.xlsx --cells plain");
     assert_eq!(user.ok("dgt container export old"), "id,total\n1001,100\n1002,250\n");
+    user.ok("dgt container delete old 1001; dgt container put old id=INV-1001 total=100");
+    user.refused("dgt container import old t.xlsx", "delete the rows of one kind first");
 
     for _ in 0..2 {
         let output = user.ok("dgt container import new t.xlsx 2>&1");

@@ -152,7 +152,7 @@ fn what_roots_own_commands_leave_is_given_back_but_no_target_of_a_link() {
 
 mod long {
     use tests::docker::{HOME, Release, compose_program, image};
-    use tests::node::names;
+    use tests::node::{Node, names};
 
     use super::{Form, FullSite, Lent, USER, assert_says, assert_says_all};
 
@@ -176,7 +176,7 @@ mod long {
         for name in names(&node.home.data()).iter().filter(|name| name.ends_with(".lmdb")) {
             node.root.ok(&format!("umask 077; file=$DGT_HOME/data/{name}; {RELOAD}"));
             // The node runs without its private store.
-            let said = node.start().spawn().serving().map_or_else(|ended| ended.failed(1), |it| it.stop());
+            let said = node.start().spawn().serving().map_or_else(|ended| ended.failed(1), Node::stop);
             let doctor = node.root.run("$AS_NODE doctor -F json").stdout;
             for text in [said, doctor, node.root.fails("$AS_NODE verify --quick")] {
                 assert_says_all(&text, &[name, &node.fix()]);

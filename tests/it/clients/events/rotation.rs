@@ -119,6 +119,7 @@ fn while_it_runs_no_habit_loses_or_repeats_an_event() {
         user.ok(&format!(": > said; {habit}"));
         catch_up(habit);
         assert_told(&user.read("said"), (habit, words));
+        assert_eq!(user.read("said").contains("was deleted"), habit.ends_with("rm log"), "{habit}");
     }
 }
 

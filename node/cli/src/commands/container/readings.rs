@@ -104,9 +104,16 @@ impl ReadingTrial<'_> {
             None => (&held.shown, &held.plain, "without its format"),
         };
         if let Some(line) = other.difference(own).next() {
+            let advice = match own.difference(other).next() {
+                Some(line) => format!(
+                    "it has line {line} under the other kind of key, so either value of --cells would double rows: \
+                     delete the rows of one kind first"
+                ),
+                None => FLAGS.to_owned(),
+            };
             bail!(
                 "line {line} would be stored twice, because {} has it under the key {reading}; nothing was imported; \
-                 {FLAGS}",
+                 {advice}",
                 self.name
             );
         }

@@ -8,7 +8,7 @@
 //! If somebody else changes the file, it is opened again by the same rules as at a start.
 
 use std::fmt::Display;
-use std::fs::{DirEntry, File};
+use std::fs::{DirEntry, File, Metadata};
 use std::io::{ErrorKind, Write as _};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
@@ -66,9 +66,18 @@ impl Journal {
     pub(super) fn reopen(self) -> Result<Self> {
         std::thread::sleep(SETTLING);
         let Self { path, select, file, position_file, written, start, .. } = self;
-        let mode = file.metadata().mode();
+        let (mode, is_deleted) = (file.metadata().mode(), file.is_deleted());
         drop((file, position_file));
-        Self::open_after(&path, mode, &select, start, written)
+        let journal = Self::open_after(&path, mode, &select, start, written)?;
+        // A program that compresses a file deletes it, too, with the lines that came after it had read to the end.
+        if is_deleted && let Some(Written { position, file: None }) = journal.written {
+            journal.warn(format_args!(
+                "was deleted while it was written. If its copy ends before block {}, events are missing: fetch them \
+                 with --after. Rename a file before you compress it",
+                position.height
+            ));
+        }
+        Ok(journal)
     }
 
     fn open_after(
@@ -211,7 +220,7 @@ impl Journal {
         let name = path.file_name()?.as_encoded_bytes();
         let end = |entry: DirEntry| {
             entry.file_name().as_encoded_bytes().strip_prefix(name).filter(|rest| !rest.is_empty())?;
-            let made = entry.metadata().ok().filter(|it| it.is_file())?.modified().ok()?;
+            let made = entry.metadata().ok().filter(Metadata::is_file)?.modified().ok()?;
             emptied.duration_since(made).ok().filter(|age| *age <= COPY_AGE)?;
             let last = Tail::of(&File::open(entry.path()).ok()?).ok()?.last?;
             last.follows(&self.select).then_some((made, last.position))

@@ -2,7 +2,7 @@
 
 use std::fs::{File, Metadata, OpenOptions, TryLockError};
 use std::io::{Error, ErrorKind, Result, stderr};
-use std::os::fd::AsFd as _;
+use std::os::fd::{AsFd as _, AsRawFd as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
@@ -37,6 +37,14 @@ impl WatchedFile {
 
     pub(super) fn is_changed(&self) -> bool {
         self.found(self.metadata.len()).is_none_or(|it| it.modified().ok() != self.metadata.modified().ok())
+    }
+
+    /// Whether it was deleted under its own name, and not renamed first. Only Linux tells.
+    pub(super) fn is_deleted(&self) -> bool {
+        let mut deleted = self.path.file_name().unwrap_or_default().to_owned();
+        deleted.push(" (deleted)");
+        std::fs::read_link(format!("/proc/self/fd/{}", self.file.as_raw_fd()))
+            .is_ok_and(|it| it.ends_with(deleted))
     }
 
     /// Makes a durable change, after which the file has this length. Returns `false` if somebody else came in between,
