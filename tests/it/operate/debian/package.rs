@@ -52,6 +52,16 @@ mod long {
         std::fs::create_dir(&folder).unwrap();
         let packages = home.scratch("");
         build(&packages);
+        let user = home.user().with("PACKAGES", &packages);
+        let checked = user.ok(r#"cd "$PACKAGES" && sha256sum --check *.deb.sha256"#);
+        assert_eq!(checked.matches(".deb: OK").count(), 2, "{checked}");
+        for (name, library) in [("dgt", "libsqlite3-sys"), ("dgt-hsm", "cryptoki")] {
+            for file in ["NOTICES.txt", "bom.cdx.json"] {
+                let unpack = format!(r#"dpkg-deb --fsys-tarfile "$PACKAGES"/{name}_*.deb"#);
+                let text = user.ok(&format!("{unpack} | tar -xO ./usr/share/doc/{name}/{file}"));
+                assert!(text.contains(library) && !text.contains("proptest"), "{file} of {name}");
+            }
+        }
         let life = workspace::root().join("tests/it/operate/debian/life.sh");
         let ran =
             run(Command::new("unshare").args(["--mount", "--net", "sh"]).args([&life, &folder, &packages]));

@@ -1,6 +1,7 @@
 //! Runs networks in Docker containers to test fault tolerance, the Docker image's guarantees, and operator tasks.
 
 mod companies;
+mod image;
 mod limits;
 mod long {
     mod joining;
