@@ -263,7 +263,7 @@ fn by_shape(
         counts.len() > 1 && counts.iter().all(|count| *count > 0 && *count == counts[0])
     };
     let doubt = doubt.or_else(|| {
-        let sign = RARE.iter().find(is_in_every_line).filter(|_| chosen.shape.is_single_column)?;
+        let sign = RARE.into_iter().find(is_in_every_line).filter(|_| chosen.shape.is_single_column)?;
         Some(format!(
             "the file seems to have one column; if {sign} separates its cells, add --separator '{sign}'"
         ))
