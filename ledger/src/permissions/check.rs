@@ -209,10 +209,12 @@ impl SignerCheck<'_> {
         let id = self.permissions.people(self.state)?.admin_keys.id_of(&key);
         // Policies judge the id. But no entry that denies a key may be evaded by acting as that key, or through it.
         let actor = actor.and_then(|text| text.parse().ok()).map(|actor: Actor| actor.key());
-        let named = actor.iter().chain([&key]).find_map(|key| restriction.filter.denial_of(key));
-        let Rule::DenyAfter(groups) = named.unwrap_or_else(|| restriction.filter.rule(&id)) else {
-            return Ok(None);
-        };
+        let named = actor.iter().chain([&key]).filter_map(|key| restriction.filter.denial_of(key));
+        let denials = named.chain([restriction.filter.rule(&id)]).filter_map(|rule| match rule {
+            Rule::Permit => None,
+            Rule::DenyAfter(groups) => Some(groups),
+        });
+        let Some(groups) = denials.min() else { return Ok(None) };
         let standing = if groups == 0 { None } else { self.standing(id)? };
         let user = standing.clone().and_then(Standing::into_user);
         if user.is_some_and(|user| restriction.filter.admits(&user, groups)) {

@@ -70,7 +70,7 @@ impl Actor {
         match self {
             Self::LaterKey(key) if admin_keys.is_later(key) && admin_keys.id_of(key) == id => Ok(None),
             Self::LaterKey(key) => Err(format!("{key} is no later admin key of the signer's member")),
-            // Its users are void, and a vote must freeze no money.
+            // Its users are void, so nobody else could reach what its roles own.
             Self::Role { member, .. } if *member == id && is_former_member => Ok(None),
             Self::Role { member, role } => {
                 let user =

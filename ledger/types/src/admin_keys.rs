@@ -123,13 +123,19 @@ impl fmt::Display for AdminKeys {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Step {
     pub id: PublicKey,
-    /// The new key, and its signature of the [`consent`].
+    /// The new key, and its signature of the [`consent`] or the [`consent_to_vote`].
     pub new: Option<(PublicKey, Signature)>,
 }
 
 /// What a key signs to become a member's admin key.
 pub fn consent(network: NetworkId, id: &PublicKey, key: &PublicKey) -> String {
     format!("dgt-admin:{network}:{id}:{key}")
+}
+
+/// Like [`consent`], for a step that the other members vote on. A thief who saw that proposal could otherwise submit it
+/// as the member's own, and so avoid the pause of private values.
+pub fn consent_to_vote(network: NetworkId, id: &PublicKey, key: &PublicKey) -> String {
+    format!("dgt-admin-voted:{network}:{id}:{key}")
 }
 
 impl FromStr for Step {

@@ -2,7 +2,7 @@
 
 use ledger::execute::{Draft, Simulator};
 use ledger_types::acting::{Actor, role_key};
-use ledger_types::admin_keys::{AdminKeys, Step, UNVOTED, consent};
+use ledger_types::admin_keys::{AdminKeys, Step, UNVOTED, consent, consent_to_vote};
 use ledger_types::contract::{self, ContractSetting};
 use ledger_types::identity::{ALLOWED_KEYS, BATCH_SIGNER};
 use ledger_types::proto::client as proto;
@@ -11,7 +11,7 @@ use ledger_types::receipt::Receipt;
 use ledger_types::setting::{
     self, ADMIN_KEYS, APPROVAL_THRESHOLD, AUTHORIZED_KEYS, PROTOCOL, TRANSACTION_FAMILIES,
 };
-use ledger_types::{Protocol, nonce};
+use ledger_types::{NetworkId, Protocol, PublicKey, nonce};
 use tests::load::fresh;
 use tests::notes::{call, definition, module};
 use tests::tables::{create, index, put, put_texts};
@@ -25,6 +25,8 @@ use crate::execution::members::{OK, Site, change, named, public, write};
 const RETIRED: &str = "was replaced, and signs nothing";
 const USED: &str = "is or was an admin key";
 const MEMBERS: [&str; 4] = ["admin", "beta", "gamma", "delta"];
+
+type Consent = fn(NetworkId, &PublicKey, &PublicKey) -> String;
 
 impl Site {
     /// A closed network of [`MEMBERS`], in which two votes decide. All but `delta` have opened their lines.
@@ -45,18 +47,23 @@ impl Site {
         self.ok("admin", propose(&contract::key("who"), &who.to_json(), ""));
     }
 
-    fn step(&self, id: &str, new: &str) -> String {
+    fn step(&self, id: &str, new: &str, consent: Consent) -> String {
         let (id, key) = (public(id), public(new));
         let signature = named(new).sign(consent(self.chain.slot(0).network_id, &id, &key).as_bytes());
         Step { id, new: Some((key, signature)) }.to_string()
     }
 
     fn replacement(&self, id: &str, new: &str) -> UnsignedTransaction {
-        propose(ADMIN_KEYS, &self.step(id, new), "")
+        propose(ADMIN_KEYS, &self.step(id, new, consent), "")
+    }
+
+    /// Another member's proposal.
+    fn motion(&self, id: &str, new: &str) -> UnsignedTransaction {
+        propose(ADMIN_KEYS, &self.step(id, new, consent_to_vote), "")
     }
 
     fn vote_on(&self, id: &str, new: &str, accept: bool) -> UnsignedTransaction {
-        vote(ADMIN_KEYS, &proposal_id(ADMIN_KEYS, &self.step(id, new), ""), accept)
+        vote(ADMIN_KEYS, &proposal_id(ADMIN_KEYS, &self.step(id, new, consent_to_vote), ""), accept)
     }
 
     /// `gamma` and `delta` make these the members.
@@ -179,7 +186,7 @@ fn a3_a_replacement_changes_only_its_setting_and_the_open_proposals() {
         changed(site.receipt("beta", site.replacement("beta", "second"))),
         [setting::address(ADMIN_KEYS)]
     );
-    site.ok("admin", site.replacement("beta", "voted"));
+    site.ok("admin", site.motion("beta", "voted"));
     let mut expected = [ADMIN_KEYS, setting::PROPOSALS].map(setting::address);
     expected.sort();
     assert_eq!(changed(site.receipt("gamma", site.vote_on("beta", "voted", true))), expected);
@@ -192,7 +199,7 @@ fn a4_a_key_acts_only_by_its_consent() {
     for (signer, text) in [
         ("beta", consent(network, &id, &key)),
         ("second", consent(network, &public("admin"), &key)),
-        ("second", consent(ledger_types::NetworkId::ZERO, &id, &key)),
+        ("second", consent(NetworkId::ZERO, &id, &key)),
     ] {
         let step = Step { id, new: Some((key, named(signer).sign(text.as_bytes()))) }.to_string();
         for proposer in ["beta", "admin"] {
@@ -205,10 +212,10 @@ fn a4_a_key_acts_only_by_its_consent() {
 #[test]
 fn a4_a_majority_cannot_take_a_key_that_has_not_opened_its_line() {
     let mut site = Site::consortium();
-    site.refuses("admin", site.replacement("rich", "loot"), "is no member");
+    site.refuses("admin", site.motion("rich", "loot"), "is no member");
     site.elect(&["admin", "beta", "gamma", "delta", "rich"]);
     for victim in ["rich", "delta"] {
-        for step in [site.step(victim, "loot"), public(victim).to_string()] {
+        for step in [site.step(victim, "loot", consent_to_vote), public(victim).to_string()] {
             site.refuses("admin", propose(ADMIN_KEYS, &step, ""), "itself can open its line");
         }
     }
@@ -218,16 +225,16 @@ fn a4_a_majority_cannot_take_a_key_that_has_not_opened_its_line() {
 fn a4_a_vote_needs_two_others_whatever_the_threshold() {
     let mut site = Site::open(5);
     site.ok("beta", site.replacement("beta", "second"));
-    site.refuses("admin", site.replacement("beta", "voted"), "needs two other members");
+    site.refuses("admin", site.motion("beta", "voted"), "needs two other members");
     site.vote_for(&["admin", "beta", "gamma"]);
-    site.ok("admin", site.replacement("beta", "voted"));
+    site.ok("admin", site.motion("beta", "voted"));
     site.assert_present("beta", "second");
     site.ok("gamma", site.vote_on("beta", "voted", true));
     site.assert_present("beta", "voted");
 
     // Nor does it need the member's own, if the threshold is all of them.
     site.ok("admin", propose(APPROVAL_THRESHOLD, "3", ""));
-    site.ok("admin", site.replacement("beta", "again"));
+    site.ok("admin", site.motion("beta", "again"));
     site.ok("gamma", site.vote_on("beta", "again", true));
     site.assert_present("beta", "again");
 }
@@ -238,8 +245,9 @@ fn a5_a_thief_can_neither_close_nor_outrun_the_vote_but_its_other_deeds_stay() {
     site.ok("beta", site.replacement("beta", "thief"));
     site.ok("thief", site.enrolment("beta", "accomplice", 1, terms("friend", &[], None)));
     for (id, new) in [("beta", "voted"), ("beta", "rival"), ("gamma", "other")] {
-        site.ok("admin", site.replacement(id, new));
+        site.ok("admin", site.motion(id, new));
     }
+    site.refuses("thief", site.motion("beta", "voted"), "The consent is not");
     site.ok("thief", site.replacement("beta", "thief-2"));
     for accept in [false, true] {
         site.refuses("thief-2", site.vote_on("beta", "voted", accept), "has no vote on the replacement");
@@ -259,7 +267,7 @@ fn a5_a_thief_can_neither_close_nor_outrun_the_vote_but_its_other_deeds_stay() {
 fn a5_of_two_replacements_in_a_block_only_the_vote_can_come_second() {
     for is_vote_first in [false, true] {
         let mut site = Site::consortium();
-        site.ok("admin", site.replacement("beta", "voted"));
+        site.ok("admin", site.motion("beta", "voted"));
         let mut batches =
             [by("beta", site.replacement("beta", "thief")), by("gamma", site.vote_on("beta", "voted", true))];
         batches.rotate_left(is_vote_first.into());
@@ -278,7 +286,7 @@ fn a_member_cannot_grow_its_line_without_bound() {
         present = new;
     }
     site.refuses(&present, site.replacement("beta", "voted"), "another member must propose the next");
-    site.ok("admin", site.replacement("beta", "voted"));
+    site.ok("admin", site.motion("beta", "voted"));
     site.ok("gamma", site.vote_on("beta", "voted", true));
     site.ok("voted", site.replacement("beta", "own"));
 }
@@ -310,7 +318,7 @@ fn a_member_that_is_voted_out_keeps_its_roles_money_and_can_return() {
     site.elect(&["admin", "gamma", "delta"]);
     site.refuses("ann", site.as_teller(spend()), "is no user of");
     site.refuses("beta", site.as_teller(spend()), RETIRED);
-    site.refuses("admin", site.replacement("beta", "loot"), "is no member");
+    site.refuses("admin", site.motion("beta", "loot"), "is no member");
     site.ok("second", site.as_teller(spend()));
 
     site.elect(&MEMBERS);
@@ -385,6 +393,20 @@ fn a7_only_a_present_user_with_the_role_acts_for_it() {
         let nonce = format!("dgt-network:{}@{actor}:", site.chain.slot(0).network_id);
         site.refuses("bob", spend().with_nonce(nonce), "To act for another");
     }
+}
+
+#[test]
+fn a_later_denial_of_a_role_does_not_cancel_an_earlier_one_of_its_user() {
+    let mut site = Site::open(5);
+    ["ann", "bob"].into_iter().for_each(|user| site.enrol("beta", user, &["teller"], None));
+    let entries = [
+        (DenyKey, public("bob").to_string()),
+        (PermitKey, format!("member:{}:teller", public("beta"))),
+        (DenyKey, teller().key().to_string()),
+    ];
+    site.ok("admin", identity::Payload::policy("default", entries).transaction());
+    site.ok("ann", site.as_teller(wallet(bgt::Verb::Set)));
+    site.refuses("bob", site.as_teller(spend()), "is not permitted");
 }
 
 #[test]

@@ -129,7 +129,12 @@ impl TableSchema {
 
     /// Validates a row and returns it in stored form: values are converted to the column types, and trailing NULLs are
     /// removed.
-    pub fn check_row(&self, mut row: Row) -> Result<Row, RowError> {
+    pub fn check_row(&self, row: Row) -> Result<Row, RowError> {
+        self.check_row_after(row, &[])
+    }
+
+    /// Like [`Self::check_row`], but an indexed value may be as large as it is in the `old` row. The index may be newer.
+    pub fn check_row_after(&self, mut row: Row, old: &[Value]) -> Result<Row, RowError> {
         if row.len() > self.columns.len() {
             return Err(format!(
                 "too many values: got {}, expected at most {}",
@@ -140,7 +145,13 @@ impl TableSchema {
         }
         let used = row.iter().rposition(|value| *value != Value::Null).map_or(0, |last| last + 1);
         row.resize(used.max(self.required), Value::Null);
-        let accepted = row.into_iter().zip(&self.columns).map(|(value, column)| column.accept(value));
+        let accepted =
+            row.into_iter().zip(&self.columns).enumerate().map(|(at, (value, column))| {
+                match column.indexed && old.get(at) == Some(&value) && value.size() > KEY_BYTES {
+                    true => Column { indexed: false, ..column.clone() }.accept(value),
+                    false => column.accept(value),
+                }
+            });
         let row = accepted.collect::<Result<Row, _>>()?;
         check_key_size(self.key.iter().map(|position| &row[*position]))?;
         if encode_row(&row).len() > self.row_bytes {
@@ -152,15 +163,6 @@ impl TableSchema {
     /// Whether an indexed column has a value that is too large for that.
     pub fn exceeds_an_index(&self, row: &[Value]) -> bool {
         row.iter().zip(&self.columns).any(|(value, column)| column.indexed && value.size() > KEY_BYTES)
-    }
-
-    /// Like [`Self::check_row`], but an indexed value may be as large as it is in the `old` row. The index may be newer.
-    pub fn check_row_after(&self, row: Row, old: &[Value]) -> Result<Row, RowError> {
-        let column = |(at, column): (usize, &Column)| Column {
-            indexed: column.indexed && row.get(at) != old.get(at),
-            ..column.clone()
-        };
-        self.widened(self.columns.iter().enumerate().map(column).collect(), self.row_bytes).check_row(row)
     }
 
     pub fn check_key(&self, key: Row) -> Result<Row, RowError> {

@@ -3,10 +3,10 @@
 //! A member's own step applies at once. Any other needs the votes of the other members, and the member's own vote
 //! counts neither way, because a thief may cast it.
 
-use ledger_types::admin_keys::{AdminKeys, LaterKey, Step, UNVOTED, consent};
+use ledger_types::admin_keys::{AdminKeys, LaterKey, Step, UNVOTED, consent, consent_to_vote};
 use ledger_types::family::{ApplyError, Context};
 use ledger_types::proto::families::SettingProposal;
-use ledger_types::{Protocol, PublicKey, setting};
+use ledger_types::{NetworkId, Protocol, PublicKey, setting};
 
 use super::electorate::Electorate;
 use super::entries;
@@ -28,9 +28,10 @@ pub fn votes_to_replace(threshold: usize, members: usize) -> usize {
     threshold.min(members.saturating_sub(1)).max(2)
 }
 
-/// Whether a vote on a member's key is possible, and needs most members. Only then is an open line advisable.
+/// Whether a vote on a member's key is possible, needs most members, and needs no fewer than any other vote. Only then
+/// is an open line advisable.
 pub fn needs_a_majority(threshold: usize, members: usize) -> bool {
-    members >= 3 && 2 * threshold > members
+    members >= 3 && 2 * threshold > members && threshold < members
 }
 
 /// Those who vote on a member's new key.
@@ -63,12 +64,13 @@ pub(super) fn take_own(
             ));
         }
         Some((key, _)) => {
-            check_new(context, (&all, electorate), step)?;
+            check_new(context, (&all, electorate), step, consent)?;
             all.add(id, LaterKey { key, voted_ms: None });
         }
     }
     let text = all.to_string();
-    if text.len() > UNVOTED_BYTES {
+    // No vote can open a line, and only a member can.
+    if text.len() > UNVOTED_BYTES && step.new.is_some() {
         return reject(format!("The lines have {UNVOTED_BYTES} bytes, so only a vote can add to them"));
     }
     entries::write(context, setting::ADMIN_KEYS, &text)
@@ -93,7 +95,7 @@ pub(super) fn check_voted(
     if electorate.keys.len() < 3 {
         return reject("A vote on a member's key needs two other members".to_owned());
     }
-    check_new(context, (&all, electorate), step)?;
+    check_new(context, (&all, electorate), step, consent_to_vote)?;
     all.add(id, LaterKey { key, voted_ms: Some(context.block_time_ms()) });
     Ok(all)
 }
@@ -102,6 +104,7 @@ fn check_new(
     context: &mut dyn Context,
     (all, electorate): (&AdminKeys, &Electorate),
     step: &Step,
+    consent: fn(NetworkId, &PublicKey, &PublicKey) -> String,
 ) -> Result<(), ApplyError> {
     let Step { id, new: Some((key, signature)) } = step else { return Ok(()) };
     if all.is_later(id) {

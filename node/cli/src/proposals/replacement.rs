@@ -71,7 +71,7 @@ pub(super) fn advise(node: &Connection, key: &str, value: &str) {
     }
 }
 
-/// Says who could take a member over once its line is open, unless that needs more than half of all members. Returns
+/// Says who could take a member over once its line is open, unless an open line is advisable. Returns
 /// whether it has warned.
 pub(crate) fn warn_of_opening(node: &Connection, id: &PublicKey) -> Result<bool> {
     let (voters, name) = (Voters::read(node)?, name_of(node, id));
@@ -83,7 +83,9 @@ pub(crate) fn warn_of_opening(node: &Connection, id: &PublicKey) -> Result<bool>
         let who = match voters.threshold {
             _ if others.is_empty() => "any two members that are admitted later".to_owned(),
             1 => format!("any one of {}, by admitting a second key of its own,", others.join(", ")),
-            needed if others.len() > 1 => format!("any {needed} of {}", others.join(", ")),
+            needed if others.len() > 1 => {
+                format!("any {} of {}", needed.min(others.len() as _), others.join(", "))
+            }
             _ => format!("{} and a member that is admitted later", others.join(", ")),
         };
         tell(format_args!(

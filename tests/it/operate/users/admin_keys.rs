@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use tests::full_site::{Company, DEALS, Form, FullSite};
+use tests::node::{Home, Start};
 use tests::user::{assert_says, assert_says_all};
 
 const COIN: &str = r#"name = "DEC"
@@ -19,6 +20,20 @@ issuers = { needed = 1, members = ["id.pub"] }
 signers = { needed = 1, members = ["id.pub"] }
 "#;
 const PROPOSAL: &str = "$(dgt proposal list --filter dgt.admin_keys -F csv | tail -n 1 | cut -d, -f1)";
+
+#[test]
+fn block_0_does_not_let_two_replace_a_key_where_all_three_must_agree() {
+    for (threshold, is_open) in [(2, true), (3, false)] {
+        let home = Home::new();
+        home.user().with("DGT_HOME", home.path()).ok(&format!(
+            "for name in a b c; do dgt keygen $name --key-dir .; done
+             dgt genesis new --approval-threshold {threshold} $(sed 's/^/--authorized-key /' a.pub b.pub c.pub)"
+        ));
+        let node = Start::new(&home).arg("--network").arg("network.toml").serve();
+        let settings = node.user().ok("dgt settings list");
+        assert_eq!(settings.contains("dgt.admin_keys"), is_open, "{settings}");
+    }
+}
 
 #[test]
 #[ignore = "needs OpenSSL and ssh-agent"]

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use dgt_client::Client;
-use ledger_types::admin_keys::{Step, consent};
+use ledger_types::admin_keys::{Step, consent, consent_to_vote};
 use ledger_types::{Protocol, PublicKey, setting};
 use txfamilies::BatchSigner as _;
 
@@ -90,6 +90,7 @@ impl ReplaceKey {
             file.display()
         );
         ensure!(users::record(node, &key)?.is_none(), "{} is or was a user: name a new file", file.display());
+        let consent = if self.lost.is_some() { consent_to_vote } else { consent };
         let step =
             Step { id, new: Some((key, new.try_sign(consent(node.network_id()?, &id, &key).as_bytes())?)) };
         if self.lost.is_none() {
