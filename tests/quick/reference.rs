@@ -140,7 +140,8 @@ fn section(help: &Help, all: &[Help], shared: &[Shared<'_>]) -> String {
     if !options.is_empty() {
         links += &format!("\nShared options: {options}.\n");
     }
-    for paragraph in &help.paragraphs {
+    // The sections of a group's commands follow its own.
+    for paragraph in help.paragraphs.iter().filter(|it| !it.text.starts_with("Commands:")) {
         if paragraph.text.starts_with("Similar commands:") {
             let first = all.iter().find(|it| it.paragraphs.iter().any(|it| it.text == paragraph.text));
             if let Some(first) = first.filter(|it| it.command != help.command) {
@@ -166,8 +167,8 @@ fn the_page_of_commands_matches_the_help() {
     let helps = below(&[], &top);
     let shared = shared(&helps);
     let mut page = format!(
-        "# Commands\n\n{NOTE}\n\nThis is what `dgt help` prints, for the program and for each command. Options that \
-         many commands have are described once, under [Shared options](#shared-options), and each command links to \
+        "# Commands\n\n{NOTE}\n\nThis is what `dgt help` prints, for the program and for each command, without a group's list of \
+         commands. Options that many commands have are described once, under [Shared options](#shared-options), and each command links to \
          its own. `-h` and `--help` are left out: all commands have them, except the tools of `dgt mdb`.\n\n\
          ```text\n{}\n```\n",
         Vec::from_iter(top.trim_end().lines().map(str::trim_end)).join("\n")
