@@ -31,12 +31,12 @@ impl BlockScope<'_> {
             Family::Contract(target, _) if actor.is_some() && !target.deployed.contract.roles => {
                 let name = &target.deployed.name;
                 return Err(denied(format!(
-                    "Contract {name} takes no calls for a role until the members deploy it with --roles"
+                    "Contract {name} takes no calls for a role or a later key until the members deploy it with --roles"
                 )));
             }
             Family::Native(family) if family.takes_roles() => {}
             Family::Native(_) | Family::External(_) if actor.is_some() => {
-                return Err(denied(format!("Family {name} takes no transactions for a role")));
+                return Err(denied(format!("Family {name} takes no transactions for a role or a later key")));
             }
             _ => {}
         }

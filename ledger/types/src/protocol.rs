@@ -46,7 +46,7 @@ pub enum Protocol {
     /// - [`block_info`](crate::block_info), capital letters in the name of an external family, and Sabre modules that
     ///   import `invoke_smart_permission`.
     V4,
-    /// No release has it yet, so changes of execution go here. Adds to V4:
+    /// Adds to V4:
     /// - the number with which a network begins is part of its id.
     /// - [final rejections](crate::Rejection::is_final).
     /// - conditions on rows: version 1.1 of the family `container`.

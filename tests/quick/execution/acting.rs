@@ -240,6 +240,30 @@ fn a4_a_vote_needs_two_others_whatever_the_threshold() {
 }
 
 #[test]
+fn a5_a_thief_cannot_lock_out_one_of_two_members_who_decide_together() {
+    let mut site = Site::open(5);
+    site.ok("admin", propose(APPROVAL_THRESHOLD, "2", ""));
+    let answer = |site: &Site, new, accept| {
+        vote(ADMIN_KEYS, &proposal_id(ADMIN_KEYS, &site.step("beta", new, consent), ""), accept)
+    };
+    for new in ["thief", "thief-2", "second"] {
+        site.ok("beta", site.replacement("beta", new));
+    }
+    site.refuses("beta", answer(&site, "thief", true), "already has voted");
+    site.ok("admin", answer(&site, "thief-2", false));
+    site.assert_present("beta", "beta");
+    site.ok("admin", answer(&site, "second", true));
+    site.assert_present("beta", "second");
+    site.refuses("admin", answer(&site, "thief", true), "does not exist");
+    site.refuses("admin", site.motion("beta", "loot"), "needs two other members");
+
+    site.ok("second", site.replacement("beta", "third"));
+    site.ok("second", propose(APPROVAL_THRESHOLD, "1", ""));
+    site.ok("admin", vote(APPROVAL_THRESHOLD, &proposal_id(APPROVAL_THRESHOLD, "1", ""), true));
+    site.refuses("admin", answer(&site, "third", true), "does not exist");
+}
+
+#[test]
 fn a5_a_thief_can_neither_close_nor_outrun_the_vote_but_its_other_deeds_stay() {
     let mut site = Site::consortium();
     site.ok("beta", site.replacement("beta", "thief"));

@@ -299,8 +299,9 @@ impl<'a> ContainerAccess<'a> {
     }
 
     fn only_for<T>(&self, contract: &str) -> Result<T, ApplyError> {
+        let freed = if self.context.protocol() < Protocol::V5 { "is removed" } else { "no longer lists it" };
         reject(format!(
-            "{} is a table of contract {contract}, and only its calls change it. Once the contract is removed, the \
+            "{} is a table of contract {contract}, and only its calls change it. Once the contract {freed}, the \
              admins can drop it",
             self.name
         ))

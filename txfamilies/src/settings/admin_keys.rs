@@ -2,6 +2,9 @@
 //!
 //! A member's own step applies at once. Any other needs the votes of the other members, and the member's own vote
 //! counts neither way, because a thief may cast it.
+//!
+//! In a *pair*, two members decide only together. No vote could undo a thief's replacement there, so a member's own
+//! needs the other's vote.
 
 use ledger_types::admin_keys::{AdminKeys, LaterKey, Step, UNVOTED, consent, consent_to_vote};
 use ledger_types::family::{ApplyError, Context};
@@ -9,7 +12,6 @@ use ledger_types::proto::families::SettingProposal;
 use ledger_types::{NetworkId, Protocol, PublicKey, setting};
 
 use super::electorate::Electorate;
-use super::entries;
 use super::values::authorized_keys;
 
 /// The steps to verify a signature.
@@ -34,8 +36,15 @@ pub fn needs_a_majority(threshold: usize, members: usize) -> bool {
     members >= 3 && 2 * threshold > members && threshold < members
 }
 
-/// Those who vote on a member's new key.
-pub(super) fn others(electorate: &Electorate, id: &PublicKey) -> Electorate {
+pub(super) fn is_pair(electorate: &Electorate) -> bool {
+    electorate.keys.len() == 2 && electorate.threshold == 2
+}
+
+/// Those whose votes on a member's new key count.
+pub(super) fn voters(electorate: &Electorate, id: &PublicKey) -> Electorate {
+    if is_pair(electorate) {
+        return electorate.clone();
+    }
     let id = id.to_string();
     Electorate {
         keys: electorate.keys.iter().filter(|key| **key != id).cloned().collect(),
@@ -43,12 +52,12 @@ pub(super) fn others(electorate: &Electorate, id: &PublicKey) -> Electorate {
     }
 }
 
-/// Applies the step of the signer's own member, or one of block 0.
-pub(super) fn take_own(
+/// Checks a step that its own member has proposed, or block 0. Returns the setting's value after it.
+pub(super) fn check_own(
     context: &mut dyn Context,
     electorate: &Electorate,
     step: &Step,
-) -> Result<(), ApplyError> {
+) -> Result<String, ApplyError> {
     let (mut all, id) = (read(context)?, step.id);
     let line = all.line(&id).unwrap_or_default();
     match step.new {
@@ -58,7 +67,10 @@ pub(super) fn take_own(
             // A thief could otherwise override a vote in the vote's own block.
             return reject(format!("The admin key of {id} has already changed in this block"));
         }
-        Some(_) if line.iter().rev().take_while(|it| it.voted_ms.is_none()).count() >= UNVOTED => {
+        Some(_)
+            if !is_pair(electorate)
+                && line.iter().rev().take_while(|it| it.voted_ms.is_none()).count() >= UNVOTED =>
+        {
             return reject(format!(
                 "After {UNVOTED} replacements in a row, another member must propose the next"
             ));
@@ -73,15 +85,15 @@ pub(super) fn take_own(
     if text.len() > UNVOTED_BYTES && step.new.is_some() {
         return reject(format!("The lines have {UNVOTED_BYTES} bytes, so only a vote can add to them"));
     }
-    entries::write(context, setting::ADMIN_KEYS, &text)
+    Ok(text)
 }
 
-/// Checks another member's step, when it is proposed and when it is accepted. Returns the lines after it.
+/// Checks another member's step, when it is proposed and when it is accepted. Returns the setting's value after it.
 pub(super) fn check_voted(
     context: &mut dyn Context,
     electorate: &Electorate,
     step: &Step,
-) -> Result<AdminKeys, ApplyError> {
+) -> Result<String, ApplyError> {
     let (mut all, id) = (read(context)?, step.id);
     if !electorate.is_member(&id.to_string()) {
         return reject(format!("{id} is no member, so no vote replaces its key"));
@@ -97,7 +109,7 @@ pub(super) fn check_voted(
     }
     check_new(context, (&all, electorate), step, consent_to_vote)?;
     all.add(id, LaterKey { key, voted_ms: Some(context.block_time_ms()) });
-    Ok(all)
+    Ok(all.to_string())
 }
 
 fn check_new(

@@ -60,7 +60,10 @@ fn propose(
     match &step {
         // The network file speaks for the founders.
         Some(step) if step.id.to_string() == proposer || step.new.is_none() && is_founding(context)? => {
-            return admin_keys::take_own(context, electorate, step);
+            let lines = admin_keys::check_own(context, electorate, step)?;
+            if step.new.is_none() || !admin_keys::is_pair(electorate) {
+                return entries::write(context, setting::ADMIN_KEYS, &lines);
+            }
         }
         Some(step) => drop(admin_keys::check_voted(context, electorate, step)?),
         None => check_change(context, electorate, &proposal)?,
@@ -102,8 +105,13 @@ fn vote(
         _ if outcome != Outcome::Accepted => {}
         Some(step) => {
             let step = step?;
-            let lines = admin_keys::check_voted(context, electorate, &step)?;
-            entries::write(context, setting::ADMIN_KEYS, &lines.to_string())?;
+            // A proposal from protocol 4 may name any key.
+            let is_own = admin_keys::is_pair(electorate) && electorate.is_member(&step.id.to_string());
+            let lines = match is_own {
+                true => admin_keys::check_own(context, electorate, &step)?,
+                false => admin_keys::check_voted(context, electorate, &step)?,
+            };
+            entries::write(context, setting::ADMIN_KEYS, &lines)?;
             report_closed(context, ballot.close_steps_of(&step.id))?;
         }
         None => {

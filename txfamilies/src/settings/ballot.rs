@@ -105,7 +105,7 @@ impl OpenProposals {
         if replaced.is_some_and(|id| id.to_string() == voter) && proposer_of(candidate) != Some(voter) {
             return Err(ApplyError::invalid("A member has no vote on the replacement of its own key"));
         }
-        let others = replaced.map(|id| admin_keys::others(electorate, &id));
+        let voters = replaced.map(|id| admin_keys::voters(electorate, &id));
         let is_withdrawn = can_change && !accept && proposer_of(candidate) == Some(voter);
         let vote = record(voter, accept);
         match candidate.votes.iter_mut().find(|earlier| earlier.public_key == voter) {
@@ -113,14 +113,14 @@ impl OpenProposals {
             Some(earlier) if is_withdrawn || (can_change && is_change && *earlier != vote) => *earlier = vote,
             Some(_) => return Err(ApplyError::invalid(format!("\"{voter}\" already has voted"))),
         }
-        let outcome = match others {
+        let outcome = match voters {
             _ if is_withdrawn => Outcome::Closed,
             // Under protocol 4, the member itself may have made such a proposal, or voted on it.
-            Some(others) => tally(
+            Some(voters) => tally(
                 &Vec::from_iter(
-                    candidate.votes.iter().filter(|it| others.is_member(&it.public_key)).cloned(),
+                    candidate.votes.iter().filter(|it| voters.is_member(&it.public_key)).cloned(),
                 ),
-                &others,
+                &voters,
             ),
             None => tally(&candidate.votes, electorate),
         };
@@ -144,7 +144,8 @@ impl OpenProposals {
         let candidates = &mut self.stored.candidates;
         let mut closed = Vec::new();
         if self.protocol >= Protocol::V3 {
-            let mut shares = Shares::of(electorate);
+            let (mut shares, protocol) = (Shares::of(electorate), self.protocol);
+            let may_end_a_pair = are_keys_new || key == setting::APPROVAL_THRESHOLD;
             let mut is_outdated = |candidate: &SettingCandidate| {
                 // Accepting the other proposal would silently undo this change. Proposals for the topology are exempt:
                 // they name their steps, and do not replace a value.
@@ -152,7 +153,10 @@ impl OpenProposals {
                 let mut has_room = |proposer: &str| {
                     electorate.is_member(proposer) && shares.take(proposer, candidate).is_ok()
                 };
+                // Only a pair votes on a member's own step.
+                let is_own = |id: PublicKey| proposer_of(candidate) == Some(&id.to_string());
                 candidate.proposal.as_ref().is_some_and(is_same)
+                    || (may_end_a_pair && replaced_by(candidate, protocol).is_some_and(is_own))
                     || (are_keys_new && !proposer_of(candidate).is_some_and(&mut has_room))
             };
             closed.extend(candidates.extract_if(.., |it| is_outdated(it)).map(|it| it.proposal_id));

@@ -36,6 +36,23 @@ fn block_0_does_not_let_two_replace_a_key_where_all_three_must_agree() {
 }
 
 #[test]
+fn one_of_two_members_who_decide_together_needs_the_others_vote() {
+    let home = Home::new();
+    home.user().with("DGT_HOME", home.path()).ok("for name in a b; do dgt keygen $name --key-dir .; done
+         dgt genesis new --approval-threshold 2 $(sed 's/^/--authorized-key /' a.pub b.pub)");
+    let node = Start::new(&home).arg("--network").arg("network.toml").serve();
+    let (user, replace) = (node.user(), "dgt member replace-key new.priv --key a.priv");
+    assert_says(&user.ok(replace), "1 of 2");
+    assert_says(&user.ok(replace), "already accepted");
+    assert_says(
+        &user.ok(&format!("dgt proposal vote {PROPOSAL} accept --key b.priv")),
+        "applied the admin key",
+    );
+    assert_says(&user.ok(replace), "unchanged");
+    user.refused("dgt member replace-key heir.priv --lost a.pub", "needs two other members");
+}
+
+#[test]
 #[ignore = "needs OpenSSL and ssh-agent"]
 fn a_member_keeps_everything_through_two_replacements_and_a_vote() {
     let site = FullSite::start(Form::Folders);

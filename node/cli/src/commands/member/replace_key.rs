@@ -15,8 +15,8 @@ use crate::client::{Connection, UrlFlag};
 use crate::families::require_protocol;
 use crate::local_node::HomeFlag;
 use crate::member_ids::{admin_keys, id_of};
-use crate::proposals::Voting;
 use crate::proposals::replacement::{name_of, warn_of_opening};
+use crate::proposals::{Voters, Voting};
 use crate::{names, users};
 use dgt::home::keys::{ADMIN, KeyFiles, generate, read_private};
 use dgt::home::signing_key::SigningKey;
@@ -82,6 +82,10 @@ impl ReplaceKey {
             "no vote can replace the key of {name}, because it has never run `dgt member replace-key`. Only a new \
              member can take its place: docs/reference/protocol-4.md"
         );
+        ensure!(
+            self.lost.is_none() || Voters::read(node)?.keys.len() >= 3,
+            "a vote on the key of {name} needs two other members, and this network has fewer"
+        );
         let new = existing.map_or_else(|| create(file), Ok)?;
         let key = new.public_key();
         ensure!(
@@ -117,7 +121,7 @@ impl ReplaceKey {
         if warn_of_opening(node, &step.id)? {
             confirm("Go on?")?;
         }
-        self.how.create(out, node, &[(setting::ADMIN_KEYS.to_owned(), step.to_string())])
+        self.how.create_or_accept(out, node, setting::ADMIN_KEYS.to_owned(), step.to_string())
     }
 }
 
