@@ -65,7 +65,8 @@ impl Killer {
         let first = random.index(nodes);
         for offset in 0..=usize::from(random.once_in(2)) {
             let log = network.kill((first + offset) % nodes);
-            assert!(!log.contains("protocol violation") && !log.contains("own signature missing"), "{log}");
+            // The colon marks a ban. Without it, the words are only one possible cause of a closed connection.
+            assert!(!log.contains("protocol violation:") && !log.contains("own signature missing"), "{log}");
             *kills += 1;
         }
         network.start_all();

@@ -304,7 +304,7 @@ fn older_state_and_receipt_stores_are_accepted_and_catch_up() {
 }
 
 /// Returns the file's contents with one byte changed. Tries random changes until `pages::check` reports an error that
-/// contains `words`. If `words` is `None`, tries until the check passes.
+/// contains `words`. If `words` is `None`, tries until the change is in unused space.
 fn find(sample: &Sample, file: usize, random: &mut Random, words: Option<&str>) -> Vec<u8> {
     loop {
         let mut changed = sample.files[file].clone();
@@ -313,9 +313,11 @@ fn find(sample: &Sample, file: usize, random: &mut Random, words: Option<&str>) 
         let path = sample.directory.join(&sample.names[file]);
         std::fs::write(&path, &changed).unwrap();
         let found = pages::check(&path, &mut |_| {}).map_err(|error| error.to_string());
+        // The check of pages knows nothing of records without a checksum, such as the network's id.
+        let is_unused = digest(&path).is_ok_and(|it| it.sha256.to_string() == sample.digests[file]);
         sample.restore();
         match (found, words) {
-            (Ok(_), None) => return changed,
+            (Ok(_), None) if is_unused => return changed,
             (Err(error), Some(words)) if error.contains(words) => return changed,
             _ => {}
         }

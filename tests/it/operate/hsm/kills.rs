@@ -46,7 +46,7 @@ fn a_validator_rotates_into_an_hsm_and_votes_again_after_each_kill() {
     }
     logs.extend([2, 1, 0].map(|index| network.stop(index)));
     // A peer bans a validator for an invalid signature.
-    for words in ["protocol violation", "missing from the vote store"] {
+    for words in ["protocol violation:", "missing from the vote store"] {
         assert!(!logs.iter().any(|log| log.contains(words)), "{words}: {logs:#?}");
     }
     network.check_votes();
