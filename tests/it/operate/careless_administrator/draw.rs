@@ -69,6 +69,9 @@ fn chore_for(random: &mut Random, fleet: &Fleet, feature: Feature) -> Vec<Step> 
             steps[..=random.index(steps.len())].into()
         }
         Feature::Contract => vec![Action::Call.on(&one)],
+        Feature::Owners => {
+            vec![Action::ReplaceKey.on(&one), Action::Count.on(&one_of(random, &fleet.members))]
+        }
         // Only the recipe brings tokens and certificates back.
         Feature::Login => {
             let name = new_name(random);

@@ -29,6 +29,9 @@ pub(super) struct Fleet {
     pub(super) deals: Deals,
     /// The newest block before each call of the contract.
     pub(super) calls: Vec<u64>,
+    /// Likewise for each replacement of the admin key, and for each write of the role.
+    pub(super) replacements: Vec<u64>,
+    pub(super) counts: Vec<u64>,
     pub(super) archived: Option<Archived>,
     /// Oldest first.
     pub(super) copies: Vec<Saved>,
@@ -68,6 +71,8 @@ impl Fleet {
         let create =
             format!("dgt testnet create --out net --clusters 1 --nodes {founders} --port-base {base}");
         outfit.user.ok(&create);
+        // The first admin key stays the member's id.
+        outfit.user.ok("cp net/keys/admin.priv admin-0.priv; cp net/keys/admin.pub admin-0.pub");
         let machine = |number| {
             let mut machine = Machine::new(&outfit, number, true, base + (number - 1) * PORTS);
             outfit.equip(&mut machine);
@@ -85,6 +90,8 @@ impl Fleet {
             highest_ever: 0,
             deals: Deals::default(),
             calls: Vec::new(),
+            replacements: Vec::new(),
+            counts: Vec::new(),
             archived: None,
             copies: Vec::new(),
             last_start: Instant::now(),
@@ -284,7 +291,12 @@ impl Fleet {
         self.highest_ever = self.highest_ever.max(self.witness.height());
         self.witness.go_back(height);
         self.deals.go_back(height);
-        self.calls.retain(|after| *after < height);
+        for deeds in [&mut self.calls, &mut self.replacements, &mut self.counts] {
+            deeds.retain(|after| *after < height);
+        }
+        if self.has(Feature::Owners) {
+            self.use_present_key();
+        }
         let archived = self.archived.take().filter(|archived| *archived.start() < height);
         self.archived = archived.map(|archived| *archived.start()..=height.min(*archived.end()));
         self.replica.iter_mut().for_each(Machine::stop);

@@ -4,8 +4,8 @@
 //! [`player`] performs the others on a [`fleet`] of [`machine`]s. After each step come the [`checks`], and a fleet that
 //! is in trouble is mended by following the nodes' [`advice`].
 //!
-//! The [`outfit`] switches a network's features on. [`copies`], [`recipes`], [`deals`], [`board`], [`history`] and
-//! [`replica`] have the steps of one subject each.
+//! The [`outfit`] switches a network's features on. [`copies`], [`recipes`], [`deals`], [`board`], [`owners`],
+//! [`history`] and [`replica`] have the steps of one subject each.
 //!
 //! After every step, there is no fork and no double vote, and nothing COMMITTED is gone unless all members went back
 //! together. Each node either commits a write or says why not. If `dgt healthcheck --spare` succeeds on a node, the
@@ -28,6 +28,7 @@ mod fleet;
 mod history;
 mod machine;
 mod outfit;
+mod owners;
 mod player;
 mod recipes;
 mod replica;

@@ -64,7 +64,7 @@ impl Outfit {
             pairs::close_at_every_mib(&home);
         }
         if is_holder {
-            home.configure("private.member", format!("{:?}", self.user.read("net/keys/admin.pub")));
+            home.configure("private.member", format!("{:?}", self.user.read("admin-0.pub")));
         }
         if let Some(authority) = &self.authority {
             let issued =
@@ -92,6 +92,9 @@ pub(super) fn prepare_chain(fleet: &mut Fleet) {
     }
     if fleet.has(Feature::Contract) {
         fleet.deploy_board();
+    }
+    if fleet.has(Feature::Owners) {
+        fleet.hire_teller();
     }
     if fleet.has(Feature::Private) {
         fleet.share_deals();

@@ -134,6 +134,8 @@ fn perform(fleet: &mut Fleet, Step { action, nodes }: &Step) {
         Action::Delete(key) => fleet.delete(key, *nodes.first().unwrap()),
         Action::Purge => fleet.purge(nodes),
         Action::Call => fleet.call(*nodes.first().unwrap()),
+        Action::ReplaceKey => fleet.replace_key(*nodes.first().unwrap()),
+        Action::Count => fleet.count(*nodes.first().unwrap()),
         Action::RestartAgent => outfit::restart_agent(fleet),
         Action::Follow => fleet.follow(),
         Action::FillDisk => fleet.each(nodes, Machine::fill_disk),

@@ -94,7 +94,7 @@ pub(super) fn check(fleet: &Fleet, Step { action, nodes }: &Step) -> Result<(), 
             stopped.and(has_data).and(is_trusted).and(has_room)
         }
         Action::SaveSnapshot => has_source.and(need(fleet.witness.height() > 0, "block 0 has no snapshot")),
-        Action::Put(_) | Action::Call => through_one,
+        Action::Put(_) | Action::Call | Action::ReplaceKey | Action::Count => through_one,
         Action::Delete(key) => through_one.and(need(fleet.deals.has(key), "there is no such row")),
         Action::Purge => commits.and(need(nodes.is_subset(running), "the nodes must be running")),
         Action::RestartAgent => commits.and(need(running.contains(&1), "the agent's node must be running")),
@@ -132,6 +132,7 @@ fn feature_for(action: &Action) -> Option<Feature> {
     Some(match action {
         Action::Put(_) | Action::Delete(_) | Action::Purge => Feature::Private,
         Action::Call => Feature::Contract,
+        Action::ReplaceKey | Action::Count => Feature::Owners,
         Action::RestartAgent => Feature::Agent,
         Action::Prune | Action::PutBack => Feature::Pruning,
         Action::Install | Action::SaveSnapshot | Action::InstallSaved => Feature::Snapshots,

@@ -23,6 +23,8 @@ pub(super) enum Feature {
     /// Every node holds the private container `deals`.
     Private,
     Contract,
+    /// The admin key gets replaced, and a role owns a container.
+    Owners,
     /// With TLS.
     Login,
     /// Node 1 has its vote key in `ssh-agent`.
@@ -87,6 +89,9 @@ pub(super) enum Action {
     Purge,
     /// Calls the contract.
     Call,
+    ReplaceKey,
+    /// Raises the number in the role's row.
+    Count,
     /// Kills the agent, and starts it again once its node has noticed.
     RestartAgent,
     /// Starts the replica anew, and does what it says until it has the newest block.
@@ -128,9 +133,10 @@ pub(super) enum Keys {
 }
 
 impl Feature {
-    pub(super) const WORDS: [(Self, &str); 11] = [
+    pub(super) const WORDS: [(Self, &str); 12] = [
         (Self::Private, "private"),
         (Self::Contract, "contract"),
+        (Self::Owners, "owners"),
         (Self::Login, "login"),
         (Self::Agent, "agent"),
         (Self::KeepVersions, "keep-versions"),
@@ -208,6 +214,8 @@ impl Step {
             ["delete", key] => Action::Delete(key.into()),
             ["purge"] => Action::Purge,
             ["call"] => Action::Call,
+            ["replace-key"] => Action::ReplaceKey,
+            ["count"] => Action::Count,
             ["restart-agent"] => Action::RestartAgent,
             ["follow"] => Action::Follow,
             ["fill-disk"] => Action::FillDisk,
@@ -250,6 +258,8 @@ impl fmt::Display for Step {
             Action::Delete(key) => write!(out, "delete {key}"),
             Action::Purge => write!(out, "purge"),
             Action::Call => write!(out, "call"),
+            Action::ReplaceKey => write!(out, "replace-key"),
+            Action::Count => write!(out, "count"),
             Action::RestartAgent => write!(out, "restart-agent"),
             Action::Follow => write!(out, "follow"),
             Action::FillDisk => write!(out, "fill-disk"),
