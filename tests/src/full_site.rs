@@ -26,6 +26,7 @@ mod prepared;
 use genesis::NetworkFile;
 
 use crate::postgres::Certificate;
+use crate::released::Released;
 use crate::testnet::free_ports;
 use crate::wait::until;
 
@@ -62,9 +63,17 @@ impl FullSite {
 
     /// A copy whose nodes are stopped. They have been moved, so they vote only once all four have started.
     pub fn create(form: Form) -> Self {
-        let site = Self::vacant(form);
+        let site = Self::vacant(form, None);
         prepared::copy_to(&site);
         site.move_in();
+        site
+    }
+
+    /// A site in folders that a release has made and runs. Its administrators type that release's commands, too.
+    pub fn start_with(release: Released) -> Self {
+        let site = history::make(Some(release));
+        site.agent.start();
+        site.start_all();
         site
     }
 
@@ -89,7 +98,7 @@ impl FullSite {
     }
 
     /// Four empty machines.
-    fn vacant(form: Form) -> Self {
+    fn vacant(form: Form, release: Option<Released>) -> Self {
         if form == Form::Compose {
             crate::tools::require_root();
             crate::docker::require_docker();
@@ -97,7 +106,7 @@ impl FullSite {
         // The ports of the nodes are interleaved.
         let first = free_ports(4 + 2 * u64::from(company::PORT_STEP));
         let [alpha, beta, gamma, delta] = [("alpha", 0), ("beta", 1), ("gamma", 2), ("delta", 3)]
-            .map(|(name, index)| Company::new(form, name, first + index));
+            .map(|(name, index)| Company::new(form, name, first + index, release));
         Self { agent: Agent::new(form, gamma.user()), alpha, beta, gamma, delta }
     }
 

@@ -1,6 +1,7 @@
 //! One company of the full site: an administrator at a shell, and a node.
 
 use dgt_client::Client;
+use parking_lot::Mutex;
 
 use super::Form;
 use super::compose::Compose;
@@ -8,6 +9,7 @@ use super::folder::Folder;
 use crate::binary::Ran;
 use crate::node::{self, Home};
 use crate::postgres::Certificate;
+use crate::released::Released;
 use crate::user::User;
 use crate::wait::wait;
 
@@ -35,6 +37,8 @@ pub struct Company {
     /// The node's folder. With Compose, it only passes files to and from the volumes.
     pub(super) home: Home,
     user: User,
+    /// What a node in a folder starts with, in place of the tested `dgt`.
+    pub(super) release: Mutex<Option<Released>>,
 }
 
 /// What differs between the [forms](Form). [`Company`] explains the methods that it has, too.
@@ -59,7 +63,7 @@ pub(super) trait Machine: Send + Sync {
 }
 
 impl Company {
-    pub(super) fn new(form: Form, name: &'static str, port: u16) -> Self {
+    pub(super) fn new(form: Form, name: &'static str, port: u16, release: Option<Released>) -> Self {
         let folder = node::folder();
         let machine: Box<dyn Machine> = match form {
             Form::Folders => Box::new(Folder::default()),
@@ -67,7 +71,9 @@ impl Company {
         };
         let home = Home::within(&folder, "node");
         let user = machine.equip(home.user()).with("SSL_CERT_FILE", home.scratch("tls/authority.crt"));
-        let mut company = Self { name, node: format!("{}1", &name[..1]), port, machine, home, user };
+        let user = release.iter().fold(user, |user, release| user.using(&release.dgt()));
+        let (node, release) = (format!("{}1", &name[..1]), Mutex::new(release));
+        let mut company = Self { name, node, port, machine, home, user, release };
         company.user = company.user.clone().with("DGT_API_URL", company.url());
         company
     }
@@ -128,6 +134,14 @@ impl Company {
     /// Stops the node if it runs, and asserts that it ends with exit code 0.
     pub fn stop(&self) {
         self.machine.stop(self);
+    }
+
+    /// Restarts a node in a folder with a release, or else with the tested `dgt`, and waits until it is ready.
+    pub fn switch_to(&self, release: Option<Released>) {
+        self.stop();
+        *self.release.lock() = release;
+        self.start();
+        self.wait_ready();
     }
 
     pub fn wait_ready(&self) {

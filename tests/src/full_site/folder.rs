@@ -5,6 +5,7 @@ use parking_lot::Mutex;
 use super::company::{Company, Machine, PORT_STEP};
 use crate::binary::Ran;
 use crate::node::{Node, Start};
+use crate::released::Released;
 use crate::user::User;
 
 #[derive(Default)]
@@ -34,7 +35,8 @@ impl Machine for Folder {
     }
 
     fn start(&self, company: &Company) {
-        self.0.lock().get_or_insert_with(|| Start::as_settled(&company.home, &[]).serve());
+        let wrapper = company.release.lock().map(Released::instead).unwrap_or_default();
+        self.0.lock().get_or_insert_with(|| Start::as_settled(&company.home, &wrapper).serve());
     }
 
     fn stop(&self, _: &Company) {

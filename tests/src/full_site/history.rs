@@ -8,6 +8,7 @@ use super::{Company, Form, FullSite};
 use crate::load::{key, set};
 use crate::pairs::filling;
 use crate::pruning::KEPT_BLOCKS;
+use crate::released::Released;
 use crate::wait::{PATIENCE, until};
 
 /// The `id` and the private `terms` of each row of `deals`. The first was written below the bases, the second above.
@@ -17,8 +18,8 @@ pub const DEALS: [(&str, &str); 2] = [("D-17", "Zanzibar-Quokka-7719"), ("D-18",
 pub const NOTICE: &str = "\"founded\"";
 
 /// Returns a site whose nodes have stopped at the same block.
-pub(super) fn make() -> FullSite {
-    let site = FullSite::vacant(Form::Folders);
+pub(super) fn make(release: Option<Released>) -> FullSite {
+    let site = FullSite::vacant(Form::Folders, release);
     found(&site);
     site.move_in();
     site.start_all();

@@ -18,7 +18,7 @@ pub(super) fn copy_to(site: &FullSite) {
         std::fs::write(&stamp, "").expect("clearing the stamp");
         run(Command::new("rm").arg("-rf").arg(&kept)).ok();
         std::fs::create_dir(&kept).expect("creating a folder");
-        let made = history::make();
+        let made = history::make(None);
         made.companies().iter().for_each(|it| copy(&it.user().file(""), &kept.join(it.name())));
         std::fs::write(&stamp, sources).expect("writing the stamp");
     }
