@@ -226,7 +226,18 @@ fn messages() -> impl Strategy<Value = Message> {
         heartbeats().prop_map(Message::Heartbeat),
         guard_requests().prop_map(Message::GuardRequest),
         guard_answers().prop_map(|answer| Message::GuardAnswer(Box::new(answer))),
+        any::<u64>().prop_map(|number| Message::Ask { number }),
+        any::<(u64, u64)>().prop_map(|(number, view)| Message::Locked { number, view }),
     ]
+}
+
+#[test]
+fn the_messages_of_a_fresh_read_are_frozen() {
+    assert_eq!(Message::Ask { number: 7 }.encode(), b"\x01\x0c\0\0\0\0\0\0\0\x07");
+    assert_eq!(
+        Message::Locked { number: 7, view: 9 }.encode(),
+        b"\x01\x0d\0\0\0\0\0\0\0\x07\0\0\0\0\0\0\0\x09"
+    );
 }
 
 fn records() -> impl Strategy<Value = Record> {
@@ -262,7 +273,7 @@ proptest! {
     }
 
     #[test]
-    fn random_bytes_are_never_a_second_encoding(mut bytes in prop::collection::vec(any::<u8>(), 2..600), tag in 0..11u8) {
+    fn random_bytes_are_never_a_second_encoding(mut bytes in prop::collection::vec(any::<u8>(), 2..600), tag in 0..14u8) {
         (bytes[0], bytes[1]) = (1, tag);
         if let Ok(message) = Message::decode(bytes.clone().into()) {
             prop_assert_eq!(message.encode(), bytes);

@@ -12,6 +12,7 @@ mod permissions;
 mod protocol_2;
 mod protocol_3;
 mod protocol_4;
+mod protocol_5;
 mod rejections;
 mod sawtooth;
 mod users;

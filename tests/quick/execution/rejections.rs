@@ -46,6 +46,10 @@ const SOURCES_3: [&str; 6] = [
 /// The source files that define rejection messages only since protocol version 4.
 const SOURCES_4: [&str; 2] = ["ledger/types/src/user.rs", "txfamilies/contracts/src/host/tables.rs"];
 
+/// The source files that define rejection messages only since protocol version 5.
+const SOURCES_5: [&str; 3] =
+    ["ledger/src/execute/acting.rs", "ledger/types/src/acting.rs", "ledger/types/src/admin_keys.rs"];
+
 /// Source files whose code produces no rejections.
 const NO_RULES: [&str; 4] = ["client.rs", "describe.rs", "memory.rs", "registry.rs"];
 
@@ -118,7 +122,14 @@ const UNTIL_PROTOCOL_2: [&str; 2] = ["open proposals may be at most ", "writes m
 
 /// Rejection messages that no released protocol can produce. An entry is a part of a string literal, or the path of a
 /// source file or folder, such as `txfamilies/src/weather`, whose code runs only under the later versions.
-const AFTER_PROTOCOL_4: &[&str] = &[
+const AFTER_PROTOCOL_5: &[&str] = &[];
+
+/// Rejection messages that protocol version 5 has replaced.
+const UNTIL_PROTOCOL_4: [&str; 1] = ["is removed"];
+
+/// Like [`AFTER_PROTOCOL_5`], for the messages that protocol version 5 has added.
+const SINCE_PROTOCOL_5: &[&str] = &[
+    "no longer lists it",
     "txfamilies/src/container/condition.rs",
     "txfamilies/src/settings/admin_keys.rs",
     " was replaced, and signs nothing",
@@ -140,12 +151,13 @@ const NO_REJECTION_4: &[&str] = &[
     "an open table is live",
 ];
 
-/// Like [`AFTER_PROTOCOL_4`], for the messages that protocol version 4 has added.
+/// Like [`AFTER_PROTOCOL_5`], for the messages that protocol version 4 has added.
 const SINCE_PROTOCOL_4: &[&str] = &[
     "txfamilies/src/container/declaration.rs",
     "txfamilies/src/container/open_table.rs",
     "txfamilies/src/user.rs",
     " is a table of contract ",
+    "is removed",
     " takes only calls that expire",
     "tables must list up to ",
     "adopt must list up to ",
@@ -220,7 +232,7 @@ fn rule_files(sources: &[&str], exempt: &[&str]) -> Vec<PathBuf> {
     let mut files: Vec<_> =
         sources.flat_map(|path| if path.is_dir() { workspace::sources(&path) } else { vec![path] }).collect();
     files.retain(|path| !NO_RULES.iter().chain(&NO_RULES_2).any(|name| path.ends_with(name)));
-    let later = [exempt, AFTER_PROTOCOL_4].concat();
+    let later = [exempt, AFTER_PROTOCOL_5].concat();
     files.retain(|path| !later.iter().any(|later| path.starts_with(workspace::root().join(later))));
     files
 }
@@ -234,7 +246,7 @@ fn missing_texts(path: &Path, exempt: &[&str], rejections: &[String]) -> Vec<Str
         source = source.lines().map(str::trim).filter(is_message).collect();
     }
     let mut texts = texts(&source);
-    let exempt = [exempt, NO_REJECTION_3, NO_REJECTION_4, AFTER_PROTOCOL_4].concat();
+    let exempt = [exempt, NO_REJECTION_3, NO_REJECTION_4, AFTER_PROTOCOL_5].concat();
     texts.retain(|text| !exempt.iter().any(|other| text.contains(other)));
     texts.retain(|text| !rejections.iter().any(|line| is_made_from(line, text)));
     texts
@@ -261,7 +273,7 @@ fn missing_in(results: &[String], sources: &[&str], exempt: &[&str]) -> Vec<Stri
 fn the_golden_file_covers_every_message() {
     let golden = std::fs::read_to_string(workspace::root().join(GOLDEN)).unwrap();
     let rejections: Vec<_> = golden.lines().map(str::to_owned).chain(own_results(3)).collect();
-    let exempt = [&NO_REJECTION, SINCE_PROTOCOL_4].concat();
+    let exempt = [&NO_REJECTION, SINCE_PROTOCOL_4, SINCE_PROTOCOL_5].concat();
     let mut files = rule_files(&SOURCES, &exempt);
     files.retain(|path| {
         !LATER_FAMILIES.iter().any(|name| path.ancestors().take(3).any(|folder| folder.ends_with(name)))
@@ -275,7 +287,7 @@ fn assert_covered(results: &[String], sources: &[&[&str]], exempt: &[&[&str]]) {
     let missing = missing_in(results, &sources.concat(), &exempt.concat());
     assert!(
         missing.is_empty(),
-        "these texts are neither in the vectors nor in AFTER_PROTOCOL_4: {missing:#?}"
+        "these texts are neither in the vectors nor in AFTER_PROTOCOL_5: {missing:#?}"
     );
 }
 
@@ -285,7 +297,11 @@ fn all_results(protocol: u64) -> Vec<String> {
 
 #[test]
 fn the_golden_files_of_protocol_2_cover_every_message() {
-    assert_covered(&[2, 3].map(own_results).concat(), &[&SOURCES, &SOURCES_2], &[SINCE_PROTOCOL_4]);
+    assert_covered(
+        &[2, 3].map(own_results).concat(),
+        &[&SOURCES, &SOURCES_2],
+        &[SINCE_PROTOCOL_4, SINCE_PROTOCOL_5],
+    );
 }
 
 #[test]
@@ -293,13 +309,26 @@ fn the_golden_files_of_protocol_3_cover_every_message() {
     assert_covered(
         &all_results(3),
         &[&SOURCES, &SOURCES_2, &SOURCES_3],
-        &[&UNTIL_PROTOCOL_2, SINCE_PROTOCOL_4],
+        &[&UNTIL_PROTOCOL_2, SINCE_PROTOCOL_4, SINCE_PROTOCOL_5],
     );
 }
 
 #[test]
 fn the_golden_files_of_protocol_4_cover_every_message() {
-    assert_covered(&all_results(4), &[&SOURCES, &SOURCES_2, &SOURCES_3, &SOURCES_4], &[&UNTIL_PROTOCOL_2]);
+    assert_covered(
+        &all_results(4),
+        &[&SOURCES, &SOURCES_2, &SOURCES_3, &SOURCES_4],
+        &[&UNTIL_PROTOCOL_2, SINCE_PROTOCOL_5],
+    );
+}
+
+#[test]
+fn the_golden_files_of_protocol_5_cover_every_message() {
+    assert_covered(
+        &all_results(5),
+        &[&SOURCES, &SOURCES_2, &SOURCES_3, &SOURCES_4, &SOURCES_5],
+        &[&UNTIL_PROTOCOL_2, &UNTIL_PROTOCOL_4],
+    );
 }
 
 #[test]

@@ -27,7 +27,8 @@ fn outcome(chain: &Chain, batch: &proto::Batch) -> String {
         Some(index) => format!(" (transaction {})", index + 1),
         None => " (no transaction)".to_owned(),
     };
-    format!("{:?}: {}{place}", rejection.reason, rejection.message)
+    let finality = if rejection.is_final { " (final)" } else { "" };
+    format!("{:?}: {}{place}{finality}", rejection.reason, rejection.message)
 }
 
 /// Describes the head block, which was built from these batches.

@@ -16,12 +16,13 @@ use crate::wait::now_ms;
 use crate::workspace;
 
 /// The files whose first part a running network can take, in the order in which it must.
-const FOR_RUNNING: [&str; 13] = [
+const FOR_RUNNING: [&str; 14] = [
     "topology",
     "identity",
     "xcert",
     "dec",
     "container",
+    "conditions",
     "values",
     "private",
     "contracts",

@@ -73,6 +73,13 @@ fn value(script: &Script, placeholder: &str) -> String {
             let length = u16::try_from(bytes.len()).unwrap().to_le_bytes();
             HEXLOWER.encode(&[letter.as_bytes(), &length, &bytes].concat())
         }
+        (kind @ ("dgt-admin" | "dgt-admin-voted"), names) => {
+            let (id, new) = names.split_once(' ').unwrap();
+            let (id, key) = (public(id), public(new));
+            let consent = format!("{kind}:{}:{id}:{key}", script.network_id);
+            format!("{id} {key} {}", script.key(new).sign(consent.as_bytes()))
+        }
+        ("account", key) => AccountId::of_key(&key.parse().unwrap()).to_string(),
         ("hex", text) => HEXLOWER.encode(text.as_bytes()),
         ("sha256", hex) => sha256(&[&unhex(hex)]).to_string(),
         ("network", _) => script.network_id.to_string(),

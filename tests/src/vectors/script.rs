@@ -7,7 +7,7 @@ use ledger_types::proto::client as proto;
 use ledger_types::signature::Curve;
 use ledger_types::{NetworkId, PrivateKey};
 use serde_json::Value;
-use txfamilies::batch_of;
+use txfamilies::{BatchSigner as _, batch_of};
 
 use super::cbor::unhex;
 use super::placeholders::expand;
@@ -76,13 +76,17 @@ impl Script {
             "refusals" => REFUSALS[number(1)].batch.clone(),
             "more" => MORE[number(1)].batch.clone(),
             "legacy" => self.legacy(number(1), number(2)),
-            signers => {
-                let batcher = self.key(signers.rsplit('/').next().unwrap());
-                let transactions = text.split(" & ").filter_map(|text| text.split_once(' '));
-                let signed = transactions.map(|(signer, text)| self.sign(signer, &batcher, text)).collect();
-                batch_of(&batcher, signed)
-            }
+            "round" => self.round(words[1].parse().unwrap(), &words[2..].join(" ")),
+            _ => self.round(0, text),
         }
+    }
+
+    fn round(&mut self, round: u64, text: &str) -> proto::Batch {
+        let batcher = self.key(text.split(' ').next().unwrap().rsplit('/').next().unwrap());
+        let transactions = text.split(" & ").filter_map(|text| text.split_once(' '));
+        let signed = transactions.map(|(signer, text)| self.sign(signer, &batcher, text)).collect();
+        let Ok(batch) = batcher.round_of(signed, round);
+        batch
     }
 
     fn sign(&mut self, signers: &str, batcher: &PrivateKey, text: &str) -> proto::Transaction {

@@ -71,16 +71,16 @@ fn calls() {
 
 #[test]
 fn tables() {
-    check_under(4, "tables", |_| Keys::new());
+    (4..=5).for_each(|protocol| check_under(protocol, "tables", |_| Keys::new()));
 }
 
 #[test]
 fn users() {
-    check_under(4, "users", enrol_clerk);
+    (4..=5).for_each(|protocol| check_under(protocol, "users", enrol_clerk));
 }
 
 fn check(file: &str, prepare: fn(&mut Chain) -> Keys) {
-    (3..=4).for_each(|protocol| check_under(protocol, file, prepare));
+    (3..=5).for_each(|protocol| check_under(protocol, file, prepare));
 }
 
 fn check_under(protocol: u64, file: &str, prepare: fn(&mut Chain) -> Keys) {
