@@ -99,8 +99,8 @@ pub(super) fn member(node: &Connection, text: &str) -> Result<PublicKey> {
     match names.iter().find(|it| it.kind == KeyKind::Member && it.name == text) {
         Some(found) => Ok(found.key.parse()?),
         None => bail!(
-            "no member is called {text:?}, or its name resembles another's. `dgt member list` has the keys, also of \
-             former members, and `dgt member set` records a name{}",
+            "no member is called {text:?}, or its name resembles another's. Give its .pub file, or its key: `dgt member list` \
+             has those with a name, also of former members, and `dgt member set` records a name{}",
             suggestion(text, names.iter().map(|it| &it.name))
         ),
     }

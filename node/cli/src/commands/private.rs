@@ -59,6 +59,12 @@ impl Private {
                 let mut reports = connection.ask(|node| node.call::<Data<Vec<HolderReport>>>(&request))?.data;
                 reports
                     .sort_by(|one, other| (member_of(one), &one.node).cmp(&(member_of(other), &other.node)));
+                // Reports have only numbers, and this node may be why the others lack rows.
+                if reports.iter().any(|it| it.holding.is_some_and(|it| it.counts.missing > 0))
+                    && let Some(trouble) = connection.node_state().ok().and_then(|it| it.private?.trouble)
+                {
+                    tell(format_args!("note: {}", printable(&trouble)));
+                }
                 List::new(out, style.format, COLUMNS).print_all(&Vec::from_iter(reports.iter().map(row)))
             }
             Self::Accept { key, admin } => {

@@ -71,11 +71,11 @@ pub(super) fn advise(node: &Connection, key: &str, value: &str) {
     }
 }
 
-/// Says who could take a member over once its line is open, unless an open line is advisable. Returns
-/// whether it has warned.
+/// Says who could take a member over once its line is open. Returns whether it has warned: where an open line is
+/// advisable, that is only a note.
 pub(crate) fn warn_of_opening(node: &Connection, id: &PublicKey) -> Result<bool> {
     let (voters, name) = (Voters::read(node)?, name_of(node, id));
-    if !voters.needs_a_majority() && admin_keys(node)?.line(id).is_none() {
+    if admin_keys(node)?.line(id).is_none() {
         let others = Vec::from_iter(voters.keys.iter().filter(|key| **key != id.to_string()));
         let names = Names::of(node, &others);
         let others =
@@ -88,10 +88,12 @@ pub(crate) fn warn_of_opening(node: &Connection, id: &PublicKey) -> Result<bool>
             }
             _ => format!("{} and a member that is admitted later", others.join(", ")),
         };
+        let is_risky = !voters.needs_a_majority();
+        let level = if is_risky { "warning" } else { "note" };
         tell(format_args!(
-            "warning: from now on and for good, {who} can replace the admin key of {name}, and spend its coins"
+            "{level}: from now on and for good, {who} can replace the admin key of {name}, and spend its coins"
         ));
-        return Ok(true);
+        return Ok(is_risky);
     }
     Ok(false)
 }

@@ -42,7 +42,7 @@ fn one_of_two_members_who_decide_together_needs_the_others_vote() {
          dgt genesis new --approval-threshold 2 $(sed 's/^/--authorized-key /' a.pub b.pub)");
     let node = Start::new(&home).arg("--network").arg("network.toml").serve();
     let (user, replace) = (node.user(), "dgt member replace-key new.priv --key a.priv");
-    assert_says(&user.ok(replace), "1 of 2");
+    assert_says_all(&user.ok(&format!("{replace} 2>&1")), &["1 of 2", "The old key signs until"]);
     assert_says(&user.ok(replace), "already accepted");
     assert_says(
         &user.ok(&format!("dgt proposal vote {PROPOSAL} accept --key b.priv")),
@@ -173,6 +173,7 @@ fn a6_values_wait_for_the_operators(site: &FullSite) {
     assert_says_all(&alpha.user().wait_for(read, "of-voted"), &[DEALS[0].1, "of-third"]);
     assert!(!beta.user().wait_for(read, "missing").contains("of-voted"));
     assert_says(&alpha.user().run("dgt status").stdout, "dgt private accept");
+    alpha.user().wait_for("dgt private status deals 2>&1", "dgt private accept");
 
     let key = alpha.user().read("alpha/voted.pub");
     for holder in [alpha, beta, gamma] {

@@ -84,7 +84,7 @@ impl ReplaceKey {
         );
         ensure!(
             self.lost.is_none() || Voters::read(node)?.keys.len() >= 3,
-            "a vote on the key of {name} needs two other members, and this network has fewer"
+            "a vote on the key of {name} needs two other members, so first admit another, if the remaining keys suffice for that vote"
         );
         let new = existing.map_or_else(|| create(file), Ok)?;
         let key = new.public_key();
@@ -99,8 +99,12 @@ impl ReplaceKey {
             Step { id, new: Some((key, new.try_sign(consent(node.network_id()?, &id, &key).as_bytes())?)) };
         if self.lost.is_none() {
             self.take(out, node, step)?;
+            let when = match admin_keys(node).is_ok_and(|all| all.present(&id) == key) {
+                true => "From now on",
+                false => "The old key signs until that is applied. Afterwards",
+            };
             tell(format_args!(
-                "Once that is applied, sign with --key {}. Keep the old key in a safe: a rollback can bring it back",
+                "{when}, sign with --key {}. Keep the old key in a safe: a rollback can bring it back",
                 file.display()
             ));
             return Ok(());
