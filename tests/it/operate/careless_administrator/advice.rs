@@ -62,27 +62,33 @@ pub(super) fn assert_known(log: &str) {
 pub(super) fn mend(fleet: &mut Fleet) {
     let mut tried = BTreeSet::new();
     let mut has_rolled_back = false;
-    wait("the nodes' advice helps", || {
-        start_stopped(fleet);
-        let complaints = checks::after_step(fleet);
-        if fleet.sound() == fleet.members && complaints.is_empty() {
-            return Ok(());
-        }
-        let mut remedies = complaints.iter().flat_map(|(number, words)| {
-            remedies(fleet, *number, words).into_iter().map(|remedy| (*number, remedy))
-        });
-        if let Some((number, remedy)) = remedies.find(|remedy| !tried.contains(remedy)) {
-            println!("# node {number}: {remedy:?}");
-            apply(fleet, number, &remedy);
-            tried.insert((number, remedy));
-        } else if !has_rolled_back && all_name_a_rollback(fleet, &complaints) {
-            println!("# all nodes: rollback");
-            roll_back(fleet);
-            has_rolled_back = true;
-            tried.clear();
-        }
-        Err(format!("{complaints:#?}"))
-    });
+    // Each piece of advice has its own time to help: five nodes may need three remedies each.
+    let mut is_mended = || {
+        wait("the nodes' advice helps", || {
+            start_stopped(fleet);
+            let complaints = checks::after_step(fleet);
+            if fleet.sound() == fleet.members && complaints.is_empty() {
+                return Ok(true);
+            }
+            let mut remedies = complaints.iter().flat_map(|(number, words)| {
+                remedies(fleet, *number, words).into_iter().map(|remedy| (*number, remedy))
+            });
+            if let Some((number, remedy)) = remedies.find(|remedy| !tried.contains(remedy)) {
+                println!("# node {number}: {remedy:?}");
+                apply(fleet, number, &remedy);
+                tried.insert((number, remedy));
+            } else if !has_rolled_back && all_name_a_rollback(fleet, &complaints) {
+                println!("# all nodes: rollback");
+                roll_back(fleet);
+                has_rolled_back = true;
+                tried.clear();
+            } else {
+                return Err(format!("{complaints:#?}"));
+            }
+            Ok(false)
+        })
+    };
+    while !is_mended() {}
 }
 
 /// Starts the members that have not refused to start, and a restored founder after its peers.
