@@ -49,6 +49,8 @@ pub(super) struct World {
     random: Random,
     events: u64,
     next_batch: u64,
+    /// How many of the imports' batches all live validators have committed, and since when.
+    imported: (usize, u64),
     /// See [`Scenario::live_epochs`].
     live_epochs: usize,
     /// See [`Scenario::due_changes`].
@@ -88,6 +90,7 @@ impl World {
             random,
             events: 0,
             next_batch: 1,
+            imported: (0, 0),
             live_epochs: scenario.live_epochs(),
             due_changes: scenario.due_changes(),
             live: scenario.live(),

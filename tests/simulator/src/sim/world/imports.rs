@@ -63,7 +63,15 @@ impl World {
             return;
         }
         self.post_lost();
-        let is_late = self.common.progress.is_some_and(|it| self.common.now_ms > it.at_ms + PATIENCE_MS);
+        // Each batch has its own time: between very slow blocks, an outbox sends for only a moment.
+        let count = self.imported_batches().filter(|is_committed| *is_committed).count();
+        if count > self.imported.0 {
+            self.imported = (count, self.common.now_ms);
+        }
+        let is_late = self
+            .common
+            .progress
+            .is_some_and(|it| self.common.now_ms > it.at_ms.max(self.imported.1) + PATIENCE_MS);
         if is_late && !self.is_imported() {
             self.common.oracle.violate("an import is never committed".to_owned());
         }
@@ -128,9 +136,14 @@ impl World {
 
     /// Whether all live validators have committed all imports.
     pub(super) fn is_imported(&self) -> bool {
+        self.imported_batches().all(|is_committed| is_committed)
+    }
+
+    /// The same for each batch, an import's last one first.
+    fn imported_batches(&self) -> impl Iterator<Item = bool> {
         let imports = self.common.scenario.imports().iter().enumerate();
-        let mut all = imports.flat_map(|(import, plan)| plan.batches(import).rev());
-        all.all(|batch| self.live().all(|shell| shell.pool.has_committed(batch)))
+        let all = imports.flat_map(|(import, plan)| plan.batches(import).rev());
+        all.map(|batch| self.live().all(|shell| shell.pool.has_committed(batch)))
     }
 
     /// Whether the run waits only for imports. Other clients pause then: their batches would wake the nodes up, and
