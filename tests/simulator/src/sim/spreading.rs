@@ -43,18 +43,22 @@ impl Shell {
         match cargo {
             Outgoing::Acknowledgement(it) => self.outbox.acknowledge(&key_of(from), it, now_ms),
             // A real node tells a late copy without a height by its time.
-            Outgoing::Plain(frame) => self.take_copies(common, &frame, 0),
+            Outgoing::Plain(frame) => self.take_copies(common, from, &frame, 0),
             Outgoing::Frame(frame) => {
                 let body: Bytes = batches::zeros(frame.bytes);
                 if self.outbox.receive(key_of(from), frame.head, body, now_ms).is_some() {
-                    self.take_copies(common, &frame, frame.head.height);
+                    self.take_copies(common, from, &frame, frame.head.height);
                 }
             }
         }
         self.poll_outbox(common);
     }
 
-    fn take_copies(&mut self, common: &mut Common, frame: &Frame, height: u64) {
+    /// Like a real node, it drops the batches of a peer that is no validator, but has acknowledged their frame.
+    fn take_copies(&mut self, common: &mut Common, from: usize, frame: &Frame, height: u64) {
+        if !self.accepts(common, from) {
+            return;
+        }
         let now_ms = common.clocks(self.node).monotonic_ms;
         for batch in &frame.batches {
             let (number, copy) = (batches::number(&batch.id.0), Verified::of_final_block((**batch).clone()));

@@ -179,7 +179,6 @@ impl World {
             Event::Cargo { from, to, breaks, cargo } => {
                 if let Some(shell) = running(&mut self.actors, common.running, to)
                     && common.wires.breaks_if_up(from, to) == Some(breaks)
-                    && shell.accepts(common, from)
                 {
                     shell.on_cargo(common, from, cargo);
                 }
