@@ -35,6 +35,10 @@ pub(super) struct Asked {
     count: usize,
     /// When to ask the next peer.
     due_ms: u64,
+    /// The height at which the last request began.
+    from_height: u64,
+    /// How many requests repeated the one before, because it brought no block.
+    repeats: usize,
 }
 
 impl Core {
@@ -51,7 +55,7 @@ impl Core {
         // Derive the starting index from this node's id, so that several lagging nodes do not all ask the same peer
         // first.
         let count = usize::from(self.own.cluster) + usize::from(self.own.node);
-        let first = Asked { peers: BTreeSet::new(), count, due_ms };
+        let first = Asked { peers: BTreeSet::new(), count, due_ms, from_height: 0, repeats: 0 };
         let Asked { count, due_ms, .. } = *self.asked.get_or_insert(first);
         // Entries and runs take turns, since either may be all that the peers can send.
         let is_next = self.gathers.next().is_none_or(|(entries_ms, _)| due_ms < entries_ms);
@@ -62,6 +66,8 @@ impl Core {
         asked.peers.extend(peer);
         if let Some(peer) = peer {
             let from_height = self.blocks.head().header.height + 1;
+            asked.repeats += usize::from(asked.from_height == from_height);
+            asked.from_height = from_height;
             let request = self.safety.request(Wanted::Blocks { from_height });
             self.send(Recipients::One(peer), Message::Request(request));
         }
@@ -91,7 +97,10 @@ impl Core {
             let height = goal.certified().candidate().map_or(0, |candidate| candidate.height);
             let has_it = |peer: &ValidatorId| self.final_height_of(*peer) >= height;
             let is_elsewhere = !signers.iter().any(has_it) && heard.iter().any(has_it);
-            return Some(if (is_any_gone && !heard.is_empty()) || is_elsewhere { heard } else { signers });
+            // And if they were asked in vain: each may have pruned the next block, which no heartbeat tells.
+            let is_in_vain = self.asked.as_ref().is_some_and(|asked| asked.repeats >= signers.len());
+            let asks_all = is_any_gone || is_elsewhere || is_in_vain;
+            return Some(if asks_all && !heard.is_empty() { heard } else { signers });
         }
         self.is_below_origin().then(|| self.holders_of_origin())
     }

@@ -106,6 +106,28 @@ fn if_a_peer_sends_no_run_the_others_are_asked_in_turn() {
 }
 
 #[test]
+fn if_the_signers_have_pruned_the_next_block_the_remaining_peer_is_asked() {
+    let mut node = node();
+    let chain = node.chain(&node.tip, 1, 5);
+    let others = node.others();
+    let signers = [node.own, others[0], others[1]];
+    node.hear(node.certificate_by(Certified::Finalization(candidate(&chain[4])), 5, &signers));
+    let next_asked = |node: &mut Subject| {
+        for peer in &others {
+            node.hear(node.heartbeat(*peer, 6, 5, 5));
+        }
+        node.asked_for_run()
+    };
+    let asked: Vec<_> = (0..4).map(|_| next_asked(&mut node).0).collect();
+    assert!(asked[..3].iter().all(|peer| signers.contains(peer)), "{asked:?}");
+    assert_eq!(asked[3], others[2]);
+
+    node.hear_from(others[2], node.run(&chain[..2]));
+    assert_eq!(execute_all(&mut node), [1, 2]);
+    assert_eq!(next_asked(&mut node), (others[2], 3), "the peer that has answered should be asked again");
+}
+
+#[test]
 fn an_invalid_body_is_dropped_and_the_next_peer_asked_at_once() {
     let (mut node, chain) = behind();
     let (faulty, _) = node.asked_for_run();
