@@ -54,6 +54,8 @@ pub struct Imported {
     /// What each node sent through its uplink, in multiples of the content's size.
     pub copies: Vec<f64>,
     pub views_without_block: i64,
+    /// Those of the last 256 views that had a proposal, but no block.
+    pub failed_proposals: usize,
     /// Writes at the second node before the import.
     pub idle: Writes,
     /// Writes at the second node during the import.
@@ -104,7 +106,17 @@ impl Import {
         let copies = lab.sent_since(&sent_before).iter().map(|sent| *sent as f64 / bytes).collect();
         let needed = f64::from(self.needed_copies()) * bytes / seconds;
         let uplink_share = (self.links.mbit > 0.0).then(|| needed / self.links.bytes_per_second());
-        Imported { seconds, uplink_share, copies, views_without_block, idle, beside, at_importer }
+        let failed_proposals = failed_proposals(&network);
+        Imported {
+            seconds,
+            uplink_share,
+            copies,
+            views_without_block,
+            failed_proposals,
+            idle,
+            beside,
+            at_importer,
+        }
     }
 
     fn start(&self) -> (Testnet, Lab) {
@@ -186,6 +198,12 @@ fn views_without_block(network: &Testnet) -> i64 {
     let status = network.status(1);
     let number = |field: &str| status[field].as_str().unwrap().parse::<i64>().unwrap();
     number("view") - number("height")
+}
+
+fn failed_proposals(network: &Testnet) -> usize {
+    let views = network.client(1).get("/views?limit=256");
+    let views = views["data"].as_array().unwrap().iter();
+    views.filter(|view| view["outcome"] == "NULLIFIED" && !view["block_id"].is_null()).count()
 }
 
 /// A client of one node, with a key of its own.

@@ -57,7 +57,9 @@ mod long {
     #[ignore = "needs iproute2 and root"]
     fn lost_packets_cost_no_further_copies() {
         let links = Links { loss_percent: 0.5, ..Links::SLOW };
-        assert_few_views_lost(&check(&Import::of(10.0, links), 3.0, 4.5));
+        // The unluckiest peer may be left out. It then gives up its own views at once, which delays nobody.
+        let imported = check(&Import::of(10.0, links), 3.0, 4.5);
+        assert!(imported.failed_proposals <= 2, "{imported:.1?}");
     }
 
     #[test]

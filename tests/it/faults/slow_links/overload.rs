@@ -125,8 +125,13 @@ mod long {
             }
         });
         let backlogs = Vec::from_iter(seconds.iter().map(|second| second.backlog / steady.load));
-        eprintln!("seconds of the load that wait: {backlogs:.1?}");
-        assert!(backlogs[8] > 2.5, "the outage should stop the network");
+        eprintln!(
+            "seconds of the load that wait: {backlogs:.1?}; answers: {:?}",
+            seconds[steady.seconds].answers
+        );
+        // The backlog cannot show it, since nodes refuse posts once nothing has left for 2 s.
+        assert_eq!(seconds[6].height, seconds[8].height, "the outage should stop the network");
+        assert!(backlogs[8] > 2.0, "{seconds:.1?}");
         assert!(backlogs[steady.seconds - 5..].iter().all(|seconds| *seconds < 2.0));
     }
 
