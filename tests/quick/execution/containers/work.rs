@@ -107,9 +107,14 @@ fn a_batch_decodes_a_definition_only_once() {
         processor_time() - began
     };
     // Batches for one container are executed on the caller's thread.
-    let puts = || (0..200).map(|key| put_keys(key..key + 1));
-    let together = time_of(&[batch("wide", "together", puts())]);
-    let apart = time_of(&puts().map(|put| batch("wide", "apart", [put])).collect::<Vec<_>>());
+    let deletes = || (0..200).map(|key| Verb::Delete(vec![vec![Value::Integer(key)]]));
+    // A busy machine inflates even processor time, so the fastest of five rounds counts.
+    let (mut together, mut apart) = (Duration::MAX, Duration::MAX);
+    for round in 0..5 {
+        together = together.min(time_of(&[batch("wide", &format!("together {round}"), deletes())]));
+        let nonce = format!("apart {round}");
+        apart = apart.min(time_of(&deletes().map(|verb| batch("wide", &nonce, [verb])).collect::<Vec<_>>()));
+    }
     assert!(3 * together < apart, "{together:?} in one batch, {apart:?} in a batch each");
 }
 
