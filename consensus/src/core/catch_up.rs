@@ -46,7 +46,8 @@ impl Core {
     pub(super) fn catch_up(&mut self) -> bool {
         self.forget_overtaken();
         let Some(sources) = self.who_has_more() else {
-            self.asked = None;
+            // A run's bodies may yet prove invalid, and the other peers' answers are then needed.
+            self.asked.take_if(|_| !self.blocks.has_run());
             return false;
         };
         let now_ms = self.now.monotonic_ms;
@@ -61,11 +62,11 @@ impl Core {
         let is_next = self.gathers.next().is_none_or(|(entries_ms, _)| due_ms < entries_ms);
         let is_due = is_next && self.may_request(due_ms) && !self.blocks.has_run();
         let Some(asked) = self.asked.as_mut().filter(|_| is_due) else { return false };
-        let peer = self.transfers.begin(&sources, count, self.timers.delta_ms(), now_ms);
+        let from_height = self.blocks.head().header.height + 1;
+        let peer = self.transfers.begin_run(sources, count, from_height, self.timers.delta_ms(), now_ms);
         (asked.count, asked.due_ms) = (count + 1, now_ms.saturating_add(self.timers.pause_ms(0)));
         asked.peers.extend(peer);
         if let Some(peer) = peer {
-            let from_height = self.blocks.head().header.height + 1;
             asked.repeats += usize::from(asked.from_height == from_height);
             asked.from_height = from_height;
             let request = self.safety.request(Wanted::Blocks { from_height });

@@ -327,7 +327,15 @@ impl Core {
             let block = self.blocks.get(id);
             block.is_some_and(|block| matches!(block.check, Check::Waiting(_)) || block.check.is_running())
         };
-        self.fetches.retain(|id| is_open(id) || missing.iter().any(|(block, _)| block == id));
+        // A final block has no notarization any more, and comes in a run. Its proposer must stay shut out, because no
+        // run is requested while it sends invalid refs.
+        let is_final = |id: &BlockId| {
+            let above = self.finalizations.range(self.blocks.head().header.height + 1..);
+            above.filter_map(|(_, held)| held.certified().candidate()).any(|it| it.block == *id)
+        };
+        self.fetches.retain(|id, is_strict| {
+            is_open(id) || missing.iter().any(|(block, _)| block == id) || (is_strict && is_final(id))
+        });
         for (block, certificate) in missing {
             let signers = certificate.signers().filter(|signer| *signer != self.own);
             if let Some((peer, wanted)) = self.fetches.next_request(block, signers, now_ms, &self.timers) {
@@ -350,6 +358,7 @@ impl Core {
 
     /// When to request a missing proposal.
     pub(super) fn fetch_deadline(&self) -> Option<u64> {
-        self.fetches.deadline(|id| self.blocks.get(id).is_none())
+        let missing = LazyCell::new(|| self.missing_proposals());
+        self.fetches.deadline(|id| missing.iter().any(|(block, _)| block == id))
     }
 }

@@ -61,8 +61,9 @@ impl Fetches {
         self.0.get_mut(block).is_none_or(|fetch| !fetch.is_strict || fetch.awaited.remove(&from))
     }
 
-    pub(super) fn retain(&mut self, keep: impl Fn(&BlockId) -> bool) {
-        self.0.retain(|block, _| keep(block));
+    /// `keep` is also told whether only requested proposals of the block are accepted.
+    pub(super) fn retain(&mut self, keep: impl Fn(&BlockId, bool) -> bool) {
+        self.0.retain(|block, fetch| keep(block, fetch.is_strict));
     }
 
     /// The time at which the next request is due, counting only blocks that are still missing.

@@ -1,7 +1,7 @@
 //! Lets a node fetch one thing at a time, entries or a run (SPEC 3.5). An answer can take a slow link many seconds, and
 //! if the node asked the next peer meanwhile, every peer would send it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ledger_types::ValidatorId;
 
@@ -22,6 +22,8 @@ pub(super) struct Transfers {
     open: BTreeMap<ValidatorId, Transfer>,
     /// When each peer was last found slow.
     slow: BTreeMap<ValidatorId, u64>,
+    /// The height of the last request for a run, and the peers that have had their turn for it.
+    turns: (u64, BTreeSet<ValidatorId>),
 }
 
 #[derive(Debug)]
@@ -60,6 +62,29 @@ impl Transfers {
         let peer = next.iter().chain(passed).copied().min_by_key(rank)?;
         let until_ms = now_ms.saturating_add(delta_ms.saturating_mul(4).max(BEGIN_MS));
         self.open.insert(peer, Transfer { asked_ms: now_ms, until_ms });
+        Some(peer)
+    }
+
+    /// Like [`Self::begin`], but asks no peer again for the same height before all others were asked. Otherwise a
+    /// faulty peer that answers promptly, and uselessly, would get every request.
+    pub(super) fn begin_run(
+        &mut self,
+        mut sources: Vec<ValidatorId>,
+        turn: usize,
+        from_height: u64,
+        delta_ms: u64,
+        now_ms: u64,
+    ) -> Option<ValidatorId> {
+        let (height, asked) = &mut self.turns;
+        if *height != from_height || sources.iter().all(|peer| asked.contains(peer)) {
+            *height = from_height;
+            asked.clear();
+        }
+        let first = turn.checked_rem(sources.len())?;
+        sources.rotate_left(first);
+        sources.retain(|peer| !asked.contains(peer));
+        let peer = self.begin(&sources, 0, delta_ms, now_ms)?;
+        self.turns.1.insert(peer);
         Some(peer)
     }
 

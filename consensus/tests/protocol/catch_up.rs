@@ -143,6 +143,78 @@ fn an_invalid_body_is_dropped_and_the_next_peer_asked_at_once() {
     assert_eq!(execute_all(&mut node), [2, 3, 4, 5]);
 }
 
+/// A run with all bodies, each invalid. Until the first is executed, no block seems to be missing.
+fn forged(node: &Subject, chain: &[BlockHeader]) -> Message {
+    with_bodies(node.run(chain), vec![Bytes::from_static(b"invalid"); chain.len()])
+}
+
+#[test]
+fn after_a_forged_run_up_to_the_goal_the_next_peer_is_asked() {
+    let (mut node, chain) = behind();
+    let (faulty, _) = node.asked_for_run();
+    node.hear_from(faulty, forged(&node, &chain));
+    assert_eq!(execute_all(&mut node), [0_u64; 0]);
+    let (next, from_height) = node.asked_for_run();
+    assert_eq!((next == faulty, from_height), (false, 1));
+    node.hear_from(next, node.run(&chain));
+    assert_eq!(execute_all(&mut node), [1, 2, 3, 4, 5]);
+}
+
+#[test]
+fn a_forged_run_does_not_void_the_request_to_another_peer() {
+    let (mut node, chain) = behind();
+    let (faulty, _) = node.asked_for_run();
+    let (honest, _) = node.asked_for_run();
+    node.hear_from(faulty, forged(&node, &chain));
+    assert_eq!(execute_all(&mut node), [0_u64; 0]);
+    node.hear_from(honest, node.run(&chain));
+    assert_eq!(execute_all(&mut node), [1, 2, 3, 4, 5]);
+}
+
+#[test]
+fn a_peer_with_prompt_but_useless_answers_gets_only_its_share_of_the_requests() {
+    let useless: [fn(&Subject, &[BlockHeader]) -> Message; 3] = [
+        forged,
+        |node, chain| node.run(&chain[1..]),
+        |node, chain| with_bodies(node.run(chain), vec![Bytes::from_static(b"invalid")]),
+    ];
+    for answer in useless {
+        for faulty in node().others() {
+            let (mut node, chain) = behind();
+            let mut asked = Vec::new();
+            // The requests to the others are lost, so the faulty peer is the only one that has answered.
+            for _ in 0..9 {
+                let (peer, _) = node.asked_for_run();
+                asked.push(peer);
+                if peer == faulty {
+                    node.hear_from(faulty, answer(&node, &chain));
+                    assert_eq!(execute_all(&mut node), [0_u64; 0]);
+                }
+            }
+            assert_eq!(asked.iter().filter(|peer| **peer == faulty).count(), 3, "{asked:?}");
+        }
+    }
+}
+
+#[test]
+fn a_proposer_that_repeats_invalid_refs_does_not_keep_its_final_block_from_being_requested() {
+    let mut node = node();
+    let chain = node.chain(&node.tip, 1, 1);
+    node.hear(node.certificate(Certified::Finalization(candidate(&chain[0]))));
+    let asked = (0..50).find_map(|_| {
+        node.hear_from(chain[0].proposer, node.propose_with(&chain[0], Bytes::from_static(b"bad"), None));
+        node.feed(Input::ProposalMissing { block: chain[0].id(), missing: Vec::new() });
+        node.wait(100);
+        node.take_questions().pop()
+    });
+    let Some((Recipients::One(peer), Wanted::Blocks { from_height: 1 })) = asked else {
+        unreachable!("expected a request for a run: {asked:?}")
+    };
+    node.take_effects();
+    node.hear_from(peer, node.run(&chain));
+    assert_eq!(execute_all(&mut node), [1]);
+}
+
 #[test]
 fn a_run_with_few_bodies_is_committed_as_far_as_they_go() {
     let (mut node, chain) = behind();
