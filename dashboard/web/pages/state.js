@@ -66,6 +66,7 @@ async function values(visit, prefix) {
 async function rules(visit, head) {
   const { keys, needed, proposals } = await readVoting(visit, head);
   const voters = keys.split(',').flatMap(key => key.trim() || []);
+  const toReplace = Math.max(2, Math.min(+needed, voters.length - 1));
   return card(
     words.rules,
     facts(
@@ -76,7 +77,15 @@ async function rules(visit, head) {
     proposals.length > 0 &&
       records(proposals, [
         [labels.action, it => longText(it.summary, 200, textWithNames), 'wide'],
-        [labels.status, it => fill(words.threshold, it.votes.filter(vote => vote.accepts).length, needed)],
+        [
+          labels.status,
+          it =>
+            fill(
+              words.threshold,
+              it.votes.filter(vote => vote.accepts).length,
+              it.setting === 'dgt.admin_keys' ? toReplace : needed,
+            ),
+        ],
         [
           labels.votes,
           it =>

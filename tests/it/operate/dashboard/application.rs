@@ -93,3 +93,25 @@ fn tables_and_accounts_have_names_and_a_contract_shows_its_payments_and_its_upgr
     browser.go("contracts").see("credit An upgrade is proposed. It changes: code, fuel. 1 of 2 votes");
     browser.screenshots("application-contracts");
 }
+
+#[test]
+#[ignore = "needs Chromium"]
+fn a_vote_on_an_admin_key_shows_the_votes_that_it_needs() {
+    let mut browser = Browser::start();
+    let network = Testnet::start(1, 1);
+    network.user_of(0).ok(&format!(
+        r#"
+        ADMIN={}
+        dgt keygen beta --key-dir .
+        dgt member set alpha --no-nodes --key $ADMIN
+        dgt member replace-key --open --key $ADMIN
+        dgt proposal create sawtooth.settings.vote.authorized_keys={},$(sed 's/.*://' beta.pub) --key $ADMIN
+        eval "$(dgt member replace-key second.priv --lost alpha) --key beta.priv"
+        "#,
+        network.path().join("keys/admin.priv").display(),
+        Payer::voter_of(&network).key.public_key()
+    ));
+    browser.open(network.client(0).url());
+    // The threshold is 1, but a replacement takes at least two votes.
+    browser.go("state").until("/replace the admin key of .* 1 of 2 votes.*accepts/.test(probe.text())");
+}
