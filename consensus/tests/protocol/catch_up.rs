@@ -184,6 +184,9 @@ fn a_peer_with_prompt_but_useless_answers_gets_only_its_share_of_the_requests() 
             let mut asked = Vec::new();
             // The requests to the others are lost, so the faulty peer is the only one that has answered.
             for _ in 0..9 {
+                for peer in node.others() {
+                    node.hear(node.heartbeat(peer, 6, 5, 5));
+                }
                 let (peer, _) = node.asked_for_run();
                 asked.push(peer);
                 if peer == faulty {
