@@ -5,7 +5,6 @@ import { families as words } from '../words/en.js';
 import { dottedAddress, sentence } from './common.js';
 
 export const SETTINGS = '000000';
-/** The key prefix of the voting settings. */
 export const VOTE = 'sawtooth.settings.vote.';
 const [PROPOSE, ACCEPT] = [1, 1];
 

@@ -1,4 +1,4 @@
-// The State page: lists the namespaces, and the selected namespace's values. For settings, also shows the voting rules.
+// The State page: the namespaces, their values, and the voting rules.
 
 import { SETTINGS } from '../families/settings.js';
 import { findBlock, readVoting } from '../node/ledger.js';
@@ -66,7 +66,6 @@ async function values(visit, prefix) {
 async function rules(visit, head) {
   const { keys, needed, proposals } = await readVoting(visit, head);
   const voters = keys.split(',').flatMap(key => key.trim() || []);
-  const toReplace = Math.max(2, Math.min(+needed, voters.length - 1));
   return card(
     words.rules,
     facts(
@@ -83,7 +82,7 @@ async function rules(visit, head) {
             fill(
               words.threshold,
               it.votes.filter(vote => vote.accepts).length,
-              it.setting === 'dgt.admin_keys' ? toReplace : needed,
+              it.setting === 'dgt.admin_keys' ? Math.max(2, Math.min(+needed, voters.length - 1)) : needed,
             ),
         ],
         [

@@ -101,11 +101,13 @@ fn a_vote_on_an_admin_key_shows_the_votes_that_it_needs() {
     let network = Testnet::start(1, 1);
     network.user_of(0).ok(&format!(
         r#"
+        key() {{ sed 's/.*://' $1.pub; }}
         ADMIN={}
         dgt keygen beta --key-dir .
+        dgt keygen gamma --key-dir .
         dgt member set alpha --no-nodes --key $ADMIN
         dgt member replace-key --open --key $ADMIN
-        dgt proposal create sawtooth.settings.vote.authorized_keys={},$(sed 's/.*://' beta.pub) --key $ADMIN
+        dgt proposal create sawtooth.settings.vote.authorized_keys={},$(key beta),$(key gamma) --key $ADMIN
         eval "$(dgt member replace-key second.priv --lost alpha) --key beta.priv"
         "#,
         network.path().join("keys/admin.priv").display(),
