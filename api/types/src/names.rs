@@ -31,8 +31,8 @@ words! {
         /// A member's id, which is its first admin key, or its present one.
         Member = "member",
         /// A later admin key that was replaced in turn.
-        Retired = "retired",
-        User = "user",
+        Retired = "retired" as 7,
+        User = "user" as 1,
         /// A former user, which its member has removed.
         Removed = "removed",
         /// A former user, whose time is over.
@@ -41,6 +41,6 @@ words! {
         Void = "void",
         Contract = "contract",
         /// The key of a role that a user of the member has, or had when it was removed.
-        Role = "role",
-    } else Other
+        Role = "role" as 8,
+    } else Other as 6
 }

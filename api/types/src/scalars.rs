@@ -42,7 +42,7 @@ pub(crate) use schema;
 macro_rules! words {
     (
         $(#[$doc:meta])* $name:ident { $($(#[$about:meta])* $variant:ident = $word:literal $(as $number:literal)?,)* }
-        $(else $other:ident)?
+        $(else $other:ident $(as $other_number:literal)?)?
     ) => {
         $(#[$doc])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -51,7 +51,7 @@ macro_rules! words {
             $(
                 /// A word of a later version. No node of this version sends it.
                 #[serde(other, rename = "other")]
-                $other,
+                $other $(= $other_number)?,
             )?
         }
 
