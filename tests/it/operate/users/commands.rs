@@ -22,6 +22,8 @@ fn one_command_enrols_500_keys_and_can_be_repeated() {
     // A reader that goes away does not stop it.
     user.ok(&format!("{} | head -n 1", enrol("keys/*.priv")));
     assert_eq!(user.ok(&enrol("keys/*.priv")), "");
+    let corrected = user.ok(&format!("{} 2>&1", enrol("keys/atm-1.priv").replace("1y", "1d")));
+    assert!(corrected.contains("keeps that expiry; `dgt member change`"), "{corrected}");
     let listed = user.json("dgt member users alpha");
     assert_eq!(listed.as_array().unwrap().iter().filter(|it| it["roles"][0] == "atm").count(), 500);
     user.ok("dgt bgt set cash 1 --key keys/atm-499.priv");

@@ -141,14 +141,18 @@ impl EnrolUsers {
     /// Fails unless a repetition of this command would have left the record as it is.
     fn check_same(&self, admin: &Admin, old: &UserRecord) -> Result<()> {
         let (present, mut wanted) = (Terms::from(old), self.terms.over(old.into(), admin.now_ms));
-        if matches!(self.terms.expires, Some(Expiry::After(_))) && old.expires_ms.is_some() {
+        // The record does not tell whether a duration is the one that it was enrolled with.
+        let keeps_expiry = matches!(self.terms.expires, Some(Expiry::After(_))) && old.expires_ms.is_some();
+        if keeps_expiry {
             wanted.expires_ms = old.expires_ms;
         }
         let text = format!("{}/{present} is enrolled already", admin.name);
         let is_expired = admin.members.lapse(old, admin.now_ms).is_some();
         ensure!(!is_expired, "{text}, but has expired; `dgt member change --expires` renews it");
         ensure!(wanted == present, "{text}; `dgt member change` gives it other roles or a new expiry");
-        tell(format_args!("note: {text}"));
+        let kept =
+            if keeps_expiry { ", and keeps that expiry; `dgt member change` sets another" } else { "" };
+        tell(format_args!("note: {text}{kept}"));
         Ok(())
     }
 }
