@@ -127,13 +127,6 @@ fn replace_all_in_haste(is_under_load: bool) {
 
 #[test]
 #[ignore = "slow"]
-fn nodes_replaced_without_waiting_recover_or_all_name_the_command_that_helps() {
-    replace_all_in_haste(false);
-    replace_all_in_haste(true);
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_restore_from_a_set_without_a_vote_names_the_command_against_signing_twice() {
     let mut network = Testnet::create(1, 4);
     network.start_node(0);
@@ -155,7 +148,7 @@ fn a_restore_from_a_set_without_a_vote_names_the_command_against_signing_twice()
 }
 
 mod long {
-    use super::{Duration, Testnet, back_up, check, replace, wait_until_it_votes};
+    use super::*;
 
     #[test]
     #[ignore = "timed"]
@@ -205,5 +198,12 @@ mod long {
         (0..network.len()).for_each(|index| drop(network.client(index).wait_refusal("dgt rollback")));
         network.stop_all();
         network.check_votes();
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn nodes_replaced_without_waiting_recover_or_all_name_the_command_that_helps() {
+        replace_all_in_haste(false);
+        replace_all_in_haste(true);
     }
 }

@@ -204,14 +204,6 @@ fn read_all(ledger: &Ledger) -> Result<Vec<Vec<u8>>, Unread> {
     Ok(found)
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_changed_byte_in_several_pairs_is_reported_or_unused() {
-    let sample = Sample::with(Layout::PairPerMib);
-    assert_eq!(pairs::count(&sample.home), 2);
-    check_changed_bytes(&sample, flips().div_ceil(5));
-}
-
 fn check_changed_bytes(sample: &Sample, flips: usize) {
     let mut random = Random::from_env();
     let mut all_named = 0;
@@ -397,5 +389,13 @@ mod long {
     #[ignore = "slow"]
     fn a_changed_byte_is_reported_or_unused() {
         check_changed_bytes(&Sample::new(), flips());
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_changed_byte_in_several_pairs_is_reported_or_unused() {
+        let sample = Sample::with(Layout::PairPerMib);
+        assert_eq!(pairs::count(&sample.home), 2);
+        check_changed_bytes(&sample, flips().div_ceil(5));
     }
 }

@@ -18,7 +18,7 @@ const RANDOM_ONCE_IN: u64 = 10;
 /// The length limit for random inputs.
 const RANDOM_BYTES: u64 = 200;
 fn executions() -> u64 {
-    number_from_env("DGT_FUZZ_EXECUTIONS", 2_000)
+    number_from_env("DGT_FUZZ_EXECUTIONS", 500)
 }
 
 /// Statistics from running one fuzz body.

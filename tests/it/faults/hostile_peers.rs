@@ -89,38 +89,6 @@ fn three_nodes_and_a_faulty_validator() -> (Trial, Arc<Liar>) {
 
 #[test]
 #[ignore = "needs the LMDB tools"]
-fn a_validator_that_violates_the_link_protocol_does_not_stop_the_others() {
-    let (mut trial, liar) = three_nodes_and_a_faulty_validator();
-    let most_ms = trial.most_ms();
-    for attack in [
-        Member::OpensStreams,
-        Member::BreaksFrames,
-        Member::SaysUseless,
-        Member::IsDeaf,
-        Member::IsRestless,
-        Member::FillsSockets,
-        Member::SeemsFarAway,
-    ] {
-        let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
-        trial.judge(attack, &outcomes, LIAR_BYTES, most_ms);
-    }
-    // Large batches wait for acknowledgements, and neither missing nor invented ones may hold them up or take memory.
-    trial.siege.transactions = 80;
-    for attack in [Member::Passive, Member::InventsNotes] {
-        let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
-        trial.judge(attack, &outcomes, LIAR_BYTES, 5 * most_ms);
-    }
-    trial.siege.transactions = 1;
-    // No latency limit here: the faulty validator's valid batches have the same priority as any others, so a pool full
-    // of them delays honest clients.
-    let attack = Member::SendsBatches;
-    let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
-    trial.judge(attack, &outcomes, LIAR_BYTES, u128::MAX);
-    trial.end();
-}
-
-#[test]
-#[ignore = "needs the LMDB tools"]
 fn a_faulty_validator_can_neither_stop_the_others_nor_split_their_chain() {
     let (mut trial, liar) = three_nodes_and_a_faulty_validator();
     let most_ms = trial.most_ms();
@@ -175,7 +143,7 @@ mod long {
     use crate::hostile::liar::{doors, network_file};
     use crate::hostile::strangers::Stranger;
 
-    use super::{MIB, Siege, Testnet, Trial, phase};
+    use super::*;
 
     /// How much extra memory an honest node may use under attack by outsiders. The limit is low because pending handshakes
     /// are few and small.
@@ -195,6 +163,38 @@ mod long {
             let outcomes = trial.siege.under(phase(), |acts| attack.attack(doors.clone(), id, acts));
             trial.judge(attack, &outcomes, STRANGERS_BYTES, most_ms);
         }
+        trial.end();
+    }
+
+    #[test]
+    #[ignore = "needs the LMDB tools"]
+    fn a_validator_that_violates_the_link_protocol_does_not_stop_the_others() {
+        let (mut trial, liar) = three_nodes_and_a_faulty_validator();
+        let most_ms = trial.most_ms();
+        for attack in [
+            Member::OpensStreams,
+            Member::BreaksFrames,
+            Member::SaysUseless,
+            Member::IsDeaf,
+            Member::IsRestless,
+            Member::FillsSockets,
+            Member::SeemsFarAway,
+        ] {
+            let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
+            trial.judge(attack, &outcomes, LIAR_BYTES, most_ms);
+        }
+        // Large batches wait for acknowledgements, and neither missing nor invented ones may hold them up or take memory.
+        trial.siege.transactions = 80;
+        for attack in [Member::Passive, Member::InventsNotes] {
+            let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
+            trial.judge(attack, &outcomes, LIAR_BYTES, 5 * most_ms);
+        }
+        trial.siege.transactions = 1;
+        // No latency limit here: the faulty validator's valid batches have the same priority as any others, so a pool full
+        // of them delays honest clients.
+        let attack = Member::SendsBatches;
+        let outcomes = trial.siege.under(phase(), |acts| attack.attack(liar.clone(), acts));
+        trial.judge(attack, &outcomes, LIAR_BYTES, u128::MAX);
         trial.end();
     }
 }

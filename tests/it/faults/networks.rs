@@ -153,32 +153,6 @@ fn killed_nodes_vote_again_after_a_restart() {
 
 #[test]
 #[ignore = "slow"]
-fn a_node_with_an_emptied_data_folder_fetches_all_blocks() {
-    let blocks = number_from_env("DGT_SYNC_BLOCKS", 300_u64);
-    let mut network = Testnet::start(1, 4);
-    let made = Instant::now();
-    while network.client(0).head().height < blocks {
-        // Commit the batches one at a time, so that each gets its own block.
-        for number in 0..50 {
-            let name = format!("{number} after {}", network.client(0).head().height);
-            network.client(number % 4).commit(&batch(&name));
-        }
-    }
-    let made = made.elapsed();
-    network.wipe(2);
-    let late = batch("while it was away");
-    network.commit(0, &late);
-    let fetched = Instant::now();
-    network.start_node(2);
-    network.wait_committed(&[late.header_signature]);
-    eprintln!("at least {blocks} blocks: built in {made:.1?}, fetched in {:.1?}", fetched.elapsed());
-    network.commit_until_all_vote("with all");
-    check_needed(&network, &[0], "needs the empty one");
-    check_stopped(network);
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_node_restored_from_an_older_copy_syncs_and_votes_again() {
     let mut network = Testnet::start(1, 4);
     network.commit(0, &batch("before the copy"));
@@ -291,7 +265,7 @@ mod long {
     use tests::membership::ADMIN;
     use tests::wait::until;
 
-    use super::{Crowd, Random, Testnet, batch, check_stopped, number_from_env};
+    use super::*;
 
     /// The arbitrators of the newest view that has begun, as node 15 sees them. That node is no delegate.
     fn arbitrators(network: &Testnet) -> Vec<usize> {
@@ -336,6 +310,32 @@ mod long {
         network.user().ok(&route("direct"));
         (0..3).for_each(|number| network.commit(0, &batch(&format!("direct {number}"))));
         assert_eq!(arbitrators(&network), [0; 0]);
+        check_stopped(network);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_node_with_an_emptied_data_folder_fetches_all_blocks() {
+        let blocks = number_from_env("DGT_SYNC_BLOCKS", 300_u64);
+        let mut network = Testnet::start(1, 4);
+        let made = Instant::now();
+        while network.client(0).head().height < blocks {
+            // Commit the batches one at a time, so that each gets its own block.
+            for number in 0..50 {
+                let name = format!("{number} after {}", network.client(0).head().height);
+                network.client(number % 4).commit(&batch(&name));
+            }
+        }
+        let made = made.elapsed();
+        network.wipe(2);
+        let late = batch("while it was away");
+        network.commit(0, &late);
+        let fetched = Instant::now();
+        network.start_node(2);
+        network.wait_committed(&[late.header_signature]);
+        eprintln!("at least {blocks} blocks: built in {made:.1?}, fetched in {:.1?}", fetched.elapsed());
+        network.commit_until_all_vote("with all");
+        check_needed(&network, &[0], "needs the empty one");
         check_stopped(network);
     }
 }

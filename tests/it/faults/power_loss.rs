@@ -166,12 +166,6 @@ fn a_power_loss_at_any_sync_loses_no_committed_batch() {
     check_power_losses(Layout::OnePair);
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_power_loss_while_a_pair_begins_loses_no_committed_batch() {
-    check_power_losses(Layout::PairPerMib);
-}
-
 fn check_power_losses(layout: Layout) {
     let mut extent = Extent::from_env();
     if layout == Layout::PairPerMib {
@@ -237,4 +231,14 @@ fn check_power_losses(layout: Layout) {
         events.iter().filter(|event| matches!(event, Event::Write { .. })).count(),
         started.elapsed().as_secs_f64()
     );
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn a_power_loss_while_a_pair_begins_loses_no_committed_batch() {
+        check_power_losses(Layout::PairPerMib);
+    }
 }

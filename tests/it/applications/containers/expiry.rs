@@ -7,44 +7,6 @@ use txfamilies::container::{NAMESPACE, timestamp};
 
 use crate::applications::containers::common::{first_row, four_nodes};
 
-#[test]
-#[ignore = "slow"]
-fn rows_expire_at_the_same_height_everywhere_and_only_they_are_swept() {
-    let network = four_nodes();
-    let users = [0, 1, 2, 3].map(|node| network.user_of(node));
-    let user = &users[0];
-    user.ok("dgt container create pings 'ts TIMESTAMP PRIMARY KEY' --keep 60s");
-    let expires_ms = now_ms().cast_signed() + 15_000;
-    let [old, young] = [expires_ms - 60_000, expires_ms + 3_600_000].map(timestamp::format);
-    user.save("pings.csv", format!("ts\n2020-01-01\n{old}\n{young}\n"));
-    assert_eq!(user.ok("dgt container import pings pings.csv"), "pings: 2 rows written, 1 expired\n");
-    let before = network.wait_same_head();
-    wait_until(expires_ms);
-    users.iter().for_each(|user| assert_eq!(first_row(user, "SELECT count(*) FROM pings"), "2"));
-
-    // This sweep is rejected, but it still creates a block. That moves the head's timestamp past the expiry time.
-    user.refused(&format!("dgt container sweep pings {young}"), "has not expired");
-    assert_eq!(network.wait_same_head().height, before.height + 1);
-    for user in &users {
-        assert_eq!(
-            user.ok(&format!("dgt container export pings --head {}", before.id)),
-            format!("ts\n{old}\n{young}\n")
-        );
-        assert_eq!(user.ok("dgt container export pings"), format!("ts\n{young}\n"));
-        assert_eq!(first_row(user, "SELECT count(*) FROM pings"), "1");
-    }
-    assert_eq!(stored_rows(&network), [2; 4]);
-    assert_eq!(user.ok("dgt container sweep pings"), "1 row swept\n");
-    assert_eq!(stored_rows(&network), [1; 4]);
-    assert_eq!(user.ok("dgt container sweep"), "0 rows swept\n");
-    assert_eq!(
-        user.ok("dgt container import pings pings.csv"),
-        "pings: 0 rows written, 1 unchanged, 2 expired\n"
-    );
-
-    rows_that_expire_during_an_import_do_not_stop_it(&network, user);
-}
-
 fn rows_that_expire_during_an_import_do_not_stop_it(network: &Testnet, user: &User) {
     let start_ms = now_ms().cast_signed();
     let expiring = (0..2_500).map(|step| start_ms - 60_000 + 2 * step);
@@ -67,4 +29,46 @@ fn stored_rows(network: &Testnet) -> [usize; 4] {
     network.wait_same_head();
     let path = format!("/state?address={NAMESPACE}");
     [0, 1, 2, 3].map(|node| network.client(node).get(&path)["data"].as_array().unwrap().len() - 1)
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn rows_expire_at_the_same_height_everywhere_and_only_they_are_swept() {
+        let network = four_nodes();
+        let users = [0, 1, 2, 3].map(|node| network.user_of(node));
+        let user = &users[0];
+        user.ok("dgt container create pings 'ts TIMESTAMP PRIMARY KEY' --keep 60s");
+        let expires_ms = now_ms().cast_signed() + 15_000;
+        let [old, young] = [expires_ms - 60_000, expires_ms + 3_600_000].map(timestamp::format);
+        user.save("pings.csv", format!("ts\n2020-01-01\n{old}\n{young}\n"));
+        assert_eq!(user.ok("dgt container import pings pings.csv"), "pings: 2 rows written, 1 expired\n");
+        let before = network.wait_same_head();
+        wait_until(expires_ms);
+        users.iter().for_each(|user| assert_eq!(first_row(user, "SELECT count(*) FROM pings"), "2"));
+
+        // This sweep is rejected, but it still creates a block. That moves the head's timestamp past the expiry time.
+        user.refused(&format!("dgt container sweep pings {young}"), "has not expired");
+        assert_eq!(network.wait_same_head().height, before.height + 1);
+        for user in &users {
+            assert_eq!(
+                user.ok(&format!("dgt container export pings --head {}", before.id)),
+                format!("ts\n{old}\n{young}\n")
+            );
+            assert_eq!(user.ok("dgt container export pings"), format!("ts\n{young}\n"));
+            assert_eq!(first_row(user, "SELECT count(*) FROM pings"), "1");
+        }
+        assert_eq!(stored_rows(&network), [2; 4]);
+        assert_eq!(user.ok("dgt container sweep pings"), "1 row swept\n");
+        assert_eq!(stored_rows(&network), [1; 4]);
+        assert_eq!(user.ok("dgt container sweep"), "0 rows swept\n");
+        assert_eq!(
+            user.ok("dgt container import pings pings.csv"),
+            "pings: 0 rows written, 1 unchanged, 2 expired\n"
+        );
+
+        rows_that_expire_during_an_import_do_not_stop_it(&network, user);
+    }
 }

@@ -24,20 +24,24 @@ fn follow_readme(name: &str) {
     user.follow(&(page.all("console") + TEST));
 }
 
-#[test]
-#[ignore = "needs the WebAssembly target"]
-fn users_with_roles_create_and_transfer_assets() {
-    follow_readme("assets");
-}
+mod long {
+    use super::*;
 
-#[test]
-#[ignore = "needs the WebAssembly target"]
-fn an_asset_is_sold_for_a_private_price() {
-    follow_readme("private-sale");
-}
+    #[test]
+    #[ignore = "needs the WebAssembly target"]
+    fn an_asset_is_sold_for_a_private_price() {
+        follow_readme("private-sale");
+    }
 
-#[test]
-#[ignore = "needs the WebAssembly target"]
-fn the_highest_sealed_bid_wins() {
-    follow_readme("auction");
+    #[test]
+    #[ignore = "needs the WebAssembly target"]
+    fn the_highest_sealed_bid_wins() {
+        follow_readme("auction");
+    }
+
+    #[test]
+    #[ignore = "needs the WebAssembly target"]
+    fn users_with_roles_create_and_transfer_assets() {
+        follow_readme("assets");
+    }
 }

@@ -78,44 +78,6 @@ fn apply(host: &mut impl Host, add: u32) -> Result {
 "#;
 
 #[test]
-#[ignore = "needs the WebAssembly target"]
-fn a_renamed_variant_and_a_narrowed_type_are_told() {
-    let (_node, user) = network("5", "2");
-    let user = wasm::equip(user);
-    user.ok("dgt contract new vault");
-    let build = |source: &str| {
-        user.save("vault/src/lib.rs", source);
-        user.ok("dgt contract build vault -o vault.wasm");
-    };
-    let (module, add) = ("vault.wasm --name vault", format!("dgt contract call vault 500 {FIRST}"));
-    build(VAULT);
-    deploy(&user, module);
-    user.ok(&format!("{add}; cp vault.wasm first.wasm"));
-
-    let renamed = VAULT.replace("Gold", "Bullion").replace(": u32, ", ": u64, ").replace("as u32", "as u64");
-    build(&renamed.replace("i64", "u32"));
-    let warnings = [
-        r#"vault.metal: rows may have ["gold"], which Metal lacks"#,
-        "no longer finds such a row",
-        "vault.change: i64 becomes u32",
-    ];
-    // A pause hides nothing.
-    let switch = |verb: &str| {
-        user.ok(&format!("dgt contract {verb} vault {FIRST}; dgt contract {verb} vault {SECOND}"))
-    };
-    switch("pause");
-    deploy_despite(&user, module, &warnings);
-    deploy_despite(&user, "first.wasm --name vault", &["vault.amount: u64 becomes u32"]);
-    switch("resume");
-
-    let kept = renamed.replace("{ Bullion,", r#"{ Lead, #[column(name = "gold")] Bullion,"#);
-    build(&kept.replace("amount", "grams").replace("grams: u64", r#"#[row(name = "amount")] grams: u64"#));
-    deploy(&user, module);
-    user.ok(&add);
-    assert_eq!(user.ok("dgt query -F csv 'SELECT metal, amount FROM vault'"), "metal,amount\ngold,1000\n");
-}
-
-#[test]
 #[ignore = "slow"]
 fn an_adoption_is_questioned_until_the_container_is_handed_over() {
     let (_node, user) = network("5", "2");
@@ -214,4 +176,52 @@ fn a10_a_merge_keeps_a_value_that_is_older_than_its_index() {
         user.ok("dgt query -F csv \"SELECT length(s) AS s, n FROM t WHERE s > 'a'\""),
         "s,n\n1025,3\n"
     );
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs the WebAssembly target"]
+    fn a_renamed_variant_and_a_narrowed_type_are_told() {
+        let (_node, user) = network("5", "2");
+        let user = wasm::equip(user);
+        user.ok("dgt contract new vault");
+        let build = |source: &str| {
+            user.save("vault/src/lib.rs", source);
+            user.ok("dgt contract build vault -o vault.wasm");
+        };
+        let (module, add) = ("vault.wasm --name vault", format!("dgt contract call vault 500 {FIRST}"));
+        build(VAULT);
+        deploy(&user, module);
+        user.ok(&format!("{add}; cp vault.wasm first.wasm"));
+
+        let renamed =
+            VAULT.replace("Gold", "Bullion").replace(": u32, ", ": u64, ").replace("as u32", "as u64");
+        build(&renamed.replace("i64", "u32"));
+        let warnings = [
+            r#"vault.metal: rows may have ["gold"], which Metal lacks"#,
+            "no longer finds such a row",
+            "vault.change: i64 becomes u32",
+        ];
+        // A pause hides nothing.
+        let switch = |verb: &str| {
+            user.ok(&format!("dgt contract {verb} vault {FIRST}; dgt contract {verb} vault {SECOND}"))
+        };
+        switch("pause");
+        deploy_despite(&user, module, &warnings);
+        deploy_despite(&user, "first.wasm --name vault", &["vault.amount: u64 becomes u32"]);
+        switch("resume");
+
+        let kept = renamed.replace("{ Bullion,", r#"{ Lead, #[column(name = "gold")] Bullion,"#);
+        build(
+            &kept.replace("amount", "grams").replace("grams: u64", r#"#[row(name = "amount")] grams: u64"#),
+        );
+        deploy(&user, module);
+        user.ok(&add);
+        assert_eq!(
+            user.ok("dgt query -F csv 'SELECT metal, amount FROM vault'"),
+            "metal,amount\ngold,1000\n"
+        );
+    }
 }

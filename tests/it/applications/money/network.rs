@@ -69,51 +69,6 @@ $ dgt dec burn 5 --tid B --key bank1.priv && dgt dec burn 5 --tid B --key bank3.
 $ dgt dec appoint --issuers 1 net/keys/admin.pub --key net/keys/admin.priv
 ";
 
-#[test]
-#[ignore = "slow"]
-fn from_the_emission_to_a_sale_and_thousands_of_payments() {
-    let mut net = Testnet::start(2, 4);
-    let (user, far, page) = (net.user(), net.user_of(FAR), Page::read("docs/build/money.md"));
-    assert_eq!(page.block("terms"), COIN);
-    user.save("coin.toml", COIN);
-    let transcript = EXAMPLES.map(|name| page.block(name)).concat();
-    assert_eq!(transcript.len(), page.all("console").len(), "EXAMPLES must name every transcript");
-    user.follow(&(transcript + OTHER_COMMANDS));
-    let to_alias = format!("dgt dec send {} 1 --key alice.priv", AccountId::of_text("b@example.org"));
-    user.refused(&to_alias, "is the id of an alias");
-    check_schemas(net.client(0), user.ok("dgt dec account id bob.pub").trim());
-
-    let issuer = Payer::voter_of(&net);
-    let payers = Vec::from_iter((0..150).map(Payer::numbered));
-    commit_everywhere(
-        &net,
-        &batches(payers.iter().map(|it| issuer.gives(tests::money::payout(it.account, 1_000)))),
-    );
-    let mut random = Random::new(1);
-    let pairs = Vec::from_iter(
-        (0..number_from_env("DGT_PAYMENTS", 2_000_u32)).map(|_| [(); 2].map(|()| random.index(payers.len()))),
-    );
-    let payments =
-        pairs.iter().map(|[from, to]| payers[*from].gives(pay(payers[*to].account, random.below(1..500))));
-    commit_everywhere(&net, &batches(payments));
-    assert_eq!(
-        far.ok("dgt dec supply --check"),
-        "total 10000000 = accounts 154999 + holds 1 + pools 9844995 + burnt 5\n"
-    );
-
-    let ask = format!("dgt dec history {} -F json", payers[0].account);
-    let history = user.ok(&ask);
-    let balance = far.ok(&format!("dgt dec balance {}", payers[0].account));
-    let changes = 1 + pairs.iter().filter(|[from, to]| (*from == 0) != (*to == 0)).count();
-    assert_eq!(add_up(&serde_json::from_str(&history).unwrap()), (changes, cents(balance.trim())));
-    net.wipe(FAR);
-    net.start_node(FAR);
-    net.wait_height(FAR, net.client(0).head().height);
-    assert_eq!(far.ok(&ask), history);
-    net.stop_all();
-    net.check_chain(FAR - 1);
-}
-
 fn cents(amount: &str) -> i64 {
     let size = amount.trim_start_matches('-').parse::<Decimal>().unwrap().units(2).unwrap().cast_signed();
     if amount.starts_with('-') { -size } else { size }
@@ -126,4 +81,55 @@ fn add_up(history: &Value) -> (usize, i64) {
         cents(text(&entry["balance"]))
     });
     (list(history).len(), sum)
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn from_the_emission_to_a_sale_and_thousands_of_payments() {
+        let mut net = Testnet::start(2, 4);
+        let (user, far, page) = (net.user(), net.user_of(FAR), Page::read("docs/build/money.md"));
+        assert_eq!(page.block("terms"), COIN);
+        user.save("coin.toml", COIN);
+        let transcript = EXAMPLES.map(|name| page.block(name)).concat();
+        assert_eq!(transcript.len(), page.all("console").len(), "EXAMPLES must name every transcript");
+        user.follow(&(transcript + OTHER_COMMANDS));
+        let to_alias = format!("dgt dec send {} 1 --key alice.priv", AccountId::of_text("b@example.org"));
+        user.refused(&to_alias, "is the id of an alias");
+        check_schemas(net.client(0), user.ok("dgt dec account id bob.pub").trim());
+
+        let issuer = Payer::voter_of(&net);
+        let payers = Vec::from_iter((0..150).map(Payer::numbered));
+        commit_everywhere(
+            &net,
+            &batches(payers.iter().map(|it| issuer.gives(tests::money::payout(it.account, 1_000)))),
+        );
+        let mut random = Random::new(1);
+        let pairs = Vec::from_iter(
+            (0..number_from_env("DGT_PAYMENTS", 2_000_u32))
+                .map(|_| [(); 2].map(|()| random.index(payers.len()))),
+        );
+        let payments = pairs
+            .iter()
+            .map(|[from, to]| payers[*from].gives(pay(payers[*to].account, random.below(1..500))));
+        commit_everywhere(&net, &batches(payments));
+        assert_eq!(
+            far.ok("dgt dec supply --check"),
+            "total 10000000 = accounts 154999 + holds 1 + pools 9844995 + burnt 5\n"
+        );
+
+        let ask = format!("dgt dec history {} -F json", payers[0].account);
+        let history = user.ok(&ask);
+        let balance = far.ok(&format!("dgt dec balance {}", payers[0].account));
+        let changes = 1 + pairs.iter().filter(|[from, to]| (*from == 0) != (*to == 0)).count();
+        assert_eq!(add_up(&serde_json::from_str(&history).unwrap()), (changes, cents(balance.trim())));
+        net.wipe(FAR);
+        net.start_node(FAR);
+        net.wait_height(FAR, net.client(0).head().height);
+        assert_eq!(far.ok(&ask), history);
+        net.stop_all();
+        net.check_chain(FAR - 1);
+    }
 }

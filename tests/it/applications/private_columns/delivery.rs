@@ -7,43 +7,6 @@ use super::common::{Members, STORE, sealed};
 const ROWS: u64 = 10_000;
 
 #[test]
-#[ignore = "slow"]
-fn holders_that_were_stopped_emptied_added_or_removed_catch_up_without_the_writer() {
-    let [relay, stopped, emptied, added, returned] = [1, 2, 3, 4, 5];
-    let mut members =
-        Members::with_deals(7, "--holder m1.pub --holder m2.pub --holder m3.pub --holder m5.pub");
-    members.network.stop(stopped);
-    let (container, writer) = (members.definition(0, "deals"), members.client(0));
-    for first in (0..ROWS).step_by(1_000) {
-        let put = sealed(&container, (first..first + 1_000).map(|row| (format!("D-{row}"), row.to_string())));
-        writer.commit_private(&members.sign(0, &put), &put.bodies, PATIENCE).unwrap();
-    }
-    let document = Vec::from_iter((0..3u32 << 20).map(|at| (at % 251) as u8));
-    members.at(0).save("big.pdf", document);
-    members.at(0).ok("dgt container put deals id=big contract=@big.pdf --key m0.priv");
-    let all = [ROWS + 1, 0, 0];
-    [relay, emptied, returned].into_iter().for_each(|node| members.wait_counts(node, all));
-
-    members.network.stop(0);
-    members.at(relay).ok("dgt container alter deals --drop-holder m5.pub --key m0.priv");
-    members.wait_counts(returned, [0, 0, 0]);
-    members.at(returned).refused("dgt container rows deals --private", "holder");
-    members.at(relay).ok("dgt container alter deals --holder m4.pub --holder m5.pub --key m0.priv");
-    members.network.start_node(stopped);
-    members.network.wait_node_ready(stopped);
-    members.network.stop(emptied);
-    tests::lmdb::remove(&members.network.home(emptied).file(STORE));
-    members.network.start_node(emptied);
-
-    for node in [stopped, emptied, added, returned] {
-        members.wait_counts(node, all);
-        assert_eq!(members.note(node, "D-9999"), ("9999".into(), "ok".into()));
-        members.at(node).ok("dgt container rows deals big --private --raw contract > got; cmp got big.pdf");
-    }
-    members.wait_counts(6, [0, 0, 0]);
-}
-
-#[test]
 fn the_last_copy_is_not_given_up_by_mistake() {
     let mut members = Members::with_deals(4, "--holder m1.pub");
     members.network.stop(1);
@@ -69,4 +32,48 @@ fn one_node_does_not_count_as_a_copy_of_two_members() {
         "dgt container put deals id=D-1 note=x --key m0.priv --copies 3 --wait 3",
         "m2 (it holds values for another member",
     );
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn holders_that_were_stopped_emptied_added_or_removed_catch_up_without_the_writer() {
+        let [relay, stopped, emptied, added, returned] = [1, 2, 3, 4, 5];
+        let mut members =
+            Members::with_deals(7, "--holder m1.pub --holder m2.pub --holder m3.pub --holder m5.pub");
+        members.network.stop(stopped);
+        let (container, writer) = (members.definition(0, "deals"), members.client(0));
+        for first in (0..ROWS).step_by(1_000) {
+            let put =
+                sealed(&container, (first..first + 1_000).map(|row| (format!("D-{row}"), row.to_string())));
+            writer.commit_private(&members.sign(0, &put), &put.bodies, PATIENCE).unwrap();
+        }
+        let document = Vec::from_iter((0..3u32 << 20).map(|at| (at % 251) as u8));
+        members.at(0).save("big.pdf", document);
+        members.at(0).ok("dgt container put deals id=big contract=@big.pdf --key m0.priv");
+        let all = [ROWS + 1, 0, 0];
+        [relay, emptied, returned].into_iter().for_each(|node| members.wait_counts(node, all));
+
+        members.network.stop(0);
+        members.at(relay).ok("dgt container alter deals --drop-holder m5.pub --key m0.priv");
+        members.wait_counts(returned, [0, 0, 0]);
+        members.at(returned).refused("dgt container rows deals --private", "holder");
+        members.at(relay).ok("dgt container alter deals --holder m4.pub --holder m5.pub --key m0.priv");
+        members.network.start_node(stopped);
+        members.network.wait_node_ready(stopped);
+        members.network.stop(emptied);
+        tests::lmdb::remove(&members.network.home(emptied).file(STORE));
+        members.network.start_node(emptied);
+
+        for node in [stopped, emptied, added, returned] {
+            members.wait_counts(node, all);
+            assert_eq!(members.note(node, "D-9999"), ("9999".into(), "ok".into()));
+            members
+                .at(node)
+                .ok("dgt container rows deals big --private --raw contract > got; cmp got big.pdf");
+        }
+        members.wait_counts(6, [0, 0, 0]);
+    }
 }

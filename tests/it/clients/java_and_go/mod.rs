@@ -25,12 +25,6 @@ const OPENING_BALANCE: u64 = (1 << 60) + 1;
 const PAYEE: &str = "1111111111111111111111111111111111111111111111111111111111111111";
 const HOUR_MS: u64 = 3_600_000;
 
-#[test]
-#[ignore = "needs a JDK, the WebAssembly target and the previous release"]
-fn the_java_client_pays_queries_and_follows() {
-    check_java();
-}
-
 /// Returns a user who has the client.
 fn check_java() -> (Closed, User) {
     tools::require("javac");
@@ -49,7 +43,7 @@ fn check_java() -> (Closed, User) {
 mod long {
     use tests::released::THIRD;
 
-    use super::{Closed, User, check, check_java, pays_on, tools, vectors, workspace};
+    use super::*;
 
     fn works_with_the_third_release(user: &User) {
         pays_on(THIRD, user, |user| user.refused("$client $DGT_API_URL follow", "version 0.3.0"));
@@ -75,6 +69,12 @@ mod long {
         let user = user.with("client", "./client");
         check(&site, &user, "go");
         works_with_the_third_release(&user);
+    }
+
+    #[test]
+    #[ignore = "needs a JDK, the WebAssembly target and the previous release"]
+    fn the_java_client_pays_queries_and_follows() {
+        check_java();
     }
 }
 

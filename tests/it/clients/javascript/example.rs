@@ -36,64 +36,6 @@ impl Drop for Server {
     }
 }
 
-#[test]
-#[ignore = "needs Node.js, npm, Chromium and the WebAssembly target"]
-fn the_example_signs_in_the_browser_follows_the_table_and_asks_for_enrolment() {
-    let node = Home::new().start();
-    let user = node.operator();
-    install(&user, false);
-    deploy_token(&user, "");
-    let (_server, url) = Server::start(&user, node.client().url());
-    let payee = "1".repeat(64);
-    let mut chromium = Chromium::start();
-    let tab = &mut chromium;
-    tab.call("Runtime.enable", &json!({}));
-
-    open(tab, &url);
-    see(tab, "Balance 1000000");
-    let key = eval(tab, "document.querySelector('#key').textContent").as_str().unwrap().to_owned();
-    pay(tab, &payee, "25");
-    see(tab, "Paid 25.");
-    see(tab, &format!("{payee} 1000025 {MARKUP} {key} 999975"));
-    pay(tab, &payee, "18446744073709551615");
-    see(tab, "The signer has only 999975");
-
-    open(tab, &url);
-    see(tab, &format!("Key {key} Balance 999975"));
-
-    let call = |amount| {
-        format!(r#"dgt contract call token '{{"transfer": {{"to": "{key}", "amount": {amount}}}}}'"#)
-    };
-    user.ok(&call(QUIET_AMOUNT));
-    see(tab, &format!("{key} {} {MARKUP}", 999_975 + QUIET_AMOUNT));
-    user.ok(&call(1));
-    see(tab, &format!("contract/token/paid to={key} amount=1 memo={MARKUP}"));
-    assert_eq!(eval(tab, "document.querySelectorAll('img, b').length"), 0);
-    save_picture(tab, "javascript-example.png");
-
-    user.ok("cp $DGT_HOME/keys/admin.* .
-        dgt member set alpha --no-nodes --key admin.priv
-        dgt proposal create sawtooth.identity.allowed_keys=$(cat admin.pub) --key admin.priv
-        dgt identity policy create members 'PERMIT_KEY member:*' --key admin.priv
-        dgt identity role create transactor members --key admin.priv");
-    open(tab, &url);
-    see(tab, "Ask to be enrolled");
-    submit(tab, "ask", [("member", "Alpha"), ("label", "teller-7")]);
-    see(tab, "one of the names [alpha]");
-    submit(tab, "ask", [("member", "alpha"), ("label", "teller-7")]);
-    see(tab, &format!("dgt-request teller-7 {key}"));
-    save_picture(tab, "javascript-enrolment.png");
-    let folder = json!({"behavior": "allow", "downloadPath": user.file("downloads")});
-    tab.call_browser("Browser.setDownloadBehavior", &folder);
-    eval(tab, "document.querySelector('#saving a').click()");
-    user.wait_for("cat downloads/teller-7.request", "dgt-request");
-    user.ok("dgt member enrol downloads/teller-7.request --key admin.priv");
-    see(tab, &format!("Token Your wallet Key {key} Balance {}", 999_976 + QUIET_AMOUNT));
-    pay(tab, &payee, "7");
-    see(tab, "Paid 7.");
-    assert_eq!(tab.events.iter().find(|event| event["method"] == "Runtime.exceptionThrown"), None);
-}
-
 fn see(tab: &mut Chromium, words: &str) {
     wait(words, || {
         let text = eval(tab, r"document.body.innerText.replace(/\s+/g, ' ')").as_str().unwrap().to_owned();
@@ -123,4 +65,66 @@ fn save_picture(tab: &mut Chromium, name: &str) {
     std::fs::create_dir_all(&folder).unwrap();
     let png = BASE64_STANDARD.decode(picture["data"].as_str().unwrap()).unwrap();
     std::fs::write(folder.join(name), png).unwrap();
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs Node.js, npm, Chromium and the WebAssembly target"]
+    fn the_example_signs_in_the_browser_follows_the_table_and_asks_for_enrolment() {
+        let node = Home::new().start();
+        let user = node.operator();
+        install(&user, false);
+        deploy_token(&user, "");
+        let (_server, url) = Server::start(&user, node.client().url());
+        let payee = "1".repeat(64);
+        let mut chromium = Chromium::start();
+        let tab = &mut chromium;
+        tab.call("Runtime.enable", &json!({}));
+
+        open(tab, &url);
+        see(tab, "Balance 1000000");
+        let key = eval(tab, "document.querySelector('#key').textContent").as_str().unwrap().to_owned();
+        pay(tab, &payee, "25");
+        see(tab, "Paid 25.");
+        see(tab, &format!("{payee} 1000025 {MARKUP} {key} 999975"));
+        pay(tab, &payee, "18446744073709551615");
+        see(tab, "The signer has only 999975");
+
+        open(tab, &url);
+        see(tab, &format!("Key {key} Balance 999975"));
+
+        let call = |amount| {
+            format!(r#"dgt contract call token '{{"transfer": {{"to": "{key}", "amount": {amount}}}}}'"#)
+        };
+        user.ok(&call(QUIET_AMOUNT));
+        see(tab, &format!("{key} {} {MARKUP}", 999_975 + QUIET_AMOUNT));
+        user.ok(&call(1));
+        see(tab, &format!("contract/token/paid to={key} amount=1 memo={MARKUP}"));
+        assert_eq!(eval(tab, "document.querySelectorAll('img, b').length"), 0);
+        save_picture(tab, "javascript-example.png");
+
+        user.ok("cp $DGT_HOME/keys/admin.* .
+        dgt member set alpha --no-nodes --key admin.priv
+        dgt proposal create sawtooth.identity.allowed_keys=$(cat admin.pub) --key admin.priv
+        dgt identity policy create members 'PERMIT_KEY member:*' --key admin.priv
+        dgt identity role create transactor members --key admin.priv");
+        open(tab, &url);
+        see(tab, "Ask to be enrolled");
+        submit(tab, "ask", [("member", "Alpha"), ("label", "teller-7")]);
+        see(tab, "one of the names [alpha]");
+        submit(tab, "ask", [("member", "alpha"), ("label", "teller-7")]);
+        see(tab, &format!("dgt-request teller-7 {key}"));
+        save_picture(tab, "javascript-enrolment.png");
+        let folder = json!({"behavior": "allow", "downloadPath": user.file("downloads")});
+        tab.call_browser("Browser.setDownloadBehavior", &folder);
+        eval(tab, "document.querySelector('#saving a').click()");
+        user.wait_for("cat downloads/teller-7.request", "dgt-request");
+        user.ok("dgt member enrol downloads/teller-7.request --key admin.priv");
+        see(tab, &format!("Token Your wallet Key {key} Balance {}", 999_976 + QUIET_AMOUNT));
+        pay(tab, &payee, "7");
+        see(tab, "Paid 7.");
+        assert_eq!(tab.events.iter().find(|event| event["method"] == "Runtime.exceptionThrown"), None);
+    }
 }

@@ -127,72 +127,6 @@ fn a_disk_that_fills_up_during_a_write_is_reported_as_full() {
     writer.commit().unwrap();
 }
 
-#[test]
-#[ignore = "slow"]
-fn memory_maps_grow_repeatedly_under_load() {
-    let (home, _) = stopped::node();
-    // Give each file the smallest possible LMDB map size. `dgt load` takes that size from the dump.
-    for name in FILES.into_iter().chain([IDS]) {
-        let file = home.file(name);
-        home.user().ok(&format!("dgt dump {file:?} | sed 's/^mapsize=.*/mapsize=1048576/' > dump"));
-        home.user().ok(&format!("dgt load {file:?} --from dump --replace"));
-    }
-    let node = home.start();
-    let before = map_sizes_without_vote_store(node.client());
-    assert!(before.len() == 4 && before.iter().all(|bytes| *bytes <= 2.0 * 1_048_576.0), "{before:?}");
-    let mut load = load();
-    while map_sizes_without_vote_store(node.client()).iter().any(|bytes| *bytes < 8.0 * 1_048_576.0) {
-        let batches: Vec<_> = load.by_ref().take(20).collect();
-        node.client().submit(&batches);
-        let ids: Vec<String> = batches.iter().map(|batch| batch.header_signature.clone()).collect();
-        let outcomes = node.client().try_outcomes(&ids, 60).unwrap();
-        assert!(outcomes.iter().all(|outcome| *outcome == Outcome::Committed), "{outcomes:?}");
-    }
-    node.stop();
-    home.on_folder("verify").ok();
-}
-
-#[test]
-#[ignore = "slow"]
-fn map_gib_1_limits_each_file_to_1_gib() {
-    const GIB: usize = 1 << 30;
-    let (home, _) = stopped::node();
-    // Pad the block file with records that are never read, until it is 2 MiB short of 1 GiB. Keep its map smaller than
-    // 1 GiB, so that the node has to grow the map to the limit.
-    let fillers: Vec<_> = (0..16u8).map(|number| [0xf0, number]).collect();
-    let change = |map_bytes, change: &dyn Fn(&mut Writer<'_>, &[u8])| {
-        let options = FileOptions { durability: Durability::OnlySync, map_bytes, must_exist: true };
-        let file = File::open(&home.file(BLOCK), options).unwrap();
-        for filler in &fillers {
-            let mut writer = file.write().unwrap();
-            change(&mut writer, filler);
-            writer.commit().unwrap();
-        }
-        file.sync().unwrap();
-    };
-    let value = vec![7; GIB / fillers.len() - (1 << 17) - 4096];
-    change(GIB - (1 << 20), &|writer, filler| writer.put(filler, &value).unwrap());
-
-    let node = Start::new(&home).arg("--map-gib").arg("1").serve();
-    let first = batch("first");
-    node.client().commit(&first);
-    // Submit batches until one is refused. The remaining space holds far fewer than 2,000 batches.
-    let mut answers = load().take(2_000).map(|batch| node.client().try_submit(&[batch]).unwrap());
-    assert!(answers.any(|answer| answer.status == 503 && answer.text.contains("map")));
-    assert_eq!(map_sizes_without_vote_store(node.client()).into_iter().fold(0.0, f64::max), GIB as f64);
-    let committed = [first.header_signature];
-    check_only_reads(node, &committed, &[BLOCK, "the map of 1073741824 bytes is full", "--map-gib"]);
-    assert!(home.file(BLOCK).metadata().unwrap().len() <= GIB as u64);
-
-    let node = home.start();
-    check_committed(node.client(), &committed);
-    node.client().commit(&batch("second"));
-    assert!(map_sizes_without_vote_store(node.client()).into_iter().any(|bytes| bytes > GIB as f64));
-    node.stop();
-    change(0, &|writer, filler| assert!(writer.delete(filler).unwrap()));
-    home.on_folder("verify").ok();
-}
-
 /// The sizes of the memory maps in bytes. The vote store is left out, since its free pages delay the growth of its map.
 fn map_sizes_without_vote_store(client: &Client) -> Vec<f64> {
     let metrics = client.metrics();
@@ -207,4 +141,74 @@ fn load() -> impl Iterator<Item = proto::Batch> {
         let sets: Vec<_> = (0..50).map(|index| set(&format!("load{number}-{index}"), 1)).collect();
         signed(&sets)
     })
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn memory_maps_grow_repeatedly_under_load() {
+        let (home, _) = stopped::node();
+        // Give each file the smallest possible LMDB map size. `dgt load` takes that size from the dump.
+        for name in FILES.into_iter().chain([IDS]) {
+            let file = home.file(name);
+            home.user().ok(&format!("dgt dump {file:?} | sed 's/^mapsize=.*/mapsize=1048576/' > dump"));
+            home.user().ok(&format!("dgt load {file:?} --from dump --replace"));
+        }
+        let node = home.start();
+        let before = map_sizes_without_vote_store(node.client());
+        assert!(before.len() == 4 && before.iter().all(|bytes| *bytes <= 2.0 * 1_048_576.0), "{before:?}");
+        let mut load = load();
+        while map_sizes_without_vote_store(node.client()).iter().any(|bytes| *bytes < 8.0 * 1_048_576.0) {
+            let batches: Vec<_> = load.by_ref().take(20).collect();
+            node.client().submit(&batches);
+            let ids: Vec<String> = batches.iter().map(|batch| batch.header_signature.clone()).collect();
+            let outcomes = node.client().try_outcomes(&ids, 60).unwrap();
+            assert!(outcomes.iter().all(|outcome| *outcome == Outcome::Committed), "{outcomes:?}");
+        }
+        node.stop();
+        home.on_folder("verify").ok();
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn map_gib_1_limits_each_file_to_1_gib() {
+        const GIB: usize = 1 << 30;
+        let (home, _) = stopped::node();
+        // Pad the block file with records that are never read, until it is 2 MiB short of 1 GiB. Keep its map smaller than
+        // 1 GiB, so that the node has to grow the map to the limit.
+        let fillers: Vec<_> = (0..16u8).map(|number| [0xf0, number]).collect();
+        let change = |map_bytes, change: &dyn Fn(&mut Writer<'_>, &[u8])| {
+            let options = FileOptions { durability: Durability::OnlySync, map_bytes, must_exist: true };
+            let file = File::open(&home.file(BLOCK), options).unwrap();
+            for filler in &fillers {
+                let mut writer = file.write().unwrap();
+                change(&mut writer, filler);
+                writer.commit().unwrap();
+            }
+            file.sync().unwrap();
+        };
+        let value = vec![7; GIB / fillers.len() - (1 << 17) - 4096];
+        change(GIB - (1 << 20), &|writer, filler| writer.put(filler, &value).unwrap());
+
+        let node = Start::new(&home).arg("--map-gib").arg("1").serve();
+        let first = batch("first");
+        node.client().commit(&first);
+        // Submit batches until one is refused. The remaining space holds far fewer than 2,000 batches.
+        let mut answers = load().take(2_000).map(|batch| node.client().try_submit(&[batch]).unwrap());
+        assert!(answers.any(|answer| answer.status == 503 && answer.text.contains("map")));
+        assert_eq!(map_sizes_without_vote_store(node.client()).into_iter().fold(0.0, f64::max), GIB as f64);
+        let committed = [first.header_signature];
+        check_only_reads(node, &committed, &[BLOCK, "the map of 1073741824 bytes is full", "--map-gib"]);
+        assert!(home.file(BLOCK).metadata().unwrap().len() <= GIB as u64);
+
+        let node = home.start();
+        check_committed(node.client(), &committed);
+        node.client().commit(&batch("second"));
+        assert!(map_sizes_without_vote_store(node.client()).into_iter().any(|bytes| bytes > GIB as f64));
+        node.stop();
+        change(0, &|writer, filler| assert!(writer.delete(filler).unwrap()));
+        home.on_folder("verify").ok();
+    }
 }

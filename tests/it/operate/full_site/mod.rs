@@ -11,12 +11,6 @@ fn in_folders_every_feature_is_on_and_a_holder_is_restored() {
 }
 
 #[test]
-#[ignore = "needs Docker, root, openssl and ssh-agent"]
-fn with_compose_every_feature_is_on_and_a_holder_is_restored() {
-    tour(&FullSite::start(Form::Compose));
-}
-
-#[test]
 #[ignore = "needs openssl and ssh-agent"]
 fn two_copies_run_at_once_and_share_only_their_past() {
     let sites = [FullSite::start(Form::Folders), FullSite::start(Form::Folders)];
@@ -98,5 +92,15 @@ fn has_closed_files_and_bases(site: &FullSite) {
         assert_says(&company.user().ok(&format!("ls '{}'/block-*", data.display())), ".filter");
         let status = company.client().call::<serde_json::Value>(&Request::get("/status")).unwrap();
         assert_eq!(status["data"]["node"]["base"].is_string(), has_base, "{status}");
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs Docker, root, openssl and ssh-agent"]
+    fn with_compose_every_feature_is_on_and_a_holder_is_restored() {
+        tour(&FullSite::start(Form::Compose));
     }
 }
