@@ -1,11 +1,8 @@
 //! Tests the limits on how much state a batch or a block may read and change.
 
-use std::time::Duration;
-
 use ledger_types::block::RejectionReason;
 use ledger_types::proto::client as proto;
 use query::TableLimits;
-use rustix::time::{ClockId, clock_gettime};
 use tests::load::signed;
 use txfamilies::container::{Alteration, Column, ColumnType, Value, Verb};
 
@@ -97,25 +94,18 @@ fn small_transactions_cannot_write_unlimited_bytes() {
 
 #[test]
 fn a_batch_decodes_a_definition_only_once() {
-    let mut tables = tables_with_protocol(2);
+    let mut tables = tables();
     tables.commit("wide", create_wide());
-    let processor_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap();
-    let mut time_of = |batches: &[proto::Batch]| {
-        let began = processor_time();
-        tables.chain.commit(batches);
-        assert!(batches.iter().all(|batch| tables.chain.is_committed(batch)));
-        processor_time() - began
-    };
-    // Batches for one container are executed on the caller's thread.
-    let deletes = || (0..200).map(|key| Verb::Delete(vec![vec![Value::Integer(key)]]));
-    // A busy machine inflates even processor time, so the fastest of five rounds counts.
-    let (mut together, mut apart) = (Duration::MAX, Duration::MAX);
-    for round in 0..5 {
-        together = together.min(time_of(&[batch("wide", &format!("together {round}"), deletes())]));
-        let nonce = format!("apart {round}");
-        apart = apart.min(time_of(&deletes().map(|verb| batch("wide", &nonce, [verb])).collect::<Vec<_>>()));
-    }
-    assert!(3 * together < apart, "{together:?} in one batch, {apart:?} in a batch each");
+    // Decoding this definition takes a million steps, and a batch or a block has 250 million.
+    let deletes = || (0..300).map(|key| Verb::Delete(vec![vec![Value::Integer(key)]]));
+    let together = batch("wide", "together", deletes());
+    tables.chain.commit(std::slice::from_ref(&together));
+    assert_eq!(tables.chain.rejection(&together), None);
+    assert!(tables.chain.is_committed(&together));
+    let apart: Vec<_> = deletes().map(|verb| batch("wide", "apart", [verb])).collect();
+    tables.chain.commit(&apart);
+    let taken = tables.chain.header().entry_count;
+    assert!((200..=250).contains(&taken), "the block took {taken} batches");
 }
 
 #[test]
