@@ -151,14 +151,6 @@ fn no_seed_of_a_sample_violates_the_protocol() {
 
 #[test]
 #[ignore = "slow"]
-fn no_seed_with_changes_of_the_committee_violates_the_protocol() {
-    let summary = play_all(fixed_seeds(), &Family { changes: true, ..Family::default() });
-    assert_eq!(summary.get("seeds with a boundary"), summary.get("seeds"));
-    assert_reach(&summary, &[WITH_CHANGES, &Step::ALL.map(Step::counter)].concat());
-}
-
-#[test]
-#[ignore = "slow"]
 fn fresh_reads_see_every_final_block_and_succeed() {
     let seeds = fixed_seeds().end;
     for (changes, seeds) in [(false, seeds / 10), (true, seeds / 4)] {
@@ -318,6 +310,14 @@ fn a_cluster_whose_arbitrators_relay_nothing_costs_no_view() {
 
 mod long {
     use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn no_seed_with_changes_of_the_committee_violates_the_protocol() {
+        let summary = play_all(fixed_seeds(), &Family { changes: true, ..Family::default() });
+        assert_eq!(summary.get("seeds with a boundary"), summary.get("seeds"));
+        assert_reach(&summary, &[WITH_CHANGES, &Step::ALL.map(Step::counter)].concat());
+    }
 
     #[test]
     #[ignore = "slow"]

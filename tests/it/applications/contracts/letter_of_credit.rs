@@ -35,13 +35,19 @@ $ cd "$example" && dgt contract test
 The module agrees with the tests...
 "#;
 
-#[test]
-#[ignore = "needs the WebAssembly target"]
-fn the_readme_works_and_no_credit_lacks_its_cover() {
-    let example = workspace::root().join("txfamilies/contracts/examples/letter-of-credit");
-    let page = Page::read(example.join("README.md"));
-    // The harness creates the same network on free ports, and stops it even if the test fails.
-    assert!(page.block("set-up").contains("dgt testnet create --clusters 1 --nodes 1 --closed --out net\n"));
-    let network = Testnet::start_closed();
-    wasm::equip(network.user()).with("example", example).follow(&(page.all("console") + WITHOUT_COVER));
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs the WebAssembly target"]
+    fn the_readme_works_and_no_credit_lacks_its_cover() {
+        let example = workspace::root().join("txfamilies/contracts/examples/letter-of-credit");
+        let page = Page::read(example.join("README.md"));
+        // The harness creates the same network on free ports, and stops it even if the test fails.
+        assert!(
+            page.block("set-up").contains("dgt testnet create --clusters 1 --nodes 1 --closed --out net\n")
+        );
+        let network = Testnet::start_closed();
+        wasm::equip(network.user()).with("example", example).follow(&(page.all("console") + WITHOUT_COVER));
+    }
 }
