@@ -58,8 +58,9 @@ async fn the_time_limit_between_requests_is_separate_from_the_one_for_headers() 
     assert!(begun.elapsed() >= head, "{:?}", begun.elapsed());
 
     let mut stream = TcpStream::connect(node.address).await.unwrap();
-    ask(&mut stream).await;
+    // The node's timer starts before the client has read the answer.
     let begun = Instant::now();
+    ask(&mut stream).await;
     assert_eq!(stream.read(&mut [0; 100]).await.unwrap(), 0);
     assert!(begun.elapsed() >= idle, "{:?}", begun.elapsed());
 }

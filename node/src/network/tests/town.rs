@@ -104,7 +104,9 @@ pub(super) struct Node {
 
 impl Town {
     pub(super) fn over(transport: Transport, size: usize) -> Self {
-        let addresses = (0..size).map(|_| free_port(transport)).collect();
+        // All are held at once, because the kernel may hand out a released port again.
+        let held: Vec<Held> = (0..size).map(|_| Held::bind(transport, "127.0.0.1:0")).collect();
+        let addresses = held.iter().map(Held::address).collect();
         Self { transport, network_id: NetworkId([7; 32]), addresses }
     }
 

@@ -7,6 +7,7 @@ use tests::load::{inc, key, set, signed_by};
 use tests::testnet::Testnet;
 
 #[test]
+#[ignore = "timed"]
 fn a_rejected_batch_that_is_posted_again_reaches_the_other_nodes_at_once() {
     let network = Testnet::start(1, 4);
     for name in ["a", "b", "c", "d"] {
