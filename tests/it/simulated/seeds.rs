@@ -151,11 +151,10 @@ fn no_seed_of_a_sample_violates_the_protocol() {
 
 #[test]
 #[ignore = "slow"]
-fn fresh_reads_see_every_final_block_and_succeed() {
-    let seeds = fixed_seeds().end;
-    for (changes, seeds) in [(false, seeds / 10), (true, seeds / 4)] {
-        let summary = play_all(0..seeds, &Family { reads: true, changes, ..Family::default() });
-        assert_occur(&summary, &["read: fresh", "read: lied to"]);
+fn fresh_reads_hold_in_a_sample() {
+    for changes in [false, true] {
+        let summary = play_all(0..SEEDS / 40, &Family { reads: true, changes, ..Family::default() });
+        assert_occur(&summary, &["read: fresh"]);
     }
 }
 
@@ -178,10 +177,11 @@ fn no_new_seed_violates_the_protocol() {
         Ok(text) => text.parse().expect("DGT_SIM_FIRST_SEED must be a number"),
         Err(_) => Random::from_env().below(0..1 << 32),
     };
-    play_all(first..first + SEEDS / 5, &Family::default());
-    play_all(first + SEEDS / 5..first + SEEDS, &Family { changes: true, ..Family::default() });
+    let seeds = fixed_seeds().end / 4;
+    play_all(first..first + seeds / 5, &Family::default());
+    play_all(first + seeds / 5..first + seeds, &Family { changes: true, ..Family::default() });
     for changes in [false, true] {
-        play_all(first..first + SEEDS / 20, &limited(changes));
+        play_all(first..first + seeds / 20, &limited(changes));
     }
 }
 
@@ -360,5 +360,15 @@ mod long {
             .map(|seed| run(&Scenario { seed, ..stored.clone() }, Verbosity::Figures));
         let outcome = outcomes.find(|outcome| outcome.counters.contains_key(RARE)).expect(RARE);
         assert!(outcome.violation.is_none(), "seed {}: {:?}", outcome.seed, outcome.violation);
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn fresh_reads_see_every_final_block_and_succeed() {
+        let seeds = fixed_seeds().end;
+        for (changes, seeds) in [(false, seeds / 10), (true, seeds / 4)] {
+            let summary = play_all(0..seeds, &Family { reads: true, changes, ..Family::default() });
+            assert_occur(&summary, &["read: fresh", "read: lied to"]);
+        }
     }
 }

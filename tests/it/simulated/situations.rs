@@ -29,13 +29,23 @@ fn the_scenario_of_each_rule_passes() {
 #[test]
 #[ignore = "slow"]
 fn a_sample_of_situations_holds_the_invariants() {
-    let summary = play_all(100);
-    let events = [
-        "fault: acknowledgement delayed",
-        "fault: acknowledgement made up",
-        "fault: acknowledgement withheld",
-        "outbox: late copy",
-        "outbox: peer left out",
-    ];
-    assert_eq!(events.into_iter().find(|event| summary.get(event) == 0), None);
+    play_all(25);
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn situations_reach_each_fault_and_hold_the_invariants() {
+        let summary = play_all(100);
+        let events = [
+            "fault: acknowledgement delayed",
+            "fault: acknowledgement made up",
+            "fault: acknowledgement withheld",
+            "outbox: late copy",
+            "outbox: peer left out",
+        ];
+        assert_eq!(events.into_iter().find(|event| summary.get(event) == 0), None);
+    }
 }

@@ -144,18 +144,8 @@ fn in_contract_projects(release: Released, examples: &str, prepare: &str, comman
 
 const TODAYS_SDK: &str = r#"rm -r sdk; cp -R "$today/txfamilies/contracts/sdk" ."#;
 
-#[test]
-#[ignore = "needs git and the WebAssembly target"]
-fn the_contracts_pass_their_tests_with_todays_sdk() {
-    for (release, counts) in [(THIRD, [5, 4]), (PREVIOUS, [4, 4])] {
-        let reports = in_contract_projects(release, "spare-parts", TODAYS_SDK, "cargo test --lib");
-        assert_says(&reports[0], &format!("ok. {} passed", counts[0]));
-        assert_says(&reports[1], &format!("ok. {} passed", counts[1]));
-    }
-}
-
 mod long {
-    use super::{RELEASES, TODAYS_SDK, assert_says, in_contract_projects};
+    use super::{PREVIOUS, RELEASES, THIRD, TODAYS_SDK, assert_says, in_contract_projects};
 
     /// A project has its own copy of the SDK, which its author may keep or replace.
     #[test]
@@ -167,6 +157,16 @@ mod long {
             {
                 assert_says(&report, "The module agrees with the tests");
             }
+        }
+    }
+
+    #[test]
+    #[ignore = "needs git and the WebAssembly target"]
+    fn the_contracts_pass_their_tests_with_todays_sdk() {
+        for (release, counts) in [(THIRD, [5, 4]), (PREVIOUS, [4, 4])] {
+            let reports = in_contract_projects(release, "spare-parts", TODAYS_SDK, "cargo test --lib");
+            assert_says(&reports[0], &format!("ok. {} passed", counts[0]));
+            assert_says(&reports[1], &format!("ok. {} passed", counts[1]));
         }
     }
 }

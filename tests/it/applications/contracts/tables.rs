@@ -27,16 +27,6 @@ fn edit(user: &User, file: &str, changes: &[(&str, &str)]) {
 }
 
 #[test]
-#[ignore = "needs the WebAssembly target"]
-fn the_host_of_tests_has_the_tables_of_a_node() {
-    let user = wasm::equip(Home::new().user());
-    wasm::project_of_sdk_test(&user, "rows");
-    assert_says(&user.ok("dgt contract test rows"), "The module agrees with the tests");
-    edit(&user, "rows/src/lib.rs", &[("[Thing, Line]", "[Thing]")]);
-    user.refused("dgt contract build rows", "uses the table \"log\", so add its struct");
-}
-
-#[test]
 fn an_outdated_sdk_is_replaced_and_kept() {
     let user = Home::new().user();
     user.ok("dgt contract new token; cp -R token/sdk fresh; sed -i 's/$/\\r/' token/sdk/src/lib.rs");
@@ -232,5 +222,15 @@ mod long {
         run(feed_command(network.home(0), network.client(0).url(), &url).arg("--once")).ok();
         let mirrored = postgres.psql("mirror", &query.replace("FROM ", "FROM containers."));
         assert_eq!(mirrored.replace('|', ",") + "\n", rows);
+    }
+
+    #[test]
+    #[ignore = "needs the WebAssembly target"]
+    fn the_host_of_tests_has_the_tables_of_a_node() {
+        let user = wasm::equip(Home::new().user());
+        wasm::project_of_sdk_test(&user, "rows");
+        assert_says(&user.ok("dgt contract test rows"), "The module agrees with the tests");
+        edit(&user, "rows/src/lib.rs", &[("[Thing, Line]", "[Thing]")]);
+        user.refused("dgt contract build rows", "uses the table \"log\", so add its struct");
     }
 }

@@ -205,12 +205,17 @@ fn the_cases_of_the_sdk_are_those_of_the_real_families() {
     assert!(found == expected, "{} is out of date: run with DGT_BLESS=1 to update it", path.display());
 }
 
-#[test]
-#[ignore = "needs the WebAssembly target"]
-fn the_sdk_passes_them() {
-    let mut cargo = wasm::cargo();
-    let output =
-        run(cargo.args(["test", "--locked", "--test", "ledger"]).current_dir(workspace::root().join(SDK)))
-            .ok();
-    assert_says(&output, "test result: ok. 2 passed");
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs the WebAssembly target"]
+    fn the_sdk_passes_them() {
+        let mut cargo = wasm::cargo();
+        let output = run(cargo
+            .args(["test", "--locked", "--test", "ledger"])
+            .current_dir(workspace::root().join(SDK)))
+        .ok();
+        assert_says(&output, "test result: ok. 2 passed");
+    }
 }

@@ -41,20 +41,28 @@ fn the_unit_tests_pass() {
 }
 
 #[test]
-#[ignore = "needs Node.js, npm, TypeScript, Chromium and the WebAssembly target"]
-fn the_installed_package_works_in_node_and_chromium_while_a_node_is_killed() {
-    let mut network = Testnet::create(1, 4);
+#[ignore = "needs Node.js, npm, TypeScript and the WebAssembly target"]
+fn the_installed_package_works_in_node_while_a_node_is_killed() {
+    assert!(!install_and_run(&mut Testnet::create(1, 4)).passed.is_empty());
+}
+
+/// The package after its tests in Node.js, which leave the first node killed.
+struct Installed {
+    /// Serves the package's modules.
+    origin: String,
+    site: Value,
+    passed: Vec<String>,
+}
+
+fn install_and_run(network: &mut Testnet) -> Installed {
     let user = network.home(0).user().with("DGT_HOME", network.home(0).path());
     install(&user, true);
     check_types(&user);
 
     let origin = serve_files(user.file("app"));
-    let site = prepare(&mut network, &user, &origin);
+    let site = prepare(network, &user, &origin);
     run_manual(&user, &site);
-    let in_node = run_in_node(&mut network, &user, &site);
-    network.start_node(0);
-    await_health(&network);
-    assert_eq!(run_in_chromium(&mut network, &origin, &site), in_node);
+    Installed { passed: run_in_node(network, &user, &site), origin, site }
 }
 
 #[test]
@@ -181,4 +189,18 @@ fn serve_files(folder: PathBuf) -> String {
             |module| response_with("200 OK\r\ncontent-type: text/javascript", module),
         ),
     })
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs Node.js, npm, TypeScript, Chromium and the WebAssembly target"]
+    fn the_installed_package_works_alike_in_chromium() {
+        let mut network = Testnet::create(1, 4);
+        let Installed { origin, site, passed } = install_and_run(&mut network);
+        network.start_node(0);
+        await_health(&network);
+        assert_eq!(run_in_chromium(&mut network, &origin, &site), passed);
+    }
 }

@@ -52,66 +52,6 @@ fn one_of_two_members_who_decide_together_needs_the_others_vote() {
     user.refused("dgt member replace-key heir.priv --lost a.pub", "needs two other members");
 }
 
-#[test]
-#[ignore = "needs OpenSSL and ssh-agent"]
-fn a_member_keeps_everything_through_two_replacements_and_a_vote() {
-    let site = FullSite::start(Form::Folders);
-    let FullSite { alpha, beta, gamma, delta, .. } = &site;
-    endow(&site);
-    let is_done = AtomicBool::new(false);
-    std::thread::scope(|scope| {
-        let writer = scope.spawn(|| {
-            let rounds = (0..).take_while(|_| !is_done.load(Ordering::Relaxed));
-            rounds.map(|id| alpha.user().ok(&format!("dgt container put tills id={id} --as teller"))).count()
-        });
-        let replacing = scope.spawn(|| {
-            for (old, new) in [("admin", "second"), ("second", "third")] {
-                let replace = format!("dgt member replace-key alpha/{new}.priv --key alpha/{old}.priv");
-                assert_says(&alpha.user().ok(&replace), "applied the admin key");
-                assert_says(&alpha.user().ok(&replace), "unchanged");
-                owns_everything(alpha, old, new);
-            }
-            assert_says(&put_deal(alpha, "third", 120), "COMMITTED");
-
-            let proposal = alpha.user().ok("dgt member replace-key alpha/voted.priv --lost alpha");
-            as_admin(beta, proposal.trim());
-            as_admin(gamma, &format!("dgt proposal vote {PROPOSAL} accept"));
-            let last = as_admin(delta, &format!("dgt proposal vote {PROPOSAL} accept 2>&1"));
-            assert_says_all(
-                &last,
-                &["applied", "dgt member users alpha", "dgt member list", "dgt private accept"],
-            );
-            owns_everything(alpha, "third", "voted");
-            a6_values_wait_for_the_operators(&site);
-        });
-        let replaced = replacing.join();
-        is_done.store(true, Ordering::Relaxed);
-        assert!(writer.join().unwrap() > 0 && replaced.is_ok());
-    });
-
-    site.wait_same_head();
-    let head = alpha.client().head().unwrap().id;
-    delta.stop();
-    delta.user().ok(&format!("dgt snapshot install {} --block {head} --replace", alpha.url()));
-    site.start_all();
-    delta.user().copy(alpha.user().file("alpha"), "alpha");
-    for old in ["admin", "second", "third"] {
-        owns_everything(delta, old, "voted");
-    }
-    // The first key has cast one of the three votes.
-    as_admin(
-        beta,
-        "dgt proposal vote $(dgt proposal list --filter colour -F csv | tail -n 1 | cut -d, -f1) accept",
-    );
-    assert_says(
-        &as_admin(
-            gamma,
-            "dgt proposal vote $(dgt proposal list --filter colour -F csv | tail -n 1 | cut -d, -f1) accept",
-        ),
-        "applied colour",
-    );
-}
-
 fn as_admin(company: &Company, command: &str) -> String {
     company.user().ok(&format!("{command} --key {}/admin.priv", company.name()))
 }
@@ -187,4 +127,70 @@ fn a6_values_wait_for_the_operators(site: &FullSite) {
         accept(&key).ok();
     }
     beta.user().wait_for(read, "of-voted");
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "needs OpenSSL and ssh-agent"]
+    fn a_member_keeps_everything_through_two_replacements_and_a_vote() {
+        let site = FullSite::start(Form::Folders);
+        let FullSite { alpha, beta, gamma, delta, .. } = &site;
+        endow(&site);
+        let is_done = AtomicBool::new(false);
+        std::thread::scope(|scope| {
+            let writer = scope.spawn(|| {
+                let rounds = (0..).take_while(|_| !is_done.load(Ordering::Relaxed));
+                rounds
+                    .map(|id| alpha.user().ok(&format!("dgt container put tills id={id} --as teller")))
+                    .count()
+            });
+            let replacing = scope.spawn(|| {
+                for (old, new) in [("admin", "second"), ("second", "third")] {
+                    let replace = format!("dgt member replace-key alpha/{new}.priv --key alpha/{old}.priv");
+                    assert_says(&alpha.user().ok(&replace), "applied the admin key");
+                    assert_says(&alpha.user().ok(&replace), "unchanged");
+                    owns_everything(alpha, old, new);
+                }
+                assert_says(&put_deal(alpha, "third", 120), "COMMITTED");
+
+                let proposal = alpha.user().ok("dgt member replace-key alpha/voted.priv --lost alpha");
+                as_admin(beta, proposal.trim());
+                as_admin(gamma, &format!("dgt proposal vote {PROPOSAL} accept"));
+                let last = as_admin(delta, &format!("dgt proposal vote {PROPOSAL} accept 2>&1"));
+                assert_says_all(
+                    &last,
+                    &["applied", "dgt member users alpha", "dgt member list", "dgt private accept"],
+                );
+                owns_everything(alpha, "third", "voted");
+                a6_values_wait_for_the_operators(&site);
+            });
+            let replaced = replacing.join();
+            is_done.store(true, Ordering::Relaxed);
+            assert!(writer.join().unwrap() > 0 && replaced.is_ok());
+        });
+
+        site.wait_same_head();
+        let head = alpha.client().head().unwrap().id;
+        delta.stop();
+        delta.user().ok(&format!("dgt snapshot install {} --block {head} --replace", alpha.url()));
+        site.start_all();
+        delta.user().copy(alpha.user().file("alpha"), "alpha");
+        for old in ["admin", "second", "third"] {
+            owns_everything(delta, old, "voted");
+        }
+        // The first key has cast one of the three votes.
+        as_admin(
+            beta,
+            "dgt proposal vote $(dgt proposal list --filter colour -F csv | tail -n 1 | cut -d, -f1) accept",
+        );
+        assert_says(
+            &as_admin(
+                gamma,
+                "dgt proposal vote $(dgt proposal list --filter colour -F csv | tail -n 1 | cut -d, -f1) accept",
+            ),
+            "applied colour",
+        );
+    }
 }

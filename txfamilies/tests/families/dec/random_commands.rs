@@ -42,23 +42,8 @@ impl Counts {
 
 #[test]
 #[ignore = "slow"]
-fn the_family_agrees_with_the_model() {
-    let counts = &Mutex::default();
-    std::thread::scope(|scope| {
-        for first in 0..THREADS {
-            scope.spawn(move || {
-                (0..NETWORKS).skip(first).step_by(THREADS).for_each(|seed| run(seed, None, counts));
-            });
-        }
-    });
-    let counts = counts.lock().unwrap();
-    counts.iter().for_each(|(verb, counts)| println!("{verb:<15} {counts:?}"));
-    let one_key = ["account", "alias", "cancel", "faucet", "invoice", "pay", "target"];
-    for verb in Dec.describe().commands {
-        let Counts { rejected, executed, completed, .. } = counts[verb];
-        assert!(rejected >= 200 && executed >= 200 && (completed >= 200 || one_key.contains(verb)), "{verb}");
-    }
-    assert!(counts.values().map(|counts| counts.rejected).sum::<u64>() < NETWORKS * COMMANDS_PER_NETWORK / 2);
+fn the_family_agrees_with_the_model_in_a_sample() {
+    (0..NETWORKS / 10).for_each(|seed| run(seed, None, &Mutex::default()));
 }
 
 #[test]
@@ -186,4 +171,34 @@ fn asset(record: &DecRecord) -> Option<(Place, u64)> {
         DecRecord::Target(target) => (Place::Target(target.owner, target.id), 1),
         _ => return None,
     })
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_family_agrees_with_the_model() {
+        let counts = &Mutex::default();
+        std::thread::scope(|scope| {
+            for first in 0..THREADS {
+                scope.spawn(move || {
+                    (0..NETWORKS).skip(first).step_by(THREADS).for_each(|seed| run(seed, None, counts));
+                });
+            }
+        });
+        let counts = counts.lock().unwrap();
+        counts.iter().for_each(|(verb, counts)| println!("{verb:<15} {counts:?}"));
+        let one_key = ["account", "alias", "cancel", "faucet", "invoice", "pay", "target"];
+        for verb in Dec.describe().commands {
+            let Counts { rejected, executed, completed, .. } = counts[verb];
+            assert!(
+                rejected >= 200 && executed >= 200 && (completed >= 200 || one_key.contains(verb)),
+                "{verb}"
+            );
+        }
+        assert!(
+            counts.values().map(|counts| counts.rejected).sum::<u64>() < NETWORKS * COMMANDS_PER_NETWORK / 2
+        );
+    }
 }

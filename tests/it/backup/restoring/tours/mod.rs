@@ -1,8 +1,8 @@
 //! The manual's recipes beyond the drill, on the full site. Each tour runs many of them on one copy of it.
 
-mod backup;
 mod recovery;
 mod long {
+    mod backup;
     mod compose;
     mod moving;
     mod volumes;

@@ -5,7 +5,9 @@ use tests::node::names;
 use tests::tools;
 use tests::user::assert_says;
 
-use super::{OWN, come_back, has_own_value, head, lines, quoted, takes_part, write_own_value};
+use crate::backup::restoring::tours::{
+    OWN, come_back, has_own_value, head, lines, quoted, takes_part, write_own_value,
+};
 
 #[test]
 #[ignore = "needs root, openssl and ssh-agent"]
