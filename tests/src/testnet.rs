@@ -369,11 +369,12 @@ impl Testnet {
     }
 
     /// Asserts that all nodes have the same blocks, state and receipts, and returns the digests of the three stores. The
-    /// nodes must be stopped. Uses the stock LMDB tools where they are installed, and `dgt digest` otherwise.
+    /// nodes must be stopped. Uses the stock LMDB tools where Linux has them, and `dgt digest` otherwise.
     pub fn check_same_files(&self) -> [String; 3] {
         let digests = |index| {
             let home = self.home(index);
-            if tools::find("mdb_dump").is_some() {
+            // A Mac may lack `sha256sum`, and its LMDB tools may use another kind of lock than `dgt`.
+            if cfg!(target_os = "linux") && tools::find("mdb_dump").is_some() {
                 return [BLOCK, MERKLE, RECEIPTS].map(|name| lmdb::digest(&home.file(name)));
             }
             let [block, merkle, receipts, _votes] = home.digests();

@@ -86,7 +86,8 @@ async fn metrics_count_requests_by_route_and_not_by_path() {
     }
     assert!(!answer.body.contains("c10-10"), "an unknown validator must not appear in a label");
     let memory = answer.body.lines().find_map(|line| line.strip_prefix("dgt_memory_bytes "));
-    assert!(memory.unwrap().parse::<u64>().unwrap() > 1 << 20, "{memory:?}");
+    assert_eq!(memory.is_some(), cfg!(target_os = "linux"), "only Linux reports the memory");
+    assert!(memory.is_none_or(|bytes| bytes.parse::<u64>().unwrap() > 1 << 20), "{memory:?}");
     node.engine.status.lock().offenders.push(Offender {
         epoch: U64(0),
         evidence: "ab".into(),
@@ -110,7 +111,8 @@ async fn a_metric_disappears_while_its_value_is_unknown() {
     assert!(node.get("/metrics").await.body.contains(name));
     *node.engine.disk_free_bytes.lock() = None;
     let without = node.get("/metrics").await.body;
-    assert!(!without.contains(name) && without.contains("dgt_memory_bytes"), "{without}");
+    assert!(!without.contains(name) && without.contains("dgt_pool_bytes"), "{without}");
+    assert_eq!(without.contains("dgt_memory_bytes"), cfg!(target_os = "linux"), "{without}");
 }
 
 #[tokio::test]

@@ -10,6 +10,7 @@ use consensus::Recipients;
 use futures_util::StreamExt as _;
 use ledger_types::NetworkId;
 use libp2p::swarm::SwarmEvent;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::io::AsyncWriteExt as _;
 use tokio::time::timeout;
 
@@ -250,6 +251,10 @@ async fn a_second_process_with_the_same_key_is_refused_and_notified(transport: T
 
 #[tokio::test(flavor = "multi_thread")]
 async fn half_open_connections_do_not_keep_a_peer_out() {
+    // macOS allows 256 open files by default, which would leave too few for the tests that run meanwhile.
+    let limit = getrlimit(Resource::Nofile);
+    let current = limit.current.map(|files| files.max(1_024));
+    setrlimit(Resource::Nofile, Rlimit { current, ..limit }).unwrap();
     let town = Town::over(Transport::Tcp, 2);
     let a = town.start(0).await;
     let address = town.addresses[0];
