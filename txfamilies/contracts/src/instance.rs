@@ -1,4 +1,4 @@
-//! Runs a metered module on `wasmi`. Only this file and `stack_check` know that engine.
+//! Runs a metered module on `wasmi`. Only this file, `interpreter` and `stack_check` know that engine.
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
@@ -9,16 +9,13 @@ use ledger_types::family::Context;
 use txfamilies::container::KnownTables;
 use wasmi::errors::{ErrorKind, InstantiationError, LimiterError, MemoryError};
 use wasmi::{
-    AsContext, Caller, CompilationMode, Config, Error, Extern, Func, Global, Instance, Memory,
-    ResourceLimiter, Store, TrapCode, Val,
+    AsContext, Caller, Error, Extern, Func, Global, Instance, Memory, ResourceLimiter, Store, TrapCode, Val,
 };
 
 use crate::host::{Abi, Host, HostFunction, Returns};
+use crate::interpreter::engine;
 use crate::module::{self, Metered};
-
-/// Both are above what [`limits::STACK`](crate::limits::STACK) allows.
-const ENGINE_FRAMES: usize = 8_192;
-const ENGINE_STACK_BYTES: usize = 4 * 1024 * 1024;
+use crate::stack_check::check_stack;
 
 /// It has an engine of its own, because an engine never frees code.
 pub struct CompiledModule {
@@ -50,13 +47,6 @@ struct Exports {
     stack: Global,
 }
 
-pub(crate) fn engine() -> wasmi::Engine {
-    let mut config = Config::default();
-    config.compilation_mode(CompilationMode::Eager);
-    config.set_max_recursion_depth(ENGINE_FRAMES).set_max_stack_height(ENGINE_STACK_BYTES);
-    wasmi::Engine::new(&config)
-}
-
 impl CompiledModule {
     /// Validates, meters and compiles a module.
     pub fn new(module: &[u8]) -> Result<Self, LoadError> {
@@ -78,6 +68,7 @@ impl CompiledModule {
     }
 
     fn execute(&self, store: &mut Store<State<'_>>) -> Result<(), ContractError> {
+        check_stack().map_err(fault)?;
         let host = &mut store.data_mut().host;
         host.charge(self.instance_price)?;
         let arguments: Vec<Val> = self.abi.arguments(host)?.into_iter().map(Val::I32).collect();

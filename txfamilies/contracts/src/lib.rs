@@ -17,6 +17,7 @@
 mod cache;
 mod host;
 mod instance;
+mod interpreter;
 pub mod limits;
 mod module;
 pub mod prices;

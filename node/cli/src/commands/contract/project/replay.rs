@@ -25,6 +25,8 @@ pub(super) fn replay(
     (module, tables): (&CompiledModule, &[Declaration]),
     record: &Record,
 ) -> Result<(Outcome, u64)> {
+    // The run would report this as a failure of the module.
+    contracts::check_stack()?;
     let name = project.name();
     let contract = Contract {
         code: Vec::new(),
