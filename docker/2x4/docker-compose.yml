@@ -222,8 +222,8 @@ services:
     depends_on: {c1-1: {condition: service_healthy}}
     ports: ["127.0.0.1:9090:9090"]
     volumes:
-      - ${DGT_MONITORING:-../monitoring}:/etc/prometheus:ro
-      - ./targets:/etc/prometheus/targets:ro
+      - ${DGT_MONITORING:-../monitoring}:/etc/prometheus:ro,z
+      - ./targets:/etc/prometheus/targets:ro,z
       - prometheus:/prometheus
     networks: [c1, c2]
 
@@ -234,8 +234,8 @@ services:
     depends_on: [prometheus]
     ports: ["127.0.0.1:3000:3000"]
     volumes:
-      - ${DGT_MONITORING:-../monitoring}/grafana/provisioning:/etc/grafana/provisioning:ro
-      - ${DGT_MONITORING:-../monitoring}/grafana/dashboards:/var/lib/grafana/dashboards:ro
+      - ${DGT_MONITORING:-../monitoring}/grafana/provisioning:/etc/grafana/provisioning:ro,z
+      - ${DGT_MONITORING:-../monitoring}/grafana/dashboards:/var/lib/grafana/dashboards:ro,z
       - grafana:/var/lib/grafana
     networks: [c1]
 

@@ -46,7 +46,7 @@ services:
       c1: {aliases: [c1-1.c1]}
     volumes:
       - c1-1:/dgt
-      - ./network:/network:ro
+      - ./network:/network:ro,z
 
 networks:
   c1:

@@ -46,7 +46,7 @@ services:
       c1: {aliases: [c1-2.c1]}
     volumes:
       - c1-2:/dgt
-      - ./network:/network:ro
+      - ./network:/network:ro,z
 
 networks:
   c1:

@@ -46,7 +46,7 @@ services:
       c1: {aliases: [c1-3.c1]}
     volumes:
       - c1-3:/dgt
-      - ./network:/network:ro
+      - ./network:/network:ro,z
 
 networks:
   c1:

@@ -50,7 +50,7 @@ services:
       c1: {aliases: [c1-1.c1]}
     volumes:
       - c1-1:/dgt
-      - ./network:/network:ro
+      - ./network:/network:ro,z
 
   c1-2:
     <<: *node
@@ -70,7 +70,7 @@ services:
       c1: {aliases: [c1-2.c1]}
     volumes:
       - c1-2:/dgt
-      - ./network:/network:ro
+      - ./network:/network:ro,z
 
   c1-3:
     <<: *node
@@ -90,7 +90,7 @@ services:
       c1: {aliases: [c1-3.c1]}
     volumes:
       - c1-3:/dgt
-      - ./network:/network:ro
+      - ./network:/network:ro,z
 
   c1-4:
     <<: *node
@@ -110,7 +110,7 @@ services:
       c1: {aliases: [c1-4.c1]}
     volumes:
       - c1-4:/dgt
-      - ./network:/network:ro
+      - ./network:/network:ro,z
 
 networks:
   c1:

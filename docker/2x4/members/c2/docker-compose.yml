@@ -50,7 +50,7 @@ services:
       c2: {aliases: [c2-1.c2]}
     volumes:
       - c2-1:/dgt
-      - ./network:/network:ro
+      - ./network:/network:ro,z
 
   c2-2:
     <<: *node
@@ -70,7 +70,7 @@ services:
       c2: {aliases: [c2-2.c2]}
     volumes:
       - c2-2:/dgt
-      - ./network:/network:ro
+      - ./network:/network:ro,z
 
   c2-3:
     <<: *node
@@ -90,7 +90,7 @@ services:
       c2: {aliases: [c2-3.c2]}
     volumes:
       - c2-3:/dgt
-      - ./network:/network:ro
+      - ./network:/network:ro,z
 
   c2-4:
     <<: *node
@@ -110,7 +110,7 @@ services:
       c2: {aliases: [c2-4.c2]}
     volumes:
       - c2-4:/dgt
-      - ./network:/network:ro
+      - ./network:/network:ro,z
 
 networks:
   c2:

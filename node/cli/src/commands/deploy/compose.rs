@@ -82,7 +82,7 @@ fn services(deployment: &Deployment) -> Result<String> {
         writeln!(text, "    ports:\n      - \"{port}:{PEER_PORT}\"")?;
         writeln!(text, "      - \"${{DGT_BIND:-127.0.0.1}}:{api_port}:{API_PORT}\"")?;
         writeln!(text, "    volumes:\n      - {name}_data:/dgt\n      - {name}_keys:/dgt/keys")?;
-        writeln!(text, "      - ./network.toml:/network.toml:ro")?;
+        writeln!(text, "      - ./network.toml:/network.toml:ro,z")?;
         writeln!(volumes, "  {name}_data:\n  {name}_keys:")?;
     }
     if deployment.has_ipv6 {
