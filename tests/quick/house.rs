@@ -197,6 +197,18 @@ fn every_crate_uses_the_lints_of_the_workspace() {
 }
 
 #[test]
+fn every_published_crate_has_the_licence() {
+    let licence = |folder: &Path| std::fs::read(folder.join("LICENSE")).ok();
+    let is_published =
+        |it: &PathBuf| table(&it.join("Cargo.toml"))["package"].get("publish") == Some(&true.into());
+    let published = Vec::from_iter(members().into_iter().filter(is_published));
+    assert!(!published.is_empty());
+    for folder in published {
+        assert!(licence(&folder) == licence(workspace::root()), "{} lacks LICENSE", folder.display());
+    }
+}
+
+#[test]
 fn every_dependency_is_explained_in_the_architecture() {
     let root = table(&workspace::root().join("Cargo.toml"));
     let path = workspace::root().join("ARCHITECTURE.md");
