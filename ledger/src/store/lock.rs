@@ -3,6 +3,7 @@
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{ErrorKind, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use thiserror::Error;
 
@@ -38,7 +39,7 @@ impl FileLock {
             }
             let mut open = OpenOptions::new();
             let mut file = open.read(true).write(true).create(true).truncate(false).open(path).map_err(io)?;
-            match file.try_lock() {
+            match lock_patiently(&file) {
                 Ok(()) => {}
                 Err(TryLockError::WouldBlock) => return Err(held(path)),
                 Err(TryLockError::Error(source)) => return Err(io(source)),
@@ -75,6 +76,16 @@ impl FileLock {
             Err(TryLockError::Error(source)) => Err(io(source)),
         }
     }
+}
+
+/// Whoever asks whether a lock is held may have to take it for an instant. That must not keep a node from starting.
+fn lock_patiently(file: &File) -> Result<(), TryLockError> {
+    /// Longer than a busy machine usually keeps a process waiting for its turn, and too short to notice.
+    const PAUSE: Duration = Duration::from_millis(20);
+    file.try_lock().or_else(|_| {
+        std::thread::sleep(PAUSE);
+        file.try_lock()
+    })
 }
 
 /// Builds the [`LockError::Held`] error, with the process id read from the lock file.

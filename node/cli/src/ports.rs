@@ -6,7 +6,7 @@ use std::net::{SocketAddr, TcpListener};
 use procfs_core::net::{TcpNetEntries, TcpNetEntry, TcpState};
 use procfs_core::{ExplicitSystemInfo, FromReadSI as _};
 
-use super::process::{Pid, open_files};
+use super::process::{Pid, has_proc, open_files};
 use crate::output::printable;
 
 /// How many characters of a command line are shown.
@@ -21,6 +21,9 @@ pub(super) fn is_taken(address: SocketAddr) -> Option<String> {
 /// Returns the PID and command line of the process that listens on a port. Neither can be read if the process belongs
 /// to another user.
 fn listener(port: u16) -> String {
+    if !has_proc() {
+        return "another process".to_owned();
+    }
     let sockets = listening_on(port);
     let entries = std::fs::read_dir("/proc").into_iter().flatten().flatten();
     let mut pids = entries.filter_map(|entry| Pid::from_raw(entry.file_name().to_str()?.parse().ok()?));
@@ -70,6 +73,7 @@ mod tests {
     use super::{addresses_of, is_taken};
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
     fn the_process_that_listens_is_named() {
         for ip in [Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()] {
             let Ok(listener) = TcpListener::bind(SocketAddr::new(ip, 0)) else { continue };

@@ -8,9 +8,10 @@ use rustix::process::{Pid, Signal, kill_process, test_kill_process};
 use serde_json::Value;
 use tests::binary::Ran;
 use tests::node::{Home, Start};
+use tests::page::Page;
 use tests::sites::texts_in;
 use tests::testnet::{Testnet, free_ports};
-use tests::user::{assert_says, assert_says_all};
+use tests::user::{User, assert_says, assert_says_all};
 use tests::workspace;
 
 /// All files in a folder and its subfolders, as relative paths.
@@ -207,13 +208,24 @@ fn commands_report_a_missing_network() {
 }
 
 /// The processes that `dgt testnet up` started. They are killed on drop, even if the test fails.
-struct Detached<'a> {
-    network: &'a Testnet,
+struct Detached {
+    user: User,
 }
 
-impl Detached<'_> {
+impl Detached {
+    fn of(network: &Testnet) -> Self {
+        Self { user: network.user() }
+    }
+
+    /// As on a Mac, neither the commands nor the nodes have a `/proc`.
+    fn without_proc(network: &Testnet) -> Self {
+        tests::tools::require_root();
+        let wrapper = ["unshare", "--mount", "sh", "-c", r#"mount -t tmpfs none /proc && exec "$@""#, "-"];
+        Self { user: network.user().under(wrapper.map(Into::into).into()) }
+    }
+
     fn run(&self, arguments: &str) -> Ran {
-        self.network.user().run(&format!("dgt testnet {arguments} ~/net"))
+        self.user.run(&format!("dgt testnet {arguments} ~/net"))
     }
 
     fn rows(&self, arguments: &str) -> Vec<Value> {
@@ -225,7 +237,7 @@ impl Detached<'_> {
     }
 }
 
-impl Drop for Detached<'_> {
+impl Drop for Detached {
     fn drop(&mut self) {
         self.run("down --timeout 0");
     }
@@ -234,8 +246,29 @@ impl Drop for Detached<'_> {
 #[test]
 #[ignore = "slow"]
 fn up_down_and_status_manage_the_processes() {
+    check_up_down_and_status(Detached::of);
+}
+
+#[test]
+#[ignore = "needs root"]
+fn a_test_network_needs_no_proc() {
+    check_up_down_and_status(Detached::without_proc);
+    check_stale_lock_file(Detached::without_proc);
+
+    // The nodes run in their own folders, and their SQL workers without a PATH.
+    for program in ["dgt", "./link"] {
+        let network = Testnet::create(1, 1);
+        let detached = Detached::without_proc(&network);
+        detached.user.ok(&format!(r#"ln -s "$(command -v dgt)" link; {program} testnet up net"#));
+        let user = detached.user.clone().with("DGT_HOME", network.home(0).path());
+        user.follow(&format!("$ cd net\n{}", Page::read("README.md").block("example")));
+        assert_eq!(detached.column("down", "state"), ["stopped"]);
+    }
+}
+
+fn check_up_down_and_status(detach: fn(&Testnet) -> Detached) {
     let network = Testnet::create(1, 4);
-    let detached = Detached { network: &network };
+    let detached = detach(&network);
     assert_eq!(detached.column("status", "state"), ["down"; 4]);
     assert_eq!(detached.column("up", "state"), ["started"; 4]);
     let started = detached.column("status", "pid");
@@ -267,8 +300,12 @@ fn up_down_and_status_manage_the_processes() {
 
 #[test]
 fn a_foreign_process_in_a_stale_lock_file_is_not_killed() {
+    check_stale_lock_file(Detached::of);
+}
+
+fn check_stale_lock_file(detach: fn(&Testnet) -> Detached) {
     let network = Testnet::create(1, 1);
-    let detached = Detached { network: &network };
+    let detached = detach(&network);
     let mut stranger = std::process::Command::new("sleep").arg("600").spawn().unwrap();
     let lock = network.home(0).path().join("keys/vote.lock");
     std::fs::write(&lock, format!("{}\n", stranger.id())).unwrap();
@@ -279,12 +316,22 @@ fn a_foreign_process_in_a_stale_lock_file_is_not_killed() {
     stranger.kill().unwrap();
     stranger.wait().unwrap();
     assert!(lives, "an unrelated process was killed");
+
+    // Only `status` is asked: if this failed, `down` would signal all processes, or the machine's first.
+    let held = std::fs::File::open(&lock).unwrap();
+    held.lock().unwrap();
+    for number in ["-1", "0", "1"] {
+        std::fs::write(&lock, number).unwrap();
+        let status = detached.run("status");
+        std::fs::write(&lock, "").unwrap();
+        assert_says(&status.ok(), "down");
+    }
 }
 
 #[test]
 fn up_shows_why_a_node_does_not_start() {
     let network = Testnet::create(1, 1);
-    let detached = Detached { network: &network };
+    let detached = Detached::of(&network);
     let settings = network.home(0).path().join("etc/network.toml");
     std::fs::write(&settings, "name = 1\n").unwrap();
     let refusal = detached.run("up").failed(1);
@@ -294,7 +341,7 @@ fn up_shows_why_a_node_does_not_start() {
 #[test]
 fn up_names_the_process_on_a_port_in_use_and_starts_no_node() {
     let network = Testnet::create(1, 2);
-    let detached = Detached { network: &network };
+    let detached = Detached::of(&network);
     let settings = std::fs::read_to_string(network.home(1).path().join("etc/dgt.toml")).unwrap();
     let wanted: Vec<&str> = settings.lines().filter_map(|line| line.strip_prefix("address = ")).collect();
     assert_eq!(wanted.len(), 3);

@@ -17,6 +17,7 @@ use crate::local_node::reached;
 use crate::log;
 use crate::node_flags::NodeFlags;
 use crate::output::shell_word;
+use crate::process::{has_proc, own_program};
 use dgt::home::Home;
 use dgt::home::identity::Beginning;
 use dgt::home::keys::KeyFiles;
@@ -65,7 +66,7 @@ impl Start {
             .settings(own)
             .rebuild(self.rebuild)
             .operator(operator)
-            .sql_worker(own_program()?)
+            .sql_worker(running_program()?)
             .log(process_log)
             .on_failure(end_soon);
         if let Some(file) = self.network {
@@ -128,14 +129,17 @@ fn end_soon() {
 /// open, even those that are no longer written, so the usual limit of 1,024 may not suffice.
 fn raise_limit_of_open_files() {
     use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-    let maximum = getrlimit(Resource::Nofile).maximum;
+    /// macOS has no hard limit, but may refuse a soft one above its `OPEN_MAX`.
+    const OPEN_MAX: u64 = 10_240;
+    let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
+    let current = maximum.or(current.map(|files| files.max(OPEN_MAX)));
     // Ignore a failure here: `dgt doctor` reports the limit if it is too low.
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
+    let _ = setrlimit(Resource::Nofile, Rlimit { current, maximum });
 }
 
-/// The path of this program. On Linux it refers to the running binary, even if an upgrade has replaced the file.
-fn own_program() -> std::io::Result<PathBuf> {
-    if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { std::env::current_exe() }
+/// The path of this program. The one in `/proc` refers to the running binary, even if an upgrade has replaced the file.
+fn running_program() -> std::io::Result<PathBuf> {
+    if has_proc() { Ok("/proc/self/exe".into()) } else { own_program() }
 }
 
 /// Prints the startup banner: the node's folders and addresses, and some commands to try.

@@ -174,7 +174,7 @@ fn start(member: &Member) -> Result<Child> {
         let open = OpenOptions::new().create(true).append(true).open(&path);
         open.with_context(|| format!("opening {}", path.display()))
     };
-    let program = std::env::current_exe().context("finding the path of dgt")?;
+    let program = process::own_program().context("finding the path of dgt")?;
     let mut command = Command::new(&program);
     command.arg("start").arg("--home").arg(member.home.path());
     command.current_dir(member.home.path());
