@@ -6,6 +6,7 @@ use tests::lmdb::{self, FILES};
 use tests::load::batch;
 use tests::node::{Home, Start, folder};
 use tests::page::Page;
+use tests::released::PREVIOUS;
 use tests::testnet::{Testnet, check_stopped};
 use tests::{stopped, workspace};
 
@@ -50,7 +51,7 @@ fn a_node_continues_on_files_that_were_dumped_and_loaded_again() {
 #[test]
 fn a_folder_of_the_newest_release_is_verified_read_and_extended() {
     let home = Home::within(&folder(), "plain");
-    let tarball = workspace::root().join("tests/vectors/release-69ff6575.tar.gz");
+    let tarball = workspace::root().join(format!("tests/vectors/release-{}.tar.gz", PREVIOUS.commit()));
     run(home.at_home("tar").arg("-xzf").arg(tarball)).ok();
     home.on_folder("verify").ok();
     let node = Start::new(&home).arg("--trust-vote-store").serve();

@@ -5,34 +5,79 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use ledger_types::Protocol;
+
 use crate::{binary, tools, workspace};
 
-/// A release, named by its commit.
+const LIST: &str = include_str!("../../node/cli/releases.txt");
+
+/// A release, named by its place in `node/cli/releases.txt`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Released(&'static str);
+pub struct Released(usize);
 
 /// The release of protocol 1 and format 4. Only `.ci/long` builds it.
-pub const FIRST: Released = Released("a5cff18");
+pub const FIRST: Released = Released(0);
 /// The release of protocol 2 and formats 5 and 6. Only `.ci/long` builds it.
-pub const SECOND: Released = Released("4a284ffc");
+pub const SECOND: Released = Released(1);
 /// Version 0.2.0, the release of protocol 3 and format 7. Only `.ci/long` builds it.
-pub const THIRD: Released = Released("2ccdc383");
-/// Version 0.3.0, the release of protocol 4.
-pub const PREVIOUS: Released = Released("69ff6575");
+pub const THIRD: Released = Released(2);
+/// Version 0.3.0, the release of protocol 4. Only `.ci/long` builds it.
+pub const FOURTH: Released = Released(3);
+/// The newest release, which is the only one that the gate builds.
+pub const PREVIOUS: Released = Released(count_releases() - 1);
+
+/// Counts the lines that are no comments. A constant cannot use iterators.
+const fn count_releases() -> usize {
+    let bytes = LIST.as_bytes();
+    let (mut count, mut at) = (0, 0);
+    while at < bytes.len() {
+        let begins_line = at == 0 || bytes[at - 1] == b'\n';
+        if begins_line && bytes[at] != b'#' {
+            count += 1;
+        }
+        at += 1;
+    }
+    count
+}
 
 impl Released {
+    /// This release and all later ones, oldest first.
+    pub fn and_later(self) -> impl Iterator<Item = Self> {
+        (self.0..=PREVIOUS.0).map(Self)
+    }
+
+    fn column(self, index: usize) -> &'static str {
+        let line = LIST.lines().filter(|line| !line.starts_with('#')).nth(self.0);
+        line.and_then(|line| line.split_whitespace().nth(index))
+            .expect("each release should have three columns")
+    }
+
     pub fn commit(self) -> &'static str {
-        self.0
+        self.column(0)
+    }
+
+    pub fn version(self) -> &'static str {
+        self.column(1)
+    }
+
+    /// The newest protocol that it supports.
+    pub fn protocol(self) -> u64 {
+        self.column(2).parse().expect("a release's protocol should be a number")
+    }
+
+    /// The protocol that its networks vote for after an upgrade. `None` until the current version has opened one.
+    pub fn next_protocol(self) -> Option<Protocol> {
+        Protocol::with_number(self.protocol() + 1)
     }
 
     pub fn dgt(self) -> PathBuf {
-        tools::installed(&format!("dgt-{}", self.0))
+        tools::installed(&format!("dgt-{}", self.commit()))
     }
 
     /// Writes these paths of the release's sources into a folder.
     pub fn unpack(self, paths: &str, folder: &Path) {
         tools::require("git");
-        let script = format!("mkdir -p \"$0\"; git archive {} {paths} | tar -xmC \"$0\"", self.0);
+        let script = format!("mkdir -p \"$0\"; git archive {} {paths} | tar -xmC \"$0\"", self.commit());
         let mut shell = Command::new("bash");
         binary::run(
             shell.args(["-eo", "pipefail", "-c", &script]).arg(folder).current_dir(workspace::root()),
@@ -48,7 +93,7 @@ impl Released {
 }
 
 /// Like [`Released::instead`], for any `dgt`.
-pub(crate) fn instead(program: &Path) -> Vec<OsString> {
+pub fn instead(program: &Path) -> Vec<OsString> {
     let script = "shift; exec \"$0\" \"$@\"";
     ["sh", "-c", script].map(OsString::from).into_iter().chain([program.into()]).collect()
 }

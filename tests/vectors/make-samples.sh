@@ -1,15 +1,17 @@
 #!/bin/bash
 # Pins what a release writes: make-samples.sh RELEASE_BINARY release-COMMIT.tar.gz
-# Run it once for each release, and add the tarball to tests/it/releases/samples/sample.rs. Never make a pinned tarball again.
+# Run it once for each release in node/cli/releases.txt. Never make a pinned tarball again.
+# A debug build reads the chart from its sources, which .ci/release deletes. So build the binary in a checkout that stays.
 #
-# Needs curl, jq, faketime, wat2wasm, mdb_dump, GNU tar, the ports $PORT and $PORT + 7, and PG* variables that name an
-# empty database. Use the oldest supported PostgreSQL, whose dumps load on all later ones. The mirror records the name
-# of the role, so connect as postgres.
+# Needs curl, jq, faketime, wat2wasm, mdb_dump, GNU tar, Node.js, the ports $PORT and $PORT + 7, and PG* variables that
+# name an empty database. Use the oldest supported PostgreSQL, whose dumps load on all later ones. The mirror records
+# the name of the role, so connect as postgres.
 set -euo pipefail
 # Date the chain in the past. On a machine whose clock is behind the last block, new transactions would have expired.
 day=2024-06-01
 [ -n "${FAKETIME:-}" ] || FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1 exec faketime "$day" bash "$0" "$@"
 tables=$(realpath "$(dirname "$0")/protocol-4/tables.wat")
+library=$(realpath "$(dirname "$0")/../../api/javascript/src/index.js")
 binary=$(realpath "$1") tarball=$(realpath "$2") port=${PORT:-32100} work=$(mktemp -d) pid=
 trap '[ -z "$pid" ] || kill "$pid"; rm -rf "$work"' EXIT
 # Commands run at the top of the sample, as they do in the tests, and with relative paths, which the files may record.
@@ -44,6 +46,7 @@ record() {
         /containers/{goods,deals}/rows '/containers/goods/rows?key=1&proof=true' "/transactions/$payment" \
         "/batch_statuses?id=$rejected" "/receipts?id=$payment" "/receipts?id=$call" /state\?address={000000,00001d} \
         /containers/{tills,shelf}/rows /state\?address={00d002,00b10c01} "dgt member users alpha -F json" \
+        "/batch_statuses?id=$final" /containers/cheques/rows "dgt member list -F json" \
         "dgt contract call diary --binary expected/call.cbor --dry-run --key $keys/bob.priv -F json" \
         "dgt query -F csv 'SELECT sum(cost), max(entry) FROM goods, entries'" |
         # A simulation has the time of day.
@@ -78,7 +81,7 @@ expected    what the release answered
 test-keys   the keys of the clients, and the member's: its first key bundle, and one from the end of the chain
 END
 echo 'SELECT *, price * stock AS worth FROM goods ORDER BY id' >expected/query.sql
-for name in alice bob bank consortium clerk former; do dgt keygen "$name" --key-dir $keys; done
+for name in alice bob bank consortium clerk former beta gamma; do dgt keygen "$name" --key-dir $keys; done
 dgt keygen carol --key-type secp256k1 --key-dir $keys
 alice=$(dgt dec account id $keys/alice.pub)
 
@@ -169,6 +172,37 @@ shelve 2 >expected/table.bin
 shelve 1 | as bob contract call shop --binary -
 as admin proposal create sawtooth.validator.batch_injectors=block_info
 
+# The tests post this batch again, once the number exists. No command keeps the bytes of a batch that it has signed.
+final=$(node --input-type=module - "$library" <<'END'
+import { createHash } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+const dgt = await import(process.argv[2]);
+const key = await dgt.Key.fromHex(...['priv', 'pub'].map(type => readFileSync(`test-keys/alice.${type}`, 'utf8')));
+const address = '1cf126' + createHash('sha512').update('late').digest('hex').slice(-64);
+const payload = dgt.encodeCbor({ Verb: 'inc', Name: 'late', Value: 1n });
+const increment = { family: 'intkey', version: '1.0', payload, inputs: [address], outputs: [address] };
+const batch = await dgt.signBatch(key, [await dgt.signTransaction(key, increment)], { final: true });
+writeFileSync('expected/final.batches', dgt.encodeBatch(batch));
+console.log(batch.id);
+END
+)
+curl -fsS -H 'Content-Type: application/octet-stream' --data-binary @expected/final.batches "$DGT_API_URL/batches"
+get "/batch_statuses?id=$final&wait=30" | jq -e '.data[0].final'
+
+as clerk container create cheques "id LONG PRIMARY KEY, state STRING" --as teller
+as clerk container put cheques id=1 state=open --if-absent --as teller
+dgt container rows cheques 1 --versions -F csv | tail -1 | cut -d, -f3 >expected/cheque.version
+as bank dec payout minting 20 --to member:alpha:teller --tid float
+
+# A vote on a member's key needs two other members. Beta first replaces its key itself, and then they vote for a third.
+as admin proposal create "sawtooth.settings.vote.authorized_keys=$(cat $keys/{admin,beta,gamma}.pub | paste -sd,)"
+as beta member set beta --no-nodes
+as beta container create vault "id LONG PRIMARY KEY"
+as beta member replace-key $keys/beta-own.priv
+proposal=$(dgt member replace-key $keys/beta-voted.priv --lost beta)
+eval "$proposal --key $keys/admin.priv"
+as gamma proposal vote "$(dgt proposal list -F csv | tail -1 | cut -d, -f1)" accept
+
 as admin container create deals "id STRING PRIMARY KEY, amount DECIMAL(12,2) PRIVATE, terms STRING PRIVATE"
 as admin proposal create "sawtooth.identity.allowed_keys=$(cat $keys/admin.pub)" dgt.state.keep_versions=64
 as admin identity policy create clients "DENY_KEY $(cat $keys/consortium.pub)" "PERMIT_KEY *"
@@ -180,6 +214,7 @@ keep_folder plain
 printf '[private]\nmember = "%s"\n' "$(cat $keys/admin.pub)" >$node/etc/dgt.toml
 dgt client add dealer --role write --private >$keys/dealer.token
 start
+dgt private accept "$(cat $keys/beta-voted.pub)" --url "$admin_port"
 as admin container import deals - <<END
 id,amount,terms
 D-1,950000.01,net 30

@@ -1,4 +1,4 @@
-//! Upgrades the full site of the previous release. Its users keep that release's commands, and write all the time.
+//! Upgrades the full site of a release. Its users keep that release's commands, and write all the time.
 
 mod long {
     use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -7,7 +7,7 @@ mod long {
     use tests::binary;
     use tests::full_site::{Company, DEALS, FullSite};
     use tests::load::key;
-    use tests::released::{PREVIOUS, Released};
+    use tests::released::{FOURTH, PREVIOUS, Released};
     use tests::user::{assert_says, assert_says_all};
     use tests::wait::until;
 
@@ -109,8 +109,18 @@ signers = { needed = 1, members = ["id.pub"] }
 
     #[test]
     #[ignore = "needs the previous release, OpenSSL and ssh-agent"]
-    fn it_is_upgraded_goes_back_is_upgraded_again_and_adopts_protocol_5() {
-        let site = &FullSite::start_with(PREVIOUS);
+    fn it_is_upgraded_goes_back_is_upgraded_again_and_adopts_any_new_protocol() {
+        upgrade_from(PREVIOUS);
+    }
+
+    #[test]
+    #[ignore = "needs the fourth release, OpenSSL and ssh-agent"]
+    fn that_of_the_fourth_release_is_upgraded_and_adopts_protocol_5() {
+        upgrade_from(FOURTH);
+    }
+
+    fn upgrade_from(release: Released) {
+        let site = &FullSite::start_with(release);
         let FullSite { alpha, beta, gamma, .. } = site;
         hire_tellers(site);
         let from = alpha.client().head().unwrap().block_num.0;
@@ -118,11 +128,13 @@ signers = { needed = 1, members = ["id.pub"] }
         std::thread::scope(|scope| {
             scope.spawn(|| load.run());
             let upgrading = scope.spawn(|| {
-                [None, Some(PREVIOUS), None].into_iter().for_each(|release| load.switch_all_to(release));
-                let created = as_admin(alpha, "dgt proposal create dgt.protocol=5");
-                let vote = tests::user::suggested(&created, "dgt proposal vote");
-                as_admin(beta, vote);
-                assert_says(&as_admin(gamma, vote), "applied dgt.protocol = 5");
+                [None, Some(release), None].into_iter().for_each(|release| load.switch_all_to(release));
+                if let Some(next) = release.next_protocol() {
+                    let created = as_admin(alpha, &format!("dgt proposal create dgt.protocol={next}"));
+                    let vote = tests::user::suggested(&created, "dgt proposal vote");
+                    as_admin(beta, vote);
+                    assert_says(&as_admin(gamma, vote), &format!("applied dgt.protocol = {next}"));
+                }
                 assert_says(&as_admin(alpha, "dgt member replace-key alpha/second.priv"), "applied");
                 load.go_on();
             });

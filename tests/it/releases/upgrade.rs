@@ -5,8 +5,8 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use ledger_types::proto::client::Batch;
-use ledger_types::setting;
 use ledger_types::signature::Curve;
+use ledger_types::{Protocol, setting};
 use tests::binary::Ran;
 use tests::client::{Client, Outcome};
 use tests::load::{Load, batch, set, signed};
@@ -14,12 +14,12 @@ use tests::mixed_calls::MixedCalls;
 use tests::node::{Home, Start};
 use tests::random::Random;
 use tests::refusals::{self, Step};
-use tests::released::{FIRST, PREVIOUS, Released, SECOND, THIRD};
+use tests::released::{FIRST, FOURTH, PREVIOUS, Released, SECOND, THIRD};
 use tests::replicas::follow;
 use tests::testnet::Testnet;
 use tests::user::{assert_says, assert_says_all, suggested};
-use tests::vectors;
 use tests::wait::{until, wait};
+use tests::{network_file, vectors};
 use txfamilies::settings::propose;
 use txfamilies::{UnsignedTransaction, sign_batch};
 
@@ -120,9 +120,10 @@ impl Upgrade<'_> {
         }
     }
 
-    /// Upgrades all nodes, with the vectors of the release's `protocol` while they are mixed, and votes for the next.
-    /// `in_vitals` is the version that the release's vitals name.
-    fn adopt_after(&mut self, protocol: u64, version: &str, in_vitals: Option<&str>) {
+    /// Upgrades all nodes, with the vectors of the release's protocol while they are mixed. Then votes for the next
+    /// protocol, if there is one. `in_vitals` is the version that the release's vitals name.
+    fn complete(&mut self, in_vitals: Option<&str>) {
+        let (protocol, version) = (self.release.protocol(), self.release.version());
         self.forward([0, 1]);
         let admin = self.network.admin_key();
         self.submit(&vectors::steps(protocol, &admin, self.network.lineage(0).current()));
@@ -140,9 +141,10 @@ impl Upgrade<'_> {
         let found = self.network.home(0).on_folder(&format!("doctor --other {old}")).stdout;
         assert_says(&found, &format!("{old} has version {version}"));
 
-        let next = protocol + 1;
-        let vote = format!("dgt.protocol={next}");
-        assert_says(&self.propose(3, &vote).failed(1), &format!("the node has version {version}"));
+        if let Some(next) = self.release.next_protocol() {
+            let too_early = self.propose(3, &format!("dgt.protocol={next}"));
+            assert_says(&too_early.failed(1), &format!("the node has version {version}"));
+        }
 
         // The way back is open until the vote.
         self.forward([2, 3]);
@@ -150,6 +152,14 @@ impl Upgrade<'_> {
         self.network.commit(0, &batch("back"));
         self.forward([0, 1]);
 
+        if let Some(next) = self.release.next_protocol() {
+            self.adopt(next.number());
+        }
+    }
+
+    fn adopt(&mut self, next: u64) {
+        let protocol = self.release.protocol();
+        let vote = format!("dgt.protocol={next}");
         assert_eq!(self.propose(1, &vote).ok(), format!("applied dgt.protocol = {next}\n"));
         self.network.commit(0, &batch("under the new rules"));
         assert_eq!(
@@ -212,26 +222,34 @@ fn assert_same_block_0(release: Released, text: &str) {
 const ONE_NODE: &str = include_str!("../../../genesis/networks/example-1x1.toml");
 const TWO_CLUSTERS: &str = include_str!("../../../genesis/networks/example-2x4.toml");
 
-#[test]
-#[ignore = "needs the previous release"]
-fn the_previous_release_is_upgraded_under_load_and_adopts_protocol_5() {
-    let network = Upgrade::of(PREVIOUS, |upgrade| upgrade.adopt_after(4, "0.3.0", Some("0.3.0")));
-    assert_refuses(PREVIOUS, network.home(0), "dgt.protocol is 5, but this dgt supports only up to 4");
+/// For a release that has vitals and format 7.
+fn upgrade_under_load(release: Released) {
+    let network = Upgrade::of(release, |upgrade| upgrade.complete(Some(release.version())));
+    let home = network.home(0);
+    if let Some(next) = release.next_protocol() {
+        let words =
+            format!("dgt.protocol is {next}, but this dgt supports only up to {}", release.protocol());
+        assert_refuses(release, home, &words);
+    } else {
+        // No vote has closed the way back.
+        home.user().using(&release.dgt()).ok(&format!("dgt verify '{}'", home.data().display()));
+    }
 }
 
 #[test]
 #[ignore = "needs the previous release"]
-fn a_node_of_the_previous_release_stops_at_the_vote_and_continues_after_its_upgrade() {
-    forget_a_node(PREVIOUS, "5");
+fn the_previous_release_is_upgraded_under_load_and_adopts_any_new_protocol() {
+    upgrade_under_load(PREVIOUS);
 }
 
-#[test]
-#[ignore = "needs the previous release"]
-fn a_vote_for_a_protocol_names_the_validators_that_may_not_know_it() {
-    const OLD: &str = "does not support dgt.protocol=5 will stop: c1-3 has 0.3.0\n";
-    const UNKNOWN: &str = "unknown whether these validators support dgt.protocol=5: c1-4.";
-    let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 4);
-    network.run_under(2, PREVIOUS.instead());
+/// Votes for the next protocol while one validator runs the release, and another is down.
+fn check_warnings_of_a_vote(release: Released) {
+    let next = release.next_protocol().unwrap();
+    let named = &format!("c1-3 has {}", release.version());
+    let old = &format!("does not support dgt.protocol={next} will stop: {named}\n");
+    let unknown = &format!("unknown whether these validators support dgt.protocol={next}: c1-4.");
+    let mut network = Testnet::create_by(&release.dgt(), 1, 4);
+    network.run_under(2, release.instead());
     network.start_all();
     network.wait_linked();
     let user = network.user();
@@ -244,17 +262,18 @@ fn a_vote_for_a_protocol_names_the_validators_that_may_not_know_it() {
     let known = |status: &serde_json::Value| [0, 1, 2].map(|at| status["links"][at]["version"].is_string());
     until("two versions are known", || network.status(0), |status| known(status) == [true, true, false]);
 
-    let create = "dgt proposal create dgt.protocol=5 --key net/keys/admin.priv";
-    assert_says_all(&user.at_terminal(create, "n\n").stdout, &["c1-3 has 0.3.0", "anyway?", "cancelled"]);
+    let create = &format!("dgt proposal create dgt.protocol={next} --key net/keys/admin.priv");
+    assert_says_all(&user.at_terminal(create, "n\n").stdout, &[named, "anyway?", "cancelled"]);
     let created = user.run(create);
-    assert_says_all(&created.stderr, &[OLD, UNKNOWN, "there is no quorum"]);
+    assert_says_all(&created.stderr, &[old, unknown, "there is no quorum"]);
     let vote = format!("{} --key second.priv", suggested(&created.stdout, "dgt proposal vote"));
     let show = format!("dgt proposal show {}", vote.split(' ').nth(3).unwrap());
     assert_eq!(user.run(&show).stderr, created.stderr);
-    assert_says_all(&user.at_terminal(&vote, "n\n").stdout, &["c1-3 has 0.3.0", "anyway?", "cancelled"]);
+    assert_says_all(&user.at_terminal(&vote, "n\n").stdout, &[named, "anyway?", "cancelled"]);
 
     let (status, own) = (user.ok("dgt status"), env!("CARGO_PKG_VERSION"));
-    for (name, version) in [("version", own), ("c1-2", own), ("c1-3", "0.3.0"), ("c1-4", "unknown")] {
+    for (name, version) in [("version", own), ("c1-2", own), ("c1-3", release.version()), ("c1-4", "unknown")]
+    {
         assert_says(suggested(&status, name), &format!("  {version}"));
     }
 
@@ -268,8 +287,8 @@ fn a_vote_for_a_protocol_names_the_validators_that_may_not_know_it() {
     network.commit_until_all_vote("after");
     until("all versions are known", || network.status(0), |status| known(status) == [true; 3]);
     let voted = user.run(&vote);
-    assert!(voted.stderr.ends_with(OLD) && voted.stderr.lines().count() == 1, "{voted:?}");
-    assert_eq!(voted.ok(), "applied dgt.protocol = 5\n");
+    assert!(voted.stderr.ends_with(old) && voted.stderr.lines().count() == 1, "{voted:?}");
+    assert_eq!(voted.ok(), format!("applied dgt.protocol = {next}\n"));
 }
 
 /// For a release that has external families.
@@ -292,31 +311,37 @@ fn check_refuses_a_new_network(release: Released) {
     let network = Testnet::create(1, 1);
     assert_says(
         &Start::under(network.home(0), &release.instead()).refusal(),
-        "settings.protocol: 5 is invalid",
+        &format!("settings.protocol: {} is invalid", Protocol::NEWEST),
     );
+}
+
+fn check_file_of_a_closed_network(release: Released) {
+    let home = Home::new();
+    let founder = home.user().using(&release.dgt());
+    founder.ok("for name in alpha beta; do dgt member init $name --node $name-1=$name.invalid:8101; done
+        dgt genesis new --name banks --closed --member alpha.pub beta.pub --out network.toml");
+    assert_same_block_0(release, &founder.read("network.toml"));
 }
 
 #[test]
 #[ignore = "needs the previous release"]
 fn network_files_of_the_previous_release_give_the_same_block_0() {
     check_network_files(PREVIOUS);
-    let home = Home::new();
-    let founder = home.user().using(&PREVIOUS.dgt());
-    founder.ok("for name in alpha beta; do dgt member init $name --node $name-1=$name.invalid:8101; done
-        dgt genesis new --name banks --closed --member alpha.pub beta.pub --out network.toml");
-    assert_same_block_0(PREVIOUS, &founder.read("network.toml"));
+    check_file_of_a_closed_network(PREVIOUS);
 }
 
 #[test]
 #[ignore = "needs the previous release"]
-fn the_previous_release_refuses_the_file_of_a_new_network() {
-    check_refuses_a_new_network(PREVIOUS);
+fn the_previous_release_takes_a_new_network_file_that_names_its_protocol() {
+    let network = Testnet::create(1, 1);
+    let file = network.home(0).path().join("etc/network.toml");
+    network_file::begin_with(&file, PREVIOUS.protocol());
+    assert_same_block_0(PREVIOUS, &std::fs::read_to_string(file).unwrap());
 }
 
-/// The release executes these batches in turn, and the others guess them.
-fn agree_on_mixed_calls(calls: usize) {
-    let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 4);
-    network.run_under(3, PREVIOUS.instead());
+fn agree_on_mixed_calls(release: Released, calls: usize) {
+    let mut network = Testnet::create_by(&release.dgt(), 1, 4);
+    network.run_under(3, release.instead());
     network.start_all();
     network.wait_linked();
     let mut load = MixedCalls::new(1, network.lineage(0).current(), network.admin_key());
@@ -347,14 +372,51 @@ mod long {
     #[test]
     #[ignore = "needs the previous release"]
     fn the_previous_release_agrees_on_ten_thousand_mixed_calls() {
-        agree_on_mixed_calls(10_000);
+        agree_on_mixed_calls(PREVIOUS, 10_000);
+    }
+
+    /// This release executes the batches in turn, and the others guess them.
+    #[test]
+    #[ignore = "needs the fourth release"]
+    fn the_fourth_release_agrees_on_ten_thousand_mixed_calls() {
+        agree_on_mixed_calls(FOURTH, 10_000);
+    }
+
+    #[test]
+    #[ignore = "needs the fourth release"]
+    fn the_fourth_release_is_upgraded_under_load_and_adopts_protocol_5() {
+        upgrade_under_load(FOURTH);
+    }
+
+    #[test]
+    #[ignore = "needs the fourth release"]
+    fn a_node_of_the_fourth_release_stops_at_the_vote_and_continues_after_its_upgrade() {
+        forget_a_node(FOURTH, "5");
+    }
+
+    #[test]
+    #[ignore = "needs the fourth release"]
+    fn a_vote_for_a_protocol_names_the_validators_that_may_not_know_it() {
+        check_warnings_of_a_vote(FOURTH);
+    }
+
+    #[test]
+    #[ignore = "needs the fourth release"]
+    fn network_files_of_the_fourth_release_give_the_same_block_0() {
+        check_network_files(FOURTH);
+        check_file_of_a_closed_network(FOURTH);
+    }
+
+    #[test]
+    #[ignore = "needs the fourth release"]
+    fn the_fourth_release_refuses_the_file_of_a_new_network() {
+        check_refuses_a_new_network(FOURTH);
     }
 
     #[test]
     #[ignore = "needs the third release"]
     fn the_third_release_is_upgraded_under_load_and_adopts_protocol_4() {
-        let network = Upgrade::of(THIRD, |upgrade| upgrade.adopt_after(3, "0.2.0", Some("0.2.0")));
-        assert_refuses(THIRD, network.home(0), "dgt.protocol is 4, but this dgt supports only up to 3");
+        upgrade_under_load(THIRD);
     }
 
     #[test]
@@ -379,7 +441,7 @@ mod long {
     #[ignore = "needs the second release"]
     fn the_second_release_is_upgraded_under_load_and_adopts_protocol_3() {
         // This release refuses the stream of vitals, and its links stay up.
-        let network = Upgrade::of(SECOND, |upgrade| upgrade.adopt_after(2, "0.1.0", None));
+        let network = Upgrade::of(SECOND, |upgrade| upgrade.complete(None));
         assert_refuses(SECOND, network.home(0), "format version 7 is not supported");
     }
 

@@ -1,4 +1,4 @@
-//! The results of protocol 2, which release 4a284ffc has.
+//! The results of protocol 2, which the second release has.
 
 use super::vectors::{chains, check_steps};
 

@@ -1,4 +1,4 @@
-//! The results of protocol 3, which release 2ccdc383 has.
+//! The results of protocol 3, which release 0.2.0 has.
 
 use super::vectors::{chains, check_steps};
 

@@ -1,8 +1,6 @@
-//! The results of protocol 4, which release 69ff6575 has.
+//! The results of protocol 4, which release 0.3.0 has.
 
-use tests::released::PREVIOUS;
-
-use super::vectors::{chains, check_steps, check_with_release};
+use super::vectors::{chains, check_steps};
 
 chains!(4: executor, first_families, settings, topology, identity, xcert, dec, dec_legacy, container);
 chains!(4: nonces, governance, work, values, private, contracts, external);
@@ -13,8 +11,12 @@ fn the_steps_for_a_running_network_need_no_particular_admin_or_time() {
     check_steps(4);
 }
 
-#[test]
-#[ignore = "needs the previous release"]
-fn the_previous_release_executes_the_chains_with_the_same_results() {
-    check_with_release(4, PREVIOUS);
+mod long {
+    use tests::released::FOURTH;
+
+    #[test]
+    #[ignore = "needs the fourth release"]
+    fn the_fourth_release_executes_the_chains_with_the_same_results() {
+        super::super::vectors::check_with_release(4, FOURTH);
+    }
 }

@@ -5,9 +5,10 @@ use ledger::outbox::{Acknowledgement, FrameHead, Piece};
 use ledger_types::PrivateKey;
 use ledger_types::signature::Curve;
 use tests::load::key;
+use tests::released::PREVIOUS;
 
 use super::chain::Chain;
-use super::vectors::{chains, check_steps};
+use super::vectors::{chains, check_steps, check_with_release};
 
 chains!(5: executor, first_families, settings, topology, identity, xcert, dec, dec_legacy, container);
 chains!(5: nonces, governance, work, values, private, contracts, external, users, tables, block_info);
@@ -16,6 +17,12 @@ chains!(5: from_4, rounds, conditions, admin_keys, roles, unlisted);
 #[test]
 fn the_steps_for_a_running_network_need_no_particular_admin_or_time() {
     check_steps(5);
+}
+
+#[test]
+#[ignore = "needs the previous release"]
+fn the_previous_release_executes_the_chains_with_the_same_results() {
+    check_with_release(5, PREVIOUS);
 }
 
 /// Only a threshold of 2 opens the founders' lines.

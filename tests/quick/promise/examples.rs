@@ -1,4 +1,4 @@
-//! Runs the examples of 0.2.0 and 0.3.0, unchanged, against today's libraries and node.
+//! Runs the examples of 0.2.0 and later releases, unchanged, against today's libraries and node.
 
 use dgt_client::families::UnsignedTransaction;
 use dgt_client::types::Address;
@@ -13,8 +13,10 @@ use tests::{binary, tools, wasm, workspace};
 
 use super::{read, stored};
 
-/// Both have the same examples in Rust, for Python and in the manual, but for those that the later one has added.
-const RELEASES: [Released; 2] = [THIRD, PREVIOUS];
+/// All have the same examples in Rust, for Python and in the manual, but for those that a later one has added.
+fn releases() -> impl Iterator<Item = Released> {
+    THIRD.and_later()
+}
 
 #[allow(dead_code, reason = "a test does not call an example's `main`")]
 #[path = "../../vectors/promise/examples"]
@@ -34,7 +36,7 @@ fn with_released(home: &Home, release: Released, paths: &str) -> User {
 #[test]
 #[ignore = "needs git"]
 fn the_stored_examples_are_those_of_the_release() {
-    for release in RELEASES {
+    for release in releases() {
         let user = with_released(&Home::new(), release, "api/client/examples node/examples");
         for (package, name) in [("node", "notary"), ("api/client", "submit"), ("api/client", "verify_proof")]
         {
@@ -77,7 +79,7 @@ fn the_embedded_node_runs_its_own_family() {
 #[test]
 #[ignore = "needs git and Python"]
 fn the_python_client_pays_writes_rows_and_follows() {
-    for release in RELEASES {
+    for release in releases() {
         let user =
             with_released(&Home::new(), release, "api/python/README.md api/python/examples api/python/tests")
                 .with_programs(tools::installed("python-client/bin"))
@@ -145,7 +147,7 @@ fn in_contract_projects(release: Released, examples: &str, prepare: &str, comman
 const TODAYS_SDK: &str = r#"rm -r sdk; cp -R "$today/txfamilies/contracts/sdk" ."#;
 
 mod long {
-    use super::{PREVIOUS, RELEASES, THIRD, TODAYS_SDK, assert_says, in_contract_projects};
+    use super::{THIRD, TODAYS_SDK, assert_says, in_contract_projects, releases};
 
     /// A project has its own copy of the SDK, which its author may keep or replace.
     #[test]
@@ -153,7 +155,7 @@ mod long {
     fn the_contracts_build_and_run_with_either_sdk() {
         for prepare in ["", TODAYS_SDK] {
             for report in
-                RELEASES.map(|it| in_contract_projects(it, "*", prepare, "dgt contract test")).concat()
+                releases().flat_map(|it| in_contract_projects(it, "*", prepare, "dgt contract test"))
             {
                 assert_says(&report, "The module agrees with the tests");
             }
@@ -163,7 +165,8 @@ mod long {
     #[test]
     #[ignore = "needs git and the WebAssembly target"]
     fn the_contracts_pass_their_tests_with_todays_sdk() {
-        for (release, counts) in [(THIRD, [5, 4]), (PREVIOUS, [4, 4])] {
+        for release in releases() {
+            let counts = if release == THIRD { [5, 4] } else { [4, 4] };
             let reports = in_contract_projects(release, "spare-parts", TODAYS_SDK, "cargo test --lib");
             assert_says(&reports[0], &format!("ok. {} passed", counts[0]));
             assert_says(&reports[1], &format!("ok. {} passed", counts[1]));

@@ -13,7 +13,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use tests::node::Home;
+use tests::page::Page;
 use tests::postgres::Postgres;
+use tests::released::FIRST;
 use tests::{binary, workspace};
 
 type Lines = BTreeSet<String>;
@@ -74,6 +76,21 @@ fn a_line_may_gain_a_guarantee_but_not_lose_one() {
 }
 
 #[test]
+fn the_manual_has_the_same_releases_as_the_list() {
+    let section = Page::read("docs/reference/stability.md").section("Data");
+    let rows = section.text.lines().skip_while(|line| !line.starts_with("|---")).skip(1);
+    let in_manual = rows.take_while(|line| line.starts_with('|')).map(|row| {
+        let cells = Vec::from_iter(row.trim_matches('|').split('|').map(str::trim));
+        let [name, commit, _formats, protocol] = cells[..] else { panic!("not four cells: {row}") };
+        // A name may have more words, as in "the first 0.1.0".
+        let version = name.rsplit(' ').next().unwrap();
+        (commit.trim_matches('`'), version, protocol.parse::<u64>().unwrap())
+    });
+    let listed = FIRST.and_later().map(|release| (release.commit(), release.version(), release.protocol()));
+    assert_eq!(Vec::from_iter(in_manual), Vec::from_iter(listed));
+}
+
+#[test]
 fn no_command_or_flag_disappears() {
     assert_kept("commands", &commands::of_dgt());
 }
@@ -95,6 +112,7 @@ fn no_field_of_the_admin_port_or_of_a_subscription_disappears() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn no_metric_or_label_disappears() {
     assert_kept("metrics", &metrics::exported());
 }

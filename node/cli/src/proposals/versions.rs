@@ -7,17 +7,26 @@ use crate::client::Connection;
 use crate::membership::read_membership;
 use dgt::home::names;
 
-/// The version that each release reports, and the newest protocol that it supports. Two releases report 0.1.0.
-const RELEASES: [(&str, Protocol); 3] =
-    [("0.1.0", Protocol::V2), ("0.2.0", Protocol::V3), ("0.3.0", Protocol::V4)];
+const RELEASES: &str = include_str!("../../releases.txt");
 const OWN: &str = env!("CARGO_PKG_VERSION");
+
+/// The version that each release reports, and the newest protocol that it supports. The oldest release comes first.
+fn releases() -> impl DoubleEndedIterator<Item = (&'static str, u64)> {
+    RELEASES.lines().filter(|line| !line.starts_with('#')).map(|line| {
+        let mut columns = line.split_whitespace().skip(1);
+        let version = columns.next();
+        let protocol = columns.next().and_then(|number| number.parse::<u64>().ok());
+        version.zip(protocol).expect("invariant: each release has a version and a protocol")
+    })
+}
 
 /// Whether a version of dgt supports the protocol with this number. `None` if this version cannot tell.
 pub(super) fn supports(version: &str, number: u64) -> Option<bool> {
     let asked = series(version)?;
-    let mut known = RELEASES.into_iter().chain([(OWN, Protocol::NEWEST)]);
+    // Two releases report 0.1.0 and cannot be told apart, so the later one counts.
+    let mut known = releases().rev().chain([(OWN, Protocol::NEWEST.number())]);
     match known.find(|(release, _)| series(release) == Some(asked)) {
-        Some((_, newest)) => Some(number <= newest.number()),
+        Some((_, newest)) => Some(number <= newest),
         // Old rules stay in later versions.
         None => (asked > series(OWN)? && number <= Protocol::NEWEST.number()).then_some(true),
     }
@@ -66,4 +75,18 @@ pub(super) fn warnings(connection: &Connection, number: u64) -> Result<Vec<Strin
         );
     }
     Ok(warnings)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{OWN, Protocol, releases, supports};
+
+    #[test]
+    fn a_version_supports_the_protocols_up_to_its_newest() {
+        // The first release shares its version with the second.
+        for (version, newest) in releases().skip(1).chain([("0.3.7", 4), (OWN, Protocol::NEWEST.number())]) {
+            assert_eq!(supports(version, newest), Some(true), "{version}");
+            assert_eq!(supports(version, newest + 1), Some(false), "{version}");
+        }
+    }
 }

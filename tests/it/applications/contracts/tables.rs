@@ -96,7 +96,7 @@ mod long {
             wasm::equip(network.user_of(0)).with("today", workspace::root().join("txfamilies/contracts"));
         let mut git = Command::new("git");
         git.current_dir(workspace::root()).args(["archive", "--output"]).arg(user.file("release.tar"));
-        run(git.args(["2ccdc383", "txfamilies/contracts"])).ok();
+        run(git.args([released::THIRD.commit(), "txfamilies/contracts"])).ok();
         user.ok(
             "tar -xmf release.tar; dgt contract build txfamilies/contracts/examples/spare-parts -o old.wasm",
         );

@@ -8,10 +8,11 @@ use dgt_client::api::EventBlock;
 use tests::client::Client;
 use tests::page::Page;
 use tests::processors::Processor;
+use tests::released::{PREVIOUS, Released};
 use tests::testnet::Testnet;
+use tests::tools;
 use tests::user::{User, assert_says};
 use tests::wait::until;
-use tests::{released, tools};
 
 use super::common::{Stop, emit_until, emitting, with_notes};
 
@@ -159,8 +160,12 @@ fn a_file_without_a_position_says_so_and_obeys_its_flags() {
 #[test]
 #[ignore = "needs the previous release"]
 fn the_previous_release_and_this_one_continue_each_others_file() {
+    continue_each_others_file(PREVIOUS);
+}
+
+fn continue_each_others_file(release: Released) {
     let subscriber = Subscriber::start();
-    let then = subscriber.user.clone().using(&released::PREVIOUS.dgt());
+    let then = subscriber.user.clone().using(&release.dgt());
     for _ in 0..2 {
         subscriber.emit();
         then.ok(&format!("{APPEND} --from 0 --once"));
@@ -211,4 +216,15 @@ fn logrotate_and_kills_under_load_skip_no_event() {
     let lines = user.ok("zcat -f $(ls -r events.jsonl*) | uniq");
     let emitted = Vec::from_iter(emitted.into_iter().map(|(_, text)| text));
     assert_eq!(texts(&lines), emitted, "{}", user.read("said"));
+}
+
+mod long {
+    use tests::released::FOURTH;
+
+    /// That release keeps no position beside the file.
+    #[test]
+    #[ignore = "needs the fourth release"]
+    fn the_fourth_release_and_this_one_continue_each_others_file() {
+        super::continue_each_others_file(FOURTH);
+    }
 }

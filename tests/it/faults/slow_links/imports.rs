@@ -20,7 +20,7 @@ fn an_import_reaches_each_peer_once_while_other_writes_commit() {
 
 mod long {
     use tests::measure::Shape;
-    use tests::released::{PREVIOUS, THIRD};
+    use tests::released::{FOURTH, PREVIOUS, THIRD};
 
     use super::*;
 
@@ -37,6 +37,14 @@ mod long {
     fn a_released_node_receives_an_import() {
         // It resends what waits in its pool, and requests what a proposal has overtaken.
         assert_few_views_lost(&check(&with_release_at(3), 3.0, 6.0));
+    }
+
+    /// It is the last release that acknowledges no batches.
+    #[test]
+    #[ignore = "needs iproute2, root and the fourth release"]
+    fn the_fourth_release_receives_an_import() {
+        let import = Import { other: Some((3, FOURTH.dgt())), ..Import::of(10.0, Links::SLOW) };
+        assert_few_views_lost(&check(&import, 3.0, 4.5));
     }
 
     #[test]

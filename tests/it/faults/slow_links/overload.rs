@@ -86,7 +86,7 @@ fn full_links_refuse_their_signer_at_once_while_others_write_and_commands_wait()
 }
 
 mod long {
-    use tests::released::PREVIOUS;
+    use tests::released::FOURTH;
 
     use super::*;
 
@@ -201,14 +201,14 @@ mod long {
     }
 
     #[test]
-    #[ignore = "needs iproute2, root and the previous release"]
-    fn a_far_import_takes_no_longer_than_with_the_previous_release() {
+    #[ignore = "needs iproute2, root and the fourth release"]
+    fn a_far_import_takes_no_longer_than_with_the_fourth_release() {
         let seconds = |is_released: bool| {
-            let mut network = Testnet::create_by(&PREVIOUS.dgt(), 1, 4);
+            let mut network = Testnet::create_by(&FOURTH.dgt(), 1, 4);
             let lab = Lab::house(&mut network, Links { mbit: 100.0, delay_ms: 80.0, ..Links::SLOW }, 0);
             (0..4)
                 .filter(|_| is_released)
-                .for_each(|node| lab.run_instead(&mut network, node, &PREVIOUS.dgt()));
+                .for_each(|node| lab.run_instead(&mut network, node, &FOURTH.dgt()));
             network.start_all();
             network.wait_linked();
             network.user_of(0).save("rows.csv", rows(15.0));

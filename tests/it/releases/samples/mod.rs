@@ -40,7 +40,7 @@ fn a_folder_of_format_4_is_read_in_full() {
     node.stop();
 }
 
-fn read_and_extend_folder(protocols: impl RangeBounds<u32>, name: &str, also: fn(&Sample, &Node)) {
+fn read_and_extend_folder(protocols: impl RangeBounds<u64>, name: &str, also: fn(&Sample, &Node)) {
     for sample in Sample::each(protocols) {
         sample.take(name, "*");
         sample.assert_digests(name, &[]);
@@ -186,6 +186,40 @@ fn released_users_and_tables_are_extended() {
         user.ok(&format!("dgt contract call shop --binary expected/table.bin {ALICE}"));
         assert_eq!(user.ok("dgt query -F csv 'SELECT k FROM shelf ORDER BY k'"), "k\n1\n2\n");
     });
+}
+
+#[test]
+fn released_roles_row_versions_and_replaced_keys_still_count() {
+    read_and_extend_folder(5.., "plain", |_, node| {
+        let user = node.user();
+        let put = "dgt container put cheques id=1 state=paid --if-version $(cat expected/cheque.version) \
+            --as teller --key test-keys/clerk.priv";
+        user.ok(put);
+        user.refused(put, "conflict");
+
+        for key in ["beta", "beta-own"] {
+            user.refused(&format!("dgt container put vault id=1 --key test-keys/{key}.priv"), "was replaced");
+        }
+        user.ok("dgt container put vault id=1 --key test-keys/beta-voted.priv");
+    });
+}
+
+#[test]
+fn a_voted_key_that_the_operator_has_accepted_stays_accepted() {
+    for sample in Sample::each(5..) {
+        sample.take("holder", "*");
+        let status = || {
+            let node = sample.start();
+            sample.assert_private_values(&node);
+            let printed = node.user().run("dgt status").stdout;
+            node.stop();
+            printed
+        };
+        let with_the_file = status();
+        assert!(!with_the_file.contains("dgt private accept"), "{with_the_file}");
+        sample.user.ok("rm node/keys/accepted-keys.txt");
+        assert_says(&status(), "dgt private accept");
+    }
 }
 
 #[test]

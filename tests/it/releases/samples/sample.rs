@@ -5,34 +5,38 @@ use std::ops::RangeBounds;
 
 use dgt::home::keys::read_private;
 use ledger::Reader;
+use ledger_types::proto::client::BatchList;
 use ledger_types::signature::Curve;
+use prost::Message as _;
 use serde_json::Value;
 use tests::binary::run;
 use tests::client::Outcome;
 use tests::load::set;
 use tests::node::{Home, Node, Start, folder};
+use tests::released::{Released, SECOND};
 use tests::user::{User, assert_says};
 use tests::wait::until;
 use tests::workspace;
-use txfamilies::batch_of;
+use txfamilies::{BatchSigner as _, batch_of, sign_batch};
 
 /// A release that has a `release-COMMIT.tar.gz`.
 #[derive(Clone, Copy)]
 pub(super) struct Release {
     commit: &'static str,
     /// The protocol of its chain, which tells what the tarball has.
-    pub(super) protocol: u32,
+    pub(super) protocol: u64,
     /// The validator's folder early in the chain. It has no settings, so any node can begin with its `etc`.
     pub(super) early: &'static str,
     /// The same folder at the end of the chain.
     pub(super) last: &'static str,
 }
 
-const RELEASES: [Release; 3] = [
-    Release { commit: "4a284ffc", protocol: 2, early: "format-5", last: "format-6" },
-    Release { commit: "2ccdc383", protocol: 3, early: "plain", last: "holder" },
-    Release { commit: "69ff6575", protocol: 4, early: "plain", last: "holder" },
-];
+impl Release {
+    fn of(release: Released) -> Self {
+        let (early, last) = if release == SECOND { ("format-5", "format-6") } else { ("plain", "holder") };
+        Self { commit: release.commit(), protocol: release.protocol(), early, last }
+    }
+}
 
 /// The owner of the containers.
 pub(super) const ALICE: &str = "--key=test-keys/alice.priv";
@@ -47,8 +51,9 @@ pub(super) struct Sample {
 
 impl Sample {
     /// The samples of the releases with these protocols.
-    pub(super) fn each(protocols: impl RangeBounds<u32>) -> impl Iterator<Item = Self> {
-        let releases = Vec::from_iter(RELEASES.into_iter().filter(|it| protocols.contains(&it.protocol)));
+    pub(super) fn each(protocols: impl RangeBounds<u64>) -> impl Iterator<Item = Self> {
+        let all = SECOND.and_later().map(Release::of);
+        let releases = Vec::from_iter(all.filter(|it| protocols.contains(&it.protocol)));
         assert!(!releases.is_empty());
         releases.into_iter().map(|release| {
             println!("release {}", release.commit);
@@ -140,6 +145,9 @@ impl Sample {
         self.assert_answers(&node, name);
         also(self, &node);
         self.assert_no_replay(&node);
+        if self.release.protocol >= 5 {
+            self.assert_rejection_stays_final(&node);
+        }
         extend(&node);
         node.stop();
         self.home.on_folder("verify").ok();
@@ -164,6 +172,25 @@ impl Sample {
         let outcome = client.decide(&batch_of(alice, again));
         let Outcome::Invalid { message, .. } = outcome else { panic!("the replay is {outcome:?}") };
         assert_says(&message, "committed already");
+    }
+
+    /// Posts a batch again that the release has finally rejected, because it increments a number that did not exist.
+    /// A node with a base knows of that only from its id log.
+    fn assert_rejection_stays_final(&self, node: &Node) {
+        let client = node.client();
+        let posted = std::fs::read(self.user.file("expected/final.batches")).unwrap();
+        let rejected = BatchList::decode(posted.as_slice()).unwrap().batches.remove(0);
+        let alice = read_private(&self.user.file("test-keys/alice.priv"), Curve::Ed25519).unwrap();
+        let alice = alice.secret().unwrap();
+        client.commit(&sign_batch(alice, &[set("late", 1)]));
+        client.submit(std::slice::from_ref(&rejected));
+
+        // The same transaction commits in the next round. So it is valid by now, and the first batch has not used it up.
+        let Ok(next_round) = alice.round_of(rejected.transactions, 2);
+        client.commit(&next_round);
+        let status =
+            client.get(&format!("/batch_statuses?id={}", rejected.header_signature))["data"][0].take();
+        assert!(status["status"] == "INVALID" && status["final"] == true, "{status}");
     }
 }
 

@@ -52,18 +52,23 @@ fn outcome(ran: &Ran) -> Outcome {
     Outcome::new(ran.code.unwrap().try_into().unwrap(), &ran.stdout)
 }
 
-/// Only a release is ever recorded, so this cannot hide a break.
+/// Only a release is ever recorded, so this cannot hide a break. Existing records stay, since words may have been
+/// removed from them.
 fn record(path: &Path, steps: &mut [Step], releases: &[Released]) {
-    steps.iter_mut().filter_map(|step| step.records.as_mut()).for_each(Vec::clear);
     for release in releases {
+        if !steps.iter().any(|step| step.lacks_record_of(release.commit())) {
+            continue;
+        }
         let [first, second] = [(); 2].map(|()| run(steps, Some(*release)));
         for (step, (first, second)) in steps.iter_mut().zip(first.iter().zip(&second)) {
             let failure = format!("{}, {}:\n{step}{first:?}\n{second:?}", path.display(), release.commit());
+            let is_new = step.lacks_record_of(release.commit());
             match &mut step.records {
-                Some(records) => records.push((
+                Some(records) if is_new => records.push((
                     release.commit().into(),
                     outcome(first).common(&outcome(second)).expect(&failure),
                 )),
+                Some(_) => {}
                 None => assert!(outcome(first).is_success() && outcome(second).is_success(), "{failure}"),
             }
         }
@@ -76,7 +81,7 @@ fn assert_kept(folder: &str, releases: &[Released]) {
     for entry in std::fs::read_dir(stored().join("scripts").join(folder)).unwrap() {
         let path = entry.unwrap().path();
         let mut steps = script::parse(&std::fs::read_to_string(&path).unwrap());
-        let is_new = |step: &Step| step.records.as_ref().is_some_and(|it| it.len() < releases.len());
+        let is_new = |step: &Step| releases.iter().any(|release| step.lacks_record_of(release.commit()));
         if std::env::var_os("DGT_BLESS").is_some() && steps.iter().any(is_new) {
             record(&path, &mut steps, releases);
         }
@@ -99,7 +104,7 @@ fn assert_manual_kept(release: Released) {
 #[test]
 #[ignore = "needs root, Python and Node.js"]
 fn ordinary_commands_and_programs() {
-    assert_kept("ordinary", &[THIRD, PREVIOUS]);
+    assert_kept("ordinary", &Vec::from_iter(THIRD.and_later()));
 }
 
 #[test]
@@ -109,7 +114,7 @@ fn the_previous_manual() {
 }
 
 mod long {
-    use tests::released::{FIRST, SECOND, THIRD};
+    use tests::released::{FIRST, FOURTH, SECOND, THIRD};
 
     #[test]
     #[ignore = "needs root and PostgreSQL"]
@@ -127,5 +132,11 @@ mod long {
     #[ignore = "needs root and PostgreSQL"]
     fn the_third_manual() {
         super::assert_manual_kept(THIRD);
+    }
+
+    #[test]
+    #[ignore = "needs root and PostgreSQL"]
+    fn the_fourth_manual() {
+        super::assert_manual_kept(FOURTH);
     }
 }

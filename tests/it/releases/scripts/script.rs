@@ -43,6 +43,10 @@ pub(super) struct Step {
 }
 
 impl Step {
+    pub(super) fn lacks_record_of(&self, commit: &str) -> bool {
+        self.records.as_ref().is_some_and(|records| records.iter().all(|(release, _)| release != commit))
+    }
+
     /// A refusal is a promise only if all releases refused. Where releases succeeded in different ways, no version can
     /// do both, so it must warn.
     pub(super) fn is_kept(&self, outcome: &Outcome, has_warned: bool) -> bool {
