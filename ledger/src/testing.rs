@@ -236,3 +236,8 @@ pub(crate) fn chain_of(height: u32, file_bytes: u64) -> tempfile::TempDir {
     ledger.store_filters(&|| true).unwrap();
     folder
 }
+
+/// The page size of a new file: this machine's, up to LMDB's limit.
+pub(crate) fn page_bytes() -> usize {
+    page_size::get().min(32 << 10)
+}

@@ -14,7 +14,6 @@ use tests::load::signed;
 use tests::load_generator::{self, Options, make_accounts};
 use tests::measure::{Output, number_from_env, settled, words};
 use tests::node::{Home, Start, folder};
-use tests::process::Process;
 use tokio::runtime::Runtime;
 
 #[derive(Debug, Parser)]
@@ -117,6 +116,6 @@ fn watch(command: &mut Command) -> Result<(f64, f64)> {
 
 /// `None` once the process has ended.
 fn anonymous_mib(pid: u32) -> Option<f64> {
-    let status = Process::new(pid.try_into().ok()?).ok()?.status().ok()?;
+    let status = tests::process::status(pid.try_into().ok()?)?;
     Some(status.rssanon? as f64 / 1024.0)
 }

@@ -1,6 +1,6 @@
 //! A process's memory usage, as reported by the kernel.
 
-use procfs::process::Process;
+use crate::process;
 
 /// A running process's memory usage, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,8 +15,7 @@ pub struct Memory {
 }
 
 pub fn of(pid: i32) -> Memory {
-    let status =
-        Process::new(pid).and_then(|process| process.status()).expect("reading the process's status");
+    let status = process::status(pid).expect("reading the process's status");
     let bytes = |kib: Option<u64>| kib.unwrap_or_else(|| panic!("no memory in {status:?}")) * 1024;
     Memory { peak: bytes(status.vmhwm), anonymous: bytes(status.rssanon), mapped: bytes(status.rssfile) }
 }
@@ -26,6 +25,7 @@ mod tests {
     use super::of;
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
     fn touched_memory_is_counted_and_its_peak_is_kept() {
         const BYTES: usize = 64 << 20;
         let pid = i32::try_from(std::process::id()).unwrap();

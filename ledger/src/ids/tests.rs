@@ -24,7 +24,9 @@ use crate::{Ledger, LedgerError, OpenOptions};
 const VOTE: u32 = 20;
 
 fn open(folder: &Path) -> Ledger {
-    Ledger::open(&OpenOptions { file_bytes: 1 << 16, ..options(folder) }).unwrap()
+    // A file has a few pages before it has any block.
+    let file_bytes = 6 * crate::testing::page_bytes() as u64 + (40 << 10);
+    Ledger::open(&OpenOptions { file_bytes, ..options(folder) }).unwrap()
 }
 
 fn grow(ledger: &Ledger, to: u32) {

@@ -119,6 +119,7 @@ fn look_at(directory: &Path, name: FileName, lineage: &Lineage) -> Result<Option
             StoreError::DamagedPage { .. }
             | StoreError::Damaged { .. }
             | StoreError::Foreign { .. }
+            | StoreError::NewerLmdb { .. }
             | StoreError::WrongKind { .. },
         ) => return Ok(None),
         read => read?,

@@ -13,7 +13,7 @@ use rustix::mm::{MapFlags, ProtFlags, mmap_anonymous, munmap};
 
 use super::gate::ReadGate;
 use super::lock::ReaderTable;
-use super::{StoreError, seal};
+use super::{StoreError, newer_lmdb, seal};
 
 /// How long [`File::open`] waits for a stock LMDB tool, such as `mdb_dump`, to close the file.
 const STOCK_TOOL_PATIENCE: Duration = Duration::from_secs(5);
@@ -33,8 +33,8 @@ pub enum Durability {
 #[derive(Clone, Copy, Debug)]
 pub struct FileOptions {
     pub durability: Durability,
-    /// The size of the memory map in bytes, a multiple of 4,096. If this is 0, the map size recorded in the file is
-    /// used. The file itself grows only as needed.
+    /// The size of the memory map in bytes, which is rounded up to whole pages. If this is 0, the map size recorded in
+    /// the file is used. The file itself grows only as needed.
     pub map_bytes: usize,
     pub must_exist: bool,
 }
@@ -219,6 +219,7 @@ impl File {
     /// Fails if the process cannot get `bytes` of address space. In that case the map is unchanged.
     #[allow(unsafe_code)]
     pub(super) fn remap(&self, bytes: usize) -> Result<(), Errno> {
+        let bytes = whole_pages(bytes);
         // LMDB unmaps the old map before it requests the new one, so it is left without a map if the request fails.
         // Check first that the address space is available.
         // SAFETY: this creates a mapping at an address that the system chooses, and removes it before anything uses it.
@@ -253,6 +254,12 @@ pub(super) fn file_name(path: &Path) -> String {
     path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned()
 }
 
+/// A map consists of this machine's pages. They may be larger than those of the machine that wrote a file or a dump.
+fn whole_pages(bytes: usize) -> usize {
+    let page_bytes = page_size::get();
+    bytes.div_ceil(page_bytes).saturating_mul(page_bytes)
+}
+
 fn open_patiently(
     path: &Path,
     options: FileOptions,
@@ -279,6 +286,9 @@ fn open_patiently(
             Err(heed::Error::Mdb(MdbError::VersionMismatch)) => {
                 return Err(StoreError::HeldByStockTool { file: name.to_owned() });
             }
+            Err(heed::Error::Mdb(MdbError::Invalid)) if newer_lmdb::wrote_file(path) => {
+                return Err(StoreError::NewerLmdb { file: name.to_owned() });
+            }
             Err(heed::Error::Io(error))
                 if error.kind() == ErrorKind::ReadOnlyFilesystem
                     && options.must_exist
@@ -303,7 +313,7 @@ fn open_env(path: &Path, options: FileOptions, access: EnvFlags) -> heed::Result
     }
     let mut open = EnvOpenOptions::new().read_txn_without_tls();
     if options.map_bytes > 0 {
-        open.map_size(options.map_bytes);
+        open.map_size(whole_pages(options.map_bytes));
     }
     // SAFETY: a memory map is sound only while nothing else changes the file. `node.lock` keeps other dgt processes out
     // of the data directory, and LMDB's lock file synchronizes other LMDB processes. NO_LOCK bypasses the lock file,

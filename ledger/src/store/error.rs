@@ -15,6 +15,11 @@ pub enum StoreError {
     /// A stock LMDB 0.9 tool has the file open.
     #[error("{file}: held by another LMDB version (is mdb_dump, mdb_load or mdb_stat running on it?)")]
     HeldByStockTool { file: String },
+    #[error(
+        "{file}: written by LMDB 1.0 or later, but dgt needs the file format of LMDB 0.9: move the file away, and load \
+         its dump with `dgt mdb load`, or with an mdb_load of version 0.9"
+    )]
+    NewerLmdb { file: String },
     #[error("{file}: the map of {map_bytes} bytes is full; restart with a larger --map-gib")]
     MapFull { file: String, map_bytes: usize },
     /// The map is full, and the process cannot get the address space for a larger one.

@@ -10,7 +10,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::time::Duration;
 
-use rustix::fs::{Access, access, major, minor};
+use rustix::fs::{Access, access, major, minor, stat};
 use rustix::io::Errno;
 use rustix::process::{FlockType, fcntl_getlk};
 
@@ -54,16 +54,16 @@ pub(super) fn is_held(path: &Path) -> io::Result<bool> {
         }
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
         Err(error) if error.kind() == ErrorKind::PermissionDenied => {
-            let found = path.metadata()?;
+            let found = stat(path)?;
             let locks = all_locks().ok_or_else(|| {
                 let name = path.file_name().unwrap_or_default().display();
                 let text = format!("permission denied: cannot tell whether a program still uses {name}");
                 io::Error::new(ErrorKind::PermissionDenied, text)
             })?;
             // With btrfs and overlays, whose major number is 0, the list has another device than the file.
-            let place = match (major(found.dev()), minor(found.dev())) {
-                (0, _) => format!(":{} ", found.ino()),
-                (major, minor) => format!(" {major:02x}:{minor:02x}:{} ", found.ino()),
+            let place = match (major(found.st_dev), minor(found.st_dev)) {
+                (0, _) => format!(":{} ", found.st_ino),
+                (major, minor) => format!(" {major:02x}:{minor:02x}:{} ", found.st_ino),
             };
             Ok(locks.contains(&place))
         }

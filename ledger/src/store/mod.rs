@@ -16,6 +16,7 @@ mod growth;
 pub(crate) mod lineage;
 mod lock;
 mod name;
+mod newer_lmdb;
 mod numbered;
 pub mod pages;
 pub(crate) mod schema;

@@ -6,7 +6,7 @@ use heed::{MdbError, PutFlags, ReservedSpace, RwTxn};
 use parking_lot::MutexGuard;
 use rustix::io::Errno;
 
-use super::{File, KeyValue, StoreError, free_space, seal};
+use super::{Durability, File, KeyValue, StoreError, free_space, seal};
 
 /// A write transaction. Readers see none of its changes before [`Writer::commit`].
 pub struct Writer<'a> {
@@ -147,6 +147,11 @@ impl Writer<'_> {
                 file.refuse_writes();
             }
             error
-        })
+        })?;
+        // LMDB writes a commit's meta page with `O_DSYNC`, which on macOS leaves it in the drive's cache.
+        if cfg!(target_os = "macos") && file.durability == Durability::EveryCommit {
+            file.sync()?;
+        }
+        Ok(())
     }
 }

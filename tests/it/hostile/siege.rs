@@ -11,7 +11,7 @@ use tests::client::Outcome;
 use tests::lmdb::{self, BLOCK, MERKLE, RECEIPTS};
 use tests::load::{key, set};
 use tests::memory;
-use tests::process::Process;
+use tests::process::open_files;
 use tests::testnet::Testnet;
 use tokio::runtime::Runtime;
 use txfamilies::sign_batch;
@@ -98,7 +98,7 @@ impl fmt::Display for Latency {
 
 impl Held {
     fn of(pid: i32) -> Self {
-        let files = Process::new(pid).and_then(|it| it.fd_count()).expect("counting the node's open files");
+        let files = open_files(pid);
         Self { anonymous: memory::of(pid).anonymous, files: files as u64 }
     }
 

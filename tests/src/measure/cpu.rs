@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use procfs::process::{Process, Stat};
+use procfs_core::FromRead as _;
+use procfs_core::process::Stat;
+use rustix::param::clock_ticks_per_second;
 
 /// The CPU time that a process has used, in seconds, in total and by thread name. Trailing numbers are stripped from
 /// the names.
@@ -21,8 +23,8 @@ impl CpuTimes {
     /// # Panics
     /// If the process does not exist.
     pub fn of(pid: i32) -> Self {
-        let process = Process::new(pid).expect("finding the process");
-        let total = name_and_seconds(&process.stat().expect("reading the process's stat file")).1;
+        let stat = Stat::from_file(crate::process::entry(pid, "stat"));
+        let total = name_and_seconds(&stat.expect("reading the process's stat file")).1;
         let mut times = Self { total, ..Self::default() };
         for stat in crate::process::threads(pid) {
             let (name, seconds) = name_and_seconds(&stat);
@@ -90,7 +92,7 @@ impl CpuTimes {
 }
 
 fn name_and_seconds(stat: &Stat) -> (&str, f64) {
-    let seconds = (stat.utime + stat.stime) as f64 / procfs::ticks_per_second() as f64;
+    let seconds = (stat.utime + stat.stime) as f64 / clock_ticks_per_second() as f64;
     (stat.comm.trim_end_matches(|c: char| c.is_ascii_digit() || c == '-'), seconds)
 }
 
@@ -101,7 +103,7 @@ mod tests {
     #[test]
     fn a_stat_line_of_the_kernel_is_parsed() {
         let line = "42 (a ) b-17) S 1 42 42 0 -1 4194560 1 0 0 0 150 50 7 7 20 0 1 0 100 0 0";
-        let stat = procfs::FromRead::from_read((line.to_owned() + &" 0".repeat(13)).as_bytes()).unwrap();
+        let stat = procfs_core::FromRead::from_read((line.to_owned() + &" 0".repeat(13)).as_bytes()).unwrap();
         assert_eq!(name_and_seconds(&stat), ("a ) b", 2.0));
     }
 
@@ -116,6 +118,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
     fn threads_that_have_ended_are_counted() {
         let pid = i32::try_from(std::process::id()).unwrap();
         let before = CpuTimes::of(pid);

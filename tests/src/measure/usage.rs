@@ -1,6 +1,5 @@
 //! Measures the resource usage of a network's nodes.
 
-use std::os::linux::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use super::CpuTimes;
@@ -99,7 +98,7 @@ fn metric(text: &str, name: &str) -> f64 {
 
 /// The path of the kernel's statistics file for the disk that holds a folder.
 fn disk(folder: &Path) -> PathBuf {
-    let device = std::fs::metadata(folder).expect("reading the folder's metadata").st_dev();
+    let device = rustix::fs::stat(folder).expect("reading the folder's metadata").st_dev;
     let major = rustix::fs::major(device);
     let minor = rustix::fs::minor(device);
     format!("/sys/dev/block/{major}:{minor}/stat").into()
@@ -113,7 +112,7 @@ fn written(disk: &Path) -> Option<f64> {
 }
 
 fn dirtied(pid: i32) -> f64 {
-    let io = procfs::process::Process::new(pid).and_then(|it| it.io()).expect("reading the process's I/O");
+    let io = crate::process::io(pid).expect("reading the process's I/O");
     io.write_bytes as f64 - io.cancelled_write_bytes as f64
 }
 
@@ -124,6 +123,7 @@ mod tests {
     use super::{dirtied, disk, metric, written};
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
     fn written_bytes_are_counted() {
         const BYTES: usize = 4 << 20;
         let pid = i32::try_from(std::process::id()).unwrap();

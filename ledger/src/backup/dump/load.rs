@@ -13,7 +13,6 @@ use crate::store::{Durability, File, FileOptions, StoreError, Writer, is_open_so
 const CHUNK_BYTES: usize = 8 << 20;
 /// The map size to use if the dump does not specify one. This is LMDB's default.
 const DEFAULT_MAP_BYTES: u64 = 1 << 20;
-const PAGE_BYTES: u64 = 4096;
 
 /// Whether to replace an existing file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,7 +47,7 @@ pub fn load<R: BufRead>(
     let unfinished = TempFile::create(target, 0o600).map_err(DumpError::io(target, "creating"))?;
     let asked = dump.map_bytes().filter(|bytes| *bytes > 0);
     // LMDB stores the map size in the file, and the size can never shrink. So start with the one in the dump's header.
-    let map_bytes = usize::try_from(page_multiple(asked.unwrap_or(DEFAULT_MAP_BYTES))).unwrap_or(usize::MAX);
+    let map_bytes = usize::try_from(asked.unwrap_or(DEFAULT_MAP_BYTES)).unwrap_or(usize::MAX);
     let options = FileOptions { durability: Durability::OnlySync, map_bytes, must_exist: false };
     let file = File::open(unfinished.path(), options)?.growing_up_to(usize::MAX)?;
     let mut chunk = Chunk::default();
@@ -70,10 +69,6 @@ pub fn load<R: BufRead>(
         map_bytes,
         asked_map_bytes: asked.filter(|asked| *asked != map_bytes),
     })
-}
-
-fn page_multiple(bytes: u64) -> u64 {
-    bytes.div_ceil(PAGE_BYTES).saturating_mul(PAGE_BYTES)
 }
 
 fn check_target(target: &Path, replace: Replace) -> Result<(), DumpError> {

@@ -46,7 +46,7 @@ pub fn merge<R: BufRead>(
 /// Opens `target` with the larger of two map sizes: the file's current one and the one in the dump's header.
 fn open(target: &Path, asked: Option<u64>) -> Result<File, DumpError> {
     let file = File::open(target, FileOptions::EXISTING)?;
-    let asked = usize::try_from(asked.unwrap_or(0)).unwrap_or(usize::MAX) / 4096 * 4096;
+    let asked = usize::try_from(asked.unwrap_or(0)).unwrap_or(usize::MAX);
     if asked <= file.map_bytes() {
         return Ok(file);
     }

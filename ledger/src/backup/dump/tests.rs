@@ -10,7 +10,8 @@ use crate::store::{File, FileOptions};
 const HEAD: &str = "VERSION=3\nformat=bytevalue\ntype=btree\nmapsize=1048576\nmaxreaders=126\ndb_pagesize=4096\nHEADER=END\n";
 
 fn text(records: &str) -> String {
-    format!("{HEAD}{records}DATA=END\n")
+    let head = HEAD.replace("4096", &crate::testing::page_bytes().to_string());
+    format!("{head}{records}DATA=END\n")
 }
 
 struct Place {
@@ -120,7 +121,10 @@ fn a_map_size_that_is_too_small_grows_and_an_odd_one_is_rounded_up() {
     assert_eq!((loaded.map_bytes, loaded.asked_map_bytes), (128 << 20, Some(1 << 20)));
     assert_eq!(place.dumped(), text(&records).replace("1048576", "134217728"));
     let odd = place.load(&text("").replace("1048576", "1048577"), Replace::Yes).unwrap();
-    assert_eq!((odd.map_bytes, odd.asked_map_bytes), ((1 << 20) + 4096, Some((1 << 20) + 1)));
+    assert_eq!(
+        (odd.map_bytes, odd.asked_map_bytes),
+        ((1 << 20) + page_size::get() as u64, Some((1 << 20) + 1))
+    );
 }
 
 #[test]

@@ -59,6 +59,10 @@ impl<'a> Image<'a> {
         self.page_size = page_size;
     }
 
+    pub(super) fn name(&self) -> &str {
+        self.name
+    }
+
     pub(super) fn page_size(&self) -> usize {
         self.page_size
     }

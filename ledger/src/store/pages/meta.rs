@@ -3,8 +3,8 @@
 use super::image::Image;
 use super::page::{HEADER, META_PAGES, RawPage, word16, word32, word64};
 use crate::store::StoreError;
+use crate::store::newer_lmdb::{self, MAGIC};
 
-const MAGIC: u32 = 0xBEEF_C0DE;
 const DATA_VERSION: u32 = 1;
 /// The page flag of meta pages.
 const META: u16 = 0x08;
@@ -51,6 +51,9 @@ pub(super) struct FileState {
 /// Reads the file's state as of the LMDB transaction `transaction`, or its newest state if `transaction` is `None`.
 pub(super) fn snapshot(image: &mut Image<'_>, transaction: Option<u64>) -> Result<FileState, StoreError> {
     let first = RawPage::new(image.bytes(0, 0, BYTES)?);
+    if newer_lmdb::wrote(first.bytes()) {
+        return Err(StoreError::NewerLmdb { file: image.name().to_owned() });
+    }
     let page_size = word32(first.bytes(), 40);
     if !PAGE_SIZES.contains(&page_size) || !page_size.is_power_of_two() {
         return Err(image.damaged(0, format!("invalid page size {page_size}")));

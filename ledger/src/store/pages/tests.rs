@@ -156,7 +156,7 @@ fn a_changed_byte_is_detected_or_has_no_effect() {
         let end = if round % 2 == 0 { 152 } else { bytes.len() };
         let mut at = random.next_u32() as usize % end;
         if round % 4 == 0 {
-            at += 4096;
+            at += crate::testing::page_bytes();
         }
         let mut changed = bytes.clone();
         changed[at] ^= 1 + (random.next_u32() % 255) as u8;
@@ -185,7 +185,7 @@ fn swapped_zeroed_truncated_and_stale_pages_are_detected() {
     let older_records = sample.records.clone();
     sample.commit(&mut random(5));
     let newer = sample.bytes();
-    let size = 4096;
+    let size = crate::testing::page_bytes();
     assert!(read(&newer).unwrap().1 == sample.records);
     let is_sound = |bytes: Vec<u8>| read(&bytes).is_ok_and(|(_, records)| records == sample.records);
     let pages = newer.len() / size;

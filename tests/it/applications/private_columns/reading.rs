@@ -5,7 +5,7 @@ use std::sync::mpsc::{TryRecvError, channel};
 
 use dgt_client::{Error, SealedPut};
 use tests::measure::number_from_env;
-use tests::process::{Process, children};
+use tests::process::{self, children};
 use tests::user::{assert_says, assert_says_all};
 use tests::wait::{now_ms, until};
 use txfamilies::container::Value;
@@ -182,7 +182,7 @@ fn every_form_of_an_incomplete_result_says_so_or_fails_on_request() {
 
 /// How often the SQL workers of a node have written to it.
 fn worker_requests(node: i32) -> u64 {
-    children(node).flat_map(|worker| Process::new(worker.pid)?.io()).map(|io| io.syscw).sum()
+    children(node).filter_map(|worker| process::io(worker.pid)).map(|io| io.syscw).sum()
 }
 
 #[test]

@@ -2,9 +2,10 @@
 
 use tests::governance::{governed_under, keygen};
 use tests::load::batch;
-use tests::node::{Home, Start};
+use tests::node::{Home, Start, names};
 use tests::pruning::{PRUNE_ALL, add_blocks, prunable};
-use tests::stopped;
+use tests::user::{assert_says, assert_says_all};
+use tests::{stopped, workspace};
 
 #[test]
 #[ignore = "slow"]
@@ -77,4 +78,28 @@ fn doctor_asks_for_memory_for_the_index_only_before_protocol_3() {
         let report = home.on_folder("doctor -F json").stdout;
         assert_eq!(report.contains("a ledger of this size needs"), has_index, "{report}");
     }
+}
+
+/// The sample is an empty file that LMDB 1.0.2 wrote.
+#[test]
+fn a_file_of_lmdb_1_is_not_called_damaged() {
+    let home = Home::new();
+    let node = home.start();
+    node.client().commit(&batch("first"));
+    node.stop();
+    let user = home.user().with("SAMPLE", workspace::root().join("tests/vectors/lmdb-1.0.mdb"));
+    for file in names(&home.data()).iter().filter(|name| name.ends_with(".lmdb")) {
+        let user = user.clone().with("FILE", home.file(file));
+        user.ok("dgt mdb dump -n -f dump $FILE; cp $SAMPLE $FILE");
+        let cause = format!("{file}: written by LMDB 1.0");
+        assert_says_all(&home.refusal(), &[&cause, "`dgt mdb load`", "version 0.9"]);
+        assert_says(&home.on_folder("verify").failed(1), &cause);
+        assert_says(&home.on_folder("doctor -F json").stdout, &cause);
+        user.refused("dgt mdb stat -n $FILE", &cause);
+        user.ok("rm $FILE; dgt mdb load -n -f dump $FILE; rm dump");
+    }
+    assert_says(&home.on_folder("verify").ok(), "clean");
+
+    user.with("FILE", home.file("private-01.lmdb")).ok("install -m 600 $SAMPLE $FILE");
+    assert_says(&home.on_folder("doctor -F json").stdout, "private-01.lmdb: written by LMDB 1.0");
 }

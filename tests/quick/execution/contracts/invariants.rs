@@ -17,7 +17,6 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tests::contract_runs::{Recorder, call, deployment};
 use tests::contract_vectors::{Vector, parse};
 use tests::load::signed_by;
-use tests::process::Process;
 use txfamilies::settings::propose;
 use txfamilies::{UnsignedTransaction, code};
 
@@ -259,6 +258,7 @@ fn a_panic_in_the_node_costs_the_whole_allowance() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn a_failed_allocation_is_a_fault_of_the_node() {
     // The limit on memory applies to the whole process, so the test needs its own.
     const IS_ALONE: &str = "DGT_TEST_IS_ALONE";
@@ -276,7 +276,7 @@ fn a_failed_allocation_is_a_fault_of_the_node() {
         "name buffer; module %sabre; run (drop (call $alloc #16000000)) #1",
     ]
     .map(|keys| Sample::deployed(&mut chain, keys).batch(0));
-    let used_kib = Process::myself().unwrap().status().unwrap().vmdata.unwrap();
+    let used_kib = tests::process::status(std::process::id().cast_signed()).unwrap().vmdata.unwrap();
     let before = getrlimit(Resource::Data);
     setrlimit(Resource::Data, Rlimit { current: Some((used_kib + 8 * 1024) * 1024), ..before }).unwrap();
     let slot = chain.slot(chain.header().time_ms + 1);

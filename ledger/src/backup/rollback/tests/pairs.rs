@@ -6,18 +6,20 @@ use ledger_types::{Lineage, Rollback};
 
 use super::{check_clean, genesis, roll_back, start, stopped, stopped_with};
 use crate::store::{FileKind, FileName};
-use crate::testing::{NETWORK, chain_of, digests, options};
+use crate::testing::{NETWORK, chain_of, digests, options, page_bytes};
 use crate::{Ledger, LedgerError, OpenOptions, Reader};
 
 #[test]
 fn rollbacks_across_pairs_give_the_records_of_a_single_file() {
-    let folders = [0, 96 << 10].map(|file_bytes| chain_of(100, file_bytes));
+    // Larger pages take more blocks to fill as many files.
+    let head = 100 * page_bytes() as u64 / 4096;
+    let folders = [0, 24 * page_bytes() as u64].map(|file_bytes| chain_of(head as u32, file_bytes));
     let [single, numbered] = folders.each_ref().map(tempfile::TempDir::path);
     let reader = Reader::of_stopped(numbered, NETWORK).unwrap();
     let first_of = |index| reader.committed().block.get(index).first_height;
     // Roll back five times: to a block in the newest file; to the first block, the last block and a middle block of a
     // closed file; and finally to block 0.
-    let heights = [99, first_of(3), first_of(2) - 1, first_of(1) + 7, 0];
+    let heights = [head - 1, first_of(3), first_of(2) - 1, first_of(1) + 7, 0];
     let rollbacks =
         heights.map(|height| Rollback { height, block: reader.block_id(height).unwrap().unwrap() });
     drop(reader);

@@ -7,7 +7,7 @@ use genesis::Genesis;
 use ledger::LedgerError;
 use ledger::backup::check_start;
 use ledger::private::PRIVATE_FILE;
-use ledger::store::{LockError, StoreError};
+use ledger::store::{LockError, StoreError, pages};
 use ledger_types::{Lineage, Rollback, setting};
 use txfamilies::topology::Membership;
 
@@ -37,10 +37,14 @@ pub(super) fn files(
             let value = reader.state(&setting::address(setting::TOPOLOGY), head).ok().flatten();
             let other_block = settings.checkpoint.and_then(|it| it.above(&reader, &genesis.lineage).err());
             let other_block = other_block.map(|error| Finding::error(reason(&error), FOLLOW_THE_MESSAGE));
+            let private = unreadable_private_store(&data);
             drop(reader);
             let clock = time_ahead_ms(wall_ms(), time_ms).map(chain_ahead);
             let findings = clock.into_iter().chain(votes(&data, genesis)).chain(private_dump(&data));
-            (findings.chain(other_block).collect(), value.and_then(|value| Membership::decode(&value)))
+            (
+                findings.chain(private).chain(other_block).collect(),
+                value.and_then(|value| Membership::decode(&value)),
+            )
         }
         // The next start completes the rebuild that was interrupted.
         Ok(None) => (votes(&data, genesis).into_iter().collect(), None),
@@ -85,7 +89,9 @@ fn fix_of(error: &LedgerError) -> &'static str {
         | LedgerError::Ahead { .. }
         | LedgerError::TooFarBehind { .. }
         | LedgerError::Installing(_)
-        | LedgerError::Store(StoreError::NoIds { .. }) => "run the command that the error suggests",
+        | LedgerError::Store(StoreError::NoIds { .. } | StoreError::NewerLmdb { .. }) => {
+            "run the command that the error suggests"
+        }
         LedgerError::Missing { .. } | LedgerError::BelowBase { .. } => {
             "mount the file's disk if it has its own, or do what the message says"
         }
@@ -108,6 +114,14 @@ fn fix_of(error: &LedgerError) -> &'static str {
         LedgerError::Store(StoreError::HeldByStockTool { .. }) => "wait until the LMDB tool has finished",
         _ => "see docs/operate/troubleshooting.md, Messages",
     }
+}
+
+/// Only a warning, because the node starts and votes without its private store.
+fn unreadable_private_store(data: &Path) -> Option<Finding> {
+    let store = Some(data.join(PRIVATE_FILE)).filter(|store| store.exists())?;
+    // Missing permissions are already reported by `folder::folder`.
+    let error = pages::check(&store, &mut |_| {}).err().filter(|error| !error.is_denied())?;
+    Some(Finding::warning(error.to_string(), "the node serves no private values until it is replaced"))
 }
 
 /// Reports a dump of the private store beside the store. No purge reaches it, and `mdb_dump` lets all users read it.
