@@ -54,9 +54,7 @@ impl FileCheck {
         let damage = fault.clone();
         let (running, ended) = mpsc::channel();
         let run = move || {
-            // On Linux, this lowers the priority of the current thread only. If the call fails, the work just takes
-            // more CPU time from other threads.
-            let _ = rustix::process::nice(nice);
+            crate::thread::lower_priority(nice);
             let go_on = || !stopped.load(Ordering::Relaxed);
             match work(&go_on, &ended) {
                 Err(error) if go_on() => damage.set_fatal(error.to_string()),

@@ -66,12 +66,19 @@ pub(crate) fn join(thread: JoinHandle<anyhow::Result<()>>) -> anyhow::Result<()>
 pub(crate) fn at_low_priority<T: Send>(name: &str, work: impl FnOnce() -> T + Send) -> anyhow::Result<T> {
     std::thread::scope(|scope| {
         let thread = Builder::new().name(name.to_owned()).spawn_scoped(scope, || {
-            // If this fails, the thread keeps the normal priority.
-            let _ = rustix::process::nice(10);
+            lower_priority(10);
             work()
         })?;
         thread.join().map_err(|panic| anyhow::anyhow!("the thread {name} panicked: {}", message(&*panic)))
     })
+}
+
+/// Lowers the priority of the calling thread. Only Linux can: elsewhere, the call would slow the whole process.
+pub(crate) fn lower_priority(niceness: i32) {
+    if cfg!(target_os = "linux") {
+        // If this fails, the thread keeps the normal priority.
+        let _ = rustix::process::nice(niceness);
+    }
 }
 
 /// The message of a panic.

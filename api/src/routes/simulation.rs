@@ -66,8 +66,10 @@ fn run(shared: &ApiContext, draft: &Draft, now_ms: u64) -> ApiResult {
 fn at_low_priority(work: impl FnOnce() -> ApiResult + Send) -> ApiResult {
     thread::scope(|scope| {
         let started = thread::Builder::new().name("simulate".to_owned()).spawn_scoped(scope, || {
-            // If this fails, the thread keeps the normal priority.
-            let _ = rustix::process::nice(NICENESS);
+            // Elsewhere, the call would slow the whole process. If it fails, the thread keeps the normal priority.
+            if cfg!(target_os = "linux") {
+                let _ = rustix::process::nice(NICENESS);
+            }
             work()
         });
         started.map_err(|_| ErrorKind::SimulationsBusy)?.join().unwrap_or_else(|panic| resume_unwind(panic))

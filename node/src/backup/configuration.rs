@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::fs::{self, File, Metadata, Permissions};
 use std::io::{self, ErrorKind, Read as _, Write as _};
-use std::os::fd::AsRawFd as _;
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Component, Path, PathBuf};
@@ -227,10 +226,21 @@ fn may_read((user, group): (u32, u32), file: &File, home: &Path) -> io::Result<b
             || found.gid() == group && found.mode() & right << 3 != 0
     };
     // Unlike the path that was opened, this one cannot be led elsewhere meanwhile.
-    let (path, home) = (fs::read_link(format!("/proc/self/fd/{}", file.as_raw_fd()))?, home.canonicalize()?);
+    let (path, home) = (path_of(file)?, home.canonicalize()?);
     let mut folders = path.ancestors().skip(1).take_while(|folder| !home.starts_with(folder));
     Ok(allows(file.metadata()?, 0o4)
         && folders.all(|folder| folder.metadata().is_ok_and(|it| allows(it, 0o1))))
+}
+
+#[cfg(not(target_os = "macos"))]
+fn path_of(file: &File) -> io::Result<PathBuf> {
+    use std::os::fd::AsRawFd as _;
+    fs::read_link(format!("/proc/self/fd/{}", file.as_raw_fd()))
+}
+
+#[cfg(target_os = "macos")]
+fn path_of(file: &File) -> io::Result<PathBuf> {
+    Ok(rustix::fs::getpath(file)?.into_string().map_err(io::Error::other)?.into())
 }
 
 fn net_key(home: &Home) -> Result<PrivateKey> {

@@ -75,8 +75,7 @@ impl Drop for Verifiers {
 
 impl SharedJobs {
     fn work(&self) {
-        // If this fails, the threads keep the normal priority.
-        let _ = rustix::process::nice(NICENESS);
+        crate::thread::lower_priority(NICENESS);
         while let Some((source, job)) = self.next() {
             let begun = Instant::now();
             // The panic message has already been logged. Unwinding drops the job's captured values, which signals the

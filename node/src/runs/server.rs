@@ -45,8 +45,7 @@ impl RunServer {
     ) -> Result<Self> {
         let (requests, mut queue) = mpsc::channel(1);
         let serve = move || {
-            // If this fails, the thread keeps the normal priority.
-            let _ = rustix::process::nice(NICENESS);
+            crate::thread::lower_priority(NICENESS);
             while let Some(RunRequest { from_height, answer }) = queue.blocking_recv() {
                 // The client may have disconnected.
                 let _ = answer.send(prepare(&ledger, origin, from_height));

@@ -61,8 +61,7 @@ fn spawn(
     run: impl FnOnce() + Send + 'static,
 ) -> Result<Joined> {
     let run = || {
-        // If this fails, the thread keeps the normal priority.
-        let _ = rustix::process::nice(NICENESS);
+        crate::thread::lower_priority(NICENESS);
         run();
     };
     Joined::spawn(name, on_panic, run).context("starting a thread")
