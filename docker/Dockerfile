@@ -1,8 +1,8 @@
-# The node image: one static binary, and an empty folder from which Docker initializes the volume. The image has no
-# shell and no other program.
+# The node image: one program with its libraries, and an empty folder from which Docker initializes the volume. The
+# image has no shell.
 #
-# `docker/build` prepares the build context: `root/`, with the binary and its licence notices at their paths in the
-# image, and the empty folder `volume/`.
+# `docker/build` prepares the build context: `root/`, with the program, its libraries and its licence notices at their
+# paths in the image, and the empty folder `volume/`.
 FROM scratch
 COPY root/ /
 COPY --chown=65532:65532 volume/ /dgt/

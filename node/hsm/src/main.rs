@@ -1,6 +1,6 @@
 //! Offers Ed25519 keys of a PKCS#11 token on a Unix socket, as an ssh-agent would (docs/operate/hsm.md).
 //!
-//! It is a program of its own, because it loads the vendor's library, which the static `dgt` cannot. It repairs
+//! It is a program of its own, because it loads the vendor's library, whose faults must not end a node. It repairs
 //! nothing: once the device cannot sign it exits, and its service manager starts it again.
 #![forbid(unsafe_code)]
 #![allow(clippy::disallowed_methods, reason = "the list in node/clippy.toml is for the node's own code")]

@@ -1,9 +1,7 @@
-//! The Docker image for tests. It is built from `docker/Dockerfile` and contains the same `dgt` binary that the other
-//! tests use, plus the binary's shared libraries. Using a static binary instead would require a second build of all
-//! crates.
+//! The Docker image for tests. `docker/build` makes it from the same `dgt` binary that the other tests use.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 use std::sync::OnceLock;
 
@@ -12,6 +10,7 @@ use crate::binary::{self, run};
 use crate::{node, workspace};
 
 const RELEASES: [&str; 2] = ["this", "next"];
+const RECIPE: [&str; 4] = ["docker/build", "docker/Dockerfile", "packaging/binary", "packaging/libraries"];
 
 /// Two Docker images that contain the same program, for testing upgrades.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,7 +22,7 @@ pub enum Release {
     Next,
 }
 
-/// The tag of an image. The images are built again only after the binary or the Dockerfile has changed.
+/// The tag of an image. The images are built again only after the binary or the recipe has changed.
 pub fn image(release: Release) -> &'static str {
     static IMAGES: OnceLock<[String; 2]> = OnceLock::new();
     let [this, next] = IMAGES.get_or_init(current);
@@ -39,64 +38,37 @@ fn current() -> [String; 2] {
     let mut place = DefaultHasher::new();
     workspace::target_dir().hash(&mut place);
     let tags = RELEASES.map(|release| format!("dgt-test-{:x}:{release}", place.finish()));
-    let dockerfile = workspace::root().join("docker/Dockerfile");
+    let recipe = RECIPE.map(|file| workspace::root().join(file));
     let modified =
         |path: &Path| path.metadata().and_then(|file| file.modified()).expect("reading a file's time");
-    let sources = format!("{:?}", [binary::dgt(), &dockerfile].map(|path| (path, modified(path))));
+    let sources =
+        format!("{:?}", (binary::dgt(), modified(binary::dgt()), recipe.map(|file| modified(&file))));
     let stamp = workspace::cache_dir().join("image-sources");
     let is_current = std::fs::read_to_string(&stamp).is_ok_and(|built| built == sources);
     if !is_current || tags.iter().any(|tag| commands::try_docker(&["image", "inspect", tag]).code != Some(0))
     {
-        build(&tags, &dockerfile);
+        build(&tags);
         std::fs::write(&stamp, sources).expect("writing the stamp file");
     }
     tags
 }
 
-fn build(tags: &[String; 2], dockerfile: &Path) {
+fn build(tags: &[String; 2]) {
+    let id_of = |tag: &String| commands::try_docker(&["image", "inspect", "--format", "{{.Id}}", tag]).stdout;
+    let old_ids = tags.each_ref().map(id_of);
+
+    let [this, next] = tags;
+    let script = workspace::root().join("docker/build");
+    run(Command::new(script).arg("--binary").arg(binary::dgt()).arg(this)).ok();
     let context = node::folder();
-    let root = context.path().join("root");
-    let program = root.join("usr/local/bin/dgt");
-    copy(binary::dgt(), &program);
-    // Debug information, if there is any, makes up three quarters of the binary's size.
-    run(Command::new("strip").arg("--strip-debug").arg(&program)).ok();
-    libraries(binary::dgt()).iter().for_each(|library| copy(library, &within(&root, library)));
-    std::fs::create_dir(context.path().join("volume")).expect("creating a folder");
-    for (tag, release) in tags.iter().zip(RELEASES) {
-        let old = commands::try_docker(&["image", "inspect", "--format", "{{.Id}}", tag]);
-        let version = format!("VERSION={release}");
-        let context = context.path().display().to_string();
-        let dockerfile = dockerfile.display().to_string();
-        let id = commands::docker(&[
-            "build",
-            "--quiet",
-            "--file",
-            &dockerfile,
-            "--tag",
-            tag,
-            "--build-arg",
-            &version,
-            &context,
-        ]);
-        if old.code == Some(0) && old.stdout.trim() != id.trim() {
-            commands::try_docker(&["image", "rm", old.stdout.trim()]);
+    let dockerfile = format!("FROM {this}\nLABEL org.opencontainers.image.version=next\n");
+    std::fs::write(context.path().join("Dockerfile"), dockerfile).expect("writing a Dockerfile");
+    commands::docker(&["build", "--quiet", "--tag", next, &context.path().display().to_string()]);
+
+    // An image can be removed only after the one that builds on it.
+    for (tag, old_id) in tags.iter().zip(old_ids).rev() {
+        if old_id != id_of(tag) {
+            commands::try_docker(&["image", "rm", old_id.trim()]);
         }
     }
-}
-
-/// The shared libraries of a program, as listed by `ldd`. Empty if the program is statically linked.
-fn libraries(program: &Path) -> Vec<PathBuf> {
-    let listed = run(Command::new("ldd").arg(program)).stdout;
-    let words = listed.split_whitespace();
-    words.filter(|word| word.starts_with('/')).map(PathBuf::from).collect()
-}
-
-fn within(root: &Path, path: &Path) -> PathBuf {
-    root.join(path.strip_prefix("/").expect("ldd should print absolute paths"))
-}
-
-fn copy(from: &Path, to: &Path) {
-    std::fs::create_dir_all(to.parent().expect("a file should have a parent folder"))
-        .expect("creating a folder");
-    std::fs::copy(from, to).unwrap_or_else(|error| panic!("copying {}: {error}", from.display()));
 }

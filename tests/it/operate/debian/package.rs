@@ -1,45 +1,52 @@
-//! Tests the Debian packages, which are built from the binaries under test.
-
-use std::os::unix::fs::PermissionsExt as _;
-
-use tests::node::Home;
-use tests::user::assert_says_all;
-use tests::workspace;
-
-#[test]
-fn a_static_binary_is_not_built_with_a_glibc_that_cannot_resolve_names() {
-    let home = Home::new();
-    let tool = |name: &str, script: &str| {
-        let path = home.scratch(name);
-        std::fs::write(&path, format!("#!/bin/sh\n{script}\n")).unwrap();
-        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
-    };
-    let user = home.user().with_programs(home.scratch("")).with("ROOT", workspace::root());
-    let build = |glibc: &str| {
-        tool("getconf", &format!("echo glibc {glibc}"));
-        user.run(r#""$ROOT/packaging/binary" ~/dgt"#)
-    };
-    tool("cargo", "echo the build begins >&2; exit 3");
-    assert_says_all(&build("2.31").failed(1), &["glibc 2.31 is too old", "--in-container"]);
-    for new_enough in ["2.34", "2.36", "2.100"] {
-        assert_eq!(build(new_enough).failed(3), "the build begins\n");
-    }
-}
+//! Tests the Debian packages: those in the folder `DGT_PACKAGES`, or else ones that have the binaries under test.
 
 mod long {
-    use std::path::Path;
+    use std::ffi::OsString;
+    use std::path::PathBuf;
     use std::process::Command;
 
     use tests::binary::{self, run};
-    use tests::tools;
+    use tests::node::Home;
+    use tests::page::Page;
+    use tests::{tools, workspace};
 
-    use super::{Home, workspace};
+    /// Only the module `myhostname` knows the peers' name here. The two nodes need each other to commit.
+    const SET_UP: &str = "\
+$ cat /etc/debian_version
+13...
+$ grep ^hosts: /etc/nsswitch.conf
+hosts: ... myhostname...
+$ apt-get install --yes /packages/dgt_*.deb
+$ dpkg --status dgt
+Depends: passwd, libc6 (>= 2...), libgcc-s1
+$ dgt testnet create --nodes 2 --out net && cd net
+$ sed -i '/^peers/s/127.0.0.1/peer.localhost/' dgt_clust/c1/*/etc/dgt.toml
+$ dgt config show --home dgt_clust/c1/dgt1
+network.peers ...c1-2=peer.localhost:8102...
+$ dgt testnet up .
+";
 
-    fn build(folder: &Path) {
+    fn packages(home: &Home) -> PathBuf {
+        if let Some(given) = std::env::var_os("DGT_PACKAGES") {
+            return given.into();
+        }
         let mut build = Command::new(workspace::root().join("packaging/deb"));
         // Compressing an unoptimized binary would take a minute.
         build.env("DPKG_DEB_COMPRESSOR_TYPE", "none");
-        run(build.arg("--binary").arg(binary::dgt()).arg(folder)).ok();
+        run(build.arg("--binary").arg(binary::dgt()).arg(home.scratch(""))).ok();
+        home.scratch("")
+    }
+
+    #[test]
+    #[ignore = "needs Debian 13, iproute2 and root"]
+    fn on_debian_13_peers_have_host_names_and_the_readme_works() {
+        tools::require_root();
+        tools::require("ip");
+        let home = Home::new();
+        let enter = workspace::root().join("tests/it/operate/debian/enter.sh");
+        let wrapper = [enter, tools::installed("debian-13.tar"), packages(&home)].map(OsString::from);
+        let example = Page::read("README.md").block("example");
+        home.user().under(wrapper.into()).follow(&format!("{SET_UP}{example}"));
     }
 
     #[test]
@@ -50,8 +57,7 @@ mod long {
         let home = Home::new();
         let folder = home.scratch("machine");
         std::fs::create_dir(&folder).unwrap();
-        let packages = home.scratch("");
-        build(&packages);
+        let packages = packages(&home);
         let user = home.user().with("PACKAGES", &packages);
         let checked = user.ok(r#"cd "$PACKAGES" && sha256sum --check *.deb.sha256"#);
         assert_eq!(checked.matches(".deb: OK").count(), 2, "{checked}");
