@@ -2,7 +2,7 @@
 //! must be ignored with the reason, and fails if it is run without its tool.
 //!
 //! `DGT_TOOLS=none` hides all tools. The gate sets it for tests that are not ignored, so one that should be fails
-//! there, and not first on a newcomer's machine.
+//! there, and not first on a newcomer's machine. `DGT_TOOLS=no-root` does the same for a reason that does not name root.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -17,6 +17,8 @@ pub fn require(command: &str) {
 /// Asserts that the test runs as root.
 pub fn require_root() {
     assert_allowed("root");
+    let is_forbidden = std::env::var_os("DGT_TOOLS").is_some_and(|value| value == "no-root");
+    assert!(!is_forbidden, "this test needs root, so the reason in its #[ignore] must say so");
     assert!(rustix::process::geteuid().is_root(), "this test needs root");
 }
 
@@ -41,6 +43,12 @@ pub fn python_with_sdk() -> PathBuf {
 /// The folder with the `tsc` of a current TypeScript. The one on `PATH` is Debian's, which is old.
 pub fn current_typescript() -> PathBuf {
     installed("typescript/lib/node_modules/typescript/bin")
+}
+
+/// Runs an arm64 `dgt`, with an optimized contract engine, under qemu-user.
+pub fn arm64_dgt() -> PathBuf {
+    require("qemu-aarch64");
+    installed("dgt-arm64")
 }
 
 /// Returns a command prefix that runs a program with its clock shifted by `offset`.

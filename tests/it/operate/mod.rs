@@ -15,6 +15,7 @@ mod login;
 mod membership;
 mod memory_limit;
 mod monitoring;
+mod platforms;
 mod proposals;
 mod replicas;
 mod tls;

@@ -83,10 +83,15 @@ fn check(file: &str, prepare: fn(&mut Chain) -> Keys) {
     (3..=5).for_each(|protocol| check_under(protocol, file, prepare));
 }
 
-fn check_under(protocol: u64, file: &str, prepare: fn(&mut Chain) -> Keys) {
+fn read(file: &str) -> Vec<Vector> {
     let path = workspace::root().join(format!("tests/vectors/contracts/{file}.txt"));
-    let mut vectors = parse(&std::fs::read_to_string(path).unwrap());
+    let vectors = parse(&std::fs::read_to_string(path).unwrap());
     assert!(!vectors.is_empty());
+    vectors
+}
+
+fn check_under(protocol: u64, file: &str, prepare: fn(&mut Chain) -> Keys) {
+    let mut vectors = read(file);
     let recorder = Arc::new(Recorder::default());
     let mut chain = Chain::with_families(&network_with(Some(protocol), &[]).unwrap(), recorder.clone());
     let keys = prepare(&mut chain);
@@ -265,4 +270,33 @@ fn create_containers(chain: &mut Chain) -> Keys {
         ("open_bytes", size_at(chain, open.address())),
         ("closed_bytes", size_at(chain, closed.address())),
     ]
+}
+
+mod long {
+    use tests::node::Home;
+    use tests::tools;
+    use tests::user::assert_says;
+
+    use super::{Chain, admin, call, commit_all, deployment, read, sign_batch};
+
+    /// Processors differ most in the bits of a NaN, and in conversions that are out of range.
+    #[test]
+    #[ignore = "needs qemu-user and the arm64 program"]
+    fn floats_give_the_same_blocks_on_arm64() {
+        let mut chain = Chain::new();
+        for (vector, number) in read("floats").iter_mut().zip(0..) {
+            commit_all(&mut chain, &deployment(vector, number).1);
+            let batch = sign_batch(&admin(), &[call(vector)]);
+            chain.commit(std::slice::from_ref(&batch));
+            assert_eq!(
+                chain.is_committed(&batch),
+                vector.text("outcome").starts_with("OK"),
+                "{}",
+                vector.title
+            );
+        }
+        let copy = chain.copy();
+        let user = Home::new().user().using(&tools::arm64_dgt()).with("DATA", copy.path());
+        assert_says(&user.ok("dgt verify $DATA"), "executed again yes");
+    }
 }
