@@ -12,7 +12,7 @@ use ledger_types::proto::families::policy::EntryType;
 use ledger_types::proto::families::{Policy, PolicyList, Role, RoleList, Setting};
 use ledger_types::receipt::Receipt;
 use ledger_types::user::UserRecord;
-use ledger_types::{Address, Protocol, setting};
+use ledger_types::{Address, Protocol, setting, transfer};
 use prost::Message as _;
 use serde::de::IgnoredAny;
 
@@ -29,14 +29,17 @@ const JSON_BYTES: usize = 1_000;
 /// Describes what a committed transaction did, or returns `None` if the family is unknown.
 pub fn outcome(family: &str, version: &str, payload: &[u8], receipt: &Receipt) -> Option<String> {
     match dec_command(family, version, payload) {
-        Some(command) => Some(command.summary(dec::Tally::of(receipt))),
+        Some(command) => {
+            Some(command.summary(dec::Tally::of(receipt)) + dec::Reuse::of_version(version)?.remark())
+        }
         None => transaction(family, version, payload),
     }
 }
 
 /// Decodes the payload if it belongs to the only family whose committed transactions may do less than they ask for.
 pub fn dec_command(family: &str, version: &str, payload: &[u8]) -> Option<dec::Payload> {
-    ((family, version) == ("dec", "1.0")).then(|| dec::Payload::decode(payload).ok())?
+    (family == "dec" && dec::Reuse::of_version(version).is_some())
+        .then(|| dec::Payload::decode(payload).ok())?
 }
 
 /// Describes what a transaction asks for, or returns `None` if the payload is invalid. Of other families, such as
@@ -48,7 +51,9 @@ pub fn transaction(family: &str, version: &str, payload: &[u8]) -> Option<String
         (container::FAMILY, container::Condition::VERSION) => {
             container::Condition::decode(payload).ok()?.to_string()
         }
-        ("dec", "1.0") => dec::Payload::decode(payload).ok()?.to_string(),
+        ("dec", _) if let Some(reuse) = dec::Reuse::of_version(version) => {
+            dec::Payload::decode(payload).ok()?.to_string() + reuse.remark()
+        }
         ("intkey", "1.0") => of_intkey(&intkey::Payload::decode(payload, Protocol::NEWEST).ok()?),
         ("xo", "1.0") => of_xo(&xo::Payload::decode(payload).ok()?),
         (topology::FAMILY, "1.0") => of_declaration(&Declaration::decode(payload).ok()?),
@@ -88,6 +93,7 @@ pub fn state(address: &Address, value: &[u8]) -> Option<String> {
         CODE_NAMESPACE => (code::FAMILY, vec![of_code(value)]),
         container::NAMESPACE => (container::FAMILY, vec![container::describe_state(address, value)?]),
         dec::NAMESPACE => ("dec", vec![dec::DecRecord::decode(value).ok()?.to_string()]),
+        transfer::NAMESPACE => ("dec", vec![dec::TransferRecord::decode(value).ok()?.to_string()]),
         intkey::NAMESPACE => {
             let number = |item| if let Item::Unsigned(number) = item { Some(number) } else { None };
             let names = read_state(value).ok()?.into_iter();

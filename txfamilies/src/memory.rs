@@ -10,7 +10,9 @@ use ledger_types::admin_keys::AdminKeys;
 use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, FamilyRegistry};
 use ledger_types::receipt::Event;
 use ledger_types::user::{Members, User};
-use ledger_types::{Address, NetworkId, Protocol, PublicKey, Transaction, UnknownProtocol, limits, setting};
+use ledger_types::{
+    Address, Hash, NetworkId, Protocol, PublicKey, Transaction, UnknownProtocol, limits, setting, transfer,
+};
 
 /// The state, plus the declared addresses, events and receipt data of the latest transaction.
 #[derive(Clone, Debug, Default)]
@@ -165,6 +167,15 @@ impl Context for MemoryContext {
         Ok(Arc::new(AdminKeys::read(
             self.parent.get(&setting::address(setting::ADMIN_KEYS)).map(|it| &it[..]),
         )))
+    }
+
+    fn get_transfer(&mut self, key: &Hash) -> Result<Option<Bytes>, ContextError> {
+        Ok(self.state.get(&transfer::address(key)).cloned())
+    }
+
+    fn set_transfer(&mut self, key: &Hash, value: Bytes) -> Result<(), ContextError> {
+        self.state.insert(transfer::address(key), value);
+        Ok(())
     }
 
     /// Steps limit batches, and this context knows only transactions.

@@ -5,7 +5,7 @@ use ledger_types::family::{FamilyDescription, FamilyRegistry, TransactionFamily}
 use crate::bgt::Bgt;
 use crate::code::CodeFamily;
 use crate::container::{ConditionFamily, ContainerFamily};
-use crate::dec::Dec;
+use crate::dec::{Dec, OnceFamily};
 use crate::identity::IdentityFamily;
 use crate::intkey::Intkey;
 use crate::member::MemberFamily;
@@ -37,15 +37,15 @@ static FAMILIES: [&dyn TransactionFamily; 12] = [
     &UserFamily,
 ];
 
+/// They are not described, so that lists keep one entry for each name.
+static LATER_VERSIONS: [&dyn TransactionFamily; 3] = [&ConditionFamily, &RemovalFamily, &OnceFamily];
+
 impl FamilyRegistry for Registry {
     fn find(&self, name: &str, version: &str) -> Option<&dyn TransactionFamily> {
-        // Later versions are not described, so that lists keep one entry for each name.
-        FAMILIES.into_iter().chain([&ConditionFamily as &dyn TransactionFamily, &RemovalFamily]).find(
-            |family| {
-                let description = family.describe();
-                description.version == version && description.names.contains(&name)
-            },
-        )
+        FAMILIES.into_iter().chain(LATER_VERSIONS).find(|family| {
+            let description = family.describe();
+            description.version == version && description.names.contains(&name)
+        })
     }
 
     fn describe_all(&self) -> Vec<FamilyDescription> {

@@ -13,7 +13,9 @@ use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, Tra
 use ledger_types::ids::ParseIdError;
 use ledger_types::receipt::{Event, Receipt, StateChange};
 use ledger_types::user::User;
-use ledger_types::{Address, AddressPrefix, NetworkId, Protocol, PublicKey, Transaction, limits};
+use ledger_types::{
+    Address, AddressPrefix, Hash, NetworkId, Protocol, PublicKey, Transaction, limits, transfer,
+};
 
 use super::contracts::{Deployed, Target};
 use super::effects::StateChanges;
@@ -70,6 +72,8 @@ pub(super) struct TransactionContext<'a> {
     before: &'a Before<'a>,
     scope: &'a BlockScope<'a>,
     changes: StateChanges,
+    /// The records of transfer ids. They are apart from `changes`, which count towards the batch's limits.
+    transfers: StateChanges,
     events: Vec<Event>,
     data: Vec<Bytes>,
     receipt_bytes: usize,
@@ -103,6 +107,7 @@ impl<'a> TransactionContext<'a> {
             before,
             scope,
             changes: StateChanges::new(),
+            transfers: StateChanges::new(),
             events: Vec::new(),
             data: Vec::new(),
             receipt_bytes: 0,
@@ -168,7 +173,8 @@ impl<'a> TransactionContext<'a> {
 
     /// The transaction's changes and its receipt. The receipt lists the set operations first and then the deletes. Both
     /// lists are in address order.
-    pub(super) fn finish(self, transaction: &Transaction) -> (StateChanges, Receipt) {
+    pub(super) fn finish(mut self, transaction: &Transaction) -> (StateChanges, Receipt) {
+        self.changes.extend(self.transfers);
         let state_changes = StateChange::list(&self.changes);
         let events = self.events;
         let data = self.data;
@@ -200,6 +206,22 @@ impl<'a> TransactionContext<'a> {
         Ok(())
     }
 
+    /// The value that the transaction sees.
+    fn current(&mut self, address: &Address) -> Result<Option<Bytes>, ContextError> {
+        let layers = [&self.changes, &self.transfers, &self.batch.changes];
+        let changed = layers.into_iter().find_map(|changes| changes.get(address)).cloned();
+        changed.map_or_else(|| self.read(self.before.state(address)), Ok)
+    }
+
+    fn may_use_transfers(&self) -> bool {
+        match self.family {
+            Family::Native(family) => family.keeps_transfers(),
+            // A module has no import for them. They are reached only by the built-in family that it calls.
+            Family::Contract(..) => true,
+            Family::External(_) => false,
+        }
+    }
+
     fn may_read(&mut self, address: &Address) -> bool {
         if let Some(trace) = &mut self.batch.trace {
             trace.reads.insert(*address);
@@ -209,6 +231,9 @@ impl<'a> TransactionContext<'a> {
     }
 
     fn may_write(&mut self, address: &Address) -> bool {
+        if self.scope.rules.protocol >= Protocol::V6 && transfer::is_in_namespace(address) {
+            return false;
+        }
         if let Some(trace) = &mut self.batch.trace {
             trace.writes.insert(*address);
             return true;
@@ -222,10 +247,7 @@ impl Context for TransactionContext<'_> {
         if !self.may_read(address) {
             return Err(ContextError::GetUnauthorized(*address));
         }
-        let value = match self.changes.get(address).or_else(|| self.batch.changes.get(address)) {
-            Some(value) => value.clone(),
-            None => self.read(self.before.state(address))?,
-        };
+        let value = self.current(address)?;
         let bytes = value.as_ref().map_or(0, Bytes::len);
         if !matches!(self.family, Family::External(_)) {
             self.batch.meter.count_read(bytes);
@@ -292,6 +314,26 @@ impl Context for TransactionContext<'_> {
 
     fn admin_keys(&mut self) -> Result<Arc<AdminKeys>, ContextError> {
         self.read(self.scope.rules.admin_keys(self.before.past))
+    }
+
+    fn get_transfer(&mut self, key: &Hash) -> Result<Option<Bytes>, ContextError> {
+        let address = transfer::address(key);
+        if !self.may_use_transfers() {
+            return Err(ContextError::GetUnauthorized(address));
+        }
+        let value = self.current(&address)?;
+        self.batch.meter.count_exempt_read(value.as_ref().map_or(0, Bytes::len));
+        Ok(value)
+    }
+
+    fn set_transfer(&mut self, key: &Hash, value: Bytes) -> Result<(), ContextError> {
+        let address = transfer::address(key);
+        if !self.may_use_transfers() {
+            return Err(ContextError::SetUnauthorized(address));
+        }
+        self.batch.meter.count_exempt_write(value.len());
+        self.transfers.insert(address, Some(value));
+        Ok(())
     }
 
     fn count_steps(&mut self, steps: usize) -> Result<(), ContextError> {

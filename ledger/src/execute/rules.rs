@@ -139,9 +139,13 @@ impl Rules {
         if self.is_always_permitted(family, version, outputs) {
             return true;
         }
-        // Whoever may write rows may make that conditional.
-        let is_condition = self.protocol >= Protocol::V5 && (family, version) == ("container", "1.1");
-        let is_meant = |listed: &str| listed == version || is_condition && listed == "1.0";
+        // Whoever may write rows may make that conditional, and whoever may pay may do so only once.
+        let only_restricts = match (family, version) {
+            ("container", "1.1") => self.protocol >= Protocol::V5,
+            ("dec", "1.1") => self.protocol >= Protocol::V6,
+            _ => false,
+        };
+        let is_meant = |listed: &str| listed == version || only_restricts && listed == "1.0";
         permitted.iter().filter(|rule| rule.family == family && is_meant(&rule.version)).any(|rule| {
             rule.namespaces.is_empty()
                 || outputs.iter().all(|output| rule.namespaces.iter().any(|space| output.starts_with(space)))

@@ -13,6 +13,9 @@
 //!
 //! A contract's fuel is added to its batch's work, whatever the outcome. Of an external transaction only the recorded
 //! writes count, because a replay cannot know what a processor read, or wrote in a rejected batch.
+//!
+//! The records of transfer ids are *exempt* from a batch's limits, so that a batch that fitted before protocol 6 still
+//! does. They count towards the block's. Each is small, and comes with a write of its account, which is not exempt.
 
 use std::ops::AddAssign;
 
@@ -106,6 +109,8 @@ pub(super) struct WorkMeter {
     done: Work,
     /// The part of `done` that external transactions have caused.
     external: Work,
+    /// What counts only for the block. It is no part of `done`.
+    exempt: Work,
 }
 
 impl WorkMeter {
@@ -116,21 +121,23 @@ impl WorkMeter {
             limit.written_bytes =
                 limit.written_bytes.min(for_size.saturating_add(limits::WRITTEN_BYTES_PER_BATCH));
         }
-        Self { protocol, limit, done: Work::default(), external: Work::default() }
+        Self { protocol, limit, done: Work::default(), external: Work::default(), exempt: Work::default() }
     }
 
     pub(super) fn done(&self) -> Work {
-        self.done
+        let mut all = self.done;
+        all += self.exempt;
+        all
     }
 
     /// The work of a rejected batch. It has no record, so no node can tell what the leader's processors wrote.
     pub(super) fn done_without_record(&self) -> Work {
-        let Self { done, external, .. } = self;
+        let (done, external) = (self.done(), self.external);
         Work {
             changes: done.changes - external.changes,
             written_bytes: done.written_bytes - external.written_bytes,
             steps: done.steps - external.steps,
-            ..*done
+            ..done
         }
     }
 
@@ -146,6 +153,15 @@ impl WorkMeter {
 
     pub(super) fn count_read(&mut self, read_bytes: usize) {
         self.done += Work { read_bytes, ..Work::default() };
+    }
+
+    pub(super) fn count_exempt_read(&mut self, read_bytes: usize) {
+        self.exempt += Work { read_bytes, ..Work::default() };
+    }
+
+    pub(super) fn count_exempt_write(&mut self, written_bytes: usize) {
+        let steps = STEPS_PER_WRITTEN_BYTE.saturating_mul(written_bytes);
+        self.exempt += Work { changes: 1, written_bytes, steps, ..Work::default() };
     }
 
     /// Counts what one transaction has written. A transaction counts as at least one change. `receipt_bytes` is the

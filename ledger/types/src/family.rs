@@ -16,6 +16,7 @@ use crate::protocol::Protocol;
 use crate::signature::PublicKey;
 use crate::transaction::Transaction;
 use crate::user::User;
+use crate::{Hash, transfer};
 
 /// Deterministic code that turns a payload into state changes.
 pub trait TransactionFamily: Send + Sync {
@@ -37,6 +38,12 @@ pub trait TransactionFamily: Send + Sync {
     /// Whether a transaction may [act for a role](crate::acting). One person then has several signers, which would
     /// defeat a rule that needs two people.
     fn takes_roles(&self) -> bool {
+        false
+    }
+
+    /// Whether the family may use [`Context::set_transfer`]. A node ignores this for a family that is not built in.
+    #[doc(hidden)]
+    fn keeps_transfers(&self) -> bool {
         false
     }
 
@@ -111,6 +118,18 @@ pub trait Context {
     #[doc(hidden)]
     fn admin_keys(&mut self) -> Result<Arc<AdminKeys>, ContextError> {
         Ok(Arc::default())
+    }
+
+    /// Reads the [record of a transfer id](transfer), which no transaction declares.
+    #[doc(hidden)]
+    fn get_transfer(&mut self, key: &Hash) -> Result<Option<Bytes>, ContextError> {
+        Err(ContextError::GetUnauthorized(transfer::address(key)))
+    }
+
+    /// Writes the [record of a transfer id](transfer), which no transaction declares.
+    #[doc(hidden)]
+    fn set_transfer(&mut self, key: &Hash, _value: Bytes) -> Result<(), ContextError> {
+        Err(ContextError::SetUnauthorized(transfer::address(key)))
     }
 
     /// Counts [steps](crate::limits::STEPS) of computation that the bytes of payload and state do not cover. Fails

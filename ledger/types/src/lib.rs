@@ -69,3 +69,5 @@ pub mod identity;
 pub mod processor;
 #[doc(hidden)]
 pub mod quorum;
+#[doc(hidden)]
+pub mod transfer;

@@ -56,6 +56,10 @@ pub enum Protocol {
     /// - a hold whose payee is its arbiter.
     /// - indexed values of any size that stay as they are, and tables that their contract no longer lists.
     V5,
+    /// Adds to V5:
+    /// - a record for each transfer id of an account. A used id is named before any other rule of the family `dec`.
+    /// - orders that use their transfer id for ever: version 1.1 of the family `dec`.
+    V6,
 }
 
 /// The network uses newer rules than this program supports.
@@ -71,7 +75,7 @@ pub struct UnknownProtocol {
 
 impl Protocol {
     /// The newest version of the execution rules that this program supports.
-    pub const NEWEST: Self = Self::V5;
+    pub const NEWEST: Self = Self::V6;
 
     /// The version number that selects these rules in the `dgt.protocol` setting.
     pub const fn number(self) -> u64 {
@@ -81,12 +85,13 @@ impl Protocol {
             Self::V3 => 3,
             Self::V4 => 4,
             Self::V5 => 5,
+            Self::V6 => 6,
         }
     }
 
     /// The rules that have this version number, if this program supports them.
     pub fn with_number(number: u64) -> Option<Self> {
-        [Self::V1, Self::V2, Self::V3, Self::V4, Self::V5]
+        [Self::V1, Self::V2, Self::V3, Self::V4, Self::V5, Self::V6]
             .into_iter()
             .find(|protocol| protocol.number() == number)
     }
@@ -157,12 +162,13 @@ mod tests {
         assert_eq!(voted("2", "3"), Ok(Protocol::V3));
         assert_eq!(voted("3", "4"), Ok(Protocol::V4));
         assert_eq!(voted("4", "5"), Ok(Protocol::V5));
-        assert_eq!(voted("5", "6"), Err(UnknownProtocol { needed: 6 }));
+        assert_eq!(voted("5", "6"), Ok(Protocol::V6));
+        assert_eq!(voted("6", "7"), Err(UnknownProtocol { needed: 7 }));
         assert_eq!(voted("8", "9"), Err(UnknownProtocol { needed: 9 }));
         for (before, now) in [("1", "3"), ("2", "4"), ("0", "1"), ("18446744073709551615", "0")] {
             assert_eq!(voted(before, now), Ok(Protocol::V1), "{before} {now}");
         }
-        let message = UnknownProtocol { needed: 6 }.to_string();
-        assert!(message.contains("dgt.protocol is 6") && message.contains("up to 5"), "{message}");
+        let message = UnknownProtocol { needed: 7 }.to_string();
+        assert!(message.contains("dgt.protocol is 7") && message.contains("up to 6"), "{message}");
     }
 }

@@ -84,6 +84,14 @@ pub(super) struct Approver {
     pub(super) now_ms: u64,
 }
 
+impl Approver {
+    /// The time at which a transfer id must be free. If only the block's counted, a duplicate that was rejected just
+    /// before the id became reusable could be replayed just afterwards.
+    pub(super) fn earliest_ms(&self) -> u64 {
+        self.now_ms.min(self.signed_ms)
+    }
+}
+
 /// The hash that signers approve.
 pub(super) fn digest(content: &impl BorshSerialize) -> [u8; 32] {
     sha256(&[&borsh::to_vec(content).expect("invariant: writing to a vector does not fail")]).0
@@ -127,8 +135,8 @@ pub struct Approvals {
 }
 
 impl Approvals {
-    /// Records an approval. If the command now has enough approvals, its transfer id is marked as used, and the caller
-    /// must execute the command.
+    /// Records an approval. If the command now has enough approvals, the caller must execute it, and mark its transfer
+    /// id as used.
     pub(super) fn approve(
         &mut self,
         board: &Board,
@@ -148,7 +156,7 @@ impl Approvals {
         let is_new = pending.approved_by.insert(by.signer, term).is_none();
         let tally = Tally { approvals: pending.approved_by.len(), needed: board.needed };
         if tally.is_complete() {
-            self.use_up(tid, by.now_ms)?;
+            self.pending.remove(tid);
         } else {
             require!(is_new, ApprovedTwice);
             let begun = self.pending.values().filter(|pending| pending.begun_by == by.signer);
@@ -160,12 +168,13 @@ impl Approvals {
     /// Withdraws the signer's approval for the command with this transfer id. Also voids the signer's earlier approvals
     /// that have not been recorded, because anyone could replay a rejected approval.
     ///
-    /// If the payer needs only one approval, this method just marks the transfer id as used.
-    pub(super) fn cancel(&mut self, board: &Board, by: &Approver, tid: &Label) -> Result<(), Violation> {
+    /// Returns whether the payer needs only one approval. The caller must then mark the transfer id as used instead.
+    pub(super) fn cancel(&mut self, board: &Board, by: &Approver, tid: &Label) -> Result<bool, Violation> {
         self.admit(board, by)?;
         self.check_unused(tid, by)?;
         if board.needed == 1 {
-            return self.use_up(tid, by.now_ms);
+            self.pending.remove(tid);
+            return Ok(true);
         }
         if let Some(pending) = self.pending.get_mut(tid) {
             pending.approved_by.remove(&by.signer);
@@ -173,7 +182,7 @@ impl Approvals {
         let cancelled_ms = self.cancelled_ms.entry(by.signer).or_default();
         *cancelled_ms = by.signed_ms.max(*cancelled_ms);
         self.prune(board, by.now_ms);
-        Ok(())
+        Ok(false)
     }
 
     /// Removes stale entries: expired approvals, approvals by replaced signers, and old transfer ids and cancellations.
@@ -186,11 +195,16 @@ impl Approvals {
         self.cancelled_ms.retain(|_, ms| now_ms <= ms.saturating_add(MAX_VALID_MS));
     }
 
+    /// Whether the payer's list has the id. From protocol 6 on, only its [record](super::TransferRecord) may have it.
     pub fn is_used(&self, tid: &Label, time_ms: u64) -> bool {
-        self.used.get(&short_hash(tid)).is_some_and(|free_ms| time_ms < *free_ms)
+        self.free_ms(tid).is_some_and(|free_ms| time_ms < free_ms)
     }
 
-    /// How many more transfer ids the payer can use at this time.
+    pub(super) fn free_ms(&self, tid: &Label) -> Option<u64> {
+        self.used.get(&short_hash(tid)).copied()
+    }
+
+    /// How many more transfer ids the payer's list can take at this time.
     pub fn tids_left(&self, now_ms: u64) -> usize {
         TIDS_PER_WEEK.saturating_sub(self.used.values().filter(|free_ms| now_ms < **free_ms).count())
     }
@@ -201,16 +215,13 @@ impl Approvals {
         board.terms.get(&by.signer).copied().ok_or(Violation::NotASigner)
     }
 
-    /// Checks that the id is unused now, and was unused when the command was signed. Otherwise a duplicate that was
-    /// rejected just before the id became reusable could be replayed just afterwards.
-    fn check_unused(&self, tid: &Label, by: &Approver) -> Result<(), Violation> {
-        require!(!self.is_used(tid, by.now_ms.min(by.signed_ms)), TidUsed { tid: tid.clone() });
+    pub(super) fn check_unused(&self, tid: &Label, by: &Approver) -> Result<(), Violation> {
+        require!(!self.is_used(tid, by.earliest_ms()), TidUsed { tid: tid.clone() });
         Ok(())
     }
 
-    fn use_up(&mut self, tid: &Label, now_ms: u64) -> Result<(), Violation> {
+    pub(super) fn list_as_used(&mut self, tid: &Label, now_ms: u64) -> Result<(), Violation> {
         require!(self.tids_left(now_ms) > 0, TooManyTids);
-        self.pending.remove(tid);
         self.used.insert(short_hash(tid), now_ms.saturating_add(WEEK_MS));
         Ok(())
     }

@@ -6,12 +6,13 @@ use std::collections::btree_map::Entry;
 
 use ledger_types::family::{ApplyError, Context};
 use ledger_types::receipt::Event;
-use ledger_types::{Address, Protocol};
+use ledger_types::{Address, NetworkId, Protocol, PublicKey};
 
 use super::address::RecordName;
-use super::names::AccountId;
+use super::names::{AccountId, Label};
 use super::records::{Account, Coin, DecRecord, RecordKind};
 use super::supply::Supply;
+use super::transfer_record::TransferRecord;
 use super::violation::{Violation, require};
 
 pub(super) type Applied<T = ()> = Result<T, ApplyError>;
@@ -25,6 +26,8 @@ pub(super) struct Book<'a> {
 struct BookDraft {
     slots: BTreeMap<Address, BookSlot>,
     events: Vec<Event>,
+    /// The new record of the command's transfer id.
+    transfer: Option<TransferRecord>,
     /// The net change in supply: the totals of the new records minus the totals of the records that they replace.
     difference: Supply,
 }
@@ -42,6 +45,15 @@ impl<'a> Book<'a> {
 
     pub(super) fn protocol(&self) -> Protocol {
         self.context.protocol()
+    }
+
+    pub(super) fn network_id(&self) -> NetworkId {
+        self.context.network_id()
+    }
+
+    /// The key with which a signer signs now, which differs if it is a member that has replaced its admin key.
+    pub(super) fn present_key(&mut self, signer: &PublicKey) -> Applied<PublicKey> {
+        Ok(self.context.admin_keys()?.present(signer))
     }
 
     pub(super) fn setting(&mut self, key: &str) -> Applied<Option<String>> {
@@ -74,6 +86,20 @@ impl<'a> Book<'a> {
         self.replace(&record.name(), Some(record))
     }
 
+    /// Returns the stored record of a transfer id, or a new record if none exists.
+    pub(super) fn transfer(&mut self, account: AccountId, tid: &Label) -> Applied<TransferRecord> {
+        let Some(value) = self.context.get_transfer(&TransferRecord::key(account, tid))? else {
+            return Ok(TransferRecord::unused(account, tid.clone()));
+        };
+        let record = TransferRecord::decode(&value)?;
+        require!(record.account == account && record.tid == *tid, Unreadable);
+        Ok(record)
+    }
+
+    pub(super) fn put_transfer(&mut self, record: TransferRecord) {
+        self.draft.transfer = Some(record);
+    }
+
     pub(super) fn delete(&mut self, name: &RecordName) -> Applied {
         self.replace(name, None)
     }
@@ -92,13 +118,16 @@ impl<'a> Book<'a> {
 
     /// Writes the changes to state.
     pub(super) fn commit(self) -> Applied {
-        let BookDraft { slots, events, difference } = self.draft;
+        let BookDraft { slots, events, transfer, difference } = self.draft;
         require!(difference.coins_add_up() && difference.unbalanced_token().is_none(), Unbalanced);
         for (address, slot) in slots.into_iter().filter(|(_, slot)| slot.is_changed) {
             match slot.record {
                 Some(record) => self.context.set(address, record.encode())?,
                 None => self.context.delete(address)?,
             }
+        }
+        if let Some(record) = transfer {
+            self.context.set_transfer(&TransferRecord::key(record.account, &record.tid), record.encode())?;
         }
         for event in events {
             self.context.add_event(&event.event_type, event.attributes, event.data)?;

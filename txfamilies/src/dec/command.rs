@@ -6,13 +6,14 @@ use std::fmt;
 use std::str::FromStr;
 
 use borsh::{BorshDeserialize, BorshSerialize};
+use data_encoding::HEXLOWER;
 
-use super::approvals::Signers;
+use super::approvals::{Signers, digest};
 use super::decimal::Decimal;
 use super::names::{AccountId, Label, TokenId};
 use super::violation::Violation;
 
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Command {
     /// A vote to issue the coin.
     Emission(Box<Charter>),
@@ -51,7 +52,7 @@ pub enum Command {
 }
 
 /// An action by an account. It is executed once enough owners have approved it.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Order {
     Options(AccountOptions),
     Pay {
@@ -112,6 +113,54 @@ pub enum Order {
 }
 
 impl Command {
+    /// The command without the parts that change when a caller asks for the same again: a hold's end may be given as a
+    /// duration, and a purchase pays whoever owns the target now.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn as_requested(&self) -> Self {
+        let mut command = self.clone();
+        match &mut command {
+            Self::Order(Order::Hold { until_ms, .. }) => *until_ms = 0,
+            Self::Order(Order::Pay { to, purchase: Some(purchase), .. }) => *to = purchase.target,
+            _ => {}
+        }
+        command
+    }
+
+    /// The command as the record of its transfer id keeps it. Only the texts of a target could make that large, so their
+    /// hash stands for them.
+    pub(super) fn abridged(mut self) -> Self {
+        if let Self::Order(Order::Target { listing, .. }) = &mut self
+            && !listing.texts.is_empty()
+        {
+            let key = "sha256".parse().expect("invariant: a short word is a label");
+            listing.texts = [(key, HEXLOWER.encode(&digest(&listing.texts)))].into();
+        }
+        self
+    }
+
+    /// Whether this command asks for the same as an earlier one with its transfer id.
+    pub fn repeats(&self, earlier: &Self) -> bool {
+        let [mut new, mut old] = [self, earlier].map(Self::as_requested);
+        // A settlement need not say which hold of that name it means.
+        if let Self::Order(Order::Settle { made_by: new, .. }) = &mut new
+            && let Self::Order(Order::Settle { made_by: old, .. }) = &mut old
+            && (new.is_none() || old.is_none())
+        {
+            *new = *old;
+        }
+        new == old || new.abridged() == old
+    }
+
+    /// The Borsh encoding, as in the record of a transfer id.
+    pub fn to_bytes(&self) -> Vec<u8> {
+        borsh::to_vec(self).expect("invariant: writing to a vector does not fail")
+    }
+
+    pub fn from_bytes(bytes: &[u8]) -> Result<Self, Violation> {
+        borsh::from_slice(bytes).map_err(|_| Violation::Unreadable)
+    }
+
     pub fn verb(&self) -> &'static str {
         match self {
             Self::Emission(_) => "emission",
@@ -185,7 +234,7 @@ pub struct CoinDetails {
 }
 
 /// A change to the coin's admin, issuers or signers. Fields that are `None` stay unchanged.
-#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Appointment {
     pub admin: Option<AccountId>,
     pub issuers: Option<Signers>,
@@ -193,7 +242,7 @@ pub struct Appointment {
 }
 
 /// An update to an account's options. Fields that are `None` stay unchanged.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct AccountOptions {
     pub limit: Option<Decimal>,
     pub spend_period: Option<u64>,
@@ -201,7 +250,7 @@ pub struct AccountOptions {
 }
 
 /// A reserve of coins that have been issued but not yet paid to an account.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum CoinPool {
     Foundation,
     Minting,
@@ -249,14 +298,14 @@ pub struct Invoice {
     pub until_ms: Option<u64>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Purchase {
     pub target: AccountId,
     /// The invoice's number.
     pub number: Option<Label>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Settlement {
     /// Pays the payee.
     Release,
@@ -289,7 +338,7 @@ impl TokenKind {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Quantity {
     Amount(Decimal),
     Item(Label),

@@ -13,6 +13,7 @@ use super::decimal::Decimal;
 use super::names::{AccountId, Label, TokenId};
 use super::payload::Payload;
 use super::rules::CLOCK_SKEW_MS;
+use super::transfer_record::Reuse;
 use crate::client::UnsignedTransaction;
 
 /// The maximum age of an offer. It is far shorter than the week after which a transfer id can be reused, so an old
@@ -58,7 +59,9 @@ impl Offer {
     /// The buyer's payment, which expires with the offer. The buyer must sign it and name the signer of the transfer as
     /// its batcher.
     pub fn payment(&self) -> UnsignedTransaction {
-        self.payment_payload().transaction(self.buyer).after(self.transfer.id.to_string())
+        self.payment_payload()
+            .recorded_transaction(self.buyer, Reuse::AfterAWeek)
+            .after(self.transfer.id.to_string())
     }
 
     /// The deadline for the seller to post the payment.

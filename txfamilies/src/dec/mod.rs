@@ -1,4 +1,4 @@
-//! The dec family, version 1.0, implements a network's money. It provides a single coin that is issued once, accounts
+//! The dec family implements a network's money. It provides a single coin that is issued once, accounts
 //! with one or more owners, holds (escrow), things for sale, and tokens that any account may define. It is compatible
 //! with the original DGT's `dec` command, which these modules call the legacy client.
 //!
@@ -7,6 +7,8 @@
 //! - `rules` checks that the signer is authorized, and executes the command, buffering its changes in a `Book`.
 //! - `book` checks that the changes neither create nor lose coins or tokens, and writes them to state.
 //! - `stored` encodes each record (see `records`), along with a copy in the legacy client's format (see `legacy`).
+//!
+//! `transfer_record` has the rules by which a transfer id pays only once, and `transfer` finds out what became of one.
 
 mod address;
 mod approvals;
@@ -23,6 +25,8 @@ mod records;
 mod rules;
 mod stored;
 mod supply;
+mod transfer;
+mod transfer_record;
 mod violation;
 mod words;
 
@@ -43,6 +47,11 @@ pub use records::{
 };
 #[doc(hidden)]
 pub use rules::Dec;
+pub(crate) use rules::OnceFamily;
 #[doc(hidden)]
 pub use supply::Supply;
+#[doc(hidden)]
+pub use transfer::TransferSource;
+pub use transfer::{Payer, PendingTransfer, Transfer, TransferStatus};
+pub use transfer_record::{Cancellation, Execution, Reuse, TransferRecord};
 pub use violation::Violation;

@@ -151,9 +151,9 @@ rules! {
             "The signer is not authorized for this account"
         NoTid "`burn`, `cancel` and commands that need several approvals have a transfer id."
             "This command needs a transfer id"
-        TidUsed { tid: Label } "A payer cannot reuse a transfer id for 7 days. The three pools count as one payer."
+        TidUsed { tid: Label } "A payer cannot reuse a transfer id for 7 days, or ever with `once`. The pools are one payer."
             "The transfer id {tid} has already been used"
-        TooManyTids "An account uses at most 1,000 transfer ids in 7 days."
+        TooManyTids "Before protocol 6, or without `record_only`, an account uses at most 1,000 transfer ids in 7 days."
             "The account has used 1000 transfer ids in the last 7 days"
         DifferentCommand { tid: Label } "All approvals must be for the same command, and within 7 days of the first."
             "The transfer id {tid} belongs to a different pending command"
@@ -221,6 +221,10 @@ rules! {
             "The item {item} has already been minted"
         NotTheHolder { item: Label } "Only the holder of an item may transfer or burn it."
             "The account does not hold the item {item}"
+    }
+    "Version 1.1" {
+        OnceWithoutOrder "Version 1.1 (`once`) takes no payout, no cancellation and no order without a transfer id."
+            "Only an account's order with a transfer id can be sent with once"
     }
 }
 

@@ -9,6 +9,7 @@ use super::decimal::Decimal;
 use super::payload::Payload;
 use super::payload::encode::status;
 use super::records::DecRecord;
+use super::transfer_record::TransferRecord;
 
 /// Writes `, name value` if there is a value.
 fn detail(f: &mut Formatter<'_>, name: &str, value: Option<impl Display>) -> fmt::Result {
@@ -140,5 +141,23 @@ impl Display for DecRecord {
                 None => write!(f, "item {} of {} is burnt", item.name, item.token),
             },
         }
+    }
+}
+
+/// Leaves out an order that awaits approval, since only the account shows whether it still does.
+impl Display for TransferRecord {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let seconds = |time_ms: u64| Decimal::of(time_ms, 3);
+        write!(f, "transfer id {} of {}", self.tid, self.account)?;
+        match &self.execution {
+            Some(done) => {
+                write!(f, " was executed at Unix time {}: {}", seconds(done.time_ms), done.command)?;
+            }
+            None => f.write_str(" has no execution")?,
+        }
+        if self.is_used_for_ever() {
+            f.write_str(", once")?;
+        }
+        detail(f, "id cancelled at Unix time", self.cancellation.map(|it| seconds(it.time_ms)))
     }
 }

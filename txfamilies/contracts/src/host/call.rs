@@ -11,7 +11,7 @@ use ledger_types::family::{ApplyError, Context, ContextError, DecodedValues, Tra
 use ledger_types::proto::client::TransactionHeader;
 use ledger_types::receipt::StateChange;
 use ledger_types::user::User;
-use ledger_types::{Address, NetworkId, Protocol, PublicKey, Transaction, limits};
+use ledger_types::{Address, Hash, NetworkId, Protocol, PublicKey, Transaction, limits};
 use serde_json::{Value, json};
 use txfamilies::container::{Payload, Verb};
 
@@ -160,6 +160,15 @@ impl Context for Called<'_, '_> {
     fn user(&mut self, key: &PublicKey) -> Result<Option<User>, ContextError> {
         self.charge(prices::USER)?;
         self.host.context.user(key)
+    }
+
+    /// Like `set_transfer`, it costs no fuel, so that a deployed contract needs no more than before protocol 6.
+    fn get_transfer(&mut self, key: &Hash) -> Result<Option<Bytes>, ContextError> {
+        self.host.context.get_transfer(key)
+    }
+
+    fn set_transfer(&mut self, key: &Hash, value: Bytes) -> Result<(), ContextError> {
+        self.host.context.set_transfer(key, value)
     }
 
     fn count_steps(&mut self, steps: usize) -> Result<(), ContextError> {

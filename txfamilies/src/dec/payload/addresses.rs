@@ -10,10 +10,21 @@ use crate::dec::address::RecordName::{
 };
 use crate::dec::command::{Command, Order, Quantity};
 use crate::dec::names::{AccountId, TokenId};
+use crate::dec::transfer_record::Reuse;
 
 impl Payload {
     /// Builds the transaction. `signer` is the account of the key that will sign it.
     pub fn transaction(&self, signer: AccountId) -> UnsignedTransaction {
+        self.declare(signer, Reuse::AfterAWeek, self.encode(signer))
+    }
+
+    /// Like [`Self::transaction`], but says `record_only` with a transfer id. From protocol 6 on, such an id does not
+    /// count towards the 1,000 that an account can list.
+    pub fn recorded_transaction(&self, signer: AccountId, reuse: Reuse) -> UnsignedTransaction {
+        self.declare(signer, reuse, self.encode_with_flag(signer, self.tid.is_some()))
+    }
+
+    fn declare(&self, signer: AccountId, reuse: Reuse, encoded: Vec<u8>) -> UnsignedTransaction {
         let outputs = self.outputs(self.by.unwrap_or(signer));
         let mut inputs = [&outputs[..], &[Coin]].concat();
         if let Command::Order(Order::TokenTransfer { token, .. }) = &self.command {
@@ -24,7 +35,7 @@ impl Payload {
         UnsignedTransaction {
             inputs,
             outputs,
-            ..UnsignedTransaction::new("dec", "1.0", &[], self.encode(signer))
+            ..UnsignedTransaction::new("dec", reuse.version(), &[], encoded)
         }
     }
 

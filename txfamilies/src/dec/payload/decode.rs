@@ -21,6 +21,11 @@ const ROLES: &str = "roles are policies of the identity family";
 
 impl Payload {
     pub fn decode(bytes: &[u8]) -> Result<Self, Violation> {
+        Self::decode_with_flag(bytes).map(|(payload, _)| payload)
+    }
+
+    /// Also returns whether the payload says `record_only`.
+    pub(crate) fn decode_with_flag(bytes: &[u8]) -> Result<(Self, bool), Violation> {
         let mut outer = PayloadMap::read(bytes)?.required("val")?.map()?;
         let verb = verb(outer.required("Verb")?.as_str()?)?;
         let name = outer.required("Name")?.reference()?;
@@ -31,6 +36,8 @@ impl Payload {
             value.optional("valid", |it| it.at_most(MAX_VALID_MS / 1_000, "an integer from 0 to 86400"))?;
         let network = value.optional("network", PayloadField::hex_id)?;
         let emitter = value.optional("emitter", PayloadField::text)?;
+        // Older protocols ignore the field, so no value of it may be an error.
+        let is_record_only = value.optional("record_only", PayloadField::flag) == Ok(Some(true));
         let mut fields = arguments(verb, value)?;
         let tid = fields.optional("tid", PayloadField::parse)?;
         require!(tid.is_some() || !["burn", "cancel"].contains(&verb), NoTid);
@@ -39,7 +46,7 @@ impl Payload {
         let reader = CommandReader { name, to, fields };
         let by = reader.acting_account(verb, by)?;
         let command = reader.command(verb)?;
-        Ok(Self {
+        let payload = Self {
             command,
             by,
             tid,
@@ -48,7 +55,8 @@ impl Payload {
             valid: valid.unwrap_or(Self::DEFAULT_VALID),
             network,
             emitter,
-        })
+        };
+        Ok((payload, is_record_only))
     }
 }
 

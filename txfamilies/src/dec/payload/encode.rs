@@ -17,6 +17,10 @@ use crate::dec::names::{AccountId, Label};
 impl Payload {
     /// Encodes the payload. `signer` is the account of the key that will sign it.
     pub fn encode(&self, signer: AccountId) -> Vec<u8> {
+        self.encode_with_flag(signer, false)
+    }
+
+    pub(super) fn encode_with_flag(&self, signer: AccountId, is_record_only: bool) -> Vec<u8> {
         let verb = self.command.verb();
         let common = map! { "by" => self.by, "now" => self.now.then_some(true), "tid" => self.tid.as_ref() };
         let arguments = merged(arguments(&self.command), common);
@@ -28,6 +32,7 @@ impl Payload {
         let validity = map! {
             "emitter" => self.emitter.clone(),
             "network" => self.network.map(|id| id.to_string()),
+            "record_only" => is_record_only.then_some(true),
             "timestamp" => Numbers::Exact.seconds(self.timestamp_ms),
             "valid" => self.valid,
         };

@@ -10,6 +10,7 @@ use crate::dec::book::{Applied, Book};
 use crate::dec::command::Order;
 use crate::dec::names::{AccountId, Label};
 use crate::dec::records::{Account, CoinVotes, Owners, PayoutApprovals};
+use crate::dec::transfer_record::TransferRecord;
 use crate::dec::violation::{Violation, require};
 use crate::settings::authorized_keys;
 
@@ -18,6 +19,7 @@ impl Act<'_> {
         &self,
         book: &mut Book<'_>,
         order: &Order,
+        record: Option<TransferRecord>,
         action: impl FnOnce(&mut Book<'_>) -> Applied,
     ) -> Applied {
         if let Order::Options(_) = order {
@@ -26,15 +28,28 @@ impl Act<'_> {
             require!(book.has(&RecordName::Account(self.account))?, NoAccount { account: self.account });
         }
         let (mut account, owners) = self.acting_account(book)?;
-        let digest = order_digest(book, order)?;
-        let tally = account.approvals.approve(&owners, &self.by, self.payload.tid.as_ref(), digest)?;
+        let order = as_approved(book, order)?;
+        let tally = match record {
+            Some(mut record) => {
+                let tally = self.approve_recorded(&mut account.approvals, &owners, order, &mut record)?;
+                book.put_transfer(record);
+                tally
+            }
+            None => self.approve_listed(&mut account.approvals, &owners, digest(&order))?,
+        };
         book.put(account)?;
         self.conclude(book, tally, action)
     }
 
-    pub(super) fn cancel_as_owner(&self, book: &mut Book<'_>) -> Applied {
+    pub(super) fn cancel_as_owner(&self, book: &mut Book<'_>, record: Option<TransferRecord>) -> Applied {
         let (mut account, owners) = self.acting_account(book)?;
-        account.approvals.cancel(&owners, &self.by, self.tid()?)?;
+        match record {
+            Some(mut record) => {
+                self.cancel_recorded(&mut account.approvals, &owners, &mut record)?;
+                book.put_transfer(record);
+            }
+            None => self.cancel_listed(&mut account.approvals, &owners)?,
+        }
         book.put(account)
     }
 
@@ -46,7 +61,7 @@ impl Act<'_> {
         let issuers = book.coin()?.issuers;
         let tid = self.payload.tid.as_ref();
         let mut approvals = tid.map(|tid| payout_approvals(book, tid)).transpose()?.unwrap_or_default();
-        let tally = approvals.approve(&issuers, &self.by, tid, digest(&self.payload.command))?;
+        let tally = self.approve_listed(&mut approvals, &issuers, digest(&self.payload.command))?;
         if let Some(tid) = tid {
             book.put(PayoutApprovals { tid: tid.clone(), approvals })?;
         }
@@ -56,7 +71,7 @@ impl Act<'_> {
     pub(super) fn cancel_as_issuer(&self, book: &mut Book<'_>) -> Applied {
         let tid = self.tid()?;
         let mut approvals = payout_approvals(book, tid)?;
-        approvals.cancel(&book.coin()?.issuers, &self.by, tid)?;
+        self.cancel_listed(&mut approvals, &book.coin()?.issuers)?;
         book.put(PayoutApprovals { tid: tid.clone(), approvals })
     }
 
@@ -109,19 +124,19 @@ impl Act<'_> {
         Ok((Account { is_opened: true, ..account }, owners))
     }
 
-    fn tid(&self) -> Result<&Label, Violation> {
+    pub(super) fn tid(&self) -> Result<&Label, Violation> {
         self.payload.tid.as_ref().ok_or(Violation::NoTid)
     }
 }
 
-/// The hash that owners approve. When a hold is released or refunded, the hash includes the id of the transaction that
+/// The order that owners approve. When a hold is released or refunded, it includes the id of the transaction that
 /// created the hold, so approvals do not carry over to a later hold with the same name.
-fn order_digest(book: &mut Book<'_>, order: &Order) -> Applied<[u8; 32]> {
+fn as_approved(book: &mut Book<'_>, order: &Order) -> Applied<Order> {
     let mut order = order.clone();
     if let Order::Settle { name, payer, made_by, .. } = &mut order {
         *made_by = Some(holds::find(book, *payer, name)?.made_by);
     }
-    Ok(digest(&order))
+    Ok(order)
 }
 
 fn payout_approvals(book: &mut Book<'_>, tid: &Label) -> Applied<Approvals> {

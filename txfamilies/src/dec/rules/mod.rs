@@ -8,6 +8,7 @@ mod holds;
 mod payments;
 mod sales;
 mod tokens;
+mod transfer_ids;
 
 use ledger_types::family::{Context, FamilyDescription, TransactionFamily};
 use ledger_types::{Protocol, PublicKey, Transaction};
@@ -18,6 +19,7 @@ use super::book::{Applied, Book};
 use super::command::{Command, Order};
 use super::names::AccountId;
 use super::payload::{Payload, VERBS};
+use super::transfer_record::{IdTerms, Reuse, TransferRecord};
 use super::violation::{Violation, require};
 
 /// How far a client's clock may be ahead of the block's time.
@@ -44,39 +46,64 @@ impl TransactionFamily for Dec {
         true
     }
 
+    fn keeps_transfers(&self) -> bool {
+        true
+    }
+
     fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Applied {
-        let payload = Payload::decode(&transaction.payload).map_err(|violation| match violation {
-            Violation::TargetName { .. } if context.protocol() < Protocol::V3 => Violation::InvalidAccount,
-            other => other,
-        })?;
-        let key = &transaction.signer;
-        check_validity(&payload, key, context)?;
-        let by = Approver {
-            signer: AccountId::of_key(key),
-            transaction: transaction.id.0,
-            signed_ms: payload.timestamp_ms,
-            now_ms: context.block_time_ms(),
-        };
-        let mut book = Book::new(context);
-        Act { payload: &payload, key, by, account: payload.by.unwrap_or(by.signer) }.run(&mut book)?;
-        book.commit()
+        apply(transaction, context, Reuse::AfterAWeek)
     }
 }
 
-/// Checks that a command is valid for this signer, in this network, at this time.
-fn check_validity(payload: &Payload, signer: &PublicKey, context: &mut dyn Context) -> Applied {
-    if let Some(emitter) = payload.emitter.as_ref().filter(|emitter| **emitter != signer.to_string()) {
-        // DGT's clients name the key with which they sign.
-        let admin_keys = context.admin_keys()?;
-        require!(*emitter == admin_keys.present(signer).to_string(), ForeignEmitter);
+/// Version 1.1 of the family: an order that uses its transfer id for ever.
+pub(crate) struct OnceFamily;
+
+impl TransactionFamily for OnceFamily {
+    fn describe(&self) -> FamilyDescription {
+        FamilyDescription { version: Reuse::Never.version(), ..Dec.describe() }
     }
-    if let Some(named) = payload.network {
-        require!(named == context.network_id(), ForeignNetwork { named });
+
+    fn since(&self) -> Protocol {
+        Protocol::V6
     }
-    let now_ms = context.block_time_ms();
-    require!(now_ms <= payload.expires_ms(), Expired { valid: payload.valid });
-    require!(payload.timestamp_ms <= now_ms.saturating_add(CLOCK_SKEW_MS), Postdated);
-    Ok(())
+
+    fn steps_per_byte(&self) -> usize {
+        Dec.steps_per_byte()
+    }
+
+    fn takes_roles(&self) -> bool {
+        true
+    }
+
+    fn keeps_transfers(&self) -> bool {
+        true
+    }
+
+    fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Applied {
+        apply(transaction, context, Reuse::Never)
+    }
+}
+
+fn apply(transaction: &Transaction, context: &mut dyn Context, reuse: Reuse) -> Applied {
+    let (payload, is_record_only) =
+        Payload::decode_with_flag(&transaction.payload).map_err(|violation| match violation {
+            Violation::TargetName { .. } if context.protocol() < Protocol::V3 => Violation::InvalidAccount,
+            other => other,
+        })?;
+    let key = &transaction.signer;
+    let by = Approver {
+        signer: AccountId::of_key(key),
+        transaction: transaction.id.0,
+        signed_ms: payload.timestamp_ms,
+        now_ms: context.block_time_ms(),
+    };
+    let terms = IdTerms { reuse, is_record_only };
+    let act = Act { payload: &payload, key, by, account: payload.by.unwrap_or(by.signer), terms };
+    let mut book = Book::new(context);
+    let record = act.free_record(&mut book)?;
+    act.check_validity(&mut book)?;
+    act.run(&mut book, record)?;
+    book.commit()
 }
 
 /// A command and its sender.
@@ -86,19 +113,35 @@ struct Act<'a> {
     by: Approver,
     /// The account on whose behalf the signer claims to act. The `authority` module checks this claim.
     account: AccountId,
+    terms: IdTerms,
 }
 
 impl Act<'_> {
-    fn run(&self, book: &mut Book<'_>) -> Applied {
+    /// Checks that the command is valid for this signer, in this network, at this time.
+    fn check_validity(&self, book: &mut Book<'_>) -> Applied {
+        let Self { payload, key, by, .. } = self;
+        if let Some(emitter) = payload.emitter.as_ref().filter(|emitter| **emitter != key.to_string()) {
+            // DGT's clients name the key with which they sign.
+            require!(*emitter == book.present_key(key)?.to_string(), ForeignEmitter);
+        }
+        if let Some(named) = payload.network {
+            require!(named == book.network_id(), ForeignNetwork { named });
+        }
+        require!(by.now_ms <= payload.expires_ms(), Expired { valid: payload.valid });
+        require!(payload.timestamp_ms <= by.now_ms.saturating_add(CLOCK_SKEW_MS), Postdated);
+        Ok(())
+    }
+
+    fn run(&self, book: &mut Book<'_>, record: Option<TransferRecord>) -> Applied {
         match &self.payload.command {
             Command::Emission(charter) => self.as_voter(book, |book| self.issue(book, charter)),
             Command::Appoint(appointment) => self.as_voter(book, |book| coin::appoint(book, appointment)),
             Command::Payout { pool, to, amount } => {
                 self.as_issuer(book, |book| self.pay_out(book, *pool, *to, *amount))
             }
-            Command::Order(order) => self.as_owner(book, order, |book| self.execute(book, order)),
+            Command::Order(order) => self.as_owner(book, order, record, |book| self.execute(book, order)),
             Command::CancelPayout => self.cancel_as_issuer(book),
-            Command::Cancel => self.cancel_as_owner(book),
+            Command::Cancel => self.cancel_as_owner(book, record),
             Command::Faucet { to, amount } => self.faucet(book, *to, *amount),
             Command::Open { options, owners } => self.open(book, options, owners.as_ref()),
             Command::Alias { alias, account } => self.alias(book, *alias, *account),

@@ -1,0 +1,168 @@
+//! The record of an account's transfer id, which makes a payment idempotent.
+//!
+//! Before protocol 6, an account only has a list of the ids that it has used. Every payment rewrites that list, so it
+//! is capped, and it does not say what an id paid. From protocol 6 on, each order or cancellation with an id also
+//! writes a record of its own, which is never deleted.
+//!
+//! An id must be free in both places. Released commands know only the list, so an id still enters it unless all its
+//! commands say `record_only`. Approvals stay in the account, where released checkers look for them.
+//!
+//! # Invariants
+//!
+//! - **D1** An account's id executes at most once within 7 days, and never again after it did with [`Reuse::Never`].
+//! - **D2** No client says "not paid" of a paid id that is still in use (`dgt_client::Wallet`).
+//! - **D3** A finished payment with `record_only` makes no later payment cost more.
+//! - **D5** Coins and tokens are conserved (`book`), and protocols 1 to 5 give the same blocks as ever.
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use bytes::Bytes;
+use ledger_types::hash::sha256;
+use ledger_types::{Address, Hash, transfer};
+
+use super::approvals::{Approver, WEEK_MS};
+use super::command::Command;
+use super::names::{AccountId, Label};
+use super::violation::Violation;
+
+/// The first byte of a record. A later protocol can tell its own layout from this one by it.
+const LAYOUT: u8 = 0;
+/// The `free_ms` of an id that is used for ever.
+pub(super) const NEVER_MS: u64 = u64::MAX;
+
+/// When an order's transfer id can pay again.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
+pub enum Reuse {
+    #[default]
+    AfterAWeek,
+    /// Called `once` elsewhere. The order is also rejected if its id has ever paid. It needs protocol 6.
+    Never,
+}
+
+impl Reuse {
+    /// The version of the family that asks for it. It is no field of the payload, because older protocols would ignore
+    /// that, and pay.
+    pub fn version(self) -> &'static str {
+        match self {
+            Self::AfterAWeek => "1.0",
+            Self::Never => "1.1",
+        }
+    }
+
+    pub fn of_version(version: &str) -> Option<Self> {
+        [Self::AfterAWeek, Self::Never].into_iter().find(|reuse| reuse.version() == version)
+    }
+
+    /// What it adds to the description of an order.
+    #[doc(hidden)]
+    pub fn remark(self) -> &'static str {
+        match self {
+            Self::AfterAWeek => "",
+            Self::Never => ", once",
+        }
+    }
+}
+
+/// What a command, or all approvals of an order together, ask of the transfer id.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(super) struct IdTerms {
+    pub(super) reuse: Reuse,
+    /// Whether the id stays out of the account's list.
+    pub(super) is_record_only: bool,
+}
+
+impl IdTerms {
+    /// The terms that keep the promises to both signers.
+    pub(super) fn and(self, other: Self) -> Self {
+        Self {
+            reuse: self.reuse.max(other.reuse),
+            is_record_only: self.is_record_only && other.is_record_only,
+        }
+    }
+}
+
+/// The order of its fields is that of the stored bytes (docs/reference/transfer-ids.md).
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct TransferRecord {
+    pub account: AccountId,
+    pub tid: Label,
+    /// The time from which the id can be used again, or 0 if it has never been used.
+    pub(super) free_ms: u64,
+    /// The cancellation that voided the id, unless an order was executed since.
+    pub cancellation: Option<Cancellation>,
+    /// The latest execution. Only a later one replaces it.
+    pub execution: Option<Execution>,
+    /// It counts only while the account has approvals for the id, since those lapse without a transaction.
+    pub(super) proposal: Option<Proposal>,
+}
+
+/// A command that took effect.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Execution {
+    /// The id of the transaction that had the last approval.
+    pub transaction: [u8; 64],
+    pub time_ms: u64,
+    pub command: Command,
+}
+
+/// A `cancel` by the only signer that a payer needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Cancellation {
+    pub transaction: [u8; 64],
+    pub time_ms: u64,
+}
+
+/// An order that awaits approval.
+#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub(super) struct Proposal {
+    pub(super) terms: IdTerms,
+    pub(super) command: Command,
+}
+
+impl TransferRecord {
+    pub fn address(account: AccountId, tid: &Label) -> Address {
+        transfer::address(&Self::key(account, tid))
+    }
+
+    pub fn decode(value: &[u8]) -> Result<Self, Violation> {
+        let fields = value.strip_prefix(&[LAYOUT]).ok_or(Violation::Unreadable)?;
+        borsh::from_slice(fields).map_err(|_| Violation::Unreadable)
+    }
+
+    /// Whether the id can never pay again.
+    pub fn is_used_for_ever(&self) -> bool {
+        self.free_ms == NEVER_MS
+    }
+
+    pub(super) fn unused(account: AccountId, tid: Label) -> Self {
+        Self { account, tid, free_ms: 0, cancellation: None, execution: None, proposal: None }
+    }
+
+    /// All accounts have the same length, so no two pairs give the same text.
+    pub(super) fn key(account: AccountId, tid: &Label) -> Hash {
+        sha256(&[account.to_string().as_bytes(), tid.as_str().as_bytes()])
+    }
+
+    pub(super) fn encode(&self) -> Bytes {
+        borsh::to_vec(&(LAYOUT, self)).expect("invariant: writing to a vector does not fail").into()
+    }
+
+    pub(super) fn is_free(&self, by: &Approver, reuse: Reuse) -> bool {
+        let has_paid = reuse == Reuse::Never && self.execution.is_some();
+        self.free_ms <= by.earliest_ms() && !has_paid
+    }
+
+    pub(super) fn execute(&mut self, Proposal { terms, command }: Proposal, by: &Approver) {
+        self.free_ms = match terms.reuse {
+            Reuse::AfterAWeek => by.now_ms.saturating_add(WEEK_MS),
+            Reuse::Never => NEVER_MS,
+        };
+        self.execution = Some(Execution { transaction: by.transaction, time_ms: by.now_ms, command });
+        self.cancellation = None;
+        self.proposal = None;
+    }
+
+    pub(super) fn void(&mut self, by: &Approver) {
+        self.free_ms = by.now_ms.saturating_add(WEEK_MS);
+        self.cancellation = Some(Cancellation { transaction: by.transaction, time_ms: by.now_ms });
+    }
+}
