@@ -169,6 +169,11 @@ pub(crate) fn routes() -> Vec<Route> { vec![
         json("BalanceChangeList", "A page of changes. `with` is the other account, or the name of a pool."),
         &[CountInvalid, HeadNotFound, PagingInvalid, SortInvalid, InvalidResourceId, BatchNotFound, StateNotKept,
             AccountInvalid, AccountNotFound, HistoryNotKept]),
+    route(READ, "/dec/accounts/{account}/transfer", dec::transfer::fetch, "getTransfer",
+        "What has become of an account's transfer id", &[PathAccount, TransferId, Head, After],
+        json("TransferAnswer", "The id at the time of the block. All ids of an account that does not exist are free."),
+        &[InvalidResourceId, HeadNotFound, BatchNotFound, StateNotKept, AccountInvalid, HistoryNotKept,
+            TransferIdInvalid]),
     route(READ, "/dec/aliases", dec::aliases, "getAliases", "The aliases of accounts, oldest first",
         &[Text("account", "The accounts, separated by commas."), Head, After],
         json("Aliases", "At most 200 aliases in use, found among the ledger's first 10,000. `id` is the hash of the \

@@ -7,7 +7,7 @@ use dgt_api_types::{
     CastVote, Certificate, Coin, Container, Data, ErrorAnswer, Family, Gate, Health, History, HolderReport,
     Inclusion, KeyName, LegacyGate, List, LiveBlocks, Match, NamedRows, Network, Outcome, Pinned, Receipt,
     Rejection, ResultSet, RevisionList, Row, RowChangeList, RowProof, Simulation, SimulationRequest,
-    Snapshot, Speed, SqlRequest, StateProof, StateValue, Status, Transaction, Vertex, View,
+    Snapshot, Speed, SqlRequest, StateProof, StateValue, Status, Transaction, Transfer, Vertex, View,
 };
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
@@ -60,6 +60,7 @@ pub(super) fn all() -> Map<String, Value> {
         ("TopologyAnswer", of!(Answer<Network>)),
         ("TransactionAnswer", of!(Answer<Transaction>)),
         ("TransactionList", of!(List<Transaction>)),
+        ("TransferAnswer", of!(Pinned<Transfer>)),
         ("VertexAnswer", of!(Pinned<Vertex>)),
         ("VertexList", of!(List<Vertex>)),
         ("Views", of!(Answer<Vec<View>>)),

@@ -14,6 +14,7 @@ pub(crate) enum Parameter {
     /// A text parameter with this name and description.
     Text(&'static str, &'static str),
     RowKey,
+    TransferId,
     Head,
     Start,
     Limit,
@@ -68,6 +69,10 @@ impl Parameter {
                 ("path", "name", true, schema, "The container's name (case-insensitive).")
             }
             Text(name, description) => ("query", *name, false, json!({"type": "string"}), *description),
+            TransferId => {
+                let schema = json!({"type": "string", "minLength": 1, "maxLength": 64});
+                ("query", "id", true, schema, "The transfer id, of up to 64 bytes. Write a `+` as `%2B`.")
+            }
             RowKey => {
                 let description = "The row's key. Give a composite key as a JSON array, any other as text.";
                 ("query", "key", true, json!({"type": "string"}), description)

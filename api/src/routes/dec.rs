@@ -1,6 +1,7 @@
 //! `/dec`: the coin, its accounts and their histories, for wallets.
 
 mod records;
+pub(crate) mod transfer;
 
 use std::iter::successors;
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! Blocks, batches, transactions, receipts and state values.
 
-use ledger_types::{Address, BatchId, BlockId, Hash, TransactionId, VoteKey};
+use ledger_types::{Address, BatchId, BlockId, Hash, TransactionId, VoteKey, receipt};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -145,6 +145,26 @@ pub struct Receipt {
     #[schemars(with = "Hex<128>")]
     pub id: TransactionId,
     pub state_changes: Vec<StateChange>,
+}
+
+impl From<Receipt> for receipt::Receipt {
+    fn from(Receipt { data, events, id, state_changes }: Receipt) -> Self {
+        let event = |Event { attributes, data, event_type }| receipt::Event {
+            event_type,
+            attributes: attributes.into_iter().map(|pair| (pair.key, pair.value)).collect(),
+            data: data.0,
+        };
+        let change = |StateChange { address, kind, value }| receipt::StateChange {
+            address,
+            value: (kind == ChangeKind::Set).then_some(value.0),
+        };
+        Self {
+            transaction: id,
+            state_changes: state_changes.into_iter().map(change).collect(),
+            events: events.into_iter().map(event).collect(),
+            data: data.into_iter().map(|data| data.0).collect(),
+        }
+    }
 }
 
 /// When a transaction was committed, and the events of its receipt.

@@ -85,10 +85,24 @@ pub struct Account {
     pub limit: String,
     pub on: bool,
     pub owners: Signers,
+    /// The orders that await approval. Nodes before version 0.5.0 leave them out.
+    #[serde(default)]
+    pub pending: Vec<PendingSummary>,
     pub spend_period: u64,
     pub tokens: Vec<Holding>,
     /// Whether holds or tokens may be missing.
     pub truncated: bool,
+}
+
+/// An order that awaits approval. The route for its transfer id says what it does.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(inline)]
+pub struct PendingSummary {
+    #[schemars(with = "Vec<AccountId>")]
+    pub approved_by: Vec<String>,
+    /// The transfer id.
+    pub id: String,
+    pub lapses_ms: U64,
 }
 
 /// Coins that an account has set aside for a payee.
@@ -163,8 +177,8 @@ pub struct Alias {
     pub name: Option<String>,
 }
 
-struct Amount;
+pub(crate) struct Amount;
 schema!(Amount {"type": "string", "pattern": r"^-?[0-9]+(\.[0-9]+)?$"});
 
-struct AccountId;
+pub(crate) struct AccountId;
 schema!(AccountId {"type": "string", "pattern": "^0x[0-9a-f]{44}$"});

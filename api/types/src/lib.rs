@@ -28,6 +28,7 @@ mod streams;
 mod time;
 #[doc(hidden)]
 pub mod transfer;
+mod transfer_ids;
 
 pub use activity::{Interval, LiveBlocks, Percentiles, Speed, TimedVertex, View, ViewOutcome};
 pub use admin::{
@@ -40,7 +41,8 @@ pub use chain::{
     StateValue, Transaction, TransactionHeader, Vertex,
 };
 pub use coin::{
-    Account, AccountSummary, Alias, Aliases, BalanceChange, Coin, Hold, Holding, Pools, Signers, TokenKind,
+    Account, AccountSummary, Alias, Aliases, BalanceChange, Coin, Hold, Holding, PendingSummary, Pools,
+    Signers, TokenKind,
 };
 pub use containers::{
     Column, Container, ContainerKind, PrivateColumns, ResultSet, Row, RowChange, RowChangeList, RowProof,
@@ -74,6 +76,7 @@ pub use status::{
 };
 pub use streams::{BlockCommit, DeltaChange, StateDelta, SubscriptionMessage, SubscriptionRequest};
 pub use time::{chain_time_ms, time_ahead_ms};
+pub use transfer_ids::{Cancellation, Execution, Order, PendingOrder, Transfer, TransferStatus};
 
 // The rest is there for the other crates of dgt.
 #[doc(hidden)]

@@ -49,6 +49,7 @@ pub(super) fn account_shape(state: StateAtHeight<'_>, name: &str) -> ApiResult<s
     // accounts with the same prefix.
     let own_holds = holds.iter().take(LISTED).filter(|it| it.payer == account.id);
     let own_holdings = holdings.iter().take(LISTED).filter(|it| it.account == account.id);
+    let owners = account.signers(|| coin(state))?;
     Ok(shape::Account {
         account: id,
         address,
@@ -57,7 +58,8 @@ pub(super) fn account_shape(state: StateAtHeight<'_>, name: &str) -> ApiResult<s
         holds: own_holds.map(|it| hold(it, &account)).collect(),
         limit,
         on,
-        owners: signers(&account.signers(|| coin(state))?),
+        owners: signers(&owners),
+        pending: pending(&account, &owners, state.block_time_ms()?),
         spend_period,
         tokens: own_holdings.map(holding).collect(),
         truncated: holds.len().max(holdings.len()) > LISTED,
@@ -74,6 +76,17 @@ pub(super) fn summary(account: &Account) -> AccountSummary {
         on: account.is_on,
         spend_period: account.limits.spend_period,
     }
+}
+
+fn pending(account: &Account, owners: &Board, time_ms: u64) -> Vec<shape::PendingSummary> {
+    let mut approvals = account.approvals.clone();
+    approvals.prune(owners, time_ms);
+    let summaries = approvals.pending.iter().map(|(tid, pending)| shape::PendingSummary {
+        approved_by: pending.approved_by.keys().map(AccountId::to_string).collect(),
+        id: text(tid),
+        lapses_ms: U64(pending.lapses_ms),
+    });
+    summaries.collect()
 }
 
 fn hold(hold: &Hold, payer: &Account) -> shape::Hold {

@@ -1,0 +1,193 @@
+//! `/dec/accounts/{account}/transfer`: what has become of a transfer id.
+
+use std::cmp::Ordering;
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::http::Uri;
+use bytes::Bytes;
+use dgt_api_types::{self as shape, Base64, U64};
+use ledger::reader::ReadError;
+use ledger_types::receipt::{Receipt, StateChange};
+use ledger_types::{Address, TransactionId};
+use txfamilies::dec::{
+    AccountId, Command, Label, Order, Payload, Quantity, Reuse, Settlement, Transfer, TransferRecord,
+    TransferSource, TransferStatus, Violation,
+};
+use txfamilies::describe;
+
+use super::records::{parse_account, text};
+use crate::http::call::Call;
+use crate::http::envelope;
+use crate::http::error::{ApiResult, ErrorKind};
+use crate::reading::committed::{StateAtHeight, header_at, oldest_block};
+use crate::reading::shared::ApiContext;
+
+/// `GET /dec/accounts/{account}/transfer?id=`. The id is no part of the path, where proxies would rewrite `..` and `/`.
+pub(crate) async fn fetch(State(shared): State<Arc<ApiContext>>, uri: Uri, call: Call) -> ApiResult {
+    let account = parse_account(call.segment_before_last())?;
+    let id = call.query.get("id").filter(|id| !was_garbled(id, uri.query().unwrap_or_default()));
+    let tid: Label = id.and_then(|id| id.parse().ok()).ok_or(ErrorKind::TransferIdInvalid)?;
+    shared
+        .heavy(move |shared| {
+            let (pin, state) = shared.state_at(call.query.head()?)?;
+            let transfer = Transfer::find(&state, account.into(), &tid)?;
+            Ok(envelope::pinned(transfer_shape(account, &transfer), &call.percent_encoded(), pin.id))
+        })
+        .await
+}
+
+/// Whether decoding has replaced bytes that are no UTF-8. A paid id that was sent in Latin-1 would be answered as free.
+fn was_garbled(id: &str, raw_query: &str) -> bool {
+    const ENCODED_REPLACEMENT: &str = "%EF%BF%BD";
+    id.contains(char::REPLACEMENT_CHARACTER) && !raw_query.to_ascii_uppercase().contains(ENCODED_REPLACEMENT)
+}
+
+impl TransferSource for StateAtHeight<'_> {
+    type Error = ReadError;
+
+    fn height(&self) -> u64 {
+        self.height
+    }
+
+    fn time_ms(&self) -> Result<u64, ReadError> {
+        self.block_time_ms()
+    }
+
+    fn state(&self, address: &Address) -> Result<Option<Bytes>, ReadError> {
+        self.reader.proven_state(address, self.height)
+    }
+
+    fn first_write(
+        &self,
+        time_ms: u64,
+        address: &Address,
+        is_wanted: impl Fn(&[u8]) -> bool,
+    ) -> Result<Option<Receipt>, ReadError> {
+        let Some(height) = height_at(*self, time_ms)? else { return Ok(None) };
+        let is_meant = |change: &StateChange| {
+            change.address == *address && change.value.as_deref().is_some_and(&is_wanted)
+        };
+        let mut found = None;
+        self.reader.for_each_receipt(height, |encoded| {
+            if found.is_none() {
+                let receipt = Receipt::decode(Bytes::copy_from_slice(encoded))
+                    .map_err(|error| ReadError::damaged("receipt", format!("of block {height}"), error))?;
+                found = receipt.state_changes.iter().any(is_meant).then_some(receipt);
+            }
+            Ok::<(), ReadError>(())
+        })?;
+        Ok(found)
+    }
+
+    fn payload(&self, id: TransactionId) -> Result<Option<Payload>, ReadError> {
+        let found = match self.reader.transaction(&id) {
+            Err(ReadError::Pruned { .. }) => None,
+            found => found?,
+        };
+        Ok(found.and_then(|it| {
+            describe::dec_command(&it.header.family_name, &it.header.family_version, &it.payload)
+        }))
+    }
+
+    fn unreadable(&self, violation: Violation) -> ReadError {
+        ReadError::damaged("state", "of the dec family", violation)
+    }
+}
+
+/// A binary search for the block of exactly this time, among those that the node has. Each is later than its parent.
+fn height_at(state: StateAtHeight<'_>, time_ms: u64) -> Result<Option<u64>, ReadError> {
+    let mut heights = oldest_block(state.reader)..state.height.saturating_add(1);
+    while !heights.is_empty() {
+        let middle = heights.start.midpoint(heights.end);
+        match header_at(state.reader, middle)?.time_ms.cmp(&time_ms) {
+            Ordering::Less => heights.start = middle + 1,
+            Ordering::Equal => return Ok(Some(middle)),
+            Ordering::Greater => heights.end = middle,
+        }
+    }
+    Ok(None)
+}
+
+fn transfer_shape(account: AccountId, transfer: &Transfer) -> shape::Transfer {
+    let once = transfer.is_used_for_ever();
+    shape::Transfer {
+        account: account.to_string(),
+        address: TransferRecord::address(account, &transfer.tid),
+        block_num: U64(transfer.height),
+        cancellation: transfer.cancellation.map(|cancellation| shape::Cancellation {
+            time_ms: U64(cancellation.time_ms),
+            transaction_id: TransactionId(cancellation.transaction),
+        }),
+        execution: transfer.execution.as_ref().map(|execution| shape::Execution {
+            order: order_shape(&execution.command),
+            time_ms: U64(execution.time_ms),
+            transaction_id: TransactionId(execution.transaction),
+        }),
+        free_ms: (transfer.free_ms > 0 && !once).then_some(U64(transfer.free_ms)),
+        id: text(&transfer.tid),
+        once,
+        pending: transfer.pending.as_ref().map(|pending| shape::PendingOrder {
+            approved_by: pending.approved_by.iter().map(AccountId::to_string).collect(),
+            lapses_ms: U64(pending.lapses_ms),
+            needed: pending.needed,
+            once: pending.reuse == Reuse::Never,
+            order: pending.command.as_ref().map(order_shape),
+            transaction_id: pending.transaction,
+        }),
+        status: match transfer.status() {
+            TransferStatus::Free => shape::TransferStatus::Free,
+            TransferStatus::Pending => shape::TransferStatus::Pending,
+            TransferStatus::Cancelled => shape::TransferStatus::Cancelled,
+            TransferStatus::Done => shape::TransferStatus::Done,
+            TransferStatus::Used => shape::TransferStatus::Used,
+        },
+        time_ms: U64(transfer.time_ms),
+    }
+}
+
+fn order_shape(command: &Command) -> shape::Order {
+    let mut shape = shape::Order {
+        amount: None,
+        encoded: Base64(command.to_bytes().into()),
+        name: None,
+        text: command.to_string(),
+        to: None,
+        token: None,
+        verb: command.verb().to_owned(),
+    };
+    let Command::Order(order) = command else { return shape };
+    shape.to = receiver(order).map(AccountId::to_string);
+    match order {
+        Order::Pay { amount, .. } | Order::Burn { amount } => shape.amount = Some(amount.to_string()),
+        Order::Hold { name, amount, .. } => {
+            shape.name = Some(text(name));
+            shape.amount = Some(amount.to_string());
+        }
+        Order::Settle { name, .. } => shape.name = Some(text(name)),
+        Order::TokenDefine { token, .. } => shape.token = Some(token.to_string()),
+        Order::TokenMint { token, quantity, .. }
+        | Order::TokenTransfer { token, quantity, .. }
+        | Order::TokenBurn { token, quantity } => {
+            shape.token = Some(token.to_string());
+            match quantity {
+                Quantity::Amount(amount) => shape.amount = Some(amount.to_string()),
+                Quantity::Item(item) => shape.name = Some(text(item)),
+            }
+        }
+        Order::Options(_) | Order::Target { .. } | Order::Govern { .. } => {}
+    }
+    shape
+}
+
+fn receiver(order: &Order) -> Option<&AccountId> {
+    match order {
+        Order::Pay { to, .. }
+        | Order::Hold { payee: to, .. }
+        | Order::Settle { how: Settlement::Release, payee: to, .. }
+        | Order::Settle { how: Settlement::Refund, payer: to, .. }
+        | Order::TokenMint { to, .. }
+        | Order::TokenTransfer { to, .. } => Some(to),
+        _ => None,
+    }
+}
