@@ -26,10 +26,10 @@ const MAY_IMPORT: &[(&str, &str)] = &[
     ("api-types", "types"),
     ("api", "types ledger txfamilies dashboard api-types"),
     ("component", "types ledger api api-types"),
-    ("client", "types txfamilies genesis api-types"),
+    ("client", "types txfamilies genesis api-types agent"),
     ("agent", ""),
     ("hsm", "agent"),
-    ("node", "types ledger txfamilies contracts consensus genesis api api-types client component sql agent"),
+    ("node", "types ledger txfamilies contracts consensus genesis api api-types client component sql"),
     (
         "dgt",
         "types ledger txfamilies contracts consensus genesis api api-types client component sql import mirror node tests",

@@ -83,6 +83,9 @@ pub enum Error {
     /// What the node sent does not prove what it claims.
     #[error(transparent)]
     Proof(#[from] ProofError),
+    /// The key has not signed, for example because its agent is gone. Nothing was sent.
+    #[error("{0}")]
+    Signing(std::io::Error),
 }
 
 impl Error {
@@ -170,7 +173,7 @@ impl fmt::Display for Refusal {
 impl std::error::Error for Refusal {}
 
 /// A server's text, which must not control the terminal that shows the error. It keeps its lines.
-fn escaped(text: &str) -> String {
+pub(crate) fn escaped(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for character in text.replace("\r\n", "\n").chars() {
         match character.is_control() && !matches!(character, '\n' | '\t') {

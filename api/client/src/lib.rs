@@ -1,6 +1,8 @@
 #![doc = include_str!("../README.md")]
 #![forbid(unsafe_code)]
 
+#[cfg(unix)]
+mod agent_key;
 mod client;
 mod conditions;
 mod contracts;
@@ -25,12 +27,16 @@ mod stream;
 mod submit;
 mod subscription;
 mod time;
+mod transfers;
 mod transport;
+mod wallet;
 
 pub use bytes::Bytes;
 pub use ureq::http::{Method, StatusCode};
 pub use {dgt_api_types as api, genesis, ledger_types as types, serde_json as json, txfamilies as families};
 
+#[cfg(unix)]
+pub use agent_key::{AgentError, AgentKey, InvalidAgentKey};
 pub use client::{Builder, Client};
 pub use contracts::{Declare, Prepared};
 pub use credentials::Credentials;
@@ -43,9 +49,10 @@ pub use signer::Signer;
 pub use signing::{new_key, new_nonce, parse_key, sign, sign_final};
 pub use submit::{Pipeline, Posted};
 pub use subscription::{BlockEvent, Subscription};
+pub use wallet::{Approval, Payment, PaymentError, Wallet};
 
 // The rest is there for the other crates of dgt.
 #[doc(hidden)]
 pub mod url;
 #[doc(hidden)]
-pub use {runs::Run, session::Session, transport::pinned::Pins};
+pub use {runs::Run, session::Session, transport::pinned::Pins, wallet::Standing, wallet::check_transfer_id};

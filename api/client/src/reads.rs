@@ -242,7 +242,7 @@ impl Client {
         Ok(TransactionProof { transaction, network: history.network_file, receipt })
     }
 
-    fn data<T: DeserializeOwned>(&self, request: &Request) -> Result<T> {
+    pub(crate) fn data<T: DeserializeOwned>(&self, request: &Request) -> Result<T> {
         self.call::<Data<T>>(request).map(|answer| answer.data)
     }
 }

@@ -1,35 +1,60 @@
 //! Signs for whom the ledger sees: a role, a member, or the key itself.
 
+use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use dgt_api_types::{Simulation, SimulationRequest};
 use ledger_types::acting::Actor;
-use ledger_types::proto::client::Batch;
-use ledger_types::{PrivateKey, PublicKey, contract, nonce};
-use txfamilies::UnsignedTransaction;
+use ledger_types::proto::client::{Batch, Transaction};
+use ledger_types::{PrivateKey, PublicKey, Signature, contract, nonce};
 use txfamilies::dec::{AccountId, Decimal, Label, Order, Payload};
+use txfamilies::{BatchSigner, UnsignedTransaction};
 
 use crate::client::Client;
-use crate::error::Result;
-use crate::signing::{new_nonce, sign_final};
+use crate::error::{Error, Result};
+use crate::signing::new_nonce;
 
 /// Before protocol 5, anybody can post a rejected order again until it expires.
-const VALID_SECONDS: u64 = 300;
+pub(crate) const VALID_SECONDS: u64 = 300;
+/// Any round above 0 makes a rejection final.
+const FIRST_ROUND: u64 = 1;
 
-/// A key, and for whom it acts. Each of its batches is like those of [`sign_final`]: to retry, commit the same one again.
+/// A key, and for whom it acts. Each of its batches is like those of [`sign_final`](crate::sign_final): to retry, commit
+/// the same one again.
 #[derive(Clone)]
 pub struct Signer {
-    client: Client,
-    key: PrivateKey,
+    pub(crate) client: Client,
+    key: Arc<dyn BatchSigner<Error = io::Error> + Send + Sync>,
     id: PublicKey,
     actor: Option<Actor>,
+}
+
+/// Gives all kinds of keys the same type of error.
+struct AnyKey<K>(K);
+
+impl<K: BatchSigner> BatchSigner for AnyKey<K> {
+    type Error = io::Error;
+
+    fn public_key(&self) -> PublicKey {
+        self.0.public_key()
+    }
+
+    fn try_sign(&self, message: &[u8]) -> io::Result<Signature> {
+        self.0.try_sign(message).map_err(|error| io::Error::other(error.to_string()))
+    }
 }
 
 impl Client {
     /// A key that acts for itself, or for the member whose later admin key it is. That takes one request.
     pub fn signer(&self, key: &PrivateKey) -> Result<Signer> {
+        self.signer_with(key.clone())
+    }
+
+    /// Like [`Client::signer`], with any kind of key, such as an `AgentKey`.
+    pub fn signer_with(&self, key: impl BatchSigner + Send + Sync + 'static) -> Result<Signer> {
         let id = self.id_of(&key.public_key())?;
-        Ok(Signer { client: self.at_newest(), key: key.clone(), id, actor: None })
+        Ok(self.signer_seen_as(key, id, None))
     }
 
     /// A user's key that signs everything for one of its roles. `member` is a name or an id.
@@ -37,8 +62,29 @@ impl Client {
     /// # Errors
     /// [`ErrorKind::FreshUnsupported`](dgt_api_types::ErrorKind::FreshUnsupported) before protocol 5.
     pub fn act_as(&self, key: &PrivateKey, member: &str, role: &str) -> Result<Signer> {
+        self.act_as_with(key.clone(), member, role)
+    }
+
+    /// Like [`Client::act_as`], with any kind of key, such as an `AgentKey`.
+    pub fn act_as_with(
+        &self,
+        key: impl BatchSigner + Send + Sync + 'static,
+        member: &str,
+        role: &str,
+    ) -> Result<Signer> {
         let actor = self.role_of(member, role)?;
-        Ok(Signer { client: self.at_newest(), key: key.clone(), id: actor.key(), actor: Some(actor) })
+        Ok(self.signer_seen_as(key, actor.key(), Some(actor)))
+    }
+
+    /// For a caller that has found out itself for whom the key acts.
+    #[doc(hidden)]
+    pub fn signer_seen_as(
+        &self,
+        key: impl BatchSigner + Send + Sync + 'static,
+        id: PublicKey,
+        actor: Option<Actor>,
+    ) -> Signer {
+        Signer { client: self.at_newest(), key: Arc::new(AnyKey(key)), id, actor }
     }
 }
 
@@ -59,15 +105,23 @@ impl Signer {
 
     /// Signs transactions as one batch. Those without a nonce get a random one.
     pub fn sign(&self, transactions: impl IntoIterator<Item = UnsignedTransaction>) -> Result<Batch> {
-        let mut transactions = Vec::from_iter(transactions);
-        if let Some(actor) = &self.actor {
-            let network = self.client.network_id()?;
-            for UnsignedTransaction { nonce: own, .. } in &mut transactions {
-                let unique = if own.is_empty() { self.new_nonce()? } else { own.clone() };
-                *own = nonce::acting_as(network, actor, &unique);
-            }
+        let signed = transactions.into_iter().map(|transaction| self.sign_transaction(transaction));
+        self.key.round_of(signed.collect::<Result<_>>()?, FIRST_ROUND).map_err(Error::Signing)
+    }
+
+    pub(crate) fn sign_transaction(&self, mut transaction: UnsignedTransaction) -> Result<Transaction> {
+        if transaction.nonce.is_empty() {
+            transaction.nonce = self.new_nonce()?;
         }
-        sign_final(&self.key, transactions).map_err(|error| self.client.unsigned(&error))
+        if let Some(actor) = &self.actor {
+            transaction.nonce = nonce::acting_as(self.client.network_id()?, actor, &transaction.nonce);
+        }
+        self.key.sign_transaction(&transaction, &self.key.public_key()).map_err(Error::Signing)
+    }
+
+    /// Whether the ledger sees another key than the one that signs.
+    pub(crate) fn is_for_another(&self) -> bool {
+        self.id != self.key.public_key()
     }
 
     /// Like [`Client::sign_call`].
@@ -77,7 +131,8 @@ impl Signer {
     }
 
     /// Signs an order of [`Signer::account`], such as a payment. It is valid for 5 minutes, and is rejected if it needs
-    /// more approvals, or if the account has used the transfer id within 7 days.
+    /// more approvals, or if the account has used the transfer id within 7 days. An account can give 1,000 such
+    /// orders a week. A [`Wallet`](crate::Wallet) has no such limit, and tells a repeat from a failure.
     pub fn sign_order(&self, order: Order, transfer_id: Label) -> Result<Batch> {
         self.sign([self.payload(order, transfer_id, self.client.now_ms()?)?.transaction(self.account())])
     }
@@ -94,18 +149,28 @@ impl Signer {
         lasts: Duration,
         (contract, version, payload): (&str, &str, impl Into<Vec<u8>>),
     ) -> Result<Batch> {
-        let (payee, now_ms) = (AccountId::of_key(&contract::signer(contract)), self.client.now_ms()?);
-        let until_ms = now_ms.saturating_add(lasts.as_millis().try_into().unwrap_or(u64::MAX));
-        let hold = Order::Hold { name: transfer_id.clone(), payee, amount, until_ms, arbiter: Some(payee) };
+        let now_ms = self.client.now_ms()?;
+        let hold = hold_for(contract, amount, transfer_id.clone(), now_ms, lasts);
         let hold = self.payload(hold, transfer_id, now_ms)?;
-        let call = UnsignedTransaction {
+        self.sign([
+            hold.transaction(self.account()),
+            self.call_after(&hold, (contract, version, payload.into()))?,
+        ])
+    }
+
+    /// The call that follows a hold in its batch, and expires with it.
+    pub(crate) fn call_after(
+        &self,
+        hold: &Payload,
+        (contract, version, payload): (&str, &str, Vec<u8>),
+    ) -> Result<UnsignedTransaction> {
+        Ok(UnsignedTransaction {
             // No simulation sees the hold, so none can tell the addresses.
             inputs: vec![String::new()],
             outputs: vec![String::new()],
             nonce: nonce::expiring(self.client.network_id()?, hold.expires_ms(), self.new_nonce()?),
-            ..UnsignedTransaction::new(contract, version, &[], payload.into())
-        };
-        self.sign([hold.transaction(self.account()), call])
+            ..UnsignedTransaction::new(contract, version, &[], payload)
+        })
     }
 
     fn payload(&self, order: Order, transfer_id: Label, now_ms: u64) -> Result<Payload> {
@@ -127,4 +192,11 @@ impl Signer {
     fn new_nonce(&self) -> Result<String> {
         new_nonce().map_err(|error| self.client.unsigned(&error))
     }
+}
+
+/// A hold whose payee and arbiter is a contract.
+pub(crate) fn hold_for(contract: &str, amount: Decimal, name: Label, now_ms: u64, lasts: Duration) -> Order {
+    let payee = AccountId::of_key(&contract::signer(contract));
+    let until_ms = now_ms.saturating_add(lasts.as_millis().try_into().unwrap_or(u64::MAX));
+    Order::Hold { name, payee, amount, until_ms, arbiter: Some(payee) }
 }

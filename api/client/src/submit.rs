@@ -45,7 +45,17 @@ impl Client {
     /// As [`Client::commit`]. If the batch is committed but its receipts cannot be read, [`Error::Undecided`] too, so
     /// that no caller takes it for a failure. Committing the same batch again is safe.
     pub fn commit_for_receipts(&self, batch: &Batch, patience: Duration) -> Result<Vec<Receipt>> {
-        let status = self.decide(batch, &[], patience, true)?;
+        let status = committed(self.decide(batch, &[], patience, true)?)?;
+        self.receipts_of(batch, status, patience)
+    }
+
+    /// The receipts of a committed batch. Fails only with [`Error::Undecided`].
+    pub(crate) fn receipts_of(
+        &self,
+        batch: &Batch,
+        status: BatchStatus,
+        patience: Duration,
+    ) -> Result<Vec<Receipt>> {
         let ids = || batch.transactions.iter().map(|transaction| &transaction.header_signature);
         let is_whole =
             |receipts: &Vec<Receipt>| receipts.iter().map(|it| it.id.to_string()).eq(ids().cloned());
@@ -58,11 +68,13 @@ impl Client {
     }
 
     pub(crate) fn commit_with(&self, batch: &Batch, bodies: &[Bytes], patience: Duration) -> Result<BatchId> {
-        self.decide(batch, bodies, patience, false).map(|status| status.id)
+        self.decide(batch, bodies, patience, false).and_then(committed).map(|status| status.id)
     }
 
+    /// Returns the status once the batch is committed or rejected.
+    ///
     /// The post itself waits only briefly, so that a node that cannot commit is left almost as soon as without it.
-    fn decide(
+    pub(crate) fn decide(
         &self,
         batch: &Batch,
         bodies: &[Bytes],
@@ -204,13 +216,7 @@ impl Client {
     fn settle(&self, posted: &mut Posted, others: &VecDeque<Posted>) -> Result<BatchStatus> {
         self.follow(slice::from_mut(posted), others, || POLL, is_decided)?;
         let batch = &posted.batches[0];
-        let status = posted.statuses[0].take().ok_or_else(|| undecided(batch, None))?;
-        if status.status == BatchState::Committed {
-            return Ok(status);
-        }
-        let mut reasons = status.invalid_transactions.into_iter().map(|it| it.message);
-        let reason = reasons.find(|it| !it.is_empty()).unwrap_or_else(|| "no reason given".to_owned());
-        Err(Error::Rejected { batch: batch.header_signature.clone(), reason })
+        posted.statuses[0].take().ok_or_else(|| undecided(batch, None))
     }
 
     /// Asks one node after another, each of which may wait for `poll`, until every status `is_enough`. A node that has
@@ -304,6 +310,21 @@ fn is_decided(status: &BatchStatus) -> bool {
     matches!(status.status, BatchState::Committed | BatchState::Invalid)
 }
 
+/// Turns a rejection into an error.
+fn committed(status: BatchStatus) -> Result<BatchStatus> {
+    match rejection_in(&status) {
+        Some(reason) => Err(Error::Rejected { batch: status.id.to_string(), reason: reason.to_owned() }),
+        None => Ok(status),
+    }
+}
+
+/// The reason, unless this decided batch is committed.
+pub(crate) fn rejection_in(status: &BatchStatus) -> Option<&str> {
+    let mut reasons = status.invalid_transactions.iter().map(|it| it.message.as_str());
+    let reason = reasons.find(|it| !it.is_empty()).unwrap_or("no reason given");
+    (status.status != BatchState::Committed).then_some(reason)
+}
+
 fn undecided(batch: &Batch, cause: Option<Error>) -> Error {
     Error::Undecided { batch: batch.header_signature.clone(), cause: cause.map(Box::new) }
 }
@@ -353,7 +374,8 @@ impl Pipeline {
     /// Waits for the oldest batch, and returns it with its outcome. Returns `None` if no batch is in flight.
     pub fn settle(&mut self) -> Option<(Batch, Result<BatchId>)> {
         let mut posted = self.pending.pop_front()?;
-        let outcome = self.client.settle(&mut posted, &self.pending).map(|status| status.id);
+        let outcome =
+            self.client.settle(&mut posted, &self.pending).and_then(committed).map(|status| status.id);
         Some((posted.batches.pop()?, outcome))
     }
 }

@@ -11,9 +11,9 @@ use crate::client::Connection;
 use crate::families::require_protocol;
 use crate::member_ids::admin_keys;
 use crate::{names, users};
-use dgt::home::agent_key::AgentError;
 use dgt::home::keys::read_public;
 use dgt::home::signing_key::SigningKey;
+use dgt_client::AgentError;
 
 /// The key of `member:NAME:ROLE`, or `None` for a text that is no group.
 pub(super) fn role_named(node: &Connection, text: &str) -> Result<Option<PublicKey>> {
@@ -100,11 +100,6 @@ impl Signer {
 
     pub(super) fn actor(&self) -> Option<&Actor> {
         self.actor.as_ref().map(|(_, actor)| actor)
-    }
-
-    /// Whether the ledger sees another key than the one that signs.
-    pub(super) fn is_for_another(&self) -> bool {
-        self.seen != self.key.public_key()
     }
 }
 

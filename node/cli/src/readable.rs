@@ -1,9 +1,10 @@
 //! Adds human-readable fields to JSON documents: times in UTC, and summaries of payloads and state values.
 
 use anyhow::{Result, bail, ensure};
-use dgt_client::api::{self, Receipt, Transaction, U64};
-use ledger_types::receipt::Event;
-use serde_json::Value;
+use dgt_client::api::{Receipt, Transaction, U64};
+use ledger_types::TransactionId;
+use ledger_types::receipt::{self, Event};
+use serde_json::{Value, json};
 use txfamilies::{dec, describe};
 
 use super::client::{Connection, typed};
@@ -84,8 +85,24 @@ fn annotate_by_payload<'a>(
 }
 
 pub(super) fn add_outcome(transaction: &mut Value, command: &dec::Payload, tally: Option<dec::Tally>) {
-    transaction[SUMMARY] = command.summary(tally).into();
+    // What a proof claims has the header's fields at its top.
+    let version = transaction.get("header").unwrap_or(transaction)["family_version"].as_str();
+    let reuse = version.and_then(dec::Reuse::of_version).unwrap_or_default();
+    transaction[SUMMARY] = (command.summary(tally) + reuse.remark()).into();
     transaction[OUTCOME] = command.outcome(tally).into();
+}
+
+/// What a transfer id has executed. Only a payment of coins has `amount` and `to`.
+pub(super) fn execution_document(execution: &dec::Execution) -> Value {
+    let dec::Execution { transaction, time_ms, command } = execution;
+    let mut document = json!({"command": command.to_string(), "time": utc(*time_ms), "transaction": TransactionId(*transaction)});
+    if let dec::Command::Order(dec::Order::Pay { to, amount, .. }) | dec::Command::Payout { to, amount, .. } =
+        command
+    {
+        document["amount"] = amount.to_string().into();
+        document["to"] = to.to_string().into();
+    }
+    document
 }
 
 /// The approvals so far, if the events are those of an approval that executed nothing.
@@ -95,12 +112,7 @@ pub(super) fn tally_of(events: &[Event]) -> Option<dec::Tally> {
 
 /// The events of a receipt, as the families read them.
 pub(super) fn events_of(receipt: Receipt) -> Vec<Event> {
-    let event = |api::Event { attributes, data, event_type }| Event {
-        event_type,
-        attributes: attributes.into_iter().map(|pair| (pair.key, pair.value)).collect(),
-        data: data.0,
-    };
-    receipt.events.into_iter().map(event).collect()
+    receipt::Receipt::from(receipt).events
 }
 
 /// A block's time in UTC, or `None` if the node runs an older version that does not report the time.

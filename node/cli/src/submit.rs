@@ -252,6 +252,8 @@ pub(super) struct NotCommitted {
     text: String,
     /// The reason of the first rejection.
     rejection: Option<String>,
+    /// The status of that batch.
+    verdict: Option<BatchStatus>,
     fate: Fate,
 }
 
@@ -271,7 +273,7 @@ impl NotCommitted {
     pub(super) fn explained(error: &anyhow::Error, lines: &str) -> anyhow::Error {
         let rejection = Self::rejection(error).map(str::to_owned);
         let text = format!("{}{lines}", dgt::reason::reason(error));
-        Self { text, rejection, fate: Self::fate(error) }.into()
+        Self { text, rejection, verdict: Self::verdict(error).cloned(), fate: Self::fate(error) }.into()
     }
 
     pub(super) fn fate(error: &anyhow::Error) -> Fate {
@@ -285,6 +287,10 @@ impl NotCommitted {
 
     pub(super) fn is_conflict(error: &anyhow::Error) -> bool {
         Self::rejection(error).is_some_and(|reason| reason.starts_with(Condition::CONFLICT))
+    }
+
+    pub(super) fn verdict(error: &anyhow::Error) -> Option<&BatchStatus> {
+        error.downcast_ref::<Self>()?.verdict.as_ref()
     }
 
     pub(super) fn rejection(error: &anyhow::Error) -> Option<&str> {
@@ -306,13 +312,14 @@ fn report(out: &mut dyn Write, statuses: &[BatchStatus], start: Instant, is_repe
     if failures.is_empty() {
         return printed;
     }
-    let rejection = statuses.iter().find(|status| status.status == BatchState::Invalid).map(reason);
+    let verdict = statuses.iter().find(|status| status.status == BatchState::Invalid).cloned();
+    let rejection = verdict.as_ref().map(reason);
     let fate = match statuses.iter().all(|it| it.is_final || it.status == BatchState::Committed) {
         true => Fate::Never,
         false if is_repeated => Fate::Open,
         false => Fate::IfPostedAgain,
     };
-    Err(NotCommitted { text: failures.join("\n"), rejection, fate }.into())
+    Err(NotCommitted { text: failures.join("\n"), rejection, verdict, fate }.into())
 }
 
 /// Prints statuses and ids. That nobody reads them is no reason to fail a command that has taken effect.

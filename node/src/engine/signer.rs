@@ -26,8 +26,8 @@ use ledger_types::Signature;
 use parking_lot::Mutex;
 use txfamilies::BatchSigner as _;
 
-use crate::home::agent_key::AgentError;
 use crate::home::signing_key::SigningKey;
+use dgt_client::AgentError;
 
 pub(super) struct VoteSigner {
     key: SigningKey,

@@ -11,9 +11,9 @@ use ledger_types::signature::Curve;
 use ledger_types::{PrivateKey, PublicKey};
 use zeroize::Zeroizing;
 
-use crate::home::agent_key::AgentKey;
 use crate::home::signing_key::SigningKey;
 use crate::text_file::read_text_file;
+use dgt_client::AgentKey;
 
 /// The signature scheme of new admin keys. Sawtooth's clients use the same one.
 pub const ADMIN: Curve = Curve::Secp256k1;

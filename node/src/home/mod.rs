@@ -1,6 +1,5 @@
 //! The layout and permissions of a node's folder: `<home>/{etc,keys,data,logs,backup}`.
 
-pub mod agent_key;
 pub mod company;
 pub mod declared_start;
 pub mod file_system;

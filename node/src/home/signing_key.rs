@@ -5,7 +5,7 @@ use ledger_types::{PrivateKey, PublicKey, Signature};
 use txfamilies::BatchSigner;
 use zeroize::Zeroizing;
 
-use crate::home::agent_key::{AgentError, AgentKey};
+use dgt_client::{AgentError, AgentKey};
 
 #[derive(Clone, Debug)]
 pub enum SigningKey {

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use crate::engine::{EngineHandle, Occasion};
-use crate::home::agent_key::AgentKey;
+use dgt_client::AgentKey;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 

@@ -10,9 +10,9 @@ use ledger_types::signature::Curve;
 
 use crate::ask::{confirm, tell};
 use crate::output::printable;
-use dgt::home::agent_key::AgentKey;
 use dgt::home::keys::{KeyFiles, client_folder, generate};
 use dgt::home::signing_key::SigningKey;
+use dgt_client::AgentKey;
 
 #[derive(Debug, Args)]
 pub(super) struct Keygen {

@@ -47,7 +47,7 @@ pub(super) const COMMON: [(&str, &[&str]); 12] = [
         "dec",
         &[
             "dgt dec emission coin.toml --key net/keys/admin.priv  # issues the coin, once",
-            "dgt dec send bob.pub 100.25 --tid rent-may --key alice.priv",
+            "dgt dec send bob.pub 100.25 --tid bob-1042 --once --key alice.priv",
             "dgt dec balance bob.pub",
         ],
     ),

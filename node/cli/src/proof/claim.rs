@@ -6,16 +6,18 @@ use dgt_client::proof::{Anchor, Proven, ProvenRow};
 use ledger_types::Transaction;
 use ledger_types::receipt::{Receipt, StateChange};
 use serde_json::{Value, json};
+use txfamilies::dec::{Payload, TransferRecord};
 use txfamilies::describe;
 
 use super::answer::{proof, with_block_0};
 use super::source::RECEIPT;
-use crate::readable::{OUTCOME, SUMMARY, add_outcome, tally_of};
+use crate::readable::{OUTCOME, SUMMARY, add_outcome, execution_document, tally_of};
 use dgt::clock::utc;
 
 /// The field for scripts that says whether a command of the family dec was executed. It is null if that is not proven.
 const EXECUTED: &str = "executed";
 const UNPROVEN: &str = "outcome not proven";
+const NO_EXECUTION: &str = "no execution";
 
 /// What the statement of a proof is derived from.
 enum Fact {
@@ -60,6 +62,9 @@ pub(crate) fn proven_document(anchor: &mut Anchor, document: &Value) -> Result<V
 /// A valid proof is easily taken for a proof of payment.
 pub(crate) fn warn_unless_executed(claim: &Value) {
     match (claim[OUTCOME].as_str(), claim[EXECUTED].as_bool()) {
+        (Some(NO_EXECUTION), _) => {
+            eprintln!("warning: this proves no payment: the transfer id was only approved or cancelled");
+        }
         (Some(outcome), Some(false)) => eprintln!(
             "warning: this proves only {outcome}. The last approval executes the command: prove that transaction"
         ),
@@ -106,7 +111,25 @@ fn value(StateProof { address, value, .. }: &StateProof) -> Value {
         None => Some("there is no value".to_owned()),
         Some(value) => describe::state(address, &value.0),
     };
-    json!({"address": address, "kind": "state", "summary": summary, "value": value})
+    let mut claim = json!({"address": address, "kind": "state", "summary": summary, "value": value});
+    // Anybody can store the bytes of a record at an address of their own.
+    let record = value.as_ref().and_then(|value| TransferRecord::decode(&value.0).ok());
+    if let Some(record) = record.filter(|it| TransferRecord::address(it.account, &it.tid) == *address) {
+        add_transfer(&mut claim, &record);
+    }
+    claim
+}
+
+fn add_transfer(claim: &mut Value, record: &TransferRecord) {
+    let execution = record.execution.as_ref();
+    let payload = execution
+        .map(|it| Payload { by: Some(record.account), ..Payload::new(it.command.clone(), it.time_ms) });
+    claim[OUTCOME] = payload.map_or_else(|| NO_EXECUTION.to_owned(), |it| it.outcome(None)).into();
+    claim[EXECUTED] = execution.is_some().into();
+    claim["execution"] = execution.map(execution_document).into();
+    claim["once"] = record.is_used_for_ever().into();
+    claim["payer"] = record.account.to_string().into();
+    claim["tid"] = record.tid.as_str().into();
 }
 
 fn row(proof: &RowProof, ProvenRow { row, container }: ProvenRow) -> Value {

@@ -10,4 +10,4 @@ mod transaction;
 pub(super) use answer::final_block;
 pub(super) use claim::{proven_document, warn_unless_executed};
 pub(super) use source::{Kind, Source};
-pub(super) use transaction::fetch_proof;
+pub(super) use transaction::{fetch_proof, fetch_state_proof};

@@ -1,4 +1,4 @@
-//! Assembles the output of `dgt transaction proof`: everything that `dgt verify-proof` needs, except for the network id.
+//! Assembles a proof for an auditor: everything that `dgt verify-proof` needs, except for the network id.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, bail};
 use dgt_client::api::{Batch, History};
 use dgt_client::proof::Anchor;
 use genesis::NetworkFile;
-use ledger_types::NetworkId;
+use ledger_types::{Address, NetworkId};
 use serde_json::{Value, json};
 
 use super::claim::{proven_document, warn_unless_executed};
@@ -20,7 +20,7 @@ use dgt::text_file::read_text_file;
 /// includes the file `network`, or else the node's network file.
 pub(crate) fn fetch_proof(node: &Connection, id: &str, network: Option<&Path>) -> Result<Value> {
     let fetch = |resource, id: &str| node.data::<Value>(&(path_of(resource, id)? + "/proof"), &[]);
-    let (id, mut transaction) = match fetch("transactions", id) {
+    let (id, transaction) = match fetch("transactions", id) {
         Ok(transaction) => (id.to_owned(), transaction),
         Err(error) => {
             let batch = node.data(&path_of("batches", id)?, &[]).map_err(|_| error)?;
@@ -28,14 +28,25 @@ pub(crate) fn fetch_proof(node: &Connection, id: &str, network: Option<&Path>) -
             (id.clone(), fetch("transactions", &id)?)
         }
     };
+    completed(node, json!({"data": transaction, RECEIPT: fetch("receipts", &id)?}), network)
+}
+
+/// Like [`fetch_proof`], for the value at an address.
+pub(crate) fn fetch_state_proof(node: &Connection, address: &Address) -> Result<Value> {
+    let value: Value = node.data(&format!("/state/{address}"), &[("proof", "true")])?;
+    completed(node, json!({"data": value}), None)
+}
+
+/// Adds the network file and all epochs, and verifies the result.
+fn completed(node: &Connection, mut proof: Value, network: Option<&Path>) -> Result<Value> {
     let (source, text) = network_text(node, network)?;
     let genesis =
         NetworkFile::parse(&text).and_then(|file| file.genesis()).with_context(|| source.clone())?;
     // The proof's list of epochs may be truncated, so replace it with the full history.
-    if let Some(epochs) = transaction.pointer_mut("/block/epochs") {
+    if let Some(epochs) = proof.pointer_mut("/data/block/epochs") {
         *epochs = all_epochs(node, genesis.lineage.current())?.into();
     }
-    let proof = json!({"data": transaction, NETWORK: text, RECEIPT: fetch("receipts", &id)?});
+    proof[NETWORK] = text.into();
     let claim = proven_document(&mut Anchor::of(genesis), &proof).with_context(|| {
         let advice = network.map_or("", |_| " (omit --network to use the node's current file)");
         format!("an auditor would refuse this proof with {source}{advice}")

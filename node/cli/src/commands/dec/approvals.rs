@@ -6,11 +6,10 @@ use anyhow::Result;
 use clap::Args;
 use ledger_types::TransactionId;
 use serde_json::{Value, json};
-use txfamilies::dec::{AccountId, Coin, DecRecord, Label, RecordGroup, RecordName};
+use txfamilies::dec::{AccountId, Coin, DecRecord, Label, Payer, RecordGroup, RecordName};
 
 use super::lookup::Lookup;
-use super::outcome::SignedCommand;
-use super::transfers::{Payer, approvals_in};
+use super::payers::{approvals_in, begun};
 use crate::client::Connection;
 use crate::output::{DocumentStyle, print_document};
 use crate::pages::Window;
@@ -53,10 +52,10 @@ impl ShowApprovals {
         approvals.pending.retain(|tid, _| self.tid.as_ref().is_none_or(|wanted| wanted == tid));
         for (tid, pending) in &approvals.pending {
             let first = TransactionId(pending.transaction);
-            let signed = SignedCommand::fetch(Lookup(&self.connection), first)?;
+            let request = begun(Lookup(&self.connection), payer, tid, pending)?;
             commands.push(json!({
                 "approved_by": Value::from_iter(pending.approved_by.keys().map(AccountId::to_string)),
-                "command": signed.map_or_else(|why| why.to_string(), |it| it.payload.command.to_string()),
+                "command": request.map_or_else(|why| why.to_string(), |it| it.command.to_string()),
                 "lapses": utc(pending.lapses_ms),
                 "needed": signers.needed,
                 "payer": if payer == Payer::Pools { "pools".to_owned() } else { payer.to_string() },

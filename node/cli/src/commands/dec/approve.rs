@@ -6,11 +6,11 @@ use std::io::Write;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::Args;
 use ledger_types::TransactionId;
-use txfamilies::dec::{AccountId, Coin, Command, Hold, Label, Order, PendingCommand, RecordName};
+use txfamilies::dec::{AccountId, Coin, Command, Hold, Label, Order, Payer, PendingCommand, RecordName};
 
 use super::lookup::Lookup;
-use super::outcome::SignedCommand;
-use super::transfers::{EXAMINED, Payer, Stage, Transfer, approve_command, explain_use};
+use super::payers::{EXAMINED, KnownId, Stage};
+use super::standing::{command_line, describe, payer_flag};
 use super::wallet::{AsKey, Wallet};
 use crate::ask::{confirm, tell};
 use crate::output::shell_word;
@@ -43,8 +43,8 @@ impl Approve {
         let by = node.optional_account(self.by.as_deref())?.map(Payer::Account);
         let named = by.or(self.payout.then_some(Payer::Pools));
         let found = match named {
-            Some(payer) => Vec::from_iter(Transfer::find(node, &coin, payer, tid)?),
-            None => Transfer::search(node, &coin, tid, &Window::default())?.0,
+            Some(payer) => Vec::from_iter(KnownId::find(node, &coin, payer, tid)?),
+            None => KnownId::search(node, &coin, signer, tid, &Window::default())?.0,
         };
         let (transfer, pending) = choose(node, &found, signer, tid)?;
         let first = TransactionId(pending.transaction);
@@ -52,20 +52,18 @@ impl Approve {
             self.transaction.is_none_or(|expected| expected == first),
             "nothing was approved: {tid} is now another command, which began with the transaction {first}"
         );
-        let mut signed = SignedCommand::fetch(node, first)?.map_err(|hidden| {
+        let mut request = transfer.request(node)?.map_err(|hidden| {
             anyhow!(
                 "nothing was approved: {tid} is {hidden}. To approve it, send the same command with --tid {} {}",
                 shell_word(tid.as_str()),
-                transfer.payer.flag().join(" ")
+                payer_flag(transfer.payer).join(" ")
             )
         })?;
-        // A command without `by` shows only who really signed it, which may be a role's user or a later admin key.
         let by = if let Payer::Account(id) = transfer.payer { Some(id) } else { None };
-        signed.account = by.unwrap_or(signed.account);
-        let held = pin(node, &coin, &mut signed.payload.command)?;
+        let held = pin(node, &coin, &mut request.command)?;
         let (count, needed) = (pending.approved_by.len(), transfer.signers.needed);
         let approvers = Vec::from_iter(pending.approved_by.keys().map(AccountId::to_string)).join(", ");
-        tell(signed.request(held.as_deref()));
+        tell(request.asks(held.as_deref()));
         tell(format_args!(
             "approved by {approvers} ({count} of {needed}); lapses at {}",
             utc(pending.lapses_ms)
@@ -73,25 +71,26 @@ impl Approve {
         // After an appointment has lowered the threshold, a repeated approval executes the command.
         ensure!(
             count >= needed || !pending.approved_by.contains_key(&signer),
-            "this key has already approved {tid}, and nothing was paid yet; another signer must run:\n  {}",
-            approve_command(node, transfer.payer, tid)
+            "this key has already approved {tid}, which is still pending, {count} of {needed}; another signer must run:\n  {}",
+            command_line(node, "approve", transfer.payer, tid)
         );
         confirm(if count + 1 >= needed { "Approve and execute it?" } else { "Approve it?" })?;
-        let mut repeat_with = if named.is_some() { Vec::new() } else { transfer.payer.flag() };
+        let mut repeat_with = if named.is_some() { Vec::new() } else { payer_flag(transfer.payer) };
         if self.transaction.is_none() {
             repeat_with.extend(["--transaction".to_owned(), first.to_string()]);
         }
-        Wallet { by, tid: Some(self.tid.clone()), repeat_with, ..wallet }.send(out, signed.payload.command)
+        Wallet { by, tid: Some(self.tid.clone()), reuse: request.reuse, repeat_with, ..wallet }
+            .send(out, request.command)
     }
 }
 
 /// The one pending command that the signer can approve, or the reason why there is not exactly one.
 fn choose<'a>(
     node: Lookup<'_>,
-    found: &'a [Transfer],
+    found: &'a [KnownId],
     signer: AccountId,
     tid: &Label,
-) -> Result<(&'a Transfer, &'a PendingCommand)> {
+) -> Result<(&'a KnownId, &'a PendingCommand)> {
     let pending = found.iter().filter_map(|transfer| match &transfer.stage {
         Stage::Pending(pending) => Some((transfer, pending)),
         _ => None,
@@ -101,10 +100,9 @@ fn choose<'a>(
         return Ok(only);
     }
     let mut lines = Vec::new();
-    for (transfer, pending) in own.iter().take(EXAMINED) {
-        let signed = SignedCommand::fetch(node, TransactionId(pending.transaction))?;
-        let request = signed.map_or_else(|why| why.to_string(), |it| it.request(None));
-        lines.push(format!("{request}\n  {}", approve_command(node, transfer.payer, tid)));
+    for (transfer, _) in own.iter().take(EXAMINED) {
+        let request = transfer.request(node)?.map_or_else(|why| why.to_string(), |it| it.asks(None));
+        lines.push(format!("{request}\n  {}", command_line(node, "approve", transfer.payer, tid)));
     }
     ensure!(
         own.is_empty(),
@@ -112,23 +110,24 @@ fn choose<'a>(
         own.len(),
         lines.join("\n")
     );
-    for Transfer { payer, stage, .. } in found.iter().filter(|it| it.has_signer(signer)).take(EXAMINED) {
-        lines.push(match stage {
-            Stage::Used => explain_use(node, *payer, tid, None)?,
-            _ => format!(
+    for KnownId { payer, stage, .. } in found.iter().filter(|it| it.has_signer(signer)).take(EXAMINED) {
+        lines.extend(match stage {
+            Stage::Used => describe(node, *payer, tid)?,
+            _ => Some(format!(
                 "the approvals of {tid} for {payer} have lapsed, and nothing was paid; begin it again"
-            ),
+            )),
         });
     }
-    lines.extend(foreign.iter().take(EXAMINED).map(|(Transfer { payer, .. }, _)| {
+    lines.extend(foreign.iter().take(EXAMINED).map(|(KnownId { payer, .. }, _)| {
         format!(
             "{tid} is pending for {payer}, but the key of {signer} is not one of its signers; check --key and --as"
         )
     }));
     if lines.is_empty() {
         bail!(
-            "no command with the transfer id {tid} is pending for this key: it was never begun, was cancelled or has \
-             lapsed; `dgt dec approvals` lists all that are pending"
+            "no command with the transfer id {tid} is pending for this key: it was never begun, was cancelled, has \
+             lapsed, or was executed over 7 days ago. `dgt dec transfer` tells, and `dgt dec approvals` lists all that \
+             are pending"
         );
     }
     bail!("nothing to approve: {}", lines.join("\n"))

@@ -15,7 +15,7 @@ use ledger_types::proto::client as proto;
 use prost::Message as _;
 use serde::de::IgnoredAny;
 use txfamilies::BatchSigner as _;
-use txfamilies::dec::{Decimal, Offer, Order};
+use txfamilies::dec::{Decimal, Offer, Order, Reuse};
 
 use super::lookup::{Lookup, unless_pruned};
 use super::token::Lot;
@@ -30,6 +30,7 @@ use dgt::text_file::read_text_file;
 pub(crate) enum Exchange {
     /// As the seller, print a signed offer. Nothing is posted.
     #[command(mut_arg("valid", |valid| valid.default_value("3600")))]
+    #[command(mut_arg("once", |once| once.hide(true)))]
     Offer {
         #[command(flatten)]
         lot: Lot,
@@ -103,6 +104,10 @@ impl Exchange {
         match self {
             Self::Offer { lot, to, price, owner } => {
                 let wallet = Wallet { now: true, ..owner.wallet()? };
+                ensure!(
+                    wallet.reuse == Reuse::AfterAWeek,
+                    "an exchange takes no --once; its offer settles at most once"
+                );
                 price.positive_units(wallet.node.coin()?.charter.decimals).context("--price")?;
                 let to = wallet.node.party(&to)?;
                 let quantity = lot.quantity()?;

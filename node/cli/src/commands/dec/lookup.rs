@@ -9,7 +9,8 @@ use ledger_types::receipt::Event;
 use ledger_types::user::Group;
 use ledger_types::{AddressPrefix, Protocol, PublicKey};
 use txfamilies::dec::{
-    AccountId, Alias, Coin, DecRecord, RecordKind, RecordName, Signers, Target, Token, TokenId, Violation,
+    AccountId, Alias, Coin, DecRecord, Label, Payer, RecordKind, RecordName, Signers, Target, Token, TokenId,
+    Transfer, Violation,
 };
 
 use crate::ask::{confirm, tell};
@@ -50,6 +51,10 @@ impl Lookup<'_> {
             let records = items.iter().map(|item| Ok(DecRecord::decode(&item.data.0)?));
             take(&records.collect::<Result<Vec<_>>>()?)
         })
+    }
+
+    pub(super) fn transfer(self, payer: Payer, tid: &Label) -> Result<Transfer> {
+        self.0.ask(|node| node.transfer(payer, tid))
     }
 
     pub(super) fn coin(self) -> Result<Coin> {

@@ -9,11 +9,13 @@ mod exchange;
 mod governance;
 mod lookup;
 mod outcome;
+mod payers;
 mod payments;
 mod reports;
 mod sales;
+mod standing;
 mod token;
-mod transfers;
+mod transfer;
 mod wallet;
 
 use std::io::Write;
@@ -30,6 +32,8 @@ pub(super) enum Dec {
     Payments(payments::Payments),
     #[command(flatten)]
     Reports(reports::Reports),
+    /// Show whether a transfer id has paid, or prove it to an auditor. To pay, use `send`.
+    Transfer(transfer::ShowTransfer),
     /// Show the commands that are waiting for approvals, and who has approved them so far.
     Approvals(approvals::ShowApprovals),
     /// Show the pending command with a transfer id, and approve it. Asks first in a terminal.
@@ -56,6 +60,7 @@ impl Dec {
         match self {
             Self::Payments(command) => command.run(out),
             Self::Reports(command) => command.run(out),
+            Self::Transfer(command) => command.run(out),
             Self::Approvals(command) => command.run(out),
             Self::Approve(command) => command.run(out),
             Self::Account(command) => command.run(out),

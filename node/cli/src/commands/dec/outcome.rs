@@ -6,7 +6,9 @@ use anyhow::Result;
 use ledger_types::contract::Callee;
 use ledger_types::proto::client as proto;
 use ledger_types::{PublicKey, Transaction, TransactionId};
-use txfamilies::dec::{AccountId, BalanceChange, Command, Order, Payload, Settlement, Tally};
+use txfamilies::dec::{
+    AccountId, BalanceChange, Command, Label, Order, Payer, Payload, Reuse, Settlement, Tally,
+};
 
 use super::lookup::{Lookup, unless_pruned};
 use dgt::clock::utc;
@@ -35,6 +37,15 @@ pub(super) struct SignedCommand {
     pub(super) payload: Payload,
     /// The acting account.
     pub(super) account: AccountId,
+    reuse: Reuse,
+}
+
+/// A command, with all that its description needs.
+pub(super) struct Request {
+    pub(super) command: Command,
+    pub(super) payer: Payer,
+    pub(super) tid: Option<Label>,
+    pub(super) reuse: Reuse,
 }
 
 /// What a committed command did.
@@ -49,7 +60,12 @@ pub(super) enum Outcome {
 impl SignedCommand {
     pub(super) fn of(transaction: &proto::Transaction) -> Result<Self> {
         let transaction = Transaction::from_proto(transaction.clone())?;
-        Self::new(transaction.id, &transaction.payload, &transaction.signer)
+        Self::new(
+            transaction.id,
+            &transaction.header.family_version,
+            &transaction.payload,
+            &transaction.signer,
+        )
     }
 
     pub(super) fn fetch(node: Lookup<'_>, id: TransactionId) -> Result<Result<Self, Hidden>> {
@@ -60,27 +76,23 @@ impl SignedCommand {
             return Ok(Err(Hidden::OfContract));
         }
         let signer = found.header.signer_public_key.parse()?;
-        Self::new(id, &found.payload.0, &signer).map(Ok)
+        Self::new(id, &found.header.family_version, &found.payload.0, &signer).map(Ok)
     }
 
-    fn new(id: TransactionId, payload: &[u8], signer: &PublicKey) -> Result<Self> {
+    fn new(id: TransactionId, version: &str, payload: &[u8], signer: &PublicKey) -> Result<Self> {
         let payload = Payload::decode(payload)?;
         Ok(Self {
             id,
             signer: *signer,
             account: payload.by.unwrap_or_else(|| AccountId::of_key(signer)),
             payload,
+            reuse: Reuse::of_version(version).unwrap_or_default(),
         })
     }
 
-    /// What the command asks for. `held` is the amount of the hold that it settles, which no payload has.
-    pub(super) fn request(&self, held: Option<&str>) -> String {
-        let command = &self.payload.command;
-        self.with_tid(match (movement(command, self.account, held), command) {
-            (Some(([verb, _], what)), _) => format!("{verb} {what}"),
-            (None, Command::Order(_) | Command::Cancel) => format!("{command}, by {}", self.account),
-            (None, _) => command.to_string(),
-        })
+    pub(super) fn request(&self) -> Request {
+        let Payload { command, tid, .. } = self.payload.clone();
+        Request { command, payer: self.account.into(), tid, reuse: self.reuse }
     }
 
     /// Reads the receipt. A node that lags behind first waits for the batch `after`.
@@ -90,29 +102,44 @@ impl SignedCommand {
             return Ok(Outcome::Approval(tally));
         }
         let change = events.iter().find_map(BalanceChange::of).map(|change| change.change);
-        let command = &self.payload.command;
-        Ok(match (movement(command, self.account, change.as_deref()), command) {
-            (_, Command::Order(Order::Pay { to, .. })) if change.is_none() => {
-                Outcome::Moved(format!("nothing was paid: {to} is both payer and payee"))
-            }
-            (Some(([_, verb], what)), _) => Outcome::Moved(self.with_tid(format!("{verb} {what}"))),
-            (None, _) => Outcome::Other,
+        Ok(self.request().moved(change.as_deref()).map_or(Outcome::Other, Outcome::Moved))
+    }
+}
+
+/// `held` is the amount of the hold that the command settles, which no payload has.
+impl Request {
+    /// What the command asks for.
+    pub(super) fn asks(&self, held: Option<&str>) -> String {
+        let command = &self.command;
+        self.with_tid(match (movement(command, self.payer, held), command) {
+            (Some(([verb, _], what)), _) => format!("{verb} {what}"),
+            (None, Command::Order(_) | Command::Cancel) => format!("{command}, by {}", self.payer),
+            (None, _) => command.to_string(),
         })
     }
 
+    /// What its execution has moved, if it is a payment.
+    pub(super) fn moved(&self, held: Option<&str>) -> Option<String> {
+        if matches!(self.command, Command::Order(Order::Pay { to, .. }) if self.payer == to.into()) {
+            return Some(format!("nothing was paid: {} is both payer and payee", self.payer));
+        }
+        let ([_, verb], what) = movement(&self.command, self.payer, held)?;
+        Some(self.with_tid(format!("{verb} {what}")))
+    }
+
     fn with_tid(&self, text: String) -> String {
-        self.payload.tid.iter().fold(text, |text, tid| format!("{text}, transfer id {tid}"))
+        self.tid.iter().fold(text, |text, tid| format!("{text}, transfer id {tid}{}", self.reuse.remark()))
     }
 }
 
 /// Whether a command moves coins or tokens.
 pub(super) fn is_payment(command: &Command, account: AccountId) -> bool {
-    movement(command, account, None).is_some()
+    movement(command, account.into(), None).is_some()
 }
 
 /// A verb in the present and the past tense, and what follows it. Co-signers approve these words, so they must have
 /// everything that the command does.
-fn movement(command: &Command, by: AccountId, held: Option<&str>) -> Option<([&'static str; 2], String)> {
+fn movement(command: &Command, by: Payer, held: Option<&str>) -> Option<([&'static str; 2], String)> {
     const PAY: [&str; 2] = ["pay", "paid"];
     const BURN: [&str; 2] = ["burn", "burnt"];
     let order = match command {
@@ -154,16 +181,4 @@ fn movement(command: &Command, by: AccountId, held: Option<&str>) -> Option<([&'
             return None;
         }
     })
-}
-
-/// A command without the parts that change when the same words are typed again: a hold's end may be given as a
-/// duration, and a purchase pays whoever owns the target now.
-pub(super) fn as_typed(command: &Command) -> Command {
-    let mut command = command.clone();
-    match &mut command {
-        Command::Order(Order::Hold { until_ms, .. }) => *until_ms = 0,
-        Command::Order(Order::Pay { to, purchase: Some(purchase), .. }) => *to = purchase.target,
-        _ => {}
-    }
-    command
 }

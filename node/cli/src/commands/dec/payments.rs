@@ -2,12 +2,13 @@
 
 use std::io::Write;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, bail};
 use clap::{Args, Subcommand};
 use txfamilies::dec::{Command, Decimal, Hold, Label, Order, RecordName, Settlement};
 
 use super::delivery::Delivery;
-use super::wallet::{AsKey, AsOwner, Deadline, Wallet};
+use super::standing::describe;
+use super::wallet::{AsKey, AsOwner, Deadline, Wallet, check_spelling};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Payments {
@@ -107,6 +108,7 @@ impl Payments {
             Self::Release(settle) => settle.run(out, Settlement::Release),
             Self::Refund(settle) => settle.run(out, Settlement::Refund),
             Self::Cancel { tid, by, payout, key } => {
+                check_spelling(&tid)?;
                 let wallet = Wallet { tid: Some(tid), ..key.wallet()?.acting_for(by.as_deref())? };
                 wallet.send(out, if payout { Command::CancelPayout } else { Command::Cancel })
             }
@@ -124,6 +126,11 @@ impl Settle {
         let payer = wallet.account_or_own(self.payer.as_deref())?;
         let name = self.name;
         let hold = wallet.node.record::<Hold>(&RecordName::Hold(payer, name.clone()))?;
+        if let (None, Some(tid)) = (&hold, &wallet.tid)
+            && let Some(earlier) = describe(wallet.node, wallet.account().into(), tid)?
+        {
+            bail!("{payer} has no hold named {name}\n{earlier}");
+        }
         let hold = hold.with_context(|| {
             format!(
                 "{payer} has no hold named {name}: it has already been released or refunded, or --payer must name \

@@ -15,7 +15,9 @@ use super::lookup::Lookup;
 use crate::acting::Signer;
 use crate::client::Connection;
 use crate::member_ids::as_id_if_known;
-use crate::output::{Cell, Column, DocumentFormat, DocumentStyle, List, ListStyle, Row, print_document};
+use crate::output::{
+    Cell, Column, DocumentFormat, DocumentStyle, Format, List, ListStyle, Row, print_document, printable,
+};
 use crate::pages::{Window, read_list};
 use dgt::clock::utc;
 use dgt::home::keys::{KeyFiles, client_folder, read_private};
@@ -27,6 +29,7 @@ const HISTORY: &[Column] = &[
     Column { key: "verb", heading: "VERB" },
     Column { key: "with", heading: "WITH" },
     Column { key: "transaction_id", heading: "TRANSACTION" },
+    Column { key: "tid", heading: "TRANSFER_ID" },
 ];
 
 #[derive(Debug, Subcommand)]
@@ -45,6 +48,10 @@ pub(crate) enum Reports {
         whose: Whose,
         #[command(flatten)]
         listing: Listing,
+        /// Add each payment's transfer id to CSV, as the last column. One that looks like a formula gets a leading
+        /// apostrophe. The other formats always have the exact id.
+        #[arg(long)]
+        ids: bool,
     },
     /// Show the coin's details, including its supply and pools.
     Supply {
@@ -118,9 +125,15 @@ impl Reports {
     pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
         match self {
             Self::Balance { whose, style } => balance(out, &whose, style.format),
-            Self::History { whose, listing } => {
+            Self::History { whose, listing, ids } => {
                 let path = format!("/dec/accounts/{}/history", whose.id()?);
-                listing.print(out, &whose.connection, &path, HISTORY, history_row)
+                let (columns, row): (_, fn(&BalanceChange) -> Row) = match (listing.style.format, ids) {
+                    // Scripts count the columns of CSV.
+                    (Format::Csv, false) => (&HISTORY[..HISTORY.len() - 1], history_row),
+                    (Format::Csv, true) => (HISTORY, |entry| with_id(entry, entry.tid.as_deref().map(inert))),
+                    _ => (HISTORY, |entry| with_id(entry, entry.tid.clone())),
+                };
+                listing.print(out, &whose.connection, &path, columns, row)
             }
             Self::Supply { check: true, connection, style } => {
                 check_supply(out, Lookup(&connection), style.format)
@@ -147,6 +160,18 @@ fn history_row(entry: &BalanceChange) -> Row {
     let texts =
         [&utc(entry.time_ms.0), &entry.change, &entry.balance, &entry.verb, &entry.with].map(Cell::shown);
     texts.into_iter().chain([Cell::id(&entry.transaction_id)]).collect()
+}
+
+fn with_id(entry: &BalanceChange, tid: Option<String>) -> Row {
+    let mut row = history_row(entry);
+    row.push(Cell::Json(tid.into()));
+    row
+}
+
+/// Any payer chooses the ids in a payee's history, so neither a spreadsheet nor a terminal may execute one.
+fn inert(tid: &str) -> String {
+    let is_formula = tid.trim_start().starts_with(['=', '+', '-', '@']);
+    format!("{}{}", if is_formula { "'" } else { "" }, printable(tid))
 }
 
 fn check_supply(out: &mut dyn Write, node: Lookup<'_>, format: DocumentFormat) -> Result<()> {

@@ -1,28 +1,38 @@
-//! Signs and submits DEC commands, and reports their outcome.
+//! Signs and submits DEC commands, and reports their outcome. The library's wallet builds and signs them, and decides
+//! what a rejection means. This adds what a person at a shell needs: guards against slips, notes and advice.
 
 use std::io::Write;
 use std::time::{Duration, UNIX_EPOCH};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use clap::Args;
+use dgt_client::Standing;
+use ledger_types::Protocol;
 use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
-use txfamilies::dec::{AccountId, Command, Label, Payload, Tally, Violation};
+use txfamilies::dec::{
+    Account, AccountId, Command, Label, Payer, Payload, RecordName, Reuse, Tally, Violation,
+};
 
 use super::delivery::Delivery;
 use super::lookup::Lookup;
-use super::outcome::{Outcome, SignedCommand, as_typed, is_payment};
-use super::transfers::{
-    Payer, Stage, Transfer, approve_command, can_spare_id, check_own, check_twin, explain_use, is_used,
-};
+use super::outcome::{Outcome, SignedCommand, is_payment};
+use super::payers::{check_own, check_twin, has_records};
+use super::standing::{self, command_line};
 use crate::acting::Signer;
-use crate::ask::tell;
-use crate::attempt::{AlreadyDone, Attempt, Run, Token};
+use crate::ask::{confirm, tell};
+use crate::attempt::{AlreadyDone, Attempt, Lifetime, Run, Token};
 use crate::client::postdated_ms;
+use crate::families::require_protocol;
 use crate::in_flight;
 use crate::signing::Signing;
 use crate::submit::{self, Fate, NotCommitted};
 use dgt::clock::utc;
+
+/// How long a command keeps asking what its rejection means. That lets a balancer find a node that has the block.
+const LOOKUP_PATIENCE: Duration = Duration::from_secs(5);
+/// Before protocol 6, an account has 1,000 ids a week. This many are left to payments that name theirs.
+const RESERVED_IDS: usize = 900;
 
 /// The options for commands in which the signer acts on its own behalf.
 #[derive(Debug, Args)]
@@ -41,6 +51,9 @@ pub(crate) struct AsSigner {
     /// id [default: a random one for a payment that needs no co-signer].
     #[arg(long, value_parser = transfer_id)]
     tid: Option<Label>,
+    /// Use the transfer id for ever instead of for 7 days, so that an invoice is never paid a second time.
+    #[arg(long, requires = "tid")]
+    once: bool,
     /// If the command needs more approvals, have it rejected instead of leaving it pending.
     #[arg(long)]
     now: bool,
@@ -70,7 +83,13 @@ impl AsKey {
 
 impl AsSigner {
     pub(super) fn wallet(&self) -> Result<Wallet<'_>> {
-        Ok(Wallet { tid: self.tid.clone(), now: self.now, ..self.key.wallet()? })
+        let mut reuse = Reuse::AfterAWeek;
+        if self.once {
+            require_protocol(self.key.node().0, Protocol::V6, "--once needs")?;
+            reuse = Reuse::Never;
+        }
+        self.tid.iter().try_for_each(check_spelling)?;
+        Ok(Wallet { tid: self.tid.clone(), reuse, now: self.now, ..self.key.wallet()? })
     }
 }
 
@@ -86,6 +105,7 @@ pub(super) struct Wallet<'a> {
     pub(super) key: Signer,
     pub(super) by: Option<AccountId>,
     pub(super) tid: Option<Label>,
+    pub(super) reuse: Reuse,
     pub(super) now: bool,
     pub(super) valid: u64,
     pub(super) wait: Duration,
@@ -102,6 +122,7 @@ impl<'a> Wallet<'a> {
             key: signing.signer()?,
             by: None,
             tid: None,
+            reuse: Reuse::AfterAWeek,
             now: false,
             valid: Payload::DEFAULT_VALID,
             wait: Duration::from_secs(signing.wait),
@@ -126,6 +147,10 @@ impl<'a> Wallet<'a> {
 
     pub(super) fn send(&self, out: &mut dyn Write, command: impl Into<Command>) -> Result<()> {
         let mut payload = self.payload(command)?;
+        ensure!(
+            self.reuse == Reuse::AfterAWeek || matches!(payload.command, Command::Order(_)),
+            "--once is only for an account's orders; the transfer id of a payout works once in 7 days"
+        );
         if let (Some(tid), None, Command::Order(_) | Command::Cancel) = (&self.tid, self.by, &payload.command)
         {
             check_own(self.node, self.account(), tid, &payload.command)?;
@@ -138,7 +163,11 @@ impl<'a> Wallet<'a> {
         if is_payment && self.by.is_none() && matches!(payload.command, Command::Order(_)) {
             check_twin(self.node, self.account(), &payload.command)?;
         }
-        let attempt = is_payment.then(|| self.make_repeatable(&mut payload, &mut nonce)).transpose()?;
+        let mut attempt = is_payment.then(|| self.make_repeatable(&mut payload, &mut nonce)).transpose()?;
+        if let Some((attempt, tid)) = attempt.as_mut().zip(payload.tid.clone()) {
+            let id_is_used = Violation::TidUsed { tid }.to_string();
+            attempt.lifetime = Some(Lifetime { expires_ms: payload.expires_ms(), id_is_used });
+        }
         self.submit(out, vec![self.sign(&payload, nonce)?], attempt)
     }
 
@@ -147,7 +176,7 @@ impl<'a> Wallet<'a> {
     fn make_repeatable(&self, payload: &mut Payload, nonce: &mut String) -> Result<Attempt> {
         let (signer, account) = (self.key.seen, self.account());
         let mut intent =
-            format!("dec {:?} {signer} {account} {:?}", payload.network, as_typed(&payload.command));
+            format!("dec {:?} {signer} {account} {:?}", payload.network, payload.command.as_requested());
         intent.extend(self.delivery.as_ref().map(Delivery::json));
         if let Some(tid) = &self.tid {
             return Attempt::with_token(&intent, tid.as_str());
@@ -172,23 +201,24 @@ impl<'a> Wallet<'a> {
         Ok(attempt)
     }
 
+    fn of_library(&self) -> Result<dgt_client::Wallet> {
+        let Signer { key, seen, .. } = self.key.clone();
+        let signer = self.node.0.client()?.signer_seen_as(key, seen, self.key.actor().cloned());
+        let mut wallet = dgt_client::Wallet::new(signer).waiting_for(LOOKUP_PATIENCE);
+        if let Some(account) = self.by {
+            wallet = wallet.of_account(account);
+        }
+        Ok(if self.reuse == Reuse::Never { wallet.once() } else { wallet })
+    }
+
     pub(super) fn payload(&self, command: impl Into<Command>) -> Result<Payload> {
-        let command = command.into();
-        // Whoever reads an order would otherwise take the real signer's account. Other commands must not have `by`.
-        let is_named = self.key.is_for_another() && matches!(command, Command::Order(_));
-        Ok(Payload {
-            by: self.by.or(is_named.then(|| self.account())),
-            tid: self.tid.clone(),
-            now: self.now,
-            valid: self.valid,
-            network: Some(self.node.0.network_id()?),
-            ..Payload::new(command, self.node.0.signing_ms()?)
-        })
+        let payload =
+            self.of_library()?.payload(command.into(), self.tid.clone(), self.node.0.signing_ms()?)?;
+        Ok(Payload { now: self.now, valid: self.valid, ..payload })
     }
 
     pub(super) fn sign(&self, payload: &Payload, nonce: String) -> Result<proto::Transaction> {
-        let transaction = payload.transaction(self.account()).with_nonce(nonce);
-        Ok(self.key.sign_transaction(&transaction, &self.key.public_key())?)
+        Ok(self.of_library()?.sign(payload, nonce)?)
     }
 
     /// Submits transactions in one batch, and says what they did.
@@ -199,7 +229,7 @@ impl<'a> Wallet<'a> {
         attempt: Option<Attempt>,
     ) -> Result<()> {
         let commands = transactions.iter().map(SignedCommand::of).collect::<Result<Vec<_>>>()?;
-        let requests = commands.iter().map(|command| command.request(None));
+        let requests = commands.iter().map(|command| command.request().asks(None));
         let what = Vec::from_iter(requests.chain(self.delivery.as_ref().map(Delivery::request))).join("; ");
         let call = self.delivery.as_ref().map(|delivery| delivery.sign(&self.key, &transactions[0]));
         let call = self.delivery.as_ref().zip(call.transpose()?);
@@ -249,10 +279,10 @@ impl<'a> Wallet<'a> {
                 let done = if is_payment(command, signed.account) { "paid" } else { "changed" };
                 tell(format_args!(
                     "approval {approvals} of {needed}, nothing {done} yet: {}",
-                    signed.request(None)
+                    signed.request().asks(None)
                 ));
                 if let Some((payer, tid)) = transfer {
-                    let approve = approve_command(self.node, payer, tid);
+                    let approve = command_line(self.node, "approve", payer, tid);
                     tell(format_args!(
                         "a co-signer approves it, with its own --key and any --as, by:\n  {approve}"
                     ));
@@ -261,53 +291,68 @@ impl<'a> Wallet<'a> {
                 writeln!(out, "{approvals} of {needed} have approved {subject}")?;
             }
             (_, Command::Cancel | Command::CancelPayout, Some((payer, tid))) => {
-                tell(match Transfer::find(self.node, &self.node.coin()?, payer, tid)?.map(|it| it.stage) {
-                    Some(Stage::Pending(pending)) => format!(
-                        "{tid} is still pending for {payer}, and can be completed: other signers have approved it ({})",
-                        pending.approved_by.len()
-                    ),
-                    Some(Stage::Used) => {
-                        format!(
-                            "{tid} is void for {payer} for 7 days; other payers can still use or complete it"
-                        )
-                    }
-                    _ => format!("{tid} is not pending for {payer}, and nothing was paid"),
-                });
+                tell(self.after_cancel(&signed.payload, payer, tid)?);
             }
             (Outcome::Other, ..) => {}
         }
         Ok(())
     }
 
+    fn after_cancel(&self, payload: &Payload, payer: Payer, tid: &Label) -> Result<String> {
+        let transfer = self.node.transfer(payer, tid)?;
+        let standing = self.of_library()?.standing(&transfer, payload, None);
+        if let Standing::Cancelled(_) = standing {
+            return Ok(format!(
+                "{tid} is void for {payer} for 7 days; other payers can still use or complete it"
+            ));
+        }
+        let explained = standing::explain(self.node, &transfer, standing, Some(&payload.command));
+        Ok(explained.unwrap_or_else(|| format!("{tid} is not pending for {payer}, and nothing was paid")))
+    }
+
+    /// What has become of the transfer id of a command that has failed, unless it is free. The repeat of a payment that
+    /// was made may fail for any reason, for example because of a policy.
+    fn earlier_use(
+        &self,
+        payload: &Payload,
+        (payer, tid): (Payer, &Label),
+        error: &anyhow::Error,
+    ) -> Result<Option<String>> {
+        let wallet = self.of_library()?;
+        let transfer = match NotCommitted::verdict(error) {
+            Some(verdict) => wallet.transfer_after(payer, tid, verdict)?,
+            None if self.tid.is_some() && in_flight::advice().is_none() => self.node.transfer(payer, tid)?,
+            None => return Ok(None),
+        };
+        let standing = wallet.standing(&transfer, payload, NotCommitted::rejection(error));
+        Ok(standing::explain(self.node, &transfer, standing, Some(&payload.command)))
+    }
+
     /// Adds to an error what it means for the payment.
     fn explain(&self, signed: &SignedCommand, error: anyhow::Error) -> anyhow::Error {
+        if error.is::<AlreadyDone>() {
+            return error;
+        }
         let Payload { command, tid, .. } = &signed.payload;
         let rejection = NotCommitted::rejection(&error);
         let is = |violation: Violation| rejection == Some(violation.to_string().as_str());
         let (fate, transfer) =
             (NotCommitted::fate(&error), Payer::of(command, signed.account).zip(tid.as_ref()));
-        // A repeat of a payment that was made may break another rule first, for example in a frozen account.
-        let given = transfer.filter(|_| rejection.is_some() && self.tid.is_some());
-        let is_used = given.map_or(Ok(false), |(payer, tid)| is_used(self.node, payer, tid));
-        let unpaid = match fate {
-            _ if is_used.is_err() => "an earlier payment with this transfer id may have been made",
-            Fate::Never => "nothing was paid",
-            Fate::IfPostedAgain if postdated_ms().is_none() => "nothing is paid so far",
+        let earlier = transfer.map_or(Ok(None), |id| self.earlier_use(&signed.payload, id, &error));
+        let unpaid = match (earlier, fate) {
+            (Ok(Some(used)), _) => return NotCommitted::explained(&error, &format!("\n{used}")),
+            (Err(_), _) => {
+                "the outcome is unknown: an earlier payment with this transfer id may have been made"
+            }
+            (_, Fate::Never) => "nothing was paid",
+            (_, Fate::IfPostedAgain) if postdated_ms().is_none() => "nothing is paid so far",
             _ => "this payment may still be made",
         };
         let hint = match transfer {
-            _ if error.is::<AlreadyDone>() => return error,
-            Some((payer, tid))
-                if is(Violation::TidUsed { tid: tid.clone() }) || matches!(is_used, Ok(true)) =>
-            {
-                let used = explain_use(self.node, payer, tid, Some(command));
-                let used = used.unwrap_or_else(|cause| format!("cannot tell for what: {cause:#}"));
-                return NotCommitted::explained(&error, &format!("\n{used}"));
-            }
-            Some((payer, tid)) if is(Violation::DifferentCommand { tid: tid.clone() }) => {
-                let approve = approve_command(self.node, payer, tid);
-                format!("\n{unpaid}; this shows the pending command and approves it:\n  {approve}")
-            }
+            Some((payer, tid)) if fate == Fate::Open && rejection.is_some() && self.tid.is_some() => format!(
+                "\n{unpaid}. Repeat it with the same id, or stop it, with the same --key and --as, by:\n  {}",
+                command_line(self.node, "cancel", payer, tid)
+            ),
             _ if is(Violation::NoTid) => {
                 format!("\n{unpaid}: co-signers are needed, so choose an id with --tid")
             }
@@ -336,6 +381,26 @@ impl<'a> Wallet<'a> {
         );
         NotCommitted::explained(&error, &format!("{hint}\n{validity}"))
     }
+}
+
+/// Whether a payment should get a transfer id that the user did not ask for.
+fn can_spare_id(node: Lookup<'_>, payer: Payer) -> Result<bool> {
+    let coin = node.coin()?;
+    // Co-signers must agree on an id. If each got its own, they would begin one payment each.
+    let Payer::Account(id) = payer else { return Ok(coin.issuers.needed == 1) };
+    let account = node.record(&RecordName::Account(id))?.unwrap_or_else(|| Account::new(id, &coin, 0));
+    let signers = account.signers(|| anyhow::Ok(coin))?;
+    Ok(signers.needed == 1
+        && (has_records(node)? || account.approvals.tids_left(node.0.now_ms()?) > RESERVED_IDS))
+}
+
+/// Warns of an id that the libraries refuse. Scripts may already have such ids.
+pub(super) fn check_spelling(tid: &Label) -> Result<()> {
+    if dgt_client::check_transfer_id(tid.as_str()).is_err() {
+        tell(format_args!("warning: the transfer id {tid} differs from others that look the same"));
+        confirm("Use it anyway?")?;
+    }
+    Ok(())
 }
 
 /// A pasted space would make a repeat a new payment.

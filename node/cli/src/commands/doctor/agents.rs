@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::report::{Finding, Report};
 use dgt::home::Home;
-use dgt::home::agent_key::AgentKey;
 use dgt::home::vote_keys::VoteKeys;
+use dgt_client::AgentKey;
 
 /// A block waits for four signatures, one after the other.
 const SLOW: Duration = Duration::from_millis(10);

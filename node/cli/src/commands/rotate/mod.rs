@@ -25,10 +25,10 @@ use crate::output::shell_word;
 use crate::process::{holder, wait_until};
 use crate::proposals::open_changes;
 use dgt::home::Home;
-use dgt::home::agent_key::AgentKey;
 use dgt::home::node_keys::ed25519;
 use dgt::home::signing_key::SigningKey;
 use dgt::home::vote_keys::StoredVoteKey;
+use dgt_client::AgentKey;
 
 #[derive(Debug, Args)]
 pub(super) struct Rotate {

@@ -3,19 +3,22 @@
 use std::io::{self, ErrorKind};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
+use std::str::FromStr;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use agent::{AgentAnswer, AgentRequest, OfferedKey, SIGNED_BYTES};
-use anyhow::{Context as _, Result, bail, ensure};
 use ledger_types::{PublicKey, Signature};
-use parking_lot::Mutex;
+use txfamilies::BatchSigner;
 
 /// The first word of a key file that names an agent.
 const WORD: &str = "agent";
+const EXPECTED: &str = "expected `agent PUBLIC_KEY SOCKET`";
 /// It is neither a vote, which begins with `FBFT1`, nor the header of a transaction or batch, since no protobuf message
 /// begins with a zero.
 const TEST_MESSAGE: &[u8] = b"\0dgt tests this key";
 
+/// A key in an ssh-agent or in `dgt-hsm`. Parse it from the text of the `.priv` file that `dgt keygen --agent` writes.
 pub struct AgentKey {
     public: [u8; 32],
     socket: PathBuf,
@@ -30,6 +33,12 @@ enum Purpose {
     Commands,
 }
 
+/// Why a text or a path names no key in an agent.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub struct InvalidAgentKey(String);
+
+/// Why an agent has not signed.
 #[derive(Debug, thiserror::Error)]
 #[error("the agent at {} {problem}", socket.display())]
 pub struct AgentError {
@@ -79,10 +88,14 @@ impl Purpose {
 
 impl AgentKey {
     /// Does not contact the agent.
-    pub fn new(public: [u8; 32], socket: &Path) -> Result<Self> {
+    pub fn new(public: [u8; 32], socket: &Path) -> Result<Self, InvalidAgentKey> {
         let is_one_line = |text: &str| text == text.trim() && !text.contains(char::is_control);
-        ensure!(socket.to_str().is_some_and(is_one_line), "the socket's path must be one line of text");
-        ensure!(socket.is_absolute(), "the socket's path must begin with /");
+        if !socket.to_str().is_some_and(is_one_line) {
+            return Err(InvalidAgentKey("the socket's path must be one line of text".to_owned()));
+        }
+        if !socket.is_absolute() {
+            return Err(InvalidAgentKey("the socket's path must begin with /".to_owned()));
+        }
         Ok(Self {
             public,
             socket: socket.to_owned(),
@@ -92,7 +105,8 @@ impl AgentKey {
     }
 
     /// Parses the text of a key file. Returns `None` if it does not name an agent.
-    pub(super) fn parse(text: &str) -> Option<Result<Self>> {
+    #[doc(hidden)]
+    pub fn parse(text: &str) -> Option<Result<Self, InvalidAgentKey>> {
         fn split(text: &str) -> (&str, &str) {
             let text = text.trim();
             text.split_once(char::is_whitespace).unwrap_or((text, ""))
@@ -101,17 +115,22 @@ impl AgentKey {
         let (public, socket) = split(rest);
         let key = || match public.to_ascii_lowercase().parse() {
             Ok(PublicKey::Ed25519(public)) => Self::new(public, Path::new(socket.trim_start())),
-            _ => bail!("the public key must be an ed25519 key of 64 hex characters"),
+            _ => {
+                Err(InvalidAgentKey("the public key must be an ed25519 key of 64 hex characters".to_owned()))
+            }
         };
-        word.eq_ignore_ascii_case(WORD).then(|| key().context("expected `agent PUBLIC_KEY SOCKET`"))
+        word.eq_ignore_ascii_case(WORD)
+            .then(|| key().map_err(|cause| InvalidAgentKey(format!("{EXPECTED}: {cause}"))))
     }
 
     /// The text of its key file.
-    pub(super) fn line(&self) -> String {
+    #[doc(hidden)]
+    pub fn line(&self) -> String {
         format!("{WORD} {} {}", self.public_key(), self.socket.display())
     }
 
     /// The keys of the agent at `socket`.
+    #[doc(hidden)]
     pub fn offered_at(socket: &Path) -> Result<Vec<OfferedKey>, AgentError> {
         let patience = Purpose::Commands.patience();
         let keys = open(socket, patience).and_then(|stream| list(&stream, patience));
@@ -120,6 +139,7 @@ impl AgentKey {
 
     /// Makes this a vote key: its agent must answer within a second, and offer no other key.
     #[must_use]
+    #[doc(hidden)]
     pub fn for_votes(self) -> Self {
         Self { purpose: Purpose::Votes, connection: Mutex::default(), ..self }
     }
@@ -133,19 +153,20 @@ impl AgentKey {
     }
 
     /// Checks that the agent still offers the right keys. It signs nothing, and never delays [`Self::sign`].
+    #[doc(hidden)]
     pub fn check_offer(&self) -> Result<(), AgentError> {
         self.open_offering().map(drop).map_err(|problem| self.error(problem))
     }
 
     /// Makes a new connection, and tests the agent on it.
     pub fn connect(&self) -> Result<(), AgentError> {
-        *self.connection.lock() = Some(self.open_tested().map_err(|problem| self.error(problem))?);
+        *self.connection() = Some(self.open_tested().map_err(|problem| self.error(problem))?);
         Ok(())
     }
 
     /// The signature is verified.
     pub fn sign(&self, message: &[u8]) -> Result<Signature, AgentError> {
-        let mut connection = self.connection.lock();
+        let mut connection = self.connection();
         let mut sign = || {
             let stream = connection.take().map_or_else(|| self.open_tested(), Ok)?;
             let signature = self.sign_on(&stream, message)?;
@@ -156,6 +177,7 @@ impl AgentKey {
     }
 
     /// How long the agent takes for a signature: the median of five.
+    #[doc(hidden)]
     pub fn signing_time(&self) -> Result<Duration, AgentError> {
         self.connect()?;
         let mut times = [Duration::ZERO; 5];
@@ -166,6 +188,10 @@ impl AgentKey {
         }
         times.sort_unstable();
         Ok(times[2])
+    }
+
+    fn connection(&self) -> MutexGuard<'_, Option<UnixStream>> {
+        self.connection.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn open_offering(&self) -> Result<UnixStream, AgentProblem> {
@@ -200,6 +226,28 @@ impl AgentKey {
 
     fn error(&self, problem: AgentProblem) -> AgentError {
         AgentError { socket: self.socket.clone(), problem }
+    }
+}
+
+impl FromStr for AgentKey {
+    type Err = InvalidAgentKey;
+
+    fn from_str(text: &str) -> Result<Self, InvalidAgentKey> {
+        // Some editors begin a file with a byte order mark.
+        Self::parse(text.trim_start_matches('\u{feff}'))
+            .unwrap_or_else(|| Err(InvalidAgentKey(EXPECTED.to_owned())))
+    }
+}
+
+impl BatchSigner for AgentKey {
+    type Error = AgentError;
+
+    fn public_key(&self) -> PublicKey {
+        Self::public_key(self)
+    }
+
+    fn try_sign(&self, message: &[u8]) -> Result<Signature, AgentError> {
+        self.sign(message)
     }
 }
 

@@ -1,0 +1,152 @@
+//! Asks what has become of a transfer id.
+
+use bytes::Bytes;
+use dgt_api_types::{self as shape, ErrorKind, Vertex};
+use ledger_types::receipt::{Receipt, StateChange};
+use ledger_types::{Address, TransactionId};
+use txfamilies::dec::{
+    AccountId, Cancellation, Command, Execution, Label, Payer, Payload, PendingTransfer, Reuse, Transfer,
+    TransferSource, Violation,
+};
+use txfamilies::describe;
+use ureq::http::StatusCode;
+
+use crate::client::Client;
+use crate::error::{Error, Result};
+
+/// How many revisions of a payer's record a client reads to reach the one that used an id. That is 50 requests.
+const SEARCHED_REVISIONS: u64 = 5_000;
+/// Proxies limit the length of a URL.
+const RECEIPTS_PER_REQUEST: usize = 20;
+
+impl Client {
+    /// What has become of a transfer id of an account, or of the pools.
+    ///
+    /// At a node of 0.4.0 or older, the client searches instead. For a busy account, it may then only find that the id
+    /// is [used](txfamilies::dec::TransferStatus::Used).
+    pub fn transfer(&self, payer: impl Into<Payer>, transfer_id: &Label) -> Result<Transfer> {
+        let payer = payer.into();
+        if let Payer::Account(account) = payer {
+            let path = format!("/dec/accounts/{account}/transfer");
+            match self.data(&self.reading(path.as_str()).query("id", transfer_id.as_str())) {
+                // An old node, or a proxy that passes only the routes of one.
+                Err(Error::Http { status: StatusCode::NOT_FOUND | StatusCode::FORBIDDEN, .. }) => {}
+                answer => {
+                    let transfer = typed(answer?, account, transfer_id);
+                    return transfer
+                        .ok_or_else(|| self.unexpected(&path, "expected a known state of this transfer id"));
+                }
+            }
+        }
+        let head = self.head()?;
+        Transfer::find(&RemoteLedger { client: self.as_of(head.id), head }, payer, transfer_id)
+    }
+}
+
+/// `None` if the answer is about another id, or has what only a later version knows.
+fn typed(answer: shape::Transfer, account: AccountId, tid: &Label) -> Option<Transfer> {
+    let is_meant = answer.account == account.to_string() && answer.id == tid.as_str();
+    if !is_meant || answer.status == shape::TransferStatus::Other {
+        return None;
+    }
+    let free_ms = answer.free_ms.map_or(0, |free_ms| free_ms.0);
+    Some(Transfer {
+        payer: account.into(),
+        tid: tid.clone(),
+        height: answer.block_num.0,
+        time_ms: answer.time_ms.0,
+        free_ms: if answer.once { u64::MAX } else { free_ms },
+        pending: answer.pending.as_ref().map(typed_pending).transpose().ok()?,
+        execution: answer.execution.as_ref().map(typed_execution).transpose().ok()?,
+        cancellation: answer
+            .cancellation
+            .map(|it| Cancellation { transaction: it.transaction_id.0, time_ms: it.time_ms.0 }),
+    })
+}
+
+fn typed_pending(pending: &shape::PendingOrder) -> Result<PendingTransfer, Violation> {
+    Ok(PendingTransfer {
+        command: pending.order.as_ref().map(|order| Command::from_bytes(&order.encoded.0)).transpose()?,
+        reuse: if pending.once { Reuse::Never } else { Reuse::AfterAWeek },
+        transaction: pending.transaction_id,
+        approved_by: pending.approved_by.iter().map(|signer| signer.parse()).collect::<Result<_, _>>()?,
+        needed: pending.needed,
+        lapses_ms: pending.lapses_ms.0,
+    })
+}
+
+fn typed_execution(execution: &shape::Execution) -> Result<Execution, Violation> {
+    Ok(Execution {
+        transaction: execution.transaction_id.0,
+        time_ms: execution.time_ms.0,
+        command: Command::from_bytes(&execution.order.encoded.0)?,
+    })
+}
+
+/// A node's ledger as of one block, through routes that released nodes have.
+struct RemoteLedger {
+    client: Client,
+    head: Vertex,
+}
+
+impl RemoteLedger {
+    /// The transactions that wrote to an address in the block of this time.
+    fn writers(&self, address: &Address, time_ms: u64) -> Result<Vec<TransactionId>> {
+        for revision in self.client.revisions(address).at_most(SEARCHED_REVISIONS) {
+            let revision = revision?;
+            if revision.time_ms.0 == time_ms {
+                return Ok(revision.transactions);
+            }
+        }
+        Ok(Vec::new())
+    }
+}
+
+impl TransferSource for RemoteLedger {
+    type Error = Error;
+
+    fn height(&self) -> u64 {
+        self.head.block_num.0
+    }
+
+    fn time_ms(&self) -> Result<u64> {
+        Ok(self.head.time_ms.0)
+    }
+
+    fn state(&self, address: &Address) -> Result<Option<Bytes>> {
+        self.client.state(address)
+    }
+
+    fn first_write(
+        &self,
+        time_ms: u64,
+        address: &Address,
+        is_wanted: impl Fn(&[u8]) -> bool,
+    ) -> Result<Option<Receipt>> {
+        let is_meant = |change: &StateChange| {
+            change.address == *address && change.value.as_deref().is_some_and(&is_wanted)
+        };
+        for some in self.writers(address, time_ms)?.chunks(RECEIPTS_PER_REQUEST) {
+            let ids = Vec::from_iter(some.iter().map(TransactionId::to_string)).join(",");
+            let receipts: Vec<shape::Receipt> =
+                self.client.data(&self.client.reading("/receipts").query("id", ids))?;
+            let mut receipts = receipts.into_iter().map(Receipt::from);
+            if let Some(found) = receipts.find(|receipt| receipt.state_changes.iter().any(is_meant)) {
+                return Ok(Some(found));
+            }
+        }
+        Ok(None)
+    }
+
+    fn payload(&self, id: TransactionId) -> Result<Option<Payload>> {
+        let shape::Transaction { header, payload, .. } = match self.client.transaction(&id) {
+            Err(error) if error.is(ErrorKind::HistoryNotKept) => return Ok(None),
+            found => found?,
+        };
+        Ok(describe::dec_command(&header.family_name, &header.family_version, &payload.0))
+    }
+
+    fn unreadable(&self, violation: Violation) -> Error {
+        self.client.unexpected("/state", &violation.to_string())
+    }
+}

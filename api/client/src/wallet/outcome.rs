@@ -1,0 +1,93 @@
+//! What a wallet reports: the outcome of a payment, which is not that of its batch.
+
+use dgt_api_types::Receipt;
+use ledger_types::TransactionId;
+use txfamilies::dec::{Cancellation, Execution, PendingTransfer, Reuse, Tally, Transfer};
+
+use crate::error::{Error, escaped};
+
+/// An order has taken effect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Payment {
+    /// The transaction that executed it.
+    pub transaction: TransactionId,
+    /// Whether an earlier call with this transfer id had already paid.
+    pub is_repeat: bool,
+    /// After a [hold](crate::Wallet::hold) that is no repeat, what the contract's call did.
+    pub receipt: Option<Receipt>,
+}
+
+/// The signer's approval counts.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[must_use = "an approval may have paid nothing yet"]
+pub enum Approval {
+    Paid(Payment),
+    /// More approvals are needed.
+    Pending(Tally),
+}
+
+/// Why a wallet has not paid, or not cancelled.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum PaymentError {
+    /// The ledger rejected the order, and its transfer id has not paid. If that `is_final`, no earlier call of this
+    /// process can still pay it. For the calls of a process that crashed, [cancel](crate::Wallet::cancel) the id.
+    #[error("rejected: {}", escaped(reason))]
+    Rejected { reason: String, is_final: bool },
+    /// This order was not executed, and will not be: its transfer id was cancelled, or used for another order.
+    #[error("the transfer id {} {}", .0.tid, last_use(.0))]
+    TransferIdUsed(Box<Transfer>),
+    /// An order with this transfer id awaits approval, and so may still pay.
+    #[error("the transfer id {} is still pending, {}: {}", transfer.tid, approvals(transfer), escaped(reason))]
+    StillPending { reason: String, transfer: Box<Transfer> },
+    /// The id that was to be cancelled has paid. If you reuse ids, check the time of the transfer's execution: after 7
+    /// days, the cancellation has taken effect all the same.
+    #[error("the transfer id {} has already paid", .0.tid)]
+    AlreadyPaid(Box<Transfer>),
+    /// The transfer id may have paid, or may still pay. Repeat the call, or cancel the id.
+    #[error("the outcome is unknown: {}", escaped(reason))]
+    Unknown { reason: String },
+    /// No node has taken the order. That says nothing about earlier calls.
+    #[error(transparent)]
+    NotSent(#[from] Error),
+}
+
+fn last_use(transfer: &Transfer) -> String {
+    match (&transfer.cancellation, &transfer.execution) {
+        (None, Some(execution)) => format!("was used for something else: {}", execution.command),
+        (Some(_), Some(execution)) => format!("was cancelled, and earlier used to {}", execution.command),
+        (_, None) => "was cancelled".to_owned(),
+    }
+}
+
+fn approvals(transfer: &Transfer) -> String {
+    let tally = transfer.pending.as_ref().map(PendingTransfer::tally);
+    tally.map(|Tally { approvals, needed }| format!("{approvals} of {needed}")).unwrap_or_default()
+}
+
+/// What the state of a transfer id means for a command that was not executed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Standing<'t> {
+    Executed(&'t Execution),
+    Cancelled(&'t Cancellation),
+    Pending(&'t PendingTransfer),
+    /// The id is in use, perhaps for this very command.
+    Unknown,
+    /// The command failed for a reason of its own.
+    Unused,
+}
+
+impl<'t> Standing<'t> {
+    /// `was_used` is whether the id was in use for the command, although it may be free by now.
+    pub fn of(transfer: &'t Transfer, reuse: Reuse, was_used: bool) -> Self {
+        let is_used = was_used || transfer.time_ms < transfer.free_ms;
+        match (&transfer.execution, &transfer.cancellation) {
+            (Some(execution), _) if reuse == Reuse::Never => Self::Executed(execution),
+            _ if !is_used => transfer.pending.as_ref().map_or(Self::Unused, Self::Pending),
+            (_, Some(cancellation)) => Self::Cancelled(cancellation),
+            (Some(execution), None) => Self::Executed(execution),
+            (None, None) => Self::Unknown,
+        }
+    }
+}

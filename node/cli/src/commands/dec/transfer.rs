@@ -1,0 +1,102 @@
+//! `dgt dec transfer`: what has become of a transfer id.
+
+use std::io::Write;
+
+use anyhow::{Result, bail};
+use clap::Args;
+use ledger_types::TransactionId;
+use serde_json::{Value, json};
+use txfamilies::dec::{AccountId, Label, Payer, Reuse, Transfer, TransferRecord, TransferStatus};
+
+use super::lookup::Lookup;
+use super::reports::Whose;
+use super::standing::status;
+use super::wallet::check_spelling;
+use crate::ask::tell;
+use crate::output::{DocumentFormat, DocumentStyle, print_document};
+use crate::proof::{fetch_proof, fetch_state_proof};
+use crate::readable::execution_document;
+use dgt::clock::utc;
+
+#[derive(Debug, Args)]
+#[command(mut_arg("account", |account| account.long("by").visible_alias("from").help(BY_HELP)))]
+pub(crate) struct ShowTransfer {
+    /// The transfer id.
+    tid: Label,
+    #[command(flatten)]
+    whose: Whose,
+    /// Show a pool payout instead of an account's command.
+    #[arg(long, conflicts_with_all = ["account", "acting"])]
+    payout: bool,
+    /// Print a proof of the payment, which `dgt verify-proof` checks offline. Fails if the id has not paid.
+    #[arg(long)]
+    proof: bool,
+    #[command(flatten)]
+    style: DocumentStyle,
+}
+
+const BY_HELP: &str = "The account that pays [default: the key's account]";
+
+impl ShowTransfer {
+    pub(super) fn run(self, out: &mut dyn Write) -> Result<()> {
+        check_spelling(&self.tid)?;
+        let node = Lookup(&self.whose.connection);
+        let payer = if self.payout { Payer::Pools } else { Payer::Account(self.whose.id()?) };
+        let transfer = node.transfer(payer, &self.tid)?;
+        if self.proof {
+            return print_document(out, DocumentFormat::Json, &proof(node, &transfer)?);
+        }
+        if transfer.status() == TransferStatus::Free && transfer.execution.is_none() {
+            tell(format_args!(
+                "note: no payment of {payer} is known under this id. Each payer has its own ids, and --by names another"
+            ));
+        }
+        print_document(out, self.style.format, &document(&transfer))
+    }
+}
+
+/// Proves the id's record, which a node has even after it has pruned the block. Without one, proves the transaction.
+fn proof(node: Lookup<'_>, transfer: &Transfer) -> Result<Value> {
+    let Transfer { payer, tid, .. } = transfer;
+    let Some(execution) = &transfer.execution else {
+        bail!(
+            "this node knows no payment to prove: the transfer id {tid} of {payer} is {}",
+            status(transfer)
+        );
+    };
+    if let Payer::Account(account) = payer {
+        let address = TransferRecord::address(*account, tid);
+        let record = node.0.state(&address)?.map(|value| TransferRecord::decode(&value)).transpose()?;
+        if record.is_some_and(|record| record.execution.is_some()) {
+            return fetch_state_proof(node.0, &address);
+        }
+    }
+    fetch_proof(node.0, &TransactionId(execution.transaction).to_string(), None)
+}
+
+fn document(transfer: &Transfer) -> Value {
+    let once = transfer.is_used_for_ever();
+    let pending = transfer.pending.as_ref().map(|pending| {
+        json!({
+            "approved_by": Value::from_iter(pending.approved_by.iter().map(AccountId::to_string)),
+            "command": pending.command.as_ref().map(ToString::to_string),
+            "lapses": utc(pending.lapses_ms),
+            "needed": pending.needed,
+            "once": pending.reuse == Reuse::Never,
+            "transaction": pending.transaction,
+        })
+    });
+    let cancellation = transfer
+        .cancellation
+        .map(|it| json!({"time": utc(it.time_ms), "transaction": TransactionId(it.transaction)}));
+    json!({
+        "cancellation": cancellation,
+        "execution": transfer.execution.as_ref().map(execution_document),
+        "free_from": (transfer.free_ms > 0 && !once).then(|| utc(transfer.free_ms)),
+        "once": once,
+        "payer": if transfer.payer == Payer::Pools { "pools".to_owned() } else { transfer.payer.to_string() },
+        "pending": pending,
+        "status": status(transfer),
+        "tid": transfer.tid.as_str(),
+    })
+}
