@@ -176,8 +176,8 @@ fn invalid_networks_are_refused_with_a_specific_message() {
         ("sawtooth.validator.transaction_families must permit", |s, _| {
             s.other.insert("sawtooth.validator.transaction_families".into(), "[]".into());
         }),
-        ("settings.protocol: 6 is invalid; this dgt supports 2 to 5. Install the newer", |s, _| {
-            s.protocol = Some(6);
+        ("settings.protocol: 7 is invalid; this dgt supports 2 to 6. Install the newer", |s, _| {
+            s.protocol = Some(7);
         }),
         ("settings.protocol: 1 is invalid", |s, _| s.protocol = Some(1)),
         ("settings.other must not contain dgt.protocol", |s, _| {

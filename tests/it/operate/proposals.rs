@@ -87,7 +87,7 @@ fn the_key_of_a_new_node_changes_settings() {
     let node = home.start();
     assert_eq!(
         setting(&node, "dgt.protocol").as_deref(),
-        Some("5"),
+        Some("6"),
         "a new network must use the newest protocol"
     );
     let done = proposal(&node, "create dgt.state.keep_versions=1000 'example.motto=a = b'").ok();
@@ -244,14 +244,14 @@ fn a_network_with_protocol_1_is_told_to_vote_for_2_before_3() {
 fn a_node_stops_before_the_first_block_of_an_unsupported_protocol() {
     let home = Home::new();
     let node = home.start();
-    assert_says(&proposal(&node, "create dgt.protocol=6").failed(1), "supports dgt.protocol up to 5");
-    let refused = proposal(&node, "create dgt.protocol=7 --force").failed(1);
-    assert_eq!(refused, "error: rejected: dgt.protocol is 5 and can only be raised to 6\n");
+    assert_says(&proposal(&node, "create dgt.protocol=7").failed(1), "supports dgt.protocol up to 6");
+    let refused = proposal(&node, "create dgt.protocol=8 --force").failed(1);
+    assert_eq!(refused, "error: rejected: dgt.protocol is 6 and can only be raised to 7\n");
     // The node may stop before it reports the outcome of the vote.
-    let voted = proposal(&node, "create dgt.protocol=6 --force");
-    let is_explained = voted.stderr.contains("a node that does not support dgt.protocol=6 stops");
-    assert!(is_explained || voted.stdout == "applied dgt.protocol = 6\n", "{voted:?}");
-    let words = "the network's setting dgt.protocol is 6, but this dgt supports only up to 5: install a newer version";
+    let voted = proposal(&node, "create dgt.protocol=7 --force");
+    let is_explained = voted.stderr.contains("a node that does not support dgt.protocol=7 stops");
+    assert!(is_explained || voted.stdout == "applied dgt.protocol = 7\n", "{voted:?}");
+    let words = "the network's setting dgt.protocol is 7, but this dgt supports only up to 6: install a newer version";
     let ended = node.await_end();
     assert_eq!(ended.code, Some(1), "{ended:?}");
     assert!(ended.stderr.contains(words), "{ended:?}");

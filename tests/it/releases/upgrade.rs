@@ -206,6 +206,12 @@ fn forget_a_node(release: Released, protocol: &str) {
     network.check_votes();
 }
 
+#[test]
+#[ignore = "needs the previous release"]
+fn a_node_of_the_previous_release_stops_at_the_vote_and_continues_after_its_upgrade() {
+    forget_a_node(PREVIOUS, "6");
+}
+
 /// Asserts that a network file gives the same block 0 as with a release.
 fn assert_same_block_0(release: Released, text: &str) {
     let home = Home::new();
@@ -291,6 +297,12 @@ fn check_warnings_of_a_vote(release: Released) {
     assert_eq!(voted.ok(), format!("applied dgt.protocol = {next}\n"));
 }
 
+#[test]
+#[ignore = "needs the previous release"]
+fn a_vote_for_the_next_protocol_names_the_validators_of_the_previous_release() {
+    check_warnings_of_a_vote(PREVIOUS);
+}
+
 /// For a release that has external families.
 fn check_network_files(release: Released) {
     // Under protocol 1 this is a value like any other, and must not select protocol 3.
@@ -313,6 +325,12 @@ fn check_refuses_a_new_network(release: Released) {
         &Start::under(network.home(0), &release.instead()).refusal(),
         &format!("settings.protocol: {} is invalid", Protocol::NEWEST),
     );
+}
+
+#[test]
+#[ignore = "needs the previous release"]
+fn the_previous_release_refuses_the_file_of_a_new_network() {
+    check_refuses_a_new_network(PREVIOUS);
 }
 
 fn check_file_of_a_closed_network(release: Released) {

@@ -5,14 +5,15 @@ use tests::client::Outcome;
 use tests::feed::{MIRROR, Mirrored, digest, feed_command};
 use tests::front;
 use tests::load::{inc, set};
-use tests::money::{Payer, emission, payout};
+use tests::money::{Payer, emission, pay, payout};
 use tests::node::Home;
 use tests::postgres::{Postgres, SUPERUSER};
+use tests::released::PREVIOUS;
 use tests::tables::{batch, create, put};
 use tests::testnet::Testnet;
 use tests::user::assert_says;
 use tests::wait::now_ms;
-use txfamilies::dec::{Command, Payload, Signers};
+use txfamilies::dec::{Command, Payload, Reuse, Signers, TransferRecord};
 use txfamilies::{intkey, sign_batch};
 
 #[test]
@@ -143,4 +144,39 @@ fn an_approval_is_not_listed_as_a_payment() {
         "dec: approval 1 of 2, nothing paid: pay 300\ndec: pay 300"
     );
     assert_eq!(list("outcome"), "approval 1 of 2, nothing paid\npaid");
+}
+
+#[test]
+#[ignore = "needs PostgreSQL and the previous release"]
+fn a_feed_that_stopped_at_protocol_6_is_upgraded_and_mirrors_a_payment_with_once() {
+    let (mut net, postgres) = (Testnet::create_by(&PREVIOUS.dgt(), 1, 1), Postgres::start());
+    net.start_all();
+    let (admin, shop) = (Payer::voter_of(&net), Payer::numbered(1));
+    for command in [emission(admin.account), payout(shop.account, 300)] {
+        net.commit(0, &sign_batch(&admin.key, &[admin.gives(command).1]));
+    }
+    let feed = format!("dgt feed '{}' --from {} --once", postgres.url(SUPERUSER), net.client(0).url());
+    let upgraded = net.user().with("DGT_HOME", net.home(0).path());
+    let released = upgraded.clone().using(&PREVIOUS.dgt());
+    released.ok(&feed);
+
+    net.user().ok("dgt proposal create dgt.protocol=6 --key net/keys/admin.priv");
+    let invoice = Payload { tid: "R-1".parse().ok(), ..Payload::new(pay(admin.account, 725), now_ms()) };
+    net.commit(0, &sign_batch(&shop.key, &[invoice.recorded_transaction(shop.account, Reuse::Never)]));
+    assert_says(&released.run(&feed).failed(1), "dgt.protocol is 6");
+    upgraded.ok(&feed);
+
+    let record = TransferRecord::address(shop.account, &invoice.tid.unwrap());
+    let of_its_writer = |column: &str| {
+        let tables = "ledger.transactions JOIN ledger.changes USING (height, position)";
+        postgres.psql(SUPERUSER, &format!("SELECT {column} FROM {tables} WHERE address = '{record}'"))
+    };
+    let summary = of_its_writer("summary");
+    assert!(summary.starts_with("dec: pay 7.25") && summary.ends_with(", once"), "{summary}");
+    assert_eq!(of_its_writer("outcome"), "paid");
+
+    // An export describes them as the mirror does.
+    assert_says(&net.user().ok("dgt export transactions --format csv"), &summary);
+    let executed = format!("transfer id R-1 of {} was executed", shop.account);
+    assert_says(&net.user().ok("dgt export state --format csv"), &executed);
 }
