@@ -38,6 +38,7 @@ interface Routes {
   [path: `batches/${string}`]: Rest.BatchAnswer;
   [path: `blocks/${string}/certificate`]: Rest.CertificateAnswer;
   [path: `blocks/${string}/rejections`]: Rest.Rejections;
+  [path: `dec/accounts/${string}/transfer`]: Rest.TransferAnswer;
   [path: `state/${string}/history`]: Rest.RevisionList;
   [path: `transactions/${string}`]: Rest.TransactionAnswer;
 }
@@ -99,10 +100,15 @@ type Movement = { from?: Party; to?: Party; amount?: string; unit?: string; done
 /** The tone is `warn` if what was asked for has not happened, or is not known to have. */
 type Outcome = { tone: Tone; label: string };
 type Effect = Movement & { outcome: Outcome };
-/** A committed transaction and what it did. `actor` is the key for which it acts. `record` is for downloads. */
-type Deed = Effect & { id: string; actor?: string; time_ms: string; record: Record<string, any> };
+/**
+ * A committed transaction and what it did. `actor` is the key for which it acts. `record` is for downloads. Its
+ * description links to `href`, or else to the transaction.
+ */
+type Deed = Effect & { id: string; actor?: string; href?: string; time_ms: string; record: Record<string, any> };
 /** When a transaction was committed, and with which events. */
 type Place = Pick<Rest.Outcome, 'time_ms' | 'events'>;
+/** The first approval, the execution or the cancellation of a transfer id. */
+type TransferEvent = { transaction_id: string; time_ms?: string; order?: any; once?: boolean };
 type Accounts = Party['account'][];
 /** The names of accounts. If `truncated`, the node did not look at all aliases. */
 type Aliases = Map<string, string[]> & { truncated: boolean };
@@ -138,6 +144,8 @@ interface Family {
     addresses(name: string): string[];
   };
 }
+
+type FamilyState = NonNullable<Family['state']>;
 
 type Trust = Dgt.Trust;
 type StateValue = Dgt.StateValue;

@@ -1,11 +1,9 @@
-// Decodes payloads and state with their family's decoder. If the decoder is missing or fails, the format is guessed.
-
 import { fromBase64 } from '../client.js';
 import { attempt, flatten, guess } from '../codec/guess.js';
 import { bgt } from './bgt.js';
 import { container } from './container.js';
 import { code, sabre } from './contracts.js';
-import { dec } from './dec.js';
+import { dec, transfers } from './dec.js';
 import { identity } from './identity.js';
 import { intkey } from './intkey.js';
 import { member } from './member.js';
@@ -17,15 +15,16 @@ import { xcert } from './xcert.js';
 import { xo } from './xo.js';
 
 const FAMILIES = [settings, dec, container, bgt, intkey, xo, identity, xcert, topology, member, user, code, sabre];
+const STATES = [...FAMILIES.flatMap(it => it.state ?? []), transfers];
 
 /** @param {string} name */
 export const familyOf = name => FAMILIES.find(it => it.names.includes(name));
 
 /** @param {string} address */
-export const stateOf = address => FAMILIES.find(it => it.state?.namespace === address.slice(0, 6))?.state;
+export const stateOf = address => STATES.find(it => it.namespace === address.slice(0, 6));
 
 /** @param {string} name */
-export const addressesOf = name => FAMILIES.flatMap(family => family.state?.addresses(name) ?? []);
+export const addressesOf = name => STATES.flatMap(it => it.addresses(name));
 
 /** @type {(family: string, base64: string) => string} */
 export function describePayload(family, base64) {

@@ -1,5 +1,3 @@
-// The bgt family: wallets of demo tokens.
-
 import { Message, decodeCbor } from '../client.js';
 import { families as words } from '../words/en.js';
 import { number } from '../words/format.js';

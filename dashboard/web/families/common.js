@@ -1,5 +1,3 @@
-// Helpers shared by several families' decoders.
-
 import { decodeCbor, sha512, shortHash, toHex } from '../client.js';
 import { fill } from '../words/format.js';
 

@@ -1,9 +1,8 @@
-// The dec family: the coin, accounts and tokens.
-
 import { DEC_NAMESPACE, Message, Reader, decAddress, decodeCbor, toInteger, toText } from '../client.js';
 import { notation } from '../codec/guess.js';
 import { families as words } from '../words/en.js';
 import { amount, fill } from '../words/format.js';
+import { sentence } from './common.js';
 import { commandFields, commandMovement, describeCommand } from './dec-command.js';
 
 /**
@@ -11,6 +10,9 @@ import { commandFields, commandMovement, describeCommand } from './dec-command.j
  * their values are rounded or omitted.
  */
 const [ACCOUNT, ALIAS, HOLD, TOKEN, HOLDING, ITEM] = [3, 4, 6, 7, 8, 9];
+/** The tags of an order, and of a payment. */
+const PAYMENT = '0801';
+const NEVER = 2n ** 64n - 1n;
 
 /** @param {string} id */
 export const aliasAddress = id => decAddress('aliases', id);
@@ -24,14 +26,20 @@ function fromUnits(units, decimals) {
   return amount(`${units / scale}.${`${units % scale}`.padStart(decimals, '0')}`);
 }
 
+/** @param {Reader} reader */
+function borsh(reader) {
+  const integer = (length = 8) => toInteger(reader.take(length).slice().reverse());
+  const label = () => toText(reader.take(Number(integer(4))));
+  const account = () => `0x${reader.hex(22)}`;
+  return { integer, label, account };
+}
+
 /**
  * Describes a Borsh-encoded record, reading only its first fields.
  * @param {Reader} reader
  */
 function describeRecord(reader) {
-  const integer = (length = 8) => toInteger(reader.take(length).slice().reverse());
-  const label = () => toText(reader.take(Number(integer(4))));
-  const account = () => `0x${reader.hex(22)}`;
+  const { integer, label, account } = borsh(reader);
   const tokenDecimals = () => (reader.flag() ? 0 : reader.number(1));
   switch (reader.number(1)) {
     case ACCOUNT:
@@ -76,4 +84,26 @@ export const dec = {
     addresses: name =>
       (isAccount(name) ? ['accounts', 'aliases', 'targets'] : ['tokens']).map(it => decAddress(it, name)),
   },
+};
+
+/** @type {FamilyState} */
+export const transfers = {
+  namespace: '00d003',
+  title: words.dec.transfers,
+  entries(bytes) {
+    const reader = new Reader(bytes);
+    const { integer, label, account } = borsh(reader);
+    const event = () => reader.flag() && { id: reader.hex(64), time: new Date(Number(integer())).toISOString() };
+    if (reader.number(1) !== 0) throw new SyntaxError('layout');
+    const [payer, name, free, cancelled, executed] = [account(), label(), integer(), event(), event()];
+    const isPayment = executed && reader.hex(2) === PAYMENT;
+    const parts = [
+      executed ? fill(words.dec.executed, executed.time) : words.dec.notExecuted,
+      free === NEVER && words.dec.once,
+      isPayment && fill(words.dec.paid, account(), fromUnits(integer(), Number(integer(2)))),
+      cancelled && fill(words.dec.cancelled, cancelled.time),
+    ];
+    return [[sentence(words.dec.transfer, name, payer), parts.filter(Boolean).join('')]];
+  },
+  addresses: () => [],
 };

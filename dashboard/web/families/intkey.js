@@ -1,5 +1,3 @@
-// The intkey family: named integers.
-
 import { decodeCbor } from '../client.js';
 import { families as words } from '../words/en.js';
 import { number } from '../words/format.js';

@@ -1,5 +1,3 @@
-// The dgt_topology family: declarations that nodes sign with their vote keys. It stores its state in `dgt.topology`.
-
 import { Message } from '../client.js';
 import { families as words } from '../words/en.js';
 import { sentence } from './common.js';

@@ -1,9 +1,8 @@
-// Reads what transactions did, and the aliases of accounts. Neither takes a request for each item.
-
 import { shortHash } from '../client.js';
 import { attempt } from '../codec/guess.js';
 import { describePayload, familyOf, movementOf } from '../families/all.js';
 import { eventsOf, outcomeOf } from '../families/outcome.js';
+import { families } from '../words/en.js';
 import { RestError } from './rest.js';
 
 const ANSWER_TOO_LARGE = 103;
@@ -32,11 +31,14 @@ export async function readAliases({ get }, accounts) {
   return aliases;
 }
 
-/** @type {(transaction: Rest.Transaction, place: Place) => Deed} */
+/** @type {(transaction: Rest.Transaction, place: Place) => Deed & { action: string }} */
 export function deedOf({ header, header_signature, payload }, { time_ms, events }) {
   const [family, signer] = [header.family_name, header.signer_public_key];
   const movement = movementOf({ family, signer, payload }, eventsOf(events));
-  const [action, outcome] = [describePayload(family, payload), outcomeOf(eventsOf(events), movement.done)];
+  const once = family === 'dec' && header.family_version === '1.1' ? families.dec.once : '';
+  if (movement.brief) movement.brief += once;
+  const action = describePayload(family, payload) + once;
+  const outcome = outcomeOf(eventsOf(events), movement.done);
   const [, key, role] = /^dgt-network:\w+@(\w+)(\.[^:]+)?/.exec(header.nonce) ?? [];
   const actor = role ? shortHash(`dgt.role.${key}${role}`, 64) : key;
   const summary = outcome.tone === 'warn' ? `${outcome.label}: ${action}` : action;
@@ -45,6 +47,7 @@ export function deedOf({ header, header_signature, payload }, { time_ms, events 
     brief: familyOf(family) ? action : `${family}: ${action}`,
     ...movement,
     id: header_signature,
+    action,
     actor,
     time_ms,
     outcome,

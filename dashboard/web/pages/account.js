@@ -1,5 +1,3 @@
-// The Account page: balance, owners, payments, holds and tokens.
-
 import { accountAddress } from '../client.js';
 import { describeState } from '../families/all.js';
 import { briefly, doneBy } from '../families/dec-command.js';
@@ -14,6 +12,7 @@ import { ROWS, list, pager, records } from '../parts/table.js';
 import { checks, labels, money as words } from '../words/en.js';
 import { amount, fill } from '../words/format.js';
 import { checkBar } from './check-bar.js';
+import { transferCard } from './transfer.js';
 
 /** @type {Part<[Rest.AccountSummary]>} */
 export const accountState = ({ frozen, on }) =>
@@ -53,6 +52,7 @@ export const account = page(labels.account, async visit => {
       ],
     }),
     card(labels.details, details),
+    transferCard(visit, data),
     card(words.payments, history),
     data.holds.length > 0 && card(words.holds, holds(data, aliases)),
     data.tokens.length > 0 && card(words.tokens, tokens(data)),
@@ -68,7 +68,10 @@ async function payments(visit, path, head) {
   const deeds = data.map(it => {
     const parties = partiesOf({ ...it, account: visit.item });
     const [outcome, brief] = [completed(doneBy(it.verb)), briefly(it.verb, it.tid)];
-    return { id: it.transaction_id, time_ms: it.time_ms, ...parties, amount: it.change, outcome, brief, record: it };
+    const deed = { id: it.transaction_id, time_ms: it.time_ms, ...parties, amount: it.change, outcome, brief };
+    // The id of a release or refund may be the arbiter's.
+    const payer = ['send', 'pay', 'hold'].includes(it.verb) && it.tid ? parties.from?.account : undefined;
+    return { ...deed, href: payer && href('account', payer, { id: it.tid }), record: it };
   });
   const changes = await deedList(visit, deeds, pager(visit, paging.next_position), [
     [words.balance, it => amount(it.record.balance), 'number.side'],

@@ -1,5 +1,3 @@
-// The Search page: tries every interpretation of the search text, and redirects if just one item matches.
-
 import { accountAddress, accountOfText, containerAddress } from '../client.js';
 import { addressesOf, describeState, stateOf } from '../families/all.js';
 import { aliasAddress, isAccount } from '../families/dec.js';
@@ -10,13 +8,16 @@ import { card, heading, loading, note, redirect } from '../parts/layout.js';
 import { guarded } from '../parts/parties.js';
 import { list, table } from '../parts/table.js';
 import { containers, frame, labels, ledger as words, money } from '../words/en.js';
-import { number, parseHeight } from '../words/format.js';
+import { fill, number, parseHeight } from '../words/format.js';
+import { PAYERS, byTransfer } from './transfer.js';
 
 /** @type {Page} */
 export const search = visit => [heading(labels.search, text(visit.item, 70)), loading(visit, content)];
 
 /** @type {Loader} */
 async function content(visit) {
+  const [, payer, tid] = /^(\S+) +(.+)$/.exec(visit.item) ?? [];
+  if (isAccount(payer)) return redirect(href('account', payer, { id: tid }));
   const wanted = visit.item.toLowerCase();
   const hex = /^[0-9a-f]+$/.test(wanted) ? wanted : '';
   const finders = [byHeight, byId, byAddress, bySigner, byAlias, byName];
@@ -27,12 +28,15 @@ async function content(visit) {
       name => name.toLowerCase() === wanted,
     ),
   );
+  if (!validators.length && matches.length === 1) return redirect(matches[0].to);
+  const caveat = !validators.length && !matches.length && note(fill(money.somePayers, PAYERS));
+  if (caveat) matches.push(...(await byTransfer(visit)));
   if (!validators.length && !matches.length)
     return card(
       frame.notFound,
       words.searchHelp.map(line => note(line)),
+      caveat,
     );
-  if (!validators.length && matches.length === 1) return redirect(matches[0].to);
   return [
     matches.length > 0 &&
       card(
@@ -41,6 +45,7 @@ async function content(visit) {
           [labels.kind, it => it.kind],
           [words.match, it => link(it.to, text(it.label)), 'wide'],
         ]),
+        caveat,
       ),
     validators.length > 0 &&
       card(

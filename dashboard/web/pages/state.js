@@ -1,5 +1,4 @@
-// The State page: the namespaces, their values, and the voting rules.
-
+import { transfers } from '../families/dec.js';
 import { SETTINGS } from '../families/settings.js';
 import { findBlock, readVoting } from '../node/ledger.js';
 import { readDescriber, titleOf } from '../node/names.js';
@@ -28,7 +27,7 @@ async function namespaces({ get, query: { at } }, prefix) {
   return el(
     'nav',
     { 'aria-label': words.namespaces },
-    [...all]
+    [...all.add(transfers.namespace)]
       .sort()
       .map(it =>
         el(

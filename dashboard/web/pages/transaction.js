@@ -1,7 +1,4 @@
-// The Transaction page: what a transaction does, who signed it, and what it changed.
-
 import { fromBase64 } from '../client.js';
-import { describePayload } from '../families/all.js';
 import { completed, eventsOf, paymentsOf } from '../families/outcome.js';
 import { accountsOf, deedOf, readAliases } from '../node/deeds.js';
 import { findBlock, valueAt } from '../node/ledger.js';
@@ -57,7 +54,7 @@ export const transaction = page(labels.transaction, async visit => {
       labels.details,
       facts(
         ...deedFacts(deed, aliases),
-        [labels.action, longText(describePayload(family, payload))],
+        [labels.action, longText(deed.action)],
         [labels.status, [badge('plain', words.final), words.inBlock, blockLink(block.block_num)]],
         [labels.time, time(block.time_ms)],
         [labels.id, id(item)],

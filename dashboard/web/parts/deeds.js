@@ -1,5 +1,3 @@
-// Lists of transactions: when, from whom, to whom, how much, and with which outcome.
-
 import { accountsOf, readAliases, readDeeds } from '../node/deeds.js';
 import { labels, money } from '../words/en.js';
 import { amount } from '../words/format.js';
@@ -54,7 +52,7 @@ export async function deedList(visit, deeds, pager = null, more = []) {
     [labels.amount, amountOf, 'number.sum'],
     [labels.outcome, it => outcomeBadge(it.outcome), 'outcome'],
     ...more,
-    [labels.action, it => link(href('transaction', it.id), textWithNames(it.brief ?? '')), 'wide.brief'],
+    [labels.action, it => link(it.href || href('transaction', it.id), textWithNames(it.brief ?? '')), 'wide.brief'],
   ];
   return el(
     'div.deeds',

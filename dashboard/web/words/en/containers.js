@@ -1,5 +1,3 @@
-// UI texts for containers and their rows.
-
 export const containers = {
   none: 'There are no containers. Create one:',
   kinds: { COLLECTION: 'collection', TIME_SERIES: 'time series' },

@@ -1,5 +1,3 @@
-// The texts that all pages share.
-
 export const labels = {
   account: 'Account',
   action: 'Action',

@@ -1,5 +1,3 @@
-// UI strings for blocks, transactions and state.
-
 export const ledger = {
   jump: 'Jump to',
   asOf: 'As of',
@@ -107,6 +105,13 @@ export const families = {
     from: 'from {0}',
     to: 'to {0}',
     tid: ', transfer id {0}',
+    once: ', once',
+    transfers: 'Transfer ids',
+    transfer: '{0} of {1}',
+    executed: 'executed {0}',
+    notExecuted: 'not executed',
+    paid: ', paid {1} to {0}',
+    cancelled: ', id cancelled {0}',
     alias: 'alias for {0}',
     disabled: 'disabled alias',
     hold: 'set aside by {0} for {1}',

@@ -1,5 +1,3 @@
-// UI text for the coin and its accounts.
-
 export const money = {
   noCoin: 'This network has not issued its coin yet. The keys that vote on settings can issue it:',
   coin: 'The coin',
@@ -35,6 +33,20 @@ export const money = {
   until: 'Until',
   tokens: 'Tokens',
   truncated: 'The account has more holds or tokens than are shown.',
+  transfer: 'Transfer id',
+  somePayers: 'Only the first {0} accounts were searched for this transfer id. Enter the payer’s account, then the id.',
+  pending: 'Pending',
+  approvals: 'approval {0} of {1}',
+  executed: 'Executed',
+  cancelled: 'Cancelled',
+  free: 'Free again',
+  never: 'never',
+};
+
+/** @type {Record<string, string>} */
+export const transferStatuses = {
+  free: 'It may have paid more than 7 days ago.',
+  used: 'This node does not know whether it has paid.',
 };
 
 /**

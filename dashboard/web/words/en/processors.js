@@ -1,5 +1,3 @@
-// The texts about transaction processors.
-
 export const processors = {
   title: 'Transaction processors',
   unserved: 'No processor answers for {0}.',

@@ -1,5 +1,3 @@
-// UI texts for proofs.
-
 import { proofReasons } from '../../client.js';
 
 export const checks = {

@@ -55,7 +55,11 @@ fn the_coin_accounts_and_payments_are_shown_with_exact_amounts() {
         .until("/-40 held .*-100.25 paid 123,456,688.750000001 send, transfer id rent-may.*order-17 40 .*GOLD 2.5/.test(probe.text())");
     browser.click("Check").see("Consistent");
     browser.screenshots("account");
-    browser.click("send, transfer id rent").see("123,456,789.000000001 123,456,688.750000001");
+    browser.click("send, transfer id rent").see("Status done");
+    browser
+        .tab_to(".facts [href^='#/transaction/']")
+        .press("Enter")
+        .see("123,456,789.000000001 123,456,688.750000001");
     browser.go("state/c2939e").see(&format!("GOLD {alice} has 2.5"));
     browser.see("GOLD supply 2.5");
 
