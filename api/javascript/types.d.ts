@@ -261,6 +261,8 @@ export interface Transfer {
   amount: string | bigint;
   /** From your own records, such as an invoice's number. For 7 days, it makes the payment happen only once. */
   transferId: string;
+  /** The transfer id never pays a second time, instead of not for 7 days. The network needs protocol 6. */
+  once?: boolean;
 }
 /** Coins for a contract. `transferId` is also the hold's name. */
 export interface Hold extends Omit<Transfer, 'to'> {
@@ -275,12 +277,62 @@ export interface Payment {
   /** After a `hold` that is no repeat, what the call did. */
   receipt?: Receipt;
 }
-/** An approval was counted, and nothing is paid yet. */
+/** An approval was counted, and nothing is paid yet. After a repeat, `transactionId` had the first approval. */
 export interface PendingApproval {
   status: 'pending';
   transactionId: string;
   approvals: number;
   needed: number;
+}
+/** What has become of a transfer id, as of the block with this `height` and `time`. */
+export interface TransferState {
+  account: string;
+  id: string;
+  /** A `free` id may have paid more than 7 days ago. `used`: the node cannot tell for what. */
+  status: 'free' | 'pending' | 'cancelled' | 'done' | 'used';
+  height: bigint;
+  time: Date;
+  /** Whether the id is used for ever. */
+  once: boolean;
+  /** When the id can be used again. Null if no use is known, or with `once`. */
+  freeFrom: Date | null;
+  pending: PendingOrder | null;
+  /** The latest known one, even if the id has been free or cancelled since. */
+  execution: Execution | null;
+  cancellation: Cancellation | null;
+}
+/** What an account does. `text` says all of it in words, and `encoded` as the id's record has it. */
+export interface Order {
+  verb: string;
+  text: string;
+  to: string | null;
+  /** Of `token`, or else of coins. */
+  amount: string | null;
+  /** The name of a hold, or of a token's item. */
+  name: string | null;
+  token: string | null;
+  encoded: Bytes;
+}
+/** An order that awaits approval. `transactionId` had the first one. */
+export interface PendingOrder {
+  /** Null if the node cannot tell. */
+  order: Order | null;
+  approvedBy: string[];
+  needed: number;
+  once: boolean;
+  lapses: Date;
+  transactionId: string;
+}
+/** An order took effect, in the transaction that had its last approval. */
+export interface Execution {
+  order: Order;
+  time: Date;
+  transactionId: string;
+}
+/** The only owner whom the account needs has voided the id. */
+export interface Cancellation {
+  time: Date;
+  transactionId: string;
 }
 /** `change` and `balance` are decimals. `other` is the other account, or a pool. */
 export interface BalanceChange {

@@ -108,9 +108,12 @@ async function commitOf(node, limit, batchId, found) {
   if (status === 'INVALID') {
     const { id: transactionId, message } = reading(() => ({ ...invalid_transactions[0] }));
     // A failure here must not lead to another post, which would be executed anew.
-    const blockId = (await find('rejected').catch(() => undefined))?.block_id ?? null;
+    const block = await find('rejected').catch(() => undefined);
+    const blockId = block?.block_id ?? null;
+    const blockNum = block_num ?? block?.block_num;
+    const height = blockNum == null ? null : reading(() => integerOf(blockNum));
     const isFinal = found.final === true;
-    throw new Rejected(message ?? 'rejected without a reason', { batchId, transactionId, blockId, isFinal });
+    throw new Rejected(message ?? 'rejected without a reason', { batchId, transactionId, blockId, height, isFinal });
   }
   if (status !== 'COMMITTED') throw new Passing(reading(() => [status, reason].filter(Boolean).join(': ')));
   const height = block_num ?? (await find('batch', id))?.block_num;

@@ -1,5 +1,7 @@
 // What can go wrong. A bad argument is a `TypeError` or a `RangeError` instead.
 
+/** @typedef {{ batchId: string, transactionId: string, blockId: string | null, height?: bigint | null }} Ids */
+
 /** The base of all errors that come from a node or from the way to it. */
 export class DgtError extends Error {
   name = this.constructor.name;
@@ -17,8 +19,8 @@ export class InvalidProof extends BadAnswer {}
 /** The node runs a version from before this feature. */
 export class Unsupported extends DgtError {
   /** @param {string} feature */
-  constructor(feature) {
-    super(`the node does not serve ${feature}; that needs dgt 0.3.0 or later`);
+  constructor(feature, since = '0.3.0') {
+    super(`the node does not serve ${feature}; that needs dgt ${since} or later`);
   }
 }
 
@@ -40,23 +42,57 @@ export class NodeError extends DgtError {
  * The network executed a batch and rejected it. The message is the network's. It has changed nothing so far.
  */
 export class Rejected extends DgtError {
+  // As a public field, a bigint would make `JSON.stringify` throw in a program's log. So would a transfer, below.
+  #height;
+
   /**
    * @param {string} reason
-   * @param {{ batchId: string, transactionId: string, blockId: string | null, isFinal?: boolean }} ids
+   * @param {Ids & { isFinal?: boolean }} ids
    */
-  constructor(reason, { batchId, transactionId, blockId, isFinal = false }) {
+  constructor(reason, { batchId, transactionId, blockId, height = null, isFinal = false }) {
     super(reason);
     this.batchId = batchId;
     this.transactionId = transactionId;
     /** The block that says so, if the node knows it. */
     this.blockId = blockId;
-    /** Whether the batch can never commit. Otherwise anyone can post it again until it expires. */
+    this.#height = height;
+    /**
+     * Whether the batch can never commit. Otherwise anyone can post it again until it expires. From a `Wallet`, it also
+     * says that the transfer id has not paid, and that no earlier call of this process will.
+     */
     this.isFinal = isFinal;
+  }
+
+  /** The height of the block that says so, if the node knows it. */
+  get height() {
+    return this.#height;
   }
 
   /** Whether the rows of a conditional write were not as expected. */
   get isConflict() {
     return this.message.startsWith('conflict: ');
+  }
+}
+
+/** An order with this transfer id awaits approval, and so may still pay. `transfer.pending` has it. */
+export class StillPending extends Rejected {
+  #transfer;
+
+  /**
+   * @param {Dgt.TransferState} transfer
+   * @param {string} reason
+   * @param {Ids} ids
+   */
+  constructor(transfer, reason, { batchId, transactionId, blockId, height }) {
+    const { id, pending } = transfer;
+    const tally = `${pending?.approvedBy.length} of ${pending?.needed}`;
+    const message = `the transfer id ${JSON.stringify(id)} is still pending, ${tally}: ${reason}`;
+    super(message, { batchId, transactionId, blockId, height });
+    this.#transfer = transfer;
+  }
+
+  get transfer() {
+    return this.#transfer;
   }
 }
 
@@ -70,7 +106,10 @@ export class WouldBeRejected extends DgtError {
   }
 }
 
-/** A batch may be committed, now or later. Submit the same `batch` again, or wait for `batchId`. */
+/**
+ * A batch may be committed, now or later. Submit the same `batch` again, or wait for `batchId`.
+ * From a `Wallet`, it is said of the transfer id, which another batch may pay. Repeat the call, or cancel the id.
+ */
 export class Undecided extends DgtError {
   // It may have private values, which must not reach a log together with the error.
   #batch;
@@ -93,8 +132,39 @@ export class Undecided extends DgtError {
   }
 }
 
-/** This call paid nothing: its transfer id is spent, and no equal payment with that id was found. */
-export class TransferIdUsed extends DgtError {}
+/** This call paid nothing: its transfer id was cancelled, or used for another order. */
+export class TransferIdUsed extends DgtError {
+  #transfer;
+
+  /**
+   * @param {string} [message]
+   * @param {{ cause?: unknown, transfer?: Dgt.TransferState }} [options]
+   */
+  constructor(message, options) {
+    super(message, options);
+    this.#transfer = options?.transfer ?? null;
+  }
+
+  /** Null at a node before 0.5.0. */
+  get transfer() {
+    return this.#transfer;
+  }
+}
+
+/** It is too late to cancel. `transfer.execution` says what the id has paid. */
+export class AlreadyPaid extends DgtError {
+  #transfer;
+
+  /** @param {Dgt.TransferState} transfer */
+  constructor(transfer) {
+    super(`too late to cancel: the transfer id ${JSON.stringify(transfer.id)} has already paid`);
+    this.#transfer = transfer;
+  }
+
+  get transfer() {
+    return this.#transfer;
+  }
+}
 
 /** A history may lack its oldest changes, because the node no longer has the blocks up to `height`. */
 export class Pruned extends DgtError {

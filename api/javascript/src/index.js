@@ -7,12 +7,14 @@ export { Container } from './container.js';
 export { Contract } from './contract.js';
 export { encodeCbor } from './encode.js';
 export {
+  AlreadyPaid,
   BadAnswer,
   DgtError,
   InvalidProof,
   NodeError,
   Pruned,
   Rejected,
+  StillPending,
   TransferIdUsed,
   Unavailable,
   Undecided,
@@ -23,4 +25,5 @@ export { decodeJson, encodeJson } from './json.js';
 export { Key } from './key.js';
 export { actAs, enrolmentRequest, idOf, roleKey } from './members.js';
 export { proveState, proveTransaction } from './proofs.js';
-export { Wallet, accountOf } from './wallet.js';
+export { Wallet } from './wallet.js';
+export { accountOf } from './wallet/accounts.js';

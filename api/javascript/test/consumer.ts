@@ -1,8 +1,8 @@
 // What a consumer's compiler must accept and refuse. It is not run.
 
 import { Client, Container, Contract, Key, NodeError, Undecided, Wallet, accountOf, signTransaction } from 'dgt-client';
-import { encodeBatch, encodeCbor, encodeJson } from 'dgt-client';
-import type { Batch, EventBlock, Receipt, Row, Signer } from 'dgt-client';
+import { AlreadyPaid, StillPending, encodeBatch, encodeCbor, encodeJson } from 'dgt-client';
+import type { Batch, EventBlock, Receipt, Row, Signer, TransferState } from 'dgt-client';
 
 const client = new Client([{ url: 'https://a.example', token: async () => 'token' }, 'https://b.example']);
 const key: Signer = await Key.generate();
@@ -11,6 +11,10 @@ const receipt: Receipt = await new Contract(client, 'token', key).call({ transfe
 const row: Row | null = await new Container(client, 'prices').get(['tea', new Date()]);
 const payment = await new Wallet(client, key).approve({ to: accountOf(key.publicKey), amount: '1', transferId: 'a' });
 const missing: number = payment.status === 'pending' ? payment.needed - payment.approvals : 0;
+await new Wallet(client, key).pay({ to: '', amount: '1', transferId: 'a', once: true });
+const cancelled: TransferState = await new Wallet(client, key).cancel('a');
+const paidAt: Date | undefined = (await new Wallet(client, key).transfer('a')).execution?.time;
+const stateIn = (error: AlreadyPaid | StillPending): TransferState => error.transfer;
 for await (const block of client.subscribe(['dec/*', { type: 'a', where: { b: 'c' } }])) {
   const copy: EventBlock = block;
   // @ts-expect-error A height is a bigint.

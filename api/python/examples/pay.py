@@ -1,4 +1,4 @@
-"""Pays an invoice once, however often it is run within 7 days.
+"""Pays an invoice once, however often it is run. The network needs protocol 6.
 
 Usage: python pay.py URL KEY_FILE ACCOUNT AMOUNT INVOICE
 """
@@ -12,8 +12,11 @@ url, key_file, payee, amount, invoice = sys.argv[1:]
 wallet = dgt.Wallet(dgt.Client(url), dgt.Key.load(key_file))
 
 try:
-    payment = wallet.pay(payee, Decimal(amount), transfer_id=invoice)
-except (dgt.Rejected, dgt.TransferIdUsed) as error:
+    payment = wallet.pay(payee, Decimal(amount), transfer_id=invoice, once=True)
+except dgt.Rejected as error:
+    # This knows nothing of an earlier run that crashed. Cancel the id before you pay the invoice in another way.
+    sys.exit(f"not paid: {error}" if error.is_final else f"not paid so far: {error}")
+except dgt.TransferIdUsed as error:
     sys.exit(f"not paid: {error}")
 except dgt.OutcomeUnknown as error:
     sys.exit(f"{error}\nRun the same command again.")

@@ -54,9 +54,6 @@ def test_a_replica_that_is_behind_does_not_deny_a_payment(node, proxy, tmp_path,
         payer.pay(payee, 1, transfer_id="a")
         proxy.faults["/dec"] = iter([lambda it: it.reply(503)])
         assert dgt.Wallet(dgt.Client([proxy.url, replica.url]), key).pay(payee, 1, transfer_id="a").is_repeat
-    proxy.faults["/find"] = repeat(answering({"data": []}))
-    with pytest.raises(dgt.OutcomeUnknown, match="block of the rejection"):
-        payer.pay(payee, 1, transfer_id="a")
 
 
 def test_a_batch_that_the_node_has_lost_is_posted_again(proxy, key, name):

@@ -1,5 +1,3 @@
-import json
-import time
 from decimal import Decimal, localcontext
 from itertools import repeat
 
@@ -58,18 +56,6 @@ def test_a_payment_without_its_receipt_is_unknown(proxy, key, payer, payee):
         dgt.Wallet(dgt.Client(proxy.url), key).pay(payee.account, 5, transfer_id="a")
     assert payer.pay(payee.account, 5, transfer_id="a").is_repeat
     assert payee.balance() == 5
-
-
-def test_a_rejection_is_unknown_if_the_node_may_have_pruned_an_earlier_payment(proxy, key, payer, payee):
-    def cut(data):
-        return lambda it: it.reply(200, body=json.dumps({"data": data, "paging": {"base": "7"}}).encode())
-
-    wallet = dgt.Wallet(dgt.Client(proxy.url), key)
-    proxy.faults["/dec"] = repeat(cut([]))
-    for days, outcome in ((6, dgt.OutcomeUnknown), (8, dgt.Rejected)):
-        proxy.faults["/dag"] = repeat(cut([{"time_ms": str(int(time.time() - days * 86_400) * 1000)}]))
-        with pytest.raises(outcome):
-            wallet.pay(payee.account, 1000, transfer_id="too much")
 
 
 def test_an_approval_is_no_payment(node, client, key, payee):

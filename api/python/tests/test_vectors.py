@@ -3,8 +3,8 @@ import json
 from pathlib import Path
 
 import dgt
+from dgt._accounts import address
 from dgt._keccak import keccak256
-from dgt._money import address
 
 VECTORS = Path(__file__).parents[3] / "tests/vectors"
 SIGNING = json.loads((VECTORS / "signing.json").read_bytes())["signing"]

@@ -14,7 +14,8 @@ export async function aRolePaysWritesAndCalls({ nodes, member, bank, officer }) 
 
   const [token, hold] = [new dgt.Contract(client, 'token', treasurer), newName()];
   const before = await token.query({ balance: { of: role } });
-  await wallet.hold({ amount: 2n, transferId: hold }, token.callOf({ buy: { hold } }));
+  await wallet.hold({ amount: 2n, transferId: hold, once: true }, token.callOf({ buy: { hold } }));
+  equal((await wallet.transfer(hold)).once, true);
   const transfer = { transfer: { to: key.publicKey, amount: 5n } };
   await Promise.all([token.call(transfer), token.call(transfer, { simulate: false })]);
   equal([Number(await wallet.balance()), await token.query({ balance: {} })], [0, before - 10n]);

@@ -1,5 +1,5 @@
 import { Client, Key, Wallet, accountOf } from 'dgt-client';
-import { all, edited, equal, fails, newName, watched } from './support.js';
+import { all, equal, fails, newName, watched } from './support.js';
 
 const load = ({ secret, publicKey }) => Key.fromHex(secret, publicKey);
 const newAccount = async () => accountOf((await Key.generate()).publicKey);
@@ -35,17 +35,6 @@ export async function aPaymentWhoseAnswerIsLostIsFoundAgain({ nodes, bank }) {
   await other.wait(batchId);
   equal((await new Wallet(other, key).pay(transfer)).isRepeat, true);
   equal(Number(await balanceOf(other, transfer.to)), 5);
-}
-
-export async function aRejectionCountsOnlyWithTheWholeHistory({ nodes }) {
-  const [key, transfer] = [await Key.generate(), { to: await newAccount(), amount: 1n, transferId: 'a' }];
-  await fails(new Wallet(new Client(nodes), key).pay(transfer), /^Rejected/);
-  const pruned = Response.json({ data: [], paging: { base: '5' } });
-  const { client } = watched(nodes, (url, pass) => {
-    if (url.searchParams.has('reverse')) return edited(pass, it => (it.data[0].time_ms = `${Date.now()}`));
-    return url.pathname.endsWith('/history') ? pruned : pass();
-  });
-  await fails(new Wallet(client, key).pay(transfer), /Undecided: .*no longer has the blocks up to 5/);
 }
 
 export async function theLastApprovalPays({ nodes, bank, partner, shared }) {

@@ -18,6 +18,7 @@ import * as faults from './faults.js';
 import * as killed from './killed.js';
 import * as members from './members.js';
 import * as money from './money.js';
+import * as payments from './outcomes.js';
 import * as privacy from './private.js';
 import * as rows from './rows.js';
 
@@ -29,7 +30,7 @@ export async function run(site) {
       error => `FAILED ${name}: ${error.stack}`,
     );
   const outcomes = [];
-  for (const module of [encodings, contracts, rows, privacy, money, members, events, faults, killed]) {
+  for (const module of [encodings, contracts, rows, privacy, money, payments, members, events, faults, killed]) {
     outcomes.push(...(await Promise.all(Object.entries(module).map(outcomeOf))));
   }
   return outcomes;

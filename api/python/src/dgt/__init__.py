@@ -1,8 +1,11 @@
 """A client for dgt, a permissioned ledger. Start with `Client`; `Wallet` pays, and `Container` holds rows."""
 
+from ._accounts import account_of
+from ._balance_changes import BalanceChange
 from ._client import Client, Result
 from ._containers import Column, Container, Definition, RowChange
 from ._errors import (
+    AlreadyPaid,
     BadAnswer,
     BehindWarning,
     ErasureWarning,
@@ -14,6 +17,7 @@ from ._errors import (
     PrunedWarning,
     Rejected,
     SlipWarning,
+    StillPending,
     TransferIdUsed,
     Unavailable,
     Unsupported,
@@ -22,21 +26,25 @@ from ._errors import (
 from ._events import Block
 from ._keys import Actor, Curve, Key
 from ._members import act_as, enrolment_request, id_of, role_key
-from ._money import BalanceChange, Payment, PendingApproval, Wallet, account_of
+from ._money import Wallet
 from ._names import KeyName
+from ._outcomes import Payment, PendingApproval
 from ._receipts import Receipt
 from ._simulation import Simulation
 from ._subscription import Event, EventBlock, Selector
 from ._transactions import Batch, Transaction
+from ._transfers import Cancellation, Execution, Order, PendingOrder, Transfer
 from ._values import Value
 
 __all__ = [
     "Actor",
+    "AlreadyPaid",
     "BadAnswer",
     "BalanceChange",
     "Batch",
     "BehindWarning",
     "Block",
+    "Cancellation",
     "Client",
     "Column",
     "Container",
@@ -46,14 +54,17 @@ __all__ = [
     "Error",
     "Event",
     "EventBlock",
+    "Execution",
     "Incomplete",
     "IncompleteWarning",
     "Key",
     "KeyName",
     "NodeError",
+    "Order",
     "OutcomeUnknown",
     "Payment",
     "PendingApproval",
+    "PendingOrder",
     "PrunedWarning",
     "Receipt",
     "Rejected",
@@ -62,7 +73,9 @@ __all__ = [
     "Selector",
     "Simulation",
     "SlipWarning",
+    "StillPending",
     "Transaction",
+    "Transfer",
     "TransferIdUsed",
     "Unavailable",
     "Unsupported",

@@ -269,8 +269,16 @@ class Client:
                 culprit = found["invalid_transactions"][0]
                 reason = str(culprit.get("message", "rejected without a reason"))
                 matches = node.ask(deadline, "/find", {"id": batch_id})["data"]
-                block_id = next((match["block_id"] for match in matches if match["kind"] == "rejected"), None)
-                raise Rejected(reason, batch_id, culprit["id"], block_id, is_final=found.get("final") is True)
+                block: Any = next((match for match in matches if match["kind"] == "rejected"), {})
+                block_num = found.get("block_num", block.get("block_num"))
+                raise Rejected(
+                    reason,
+                    batch_id,
+                    culprit["id"],
+                    block.get("block_id"),
+                    is_final=found.get("final") is True,
+                    height=None if block_num is None else int(block_num),
+                )
             if found["status"] != "COMMITTED":
                 raise Passing(found["status"] + (f": {found['reason']}" if "reason" in found else ""))
         if "block_num" in found:

@@ -1,10 +1,14 @@
-"""The exceptions. Each passes all its arguments to `Exception`, so that it can be pickled for another process."""
+"""The exceptions. Each passes its required arguments to `Exception`, so that it can be pickled for another process."""
 
 import warnings
 from collections.abc import Iterator
 from contextlib import contextmanager
+from typing import TYPE_CHECKING
 
 from ._transactions import Batch
+
+if TYPE_CHECKING:
+    from ._transfers import Transfer
 
 
 class Error(Exception):
@@ -34,26 +38,34 @@ class NodeError(Error):
 class Unsupported(Error):
     """A node runs a version from before this feature."""
 
-    def __init__(self, url: str, feature: str) -> None:
+    def __init__(self, url: str, feature: str, since: str = "0.3.0") -> None:
         super().__init__(url, feature)
-        self.url, self.feature = url, feature
+        self.url, self.feature, self.since = url, feature, since
 
     def __str__(self) -> str:
-        return f"{self.url} does not serve {self.feature}; that needs dgt 0.3.0 or later on the node"
+        return f"{self.url} does not serve {self.feature}; that needs dgt {self.since} or later on the node"
 
 
 class Rejected(Error):
-    """The network executed a batch and rejected it. It changed nothing. `block_id` is the block that says so.
+    """The network executed a batch and rejected it. It changed nothing. `block_id` at `height` says so.
 
-    If that `is_final`, the batch can never commit. Otherwise anyone can post it again until it expires.
+    If that `is_final`, the batch can never commit. Otherwise anyone can post it again until it expires. From a
+    `Wallet`, `is_final` also says that the transfer id has not paid, and that no earlier call of this process will.
     """
 
     def __init__(
-        self, reason: str, batch_id: str, transaction_id: str, block_id: str | None = None, *, is_final: bool = False
+        self,
+        reason: str,
+        batch_id: str,
+        transaction_id: str,
+        block_id: str | None = None,
+        *,
+        is_final: bool = False,
+        height: int | None = None,
     ) -> None:
         super().__init__(reason, batch_id, transaction_id, block_id)
         self.reason, self.batch_id, self.transaction_id, self.block_id = reason, batch_id, transaction_id, block_id
-        self.is_final = is_final
+        self.is_final, self.height = is_final, height
 
     @property
     def is_conflict(self) -> bool:
@@ -62,6 +74,32 @@ class Rejected(Error):
 
     def __str__(self) -> str:
         return self.reason
+
+
+class StillPending(Rejected):
+    """An order with this transfer id awaits approval, and so may still pay. `transfer.pending` has it."""
+
+    def __init__(
+        self,
+        transfer: "Transfer",
+        reason: str,
+        batch_id: str,
+        transaction_id: str,
+        block_id: str | None = None,
+        *,
+        height: int | None = None,
+    ) -> None:
+        super().__init__(reason, batch_id, transaction_id, block_id, height=height)
+        self.transfer = transfer
+
+    def __reduce__(self) -> tuple[object, ...]:
+        # Its `args` are those of any `Rejected`.
+        return type(self), (self.transfer, *self.args), self.__dict__
+
+    def __str__(self) -> str:
+        pending = self.transfer.pending
+        tally = f", {len(pending.approved_by)} of {pending.needed}" if pending else ""
+        return f"the transfer id {self.transfer.id!r} is still pending{tally}: {self.reason}"
 
 
 class WouldBeRejected(Error):
@@ -76,7 +114,10 @@ class WouldBeRejected(Error):
 
 
 class OutcomeUnknown(Error):
-    """A batch may be committed, now or later. Submit the same `batch` again, or wait for `batch_id`."""
+    """A batch may be committed, now or later. Submit the same `batch` again, or wait for `batch_id`.
+
+    From a `Wallet`, it is said of the transfer id, which another batch may pay. Repeat the call, or cancel the id.
+    """
 
     def __init__(self, reason: str, batch_id: str, batch: Batch | None = None) -> None:
         super().__init__(reason, batch_id, batch)
@@ -87,7 +128,25 @@ class OutcomeUnknown(Error):
 
 
 class TransferIdUsed(Error):
-    """This call paid nothing: its transfer id is spent, and no equal payment with that id was found."""
+    """This call paid nothing: its transfer id was cancelled, or used for another order.
+
+    `transfer` says which. It is None at a node before 0.5.0.
+    """
+
+    def __init__(self, *args: object, transfer: "Transfer | None" = None) -> None:
+        super().__init__(*args)
+        self.transfer = transfer
+
+
+class AlreadyPaid(Error):
+    """It is too late to cancel. `transfer.execution` says what the id has paid."""
+
+    def __init__(self, transfer: "Transfer") -> None:
+        super().__init__(transfer)
+        self.transfer = transfer
+
+    def __str__(self) -> str:
+        return f"too late to cancel: the transfer id {self.transfer.id!r} has already paid"
 
 
 class Incomplete(Error):

@@ -1,0 +1,95 @@
+// Tells the outcome of a rejected order, or of a cancellation, from the state of its transfer id.
+//
+// A rejected batch says little about a payment, since it may be the repeat of one that was made. So the wallet asks
+// what has become of the id, at that block or a later one. If it gets no answer, the outcome is unknown. These are the
+// rules of the Rust client, in api/client/src/wallet.
+
+import { AlreadyPaid, StillPending, TransferIdUsed } from '../errors.js';
+import { isActor } from '../forms.js';
+import { idOf } from '../members.js';
+import { accountOf } from './accounts.js';
+import { repeats } from './terms.js';
+import { readTransfer } from './transfers.js';
+import { checkHeight } from './verdict.js';
+
+/** @typedef {import('./attempts.js').Attempt} Attempt */
+/** @typedef {import('./terms.js').Terms} Terms */
+/** @typedef {import('./verdict.js').Verdict} Verdict */
+/**
+ * What has the id, as far as one command is concerned. At most one field is set, and none if the id is unused.
+ * @typedef {Partial<Pick<Dgt.TransferState, 'execution' | 'cancellation' | 'pending'>>} Standing
+ */
+
+/** @type {(verdict: Verdict, terms: Terms, earlier: Attempt[]) => Promise<Dgt.Payment | Dgt.PendingApproval>} */
+export async function afterRejection(verdict, terms, earlier) {
+  const transfer = await verdict.asking(transferAfter(verdict));
+  const { execution, cancellation, pending } = standingOf(verdict, transfer, terms);
+  if (execution && repeats(terms, transfer.id, execution.order)) {
+    return { status: 'paid', transactionId: execution.transactionId, isRepeat: true };
+  }
+  if (execution || cancellation) {
+    throw new TransferIdUsed(`the transfer id ${JSON.stringify(transfer.id)} ${lastUse(transfer)}`, { transfer });
+  }
+  if (pending) {
+    if (terms.now || !(await hasApproved(verdict, terms, pending))) throw stillPending(verdict, transfer);
+    const { transactionId, approvedBy, needed } = pending;
+    return { status: 'pending', transactionId, approvals: approvedBy.length, needed };
+  }
+  await verdict.ruleOut(earlier, transfer.time);
+  throw verdict.rejected({ mayBeFinal: true });
+}
+
+/** @type {(verdict: Verdict) => Promise<Dgt.TransferState>} */
+export async function afterCancel(verdict) {
+  const transfer = await verdict.asking(transferAfter(verdict));
+  // Whoever cancels wants to know that the id has never paid.
+  const { execution, cancellation, pending } = standingOf(verdict, transfer, { once: true });
+  if (execution) throw new AlreadyPaid(transfer);
+  if (pending) throw stillPending(verdict, transfer);
+  // Nothing was cancelled, so nothing about the payment is final.
+  if (verdict.rejection && !cancellation) throw verdict.rejected({ mayBeFinal: false });
+  return transfer;
+}
+
+/** @type {(verdict: Verdict) => Promise<Dgt.TransferState>} */
+async function transferAfter(verdict) {
+  const transfer = await readTransfer(verdict.client, verdict.signing.account, verdict.signing.transferId);
+  checkHeight(transfer.height, (await verdict.block()).height);
+  return transfer;
+}
+
+/** @type {(verdict: Verdict, transfer: Dgt.TransferState, terms: { once: boolean }) => Standing} */
+function standingOf(verdict, transfer, { once }) {
+  const { execution, cancellation, pending, freeFrom } = transfer;
+  if (once && execution) return { execution };
+  // The id may have been in use for the command, and be free by now.
+  const earliestMs = Math.min(transfer.time.getTime(), verdict.signing.timeMs);
+  const isWithinWeek = freeFrom !== null && earliestMs < freeFrom.getTime();
+  if (!(transfer.once || isWithinWeek || verdict.saysIdIsUsed)) return { pending };
+  if (cancellation) return { cancellation };
+  if (execution) return { execution };
+  throw verdict.undecided('this node cannot tell for what the transfer id is used; ask one with a longer history');
+}
+
+/** @type {(verdict: Verdict, terms: Terms, pending: Dgt.PendingOrder) => Promise<boolean>} */
+async function hasApproved(verdict, terms, pending) {
+  const { signer, transferId } = verdict.signing;
+  if (!repeats(terms, transferId, pending.order) || (terms.once && !pending.once)) return false;
+  const key = isActor(signer) ? signer.roleKey : await verdict.asking(idOf(verdict.client, signer.publicKey));
+  return pending.approvedBy.includes(accountOf(key));
+}
+
+/** @type {(verdict: Verdict, transfer: Dgt.TransferState) => StillPending} */
+function stillPending({ batch, rejection }, transfer) {
+  if (rejection) return new StillPending(transfer, rejection.message, rejection);
+  const ids = { batchId: batch.id, transactionId: batch.transactions[0].id, blockId: null };
+  return new StillPending(transfer, 'other owners have approved it', ids);
+}
+
+/** @type {(transfer: Dgt.TransferState) => string} */
+function lastUse({ execution, cancellation }) {
+  if (!execution) return 'was cancelled';
+  const { verb, amount, to, text } = execution.order;
+  const words = verb === 'send' ? `send ${amount} to ${to}` : text;
+  return cancellation ? `was cancelled, and earlier used to ${words}` : `was used otherwise: ${words}`;
+}

@@ -1,0 +1,72 @@
+// Asks a node what has become of a transfer id.
+
+import { integerOf, listOf, timeOf } from '../answers.js';
+import { fromBase64 } from '../core/codec/bytes.js';
+import { BadAnswer, NodeError, Unsupported, reading } from '../errors.js';
+import { DECIMAL, ID, TEXT, checked } from '../forms.js';
+
+/** @typedef {import('../client.js').Client} Client */
+
+const STATUSES = ['free', 'pending', 'cancelled', 'done', 'used'];
+
+/** @type {(client: Client, account: string, transferId: string) => Promise<Dgt.TransferState>} */
+export async function readTransfer(client, account, transferId) {
+  const { data } = await client.get(`/dec/accounts/${account}/transfer`, { id: transferId }).catch(error => {
+    // An old node, or a proxy that passes only the routes of one.
+    const lacksRoute = error instanceof NodeError && error.code === null && [403, 404].includes(error.status);
+    throw lacksRoute ? new Unsupported('the state of transfer ids', '0.5.0') : error;
+  });
+  const transfer = reading(() => transferOf(data));
+  if (transfer.account !== account || transfer.id !== transferId) {
+    throw new BadAnswer('the node answered for another transfer id');
+  }
+  if (!STATUSES.includes(transfer.status)) {
+    throw new BadAnswer(`the transfer id has the status ${transfer.status}, which only a later version knows`);
+  }
+  return transfer;
+}
+
+/** @type {(found: any) => Dgt.TransferState} */
+const transferOf = found => ({
+  account: found.account,
+  id: found.id,
+  status: found.status,
+  height: integerOf(found.block_num),
+  time: timeOf(found.time_ms),
+  once: found.once === true,
+  freeFrom: found.free_ms === null ? null : timeOf(found.free_ms),
+  pending: found.pending === null ? null : pendingOf(found.pending),
+  execution: found.execution === null ? null : executionOf(found.execution),
+  cancellation: found.cancellation === null ? null : cancellationOf(found.cancellation),
+});
+
+/** @type {(found: any) => Dgt.PendingOrder} */
+const pendingOf = found => ({
+  order: found.order === null ? null : orderOf(found.order),
+  approvedBy: listOf(found.approved_by, it => checked(it, TEXT)),
+  needed: Number(integerOf(found.needed)),
+  once: found.once === true,
+  lapses: timeOf(found.lapses_ms),
+  transactionId: checked(found.transaction_id, ID),
+});
+
+/** @type {(found: any) => Dgt.Execution} */
+const executionOf = found => ({
+  order: orderOf(found.order),
+  time: timeOf(found.time_ms),
+  transactionId: checked(found.transaction_id, ID),
+});
+
+/** @type {(found: any) => Dgt.Cancellation} */
+const cancellationOf = found => ({ time: timeOf(found.time_ms), transactionId: checked(found.transaction_id, ID) });
+
+/** @type {(found: any) => Dgt.Order} */
+const orderOf = found => ({
+  verb: checked(found.verb, TEXT),
+  text: checked(found.text, TEXT),
+  to: found.to === null ? null : checked(found.to, TEXT),
+  amount: found.amount === null ? null : checked(found.amount, DECIMAL),
+  name: found.name,
+  token: found.token,
+  encoded: fromBase64(found.encoded),
+});

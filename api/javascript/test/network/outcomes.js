@@ -1,0 +1,186 @@
+// A wallet reports the outcome of a payment, which is not that of its batch.
+
+import { Client, Key, Rejected, Wallet, accountOf } from 'dgt-client';
+import { edited, equal, fails, newName, refusal, watched } from './support.js';
+
+const load = ({ secret, publicKey }) => Key.fromHex(secret, publicKey);
+const to = accountOf('1'.repeat(64));
+const TOO_MUCH = { to, amount: 400n, transferId: 'a' };
+
+const withRoute = (_, pass) => pass();
+const atRoute = answer => (url, pass) => (url.pathname.endsWith('/transfer') ? answer(pass) : pass());
+const changing = fields => atRoute(pass => edited(pass, it => Object.assign(it.data, fields)));
+/** Makes a node look like one before 0.5.0. */
+const withoutRoute = atRoute(() => new Response('', { status: 404 }));
+const withHistory = page => (url, pass) =>
+  url.pathname.endsWith('/history') ? Response.json(page()) : withoutRoute(url, pass);
+const withEitherNode = test => Promise.all([withRoute, withoutRoute].map(test));
+
+/** A new account with 100 coins. `through` gives a wallet for it whose requests are intercepted. */
+async function newPayer({ nodes, bank }) {
+  const [client, key] = [new Client(nodes), await Key.generate()];
+  const [wallet, source] = [new Wallet(client, key), new Wallet(client, await load(bank))];
+  const fund = amount => source.pay({ to: wallet.account, amount, transferId: newName() });
+  await fund(100n);
+  return { client, wallet, fund, through: intercept => new Wallet(watched(nodes, intercept).client, key) };
+}
+
+/** The batch of a payment whose post was aborted, and whose further requests a proxy refused. */
+async function holdBack(through, transfer) {
+  let isAborted = false;
+  const wallet = through((url, pass) => {
+    if (isAborted) return new Response('', { status: 403 });
+    isAborted = url.pathname === '/batches';
+    return isAborted ? Promise.reject(AbortSignal.abort().reason) : pass();
+  });
+  return (await fails(wallet.pay(transfer), /^Undecided/)).batch;
+}
+
+export async function eachIdFindsItsOwnRecord(site) {
+  const { wallet } = await newPayer(site);
+  const payAndFind = async (transferId, index) => {
+    const transfer = { to, amount: `${index + 1}`, transferId };
+    equal((await wallet.transfer(transferId)).status, 'free');
+    const payment = await wallet.pay({ ...transfer, once: true });
+    const { id, status, once, execution } = await wallet.transfer(transferId);
+    equal([id, status, once, execution.order.amount], [transferId, 'done', true, transfer.amount]);
+    equal(await wallet.pay(transfer), { ...payment, isRepeat: true });
+  };
+  await Promise.all(['..', 'a/b', 'a+b', 'a b', '%2F', '/', 'ä', 'a&b,c', 'a', '#?='].map(payAndFind));
+}
+
+export async function paymentsDoNotMakeTheAccountGrow(site) {
+  const { client, wallet } = await newPayer(site);
+  const { address } = (await client.get(`/dec/accounts/${wallet.account}`)).data;
+  const sizeAfter = async transferId => {
+    await wallet.pay({ to, amount: 1n, transferId });
+    return (await client.state(address)).length;
+  };
+  equal(await sizeAfter('a'), await sizeAfter('b'));
+}
+
+export async function onlyOnceRemembersAnIdThatIsFreeAgain(site) {
+  const { client, wallet, through } = await newPayer(site);
+  await wallet.pay({ to, amount: 100n, transferId: 'a' });
+  const { execution } = (await client.get(`/dec/accounts/${wallet.account}/transfer`, { id: 'a' })).data;
+  const [later, transfer] = [through(changing({ execution, free_ms: '1' })), { to, amount: 100n, transferId: 'b' }];
+  equal((await fails(later.pay(transfer), /^Rejected/)).isFinal, true);
+  equal((await later.pay({ ...transfer, once: true })).isRepeat, true);
+  await fails(later.cancel('b'), /^AlreadyPaid/);
+}
+
+export async function aRepeatedApprovalIsStillPending({ nodes, bank, partner, shared }) {
+  const transfer = { to, amount: '3', transferId: newName() };
+  const walletOf = async (owner, intercept) =>
+    new Wallet(watched(nodes, intercept).client, await load(owner), { account: accountOf(shared) });
+  const [maker, checker] = [await walletOf(bank), await walletOf(partner)];
+  equal(await maker.approve(transfer), await maker.approve(transfer));
+  for (const call of [
+    () => maker.pay(transfer),
+    () => maker.approve({ ...transfer, amount: '4' }),
+    () => maker.approve({ ...transfer, once: true }),
+    () => checker.cancel(transfer.transferId),
+    async () => new Wallet(new Client(nodes), await Key.generate(), { account: maker.account }).approve(transfer),
+  ]) {
+    const error = await fails(call, /^StillPending: .*still pending, 1 of 2/);
+    equal([error instanceof Rejected, error.transfer.pending.order.amount], [true, '3']);
+    equal(JSON.parse(JSON.stringify(error)).isFinal, false);
+  }
+  // A search cannot rule out approvals.
+  equal((await fails((await walletOf(bank, withoutRoute)).approve(transfer), /^Rejected/)).isFinal, false);
+  await fails((await walletOf(partner, withoutRoute)).cancel(transfer.transferId), /^Undecided: .*other owners/);
+  equal((await maker.cancel(transfer.transferId)).status, 'free');
+}
+
+export async function aRejectionIsNotFinalWhileAnEarlierAttemptMayPay(site) {
+  await withEitherNode(async node => {
+    const { client, fund, through } = await newPayer(site);
+    const batch = await holdBack(through, TOO_MUCH);
+    await fails(through(node).pay(TOO_MUCH), /^Undecided: .*may still pay/);
+    equal((await fails(through(node).pay({ ...TOO_MUCH, transferId: 'b' }), /^Rejected/)).isFinal, true);
+    await fund(300n);
+    await client.submit(batch);
+    equal((await through(node).pay(TOO_MUCH)).isRepeat, true);
+  });
+}
+
+export async function anAttemptIsOverWhenItIsRefusedExpiredOrFinallyRejected(site) {
+  const { client, wallet, through } = await newPayer(site);
+  await fails(through((url, pass) => (url.pathname === '/batches' ? refusal(400, 30) : pass())).pay(TOO_MUCH), /^Node/);
+  const batch = await holdBack(through, TOO_MUCH);
+  const later = through(changing({ time_ms: `${(await client.now()) + 300_000}` }));
+  equal((await fails(later.pay(TOO_MUCH), /^Rejected/)).isFinal, true);
+  await fails(wallet.pay(TOO_MUCH), /^Undecided/);
+  await fails(client.submit(batch), /^Rejected/);
+  equal((await fails(wallet.pay(TOO_MUCH), /^Rejected/)).isFinal, true);
+}
+
+export async function cancelReturnsOnlyIfTheIdCannotPay(site) {
+  await withEitherNode(async node => {
+    const { client, wallet, through } = await newPayer(site);
+    const transfer = { to, amount: 1n, transferId: 'a' };
+    const batch = await holdBack(through, transfer);
+    const { status, cancellation } = await through(node).cancel('a');
+    equal(status, 'cancelled');
+    await fails(client.submit(batch), /^Rejected/);
+    await fails(through(node).pay(transfer), /^TransferIdUsed: .*cancelled/);
+
+    const { transactionId } = await wallet.pay({ ...transfer, transferId: 'b' });
+    equal((await fails(through(node).cancel('b'), /^AlreadyPaid/)).transfer.execution.transactionId, transactionId);
+    const stranger = new Wallet(watched(site.nodes, node).client, await Key.generate(), { account: wallet.account });
+    equal((await fails(stranger.cancel('c'), /^Rejected/)).isFinal, false);
+
+    await fails(through(withoutRoute).cancel('a'), /^Undecided/);
+    equal((await wallet.cancel('a')).cancellation, cancellation);
+  });
+}
+
+export async function aDoubtfulAnswerLeavesTheOutcomeUnknown(site) {
+  const { through } = await newPayer(site);
+  const faults = {
+    'HTTP 403': atRoute(() => refusal(403, 1)),
+    malformed: atRoute(() => Response.json({ data: {} })),
+    'lacks the block': changing({ block_num: '0' }),
+    'another transfer id': changing({ id: 'another' }),
+    'a later version': changing({ status: 'offered' }),
+    'cannot tell for what': changing({ status: 'used', free_ms: '9000000000000', cancellation: null }),
+  };
+  const payAndCancel = async ([doubt, fault], index) => {
+    const unknown = new RegExp(`^Undecided: .*${doubt}`);
+    await fails(through(fault).pay({ ...TOO_MUCH, transferId: `${index}` }), unknown);
+    await fails(through(fault).cancel(`${index}`), unknown);
+  };
+  await Promise.all(Object.entries(faults).map(payAndCancel));
+}
+
+export async function anExhaustedSearchLeavesTheOutcomeUnknown(site) {
+  const { client, wallet, through } = await newPayer(site);
+  const data = Array(1000).fill((await client.get(`/dec/accounts/${wallet.account}/history`)).data[0]);
+  const busy = through(withHistory(() => ({ data, paging: { next: `/?start=${newName()}` } })));
+  const rent = { to, amount: 1n, transferId: 'rent' };
+  await wallet.pay(rent);
+  for (const transfer of [rent, TOO_MUCH]) await fails(busy.pay(transfer), /^Undecided: .*were searched/);
+}
+
+export async function aSearchIsUnknownIfTheNodeMayHavePrunedAnEarlierPayment(site) {
+  const { wallet, through } = await newPayer(site);
+  const pruned = withHistory(() => ({ data: [], paging: { base: '5' } }));
+  const keeping = days => {
+    const oldest = { data: [{ time_ms: `${Date.now() - days * 86_400_000}` }] };
+    return through((url, pass) => (url.searchParams.has('reverse') ? Response.json(oldest) : pruned(url, pass)));
+  };
+  await fails(keeping(6).pay(TOO_MUCH), /^Undecided: .*no longer has the blocks up to 5/);
+  await fails(keeping(8).pay(TOO_MUCH), /^Rejected/);
+  const transfer = { to, amount: 1n, transferId: 'for ever' };
+  await wallet.pay({ ...transfer, once: true });
+  await fails(keeping(8).pay(transfer), /^Undecided/);
+}
+
+export async function aSearchDoesNotReplaceTheRoute(site) {
+  const { through } = await newPayer(site);
+  for (const status of [403, 404]) {
+    const wallet = through(atRoute(() => new Response('', { status })));
+    await fails(wallet.transfer('a'), /^Unsupported: .*0\.5\.0/);
+    equal((await fails(wallet.pay({ ...TOO_MUCH, once: true }), /^Rejected/)).isFinal, false);
+  }
+}

@@ -1,0 +1,82 @@
+"""The orders that this process has posted without learning their outcome.
+
+Such an order may wait at a node that is cut off, and pay after its repeat was rejected elsewhere. The list is shared by
+all wallets, because many programs make a new one for each call.
+"""
+
+import os
+import threading
+from collections import OrderedDict, defaultdict
+from dataclasses import dataclass
+from datetime import datetime
+
+from ._client import Client
+from ._commands import Signing
+from ._errors import Error, reading_answer
+from ._values import time_of
+
+# How long an attempt is kept after it has expired by the signer's clock. The chain's time may be behind that, but no
+# order is accepted while it is more than 5 minutes behind.
+_KEPT_MS = 3_600_000
+
+
+@dataclass(frozen=True)
+class Attempt:
+    batch_id: str
+    expires_ms: int
+
+    def may_commit(self, client: Client, after: datetime) -> bool:
+        """Whether it can be in a block after the one of this time."""
+        if time_of(self.expires_ms) <= after:
+            return False
+        try:
+            answer = client.get("/batch_statuses", {"id": self.batch_id})
+            with reading_answer():
+                [status] = answer["data"]
+                return status.get("final") is not True
+        except Error:
+            return True
+
+
+class Attempts:
+    """Threads may share it."""
+
+    def __init__(self) -> None:
+        # By network, since each has its own time, and then by account and transfer id. The latest id comes last.
+        self._open: dict[str, OrderedDict[tuple[str, str], list[Attempt]]] = defaultdict(OrderedDict)
+        self._lock = threading.Lock()
+
+    def begin(self, signing: Signing, batch_id: str) -> list[Attempt]:
+        """Notes an attempt before it is posted, and returns the open ones with the same transfer id."""
+        key = signing.account, signing.transfer_id
+        with self._lock:
+            ids = self._open[signing.network]
+            while ids and not _recent(next(iter(ids.values())), signing.time_ms):
+                ids.popitem(last=False)
+            earlier = _recent(ids.get(key, []), signing.time_ms)
+            ids[key] = [*earlier, Attempt(batch_id, signing.expires_ms)]
+            ids.move_to_end(key)
+        return earlier
+
+    def end(self, signing: Signing, batch_id: str) -> None:
+        """The batch is decided, or no node has taken it."""
+        key = signing.account, signing.transfer_id
+        with self._lock:
+            ids = self._open[signing.network]
+            ids[key] = [attempt for attempt in ids.get(key, []) if attempt.batch_id != batch_id]
+            if not ids[key]:
+                del ids[key]
+
+    def after_fork(self) -> None:
+        """A child lacks the thread that may hold the lock."""
+        self._lock = threading.Lock()
+
+
+def _recent(attempts: list[Attempt], now_ms: int) -> list[Attempt]:
+    return [attempt for attempt in attempts if now_ms < attempt.expires_ms + _KEPT_MS]
+
+
+OPEN_ATTEMPTS = Attempts()
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=OPEN_ATTEMPTS.after_fork)

@@ -1,0 +1,35 @@
+"""The entries of an account's history."""
+
+from dataclasses import dataclass
+from datetime import datetime
+from decimal import Decimal
+from typing import Any
+
+from ._errors import reading_answer
+from ._values import decimal_of, time_of
+
+
+@dataclass(frozen=True)
+class BalanceChange:
+    """An entry of an account's history. `other` is the other account, or a pool."""
+
+    time: datetime
+    change: Decimal
+    balance: Decimal
+    verb: str
+    other: str
+    transfer_id: str | None
+    transaction_id: str
+
+
+def balance_change_of(found: Any) -> BalanceChange:
+    with reading_answer():
+        return BalanceChange(
+            time=time_of(int(found["time_ms"])),
+            change=decimal_of(found["change"]),
+            balance=decimal_of(found["balance"]),
+            verb=found["verb"],
+            other=found["with"],
+            transfer_id=found["tid"],
+            transaction_id=found["transaction_id"],
+        )

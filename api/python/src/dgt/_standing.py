@@ -1,0 +1,107 @@
+"""Tells the outcome of a rejected order, or of a cancellation, from the state of its transfer id.
+
+A rejected batch says little about a payment, since it may be the repeat of one that was made. So the wallet asks what
+has become of the id, at that block or a later one. If it gets no answer, the outcome is unknown. These are the rules of
+the Rust client, in `api/client/src/wallet`.
+"""
+
+from collections.abc import Iterable
+
+from ._accounts import account_of
+from ._attempts import Attempt
+from ._commands import Terms
+from ._errors import AlreadyPaid, StillPending, TransferIdUsed
+from ._keys import Actor
+from ._members import id_of
+from ._outcomes import Payment, PendingApproval, payment_of
+from ._transfers import Cancellation, Execution, Order, PendingOrder, Transfer, read_transfer
+from ._values import time_of
+from ._verdicts import Verdict, check_height
+
+
+def after_rejection(verdict: Verdict, terms: Terms, earlier: Iterable[Attempt]) -> Payment | PendingApproval:
+    transfer = _transfer_after(verdict)
+    match _standing(verdict, transfer, once=terms.once):
+        case Execution() as first if _repeats(terms, transfer.id, first.order):
+            return payment_of(verdict.signing, terms, first.transaction_id, is_repeat=True)
+        case Execution() | Cancellation():
+            raise TransferIdUsed(f"the transfer id {transfer.id!r} {_last_use(transfer)}", transfer=transfer)
+        case PendingOrder() as pending if not terms.now and _has_approved(verdict, terms, pending):
+            return PendingApproval(len(pending.approved_by), pending.needed, transfer.id, pending.transaction_id)
+        case PendingOrder():
+            raise _still_pending(verdict, transfer)
+        case _:
+            verdict.rule_out(earlier, transfer.time)
+            raise verdict.rejected(may_be_final=True)
+
+
+def after_cancel(verdict: Verdict) -> Transfer:
+    transfer = _transfer_after(verdict)
+    # Whoever cancels wants to know that the id has never paid.
+    match _standing(verdict, transfer, once=True):
+        case Execution():
+            raise AlreadyPaid(transfer)
+        case PendingOrder():
+            raise _still_pending(verdict, transfer)
+        case None if verdict.rejection:
+            # Nothing was cancelled, so nothing about the payment is final.
+            raise verdict.rejected(may_be_final=False)
+        case _:
+            return transfer
+
+
+def _transfer_after(verdict: Verdict) -> Transfer:
+    with verdict.asking():
+        transfer = read_transfer(verdict.client, verdict.signing.account, verdict.signing.transfer_id)
+        decided, _ = verdict.block()
+        check_height(transfer.height, decided)
+    return transfer
+
+
+def _standing(verdict: Verdict, transfer: Transfer, *, once: bool) -> Execution | Cancellation | PendingOrder | None:
+    """What has the id, as far as this command is concerned. None if it is unused."""
+    if once and transfer.execution:
+        return transfer.execution
+    # The id may have been in use for the command, and be free by now.
+    earliest = min(transfer.time, time_of(verdict.signing.time_ms))
+    is_within_week = transfer.free_from is not None and earliest < transfer.free_from
+    if not (transfer.once or is_within_week or verdict.says_id_is_used):
+        return transfer.pending
+    if use := transfer.cancellation or transfer.execution:
+        return use
+    raise verdict.unknown("this node cannot tell for what the transfer id is used; ask one with a longer history")
+
+
+def _repeats(terms: Terms, transfer_id: str, order: Order | None) -> bool:
+    """A hold's end does not count, because the caller gives it as a duration."""
+    if order is None or (order.verb, order.to, order.amount) != (terms.verb, terms.to, terms.amount):
+        return False
+    # Only the encoding has a hold's arbiter, as its last, optional field.
+    arbiter = b"\x01" + bytes.fromhex(terms.to.removeprefix("0x"))
+    return order.verb != "hold" or (order.name == transfer_id and order.encoded.endswith(arbiter))
+
+
+def _has_approved(verdict: Verdict, terms: Terms, pending: PendingOrder) -> bool:
+    if not _repeats(terms, verdict.signing.transfer_id, pending.order) or (terms.once and not pending.once):
+        return False
+    key = verdict.signing.key
+    with verdict.asking():
+        signer = key.role_key if isinstance(key, Actor) else id_of(verdict.client, key.public)
+    return account_of(signer) in pending.approved_by
+
+
+def _still_pending(verdict: Verdict, transfer: Transfer) -> StillPending:
+    if rejection := verdict.rejection:
+        ids = rejection.batch_id, rejection.transaction_id, rejection.block_id
+        return StillPending(transfer, rejection.reason, *ids, height=rejection.height)
+    return StillPending(transfer, "other owners have approved it", verdict.batch.id, verdict.batch.transactions[0].id)
+
+
+def _last_use(transfer: Transfer) -> str:
+    if transfer.execution is None:
+        return "was cancelled"
+    order = transfer.execution.order
+    words = f"send {order.amount:f} to {order.to}" if order.verb == "send" and order.amount else order.text
+    if transfer.cancellation:
+        return f"was cancelled, and earlier used to {words}"
+    return f"was used for something else: {words}"

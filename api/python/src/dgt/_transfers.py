@@ -1,0 +1,142 @@
+"""Asks a node what has become of a transfer id."""
+
+import base64
+from dataclasses import dataclass, field
+from datetime import datetime
+from decimal import Decimal
+from typing import Any, Literal, get_args
+
+from ._client import Client
+from ._errors import BadAnswer, NodeError, Unsupported, reading_answer
+from ._transactions import ID, checked
+from ._values import decimal_of, time_of
+
+_Status = Literal["free", "pending", "cancelled", "done", "used"]
+
+
+@dataclass(frozen=True)
+class Order:
+    """What an account does. `text` says all of it in words, and `encoded` as the id's record has it.
+
+    `amount` is of `token`, or else of coins. `name` is that of a hold, or of a token's item.
+    """
+
+    verb: str
+    text: str
+    to: str | None = None
+    amount: Decimal | None = None
+    name: str | None = None
+    token: str | None = None
+    encoded: bytes = field(default=b"", repr=False)
+
+
+@dataclass(frozen=True)
+class Execution:
+    """An order took effect, in the transaction that had its last approval."""
+
+    order: Order
+    time: datetime
+    transaction_id: str
+
+
+@dataclass(frozen=True)
+class Cancellation:
+    """The only owner whom the account needs has voided the id."""
+
+    time: datetime
+    transaction_id: str
+
+
+@dataclass(frozen=True)
+class PendingOrder:
+    """An order that awaits approval. `transaction_id` had the first one. `order` is None if the node cannot tell."""
+
+    order: Order | None
+    approved_by: tuple[str, ...]
+    needed: int
+    once: bool
+    lapses: datetime
+    transaction_id: str
+
+
+@dataclass(frozen=True)
+class Transfer:
+    """A transfer id as of the block with this `height` and `time`. It is "used" if the node cannot tell for what.
+
+    `execution` is the latest known one, even if the id has been free or cancelled since. With `once`, the id is used
+    for ever. Otherwise it can be used again from `free_from` on, which is None if no use is known.
+    """
+
+    account: str
+    id: str
+    status: _Status
+    height: int
+    time: datetime
+    once: bool = False
+    free_from: datetime | None = None
+    pending: PendingOrder | None = None
+    execution: Execution | None = None
+    cancellation: Cancellation | None = None
+
+
+def read_transfer(client: Client, account: str, transfer_id: str) -> Transfer:
+    try:
+        answer = client.get(f"/dec/accounts/{account}/transfer", {"id": transfer_id})
+    except NodeError as error:
+        # An old node, or a proxy that passes only the routes of one.
+        if error.code is None and error.status in (403, 404):
+            raise Unsupported("the node", "the state of transfer ids", "0.5.0") from error
+        raise
+    with reading_answer():
+        transfer = _transfer_of(answer["data"])
+    if (transfer.account, transfer.id) != (account, transfer_id):
+        raise BadAnswer("the node answered for another transfer id")
+    if transfer.status not in get_args(_Status):
+        raise BadAnswer(f"the transfer id has the status {transfer.status!r}, which only a later version knows")
+    return transfer
+
+
+def _transfer_of(found: Any) -> Transfer:
+    return Transfer(
+        account=found["account"],
+        id=found["id"],
+        status=found["status"],
+        height=int(found["block_num"]),
+        time=time_of(int(found["time_ms"])),
+        once=found["once"] is True,
+        free_from=None if found["free_ms"] is None else time_of(int(found["free_ms"])),
+        pending=None if found["pending"] is None else _pending_of(found["pending"]),
+        execution=None if found["execution"] is None else _execution_of(found["execution"]),
+        cancellation=None if found["cancellation"] is None else _cancellation_of(found["cancellation"]),
+    )
+
+
+def _pending_of(found: Any) -> PendingOrder:
+    return PendingOrder(
+        order=None if found["order"] is None else _order_of(found["order"]),
+        approved_by=tuple(found["approved_by"]),
+        needed=int(found["needed"]),
+        once=found["once"] is True,
+        lapses=time_of(int(found["lapses_ms"])),
+        transaction_id=checked(found["transaction_id"], ID),
+    )
+
+
+def _execution_of(found: Any) -> Execution:
+    return Execution(_order_of(found["order"]), time_of(int(found["time_ms"])), checked(found["transaction_id"], ID))
+
+
+def _cancellation_of(found: Any) -> Cancellation:
+    return Cancellation(time_of(int(found["time_ms"])), checked(found["transaction_id"], ID))
+
+
+def _order_of(found: Any) -> Order:
+    return Order(
+        verb=found["verb"],
+        text=found["text"],
+        to=found["to"],
+        amount=None if found["amount"] is None else decimal_of(found["amount"]),
+        name=found["name"],
+        token=found["token"],
+        encoded=base64.b64decode(found["encoded"], validate=True),
+    )

@@ -1,0 +1,267 @@
+"""A wallet reports the outcome of a payment, which is not that of its batch."""
+
+import json
+import pickle
+import re
+import shutil
+import time
+from dataclasses import replace
+from datetime import timedelta
+from itertools import count, repeat
+from urllib.request import ProxyHandler, build_opener
+
+import pytest
+from conftest import Relay, started
+from test_faults import answering
+
+import dgt
+
+PAYEE = dgt.account_of(dgt.Key.generate().public)
+
+
+def raised(kind, call, *arguments, **options):
+    """The error, as another process would get it."""
+    with pytest.raises(dgt.Error) as caught:
+        call(*arguments, **options)
+    copy = pickle.loads(pickle.dumps(caught.value))
+    assert (type(copy), str(copy), vars(copy)) == (kind, str(caught.value), vars(caught.value))
+    return copy
+
+
+def changing(**fields):
+    def fault(request):
+        with build_opener(ProxyHandler({})).open(f"http://{request.server.target}{request.path}") as answer:
+            answering({"data": json.load(answer)["data"] | fields})(request)
+
+    return fault
+
+
+def hide_route(proxy, status=404, history=Relay.forward):
+    """Makes the node look like one before 0.5.0."""
+
+    def fault(request):
+        if "/transfer?" in request.path:
+            request.reply(status)
+        elif "/history?" in request.path:
+            history(request)
+        else:
+            request.forward()
+
+    proxy.faults["/dec"] = repeat(fault)
+
+
+def busy_history(client, account):
+    """A history that never ends: the account's newest change, again and again."""
+    changes, starts = client.get(f"/dec/accounts/{account}/history", {"limit": 1})["data"] * 1000, count()
+    return lambda it: answering({"data": changes, "paging": {"next": f"/?start={next(starts)}"}})(it)
+
+
+def hold_back(proxy, payer, amount):
+    """The batch of a payment whose post a proxy has kept."""
+    proxy.faults["/batches"] = iter([lambda it: it.reply(403)])
+    return raised(dgt.OutcomeUnknown, payer.pay, PAYEE, amount, transfer_id="a").batch
+
+
+@pytest.fixture
+def payer(node, proxy, key):
+    node.fund(dgt.account_of(key.public), 100)
+    return dgt.Wallet(dgt.Client(proxy.url), key)
+
+
+@pytest.fixture
+def owners(node, proxy, key):
+    keys = [dgt.Key.generate() for _ in range(2)]
+    node.run("dec", "account", "open", "--owners", 2, *(it.public for it in keys), "--key", node.key_file(key))
+    node.fund(dgt.account_of(key.public), 100)
+    return [dgt.Wallet(dgt.Client(proxy.url), it, account=dgt.account_of(key.public)) for it in keys]
+
+
+with_either_node = pytest.mark.usefixtures("either_node")
+
+
+@pytest.fixture(params=["with the route", "without the route"])
+def either_node(request, proxy):
+    if request.param == "without the route":
+        hide_route(proxy)
+
+
+def test_each_id_finds_its_own_record(payer):
+    for amount, transfer_id in enumerate(["..", "a/b", "a+b", "a b", "%2F", "/", "ä", "a&b,c", "a", "#?="], start=1):
+        assert payer.transfer(transfer_id).status == "free"
+        payment = payer.pay(PAYEE, amount, transfer_id=transfer_id, once=True)
+        transfer = payer.transfer(transfer_id)
+        assert (transfer.id, transfer.status, transfer.once, transfer.free_from) == (transfer_id, "done", True, None)
+        assert (transfer.execution.order.to, transfer.execution.order.amount) == (PAYEE, amount)
+        assert payer.pay(PAYEE, amount, transfer_id=transfer_id) == replace(payment, is_repeat=True)
+
+
+def test_payments_do_not_make_the_account_grow(client, payer):
+    sizes = set()
+    for transfer_id in "abc":
+        payer.pay(PAYEE, 1, transfer_id=transfer_id)
+        sizes.add(len(client.state(payer.address)))
+    assert len(sizes) == 1
+
+
+def test_only_once_remembers_an_id_that_is_free_again(node, proxy, payer):
+    payer.pay(PAYEE, 1, transfer_id="a")
+    first = dgt.Client(node.url).get(f"/dec/accounts/{payer.account}/transfer", {"id": "a"})["data"]["execution"]
+    node.run("dec", "govern", payer.account, "--freeze", "--key", "bank.priv")
+    proxy.faults["/dec"] = repeat(changing(execution=first, free_ms="1"))
+    assert raised(dgt.Rejected, payer.pay, PAYEE, 1, transfer_id="b").is_final
+    assert payer.pay(PAYEE, 1, transfer_id="b", once=True).is_repeat
+    raised(dgt.AlreadyPaid, payer.cancel, "b")
+
+
+def test_once_needs_protocol_6(node, tmp_path, key):
+    shutil.copytree(node.folder / "home/keys", tmp_path / "home/keys")
+    network = (node.folder / "home/etc/network.toml").read_text()
+    (tmp_path / "network.toml").write_text(re.sub(r"protocol = \d+", "protocol = 5", network))
+    with started(tmp_path, "--network", "network.toml") as older:
+        wallet = dgt.Wallet(dgt.Client(older.url), key)
+        assert "needs dgt.protocol 6" in raised(dgt.Rejected, wallet.pay, PAYEE, 1, transfer_id="a", once=True).reason
+
+
+def test_a_repeated_approval_is_still_pending(owners):
+    maker, checker = owners
+    pending = maker.approve(PAYEE, 3, transfer_id="a")
+    assert maker.approve(PAYEE, 3, transfer_id="a") == pending
+    for error in (
+        raised(dgt.StillPending, maker.pay, PAYEE, 3, transfer_id="a"),
+        raised(dgt.StillPending, maker.approve, PAYEE, 4, transfer_id="a"),
+        raised(dgt.StillPending, maker.approve, PAYEE, 3, transfer_id="a", once=True),
+        raised(dgt.StillPending, checker.cancel, "a"),
+    ):
+        assert "still pending, 1 of 2" in str(error)
+        assert (error.is_final, error.transfer.pending.order.amount) == (False, 3)
+    assert maker.cancel("a").status == "free"
+
+
+def test_a_rejected_approval_does_not_count(node, owners):
+    maker, checker = owners
+    maker.approve(PAYEE, 3, transfer_id="a")
+    node.run("dec", "govern", maker.account, "--freeze", "--key", "bank.priv")
+    assert "frozen" in raised(dgt.StillPending, checker.approve, PAYEE, 3, transfer_id="a").reason
+
+
+@with_either_node
+def test_a_rejection_is_not_final_while_an_earlier_attempt_may_pay(node, client, proxy, key, payer):
+    batch = hold_back(proxy, payer, 400)
+    other = dgt.Wallet(dgt.Client(proxy.url), key)
+    assert "may still pay" in raised(dgt.OutcomeUnknown, other.pay, PAYEE, 400, transfer_id="a").reason
+    assert raised(dgt.Rejected, other.pay, PAYEE, 400, transfer_id="b").is_final
+    node.fund(payer.account, 300)
+    client.submit(batch)
+    assert other.pay(PAYEE, 400, transfer_id="a").is_repeat
+
+
+def test_an_attempt_is_over_when_it_has_expired_or_is_finally_rejected(client, proxy, payer):
+    batch = hold_back(proxy, payer, 400)
+    proxy.faults["/dec"] = iter([changing(time_ms=str(client.now_ms() + 300_000))])
+    assert raised(dgt.Rejected, payer.pay, PAYEE, 400, transfer_id="a").is_final
+    raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 400, transfer_id="a")
+    raised(dgt.Rejected, client.submit, batch)
+    assert raised(dgt.Rejected, payer.pay, PAYEE, 400, transfer_id="a").is_final
+
+
+def test_an_interrupted_attempt_may_pay(proxy, key, payer):
+    def token(_url):
+        if any(it.body for it in proxy.requests):
+            raise KeyboardInterrupt
+        return "unused"
+
+    proxy.faults["/batches"] = iter([lambda it: it.reply(503)])
+    with pytest.raises(KeyboardInterrupt):
+        dgt.Wallet(dgt.Client(proxy.url, token=token), key).pay(PAYEE, 400, transfer_id="a")
+    raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 400, transfer_id="a")
+
+
+def test_an_attempt_that_the_node_refused_cannot_pay(proxy, payer):
+    proxy.faults["/batches"] = iter([answering({"error": {"code": 30, "message": "No."}}, 400)])
+    raised(dgt.NodeError, payer.pay, PAYEE, 400, transfer_id="a")
+    assert raised(dgt.Rejected, payer.pay, PAYEE, 400, transfer_id="a").is_final
+
+
+@with_either_node
+def test_cancel_returns_only_if_the_id_cannot_pay(node, client, proxy, payer):
+    batch = hold_back(proxy, payer, 1)
+    transfer = payer.cancel("a")
+    assert (transfer.status, transfer.free_from) == ("cancelled", transfer.cancellation.time + timedelta(days=7))
+    raised(dgt.Rejected, client.submit, batch)
+    assert "cancelled" in str(raised(dgt.TransferIdUsed, payer.pay, PAYEE, 1, transfer_id="a"))
+
+    payment = payer.pay(PAYEE, 1, transfer_id="b")
+    assert raised(dgt.AlreadyPaid, payer.cancel, "b").transfer.execution.transaction_id == payment.transaction_id
+    assert "send 1 to" in str(raised(dgt.TransferIdUsed, payer.pay, PAYEE, 2, transfer_id="b"))
+    node.run("dec", "govern", payer.account, "--freeze", "--key", "bank.priv")
+    assert not raised(dgt.Rejected, payer.cancel, "c").is_final
+
+
+def test_a_repeated_cancel_is_certain_only_with_the_route(proxy, payer):
+    assert payer.cancel("a").cancellation == payer.cancel("a").cancellation
+    hide_route(proxy)
+    raised(dgt.OutcomeUnknown, payer.cancel, "a")
+
+
+def test_a_doubtful_answer_leaves_the_outcome_unknown(proxy, payer):
+    faults = {
+        "HTTP 403": answering({"error": {"code": 1, "message": "No."}}, 403),
+        "malformed": answering({"data": {}}),
+        "lacks the block": changing(block_num="0"),
+        "another transfer id": changing(id="another"),
+        "a later version": changing(status="offered"),
+        "cannot tell for what": changing(status="used", free_ms="9000000000000", cancellation=None),
+    }
+    for number, (doubt, fault) in enumerate(faults.items()):
+        proxy.faults["/dec"] = repeat(fault)
+        assert doubt in raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 400, transfer_id=str(number)).reason
+        assert doubt in raised(dgt.OutcomeUnknown, payer.cancel, str(number)).reason
+    assert not any("/history" in it.path for it in proxy.requests)
+
+
+def test_an_exhausted_search_leaves_the_outcome_unknown(node, client, proxy, payer):
+    payer.pay(PAYEE, 1, transfer_id="rent")
+    node.fund(payer.account, 1)
+    node.run("dec", "govern", payer.account, "--freeze", "--key", "bank.priv")
+    hide_route(proxy, history=busy_history(client, payer.account))
+    for transfer_id in ("rent", "never paid"):
+        assert "were searched" in raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 1, transfer_id=transfer_id).reason
+    proxy.faults.clear()
+    assert payer.pay(PAYEE, 1, transfer_id="rent").is_repeat
+
+
+def test_a_search_is_unknown_if_the_node_may_have_pruned_an_earlier_payment(proxy, payer):
+    def keep(days):
+        oldest = answering({"data": [{"time_ms": str(int(time.time() - days * 86_400) * 1000)}], "paging": paging})
+        proxy.faults["/dag"] = repeat(lambda it: oldest(it) if "reverse" in it.path else it.forward())
+
+    paging = {"base": "7"}
+    hide_route(proxy, history=answering({"data": [], "paging": paging}))
+    keep(days=6)
+    raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 400, transfer_id="too much")
+    keep(days=8)
+    raised(dgt.Rejected, payer.pay, PAYEE, 400, transfer_id="too much")
+    payer.pay(PAYEE, 1, transfer_id="for ever", once=True)
+    raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 1, transfer_id="for ever")
+
+
+def test_a_search_needs_the_block_of_the_rejection(proxy, payer):
+    payer.pay(PAYEE, 1, transfer_id="a")
+    hide_route(proxy)
+    proxy.faults["/find"] = repeat(answering({"data": []}))
+    assert "block of the rejection" in raised(dgt.OutcomeUnknown, payer.pay, PAYEE, 1, transfer_id="a").reason
+
+
+def test_a_search_cannot_rule_out_approvals(proxy, owners):
+    maker, checker = owners
+    maker.approve(PAYEE, 3, transfer_id="a")
+    hide_route(proxy)
+    assert not raised(dgt.Rejected, maker.approve, PAYEE, 3, transfer_id="a").is_final
+    raised(dgt.OutcomeUnknown, checker.cancel, "a")
+
+
+@pytest.mark.parametrize("status", [403, 404])
+def test_a_search_does_not_replace_the_route(proxy, payer, status):
+    hide_route(proxy, status)
+    assert "0.5.0" in str(raised(dgt.Unsupported, payer.transfer, "a"))
+    assert not raised(dgt.Rejected, payer.pay, PAYEE, 400, transfer_id="a", once=True).is_final
