@@ -115,7 +115,12 @@ impl Attempt {
             Err(TryLockError::Error(_)) => None,
         };
         let unfinished = note.as_ref().and_then(Note::read);
-        Ok(Self::continuing(unfinished.unwrap_or_else(|| Unfinished::nothing(Token::Made(fresh))), note))
+        let mut attempt =
+            Self::continuing(unfinished.unwrap_or_else(|| Unfinished::nothing(Token::Made(fresh))), note);
+        if let Token::Given(given) = &attempt.token {
+            attempt.held = Note::of_token(intent, given).ok();
+        }
+        Ok(attempt)
     }
 
     /// Uses the token that the user has given. If it is that of an unfinished run, this run finishes it.
@@ -123,7 +128,7 @@ impl Attempt {
     /// It is noted under the intent, where a run without the token finds it. While another token is there, it gets a
     /// note of its own.
     pub(super) fn with_token(intent: &str, given: &str) -> Result<Self> {
-        let own = Note::open(&format!("{intent}\n{given}"));
+        let own = Note::of_token(intent, given);
         let has_twin = matches!(own, Err(TryLockError::WouldBlock));
         let mut own = own.ok();
         let has_own = own.as_ref().and_then(Note::read).is_some();

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use dgt_client::{Client, Error, Signer, parse_key};
+use dgt_client::{Client, Error, Signer, Wallet, parse_key};
 use ledger_types::signature::Curve;
 use ledger_types::{PrivateKey, contract};
 use tests::load::{alice, fresh, key};
@@ -69,6 +69,13 @@ fn a_later_admin_key_enrols_and_pays_a_role_which_pays_a_contract_once() {
     let notes = AccountId::of_key(&contract::signer("notes")).to_string();
     let holds = Vec::from_iter(account.holds.iter().map(|it| (&*it.amount, &it.payee, it.arbiter.as_ref())));
     assert_eq!(holds, [("20", &notes, Some(&notes))]);
+
+    let wallet = Wallet::new(treasurer.clone()).once();
+    let hold =
+        |id| wallet.hold(20.into(), id, Duration::from_secs(60), ("notes", "1.0", payload(b's'))).unwrap();
+    assert!(hold("order").is_repeat);
+    assert!(hold("second order").receipt.is_some());
+    assert_eq!(wallet.balance().unwrap(), 10.into());
 
     let stranger = client.act_as(&alice(), "alpha", "treasurer").unwrap();
     let call = |signer: &Signer| signer.sign_call("notes", "1.0", payload(b's')).unwrap();

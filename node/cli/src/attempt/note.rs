@@ -93,6 +93,11 @@ impl Note {
         Ok(Self { file, path })
     }
 
+    /// The note of one of several payments that differ only in the token that the user has given.
+    pub(super) fn of_token(intent: &str, given: &str) -> Result<Self, TryLockError> {
+        Self::open(&format!("{intent}\n{given}"))
+    }
+
     pub(super) fn age(&self) -> Duration {
         let modified = self.file.metadata().and_then(|metadata| metadata.modified());
         modified.ok().and_then(|time| time.elapsed().ok()).unwrap_or_default()

@@ -152,7 +152,7 @@ fn histories_and_the_wallet_follow_a_contracts_payments() {
     }
     assert_eq!(["old", "relay"].map(|name| dec(&format!("balance contract:{name}")).ok()), ["21\n", "79\n"]);
 
-    // The contract is one of two owners, and begins a payment. No transaction's payload shows it.
+    // The contract is one of two owners, and begins a payment. Only the record of its id shows it.
     dec("account open --owners 2 alice.pub contract:relay --key joint.priv").ok();
     dec("send joint.pub 10 --key alice.priv").ok();
     let approval = |tid: &str| {
@@ -162,12 +162,11 @@ fn histories_and_the_wallet_follow_a_contracts_payments() {
     };
     let same = |tid| dec(&format!("send alice.pub 3 --by joint.pub --tid {tid} --key alice.priv"));
     approval("T1");
-    assert_says(&dec("approvals").ok(), "a contract's command");
-    assert_says(&dec("approve T1 --key alice.priv").failed(1), "send the same command with --tid T1 --by 0x");
-    same("T1").ok();
+    assert_says(&dec("approvals").ok(), &format!("pay 3 to {alice}"));
+    dec("approve T1 --key alice.priv").ok();
     same("T2").ok();
     approval("T2");
-    assert_says(&same("T2").failed(1), "used the transfer id T2 earlier");
+    assert_says(&same("T2").failed(1), "already paid");
     assert_eq!(dec("balance joint.pub").ok(), "4\n");
 
     let hold = "hold H joint.pub 1 --until 5m --key alice.priv --arbiter";

@@ -14,10 +14,9 @@ impl Bank {
         Self::on(Testnet::start(1, 1))
     }
 
-    /// There, no rejection is final.
-    pub(super) fn under_protocol_4() -> Self {
+    pub(super) fn under_protocol(number: u64) -> Self {
         let mut network = Testnet::create(1, 1);
-        tests::network_file::begin_with(&network.home(0).path().join("etc/network.toml"), 4);
+        tests::network_file::begin_with(&network.home(0).path().join("etc/network.toml"), number);
         network.start_all();
         network.wait_ready();
         Self::on(network)
@@ -32,6 +31,15 @@ impl Bank {
             for bank in 1 2; do dgt dec payout sale 1000 --to alice.pub --tid first --key bank$bank.priv; done",
         );
         bank
+    }
+
+    /// Opens an account with 100 coins, for which two of the three banks sign.
+    pub(super) fn open_joint(&self, name: &str) {
+        self.says(&format!(
+            "dgt keygen {name} --key-dir .
+            dgt dec account open --owners 2 bank1.pub bank2.pub bank3.pub --key {name}.priv
+            dgt dec send {name}.pub 100 --key alice.priv"
+        ));
     }
 
     pub(super) fn run(&self, line: &str) -> Ran {

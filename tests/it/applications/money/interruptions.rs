@@ -117,7 +117,7 @@ fn a_node_cannot_postdate_a_command_unnoticed() {
 #[test]
 #[ignore = "slow"]
 fn a_postdated_payment_keeps_its_id_through_rejections_that_are_not_final() {
-    let bank = Bank::under_protocol_4();
+    let bank = Bank::under_protocol(4);
     let send = "dgt dec send bob.pub 1001 --key alice.priv";
     let errors = [format!("{send} --url {}", postdating(&bank)), send.to_owned(), send.to_owned()]
         .map(|line| bank.fails(&line));
@@ -146,6 +146,41 @@ fn nothing_was_paid_is_certain() {
     assert_says_all(&bank.fails(other), &["is frozen", "nothing was paid"]);
     let repeated = bank.fails(send);
     assert!(repeated.contains("already paid") && !repeated.contains("nothing was paid"), "{repeated}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_repeat_says_that_nothing_was_paid_while_an_earlier_run_can_pay() {
+    let bank = Bank::new();
+    let send = |tid: &str| format!("dgt dec send alice.pub 5 --tid {tid} --key bob.priv");
+    let (_, first) = Stalled::start(&bank, &send("A")).end(Some(Signal::KILL));
+    let running = Stalled::start(&bank, &send("B"));
+    assert_says(&bank.fails(&send("B")), "may still be made");
+    let (_, second) = running.end(Some(Signal::KILL));
+    for tid in ["A", "B", "A", "B"] {
+        let error = bank.fails(&send(tid));
+        assert!(error.contains("may still be made") && !error.contains("nothing was paid"), "{error}");
+    }
+    let cancel = format!("{} --key bob.priv", suggested(&bank.run(&send("B")).stderr, "dgt dec cancel"));
+    assert_says(&bank.says(&cancel), "B is void for <bob>");
+
+    bank.says(SEND);
+    bank.0.client(0).commit(&first);
+    assert_says(&bank.fails(&send("A")), "already paid");
+    assert_says(&bank.fails(&send("B")), "nothing was paid: the transfer id B was cancelled");
+    bank.0.client(0).rejection(&second);
+    assert_eq!(bank.balance("bob"), "5");
+    assert_eq!(bank.run("ls .dgt/unfinished").ok(), "");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_lost_run_leaves_no_doubt_once_it_has_expired() {
+    let bank = Bank::new();
+    let send = "dgt dec send alice.pub 5 --tid A --key bob.priv";
+    Stalled::start(&bank, &format!("{send} --valid 2")).end(Some(Signal::KILL));
+    bank.0.user().wait_for(&format!("{send} 2>&1 || true"), "\nnothing was paid\n");
+    assert_eq!(bank.run("ls .dgt/unfinished").ok(), "");
 }
 
 #[test]

@@ -4,6 +4,7 @@
 mod bank;
 mod blocks;
 mod interruptions;
+mod invoices;
 mod network;
 mod outcomes;
 mod rest;

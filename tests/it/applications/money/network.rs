@@ -16,9 +16,9 @@ pub(super) const COIN: &str = include_str!("../../../../node/cli/src/commands/de
 const FAR: usize = 6;
 
 /// The page's transcripts, in the order in which it tells the reader to run them.
-const EXAMPLES: [&str; 12] = [
-    "keys", "issue", "approve", "pay", "repeat", "users", "company", "sell", "hold", "tokens", "exchange",
-    "rejected",
+pub(super) const EXAMPLES: [&str; 15] = [
+    "keys", "issue", "approve", "pay", "repeat", "ask", "cancel", "prove", "users", "company", "sell",
+    "hold", "tokens", "exchange", "rejected",
 ];
 
 /// An extra transcript that covers the commands for which docs/build/money.md has no example.

@@ -16,15 +16,6 @@ use txfamilies::dec::Payload;
 use crate::applications::money::bank::Bank;
 
 impl Bank {
-    /// Opens an account with 100 coins, for which two of the three banks sign.
-    fn open_joint(&self, name: &str) {
-        self.says(&format!(
-            "dgt keygen {name} --key-dir .
-            dgt dec account open --owners 2 bank1.pub bank2.pub bank3.pub --key {name}.priv
-            dgt dec send {name}.pub 100 --key alice.priv"
-        ));
-    }
-
     /// Runs a command in a terminal. When it asks, runs `meanwhile`, and then answers.
     fn asked(&self, line: &str, meanwhile: &str, answer: &str) -> Ran {
         tools::require("script");
@@ -292,8 +283,8 @@ fn what_cannot_be_anybodys_key_is_refused_in_every_role() {
 
 #[test]
 #[ignore = "slow"]
-fn random_transfer_ids_leave_room_for_chosen_ones() {
-    let bank = Bank::new();
+fn random_transfer_ids_leave_room_for_chosen_ones_until_protocol_6() {
+    let bank = Bank::under_protocol(5);
     let alice = Payer::of(dgt_client::parse_key(Curve::Ed25519, &bank.0.user().read("alice.priv")).unwrap());
     let payments = (0..99).map(|tid| {
         let tid = Some(tid.to_string().parse().unwrap());
@@ -308,5 +299,8 @@ fn random_transfer_ids_leave_room_for_chosen_ones() {
     assert_says(&bank.says(send), "to <bob>, transfer id auto-");
     assert_says(&bank.says(send), "\npaid 1 from <alice> to <bob>\n");
     assert_says(&bank.fails(&format!("{send} --tid 7")), "already paid");
-    assert_eq!(bank.balance("bob"), "101");
+    assert_says(&bank.refuses(&format!("{send} --tid new --once")), "--once needs dgt.protocol 6");
+    bank.says("dgt proposal create dgt.protocol=6 --key net/keys/admin.priv");
+    assert_says(&bank.says(send), "to <bob>, transfer id auto-");
+    assert_eq!(bank.balance("bob"), "102");
 }

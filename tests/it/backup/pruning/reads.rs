@@ -44,7 +44,7 @@ fn fill_state(network: &Testnet) -> AccountId {
         dgt dec alias treasury --listed {account} {ADMIN}
         dgt keygen bob --key-dir .
         dgt keygen joint --key-dir .
-        dgt dec send bob.pub 3 {ADMIN}
+        dgt dec send bob.pub 3 --tid bob-1042 --once {ADMIN}
         dgt dec token define GOLD {ADMIN}
         dgt dec token mint GOLD 1 --to {account} {ADMIN}
         dgt dec exchange offer GOLD 1 --to bob.pub --price 1 {ADMIN} > offer
@@ -96,6 +96,7 @@ fn what_is_below_the_base_is_gone_and_everything_else_works() {
         &format!("no longer has the blocks up to {base}, so the export begins after"),
     );
     assert!(exported.ok() == node.user.ok("dgt export blocks --url $DGT_API_URL"));
+    node.check_payments(account);
     past.assert_remembered(&client);
     let log = network.stop(0);
     assert!(!log.contains("ERROR"), "{log}");
@@ -274,6 +275,21 @@ impl Pruned<'_> {
         assert_eq!(subscribe(&self.base_id()).status(), subscribe_response::Status::Ok);
     }
 
+    /// The records of transfer ids stand in for their blocks.
+    fn check_payments(&self, account: AccountId) {
+        assert_says(&self.user.ok("dgt dec approvals"), &format!("pay 1 to {account}"));
+        self.user.ok(&format!("dgt dec approve half {ADMIN}"));
+        self.user.refused(&format!("dgt dec send bob.pub 3 --tid bob-1042 --once {ADMIN}"), "already paid");
+        self.user.ok(&format!("dgt dec transfer bob-1042 --proof {ADMIN} > paid.json"));
+        let network = tests::epochs::network_id(self.client);
+        let claim =
+            self.user.json(&format!("env -u DGT_API_URL dgt verify-proof paid.json --network-id {network}"));
+        assert_eq!(
+            [&claim["tid"], &claim["outcome"], &claim["execution"]["amount"]],
+            ["bob-1042", "paid", "3"]
+        );
+    }
+
     fn check_commands(&self, account: AccountId) {
         let lacks = format!("this node no longer has the blocks up to {}", self.base);
         let histories =
@@ -284,9 +300,6 @@ impl Pruned<'_> {
             ran.ok();
         }
         self.user.refused("dgt dec exchange show offer", "its tokens have already been transferred");
-        assert_says(&self.user.ok("dgt dec approvals"), "a command in a block that this node no longer has");
-        let approval = self.user.fails("dgt dec approve half --key net/keys/admin.priv");
-        assert_says(&approval, "To approve it, send the same command with --tid half");
         self.user.refused("dgt block show 1", &self.gone(1));
         self.user.refused(&format!("dgt export receipts --url $DGT_API_URL --from {}", self.base), &lacks);
         assert_says(

@@ -9,6 +9,7 @@ mod page;
 mod program;
 mod rotating;
 mod voting;
+mod wallet;
 mod long {
     mod timing;
 }

@@ -1,0 +1,115 @@
+//! What the commands say and prove about a transfer id.
+
+use serde_json::{Value, json};
+use tests::front::{response, serve};
+use tests::page::Page;
+use tests::testnet::Testnet;
+use tests::user::{assert_says, assert_says_all};
+use txfamilies::dec::TransferRecord;
+
+use crate::applications::money::bank::Bank;
+use crate::applications::money::network::{COIN, EXAMPLES};
+
+#[test]
+#[ignore = "slow"]
+fn the_page_on_money_works() {
+    let network = Testnet::start(1, 1);
+    let (user, page) = (network.user(), Page::read("docs/build/money.md"));
+    user.save("coin.toml", COIN);
+    user.follow(&EXAMPLES.map(|name| page.block(name)).concat());
+    assert_says(&user.ok("dgt dec supply --check"), "accounts 5000 + holds 0");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_repeat_of_a_pending_payment_says_that_it_is_pending() {
+    let bank = Bank::new();
+    bank.open_joint("joint");
+    let send = "dgt dec send bob.pub 40 --by joint.pub --tid R-7 --key bank1.priv";
+    bank.says(send);
+    let frozen = format!("dgt dec govern joint.pub --freeze --key admin.priv; {send}");
+    for repeat in [send, &send.replace(" 40 ", " 41 "), &frozen] {
+        let error = bank.fails(repeat);
+        assert!(!error.contains("nothing was paid"), "{error}");
+        assert_says(&error, "R-7 is still pending, 1 of 2: pay 40 from <joint> to <bob>");
+    }
+    let shown = bank.0.user().json("dgt dec transfer R-7 --by joint.pub --fresh");
+    assert_eq!([&shown["status"], &shown["pending"]["needed"]], [&json!("pending"), &json!(2)]);
+    assert_says(&bank.refuses("dgt dec transfer R-7 --by joint.pub --proof"), "is pending");
+
+    // The record of a mere approval can be proven too, but not passed off as a payment.
+    let address = TransferRecord::address(bank.account("joint"), &"R-7".parse().unwrap());
+    bank.0
+        .user()
+        .save("record.json", bank.0.client(0).get(&format!("/state/{address}?proof=true")).to_string());
+    let checked = bank.run("dgt verify-proof record.json --network net/network.toml");
+    assert_says(&checked.stderr, "this proves no payment");
+    assert_says(&checked.ok(), "executed: false");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_history_has_the_transfer_ids_and_its_csv_keeps_its_columns() {
+    let bank = Bank::new();
+    bank.says("for tid in R-1042 =1+1; do dgt dec send bob.pub 1 --tid $tid --key alice.priv; done");
+    let history = |flags: &str| bank.run(&format!("dgt dec history bob.pub {flags}")).ok();
+    let entries: Value = serde_json::from_str(&history("-F json")).unwrap();
+    assert_eq!([&entries[0]["tid"], &entries[1]["tid"]], ["=1+1", "R-1042"]);
+    assert_says(&history(""), "R-1042");
+    let plain = history("-F csv");
+    assert!(plain.lines().all(|line| line.split(',').count() == 6), "{plain}");
+    assert_says_all(&history("-F csv --ids"), &["TRANSACTION,TRANSFER_ID\n", ",'=1+1\n", ",R-1042\n"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_payment_that_a_policy_refuses_is_finished_and_its_id_is_still_looked_up() {
+    let bank = Bank::new();
+    let (send, admin) = ("dgt dec send bob.pub 1 --key alice.priv", "--key net/keys/admin.priv");
+    bank.says(&format!(
+        "{send} --tid R-1
+        dgt proposal create sawtooth.identity.allowed_keys=$(cat net/keys/admin.pub) {admin}
+        dgt identity policy create denied \"DENY_KEY $(cat alice.pub)\" 'PERMIT_KEY *' {admin}
+        dgt identity role create transactor denied {admin}"
+    ));
+    assert_says(&bank.refuses(send), "nothing is paid so far");
+    assert_eq!(bank.run("ls .dgt/unfinished").ok(), "");
+    assert_says(&bank.refuses(&format!("{send} --tid R-1")), "already paid");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_rejection_is_explained_by_the_node_or_by_a_search_or_not_at_all() {
+    let bank = Bank::new();
+    let failing =
+        |status: &'static str| {
+            let node = bank.0.client(0).url().to_owned();
+            serve(move |request| {
+                if request.target().contains("/transfer?") {
+                    response(status)
+                } else {
+                    request.pass_to(&node)
+                }
+            })
+        };
+    let send = "dgt dec send bob.pub 1 --by alice.pub --tid R-1 --once --key alice.priv";
+    bank.says(send);
+    assert_says(&bank.fails(&format!("{send} --url {}", failing("404 Not Found"))), "already paid");
+    let error = bank.fails(&format!("{send} --url {}", failing("400 Bad Request")));
+    assert!(error.contains("the outcome is unknown") && !error.contains("nothing was paid"), "{error}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_payment_without_a_record_is_proven_by_its_transaction() {
+    let bank = Bank::under_protocol(5);
+    bank.says("dgt dec send bob.pub 1 --tid R-1 --key alice.priv");
+    let network = bank.0.status(0)["network_id"].take();
+    for id in ["R-1 --key alice.priv", "first --payout"] {
+        let claim = bank
+            .0
+            .user()
+            .json(&format!("dgt dec transfer {id} --proof | dgt verify-proof --network-id {network}"));
+        assert_eq!([&claim["kind"], &claim["outcome"]], ["transaction", "paid"]);
+    }
+}
