@@ -5,6 +5,7 @@ use std::path::Path;
 
 use ledger_types::Batch;
 use serde_json::Value;
+use txfamilies::dec::AccountId;
 
 use crate::client::send;
 use crate::epochs::in_epoch_3;
@@ -172,6 +173,7 @@ fn example(node: &Node, batch: &Batch, path: &str) -> String {
     let query = match path {
         "/batch_statuses" | "/find" | "/outcomes" | "/receipts" => "?id={id}",
         "/containers/{name}/history" | "/containers/{name}/rows" => "?key=1",
+        "/dec/accounts/{account}/transfer" => "?id=rent",
         "/names" => &format!("?key={}", batch.signer),
         _ => "",
     };
@@ -181,7 +183,7 @@ fn example(node: &Node, batch: &Batch, path: &str) -> String {
         ("{address}", address(1)),
         ("{path}", "root".into()),
         ("{name}", "a".into()),
-        ("{account}", format!("0x{:044}", 0)),
+        ("{account}", AccountId::of_text("nobody").to_string()),
     ];
     values.iter().fold(format!("{path}{query}"), |url, (name, value)| url.replace(name, value))
 }

@@ -5,6 +5,7 @@ use std::path::Path;
 use dgt::family::{Address, ApplyError, Context, FamilyDescription, Transaction, TransactionFamily};
 use dgt::{Node, NodeBuilder};
 use ledger_types::signature::Curve;
+use ledger_types::{Hash, transfer};
 use serde_json::{Value, json};
 use tempfile::tempdir;
 use tests::client::Client;
@@ -116,6 +117,42 @@ fn an_added_family_cannot_write_outside_its_namespaces() {
     transaction.outputs.push(intkey::NAMESPACE.to_owned());
     let message = Client::new(&node.url()).rejection(&signed_by("alice", &[transaction]));
     assert_says(&message, "outside the namespaces");
+}
+
+/// Claims the records of transfer ids, and uses one in the way that its payload names.
+struct Bookkeeper;
+
+const RECORD_KEY: Hash = Hash([1; 32]);
+
+impl TransactionFamily for Bookkeeper {
+    fn describe(&self) -> FamilyDescription {
+        FamilyDescription { names: &["bookkeeper"], namespaces: &[transfer::NAMESPACE], ..Notary.describe() }
+    }
+
+    fn keeps_transfers(&self) -> bool {
+        true
+    }
+
+    fn apply(&self, transaction: &Transaction, context: &mut dyn Context) -> Result<(), ApplyError> {
+        match &transaction.payload[..] {
+            b"set" => context.set(transfer::address(&RECORD_KEY), "paid".into())?,
+            b"delete" => context.delete(transfer::address(&RECORD_KEY))?,
+            _ => context.set_transfer(&RECORD_KEY, "paid".into())?,
+        }
+        Ok(())
+    }
+}
+
+#[test]
+fn an_added_family_cannot_write_the_record_of_a_transfer_id() {
+    let folder = tempdir().unwrap();
+    let node = builder(folder.path()).family(Bookkeeper).start().unwrap();
+    let address = transfer::address(&RECORD_KEY);
+    for way in ["set", "delete", "set_transfer"] {
+        let transaction = UnsignedTransaction::new("bookkeeper", "1.0", &[address], way.into());
+        let message = Client::new(&node.url()).rejection(&signed_by("alice", &[transaction]));
+        assert_says(&message, &format!("unauthorized address: ['{address}']"));
+    }
 }
 
 /// The example's family under other names and namespaces.

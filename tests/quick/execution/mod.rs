@@ -15,6 +15,7 @@ mod protocol_4;
 mod protocol_5;
 mod rejections;
 mod sawtooth;
+mod transfers;
 mod users;
 mod vectors;
 mod work;

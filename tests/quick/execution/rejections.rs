@@ -73,7 +73,7 @@ const NO_REJECTION: [&str; 10] = [
 ];
 
 /// Source files of the later families whose texts are only displayed, or are errors of a client or a mirror.
-const NO_RULES_2: [&str; 8] = [
+const NO_RULES_2: [&str; 9] = [
     "container/change.rs",
     "container/json.rs",
     "container/words.rs",
@@ -82,6 +82,7 @@ const NO_RULES_2: [&str; 8] = [
     "dec/words.rs",
     "dec/outcome.rs",
     "dec/exchange.rs",
+    "dec/transfer.rs",
 ];
 
 /// The entries of [`NO_REJECTION`] that do appear under protocol version 2.
@@ -99,6 +100,8 @@ const NO_REJECTION_2: &[&str] = &[
     " is empty or longer than 64 bytes",
     // Only protocol version 1 requires this.
     " must permit sawtooth_settings 1.0 ",
+    // Part of the description of an order.
+    ", once",
     // The separators in a timestamp.
     "Tt ",
     // The reasons of lint attributes.
@@ -122,7 +125,7 @@ const UNTIL_PROTOCOL_2: [&str; 2] = ["open proposals may be at most ", "writes m
 
 /// Rejection messages that no released protocol can produce. An entry is a part of a string literal, or the path of a
 /// source file or folder, such as `txfamilies/src/weather`, whose code runs only under the later versions.
-const AFTER_PROTOCOL_5: &[&str] = &[];
+const AFTER_PROTOCOL_5: &[&str] = &[" can be sent with once"];
 
 /// Rejection messages that protocol version 5 has replaced.
 const UNTIL_PROTOCOL_4: [&str; 1] = ["is removed"];

@@ -124,11 +124,15 @@ fn apply(family: &str, payload: &[u8]) -> Result<(), ApplyError> {
 
 /// Creates a transaction that may read and write all addresses.
 pub(super) fn transaction(family: &str, payload: &[u8]) -> Transaction {
+    transaction_of_version(family, "1.0", payload)
+}
+
+pub(super) fn transaction_of_version(family: &str, version: &str, payload: &[u8]) -> Transaction {
     let signer = key(Curve::Ed25519, "fuzz").public_key().to_string();
     let header = proto::TransactionHeader {
         batcher_public_key: signer.clone(),
         family_name: family.to_owned(),
-        family_version: "1.0".to_owned(),
+        family_version: version.to_owned(),
         inputs: vec![String::new()],
         outputs: vec![String::new()],
         payload_sha512: HEXLOWER.encode(&sha512(&[payload])),

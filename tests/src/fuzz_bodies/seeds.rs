@@ -239,6 +239,14 @@ pub(super) fn dec_payload() -> Vec<Vec<u8>> {
     super::dec::seeds()
 }
 
+pub(super) fn dec_command() -> Vec<Vec<u8>> {
+    super::dec::command_seeds()
+}
+
+pub(super) fn dec_transfer_record() -> Vec<Vec<u8>> {
+    super::dec::record_seeds()
+}
+
 /// The state after creating two wallets.
 pub(super) fn bgt_wallets() -> Vec<Vec<u8>> {
     let open =

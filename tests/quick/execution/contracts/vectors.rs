@@ -71,16 +71,16 @@ fn calls() {
 
 #[test]
 fn tables() {
-    (4..=5).for_each(|protocol| check_under(protocol, "tables", |_| Keys::new()));
+    (4..=6).for_each(|protocol| check_under(protocol, "tables", |_| Keys::new()));
 }
 
 #[test]
 fn users() {
-    (4..=5).for_each(|protocol| check_under(protocol, "users", enrol_clerk));
+    (4..=6).for_each(|protocol| check_under(protocol, "users", enrol_clerk));
 }
 
 fn check(file: &str, prepare: fn(&mut Chain) -> Keys) {
-    (3..=5).for_each(|protocol| check_under(protocol, file, prepare));
+    (3..=6).for_each(|protocol| check_under(protocol, file, prepare));
 }
 
 fn read(file: &str) -> Vec<Vector> {

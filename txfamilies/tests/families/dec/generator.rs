@@ -8,7 +8,7 @@ use txfamilies::dec::{
 };
 
 use super::model::{Model, Place};
-use super::world::{BANKS, CONSORTIUM, DAY_MS, KEYS, charter, id, key_of, label, public};
+use super::world::{BANKS, CONSORTIUM, DAY_MS, IdUse, KEYS, charter, id, key_of, label, public};
 
 pub(super) struct Generator {
     seed: u64,
@@ -51,6 +51,36 @@ impl Generator {
         let age_ms = if self.once_in(40) { 3_600_000 + self.below(2) } else { 0 };
         let payload = Payload { by, tid, now: self.once_in(20), ..Payload::new(command, *now_ms - age_ms) };
         (key_of(self.mostly(signer)), payload)
+    }
+
+    /// Like [`Self::next`], but from any kind of client, and often with a transfer id that an earlier order had.
+    pub(super) fn next_or_repeat(
+        &mut self,
+        model: &Model,
+        earlier: &[(AccountId, Payload)],
+        now_ms: &mut u64,
+    ) -> (u8, Payload, IdUse) {
+        let orders =
+            earlier.iter().filter(|(_, it)| it.tid.is_some() && matches!(it.command, Command::Order(_)));
+        let (key, payload) = match self.pick(orders) {
+            Some((signer, order)) if self.once_in(4) => (key_of(*signer), self.repeat(order, now_ms)),
+            _ => self.next(model, now_ms),
+        };
+        let takes_once = model.protocol >= 6 && matches!(payload.command, Command::Order(_));
+        let id_use = match self.once_in(if takes_once { 3 } else { 30 }) {
+            true => IdUse::Once,
+            false => self.pick([IdUse::Listed, IdUse::RecordOnly]).unwrap(),
+        };
+        (key, payload, id_use)
+    }
+
+    /// Signs an order again, or its cancellation. Now and then, that is just before or when its week ends.
+    fn repeat(&mut self, order: &Payload, now_ms: &mut u64) -> Payload {
+        if self.once_in(15) {
+            *now_ms = (*now_ms).max(order.timestamp_ms + 7 * DAY_MS);
+        }
+        let command = if self.once_in(6) { Command::Cancel } else { order.command.clone() };
+        Payload { command, timestamp_ms: *now_ms - self.below(2), ..order.clone() }
     }
 
     /// Randomly picks an acting account, a command and the command's transfer id. Returns `None` if the state has

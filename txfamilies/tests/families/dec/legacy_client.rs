@@ -4,15 +4,16 @@
 use minicbor::{Decoder, Encoder};
 use prost::Message;
 use serde_json::{Value, json};
-use txfamilies::dec::{AccountId, Command, Order, Payload, RecordGroup, RecordName};
+use txfamilies::dec::{AccountId, Command, NAMESPACE, Order, Payload, RecordGroup, RecordName, Violation};
 use txfamilies::sign_batch;
 
 use super::cbor_json;
 use super::vectors::{VECTORS, bytes, check_balances, list, private_key, settings, steps, text};
-use super::world::{self, ALICE, BOB, World, label, pay};
+use super::world::{self, ALICE, BOB, IdUse, World, label, pay};
 
-fn play(scenario: &str, mut after_step: impl FnMut(&World, &Value)) -> World {
+fn play(protocol: u64, scenario: &str, mut after_step: impl FnMut(&World, &Value)) -> World {
     let mut world = World::with(private_key("corp").public_key(), settings());
+    world.adopt_by(["corp", "corp1"].map(|name| private_key(name).public_key()), protocol);
     let steps = steps(scenario);
     for (index, step) in steps.iter().enumerate() {
         let batch = sign_batch(&step.key(), &[step.unsigned()]);
@@ -37,7 +38,9 @@ macro_rules! scenarios {
         $(#[test]
         fn $test() {
             let (scenario, _) = scenarios().find(|(_, test)| test == stringify!($test)).unwrap();
-            play(scenario, |_, _| ());
+            for protocol in [2, 6] {
+                play(protocol, scenario, |_, _| ());
+            }
         })+
 
         #[test]
@@ -162,7 +165,7 @@ fn lines(key: &str, value: &Value) -> Vec<String> {
 
 #[test]
 fn read_commands_find_what_they_print() {
-    let world = play("setup", |_, _| ());
+    let world = play(2, "setup", |_, _| ());
     for read in list(&VECTORS["reads"]) {
         let addresses = list(&read["gets"]).iter().filter_map(|path| text(path).strip_prefix("/state/"));
         let mut found: Vec<_> =
@@ -203,7 +206,7 @@ fn read_commands_find_what_they_print() {
 #[test]
 fn accounts_and_targets_have_the_fields_that_the_old_processor_wrote() {
     let mut compared = 0;
-    play("everyday", |world, step| {
+    play(2, "everyday", |world, step| {
         for change in step["old"]["state"].as_array().into_iter().flatten() {
             let address = text(&change["address"]);
             if [RecordGroup::Accounts, RecordGroup::Targets]
@@ -224,4 +227,38 @@ fn accounts_and_targets_have_the_fields_that_the_old_processor_wrote() {
         }
     });
     assert!(compared > 25, "{compared}");
+}
+
+/// `dec list` decodes whatever it finds in the family's namespace.
+#[test]
+fn the_records_of_transfer_ids_are_not_among_what_the_client_lists() {
+    let [before, after] = [5, 6].map(|protocol| play(protocol, "everyday", |_, _| ()));
+    let corp = AccountId::of_key(&private_key("corp").public_key());
+    assert!(after.transfer(corp, "CORP002").is_some());
+    let listed = |world: &World| {
+        let addresses = world.context.state().keys().map(ToString::to_string);
+        Vec::from_iter(addresses.filter(|it| it.starts_with(NAMESPACE)).map(|it| displayed(world, &it)))
+    };
+    assert_eq!(listed(&after), listed(&before));
+}
+
+#[test]
+fn the_legacy_client_and_a_wallet_do_not_repeat_each_others_payment() {
+    let mut approvals = steps("everyday");
+    approvals.retain(|step| text(&step.0["command"]).ends_with("-tid CORP002"));
+    let signers = [0, 1].map(|index| approvals[index].key().public_key());
+    let legacy = [0, 1].map(|index| approvals[index].unsigned());
+    let of_wallet = [0, 1].map(|index| {
+        let payload = Payload::decode(&legacy[index].payload).unwrap();
+        IdUse::RecordOnly.transaction(&payload, AccountId::of_key(&signers[index]))
+    });
+    for (payment, repeat) in [(&legacy, &of_wallet), (&of_wallet, &legacy)] {
+        let mut world = play(6, "setup", |_, _| ());
+        world.now_ms = approvals[1].time_ms();
+        for (signer, approval) in signers.iter().zip(payment) {
+            world.apply(*signer, approval.clone()).unwrap();
+        }
+        let used = Violation::TidUsed { tid: label("CORP002") };
+        assert_eq!(world.apply(signers[0], repeat[0].clone()), Err(used.to_string()));
+    }
 }

@@ -9,5 +9,7 @@ mod legacy_client;
 mod malformed;
 mod model;
 mod random_commands;
+mod transfer_ids;
+mod transfer_list;
 mod vectors;
 mod world;

@@ -8,7 +8,7 @@ use txfamilies::dec::{
     Settlement, Signers, TokenId, TokenKind,
 };
 
-use super::world::{BANKS, DAY_MS, id, key_of, public};
+use super::world::{BANKS, DAY_MS, IdUse, id, key_of, public};
 
 const WEEK_MS: u64 = 7 * DAY_MS;
 
@@ -53,6 +53,7 @@ pub(super) struct Proposal {
     pub(super) command: Command,
     hold_number: Option<u64>,
     begun_ms: u64,
+    is_once: bool,
     pub(super) signers: BTreeSet<AccountId>,
 }
 
@@ -67,6 +68,7 @@ pub(super) struct Held {
 #[derive(Clone, Default)]
 pub(super) struct Model {
     pub(super) bug: Option<Bug>,
+    pub(super) protocol: u64,
     pub(super) charter: Option<Charter>,
     pub(super) assets: BTreeMap<Place, u64>,
     pub(super) proposals: BTreeMap<Transfer, Proposal>,
@@ -80,9 +82,14 @@ pub(super) struct Model {
     accounts: BTreeMap<AccountId, Terms>,
     aliases: BTreeMap<AccountId, bool>,
     used: BTreeMap<Transfer, u64>,
+    used_for_ever: BTreeSet<Transfer>,
+    /// The time of each transfer's latest execution under protocol 6.
+    pub(super) executed_ms: BTreeMap<Transfer, u64>,
     /// Each cancelled transfer, with the signer and the timestamp of the cancellation.
     cancellations: Vec<(Transfer, AccountId, u64)>,
     commands: u64,
+    /// Whether the current command says `once`.
+    is_once: bool,
     now_ms: u64,
 }
 
@@ -105,10 +112,17 @@ impl Model {
         &mut self,
         signer: AccountId,
         payload: &Payload,
+        id_use: IdUse,
         now_ms: u64,
     ) -> Option<(usize, usize)> {
         need(now_ms <= payload.timestamp_ms + payload.valid * 1_000)?;
-        let mut approved = Self { now_ms, commands: self.commands + 1, ..self.clone() };
+        let is_once = id_use == IdUse::Once;
+        if is_once {
+            need(
+                self.protocol >= 6 && payload.tid.is_some() && matches!(payload.command, Command::Order(_)),
+            )?;
+        }
+        let mut approved = Self { now_ms, is_once, commands: self.commands + 1, ..self.clone() };
         let by = payload.by.unwrap_or(signer);
         let (count, needed) = approved.approve(signer, by, payload)?;
         need(count >= needed || !payload.now)?;
@@ -170,6 +184,8 @@ impl Model {
         };
         let transfer = (payer, tid.clone());
         need(self.used.get(&transfer).is_none_or(|ms| ms + WEEK_MS <= payload.timestamp_ms))?;
+        need(!self.used_for_ever.contains(&transfer))?;
+        need(!self.is_once || !self.executed_ms.contains_key(&transfer))?;
         let count = match command.verb() {
             "cancel" if needed == 1 => 1,
             "cancel" => {
@@ -190,19 +206,35 @@ impl Model {
                     }
                     _ => None,
                 };
-                let new =
-                    Proposal { command: command.clone(), hold_number, begun_ms: now_ms, signers: [].into() };
+                let new = Proposal {
+                    command: command.clone(),
+                    hold_number,
+                    begun_ms: now_ms,
+                    is_once: false,
+                    signers: [].into(),
+                };
                 let proposal = self.proposals.entry(transfer.clone()).or_insert(new);
                 need(proposal.command == *command && proposal.hold_number == hold_number)?;
                 need(proposal.signers.insert(signer) || proposal.signers.len() >= needed)?;
+                proposal.is_once |= self.is_once;
                 proposal.signers.len()
             }
         };
         if count >= needed {
-            self.proposals.remove(&transfer);
-            self.used.insert(transfer, now_ms);
+            self.use_id(transfer, command);
         }
         Some((count, needed))
+    }
+
+    fn use_id(&mut self, transfer: Transfer, command: &Command) {
+        let proposal = self.proposals.remove(&transfer);
+        if self.protocol >= 6 && matches!(command, Command::Order(_)) {
+            self.executed_ms.insert(transfer.clone(), self.now_ms);
+            if proposal.is_some_and(|it| it.is_once) {
+                self.used_for_ever.insert(transfer.clone());
+            }
+        }
+        self.used.insert(transfer, self.now_ms);
     }
 
     fn execute(&mut self, signer: AccountId, by: AccountId, command: &Command) -> Option<()> {
@@ -294,7 +326,8 @@ impl Model {
                 need(by == admin && ![admin, consortium].contains(account))
             }
             Order::Hold { name, payee, amount, until_ms, arbiter } => {
-                need(BTreeSet::from([Some(by), Some(*payee), *arbiter]).len() == 3)?;
+                need(by != *payee && *arbiter != Some(by))?;
+                need(*arbiter != Some(*payee) || self.protocol >= 5)?;
                 need(self.now_ms < *until_ms && *until_ms <= self.now_ms + 366 * DAY_MS)?;
                 let held =
                     Held { payee: *payee, arbiter: *arbiter, until_ms: *until_ms, number: self.commands };

@@ -1,16 +1,19 @@
 //! Applies random commands to both the family and the model, and compares the two after every command.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Mutex;
 
 use bytes::Bytes;
 use ledger_types::TransactionId;
 use ledger_types::family::TransactionFamily as _;
-use txfamilies::dec::{APPROVAL_EVENT, AccountId, BalanceChange, Command, Dec, DecRecord, Decimal, Payload};
+use txfamilies::dec::{
+    APPROVAL_EVENT, AccountId, BalanceChange, Command, Dec, DecRecord, Decimal, Label, Payload,
+};
 
 use super::generator::Generator;
 use super::model::{Bug, Model, Place};
-use super::world::{World, id};
+use super::world::{DAY_MS, IdUse, World, id};
 
 const NETWORKS: u64 = 400;
 const COMMANDS_PER_NETWORK: u64 = 250;
@@ -55,25 +58,97 @@ fn each_planted_bug_is_found() {
     }
 }
 
+#[test]
+#[ignore = "slow"]
+fn the_family_agrees_with_the_model_across_the_vote_for_protocol_6() {
+    run_across_the_vote(0..NETWORKS / 10);
+}
+
+/// Runs a network of protocol 2.
 fn run(seed: u64, bug: Option<Bug>, counts: &Mutex<BTreeMap<&'static str, Counts>>) {
-    let mut world = World::new();
-    let mut model = Model::default();
+    let mut both = Comparison::new(seed, 2);
     let mut generator = Generator::new(seed);
-    model.bug = bug;
-    let mut auditor = Auditor::default();
+    both.model.bug = bug;
     for _ in 0..COMMANDS_PER_NETWORK {
-        let (key, payload) = generator.next(&model, &mut world.now_ms);
-        let expected = model.apply(id(key), &payload, world.now_ms);
-        let outcome = world.post(key, &payload).outcome();
-        assert_eq!(outcome.is_ok(), expected.is_some(), "seed {seed}, key {key}: {payload}: {outcome:?}");
-        counts.lock().unwrap().entry(payload.command.verb()).or_default().add(expected);
-        let Some((approvals, needed)) = expected else { continue };
+        let (key, payload) = generator.next(&both.model, &mut both.world.now_ms);
+        let tally = both.apply(key, &payload, IdUse::Listed);
+        counts.lock().unwrap().entry(payload.command.verb()).or_default().add(tally);
+    }
+}
+
+/// Runs networks of protocol 5, each of which votes for protocol 6 at another moment.
+fn run_across_the_vote(seeds: Range<u64>) {
+    let mut with_once = Counts::default();
+    let mut reused_ids = 0;
+    for seed in seeds {
+        let mut both = Comparison::new(seed, 5);
+        let mut generator = Generator::new(seed);
+        let vote_at = seed % 8 * COMMANDS_PER_NETWORK / 10;
+        for step in 0..COMMANDS_PER_NETWORK {
+            if step == vote_at {
+                both.adopt(6);
+            }
+            let (key, payload, id_use) =
+                generator.next_or_repeat(&both.model, &both.auditor.committed, &mut both.world.now_ms);
+            let tally = both.apply(key, &payload, id_use);
+            if id_use == IdUse::Once {
+                with_once.add(tally);
+            }
+        }
+        reused_ids += both.auditor.reused_ids;
+    }
+    let cases = [with_once.rejected, with_once.waiting, with_once.completed, reused_ids];
+    assert!(cases.iter().all(|count| *count >= 30), "{with_once:?}, and {reused_ids} ids were used again");
+}
+
+/// The family and the model of one network.
+struct Comparison {
+    seed: u64,
+    world: World,
+    model: Model,
+    auditor: Auditor,
+}
+
+impl Comparison {
+    fn new(seed: u64, protocol: u64) -> Self {
+        let mut both =
+            Self { seed, world: World::new(), model: Model::default(), auditor: Auditor::default() };
+        both.adopt(protocol);
+        both
+    }
+
+    fn adopt(&mut self, protocol: u64) {
+        self.world.adopt(protocol);
+        self.model.protocol = protocol;
+    }
+
+    /// Returns how many approvals the command has and how many it needs, unless it is rejected.
+    fn apply(&mut self, key: u8, payload: &Payload, id_use: IdUse) -> Option<(usize, usize)> {
+        let Self { seed, world, model, auditor } = self;
+        let expected = model.apply(id(key), payload, id_use, world.now_ms);
+        let outcome = world.post(key, payload).with(id_use).outcome();
+        assert_eq!(
+            outcome.is_ok(),
+            expected.is_some(),
+            "seed {seed}, key {key}, {id_use:?}: {payload}: {outcome:?}"
+        );
+        let (approvals, needed) = expected?;
         let waits = world.context.events().iter().any(|event| event.event_type == APPROVAL_EVENT);
         assert_eq!(waits, approvals < needed, "seed {seed}: {payload}");
-        let assets = auditor.conserved_assets(&world);
+        let assets = auditor.conserved_assets(world);
         assert_eq!(assets, model.assets, "assets differ, seed {seed}: {payload}");
-        auditor.check_history(&world, &assets);
-        auditor.check_losses(&model, id(key), &payload, assets);
+        auditor.check_history(world, &assets);
+        auditor.check_losses(model, id(key), payload, assets);
+        if let (Some(account), Some(tid)) = (payload.by, &payload.tid) {
+            let recorded_ms =
+                world.transfer(account, tid.as_str()).and_then(|it| Some(it.execution?.time_ms));
+            let executed_ms = model.executed_ms.get(&(Some(account), tid.clone())).copied();
+            assert_eq!(recorded_ms, executed_ms, "seed {seed}: {payload}");
+            if !waits && matches!(payload.command, Command::Order(_)) {
+                auditor.check_execution(account, tid, id_use, world.now_ms);
+            }
+        }
+        expected
     }
 }
 
@@ -85,9 +160,21 @@ struct Auditor {
     committed: Vec<(AccountId, Payload)>,
     /// For each account, the sum of its balance changes, and the id of the last transaction that changed its balance.
     histories: BTreeMap<AccountId, (u64, Option<TransactionId>)>,
+    /// The time from which each transfer id that has executed may do so again.
+    free_ms: BTreeMap<(AccountId, Label), u64>,
+    reused_ids: u64,
 }
 
 impl Auditor {
+    /// D1: an id executes at most once within 7 days, and never again after it did with `once`.
+    fn check_execution(&mut self, account: AccountId, tid: &Label, id_use: IdUse, now_ms: u64) {
+        let next_ms = if id_use == IdUse::Once { u64::MAX } else { now_ms + 7 * DAY_MS };
+        if let Some(free_ms) = self.free_ms.insert((account, tid.clone()), next_ms) {
+            assert!(free_ms <= now_ms, "{tid} of {account} was executed twice");
+            self.reused_ids += 1;
+        }
+    }
+
     /// Reads all assets from state. For the coin and for each token, checks that the balances add up to the supply.
     fn conserved_assets(&mut self, world: &World) -> Assets {
         let mut assets = Assets::new();
@@ -175,6 +262,12 @@ fn asset(record: &DecRecord) -> Option<(Place, u64)> {
 
 mod long {
     use super::*;
+
+    #[test]
+    #[ignore = "slow"]
+    fn the_family_agrees_with_the_model_across_the_vote_for_protocol_6() {
+        run_across_the_vote(0..NETWORKS);
+    }
 
     #[test]
     #[ignore = "slow"]

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
+use ledger_types::family::Context as _;
 use ledger_types::hash::sha512;
 use ledger_types::proto::client as proto;
 use ledger_types::setting::{APPROVAL_THRESHOLD, AUTHORIZED_KEYS, DEC_FAUCET, PROTOCOL};
@@ -12,7 +13,7 @@ use ledger_types::{AddressPrefix, PublicKey, Transaction, TransactionId};
 use prost::Message as _;
 use txfamilies::dec::{
     Account, AccountId, Charter, CoinDetails, Command, DecRecord, Label, NAMESPACE, Order, Payload,
-    RecordKind, RecordName, Signers, Violation,
+    RecordKind, RecordName, Reuse, Signers, TransferRecord, Violation,
 };
 use txfamilies::{MemoryContext, UnsignedTransaction, registry, settings};
 
@@ -76,6 +77,27 @@ pub(super) fn charter() -> Charter {
     }
 }
 
+/// What a transaction asks of its transfer id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum IdUse {
+    /// Nothing, like released clients. The id enters the account's list.
+    Listed,
+    RecordOnly,
+    Once,
+}
+
+impl IdUse {
+    pub(super) const ALL: [Self; 3] = [Self::Listed, Self::RecordOnly, Self::Once];
+
+    pub(super) fn transaction(self, payload: &Payload, signer: AccountId) -> UnsignedTransaction {
+        match self {
+            Self::Listed => payload.transaction(signer),
+            Self::RecordOnly => payload.recorded_transaction(signer, Reuse::AfterAWeek),
+            Self::Once => payload.recorded_transaction(signer, Reuse::Never),
+        }
+    }
+}
+
 #[derive(Clone)]
 pub(super) struct World {
     pub(super) context: MemoryContext,
@@ -109,6 +131,28 @@ impl World {
         world
     }
 
+    pub(super) fn funded_under(protocol: u64) -> Self {
+        let mut world = Self::funded();
+        world.adopt(protocol);
+        world
+    }
+
+    /// Two banks vote for each protocol up to this one.
+    pub(super) fn adopt(&mut self, protocol: u64) {
+        self.adopt_by([public(0), public(1)], protocol);
+    }
+
+    pub(super) fn adopt_by(&mut self, [proposer, voter]: [PublicKey; 2], protocol: u64) {
+        for next in self.context.protocol().number() + 1..=protocol {
+            let next = next.to_string();
+            let proposal = settings::proposal_id(PROTOCOL, &next, "");
+            self.apply(proposer, settings::propose(PROTOCOL, &next, "")).unwrap();
+            self.apply(voter, settings::vote(PROTOCOL, &proposal, true)).unwrap();
+            self.context.begin_block().unwrap();
+        }
+        assert_eq!(self.context.protocol().number(), protocol);
+    }
+
     pub(super) fn vote(&mut self, command: &Command) {
         BANKS[..2].iter().for_each(|voter| self.key(*voter, command.clone()).commits());
     }
@@ -120,7 +164,7 @@ impl World {
     }
 
     pub(super) fn post(&mut self, key: u8, payload: &Payload) -> Attempt<'_> {
-        Attempt { world: self, key, payload: payload.clone() }
+        Attempt { world: self, key, payload: payload.clone(), id_use: IdUse::Listed }
     }
 
     pub(super) fn apply(&mut self, signer: PublicKey, unsigned: UnsignedTransaction) -> Result<(), String> {
@@ -158,6 +202,11 @@ impl World {
         self.context.state().get(&name.address()).map(|value| DecRecord::decode_as(value).unwrap())
     }
 
+    pub(super) fn transfer(&self, account: AccountId, tid: &str) -> Option<TransferRecord> {
+        let value = self.context.state().get(&TransferRecord::address(account, &label(tid)))?;
+        Some(TransferRecord::decode(value).unwrap())
+    }
+
     /// An account's balance, which must be a whole number of coins.
     pub(super) fn coins(&self, key: u8) -> u64 {
         let account = self.record::<Account>(&RecordName::Account(id(key)));
@@ -170,6 +219,7 @@ pub(super) struct Attempt<'a> {
     world: &'a mut World,
     key: u8,
     pub(super) payload: Payload,
+    id_use: IdUse,
 }
 
 impl Attempt<'_> {
@@ -183,8 +233,12 @@ impl Attempt<'_> {
         self
     }
 
+    pub(super) fn with(self, id_use: IdUse) -> Self {
+        Self { id_use, ..self }
+    }
+
     pub(super) fn outcome(self) -> Result<(), String> {
-        self.world.apply(public(self.key), self.payload.transaction(id(self.key)))
+        self.world.apply(public(self.key), self.id_use.transaction(&self.payload, id(self.key)))
     }
 
     #[track_caller]

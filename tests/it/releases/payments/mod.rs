@@ -1,0 +1,5 @@
+//! Transfer ids on a running node, before and after the vote for protocol 6, and with the clients of the last release.
+
+mod bank;
+mod clients;
+mod route;
