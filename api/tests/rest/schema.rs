@@ -29,6 +29,9 @@ fn matches(document: &Value, schema: &Value, value: &Value) -> bool {
     if let Some(choices) = schema["oneOf"].as_array() {
         return choices.iter().filter(|choice| matches(document, choice, value)).count() == 1;
     }
+    if let Some(choices) = schema["anyOf"].as_array() {
+        return choices.iter().any(|choice| matches(document, choice, value));
+    }
     let names = |value: &Value| match value {
         Value::Null => vec!["null"],
         Value::Bool(_) => vec!["boolean"],

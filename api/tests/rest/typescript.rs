@@ -36,6 +36,7 @@ fn type_of(schema: &Value) -> String {
         .or_else(|| schema.get("const").map(Value::to_string))
         .or_else(|| union("enum", &Value::to_string))
         .or_else(|| union("oneOf", &type_of))
+        .or_else(|| union("anyOf", &type_of))
         .or_else(|| union("type", &|kind| of_kind(schema, kind)))
         .unwrap_or_else(|| of_kind(schema, &schema["type"]))
 }

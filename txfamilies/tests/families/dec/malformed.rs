@@ -12,7 +12,7 @@ use txfamilies::{UnsignedTransaction, describe};
 
 use super::generator::Generator;
 use super::model::Model;
-use super::world::{World, id, label, public};
+use super::world::{IdUse, World, id, label, public};
 use super::{cbor_json, vectors};
 
 /// Returns corrupted copies of `value`. In each copy, one part (at any depth) is removed or replaced.
@@ -68,7 +68,7 @@ fn every_verb_with_each_field_missing_empty_of_another_type_or_huge() {
     for _ in 0..5_000 {
         let (key, payload) = generator.next(&model, &mut world.now_ms);
         let before = world.clone();
-        model.apply(id(key), &payload, world.now_ms);
+        model.apply(id(key), &payload, IdUse::Listed, world.now_ms);
         if world.post(key, &payload).outcome().is_ok() && verbs.remove(payload.command.verb()) {
             check_damaged(&before, public(key), &payload.transaction(id(key)));
         }
