@@ -1,3 +1,5 @@
+// The frame around all pages, and the router that maps `#/PAGE/ITEM?QUERY` to a page.
+
 import { attempt } from './codec/guess.js';
 import { connect, watch } from './node/live.js';
 import { get, urlOf } from './node/rest.js';

@@ -1,3 +1,5 @@
+// Displays bytes of unknown format. Tries text (including JSON) first, then CBOR, and falls back to hex.
+
 import { decodeCbor, toHex, toText } from '../client.js';
 
 /** @type {<T>(decode: () => T) => T | undefined} */

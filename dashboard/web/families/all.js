@@ -1,3 +1,5 @@
+// Decodes payloads and state with their family's decoder. If the decoder is missing or fails, the format is guessed.
+
 import { fromBase64 } from '../client.js';
 import { attempt, flatten, guess } from '../codec/guess.js';
 import { bgt } from './bgt.js';

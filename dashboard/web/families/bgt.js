@@ -1,3 +1,5 @@
+// The bgt family: wallets of demo tokens.
+
 import { Message, decodeCbor } from '../client.js';
 import { families as words } from '../words/en.js';
 import { number } from '../words/format.js';

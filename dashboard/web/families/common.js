@@ -1,3 +1,5 @@
+// Helpers shared by several families' decoders.
+
 import { decodeCbor, sha512, shortHash, toHex } from '../client.js';
 import { fill } from '../words/format.js';
 

@@ -1,3 +1,5 @@
+// The families that store the code of contracts, and that call them for clients of Sawtooth Sabre.
+
 import { Message, sha256, toHex } from '../client.js';
 import { guess } from '../codec/guess.js';
 import { contracts as words } from '../words/en.js';

@@ -1,3 +1,5 @@
+// The dec family: the coin, accounts and tokens.
+
 import { DEC_NAMESPACE, Message, Reader, decAddress, decodeCbor, toInteger, toText } from '../client.js';
 import { notation } from '../codec/guess.js';
 import { families as words } from '../words/en.js';

@@ -1,3 +1,5 @@
+// The sawtooth_identity family: policies that permit or deny keys, and the roles that use those policies.
+
 import { Message, shortHash } from '../client.js';
 import { families as words } from '../words/en.js';
 import { dottedAddress, sentence } from './common.js';

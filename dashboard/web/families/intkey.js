@@ -1,3 +1,5 @@
+// The intkey family: named integers.
+
 import { decodeCbor } from '../client.js';
 import { families as words } from '../words/en.js';
 import { number } from '../words/format.js';

@@ -1,3 +1,5 @@
+// The dgt_member family: each member's name, and the net keys of its nodes.
+
 import { decodeCbor, shortHash } from '../client.js';
 import { families as words } from '../words/en.js';
 import { fill } from '../words/format.js';

@@ -1,3 +1,5 @@
+// The sawtooth_settings family: the network's settings, and the votes on them.
+
 import { Message, fromBase64 } from '../client.js';
 import { families as words } from '../words/en.js';
 import { dottedAddress, sentence } from './common.js';

@@ -1,3 +1,5 @@
+// The dgt_topology family: declarations that nodes sign with their vote keys. It stores its state in `dgt.topology`.
+
 import { Message } from '../client.js';
 import { families as words } from '../words/en.js';
 import { sentence } from './common.js';

@@ -1,3 +1,5 @@
+// The dgt_user family: the keys that a member has enrolled.
+
 import { decodeCbor, shortHash, toText } from '../client.js';
 import { families as words } from '../words/en.js';
 import { fill } from '../words/format.js';

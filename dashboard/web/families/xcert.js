@@ -1,3 +1,5 @@
+// The xcert family: X.509 certificates, keyed by owner.
+
 import { Message, decodeCbor } from '../client.js';
 import { guess } from '../codec/guess.js';
 import { families as words } from '../words/en.js';

@@ -1,3 +1,5 @@
+// The xo family: games of tic-tac-toe.
+
 import { sha512, toHex, toText } from '../client.js';
 import { families as words } from '../words/en.js';
 import { sentence } from './common.js';

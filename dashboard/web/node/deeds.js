@@ -1,3 +1,5 @@
+// Reads what transactions did, and the aliases of accounts. Neither takes a request for each item.
+
 import { shortHash } from '../client.js';
 import { attempt } from '../codec/guess.js';
 import { describePayload, familyOf, movementOf } from '../families/all.js';

@@ -1,3 +1,5 @@
+// Looks up the names of keys. All keys that are drawn together share their requests.
+
 /** They all go into one URL, whose length proxies limit. */
 const KEYS = 50;
 /** A live page asks again after this time, because a user may have been removed. */

@@ -1,3 +1,5 @@
+// Look-ups that several pages need.
+
 import { fromBase64 } from '../client.js';
 import { dottedAddress } from '../families/common.js';
 import { SETTINGS, VOTE, decodeProposals, decodeSettings } from '../families/settings.js';

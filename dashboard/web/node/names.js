@@ -1,3 +1,5 @@
+// Reads the names that state values do not carry: those of contracts, and of a row's columns.
+
 import { decodeCbor, fromBase64 } from '../client.js';
 import { attempt, notation } from '../codec/guess.js';
 import { describeState, stateOf } from '../families/all.js';

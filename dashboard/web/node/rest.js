@@ -1,3 +1,5 @@
+// Reads from the node that serves the page.
+
 import { RestError, TimeLimit, readJson } from '../client.js';
 import { frame as words } from '../words/en.js';
 

@@ -1,3 +1,5 @@
+// The Account page: balance, owners, payments, holds and tokens.
+
 import { accountAddress } from '../client.js';
 import { describeState } from '../families/all.js';
 import { briefly, doneBy } from '../families/dec-command.js';

@@ -1,3 +1,5 @@
+// The Batch page: the batch's status, rejection reason (if any) and transactions.
+
 import { REJECTED } from '../families/outcome.js';
 import { HISTORY_NOT_KEPT } from '../node/rest.js';
 import { outcomeBadge, transactionList } from '../parts/deeds.js';

@@ -1,3 +1,5 @@
+// The Block page: the block's details, signers, transactions and rejected batches.
+
 import { REJECTED } from '../families/outcome.js';
 import { SETTINGS } from '../families/settings.js';
 import { findBlock } from '../node/ledger.js';

@@ -1,3 +1,5 @@
+// The Blocks page: lists 50 blocks, starting at the head or at a given height or date.
+
 import { findBlock, position } from '../node/ledger.js';
 import { blockLink, idLink, leaderOf, time } from '../parts/inline.js';
 import { baseNote, card, commands, curl, dgt, note, page } from '../parts/layout.js';

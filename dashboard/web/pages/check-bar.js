@@ -1,3 +1,5 @@
+// A bar that lets the user verify the proof for the displayed item, and shows the verdict.
+
 import { verify } from '../client.js';
 import { attempt } from '../codec/guess.js';
 import { describePayload, familyOf, movementOf } from '../families/all.js';

@@ -1,3 +1,5 @@
+// The Check page, where the user sets the trusted network and verifies proofs from files.
+
 import { parseTrust } from '../client.js';
 import { attempt } from '../codec/guess.js';
 import { el, replace } from '../parts/dom.js';

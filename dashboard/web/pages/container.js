@@ -1,3 +1,5 @@
+// The Container page: one container's definition and rows, as of a given height or date.
+
 import { findBlock } from '../node/ledger.js';
 import { el } from '../parts/dom.js';
 import { blockAndTime, href, id, idLink, link, text, visible } from '../parts/inline.js';

@@ -1,3 +1,5 @@
+// The Containers page: lists the containers as of a given height or date.
+
 import { findBlock } from '../node/ledger.js';
 import { href, link, text } from '../parts/inline.js';
 import { card, commands, curl, dgt, note, page } from '../parts/layout.js';

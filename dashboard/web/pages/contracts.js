@@ -1,3 +1,5 @@
+// The Contracts page: what the members have deployed. Commands and problems are a module's texts.
+
 import { attempt } from '../codec/guess.js';
 import { readSetting, readVoting } from '../node/ledger.js';
 import { badge, href, id, link, text } from '../parts/inline.js';

@@ -1,3 +1,5 @@
+// The Money page: the coin, its accounts, and its newest transactions.
+
 import { COIN_ADDRESS } from '../client.js';
 import { readAliases } from '../node/deeds.js';
 import { valueAt } from '../node/ledger.js';

@@ -1,3 +1,5 @@
+// The Network page, updated live: health, speed, validators, the newest blocks, and the ring diagram of votes.
+
 import { readValidators } from '../node/ledger.js';
 import { nodeTime, watch } from '../node/live.js';
 import { backlogCard } from '../parts/backlogs.js';

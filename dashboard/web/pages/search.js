@@ -1,3 +1,5 @@
+// The Search page: tries every interpretation of the search text, and redirects if just one item matches.
+
 import { accountAddress, accountOfText, containerAddress } from '../client.js';
 import { addressesOf, describeState, stateOf } from '../families/all.js';
 import { aliasAddress, isAccount } from '../families/dec.js';

@@ -1,3 +1,5 @@
+// The State page: the namespaces, their values, and the voting rules.
+
 import { transfers } from '../families/dec.js';
 import { SETTINGS } from '../families/settings.js';
 import { findBlock, readVoting } from '../node/ledger.js';

@@ -1,3 +1,5 @@
+// The Transaction page: what a transaction does, who signed it, and what it changed.
+
 import { fromBase64 } from '../client.js';
 import { completed, eventsOf, paymentsOf } from '../families/outcome.js';
 import { accountsOf, deedOf, readAliases } from '../node/deeds.js';

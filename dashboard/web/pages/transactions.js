@@ -1,3 +1,5 @@
+// The Transactions page: the newest transactions, optionally filtered by signer or family.
+
 import { transactionList } from '../parts/deeds.js';
 import { link, text } from '../parts/inline.js';
 import { baseNote, card, commands, curl, dgt, facts, heading, loading, note } from '../parts/layout.js';

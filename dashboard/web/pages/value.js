@@ -1,3 +1,5 @@
+// The Value page: the value at an address as of a given height or date, and who changed it.
+
 import { stateOf } from '../families/all.js';
 import { readDeeds } from '../node/deeds.js';
 import { findBlock, position, valueAt } from '../node/ledger.js';

@@ -1,3 +1,5 @@
+// Whose batches wait long or are rejected.
+
 import { backlogs as words, labels } from '../words/en.js';
 import { duration, number } from '../words/format.js';
 import { text } from './inline.js';

@@ -1,3 +1,5 @@
+// The figures with their charts, and the newest blocks on the Network page.
+
 import { labels, network as words } from '../words/en.js';
 import { duration, fill, number, rounded } from '../words/format.js';
 import { chart } from './chart.js';

@@ -1,3 +1,5 @@
+// A bar chart of the last minutes.
+
 import { network as words } from '../words/en.js';
 import { duration, fill } from '../words/format.js';
 import { el } from './dom.js';

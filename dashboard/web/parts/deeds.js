@@ -1,3 +1,5 @@
+// Lists of transactions: when, from whom, to whom, how much, and with which outcome.
+
 import { accountsOf, readAliases, readDeeds } from '../node/deeds.js';
 import { labels, money } from '../words/en.js';
 import { amount } from '../words/format.js';

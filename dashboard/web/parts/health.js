@@ -1,3 +1,5 @@
+// The top of the Network page: whether the network can decide blocks, whether this node is healthy, and what to fix.
+
 import { groupQuorum } from '../client.js';
 import { network as words } from '../words/en.js';
 import { duration, fill } from '../words/format.js';

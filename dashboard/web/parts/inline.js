@@ -1,3 +1,5 @@
+// Inline elements: text from the ledger, ids, links, times and badges.
+
 import { queryString } from '../node/rest.js';
 import { frame as words } from '../words/en.js';
 import { fill, localTime, number, shortTime } from '../words/format.js';

@@ -1,3 +1,5 @@
+// Renders families and state values for all pages.
+
 import { describeState, stateOf } from '../families/all.js';
 import { SETTINGS } from '../families/settings.js';
 import { labels, settingMeanings } from '../words/en.js';

@@ -1,3 +1,5 @@
+// The keyboard shortcuts, and the dialog that lists them.
+
 import { frame as words } from '../words/en.js';
 import { el } from './dom.js';
 import { button } from './inline.js';

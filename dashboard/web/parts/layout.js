@@ -1,3 +1,5 @@
+// Block-level elements: headings, cards, fact lists, notices and loading placeholders.
+
 import { HISTORY_NOT_KEPT, urlOf } from '../node/rest.js';
 import { frame as words } from '../words/en.js';
 import { TIME_ZONE, fill } from '../words/format.js';

@@ -1,3 +1,5 @@
+// Draws keys, accounts, and groups such as `member:KEY:ROLE`. The name replaces the key when the node has told it.
+
 import { KeyNames } from '../node/keys.js';
 import { labels } from '../words/en.js';
 import { el, patch } from './dom.js';

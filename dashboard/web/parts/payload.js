@@ -1,3 +1,5 @@
+// A transaction's payload: its fields, and on request its bytes. Also the other bytes that contracts exchange.
+
 import { fromBase64, toHex, toText } from '../client.js';
 import { attempt, guess } from '../codec/guess.js';
 import { indented } from '../codec/json.js';

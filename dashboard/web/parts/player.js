@@ -1,3 +1,5 @@
+// Plays a view in slow motion, then moves on to the newest view. The player is idle while there is no newer view.
+
 import { rings as words } from '../words/en.js';
 import { duration, fill } from '../words/format.js';
 import { el, patch } from './dom.js';

@@ -1,3 +1,5 @@
+// Draws a consensus view at one moment. The leader's cluster is the inner ring; the other clusters share the outer one.
+
 import { byPlace } from '../node/ledger.js';
 import { labels, rings as words } from '../words/en.js';
 import { number } from '../words/format.js';

@@ -1,3 +1,5 @@
+// A table that shows, for each cluster, which validators signed a block's certificate and which did not.
+
 import { labels, ledger as words } from '../words/en.js';
 import { fill } from '../words/format.js';
 import { badge, text, visible } from './inline.js';

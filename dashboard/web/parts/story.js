@@ -1,3 +1,5 @@
+// Describes a view as a sequence of steps, and selects the moments that the slow-motion player shows.
+
 import { rings as words } from '../words/en.js';
 import { fill } from '../words/format.js';
 import { visible } from './inline.js';

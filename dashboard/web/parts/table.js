@@ -1,3 +1,5 @@
+// Tables, with pagination and download buttons.
+
 import { toCsv } from '../codec/csv.js';
 import { frame as words } from '../words/en.js';
 import { fill } from '../words/format.js';

@@ -1,3 +1,5 @@
+// The table of validators. It marks those that are down, behind or Byzantine, and those whose clock is wrong.
+
 import { labels, network as words } from '../words/en.js';
 import { byteSize, duration, fill, number } from '../words/format.js';
 import { el } from './dom.js';

@@ -1,3 +1,5 @@
+// Formats numbers and times for the browser's locale, and inserts them into text templates.
+
 const NUMBER = new Intl.NumberFormat();
 const AMOUNT = new Intl.NumberFormat(undefined, { maximumFractionDigits: 20 });
 const LOCAL_TIME = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'long' });

@@ -1,3 +1,5 @@
+// UI texts for containers and their rows.
+
 export const containers = {
   none: 'There are no containers. Create one:',
   kinds: { COLLECTION: 'collection', TIME_SERIES: 'time series' },

@@ -1,3 +1,5 @@
+// The texts about contracts.
+
 export const contracts = {
   none: 'The members have not deployed a contract. To start one:',
   active: 'active',

@@ -1,3 +1,5 @@
+// The texts that all pages share.
+
 export const labels = {
   account: 'Account',
   action: 'Action',

@@ -1,3 +1,5 @@
+// UI strings for blocks, transactions and state.
+
 export const ledger = {
   jump: 'Jump to',
   asOf: 'As of',

@@ -1,3 +1,5 @@
+// UI text for the coin and its accounts.
+
 export const money = {
   noCoin: 'This network has not issued its coin yet. The keys that vote on settings can issue it:',
   coin: 'The coin',

@@ -1,3 +1,5 @@
+// The texts of the Network page.
+
 export const network = {
   mayFail: [
     'The network has a quorum, but the next failure can stop it.',

@@ -1,3 +1,5 @@
+// The texts about transaction processors.
+
 export const processors = {
   title: 'Transaction processors',
   unserved: 'No processor answers for {0}.',

@@ -1,3 +1,5 @@
+// UI texts for proofs.
+
 import { proofReasons } from '../../client.js';
 
 export const checks = {

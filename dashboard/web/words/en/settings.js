@@ -1,3 +1,5 @@
+// What the settings mean.
+
 export const settingMeanings = new Map([
   ['dgt.consensus.block_max_bytes', 'The maximum block size'],
   ['dgt.consensus.delta0_ms', 'The first estimate of the network delay'],

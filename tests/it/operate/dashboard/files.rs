@@ -8,6 +8,7 @@ use std::process::Command;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use tests::binary::run;
+use tests::testnet::Testnet;
 use tests::{tools, workspace};
 
 /// The folders that the page loads.
@@ -28,11 +29,21 @@ fn gzipped(text: &str) -> usize {
 
 #[test]
 fn the_files_keep_their_budgets() {
+    let network = Testnet::start(1, 1);
+    let served = |path: &str| {
+        let answer = network.client(0).try_get(&format!("/dashboard/{path}")).unwrap();
+        assert_eq!(answer.status, 200, "{path}");
+        answer.text
+    };
+    let index = served("");
+    let version = index.split('"').find_map(|link| link.strip_suffix("/dashboard/web/main.js")).unwrap();
     let mut all = String::new();
     let mut one_by_one = 0;
     for path in SERVED.iter().flat_map(|folder| files(&workspace::root().join(folder))) {
         let text = std::fs::read_to_string(&path).unwrap();
         assert!(text.lines().count() <= 150, "{} has more than 150 lines", path.display());
+        let name = path.strip_prefix(workspace::root()).unwrap().display();
+        let text = if path.ends_with("index.html") { text } else { served(&format!("{version}/{name}")) };
         one_by_one += gzipped(&text);
         all += &text;
     }
