@@ -94,17 +94,21 @@ export class Wallet {
    * If it throws a `Rejected` that `isFinal`, the id has not paid, and no call that this process has made can still pay
    * it. For the calls of a process that crashed, `cancel` the id.
    * @param {Dgt.Transfer} transfer
+   * @param {unknown} [surplus]
    * @returns {Promise<Dgt.Payment>}
    */
-  async pay(transfer) {
+  async pay(transfer, surplus) {
+    refuseMisplacedOnce(surplus);
     return paid(await this.#send(transfer, true));
   }
 
   /**
    * Approves a payment from an account with several owners. The last approval that is needed pays.
    * @param {Dgt.Transfer} transfer
+   * @param {unknown} [surplus]
    */
-  approve(transfer) {
+  async approve(transfer, surplus) {
+    refuseMisplacedOnce(surplus);
     return this.#send(transfer, false);
   }
 
@@ -216,4 +220,12 @@ function outcomeOfSend(signing, terms, batch, { transactionId, events }) {
 function paid(outcome) {
   if (outcome.status === 'paid') return outcome;
   throw new BadAnswer(`transaction ${outcome.transactionId} was counted as an approval, which was not asked for`);
+}
+
+/**
+ * Other calls take their options last. Ignoring `once` there would let the id pay again after a week.
+ * @param {unknown} surplus
+ */
+function refuseMisplacedOnce(surplus) {
+  if ('once' in Object(surplus)) throw new TypeError('once belongs in the first argument, beside transferId');
 }

@@ -59,3 +59,8 @@ test('an unknown option is refused', () => {
     () => table.history(1, typo).next(),
   );
 });
+
+test('once is not ignored in a second argument', async () => {
+  const wallet = new dgt.Wallet(client, key);
+  await refused(/once belongs/, ...['pay', 'approve'].map(name => () => wallet[name]({}, { once: true })));
+});

@@ -59,6 +59,7 @@ impl Source {
                 bail!("{name} is a certificate: use `dgt verify-certificate`")
             }
             Value::Object(_) => {}
+            _ if answer["tid"].is_string() => bail!("{name} is no proof: add --proof to `dgt dec transfer`"),
             _ => bail!("{name} is not a response from a node: it has no field `data`"),
         }
         let mut anchor = self.anchor(answer[NETWORK].as_str())?;

@@ -97,6 +97,21 @@ fn a_rejection_is_explained_by_the_node_or_by_a_search_or_not_at_all() {
     assert_says(&bank.fails(&format!("{send} --url {}", failing("404 Not Found"))), "already paid");
     let error = bank.fails(&format!("{send} --url {}", failing("400 Bad Request")));
     assert!(error.contains("the outcome is unknown") && !error.contains("nothing was paid"), "{error}");
+    assert_says(&bank.refuses(&send.replace("R-1", "\u{feff}R-1")), "must be printable");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_node_that_can_neither_write_nor_confirm_its_head_calls_no_id_unpaid() {
+    let bank = Bank::new();
+    let node = bank.0.client(0).url().to_owned();
+    let cut_off =
+        serve(move |request| match request.posts_batches() || request.target().contains("fresh=true") {
+            true => response("503 Service Unavailable"),
+            false => request.pass_to(&node),
+        });
+    let send = format!("dgt dec send bob.pub 1 --tid R-1 --key alice.priv --url {cut_off}");
+    assert_says(&bank.fails(&send), "the outcome is unknown");
 }
 
 #[test]

@@ -44,7 +44,7 @@ impl Approve {
         let named = by.or(self.payout.then_some(Payer::Pools));
         let found = match named {
             Some(payer) => Vec::from_iter(KnownId::find(node, &coin, payer, tid)?),
-            None => KnownId::search(node, &coin, signer, tid, &Window::default())?.0,
+            None => KnownId::search(node, &coin, &[signer], tid, &Window::default())?.0,
         };
         let (transfer, pending) = choose(node, &found, signer, tid)?;
         let first = TransactionId(pending.transaction);
@@ -126,8 +126,8 @@ fn choose<'a>(
     if lines.is_empty() {
         bail!(
             "no command with the transfer id {tid} is pending for this key: it was never begun, was cancelled, has \
-             lapsed, or was executed over 7 days ago. `dgt dec transfer` tells, and `dgt dec approvals` lists all that \
-             are pending"
+             lapsed, or was executed over 7 days ago. `dgt dec transfer` with --by tells, and `dgt dec approvals` \
+             lists all that are pending"
         );
     }
     bail!("nothing to approve: {}", lines.join("\n"))

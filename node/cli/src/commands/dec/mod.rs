@@ -7,6 +7,7 @@ mod charter;
 mod delivery;
 mod exchange;
 mod governance;
+mod guards;
 mod lookup;
 mod outcome;
 mod payers;

@@ -91,21 +91,36 @@ pub(super) fn explain(
                 None => format!("nothing was paid: {cancelled}"),
             }
         }
-        Standing::Pending(first) => {
-            let Tally { approvals, needed } = first.tally();
-            let what =
-                pending(transfer).map(|request| format!(": {}", request.asks(None))).unwrap_or_default();
-            format!(
-                "{tid} is still pending, {approvals} of {needed}{what}\n\
-                 a signer who has not approved it does so, with its own --key and any --as, by:\n  {}",
-                command_line(node, "approve", *payer, tid)
-            )
-        }
+        Standing::Pending(first) => explain_pending(node, transfer, first.tally(), sent),
         Standing::Unknown => format!(
             "the outcome is unknown: {payer} used the transfer id {tid} earlier, but this node cannot tell for what. \
              Ask one with a longer history, and do not pay under another id"
         ),
     })
+}
+
+fn explain_pending(node: Lookup<'_>, transfer: &Transfer, tally: Tally, sent: Option<&Command>) -> String {
+    let Transfer { payer, tid, .. } = transfer;
+    let request = pending(transfer);
+    let what = request.as_ref().map(|request| format!(": {}", request.asks(None))).unwrap_or_default();
+    let state = format!("{tid} is still pending, {} of {}{what}", tally.approvals, tally.needed);
+    let line = |verb: &str| command_line(node, verb, *payer, tid);
+    match sent {
+        Some(Command::Cancel | Command::CancelPayout) => {
+            format!(
+                "{state}\nit can be paid until each signer who has approved it has run:\n  {}",
+                line("cancel")
+            )
+        }
+        Some(other) if request.is_some_and(|request| !other.repeats(&request.command)) => format!(
+            "{state}\nthis command differs from that one, and was not counted. If that one is right, approve it by:\n  {}",
+            line("approve")
+        ),
+        _ => format!(
+            "{state}\na signer who has not approved it does so, with its own --key and any --as, by:\n  {}",
+            line("approve")
+        ),
+    }
 }
 
 /// An execution after which the id has been free again. It may or may not be the payment that the user means.
@@ -123,8 +138,8 @@ fn explain_execution(transfer: &Transfer, execution: &Execution, sent: Option<&C
             format!("too late to cancel: already {done} at {time}: {what}")
         }
         Some(other) if !other.repeats(&execution.command) => format!(
-            "this command was NOT executed, and needs a transfer id of its own. {} belongs to a different one, of \
-             {time}: {what}",
+            "this command was NOT executed. {} belongs to a different one, of {time}: {what}\n\
+             check whether that was for the same invoice, before you pay under another id",
             transfer.tid
         ),
         _ => format!("already {done} at {time}, and not {done} again: {what}"),

@@ -7,17 +7,19 @@ use std::time::{Duration, UNIX_EPOCH};
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use dgt_client::Standing;
+use dgt_client::api::ErrorKind;
 use ledger_types::Protocol;
 use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
 use txfamilies::dec::{
-    Account, AccountId, Command, Label, Payer, Payload, RecordName, Reuse, Tally, Violation,
+    Account, AccountId, Command, Label, Payer, Payload, RecordName, Reuse, Tally, Transfer, Violation,
 };
 
 use super::delivery::Delivery;
+use super::guards::{check_own, check_twin};
 use super::lookup::Lookup;
 use super::outcome::{Outcome, SignedCommand, is_payment};
-use super::payers::{check_own, check_twin, has_records};
+use super::payers::has_records;
 use super::standing::{self, command_line};
 use crate::acting::Signer;
 use crate::ask::{confirm, tell};
@@ -84,7 +86,8 @@ impl AsKey {
 impl AsSigner {
     pub(super) fn wallet(&self) -> Result<Wallet<'_>> {
         let mut reuse = Reuse::AfterAWeek;
-        if self.once {
+        if let Some(tid) = self.tid.as_ref().filter(|_| self.once) {
+            dgt_client::check_transfer_id(tid.as_str()).map_err(anyhow::Error::msg)?;
             require_protocol(self.key.node().0, Protocol::V6, "--once needs")?;
             reuse = Reuse::Never;
         }
@@ -153,7 +156,7 @@ impl<'a> Wallet<'a> {
         );
         if let (Some(tid), None, Command::Order(_) | Command::Cancel) = (&self.tid, self.by, &payload.command)
         {
-            check_own(self.node, self.account(), tid, &payload.command)?;
+            check_own(self.node, &self.key, tid, &payload.command, self.reuse)?;
         }
         if self.tid.is_some() {
             in_flight::repeat_with(&self.repeat_with);
@@ -319,13 +322,24 @@ impl<'a> Wallet<'a> {
         error: &anyhow::Error,
     ) -> Result<Option<String>> {
         let wallet = self.of_library()?;
-        let transfer = match NotCommitted::verdict(error) {
-            Some(verdict) => wallet.transfer_after(payer, tid, verdict)?,
-            None if self.tid.is_some() && in_flight::advice().is_none() => self.node.transfer(payer, tid)?,
-            None => return Ok(None),
+        let explain = |transfer: &Transfer| {
+            let standing = wallet.standing(transfer, payload, NotCommitted::rejection(error));
+            standing::explain(self.node, transfer, standing, Some(&payload.command))
         };
-        let standing = wallet.standing(&transfer, payload, NotCommitted::rejection(error));
-        Ok(standing::explain(self.node, &transfer, standing, Some(&payload.command)))
+        if let Some(verdict) = NotCommitted::verdict(error) {
+            return Ok(explain(&wallet.transfer_after(payer, tid, verdict)?));
+        }
+        if self.tid.is_none() || in_flight::advice().is_some() {
+            return Ok(None);
+        }
+        if let Some(known) = explain(&self.node.transfer(payer, tid)?) {
+            return Ok(Some(known));
+        }
+        // A node that refuses batches may also be behind, for example after a restore.
+        match self.node.0.client()?.fresh().transfer(payer, tid) {
+            Err(error) if error.is(ErrorKind::FreshUnsupported) => Ok(None),
+            confirmed => Ok(explain(&confirmed?)),
+        }
     }
 
     /// Adds to an error what it means for the payment.
@@ -349,6 +363,11 @@ impl<'a> Wallet<'a> {
             _ => "this payment may still be made",
         };
         let hint = match transfer {
+            Some((_, tid))
+                if rejection.is_some() && matches!(command, Command::Cancel | Command::CancelPayout) =>
+            {
+                format!("\n{tid} was not cancelled, so a payment with this id can be made until it expires")
+            }
             Some((payer, tid)) if fate == Fate::Open && rejection.is_some() && self.tid.is_some() => format!(
                 "\n{unpaid}. Repeat it with the same id, or stop it, with the same --key and --as, by:\n  {}",
                 command_line(self.node, "cancel", payer, tid)
@@ -407,7 +426,7 @@ pub(super) fn check_spelling(tid: &Label) -> Result<()> {
 fn transfer_id(text: &str) -> Result<Label, String> {
     match text.trim() == text {
         true => text.parse().map_err(|violation: Violation| violation.to_string()),
-        false => Err("a transfer id cannot begin or end with a space".to_owned()),
+        false => Err("a transfer id cannot begin or end with a space, a tab or a line break".to_owned()),
     }
 }
 
