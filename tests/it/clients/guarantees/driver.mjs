@@ -47,6 +47,34 @@ function failure(error) {
   throw error;
 }
 
+/** See wallets.rs. */
+async function useWallet({ op, id, account, to, amount, once }) {
+  const wallet = new dgt.Wallet(client, key, { account });
+  if (op === 'transfer') return { ok: (await wallet.transfer(id)).status };
+  if (op === 'cancel') return wallet.cancel(id).then(() => ({ ok: 'cancelled' }));
+  const outcome = await wallet[op]({ to, amount: `${amount}`, transferId: id, once });
+  if (outcome.status === 'pending') return { ok: 'pending', tally: `${outcome.approvals} of ${outcome.needed}` };
+  return { ok: 'paid', is_repeat: outcome.isRepeat, transaction: outcome.transactionId };
+}
+
+function failureOfWallet(error) {
+  const text = error.message;
+  if (error instanceof dgt.Rejected && error.isFinal) return { error: 'not paid', text };
+  if (error instanceof dgt.StillPending) {
+    const { approvedBy, needed } = error.transfer.pending;
+    return { error: 'still pending', tally: `${approvedBy.length} of ${needed}` };
+  }
+  if (error instanceof dgt.AlreadyPaid) return { error: 'too late', text };
+  if (error instanceof dgt.TransferIdUsed) return { error: 'id used', text };
+  if (error instanceof RangeError) return { error: 'invalid', text };
+  return failure(error);
+}
+
+function answer(order) {
+  if ('id' in order) return useWallet(order).catch(failureOfWallet);
+  return perform(order).then(ok => ({ ok: ok ?? null }), failure);
+}
+
 for await (const line of createInterface({ input: process.stdin })) {
-  console.log(JSON.stringify(await perform(JSON.parse(line)).then(ok => ({ ok: ok ?? null }), failure)));
+  console.log(JSON.stringify(await answer(JSON.parse(line))));
 }

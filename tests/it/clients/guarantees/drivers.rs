@@ -11,6 +11,8 @@
 //! | `follow` | The first warning of a subscription `after` a position |
 //!
 //! Otherwise the answer has an `error`: `conflict`, `rejected`, `undecided`, or `failed` with a `code`.
+//!
+//! [`wallets`] has the orders about money.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Command, Stdio};
@@ -20,10 +22,13 @@ use std::time::Duration;
 use dgt_client::api::EventSelector;
 use dgt_client::families::container::{Condition, Payload, Value as Cell, Verb};
 use dgt_client::{Client, Error, SealedPut, sign_final};
+use ledger_types::PrivateKey;
 use ledger_types::signature::Curve;
 use serde_json::{Value, json};
 use tests::user::User;
 use tests::{load, tools, workspace};
+
+use super::wallets;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Kind {
@@ -34,6 +39,7 @@ pub(super) enum Kind {
 }
 
 pub(super) const LIBRARIES: [Kind; 3] = [Kind::Rust, Kind::Python, Kind::JavaScript];
+pub(super) const CLIENTS: [Kind; 4] = [Kind::Rust, Kind::Python, Kind::JavaScript, Kind::Commands];
 
 #[derive(Clone, Default)]
 pub(super) struct Options {
@@ -43,6 +49,12 @@ pub(super) struct Options {
     pub(super) timeout_ms: Option<u64>,
 }
 
+impl Options {
+    fn patience(&self) -> Duration {
+        Duration::from_millis(self.timeout_ms.unwrap_or(60_000))
+    }
+}
+
 pub(super) type Driver = Box<dyn FnMut(&Value) -> Value + Send>;
 
 /// It signs with the user's `m0.priv`.
@@ -50,7 +62,7 @@ pub(super) fn start(kind: Kind, user: &User, options: &Options) -> Driver {
     let folder = workspace::root().join("tests/it/clients/guarantees");
     let mut command = match kind {
         Kind::Rust => return rust(user, options),
-        Kind::Commands => return commands(user.clone().with("DGT_URL", &options.urls[0])),
+        Kind::Commands => return commands(user, options),
         Kind::Python => Command::new(tools::installed("python-client/bin/python")),
         Kind::JavaScript => Command::new("node"),
     };
@@ -93,13 +105,13 @@ fn rust(user: &User, options: &Options) -> Driver {
     let builder = urls[1..].iter().fold(Client::builder(&urls[0]).no_proxy(), |it, url| it.fallback(url));
     let builder = options.token.iter().fold(builder, |it, token| it.token_for(&urls[0], token));
     let builder = limit.iter().fold(builder, |it, limit| it.timeout(*limit));
-    let patience = limit.unwrap_or(Duration::from_secs(60));
+    let patience = options.patience();
     let client = builder
         .on_retry(move |error| _ = warn.send(error.to_string()))
         .build()
         .unwrap()
         .retrying_for(patience);
-    let perform = move |order: &Value| -> Result<Value, Error> {
+    let perform = move |client: &Client, key: &PrivateKey, order: &Value| -> Result<Value, Error> {
         let reader = if order["fresh"] == true { client.fresh() } else { client.clone() };
         let (table, id) = (order["table"].as_str().unwrap_or("plain"), order["key"].as_i64().unwrap_or(0));
         let row = || reader.row(table, &id.to_string());
@@ -114,7 +126,7 @@ fn rust(user: &User, options: &Options) -> Driver {
                 .map_or(json!(0), |it| it[0].clone()),
             "post" => {
                 let large = load::raw("intkey", "1.0", vec![0; order["bytes"].as_u64().unwrap() as usize]);
-                client.commit(&load::fresh(&key, [large]), patience).map(|_| Value::Null)?
+                client.commit(&load::fresh(key, [large]), patience).map(|_| Value::Null)?
             }
             "event" => events().next().unwrap().map(|_| Value::Null)?,
             "follow" => {
@@ -137,34 +149,42 @@ fn rust(user: &User, options: &Options) -> Driver {
                 };
                 let batch = match order.get("version").map(|it| it.as_str().map(|it| it.parse().unwrap())) {
                     Some(version) => client.sign_if(
-                        &key,
+                        key,
                         &Condition { name, was: None, rows: vec![(cells, version)] },
                         payload.transaction(),
                     )?,
-                    None => sign_final(&key, [payload.transaction()]).unwrap(),
+                    None => sign_final(key, [payload.transaction()]).unwrap(),
                 };
                 client.commit_private(&batch, &bodies, patience).map(|_| Value::Null)?
             }
         })
     };
-    Box::new(move |order| match perform(order) {
-        Ok(ok) => json!({"ok": ok}),
-        Err(error) => {
-            let (kind, code) = match &error {
-                _ if error.is_conflict() => ("conflict", None),
-                Error::Rejected { .. } => ("rejected", None),
-                Error::Undecided { .. } => ("undecided", None),
-                Error::Refused(refusal) => ("failed", Some(refusal.code)),
-                _ => ("failed", None),
-            };
-            json!({"error": kind, "code": code, "text": error.to_string()})
+    Box::new(move |order| {
+        if wallets::is_about_money(order) {
+            return wallets::by_rust(&client, &key, patience, order);
         }
+        perform(&client, &key, order).map_or_else(|error| failure(&error), |ok| json!({"ok": ok}))
     })
 }
 
-/// Only what the judge needs: reads that are fresh, and conditional puts.
-fn commands(user: User) -> Driver {
+fn failure(error: &Error) -> Value {
+    let (kind, code) = match error {
+        _ if error.is_conflict() => ("conflict", None),
+        Error::Rejected { .. } => ("rejected", None),
+        Error::Undecided { .. } => ("undecided", None),
+        Error::Refused(refusal) => ("failed", Some(refusal.code)),
+        _ => ("failed", None),
+    };
+    json!({"error": kind, "code": code, "text": error.to_string()})
+}
+
+/// They ask only the first node. For rows, they do what the judge needs: reads that are fresh, and conditional puts.
+fn commands(user: &User, options: &Options) -> Driver {
+    let (user, patience) = (user.clone().with("DGT_API_URL", &options.urls[0]), options.patience());
     Box::new(move |order| {
+        if wallets::is_about_money(order) {
+            return wallets::by_command(&user, patience, order);
+        }
         let (key, v) = (&order["key"], &order["v"]);
         let condition =
             order["version"].as_str().map_or("--if-absent".to_owned(), |it| format!("--if-version {it}"));

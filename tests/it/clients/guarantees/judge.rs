@@ -1,6 +1,10 @@
-//! Records what clients see under kills, pauses and cuts, and has `tests/judge` check that it is linearizable.
+//! Records what clients see under kills, pauses and cuts, and across the vote for protocol 6. `tests/judge` checks that
+//! the history of rows is linearizable, and [`audit`] that all which payers were told is true.
 //!
 //! `DGT_JUDGE_SECONDS` is how long the faults last. `DGT_SEED` repeats their order.
+
+mod audit;
+mod payers;
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
@@ -10,13 +14,20 @@ use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 use serde_json::{Value, json};
+use tests::epochs::network_file;
 use tests::measure::number_from_env;
+use tests::membership::ADMIN;
 use tests::namespaces::{End, Namespaces};
+use tests::network_file::begin_with;
 use tests::random::Random;
 use tests::replicas::follow;
 use tests::testnet::Testnet;
+use tests::wait::{PATIENCE, now_ms};
 use tests::{front, tools};
 
+use self::audit::Told;
+use self::payers::{CERTAIN, Payers};
+use super::customer::Customer;
 use super::drivers::{self, Driver, Kind, LIBRARIES, Options};
 
 const NODES: usize = 4;
@@ -24,6 +35,12 @@ const NODES: usize = 4;
 const KEY_SECONDS: u64 = 5;
 /// A value has the number of its row's changes above this bit, and a number of its own below.
 const CHANGE: u64 = 1 << 24;
+/// Before protocol 6, an account has only 1,000 transfer ids.
+const LATEST_VOTE: Duration = Duration::from_secs(120);
+/// Longer than any fault.
+const PATIENT_MS: u64 = 6_000;
+/// Shorter than most faults, so that payers leave attempts behind.
+const IMPATIENT_MS: u64 = 1_500;
 
 struct History {
     began: Instant,
@@ -106,10 +123,31 @@ fn cut_off(namespaces: &Namespaces, nodes: &[usize]) {
     namespaces.silence(&Vec::from_iter(pairs), End::Sender);
 }
 
-/// Returns the number of faults. Meanwhile up to three nodes change their keys, which ends an epoch each.
-fn cause_faults(network: &mut Testnet, namespaces: &Namespaces, random: &mut Random, span: Duration) -> u32 {
+/// Returns the time from which the network has it.
+fn vote_for_protocol_6(network: &Testnet, payers: &Payers) -> u64 {
+    payers.await_outcomes(&[Told::Paid], 0);
+    network.wait_node_ready(0);
+    network.user().ok(&format!("dgt proposal create dgt.protocol=6 {ADMIN} --wait {}", PATIENCE.as_secs()));
+    payers.has_protocol_6.store(true, Ordering::Relaxed);
+    now_ms()
+}
+
+/// Returns the number of faults, once the payers have had every outcome. Meanwhile the members vote, and up to three
+/// nodes change their keys, which ends an epoch each.
+fn cause_faults(
+    network: &mut Testnet,
+    namespaces: &Namespaces,
+    payers: &Payers,
+    random: &mut Random,
+    span: Duration,
+) -> u32 {
     let (began, mut faults, mut rotated) = (Instant::now(), 0, 0);
-    while began.elapsed() < span || faults < 4 {
+    let mut voted_ms = None;
+    while began.elapsed() < span || faults < 4 || voted_ms.is_none() || payers.count(Told::Unknown) == 0 {
+        assert!(began.elapsed() < span + 2 * PATIENCE, "no fault has left a payer in doubt");
+        if voted_ms.is_none() && began.elapsed() >= LATEST_VOTE.min(span / 2) {
+            voted_ms = Some(vote_for_protocol_6(network, payers));
+        }
         if began.elapsed() >= span / 3 * rotated + span / 6
             && rotated < 3
             && (rotated == 0 || span.as_secs() > 60)
@@ -134,14 +172,26 @@ fn cause_faults(network: &mut Testnet, namespaces: &Namespaces, random: &mut Ran
         faults += 1;
     }
     assert!(network.epoch(0) > 0 || network.epoch(1) > 0, "the committee should have changed");
+    payers.await_outcomes(&[Told::Paid], voted_ms.unwrap());
+    payers.await_outcomes(&CERTAIN, 0);
     faults
+}
+
+fn judge_payments(network: &Testnet, payers: &Payers) {
+    network.wait_same_head();
+    let books = payers.books(network.client(0).url());
+    let counts = CERTAIN.map(|told| (told, payers.count(told)));
+    println!("{} payments; {counts:?}, and {} unknown", books.payments.len(), payers.count(Told::Unknown));
+    books.audit().unwrap_or_else(|fault| panic!("{fault}"));
+    books.assert_refuses_forgeries();
 }
 
 #[test]
 #[ignore = "needs root, the libraries' tools and the judge"]
-fn fresh_reads_and_conditional_writes_are_linearizable() {
+fn rows_are_linearizable_and_payers_are_told_the_truth() {
     let span = Duration::from_secs(number_from_env("DGT_JUDGE_SECONDS", 20));
     let (mut network, mut random) = (Testnet::create(1, NODES as u16), Random::from_env());
+    (0..NODES).for_each(|node| begin_with(&network_file(network.home(node)), 5));
     let namespaces = Namespaces::house(&mut network);
     network.start_all();
     network.wait_linked();
@@ -157,24 +207,43 @@ fn fresh_reads_and_conditional_writes_are_linearizable() {
     let balancer =
         format!("http://{}", front::forward(move || turns.next().unwrap().replace("http://", ""), drop));
     let start = |kind, urls: &[String]| {
-        drivers::start(kind, &user, &Options { urls: urls.to_vec(), token: None, timeout_ms: Some(6_000) })
+        drivers::start(
+            kind,
+            &user,
+            &Options { urls: urls.to_vec(), token: None, timeout_ms: Some(PATIENT_MS) },
+        )
     };
 
     let history = &History { began: Instant::now(), calls: Mutex::default(), written: AtomicU64::new(1) };
     let (is_over, balanced) = (&AtomicBool::new(false), std::slice::from_ref(&balancer));
     let mut clients = vec![(Kind::Commands, start(Kind::Commands, balanced))];
+    let start_payer = |kind, urls: &[String], timeout_ms| {
+        let customer = Customer::at(network.client(0));
+        let options = Options { urls: urls.to_vec(), token: None, timeout_ms: Some(timeout_ms) };
+        (kind, customer.payer.account, drivers::start(kind, &customer.user, &options))
+    };
+    let mut paying =
+        Vec::from_iter([PATIENT_MS, IMPATIENT_MS].map(|ms| start_payer(Kind::Commands, balanced, ms)));
     for kind in LIBRARIES {
         urls.rotate_right(1);
         clients.extend([(kind, start(kind, &urls)), (kind, start(kind, balanced))]);
+        paying.extend([start_payer(kind, &urls, PATIENT_MS), start_payer(kind, balanced, IMPATIENT_MS)]);
     }
+    let payers = &Payers::new(&network, &Vec::from_iter(paying.iter().map(|(_, signer, _)| *signer)));
     let (faults, written) = std::thread::scope(|scope| {
         let spawn = |(kind, driver), random| scope.spawn(move || history.work(kind, driver, random, is_over));
         let clients = Vec::from_iter(clients.into_iter().map(|client| spawn(client, random.fork())));
-        let faults = scope.spawn(|| cause_faults(&mut network, &namespaces, &mut random, span)).join();
+        for (kind, signer, driver) in paying {
+            let random = random.fork();
+            scope.spawn(move || payers.work(kind, signer, driver, random, is_over));
+        }
+        let faults =
+            scope.spawn(|| cause_faults(&mut network, &namespaces, payers, &mut random, span)).join();
         is_over.store(true, Ordering::Relaxed);
         (faults.unwrap(), Vec::from_iter(clients.into_iter().map(|it| it.join().unwrap())))
     });
     network.wait_linked();
+    judge_payments(&network, payers);
     let url = |node: usize| [network.client(node).url().to_owned()];
     let (mut last, keys) =
         (start(Kind::Rust, &url(0)), 2 * (history.began.elapsed().as_secs() / KEY_SECONDS + 1));

@@ -1,8 +1,13 @@
 //! What a client is told is true: docs/reference/guarantees.md, and C1 to C5 of `api/src/router/position.rs`.
 
+mod bank;
 mod commands;
+mod customer;
 mod drivers;
 mod finality;
 mod judge;
+mod payments;
+mod scripted;
 mod stage;
 mod suite;
+mod wallets;

@@ -4,6 +4,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use tests::client::Client;
+use tests::epochs::network_file;
 use tests::front;
 use tests::node::{Home, Node, Start};
 use tests::replicas::follow;
@@ -41,16 +43,8 @@ impl Stage {
         backup.on_folder("next-start --trust-vote-store").ok();
         let (current, restored) = (start(), backup.start());
 
-        let (source, is_cut) = (current.client().url().to_owned(), Arc::new(AtomicBool::new(false)));
-        let stranger = follow(&home.beside("stranger"), &home, &source).serve();
-        let seen_cut = is_cut.clone();
-        let link = front::serve(move |request| {
-            Some(request.pass_to(&source)).filter(|_| !seen_cut.load(Ordering::SeqCst)).unwrap_or_default()
-        });
-        let stale = follow(&home.beside("stale"), &home, link).serve();
-        stale.client().wait_same_head(current.client());
-        stale.client().wait_ready();
-        is_cut.store(true, Ordering::SeqCst);
+        let stranger = follow(&home.beside("stranger"), &home, current.client().url()).serve();
+        let stale = stale_replica(Start::new(&home.beside("stale")), &home, current.client());
         current.user().ok("dgt container put plain id=1 v=2 --key m0.priv");
         Self { current, stranger, stale, restored, foreign: home.beside("foreign").start() }
     }
@@ -63,4 +57,18 @@ impl Stage {
         let client = dgt_client::Client::builder(self.current.client().url()).no_proxy().build().unwrap();
         client.confirm().unwrap().to_string()
     }
+}
+
+/// Starts a replica of a validator, and cuts it off once it has the newest block.
+pub(super) fn stale_replica(start: Start, validator: &Home, source: &Client) -> Node {
+    let (url, is_cut) = (source.url().to_owned(), Arc::new(AtomicBool::new(false)));
+    let seen_cut = is_cut.clone();
+    let link = front::serve(move |request| {
+        Some(request.pass_to(&url)).filter(|_| !seen_cut.load(Ordering::SeqCst)).unwrap_or_default()
+    });
+    let stale = start.arg("--network").arg(network_file(validator)).arg("--follow").arg(link).serve();
+    stale.client().wait_same_head(source);
+    stale.client().wait_ready();
+    is_cut.store(true, Ordering::SeqCst);
+    stale
 }

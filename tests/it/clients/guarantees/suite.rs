@@ -3,26 +3,22 @@
 //! A scenario has its `nodes`, each in a [role](play), and `steps`. A step first changes the roles to `then`, and gives
 //! an `order`. The answer must have the fields in `answer`, and come within `most_ms` but not before `least_ms`. At the
 //! end, the node N must have received the texts in `gets[N]`, and none of those in `never_gets[N]`.
+//!
+//! A step may allow a second answer with `or`, and expect another one of the `commands`. Instead of an order, it may run
+//! a script in the user's `shell`, or `deliver` the batches that nodes have held back.
 
-use std::io::{self, Write as _};
-use std::net::TcpStream;
 use std::sync::Arc;
 use std::time::Instant;
 
 use parking_lot::Mutex;
 use serde_json::{Value, json};
-use tests::front::{self, Request, response};
+use tests::client::{Client, Outcome};
+use tests::front;
 use tests::user::User;
 
 use super::drivers::{self, Kind, Options};
+use super::scripted::{Scripted, play};
 use super::stage::Stage;
-
-struct Scripted {
-    role: String,
-    received: String,
-    /// The connections that get no answer.
-    held: Vec<TcpStream>,
-}
 
 /// The URLs of the stage's nodes, and its newest position.
 fn urls(stage: &Stage) -> Value {
@@ -32,51 +28,25 @@ fn urls(stage: &Stage) -> Value {
     json!({"current": current, "stranger": stranger, "stale": stale, "restored": restored, "foreign": foreign, "position": stage.position()})
 }
 
-/// A role is a node of the stage, or the current one with a fault.
-fn play(node: &Mutex<Scripted>, urls: &Value, request: &Request, mut client: TcpStream) -> io::Result<()> {
-    let mut node = node.lock();
-    node.received += &request.head;
-    let (role, is_post) = (node.role.clone(), request.head.starts_with("POST"));
-    let backend = match role.as_str() {
-        "dead" => return Ok(()),
-        "dies at a post" if is_post => {
-            "dead".clone_into(&mut node.role);
-            return Ok(());
-        }
-        "frozen" | "silent after a post" if is_post || role == "frozen" => {
-            node.held.push(client);
-            return Ok(());
-        }
-        "failing" => return client.write_all(&response("500 Internal Server Error")),
-        "busy once" => {
-            node.role = "current".to_owned();
-            return client.write_all(&response("429 Too Many Requests\r\nretry-after: 2"));
-        }
-        "balancer" if !request.target().starts_with("/events") => "stale",
-        role => role,
-    };
-    drop(node);
-    let url = urls.get(backend).unwrap_or(&urls["current"]).as_str().unwrap();
-    if role != "released" {
-        return request.pipe(url, client);
-    }
-    let mut answer = request.pass_to(url);
-    while let Some(header) = answer.windows(6).position(|it| it == b"\r\ndgt-") {
-        answer[header + 2] = b'x';
-    }
-    client.write_all(&answer)
-}
-
-fn run(kind: Kind, user: &User, stage: &Value, scenario: &Value, own_key: usize) -> Result<(), String> {
+/// Returns each order with its answer. `stage` has the URLs of the nodes, and the values of the orders' placeholders.
+pub(super) fn run(
+    kind: Kind,
+    user: &User,
+    stage: &Value,
+    scenario: &Value,
+) -> Result<Vec<(Value, Value)>, String> {
     let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
     let text = |value: &Value| value.as_str().unwrap().to_owned();
-    let new =
-        |role| Arc::new(Mutex::new(Scripted { role: text(role), received: String::new(), held: Vec::new() }));
+    let new = |role| {
+        let mut node = Scripted::default();
+        node.take_role(role);
+        Arc::new(Mutex::new(node))
+    };
     let roles = list(&scenario["nodes"]);
     let nodes = Vec::from_iter(roles.iter().map(new));
     let serve = |node: &Arc<Mutex<Scripted>>| {
         let (node, urls) = (node.clone(), stage.clone());
-        front::serve_at("127.0.0.1:0", move |request, client| play(&node, &urls, &request, client))
+        front::serve_at("127.0.0.1:0", move |request, client| play(&node, &urls, request, client))
     };
     let own_token = || user.ok("dgt client add driver-$RANDOM$RANDOM --role write --private");
     let token = (scenario["token"] == true).then(own_token).map(|it| it.trim().to_owned());
@@ -87,12 +57,22 @@ fn run(kind: Kind, user: &User, stage: &Value, scenario: &Value, own_key: usize)
     };
     let mut driver = drivers::start(kind, user, &options);
     let mut version = Value::Null;
+    let mut answers = Vec::new();
     for step in list(&scenario["steps"]) {
-        nodes.iter().zip(list(&step["then"])).for_each(|(node, role)| node.lock().role = text(&role));
+        nodes.iter().zip(list(&step["then"])).for_each(|(node, role)| node.lock().take_role(&role));
+        if let Some(script) = step["shell"].as_str() {
+            user.ok(script);
+            continue;
+        }
+        if step["deliver"] == true {
+            deliver(&nodes, &Client::new(&text(&stage["current"])));
+            continue;
+        }
         let mut order = step["order"].clone();
         for value in order.as_object_mut().unwrap().values_mut() {
             *value = match value.as_str() {
-                Some("OWN KEY") => json!(own_key),
+                Some("OWN KEY") => stage["own_key"].clone(),
+                Some("PAYEE") => stage["payee"].clone(),
                 Some("VERSION READ") => version.clone(),
                 Some("NEWEST POSITION") => stage["position"].clone(),
                 _ => continue,
@@ -108,9 +88,13 @@ fn run(kind: Kind, user: &User, stage: &Value, scenario: &Value, own_key: usize)
             (found, _) => found == Some(value),
         };
         let times = step["least_ms"].as_u64().unwrap_or(0)..step["most_ms"].as_u64().unwrap_or(u64::MAX);
-        if !step["answer"].as_object().unwrap().iter().all(has) || !times.contains(&took_ms) {
+        let expected = step.get("commands").filter(|_| kind == Kind::Commands).unwrap_or(&step["answer"]);
+        let is_like = |fields: &Value| fields.as_object().unwrap().iter().all(has);
+        let is_expected = is_like(expected) || step.get("or").is_some_and(is_like);
+        if !is_expected || !times.contains(&took_ms) {
             return Err(format!("{step} gave {answer} after {took_ms} ms"));
         }
+        answers.push((order, answer));
     }
     for (at, node) in nodes.iter().enumerate() {
         let received = node.lock().received.to_lowercase();
@@ -123,7 +107,15 @@ fn run(kind: Kind, user: &User, stage: &Value, scenario: &Value, own_key: usize)
             }
         }
     }
-    Ok(())
+    Ok(answers)
+}
+
+fn deliver(nodes: &[Arc<Mutex<Scripted>>], to: &Client) {
+    let batches = Vec::from_iter(nodes.iter().flat_map(|node| std::mem::take(&mut node.lock().held_back)));
+    assert!(!batches.is_empty(), "no batch was held back");
+    for batch in &batches {
+        assert!(matches!(to.decide(batch), Outcome::Committed | Outcome::Invalid { .. }));
+    }
 }
 
 fn plays_all_scenarios(kind: Kind) {
@@ -132,7 +124,9 @@ fn plays_all_scenarios(kind: Kind) {
     let (user, urls) = (&stage.user(), &urls(&stage));
     let failures = std::thread::scope(|scope| {
         let play = |(at, scenario): (usize, &Value)| {
-            run(kind, user, urls, scenario, 100 + at).map_err(|it| format!("{}: {it}", scenario["name"]))
+            let mut names = urls.clone();
+            names["own_key"] = json!(100 + at);
+            run(kind, user, &names, scenario).map_err(|it| format!("{}: {it}", scenario["name"]))
         };
         let runs = Vec::from_iter(scenarios.iter().enumerate().map(|it| scope.spawn(move || play(it))));
         Vec::from_iter(

@@ -1,0 +1,137 @@
+//! The libraries and the commands play the [scenarios](super::suite) in the folder `payments`, at several kinds of node.
+//!
+//! A scenario has a new customer with 100 coins, whose account must have `paid` so many coins at the end. With `is_shop`, it is played
+//! by the [shop](Bank::shop), which is frozen.
+
+use parking_lot::Mutex;
+use serde_json::Value;
+use tests::client::Client;
+
+use super::bank::Bank;
+use super::customer::Customer;
+use super::drivers::CLIENTS;
+use super::suite::run;
+
+const OUTCOMES: &str = include_str!("payments/outcomes.json");
+const LOOKUPS: &str = include_str!("payments/lookups.json");
+const ATTEMPTS: &str = include_str!("payments/attempts.json");
+const STATES: &str = include_str!("payments/states.json");
+/// Stands in for [`STATES`] where only the history can be searched, as Python and JavaScript do at a released node.
+const RELEASED: &str = include_str!("payments/released.json");
+const BUSY: &str = include_str!("payments/busy.json");
+const PRUNED: &str = include_str!("payments/pruned.json");
+const PROTOCOL_5: &str = include_str!("payments/protocol-5.json");
+const PROTOCOL_6: &str = include_str!("payments/protocol-6.json");
+
+/// So many scenarios run at once, because some mostly wait.
+const PLAYERS: usize = 8;
+/// More than one page of an account's history.
+const SOME_PAYMENTS: usize = 150;
+
+fn all_play(bank: &Bank, files: &[&str]) {
+    let scenarios =
+        Vec::from_iter(files.iter().flat_map(|file| serde_json::from_str::<Vec<Value>>(file).unwrap()));
+    let customers = bank.new_customers(scenarios.len() * CLIENTS.len());
+    let turns = scenarios.iter().flat_map(|scenario| CLIENTS.map(|kind| (scenario, kind)));
+    let turns = Mutex::new(turns.zip(&customers));
+    let next_turn = || turns.lock().next();
+    let (names, shop, node) = (&bank.names(), &bank.shop.user, bank.client());
+    let failures = Mutex::new(Vec::new());
+    let play_turns = || {
+        while let Some(((scenario, kind), customer)) = next_turn() {
+            let played = match scenario["is_shop"] == true {
+                true => run(kind, shop, names, scenario).map(drop),
+                false => run(kind, &customer.user, names, scenario)
+                    .and_then(|answers| check_history(node, customer, scenario, &answers)),
+            };
+            if let Err(failure) = played {
+                failures.lock().push(format!("{kind:?}, {}: {failure}", scenario["name"]));
+            }
+        }
+    };
+    std::thread::scope(|scope| {
+        let players = [(); PLAYERS].map(|()| scope.spawn(play_turns));
+        let panics = players.into_iter().filter_map(|player| player.join().err()).count();
+        let failures = failures.lock();
+        assert!(failures.is_empty() && panics == 0, "{panics} panics, and:\n{}", failures.join("\n"));
+    });
+}
+
+fn check_history(
+    node: &Client,
+    customer: &Customer,
+    scenario: &Value,
+    answers: &[(Value, Value)],
+) -> Result<(), String> {
+    let history = node.get(&format!("/dec/accounts/{}/history", customer.payer.account));
+    let changes = history["data"].as_array().unwrap();
+    let amounts = changes.iter().filter_map(|change| change["change"].as_str()?.strip_prefix('-'));
+    if scenario["paid"] != amounts.map(|amount| amount.parse::<u64>().unwrap()).sum::<u64>() {
+        return Err(format!("the account should have paid {}: {history}", scenario["paid"]));
+    }
+    for (order, answer) in answers.iter().filter(|(_, answer)| answer.get("transaction").is_some()) {
+        if !changes.iter().any(|it| it["tid"] == order["id"] && it["transaction_id"] == answer["transaction"])
+        {
+            return Err(format!("{order} gave {answer}, which the history lacks: {history}"));
+        }
+    }
+    Ok(())
+}
+
+#[test]
+#[ignore = "needs the libraries' tools"]
+fn all_clients_report_the_payments_outcome() {
+    let bank = Bank::under_protocol_6();
+    bank.freeze_shop_after(SOME_PAYMENTS);
+    all_play(&bank, &[LOOKUPS, ATTEMPTS, OUTCOMES, STATES, BUSY, PROTOCOL_6]);
+}
+
+#[test]
+#[ignore = "needs the libraries' tools"]
+fn all_clients_report_it_at_a_pruned_node() {
+    let mut bank = Bank::under_protocol_6();
+    bank.freeze_shop_after(1);
+    bank.prune();
+    all_play(&bank, &[PRUNED]);
+}
+
+#[test]
+#[ignore = "needs the libraries' tools and the previous release"]
+fn all_clients_report_it_at_a_released_node() {
+    let bank = Bank::released();
+    bank.freeze_shop_after(SOME_PAYMENTS);
+    all_play(&bank, &[LOOKUPS, OUTCOMES, RELEASED, PROTOCOL_5]);
+}
+
+mod long {
+    use super::{ATTEMPTS, BUSY, Bank, LOOKUPS, OUTCOMES, PROTOCOL_5, SOME_PAYMENTS, STATES, all_play};
+
+    /// More than the 10,000 changes that the libraries of 0.4.0 search.
+    const MANY_PAYMENTS: usize = 10_100;
+
+    #[test]
+    #[ignore = "needs the libraries' tools"]
+    fn a_very_busy_account_still_finds_its_payments() {
+        let bank = Bank::under_protocol_6();
+        bank.freeze_shop_after(MANY_PAYMENTS);
+        all_play(&bank, &[BUSY]);
+    }
+
+    #[test]
+    #[ignore = "needs the libraries' tools"]
+    fn all_clients_report_the_outcome_before_the_vote() {
+        let bank = Bank::under_protocol_5();
+        bank.freeze_shop_after(SOME_PAYMENTS);
+        all_play(&bank, &[LOOKUPS, ATTEMPTS, OUTCOMES, STATES, BUSY, PROTOCOL_5]);
+    }
+
+    #[test]
+    #[ignore = "needs the libraries' tools and the previous release"]
+    fn no_client_denies_a_payment_at_a_released_node_that_is_busy_or_pruned() {
+        let mut bank = Bank::released();
+        bank.freeze_shop_after(MANY_PAYMENTS);
+        all_play(&bank, &[ATTEMPTS, PROTOCOL_5]);
+        bank.prune();
+        all_play(&bank, &[PROTOCOL_5]);
+    }
+}
