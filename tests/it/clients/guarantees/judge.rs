@@ -22,7 +22,7 @@ use tests::network_file::begin_with;
 use tests::random::Random;
 use tests::replicas::follow;
 use tests::testnet::Testnet;
-use tests::wait::{PATIENCE, now_ms};
+use tests::wait::PATIENCE;
 use tests::{front, tools};
 
 use self::audit::Told;
@@ -123,13 +123,11 @@ fn cut_off(namespaces: &Namespaces, nodes: &[usize]) {
     namespaces.silence(&Vec::from_iter(pairs), End::Sender);
 }
 
-/// Returns the time from which the network has it.
-fn vote_for_protocol_6(network: &Testnet, payers: &Payers) -> u64 {
+fn vote_for_protocol_6(network: &Testnet, payers: &Payers) {
     payers.await_outcomes(&[Told::Paid], 0);
     network.wait_node_ready(0);
     network.user().ok(&format!("dgt proposal create dgt.protocol=6 {ADMIN} --wait {}", PATIENCE.as_secs()));
-    payers.has_protocol_6.store(true, Ordering::Relaxed);
-    now_ms()
+    payers.note_vote();
 }
 
 /// Returns the number of faults, once the payers have had every outcome. Meanwhile the members vote, and up to three
@@ -142,11 +140,11 @@ fn cause_faults(
     span: Duration,
 ) -> u32 {
     let (began, mut faults, mut rotated) = (Instant::now(), 0, 0);
-    let mut voted_ms = None;
-    while began.elapsed() < span || faults < 4 || voted_ms.is_none() || payers.count(Told::Unknown) == 0 {
+    while began.elapsed() < span || faults < 4 || !payers.has_protocol_6() || payers.count(Told::Unknown) == 0
+    {
         assert!(began.elapsed() < span + 2 * PATIENCE, "no fault has left a payer in doubt");
-        if voted_ms.is_none() && began.elapsed() >= LATEST_VOTE.min(span / 2) {
-            voted_ms = Some(vote_for_protocol_6(network, payers));
+        if !payers.has_protocol_6() && began.elapsed() >= LATEST_VOTE.min(span / 2) {
+            vote_for_protocol_6(network, payers);
         }
         if began.elapsed() >= span / 3 * rotated + span / 6
             && rotated < 3
@@ -172,7 +170,7 @@ fn cause_faults(
         faults += 1;
     }
     assert!(network.epoch(0) > 0 || network.epoch(1) > 0, "the committee should have changed");
-    payers.await_outcomes(&[Told::Paid], voted_ms.unwrap());
+    payers.await_outcomes(&[Told::Paid], payers.voted_ms());
     payers.await_outcomes(&CERTAIN, 0);
     faults
 }

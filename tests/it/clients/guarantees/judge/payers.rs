@@ -34,8 +34,8 @@ pub(super) struct Payers {
     poor: AccountId,
     /// The number of invoices so far. Those with even numbers are the rich account's.
     invoices: AtomicU64,
-    /// From then on, some payments use `once`.
-    pub(super) has_protocol_6: AtomicBool,
+    /// 0 until the network has protocol 6. From then on, some payments use `once`.
+    voted_ms: AtomicU64,
     calls: Mutex<Vec<Call>>,
 }
 
@@ -56,7 +56,7 @@ impl Payers {
             rich: rich.account,
             poor: poor.account,
             invoices: AtomicU64::new(RECENT),
-            has_protocol_6: AtomicBool::new(false),
+            voted_ms: AtomicU64::new(0),
             calls: Mutex::default(),
         }
     }
@@ -81,7 +81,10 @@ impl Payers {
         while !is_over.load(Ordering::Relaxed) {
             let invoice =
                 unsettled.filter(|_| random.once_in(2)).unwrap_or_else(|| self.pick_invoice(&mut random));
-            let order = self.order(invoice, &mut random);
+            let order = match self.was_told(kind, Told::Paid, self.voted_ms()) {
+                true => self.order(invoice, &mut random),
+                false => self.uncontested_order(&mut random),
+            };
             let told = call(&order);
             if matches!(told, Told::Paid | Told::PaidBefore) {
                 // Chance alone would take long to give a slow client every outcome.
@@ -117,8 +120,27 @@ impl Payers {
             return json!({"op": "cancel", "account": account, "id": id});
         }
         let amount = price + u64::from(random.once_in(10));
-        let once = self.has_protocol_6.load(Ordering::Relaxed) && random.once_in(2);
+        let once = self.has_protocol_6() && random.once_in(2);
         json!({"op": "pay", "account": account, "id": id, "to": to.to_string(), "amount": amount, "once": once})
+    }
+
+    /// Faster clients take nearly every shared invoice before a slow one has paid it.
+    fn uncontested_order(&self, random: &mut Random) -> Value {
+        let (account, to) = (self.rich.to_string(), self.poor.to_string());
+        let id = format!("own-{}", random.draw());
+        json!({"op": "pay", "account": account, "id": id, "to": to, "amount": RICH_PRICE})
+    }
+
+    pub(super) fn note_vote(&self) {
+        self.voted_ms.store(now_ms(), Ordering::Relaxed);
+    }
+
+    pub(super) fn voted_ms(&self) -> u64 {
+        self.voted_ms.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn has_protocol_6(&self) -> bool {
+        self.voted_ms() > 0
     }
 
     pub(super) fn count(&self, told: Told) -> usize {
