@@ -6,23 +6,24 @@
 //! A rejection is final, so a command that signs the same transactions again puts them into a batch of the next round.
 //! That has another id, and only the ids of the transactions show whether an earlier round has taken effect.
 
-mod note;
-
-use std::fs::TryLockError;
-use std::io::Write;
+use std::fs::{File, TryLockError};
+use std::io::{Read as _, Write};
+use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail, ensure};
-use dgt_client::Client;
+use data_encoding::HEXLOWER;
 use dgt_client::api::{BatchState, Match, MatchKind};
+use ledger_types::BatchId;
+use ledger_types::hash::sha256;
 use ledger_types::proto::client as proto;
 use txfamilies::BatchSigner as _;
 
-pub(super) use self::note::Token;
-use self::note::{Note, Unfinished};
 use super::ask::{confirm, tell};
 use super::client::{Connection, postdated_ms};
 use super::in_flight;
+use super::open_orders::{OpenOrders, unfinished_folder};
 use super::output::printable;
 use super::statuses::statuses;
 use super::submit::{self, Fate, NotCommitted};
@@ -32,8 +33,15 @@ use dgt::home::signing_key::SigningKey;
 /// Within this time, the same command is a retry, and succeeds if the earlier run has paid. Later it may as well be
 /// meant as a second payment.
 const RETRY: Duration = Duration::from_secs(15 * 60);
+/// After this time, the same command is a new payment. It is less than a day, which daily jobs have between their runs.
+const REMEMBERED: Duration = Duration::from_secs(12 * 3_600);
 const NOTED_BATCHES: usize = 100;
 const MOST_ROUNDS: u64 = 10_000;
+const NOTE_BYTES: u64 = 16 << 10;
+/// In a note, this precedes a token that the user has given, in hex.
+const GIVEN: &str = "given-";
+/// In a note, this precedes [`Attempt::open_until_ms`].
+const OPEN_UNTIL: &str = "open-until-";
 
 #[derive(Debug, thiserror::Error)]
 #[error("already done, and not done again: {0}")]
@@ -46,20 +54,34 @@ pub(super) enum Run {
     Earlier,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Others {
-    /// They are finally rejected, or have expired.
-    Over,
-    Committed,
-    MayCommit,
+pub(super) enum Token {
+    Made(String),
+    /// The user chose it, for this run or an unfinished one.
+    Given(String),
 }
 
-/// What ends the batches of a payment with a transfer id, each of whose runs signs another transaction.
-pub(super) struct Lifetime {
-    /// When this run's transaction expires.
-    pub(super) expires_ms: u64,
-    /// The rejection that says that the id is used, so that no run's batch can commit.
-    pub(super) id_is_used: String,
+impl Token {
+    pub(super) fn text(&self) -> &str {
+        let (Self::Made(text) | Self::Given(text)) = self;
+        text
+    }
+
+    fn to_line(&self) -> String {
+        match self {
+            Self::Made(text) => text.clone(),
+            Self::Given(text) => format!("{GIVEN}{}", HEXLOWER.encode(text.as_bytes())),
+        }
+    }
+
+    fn from_line(line: &str) -> Option<Self> {
+        match line.strip_prefix(GIVEN) {
+            Some(hex) => String::from_utf8(HEXLOWER.decode(hex.as_bytes()).ok()?).ok().map(Self::Given),
+            None => line
+                .bytes()
+                .all(|it| it.is_ascii_alphanumeric() || it == b'-')
+                .then(|| Self::Made(line.to_owned())),
+        }
+    }
 }
 
 pub(super) struct Attempt {
@@ -68,16 +90,11 @@ pub(super) struct Attempt {
     pub(super) must_be_equal: bool,
     /// What must not be done twice, in messages.
     pub(super) verb: &'static str,
-    pub(super) lifetime: Option<Lifetime>,
+    /// Where the batch of a payment with a transfer id is noted as well.
+    pub(super) orders: Option<OpenOrders>,
     is_given: bool,
     /// The batches of unfinished runs.
     earlier: Vec<String>,
-    /// The time after which none of them can commit, if that is known.
-    earlier_expire_ms: Option<u64>,
-    /// Whether another process was running this command with the same given token.
-    has_twin: bool,
-    /// Its lock tells such a process of this one.
-    held: Option<Note>,
     /// Until this time a rejection does not end the attempt, because a batch is postdated or was posted twice, and so may
     /// still commit. Without an end, a token that contains a deadline would make every later run fail.
     open_until_ms: u64,
@@ -114,63 +131,50 @@ impl Attempt {
             // Without a writable home folder, only the advice on interruption protects the user.
             Err(TryLockError::Error(_)) => None,
         };
-        let unfinished = note.as_ref().and_then(Note::read);
-        let mut attempt =
-            Self::continuing(unfinished.unwrap_or_else(|| Unfinished::nothing(Token::Made(fresh))), note);
-        if let Token::Given(given) = &attempt.token {
-            attempt.held = Note::of_token(intent, given).ok();
-        }
-        Ok(attempt)
+        let (token, earlier, open_until_ms) =
+            note.as_ref().and_then(Note::read).unwrap_or((Token::Made(fresh), Vec::new(), 0));
+        Ok(Self {
+            token,
+            must_be_equal: false,
+            verb: "pay",
+            orders: None,
+            is_given: false,
+            open_until_ms,
+            reminder: Reminder(earlier.clone()),
+            earlier,
+            note,
+        })
     }
 
     /// Uses the token that the user has given. If it is that of an unfinished run, this run finishes it.
-    ///
-    /// It is noted under the intent, where a run without the token finds it. While another token is there, it gets a
-    /// note of its own.
     pub(super) fn with_token(intent: &str, given: &str) -> Result<Self> {
-        let own = Note::of_token(intent, given);
-        let has_twin = matches!(own, Err(TryLockError::WouldBlock));
-        let mut own = own.ok();
-        let has_own = own.as_ref().and_then(Note::read).is_some();
-        let mut common = if has_own { None } else { Note::open(intent).ok() };
-        if let Some(other) = common.as_ref().and_then(Note::read).filter(|it| it.token.text() != given) {
-            common = None;
-            tell(format_args!(
-                "warning: an unfinished run of the same payment had the id {}, so this is a second payment; see \
-                 `dgt batch status {}`",
-                printable(other.token.text()),
-                other.batches.join(",")
-            ));
-            confirm("Pay a second time?")?;
+        let mut note = Note::open(intent).ok();
+        let mut earlier = Vec::new();
+        match note.as_ref().and_then(Note::read) {
+            Some((noted, batches, _)) if noted.text() != given => {
+                note = None;
+                tell(format_args!(
+                    "warning: an unfinished run of the same payment had the id {}, so this is a second payment; \
+                     see `dgt batch status {}`",
+                    printable(noted.text()),
+                    batches.join(",")
+                ));
+                confirm("Pay a second time?")?;
+            }
+            Some((_, batches, _)) => earlier = batches,
+            None => {}
         }
-        let note = common.or_else(|| own.take());
-        let token = Token::Given(given.to_owned());
-        let unfinished = match note.as_ref().and_then(Note::read) {
-            Some(noted) => Unfinished { token, ..noted },
-            None => Unfinished::nothing(token),
-        };
-        let mut attempt = Self::continuing(unfinished, note);
-        attempt.is_given = true;
-        attempt.has_twin = has_twin;
-        attempt.held = own;
-        Ok(attempt)
-    }
-
-    fn continuing(unfinished: Unfinished, note: Option<Note>) -> Self {
-        Self {
-            token: unfinished.token,
+        Ok(Self {
+            token: Token::Given(given.to_owned()),
             must_be_equal: false,
             verb: "pay",
-            lifetime: None,
-            is_given: false,
-            open_until_ms: unfinished.open_until_ms.unwrap_or(0),
-            reminder: Reminder(unfinished.batches.clone()),
-            earlier: unfinished.batches,
-            earlier_expire_ms: unfinished.expires_ms,
-            has_twin: false,
-            held: None,
+            orders: None,
+            is_given: true,
+            open_until_ms: 0,
+            reminder: Reminder(earlier.clone()),
+            earlier,
             note,
-        }
+        })
     }
 
     /// Whether the next run will find the token by itself.
@@ -237,28 +241,25 @@ impl Attempt {
             self.keep_open(time_ms);
         }
         self.record(&id);
+        if let Some(Err(error)) = self.orders.as_ref().map(|orders| orders.add(&id)) {
+            tell(format_args!("warning: cannot note the transfer id for later runs: {error}"));
+        }
         let Err(mut error) = submit::post(out, connection, batch, what, wait) else {
             self.finish();
             return Ok((Run::This, id));
         };
         if is_refusal(&error) {
-            self.save(self.earlier.clone(), self.earlier_expire_ms);
-            if self.others(connection, "") != Others::Over {
-                error = NotCommitted::explained(&error, "");
-                NotCommitted::reopen(&mut error);
-            }
+            self.withdraw(&id);
             return Err(error);
         }
-        let mut others = Others::Over;
         if NotCommitted::rejection(&error).is_some() {
-            others = self.others(connection, &id);
             let first = transactions.first().map_or("", |it| &it.header_signature);
             match has_transaction(connection, first) {
                 Ok(true) => {
                     self.finish();
                     bail!(AlreadyDone(format!("{what} (transaction {first})")));
                 }
-                Ok(false) if others == Others::Over => {}
+                Ok(false) if self.are_others_over(connection, &id) => {}
                 _ => NotCommitted::reopen(&mut error),
             }
         }
@@ -268,37 +269,16 @@ impl Attempt {
         }
         // An earlier batch may have overtaken this one. A retry must then find the note, or it would pay again.
         let is_overtaken = || !self.is_given && is_any_committed(connection, &self.earlier).unwrap_or(true);
-        if self.is_outlived(&error, others) {
-            self.save(self.earlier.clone(), self.earlier_expire_ms);
-        } else if self.is_ended_by(&error) && !is_overtaken() {
+        if self.is_ended_by(&error) && !is_overtaken() {
             self.finish();
         }
         Err(error)
     }
 
-    /// What has become of the batches of unfinished runs, besides this one.
-    fn others(&self, connection: &Connection, id: &str) -> Others {
+    /// Whether the batches of unfinished runs, besides this one, are all finally rejected.
+    fn are_others_over(&self, connection: &Connection, id: &str) -> bool {
         let others = Vec::from_iter(self.earlier.iter().filter(|it| *it != id).cloned());
-        // The time is read first, so that the statuses include all that was committed before it.
-        let have_expired =
-            |expire_ms: u64| connection.ask(Client::head).is_ok_and(|head| expire_ms <= head.time_ms.0);
-        let are_expired = others.is_empty() || self.earlier_expire_ms.is_some_and(have_expired);
-        match statuses(connection, &others, Duration::ZERO) {
-            Ok(found) if found.iter().any(|it| it.status == BatchState::Committed) => Others::Committed,
-            Ok(found) if !self.has_twin && (are_expired || found.iter().all(|it| it.is_final)) => {
-                Others::Over
-            }
-            _ => Others::MayCommit,
-        }
-    }
-
-    /// Whether this run's batch is finally rejected, while another's can still pay. The next run must know that too,
-    /// or it would say that nothing was paid.
-    fn is_outlived(&self, error: &anyhow::Error, others: Others) -> bool {
-        let is_final = NotCommitted::verdict(error).is_some_and(|verdict| verdict.is_final);
-        let is_id_free =
-            self.lifetime.as_ref().is_some_and(|it| NotCommitted::rejection(error) != Some(&it.id_is_used));
-        is_final && is_id_free && others == Others::MayCommit
+        statuses(connection, &others, Duration::ZERO).is_ok_and(|found| found.iter().all(|it| it.is_final))
     }
 
     /// Reports the batch of an earlier run as if this one had posted it. Returns `false` if the node has lost it.
@@ -313,14 +293,10 @@ impl Attempt {
         self.record(id);
         tell(format_args!("following its batch {id}: {what}"));
         let mut reported = submit::follow(out, connection, id, wait);
-        if let Err(error) = &mut reported {
-            let others = self.others(connection, id);
-            if others != Others::Over {
-                NotCommitted::reopen(error);
-            }
-            if self.is_outlived(error, others) {
-                return reported;
-            }
+        if let Err(error) = &mut reported
+            && !self.are_others_over(connection, id)
+        {
+            NotCommitted::reopen(error);
         }
         if reported.as_ref().map_or_else(|error| self.is_ended_by(error), |is_known| *is_known) {
             self.finish();
@@ -347,26 +323,31 @@ impl Attempt {
 
     fn record(&self, id: &str) {
         let earlier = self.earlier.iter().map(String::as_str).filter(|it| *it != id).take(NOTED_BATCHES - 1);
-        let expires_ms = self
-            .earlier_expire_ms
-            .zip(self.lifetime.as_ref())
-            .map(|(earlier, own)| earlier.max(own.expires_ms));
-        self.save(earlier.chain([id]).map(str::to_owned).collect(), expires_ms);
-    }
-
-    fn save(&self, batches: Vec<String>, expires_ms: Option<u64>) {
-        let open_until_ms = self.is_open().then_some(self.open_until_ms);
-        let unfinished = Unfinished { token: self.token.clone(), batches, open_until_ms, expires_ms };
-        if let Some(Err(error)) = self.note.as_ref().map(|note| note.save(unfinished)) {
+        let token = self.token.to_line();
+        let open = self.is_open().then(|| format!("{OPEN_UNTIL}{}", self.open_until_ms));
+        let words =
+            Vec::from_iter([token.as_str()].into_iter().chain(open.as_deref()).chain(earlier).chain([id]));
+        if let Some(Err(error)) = self.note.as_ref().map(|note| note.write(&words.join("\n"))) {
             tell(format_args!(
                 "warning: cannot note the payment, so running it again may pay twice: {error}"
             ));
         }
     }
 
+    /// Leaves the notes as they were before this batch.
+    fn withdraw(&self, id: &str) {
+        if let Some(orders) = &self.orders {
+            orders.remove(id);
+        }
+        match self.earlier.last() {
+            Some(last) => self.record(last),
+            None => self.finish(),
+        }
+    }
+
     fn finish(&self) {
         // If this fails, the next run says that the payment has been made.
-        let _ = self.note.as_ref().map(Note::clear);
+        let _ = self.note.as_ref().map(|note| note.write(""));
     }
 }
 
@@ -403,4 +384,65 @@ fn has_transaction(connection: &Connection, id: &str) -> Result<bool> {
 
 fn is_any_committed(connection: &Connection, ids: &[String]) -> Result<bool> {
     Ok(statuses(connection, ids, Duration::ZERO)?.iter().any(|status| status.status == BatchState::Committed))
+}
+
+/// The file of one intent, locked as long as its command runs.
+struct Note {
+    file: File,
+    path: PathBuf,
+}
+
+impl Note {
+    fn open(intent: &str) -> Result<Self, TryLockError> {
+        let open = || {
+            let path = unfinished_folder()?.join(sha256(&[intent.as_bytes()]).to_string());
+            let file = File::options()
+                .read(true)
+                .write(true)
+                .create(true)
+                .truncate(false)
+                .mode(0o600)
+                .open(&path)?;
+            Ok((file, path))
+        };
+        let (file, path) = open().map_err(TryLockError::Error)?;
+        file.try_lock()?;
+        Ok(Self { file, path })
+    }
+
+    fn age(&self) -> Duration {
+        let modified = self.file.metadata().and_then(|metadata| metadata.modified());
+        modified.ok().and_then(|time| time.elapsed().ok()).unwrap_or_default()
+    }
+
+    /// The token, the batches, and [`Attempt::open_until_ms`].
+    fn read(&self) -> Option<(Token, Vec<String>, u64)> {
+        let mut text = String::new();
+        File::open(&self.path).ok()?.take(NOTE_BYTES).read_to_string(&mut text).ok()?;
+        let mut lines = text.lines().map(str::to_owned);
+        let token = Token::from_line(&lines.next()?)?;
+        let batches = Vec::from_iter(lines.filter(|id| id.parse::<BatchId>().is_ok()));
+        let open_until_ms = text.lines().find_map(|line| line.strip_prefix(OPEN_UNTIL)?.parse().ok());
+        (!batches.is_empty() && self.age() < REMEMBERED).then_some((
+            token,
+            batches,
+            open_until_ms.unwrap_or(0),
+        ))
+    }
+
+    /// The note must outlive a power cut, as the batch does.
+    fn write(&self, text: &str) -> std::io::Result<()> {
+        self.file.write_all_at(text.as_bytes(), 0)?;
+        self.file.set_len(text.len() as u64)?;
+        self.file.sync_all()?;
+        self.path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
+    }
+}
+
+impl Drop for Note {
+    fn drop(&mut self) {
+        if self.file.metadata().is_ok_and(|metadata| metadata.len() == 0) {
+            let _ = std::fs::remove_file(&self.path);
+        }
+    }
 }

@@ -39,6 +39,7 @@ mod membership;
 mod names;
 mod node_flags;
 mod node_status;
+mod open_orders;
 mod output;
 mod own_node;
 mod pages;

@@ -23,10 +23,11 @@ use super::payers::has_records;
 use super::standing::{self, command_line};
 use crate::acting::Signer;
 use crate::ask::{confirm, tell};
-use crate::attempt::{AlreadyDone, Attempt, Lifetime, Run, Token};
+use crate::attempt::{AlreadyDone, Attempt, Run, Token};
 use crate::client::postdated_ms;
 use crate::families::require_protocol;
 use crate::in_flight;
+use crate::open_orders::OpenOrders;
 use crate::signing::Signing;
 use crate::submit::{self, Fate, NotCommitted};
 use dgt::clock::utc;
@@ -167,9 +168,9 @@ impl<'a> Wallet<'a> {
             check_twin(self.node, self.account(), &payload.command)?;
         }
         let mut attempt = is_payment.then(|| self.make_repeatable(&mut payload, &mut nonce)).transpose()?;
-        if let Some((attempt, tid)) = attempt.as_mut().zip(payload.tid.clone()) {
-            let id_is_used = Violation::TidUsed { tid }.to_string();
-            attempt.lifetime = Some(Lifetime { expires_ms: payload.expires_ms(), id_is_used });
+        let transfer = Payer::of(&payload.command, self.account()).zip(payload.tid.as_ref());
+        if let Some((attempt, (payer, tid))) = attempt.as_mut().zip(transfer) {
+            attempt.orders = OpenOrders::of(payer, tid, &payload);
         }
         self.submit(out, vec![self.sign(&payload, nonce)?], attempt)
     }
@@ -237,6 +238,7 @@ impl<'a> Wallet<'a> {
         let call = self.delivery.as_ref().map(|delivery| delivery.sign(&self.key, &transactions[0]));
         let call = self.delivery.as_ref().zip(call.transpose()?);
         transactions.extend(call.iter().map(|(_, call)| call.clone()));
+        let orders = attempt.as_ref().and_then(|attempt| attempt.orders.clone());
         let posted = match attempt {
             Some(attempt) => {
                 attempt.post(out, self.node.0, &self.key.key, || Ok(transactions), &what, self.wait)
@@ -249,7 +251,13 @@ impl<'a> Wallet<'a> {
                 submit::post(out, self.node.0, batch, &what, self.wait).map(|()| (Run::This, id))
             }
         };
-        let (run, id) = posted.map_err(|error| self.explain(&commands[0], error))?;
+        let (run, id) = posted.map_err(|error| self.explain(&commands[0], orders.as_ref(), error))?;
+        match orders {
+            // No run will learn its outcome, so a long script would fill the folder.
+            Some(orders) if self.wait.is_zero() => orders.remove(&id),
+            Some(orders) => orders.clear(),
+            None => {}
+        }
         if self.wait.is_zero() {
             tell("nothing is paid or changed until the batch is committed");
             return Ok(());
@@ -342,16 +350,36 @@ impl<'a> Wallet<'a> {
         }
     }
 
+    /// Whether this run's order can still take effect, or that of another run with the same transfer id.
+    fn fate(&self, orders: Option<&OpenOrders>, error: &anyhow::Error) -> Fate {
+        let own = NotCommitted::fate(error);
+        let Some(orders) = orders.filter(|_| in_flight::advice().is_none()) else { return own };
+        if let Some(verdict) = NotCommitted::verdict(error) {
+            orders.remove(&verdict.id.to_string());
+        }
+        if orders.are_over(self.node.0).unwrap_or(false) { own } else { Fate::Open }
+    }
+
     /// Adds to an error what it means for the payment.
-    fn explain(&self, signed: &SignedCommand, error: anyhow::Error) -> anyhow::Error {
+    fn explain(
+        &self,
+        signed: &SignedCommand,
+        orders: Option<&OpenOrders>,
+        error: anyhow::Error,
+    ) -> anyhow::Error {
         if error.is::<AlreadyDone>() {
             return error;
         }
         let Payload { command, tid, .. } = &signed.payload;
         let rejection = NotCommitted::rejection(&error);
         let is = |violation: Violation| rejection == Some(violation.to_string().as_str());
-        let (fate, transfer) =
-            (NotCommitted::fate(&error), Payer::of(command, signed.account).zip(tid.as_ref()));
+        let transfer = Payer::of(command, signed.account).zip(tid.as_ref());
+        if let Some((orders, tid)) = orders.zip(tid.clone())
+            && is(Violation::TidUsed { tid })
+        {
+            orders.clear();
+        }
+        let fate = self.fate(orders, &error);
         let earlier = transfer.map_or(Ok(None), |id| self.earlier_use(&signed.payload, id, &error));
         let unpaid = match (earlier, fate) {
             (Ok(Some(used)), _) => return NotCommitted::explained(&error, &format!("\n{used}")),
