@@ -108,7 +108,7 @@ type Deed = Effect & { id: string; actor?: string; href?: string; time_ms: strin
 /** When a transaction was committed, and with which events. */
 type Place = Pick<Rest.Outcome, 'time_ms' | 'events'>;
 /** The first approval, the execution or the cancellation of a transfer id. */
-type TransferEvent = { transaction_id: string; time_ms?: string; order?: any; once?: boolean };
+type TransferEvent = { transaction_id: string; time_ms?: string; order?: Rest.Order | null; once?: boolean };
 type Accounts = Party['account'][];
 /** The names of accounts. If `truncated`, the node did not look at all aliases. */
 type Aliases = Map<string, string[]> & { truncated: boolean };

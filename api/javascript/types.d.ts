@@ -301,7 +301,7 @@ export interface TransferState {
   execution: Execution | null;
   cancellation: Cancellation | null;
 }
-/** What an account does. `text` says all of it in words, and `encoded` as the id's record has it. */
+/** What an account does. `text` says all of it in words. */
 export interface Order {
   verb: string;
   text: string;
@@ -311,7 +311,7 @@ export interface Order {
   /** The name of a hold, or of a token's item. */
   name: string | null;
   token: string | null;
-  encoded: Bytes;
+  arbiter: string | null;
 }
 /** An order that awaits approval. `transactionId` had the first one. */
 export interface PendingOrder {

@@ -88,6 +88,9 @@ pub struct Order {
     /// Of `token`, or else of coins.
     #[schemars(with = "Option<Amount>")]
     pub amount: Option<String>,
+    /// The arbiter of a new hold.
+    #[schemars(with = "Option<AccountId>")]
+    pub arbiter: Option<String>,
     /// The whole order, encoded as in the id's record.
     pub encoded: Base64,
     /// The name of a hold, or of a token's item.

@@ -107,8 +107,9 @@ impl FromStr for TokenId {
     }
 }
 
+/// A valid id needs no escaping, but one that a client decodes from a node's answer may not be valid.
 impl fmt::Display for TokenId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        write!(f, "{}", self.0.escape_default())
     }
 }

@@ -138,5 +138,5 @@ async function needsOneApproval({ client, signing }, block) {
 function executionOf({ verb, other: to, change, time, transactionId }) {
   const amount = change.slice(1);
   const text = `${verb} ${amount} to ${to}`;
-  return { order: { verb, text, to, amount, name: null, token: null, encoded: new Uint8Array() }, time, transactionId };
+  return { order: { verb, text, to, amount, name: null, token: null, arbiter: null }, time, transactionId };
 }

@@ -1,7 +1,5 @@
 // What a caller asks a wallet for, and whether something on the ledger is just that.
 
-import { toHex } from '../core/codec/bytes.js';
-
 /**
  * @typedef {object} Terms
  * @property {string} verb
@@ -21,9 +19,7 @@ export const movesSameCoins = (terms, { verb, to, amount }) =>
  */
 export function repeats(terms, transferId, order) {
   if (!order || !movesSameCoins(terms, order)) return false;
-  // Only the encoding has a hold's arbiter, as its last, optional field.
-  const arbiter = `01${terms.to.slice(2)}`;
-  return order.verb !== 'hold' || (order.name === transferId && toHex(order.encoded).endsWith(arbiter));
+  return order.verb !== 'hold' || (order.name === transferId && order.arbiter === terms.to);
 }
 
 /**

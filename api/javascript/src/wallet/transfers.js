@@ -1,7 +1,6 @@
 // Asks a node what has become of a transfer id.
 
 import { integerOf, listOf, timeOf } from '../answers.js';
-import { fromBase64 } from '../core/codec/bytes.js';
 import { BadAnswer, NodeError, Unsupported, reading } from '../errors.js';
 import { DECIMAL, ID, TEXT, checked } from '../forms.js';
 
@@ -68,5 +67,5 @@ const orderOf = found => ({
   amount: found.amount === null ? null : checked(found.amount, DECIMAL),
   name: found.name,
   token: found.token,
-  encoded: fromBase64(found.encoded),
+  arbiter: found.arbiter,
 });

@@ -76,9 +76,7 @@ def _repeats(terms: Terms, transfer_id: str, order: Order | None) -> bool:
     """A hold's end does not count, because the caller gives it as a duration."""
     if order is None or (order.verb, order.to, order.amount) != (terms.verb, terms.to, terms.amount):
         return False
-    # Only the encoding has a hold's arbiter, as its last, optional field.
-    arbiter = b"\x01" + bytes.fromhex(terms.to.removeprefix("0x"))
-    return order.verb != "hold" or (order.name == transfer_id and order.encoded.endswith(arbiter))
+    return order.verb != "hold" or (order.name == transfer_id and order.arbiter == terms.to)
 
 
 def _has_approved(verdict: Verdict, terms: Terms, pending: PendingOrder) -> bool:

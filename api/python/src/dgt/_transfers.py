@@ -1,7 +1,6 @@
 """Asks a node what has become of a transfer id."""
 
-import base64
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from datetime import datetime
 from decimal import Decimal
 from typing import Any, Literal, get_args
@@ -16,7 +15,7 @@ _Status = Literal["free", "pending", "cancelled", "done", "used"]
 
 @dataclass(frozen=True)
 class Order:
-    """What an account does. `text` says all of it in words, and `encoded` as the id's record has it.
+    """What an account does. `text` says all of it in words.
 
     `amount` is of `token`, or else of coins. `name` is that of a hold, or of a token's item.
     """
@@ -27,7 +26,7 @@ class Order:
     amount: Decimal | None = None
     name: str | None = None
     token: str | None = None
-    encoded: bytes = field(default=b"", repr=False)
+    arbiter: str | None = None
 
 
 @dataclass(frozen=True)
@@ -138,5 +137,5 @@ def _order_of(found: Any) -> Order:
         amount=None if found["amount"] is None else decimal_of(found["amount"]),
         name=found["name"],
         token=found["token"],
-        encoded=base64.b64decode(found["encoded"], validate=True),
+        arbiter=found["arbiter"],
     )

@@ -149,6 +149,7 @@ fn transfer_shape(account: AccountId, transfer: &Transfer) -> shape::Transfer {
 fn order_shape(command: &Command) -> shape::Order {
     let mut shape = shape::Order {
         amount: None,
+        arbiter: None,
         encoded: Base64(command.to_bytes().into()),
         name: None,
         text: command.to_string(),
@@ -160,7 +161,8 @@ fn order_shape(command: &Command) -> shape::Order {
     shape.to = receiver(order).map(AccountId::to_string);
     match order {
         Order::Pay { amount, .. } | Order::Burn { amount } => shape.amount = Some(amount.to_string()),
-        Order::Hold { name, amount, .. } => {
+        Order::Hold { name, amount, arbiter, .. } => {
+            shape.arbiter = arbiter.as_ref().map(AccountId::to_string);
             shape.name = Some(text(name));
             shape.amount = Some(amount.to_string());
         }
