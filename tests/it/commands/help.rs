@@ -85,7 +85,8 @@ fn a_guessed_word_is_an_error_that_leads_to_the_right_command() {
         ("token", "dec token"),
         ("token", "client add"),
         ("deploy contract", "contract deploy"),
-        ("dec transfer", "dec send"),
+        ("dec pay", "dec send"),
+        ("dec status", "dec transfer"),
     ] {
         let unknown = format!("error: unrecognized subcommand '{}'", guess.rsplit(' ').next().unwrap());
         for line in [format!("dgt {guess}"), format!("dgt {guess} more --flag"), format!("dgt help {guess}")]
