@@ -72,7 +72,7 @@ pub use simulation::{SimulatedRejection, Simulation, SimulationRequest};
 pub use snapshot::Snapshot;
 pub use status::{
     Abstention, CatchingUp, FollowedSource, Following, Health, NetworkState, NodeRole, NodeState, Offender,
-    Peer, PeerLink, Saturation, Status, Transition, TransitionStage, VotingState,
+    Peer, PeerLink, READY_HEADER, Saturation, Status, Transition, TransitionStage, VotingState,
 };
 pub use streams::{BlockCommit, DeltaChange, StateDelta, SubscriptionMessage, SubscriptionRequest};
 pub use time::{chain_time_ms, time_ahead_ms};

@@ -11,6 +11,9 @@ use crate::private::{MemberNodes, PrivateState};
 use crate::processors::ProcessorFamily;
 use crate::scalars::{Hex, U64, words};
 
+/// The header with the value `false` in the answers of a node that is not ready, so that clients can prefer another.
+pub const READY_HEADER: &str = "dgt-ready";
+
 /// The response to a probe: `ok` or `ready`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Health {
