@@ -216,6 +216,12 @@ impl BlockTree {
         self.by_id.values().any(|block| block.is_final)
     }
 
+    /// The first height above the head and the undecided blocks of a run.
+    pub(crate) fn height_after_run(&self) -> u64 {
+        let run = self.by_id.values().filter(|block| block.is_final);
+        run.map(|block| block.header().height).max().unwrap_or(self.head.header.height) + 1
+    }
+
     /// Among the blocks that arrived in a run, the next one to decide: the block whose parent is the head.
     pub(crate) fn next_final(&self) -> Option<BlockId> {
         let follows = |block: &TrackedBlock| block.is_final && block.header().parent == self.head.id;

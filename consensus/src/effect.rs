@@ -5,7 +5,7 @@ use ledger_types::certificate::Certificate;
 use ledger_types::{BlockHeader, BlockId, ValidatorId};
 
 use crate::journal::PersistId;
-use crate::message::Message;
+use crate::message::{Message, RunRequest};
 use crate::record::Change;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,7 +71,7 @@ pub enum Effect {
         entries: Bytes,
     },
     /// Execute a block whose body came from the vote store or from a peer. Answer with `ProposalChecked`, or with
-    /// `ProposalMissing` if the body does not match the header.
+    /// `ProposalMissing` if the body does not match the header, or is compact and names a batch that the pool lacks.
     CheckStored {
         header: BlockHeader,
         /// The encoded block.
@@ -84,13 +84,12 @@ pub enum Effect {
         /// The indices of the entries, ascending. They may be out of range.
         indices: Vec<u32>,
     },
-    /// Answer a peer's request with a RUN message built from the block store. The run starts at `from_height`, ends at
-    /// a committed block that has its own finalization, and includes as many bodies as fit.
-    SendRun {
-        to: ValidatorId,
-        /// The first height. It may be above the head.
-        from_height: u64,
-    },
+    /// Answer a peer's request with a RUN message built from the block store. The run ends at a committed
+    /// block that has its own finalization, and includes as many of the wanted bodies as fit. The first height may be
+    /// above the committed head.
+    SendRun { to: ValidatorId, wanted: RunRequest },
+    /// Send a FETCH for `count` blocks, with an inventory of the pool's batches that they may contain.
+    Fetch { to: ValidatorId, from_height: u64, count: usize },
     /// Write these changes in one transaction, sync it, then answer `Persisted`. Several `Persist`s may be outstanding
     /// and may share one sync, but they must be written and answered in order. If one fails, stop the process; nothing
     /// that depends on it has been sent.

@@ -40,7 +40,9 @@ pub use ignored::Ignored;
 pub use input::{Input, Now};
 pub use journal::PersistId;
 pub use ledger_types::quorum;
-pub use message::{Frame, Message, Propose, Request, Route, VerifiedMessage, VerifyError, Vote, Wanted};
+pub use message::{
+    Frame, Message, Propose, Request, Route, RunRequest, VerifiedMessage, VerifyError, Vote, Wanted,
+};
 pub use params::{Params, Timing};
 pub use quorum::Quorum;
 pub use record::{Change, Record, RecordKey};

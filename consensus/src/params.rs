@@ -18,7 +18,7 @@ pub struct Params {
     pub start: Start,
 }
 
-/// Delays, in milliseconds, and the routing. They affect how quickly views advance, but never safety.
+/// Delays, in milliseconds, and the ways of sending. They affect how quickly views advance, but never safety.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
     /// The initial estimate of the message delay between connected nodes.
@@ -34,6 +34,9 @@ pub struct Timing {
     pub drift_ms: u64,
     /// Whether arbitrators carry proposals and votes between clusters (SPEC 3.17). All peers must know protocol 3.
     pub relays: bool,
+    /// Whether final blocks are fetched in compact runs, from several peers at once (SPEC 3.11). All peers must know
+    /// protocol 6.
+    pub compacts: bool,
 }
 
 impl Timing {
@@ -45,6 +48,7 @@ impl Timing {
         processor_ms: 0,
         drift_ms: 500,
         relays: false,
+        compacts: false,
     };
     /// Defaults for nodes that are far apart.
     pub const WAN: Self = Self { delta_ms: 250, delta_max_ms: 2_000, ..Self::LAN };

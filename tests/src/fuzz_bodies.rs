@@ -42,7 +42,7 @@ pub use permissions::{
 pub use port::component_port;
 pub use signed::{batch_list, transaction_header};
 pub use state::{presence_record, state_chunk, state_manifest, state_node, state_node_key, state_proof};
-pub use stored::{batch, batch_frame, block, block_header, entry, pages, receipt, rejection};
+pub use stored::{batch, batch_frame, block, block_header, compact_body, entry, pages, receipt, rejection};
 pub use texts::{ids, network_file, sql_text};
 pub use topology::{topology_change, topology_payload};
 
@@ -66,8 +66,8 @@ macro_rules! bodies {
 
 bodies! {
     agent_message,
-    batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, component_port,
-    consensus_message, consensus_record, container_payload, container_state, contract_module, csv_file,
+    batch, batch_frame, batch_list, bgt_payload, bgt_wallets, block, block_header, certificate, compact_body,
+    component_port, consensus_message, consensus_record, container_payload, container_state, contract_module, csv_file,
     dec_command, dec_payload, dec_transfer_record, entry, presence_record,
     griddb_properties, identity_payload, identity_state, ids, intkey_payload, json_file, member_payload,
     network_file,

@@ -2,17 +2,19 @@
 //! 3.11). The catch-up *goal* is the highest finalization that this node has verified. A height that a peer merely
 //! claims is never used as the goal.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::ops::Range;
 
 use ledger_types::certificate::{Candidate, Certificate};
 use ledger_types::{BlockId, ValidatorId};
 
+use super::read_ahead::ReadAhead;
 use super::state::Core;
 use crate::blocks::{Check, Path};
-use crate::effect::Recipients;
+use crate::effect::{Effect, Recipients};
 use crate::ignored::Ignored;
-use crate::message::{BlockRange, Message, Wanted};
+use crate::message::{BlockRange, Message, RunRequest, Wanted};
 use crate::record::Record;
 
 /// The maximum number of proposals from decided views that can be waiting for their parent blocks. If there are more,
@@ -22,14 +24,17 @@ const WAITING_PROPOSALS: usize = 64;
 /// After so many requests for the entries of a final block, it is requested in a run, too.
 const ENTRIES_ATTEMPTS: usize = 2;
 
+/// A node that lags by more blocks than this, and lacks entries, asks for compact runs although it has the proposals.
+const GATHERED_BLOCKS: usize = 2;
+
 /// After this many views in a row without finality, the network may be waiting for this node.
 const STALLED_VIEWS: u64 = 4;
 
 /// The pending requests for runs.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Asked {
     /// The peers that were asked and have not answered yet. A run from any other peer is ignored.
-    peers: BTreeSet<ValidatorId>,
+    peers: BTreeMap<ValidatorId, Question>,
     /// A counter that selects the next peer to ask. It starts at a value derived from this node's id and increases with
     /// each request.
     count: usize,
@@ -39,6 +44,16 @@ pub(super) struct Asked {
     from_height: u64,
     /// How many requests repeated the one before, because it brought no block.
     repeats: usize,
+    /// The height at which a run was last dropped. The pool may be the cause, so that block is requested whole.
+    dropped_at: Option<u64>,
+    ahead: ReadAhead,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Question {
+    from_height: u64,
+    count: usize,
+    asked_ms: u64,
 }
 
 impl Core {
@@ -50,29 +65,81 @@ impl Core {
             self.asked.take_if(|_| !self.blocks.has_run());
             return false;
         };
-        let now_ms = self.now.monotonic_ms;
-        // A finalization often arrives just before its block or its batches, so wait before the first request.
-        let due_ms = now_ms.saturating_add(self.timers.batches_ms());
-        // Derive the starting index from this node's id, so that several lagging nodes do not all ask the same peer
-        // first.
-        let count = usize::from(self.own.cluster) + usize::from(self.own.node);
-        let first = Asked { peers: BTreeSet::new(), count, due_ms, from_height: 0, repeats: 0 };
-        let Asked { count, due_ms, .. } = *self.asked.get_or_insert(first);
+        let asked = self.asked.get_or_insert_with(|| Asked {
+            // Several lagging nodes should not all ask the same peer first.
+            count: usize::from(self.own.cluster) + usize::from(self.own.node),
+            // A finalization often arrives just before its block or its batches, so wait before the first request.
+            due_ms: self.now.monotonic_ms.saturating_add(self.timers.batches_ms()),
+            ..Asked::default()
+        });
+        if !self.blocks.has_run()
+            && let Some(run) = asked.ahead.take(self.blocks.head().header.height + 1)
+        {
+            let _stale = self.take_run(run);
+            return true;
+        }
+        self.request_next(&sources);
+        while self.request_ahead(&sources).is_some() {}
+        false
+    }
+
+    /// Asks a peer for the blocks that follow the head, if that is due.
+    fn request_next(&mut self, sources: &[ValidatorId]) {
+        let Some(Asked { count, due_ms, .. }) = self.asked else { return };
         // Entries and runs take turns, since either may be all that the peers can send.
         let is_next = self.gathers.next().is_none_or(|(entries_ms, _)| due_ms < entries_ms);
         let is_due = is_next && self.may_request(due_ms) && !self.blocks.has_run();
-        let Some(asked) = self.asked.as_mut().filter(|_| is_due) else { return false };
+        let Some(asked) = self.asked.as_mut().filter(|_| is_due) else { return };
+        let now_ms = self.now.monotonic_ms;
         let from_height = self.blocks.head().header.height + 1;
-        let peer = self.transfers.begin_run(sources, count, from_height, self.timers.delta_ms(), now_ms);
+        let room = asked.ahead.first_gap(from_height, self.transfers.under_way(now_ms));
+        let peer =
+            self.transfers.begin_run(sources.to_vec(), count, from_height, self.timers.delta_ms(), now_ms);
         (asked.count, asked.due_ms) = (count + 1, now_ms.saturating_add(self.timers.pause_ms(0)));
-        asked.peers.extend(peer);
-        if let Some(peer) = peer {
-            asked.repeats += usize::from(asked.from_height == from_height);
-            asked.from_height = from_height;
-            let request = self.safety.request(Wanted::Blocks { from_height });
-            self.send(Recipients::One(peer), Message::Request(request));
+        let Some(peer) = peer else { return };
+        asked.repeats += usize::from(asked.from_height == from_height);
+        asked.from_height = from_height;
+        let heights = asked.ahead.share_of(peer, from_height..room.end);
+        self.request_run(peer, heights);
+    }
+
+    /// Asks one more peer for blocks behind those that are under way. Returns that peer.
+    fn request_ahead(&mut self, sources: &[ValidatorId]) -> Option<ValidatorId> {
+        let asked = self.asked.as_ref().filter(|_| self.timing.compacts)?;
+        let now_ms = self.now.monotonic_ms;
+        let gap = asked.ahead.first_gap(self.blocks.height_after_run(), self.transfers.under_way(now_ms));
+        // The next block has its own rules, which a faulty peer cannot use to get every request.
+        let next_height = self.blocks.head().header.height + 1;
+        let is_next = gap.start == next_height;
+        let is_final = self.finalizations.keys().next_back().is_some_and(|goal| gap.start <= *goal);
+        if is_next || !is_final || !asked.ahead.has_room(self.transfers.under_way(now_ms).count()) {
+            return None;
         }
-        false
+        let mut idle = self.transfers.idle(sources, next_height, now_ms);
+        // The newest blocks are left out: by their turn, this node is likely to have them from their proposals.
+        idle.retain(|peer| asked.ahead.share_of(*peer, gap.clone()).end <= self.final_height_of(*peer));
+        let peer = self.transfers.begin(&idle, asked.count, self.timers.delta_ms(), now_ms)?;
+        self.request_run(peer, asked.ahead.share_of(peer, gap));
+        Some(peer)
+    }
+
+    fn request_run(&mut self, to: ValidatorId, heights: Range<u64>) {
+        let Some(asked) = &mut self.asked else { return };
+        let (from_height, count) = (heights.start, heights.clone().count());
+        asked.peers.insert(to, Question { from_height, count, asked_ms: self.now.monotonic_ms });
+        if !self.timing.compacts {
+            let request = self.safety.request(Wanted::Blocks { from_height });
+            return self.send(Recipients::One(to), Message::Request(request));
+        }
+        self.transfers.set_heights(to, heights);
+        if asked.dropped_at == Some(from_height) {
+            self.send(
+                Recipients::One(to),
+                Message::Fetch(RunRequest { count, ..RunRequest::whole(from_height) }),
+            );
+        } else {
+            self.effects.push(Effect::Fetch { to, from_height, count });
+        }
     }
 
     /// Whether a block is final that this node has yet to decide.
@@ -113,7 +180,11 @@ impl Core {
         let is_above = candidate.height > self.blocks.head().header.height;
         let is_missing = || match self.blocks.path(candidate) {
             Path::Missing(_) => true,
-            // Entries come first, since a run also has the batches that this node has already.
+            // Entries come block by block from one peer, which is too slow to overtake a busy network.
+            Path::Complete(path) if self.timing.compacts && path.len() > GATHERED_BLOCKS => {
+                self.asked.is_some() || path.first().is_some_and(|next| self.gathers.contains(next))
+            }
+            // Entries come first, since a whole run also has the batches that this node has already.
             Path::Complete(path) => {
                 path.first().is_some_and(|next| self.gathers.attempts(next) >= ENTRIES_ATTEMPTS)
             }
@@ -135,10 +206,22 @@ impl Core {
 
     pub(super) fn on_run(&mut self, from: ValidatorId, run: BlockRange) -> Result<(), Ignored> {
         self.transfers.on_answer(from);
-        let is_asked = self.asked.as_mut().is_some_and(|asked| asked.peers.remove(&from));
-        if !is_asked || self.blocks.has_run() {
+        let asked = self.asked.as_mut().ok_or(Ignored::Unasked)?;
+        let question = asked.peers.remove(&from).ok_or(Ignored::Unasked)?;
+        let took_ms = self.now.monotonic_ms.saturating_sub(question.asked_ms);
+        asked.ahead.adapt(from, question.count, run.bodies.len(), took_ms);
+        let is_early = question.from_height > self.blocks.head().header.height + 1;
+        if is_early {
+            return asked.ahead.keep(question.from_height, run);
+        }
+        if self.blocks.has_run() {
             return Err(Ignored::Unasked);
         }
+        self.take_run(run)
+    }
+
+    /// Adds the blocks of a run that continues the head to those that are executed.
+    fn take_run(&mut self, run: BlockRange) -> Result<(), Ignored> {
         let BlockRange { headers, bodies, certificate } = run;
         let head = self.blocks.head();
         // The first blocks may have been assembled while the run was on its way.
@@ -156,9 +239,11 @@ impl Core {
             self.take_proof(certificate);
         }
         for (header, body) in headers.into_iter().zip(bodies).skip(known) {
-            // The run contains the whole body, so stop requesting this block's missing entries.
-            let is_gathered = self.gathers.remove(&header.id());
-            if is_gathered && let Some(block) = self.blocks.get_mut(&header.id()) {
+            // The run has the body, so stop assembling the block. An entry that is missing would count against the run.
+            self.gathers.remove(&header.id());
+            if let Some(block) = self.blocks.get_mut(&header.id())
+                && matches!(block.check, Check::Assembling(_))
+            {
                 block.check = Check::Waiting(None);
             }
             self.blocks.insert_final(header, body);
@@ -184,6 +269,9 @@ impl Core {
     pub(super) fn on_bad_run(&mut self) {
         for (block, is_stored) in self.blocks.drop_run() {
             self.abandon(block, is_stored);
+        }
+        if let Some(asked) = &mut self.asked {
+            asked.dropped_at = Some(self.blocks.height_after_run());
         }
         self.ask_again_at_once();
     }

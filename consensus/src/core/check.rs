@@ -215,17 +215,19 @@ impl Core {
 
     /// Whether a request for entries or a run may be sent now, if it is due at this time.
     pub(super) fn may_request(&self, due_ms: u64) -> bool {
-        due_ms.max(self.transfers.free_ms()) <= self.now.monotonic_ms && !self.gathers.is_checking()
+        due_ms.max(self.transfer_free_ms()) <= self.now.monotonic_ms && !self.gathers.is_checking()
     }
 
     /// When the next such request may be sent.
     pub(super) fn transfer_deadline(&self) -> Option<u64> {
         let due_ms =
             self.gathers.next().map(|(due_ms, _)| due_ms).into_iter().chain(self.catch_up_deadline());
-        due_ms
-            .min()
-            .filter(|_| !self.gathers.is_checking())
-            .map(|due_ms| due_ms.max(self.transfers.free_ms()))
+        due_ms.min().filter(|_| !self.gathers.is_checking()).map(|due_ms| due_ms.max(self.transfer_free_ms()))
+    }
+
+    /// Until when an answer is awaited that may bring the next block.
+    pub(super) fn transfer_free_ms(&self) -> u64 {
+        self.transfers.free_ms(self.blocks.head().header.height + 1)
     }
 
     /// Discards a proposal that has invalid refs, and requests the proposal again from the signers of the block's

@@ -12,7 +12,7 @@
 //! | give up | a deadline has passed, or the proposal is invalid | NULLIFY | `vote` |
 //! | repeat | a view or the tip is stalled | `Send` of earlier votes and certificates | `enter` |
 //! | relay | a section is due, or a certificate did not come through the arbitrators | `Send` of a SECTION, or of withheld messages | `relay` |
-//! | gather, catch up | entries or final blocks are missing | `Send` of a REQUEST | `check`, `catch_up`, `transfer` |
+//! | gather, catch up | entries or final blocks are missing | `Send` of a REQUEST, or `Fetch` | `check`, `catch_up`, `read_ahead`, `transfer` |
 //! | guard | this node may have lost vote history | voting stops, GUARD_REQUEST | `guard` |
 //! | confirm | a client waits for a fresh read | ASK, `Confirmed` | `fresh` |
 //! | live | every second or two | HEARTBEAT | `peers` |
@@ -31,6 +31,7 @@ mod origin;
 mod passed;
 mod peers;
 mod propose;
+mod read_ahead;
 mod receive;
 mod relay;
 mod release;

@@ -39,6 +39,7 @@ impl CoreStatus {
             | Message::Heartbeat(_)
             | Message::Ask { .. }
             | Message::Locked { .. }
+            | Message::Fetch(_)
             | Message::GuardRequest(_)
             | Message::GuardAnswer(_) => false,
         }

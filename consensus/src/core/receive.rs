@@ -11,7 +11,7 @@ use crate::blocks::{BlockSource, TrackedBlock};
 use crate::effect::{Effect, Recipients};
 use crate::evidence::Evidence;
 use crate::ignored::Ignored;
-use crate::message::{Message, Propose, Request, Vote, Wanted};
+use crate::message::{Message, Propose, Request, RunRequest, Vote, Wanted};
 use crate::record::Record;
 use crate::views::{PROPOSAL_WINDOW, VOTE_WINDOW};
 
@@ -39,6 +39,7 @@ impl Core {
             | Message::Heartbeat(_)
             | Message::Ask { .. }
             | Message::Locked { .. }
+            | Message::Fetch(_)
             | Message::GuardRequest(_)
             | Message::GuardAnswer(_) => Err(Ignored::Unasked),
         }
@@ -50,6 +51,7 @@ impl Core {
         let asker = match &message {
             Message::Request(request) => Some(request.signer),
             Message::GuardRequest(request) => Some(request.signer),
+            Message::Fetch(_) => Some(from),
             _ => None,
         };
         // Accept a request only directly from its signer. The answer goes to the signer, so relayed requests would
@@ -59,6 +61,7 @@ impl Core {
         }
         let cost = match &message {
             Message::Request(request) => self.cost_of(&request.wanted),
+            Message::Fetch(_) => LARGE_ANSWER,
             _ => 1,
         };
         if asker.is_some() && !self.admits(from, cost) {
@@ -67,6 +70,7 @@ impl Core {
         match message {
             Message::Entries(entries) => return self.on_entries(from, entries),
             Message::Run(run) => return self.on_run(from, *run),
+            Message::Fetch(wanted) => return self.answer_with_run(from, wanted),
             Message::Section(section) => {
                 self.on_section(from, section);
                 return Ok(());
@@ -274,12 +278,17 @@ impl Core {
                 self.effects.push(Effect::SendEntries { to: request.signer, block, indices });
             }
             Wanted::Blocks { from_height } => {
-                if from_height > self.blocks.head().header.height {
-                    return Err(Ignored::TooFarAhead);
-                }
-                self.effects.push(Effect::SendRun { to: request.signer, from_height });
+                return self.answer_with_run(request.signer, RunRequest::whole(from_height));
             }
         }
+        Ok(())
+    }
+
+    fn answer_with_run(&mut self, to: ValidatorId, wanted: RunRequest) -> Result<(), Ignored> {
+        if wanted.from_height > self.blocks.head().header.height {
+            return Err(Ignored::TooFarAhead);
+        }
+        self.effects.push(Effect::SendRun { to, wanted });
         Ok(())
     }
 

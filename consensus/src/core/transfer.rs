@@ -1,7 +1,9 @@
-//! Lets a node fetch one thing at a time, entries or a run (SPEC 3.5). An answer can take a slow link many seconds, and
-//! if the node asked the next peer meanwhile, every peer would send it.
+//! Lets a node ask one peer at a time for what it needs next, entries or a run (SPEC 3.5). An answer can take a slow link
+//! many seconds, and if the node asked the next peer meanwhile, every peer would send it. Only requests for later
+//! heights go on beside that one.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use ledger_types::ValidatorId;
 
@@ -31,12 +33,45 @@ struct Transfer {
     asked_ms: u64,
     /// Until when nobody else is asked.
     until_ms: u64,
+    /// The blocks of a compact run. Empty for other requests.
+    heights: Range<u64>,
 }
 
 impl Transfers {
-    /// When the next request may be sent.
-    pub(super) fn free_ms(&self) -> u64 {
-        self.open.values().map(|transfer| transfer.until_ms).max().unwrap_or(0)
+    /// When the next request for the block at this height may be sent.
+    pub(super) fn free_ms(&self, height: u64) -> u64 {
+        let rivals = self.open.values().filter(|transfer| transfer.heights.start <= height);
+        rivals.map(|transfer| transfer.until_ms).max().unwrap_or(0)
+    }
+
+    /// The heights that peers are sending, or still have time to begin.
+    pub(super) fn under_way(&self, now_ms: u64) -> impl Iterator<Item = Range<u64>> {
+        let lasting = self.open.values().filter(move |it| now_ms < it.until_ms && !it.heights.is_empty());
+        lasting.map(|transfer| transfer.heights.clone())
+    }
+
+    /// Notes which blocks the request to a peer is for.
+    pub(super) fn set_heights(&mut self, peer: ValidatorId, heights: Range<u64>) {
+        self.open.entry(peer).and_modify(|transfer| transfer.heights = heights);
+    }
+
+    /// The sources that can take a request for later heights: those that neither send an answer nor owe one that is
+    /// still of use. A slow one would hold up the blocks behind its own, so it is left out unless all are slow.
+    pub(super) fn idle(&self, sources: &[ValidatorId], next_height: u64, now_ms: u64) -> Vec<ValidatorId> {
+        let is_open = |it: &Transfer| now_ms < it.until_ms || next_height < it.heights.end;
+        let are_all_slow = sources.iter().all(|peer| self.is_slow(*peer, now_ms));
+        let is_idle = |peer: &ValidatorId| {
+            !self.open.get(peer).is_some_and(is_open) && (are_all_slow || !self.is_slow(*peer, now_ms))
+        };
+        sources.iter().copied().filter(is_idle).collect()
+    }
+
+    fn is_slow(&self, peer: ValidatorId, now_ms: u64) -> bool {
+        self.slow.get(&peer).is_some_and(|at_ms| now_ms < at_ms.saturating_add(SLOW_MS))
+    }
+
+    fn is_awaited(&self, peer: ValidatorId, now_ms: u64) -> bool {
+        self.awaited(now_ms).any(|it| it == peer)
     }
 
     /// Whether the newest unanswered request was sent at this time or earlier.
@@ -53,15 +88,13 @@ impl Transfers {
         now_ms: u64,
     ) -> Option<ValidatorId> {
         let (passed, next) = sources.split_at(turn.checked_rem(sources.len())?);
-        let rank = |peer: &ValidatorId| match self.awaited(now_ms).any(|it| it == *peer) {
+        let rank = |peer: &ValidatorId| match self.is_awaited(*peer, now_ms) {
             true => 2,
-            false => {
-                u8::from(self.slow.get(peer).is_some_and(|at_ms| now_ms < at_ms.saturating_add(SLOW_MS)))
-            }
+            false => u8::from(self.is_slow(*peer, now_ms)),
         };
         let peer = next.iter().chain(passed).copied().min_by_key(rank)?;
         let until_ms = now_ms.saturating_add(delta_ms.saturating_mul(4).max(BEGIN_MS));
-        self.open.insert(peer, Transfer { asked_ms: now_ms, until_ms });
+        self.open.insert(peer, Transfer { asked_ms: now_ms, until_ms, heights: 0..0 });
         Some(peer)
     }
 

@@ -176,7 +176,7 @@ impl Core {
                 // A node that has only missed a proposal has its run after one round trip, and can still propose.
                 let is_long = self.transfers.asked_by(now_ms.saturating_sub(2 * self.timers.delta_ms()));
                 self.is_behind()
-                    && self.transfers.free_ms() > now_ms
+                    && self.transfers.free_ms(u64::MAX) > now_ms
                     && (is_long || self.gathers.next().is_some())
             }
             leader => self

@@ -7,8 +7,8 @@ use ledger_types::limits::{BLOCK_BYTES, RECORD_BYTES, REJECTION_MESSAGE_BYTES};
 use ledger_types::{BlockHeader, BlockId, Hash, Signature, ValidatorId};
 
 use super::{
-    AnswerStanding, BlockRange, Entries, Frame, GuardAnswer, GuardRequest, Heartbeat, Message, Propose,
-    RUN_BODIES, RUN_HEADERS, Request, Vote, Wanted,
+    AnswerStanding, BlockRange, Entries, Frame, GuardAnswer, GuardRequest, Heartbeat, INVENTORY_BYTES,
+    Message, Propose, RUN_BODIES, RUN_HEADERS, Request, RunRequest, Vote, Wanted,
 };
 use crate::certificates::NULLIFICATIONS_PER_PROPOSAL;
 use crate::guard::Incarnation;
@@ -38,6 +38,7 @@ const SECTION: u8 = 10;
 const RELAY: u8 = 11;
 const ASK: u8 = 12;
 const LOCKED: u8 = 13;
+const FETCH: u8 = 14;
 
 impl Message {
     pub fn encode(&self) -> Vec<u8> {
@@ -65,6 +66,7 @@ impl Message {
             Self::Relay(propose) => propose.encode(writer.u8(RELAY)),
             Self::Ask { number } => _ = writer.u8(ASK).u64(*number),
             Self::Locked { number, view } => _ = writer.u8(LOCKED).u64(*number).u64(*view),
+            Self::Fetch(request) => request.encode(writer.u8(FETCH)),
         }
         writer.finish()
     }
@@ -96,6 +98,7 @@ impl Message {
             RELAY => Self::Relay(Box::new(Propose::decode(&mut reader)?)),
             ASK => Self::Ask { number: reader.u64("number")? },
             LOCKED => Self::Locked { number: reader.u64("number")?, view: reader.u64("view")? },
+            FETCH => Self::Fetch(RunRequest::decode(&mut reader)?),
             _ => return reader.bad("message tag"),
         };
         reader.finish()?;
@@ -231,6 +234,26 @@ impl Wanted {
             4 => Ok(Self::Blocks { from_height: reader.u64("from height")? }),
             _ => reader.bad("wanted tag"),
         }
+    }
+}
+
+impl RunRequest {
+    fn encode(&self, writer: &mut Encoder) {
+        let count = u16::try_from(self.count).expect("invariant: a run has at most 64 bodies");
+        writer.u64(self.from_height).u16(count).bytes(&self.inventory);
+    }
+
+    fn decode(reader: &mut Decoder) -> Result<Self, CodecError> {
+        let from_height = reader.u64("height")?;
+        let count = usize::from(reader.u16("count of bodies")?);
+        if !(1..=RUN_BODIES).contains(&count) {
+            return reader.bad("count of bodies");
+        }
+        let inventory = reader.bytes("inventory")?;
+        if inventory.len() > INVENTORY_BYTES {
+            return reader.bad("inventory");
+        }
+        Ok(Self { from_height, count, inventory })
     }
 }
 

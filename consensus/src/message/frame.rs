@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use super::{Message, Request, Wanted};
+use super::{Message, Request, RunRequest, Wanted};
 use crate::committee::Committee;
 
 /// A message as it travels over a link.
@@ -37,7 +37,8 @@ impl Frame {
     /// says whether both sender and receiver belong to it.
     pub fn route(&self, committee: &Committee, are_validators: bool) -> Route {
         let own_epoch = committee.epoch();
-        if let Message::Request(Request { wanted: Wanted::Blocks { from_height }, .. }) = self.message
+        if let Message::Request(Request { wanted: Wanted::Blocks { from_height }, .. })
+        | Message::Fetch(RunRequest { from_height, .. }) = self.message
             && (self.epoch != own_epoch || !are_validators)
         {
             return Route::SendRun { from_height };

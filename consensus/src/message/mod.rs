@@ -31,7 +31,7 @@ pub enum Message {
     /// Answers [`Wanted::Entries`]. Any validator may send it, because the entries can be checked against the block's
     /// header.
     Entries(Entries),
-    /// Answers [`Wanted::Blocks`]. Any validator may send it.
+    /// Answers [`Wanted::Blocks`] and [`Self::Fetch`]. Any validator may send it.
     Run(Box<BlockRange>),
     Heartbeat(Heartbeat),
     /// A starting node asks its peers about its own vote history.
@@ -52,6 +52,9 @@ pub enum Message {
         number: u64,
         view: u64,
     },
+    /// Asks for a compact run, which [`Self::Run`] answers. It is unsigned, and counts only between the two ends of a
+    /// link.
+    Fetch(RunRequest),
 }
 
 /// A leader's proposal, without the block's entries.
@@ -124,6 +127,23 @@ pub enum Wanted {
     Blocks { from_height: u64 },
 }
 
+/// Which final blocks a node lacks, and which of their batches it may have.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RunRequest {
+    pub from_height: u64,
+    /// How many bodies are wanted: 1 to [`RUN_BODIES`].
+    pub count: usize,
+    /// The batches that the bodies need only name. Opaque to the core, and at most [`INVENTORY_BYTES`] long.
+    pub inventory: Bytes,
+}
+
+impl RunRequest {
+    /// What [`Wanted::Blocks`] asks for: as many blocks as fit, with all their batches.
+    pub fn whole(from_height: u64) -> Self {
+        Self { from_height, count: RUN_BODIES, inventory: Bytes::new() }
+    }
+}
+
 /// Entries of a proposed block.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entries {
@@ -148,6 +168,8 @@ pub struct BlockRange {
 pub const RUN_HEADERS: usize = 1_024;
 /// The maximum number of bodies in one [`BlockRange`]. Fewer are sent if they are large, but always at least one.
 pub const RUN_BODIES: usize = 64;
+/// The maximum size of a [`RunRequest`]'s inventory.
+pub const INVENTORY_BYTES: usize = 256 << 10;
 
 /// Every validator sends a heartbeat every second or two. Heartbeats reveal unreachable and lagging validators and are used
 /// for monitoring. They never affect which blocks become final.

@@ -87,7 +87,7 @@ impl Message {
             }
             Self::Certificate(certificate) => certificates::check(certificate, committee, verifier)?,
             // These messages are unsigned. Entries are checked later, against the block's header.
-            Self::Entries(_) | Self::Ask { .. } | Self::Locked { .. } => {}
+            Self::Entries(_) | Self::Ask { .. } | Self::Locked { .. } | Self::Fetch(_) => {}
             Self::Run(run) => {
                 check_run(run, committee)?;
                 if let Some(certificate) = &run.certificate {

@@ -26,7 +26,7 @@ fn a_node_that_was_away_for_200_blocks_catches_up() {
     }
 }
 
-fn node() -> Subject {
+pub(crate) fn node() -> Subject {
     Subject::new(&[4], |committee, place| (1..=3).all(|view| committee.leader(view) != place))
 }
 
@@ -50,11 +50,11 @@ fn committed(effects: &[Effect]) -> Vec<u64> {
 
 /// Answers `CheckStored` effects until none is left, treating a block as valid if its body is `BODY`. Returns the
 /// committed heights.
-fn execute_all(node: &mut Subject) -> Vec<u64> {
+pub(crate) fn execute_all(node: &mut Subject) -> Vec<u64> {
     let mut heights = Vec::new();
     loop {
         let effects: Vec<Effect> = node.effects.clone();
-        node.effects.retain(|effect| matches!(effect, Effect::Send { .. }));
+        node.effects.retain(|effect| matches!(effect, Effect::Send { .. } | Effect::Fetch { .. }));
         heights.extend(committed(&effects));
         let blocks = handed_out(&effects);
         if blocks.is_empty() {
@@ -79,7 +79,7 @@ fn behind() -> (Subject, Vec<BlockHeader>) {
 }
 
 /// Replaces the block bodies in a run.
-fn with_bodies(run: Message, bodies: Vec<Bytes>) -> Message {
+pub(crate) fn with_bodies(run: Message, bodies: Vec<Bytes>) -> Message {
     match run {
         Message::Run(run) => Message::Run(Box::new(BlockRange { bodies, ..*run })),
         other => unreachable!("{other:?}"),

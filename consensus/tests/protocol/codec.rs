@@ -228,7 +228,21 @@ fn messages() -> impl Strategy<Value = Message> {
         guard_answers().prop_map(|answer| Message::GuardAnswer(Box::new(answer))),
         any::<u64>().prop_map(|number| Message::Ask { number }),
         any::<(u64, u64)>().prop_map(|(number, view)| Message::Locked { number, view }),
+        (any::<u64>(), 1..=64_usize, any::<Vec<u8>>()).prop_map(|(from_height, count, inventory)| {
+            Message::Fetch(consensus::RunRequest { from_height, count, inventory: inventory.into() })
+        }),
     ]
+}
+
+#[test]
+fn the_request_for_a_compact_run_is_frozen_and_bounded() {
+    let encoded = |count, inventory: Vec<u8>| {
+        Message::Fetch(consensus::RunRequest { from_height: 7, count, inventory: inventory.into() }).encode()
+    };
+    assert_eq!(encoded(9, vec![5]), b"\x01\x0e\0\0\0\0\0\0\0\x07\0\x09\0\0\0\x01\x05");
+    let is_taken = |count, bytes| Message::decode(encoded(count, vec![0; bytes]).into()).is_ok();
+    assert!(is_taken(64, 256 << 10));
+    assert!(!is_taken(0, 0) && !is_taken(65, 0) && !is_taken(1, (256 << 10) + 1));
 }
 
 #[test]

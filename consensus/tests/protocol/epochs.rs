@@ -215,6 +215,7 @@ fn e6_frames_are_routed_by_the_epochs_of_sender_and_subject() {
     let run = node.run(&[child]);
     let heartbeat = node.heartbeat(node.own, 2, 1, 1);
     let request = node.request(node.own, Wanted::Blocks { from_height: 1 });
+    let fetch = Message::Fetch(consensus::RunRequest::whole(1));
     let send_run = Route::SendRun { from_height: 1 };
     let send_boundary = Route::SendBoundary { epoch: 0 };
     // Each case lists the sender's epoch, a message, and two expected routes. The first route applies if both sender
@@ -226,6 +227,8 @@ fn e6_frames_are_routed_by_the_epochs_of_sender_and_subject() {
         (0, &request, [send_run; 2]),
         (1, &request, [Route::Core, send_run]),
         (2, &request, [send_run; 2]),
+        (0, &fetch, [send_run; 2]),
+        (1, &fetch, [Route::Core, send_run]),
         (3, &certificate, [Route::Core, Route::Drop]),
         (3, &run, [Route::Core, Route::Drop]),
         (1, &stale, [Route::Drop; 2]),

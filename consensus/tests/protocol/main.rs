@@ -20,6 +20,7 @@ mod passed;
 mod peers;
 mod processors;
 mod quorum;
+mod read_ahead;
 mod relay;
 mod restarts;
 mod rules;

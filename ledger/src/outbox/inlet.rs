@@ -12,6 +12,8 @@ pub(super) struct Inlet {
     partial: [Partial; CLASSES],
     last: Option<Acknowledgement>,
     unacknowledged: usize,
+    /// The sender's height, as of its last frame.
+    pub(super) height: u64,
 }
 
 #[derive(Default)]
@@ -30,6 +32,7 @@ impl Inlet {
             return None;
         }
         self.last = Some(Acknowledgement { number: head.number, received_ms: now_ms });
+        self.height = head.height;
         let Some(piece) = head.piece else { return Some(vec![body]) };
         let partial = &mut self.partial[class_of(piece.total)];
         if partial.first != piece.first {

@@ -17,6 +17,8 @@
 //!   while no batch is decided, the network may need that peer, so the outbox waits for it again.
 //! - **Shares.** While the pool is a quarter full, blocks are the limit and not the links. The node then sends only its
 //!   share of a block for each height, or its peers' pools would overflow. The share shrinks to one frame at half full.
+//! - **Pausing.** A node that lags, and whose pool has overflowed, acknowledges nothing. It would drop the batches, and
+//!   needs its downlink for the blocks that it has missed. Its peers then leave it out.
 //! - **Repeats.** A new link repeats what is unacknowledged, and a new validator gets this node's pending batches. While
 //!   no batch is decided, the node resends a few that are pending, after 2, 4, 8 and then every 16 s.
 //! - **Heights.** A frame says at which height its batches were pending. A receiver drops those that were rejected
@@ -39,6 +41,8 @@
 //! - **L5** Peers that the network can spare cannot lower the others' rate below half, whether they are slow, silent or
 //!   lying. Memory stays bounded.
 //! - **L6** No honest node revives a rejected batch.
+//! - **L7** Under 60 % of capacity, a validator that was cut off for 10 s votes again within a minute. This needs the
+//!   compact runs of protocol 6 (SPEC 3.11).
 //!
 //! `sim run --situations` checks them, and `tests/it/simulated/situations.rs` has a scenario for each rule.
 //! `tests/it/faults/slow_links` repeats the main ones on real nodes.
@@ -92,6 +96,8 @@ const STANDSTILL_MS: u64 = 2_000;
 const RESENT_BYTES: usize = 8 << 10;
 const RESENT_BATCHES: usize = 16;
 const DOUBLINGS: u32 = 3;
+/// A node that takes part in the votes is never so many blocks behind a peer.
+const LAGGING_BLOCKS: u64 = 8;
 
 /// A node with which this one keeps a link.
 #[derive(Clone, Copy, Debug)]
@@ -223,8 +229,10 @@ impl Outbox {
                 pool.built_in_since_ms().is_some_and(|it| it.max(pool.decided_ms()) + STALLED_MS <= now_ms);
         }
         self.follow(pool, peers, now_ms);
+        let overflowed_at = pool.has_overflowed().then(|| pool.height());
         for (key, (outlet, inlet)) in &mut self.peers {
-            if inlet.is_due() && matches!(outlet.link, Link::Acknowledging(_)) {
+            let is_paused = overflowed_at.is_some_and(|height| height + LAGGING_BLOCKS < inlet.height);
+            if inlet.is_due() && !is_paused && matches!(outlet.link, Link::Acknowledging(_)) {
                 inlet.acknowledge().into_iter().for_each(|it| send(*key, Outgoing::Acknowledgement(it)));
             }
         }

@@ -63,7 +63,9 @@
 
 mod assembly;
 mod backlog;
+mod compact;
 mod families;
+mod inventory;
 mod order;
 mod queues;
 mod room;
@@ -88,6 +90,7 @@ pub use assembly::{Assembler, FoundBatches, Gathered, NamedBatch};
 pub use backlog::{Backlog, SignerShare};
 use backlog::{Backlogs, Rejections};
 pub use families::{FailedBatch, FamilyFailure, FamilyFigures, QueuedFamilies};
+pub use inventory::Inventory;
 use queues::{Needs, PoolQueues};
 pub use room::{BatchSource, PoolFull, PoolQueue, PoolSize};
 pub use turns::LeaderTurn;
@@ -256,19 +259,20 @@ impl Pool {
                 match queues.tickets.get(&batch.id).copied() {
                     Some(ticket) if source == BatchSource::Client => queues.adopt(ticket),
                     None if seen.insert(batch.id) && !is_decided(&batch, pending_at)? => {
-                        new.push((batch, needs));
+                        new.push((batch, needs, pending_at));
                     }
                     _ => {}
                 }
             }
             let claims =
-                queues.reserve(new.iter().map(|(batch, needs)| (&**batch, needs)), (source, is_unsent))?;
+                queues.reserve(new.iter().map(|(batch, needs, _)| (&**batch, needs)), (source, is_unsent))?;
             let unsent = Unsent {
-                batches: new.iter().filter(|_| is_unsent).map(|(batch, _)| batch.share()).collect(),
+                batches: new.iter().filter(|_| is_unsent).map(|(batch, ..)| batch.share()).collect(),
                 is_governance: claims.iter().all(|claim| claim.queue == PoolQueue::Governance),
             };
-            for ((batch, needs), claim) in new.into_iter().zip(claims) {
-                queues.insert(batch, (needs, claim), source, head);
+            for ((batch, needs, pending_at), claim) in new.into_iter().zip(claims) {
+                let pending_at = if pending_at == u64::MAX { head } else { pending_at };
+                queues.insert(batch, (needs, claim), source, head, pending_at);
             }
             Ok::<_, AdmitError>(unsent)
         })?;
@@ -306,6 +310,11 @@ impl Pool {
     /// half full. `None` below that quarter.
     pub(crate) fn headroom(&self, whole: usize) -> Option<usize> {
         self.inner.lock().queues.room.headroom(whole)
+    }
+
+    /// Whether a peer's batch has found no room, and the pool has not shrunk to half since.
+    pub(crate) fn has_overflowed(&self) -> bool {
+        self.inner.lock().queues.overflowed_at.is_some()
     }
 
     pub fn has_unsent(&self) -> bool {

@@ -103,6 +103,8 @@ pub(super) struct Pooled {
     pub(super) arrived_ms: u64,
     /// The height of the head when the batch arrived.
     pub(super) since_height: u64,
+    /// A height at which its sender still had it pending. It is above `since_height` if this node lags.
+    pub(super) pending_at: u64,
     pub(super) failures: u32,
     /// Why an external batch failed the last time.
     cause: Option<Arc<str>>,
@@ -204,6 +206,8 @@ pub(super) struct PoolQueues {
     pub(super) next_ticket: Ticket,
     /// The encoded size of all batches.
     pub(super) bytes: usize,
+    /// How many batches there were when a peer's batch last found no room, until half of them are gone.
+    pub(super) overflowed_at: Option<usize>,
     /// How many providers contain each transaction.
     provided: HashMap<Provision, usize>,
     /// The batches that have each open dependency.
@@ -232,6 +236,7 @@ impl PoolQueues {
             lines: BTreeMap::new(),
             next_ticket: 0,
             bytes: 0,
+            overflowed_at: None,
             provided: HashMap::new(),
             dependents: HashMap::new(),
             aside: BTreeSet::new(),
@@ -283,6 +288,9 @@ impl PoolQueues {
             let claim = RoomClaim { queue, signer: needs.signer, bytes: needs.bytes, is_unsent };
             if let Err(full) = self.room.take(claim, source) {
                 claims.into_iter().for_each(|claim| self.room.give_back(claim));
+                if source == BatchSource::Peer {
+                    self.overflowed_at = Some(self.batches.len());
+                }
                 return Err(full);
             }
             claims.push(claim);
@@ -297,6 +305,7 @@ impl PoolQueues {
         (needs, claim): (Needs, RoomClaim),
         source: BatchSource,
         since_height: u64,
+        pending_at: u64,
     ) {
         let ticket = self.ticket();
         self.bytes += batch.encoded_len();
@@ -320,6 +329,7 @@ impl PoolQueues {
             needs,
             arrived_ms: self.now_ms,
             since_height,
+            pending_at,
             failures: 0,
             cause: None,
             retry_ms: None,
@@ -489,6 +499,7 @@ impl PoolQueues {
 
     /// Moves each batch whose state has changed into its queue. That may change the state of its dependents.
     pub(super) fn settle(&mut self) {
+        self.overflowed_at.take_if(|count| self.batches.len() <= *count / 2);
         // First all batches that stop running, then all that start. Neither makes a batch do the opposite, so this
         // ends. In any other order, batches that depend on each other in a ring could wake each other for ever.
         let mut rising = VecDeque::new();

@@ -1,12 +1,15 @@
 //! The thread that serves peers' requests for blocks and batches. A response may require reading megabytes from disk,
-//! which must not block the driver.
+//! which must not block the driver. For the same reason it also lists the pool for this node's own requests.
 
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 
-use consensus::message::Entries;
-use consensus::{Message, Recipients};
+use bytes::Bytes;
+use consensus::message::{BlockRange, Entries, INVENTORY_BYTES};
+use consensus::{Message, Recipients, RunRequest};
+use ledger::pool::Inventory;
 use ledger::store::StoreError;
 use ledger::{Ledger, Pool};
 use ledger_types::{Block, BlockId, Rollback, ValidatorId, batch_list};
@@ -23,7 +26,19 @@ pub(super) enum Question {
     /// Some of a block's batches, selected by their indices.
     Entries { block: BlockId, indices: Vec<u32> },
     /// Consecutive committed blocks.
-    Run { from_height: u64 },
+    Run(RunRequest),
+    /// This node's own request for a compact run, which still lacks its inventory.
+    Fetch { from_height: u64, count: usize },
+}
+
+impl Question {
+    /// The same without an inventory, which is large and differs each time.
+    fn subject(&self) -> Self {
+        match self {
+            Self::Run(wanted) => Self::Run(RunRequest { inventory: Bytes::new(), ..*wanted }),
+            other => other.clone(),
+        }
+    }
 }
 
 /// The request queue. Each peer may queue only a few requests, so that one peer cannot delay the others.
@@ -108,11 +123,12 @@ impl Answerer {
         {
             answered.clear();
         }
-        if answered.contains(question) {
+        let subject = question.subject();
+        if answered.contains(&subject) {
             return true;
         }
         answered.truncate(WAITING_PER_PEER - 1);
-        answered.insert(0, question.clone());
+        answered.insert(0, subject);
         false
     }
 
@@ -120,10 +136,25 @@ impl Answerer {
     pub(super) fn answer(&self, question: Question) -> Result<Option<Message>, StoreError> {
         Ok(match question {
             Question::Entries { block, indices } => self.entries(block, &indices)?.map(Message::Entries),
-            Question::Run { from_height } => {
-                range::read(&self.ledger, self.origin, from_height)?.map(|run| Message::Run(Box::new(run)))
+            Question::Run(wanted) => self.run_for(&wanted)?.map(|run| Message::Run(Box::new(run))),
+            Question::Fetch { from_height, count } => {
+                let salt = RandomState::new().hash_one(from_height);
+                let inventory = self.pool.inventory(from_height + count as u64, salt, INVENTORY_BYTES);
+                Some(Message::Fetch(RunRequest { from_height, count, inventory }))
             }
         })
+    }
+
+    fn run_for(&self, wanted: &RunRequest) -> Result<Option<BlockRange>, StoreError> {
+        let mut run = range::read_up_to(&self.ledger, self.origin, wanted.from_height, wanted.count)?;
+        let inventory = Inventory::read(&wanted.inventory);
+        if let Some(run) = run.as_mut().filter(|_| !inventory.is_empty()) {
+            for body in &mut run.bodies {
+                // A body that is damaged goes as it is, and its receiver asks another peer.
+                *body = inventory.leave_out_of(body.clone()).unwrap_or_else(|_| body.clone());
+            }
+        }
+        Ok(run)
     }
 
     /// Returns the block's batches at `indices`, as many as fit into one message.

@@ -219,7 +219,10 @@ impl Driver {
                 Effect::SendEntries { to, block, indices } => {
                     self.questions.ask(to, Question::Entries { block, indices });
                 }
-                Effect::SendRun { to, from_height } => self.questions.ask(to, Question::Run { from_height }),
+                Effect::SendRun { to, wanted } => self.questions.ask(to, Question::Run(wanted)),
+                Effect::Fetch { to, from_height, count } => {
+                    self.questions.ask(to, Question::Fetch { from_height, count });
+                }
                 Effect::Confirmed { number, height } => {
                     _ = self.confirmed.send_replace(Some((number, height)));
                 }

@@ -312,7 +312,7 @@ impl ExecutionThread {
         let is_its_body = |stored: &Block| {
             stored.header == *header && roots::of_entries(&stored.entries) == header.entries_root
         };
-        let Some(stored) = Block::decode(body).ok().filter(is_its_body) else {
+        let Some(stored) = self.pool.fill_in(body).filter(is_its_body) else {
             tracing::error!(%block, "the stored body does not belong to its block");
             self.answer(Input::ProposalMissing { block, missing: Vec::new() });
             return Ok(());

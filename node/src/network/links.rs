@@ -233,7 +233,7 @@ impl Links {
         self.peer(peer).is_some_and(|peer| peer.track(StreamKind::Blocks).last_piece.is_within(ARRIVING))
     }
 
-    /// The same for a validator.
+    /// The same for a validator, or whether a long request is still on its way there.
     pub(crate) fn is_answering(&self, place: ValidatorId) -> bool {
         let key = self
             .table
@@ -242,7 +242,7 @@ impl Links {
             .iter()
             .find(|(_, it)| it.config.place == Some(place))
             .map(|(key, _)| *key);
-        key.is_some_and(|key| self.is_receiving_blocks(&key))
+        key.is_some_and(|key| self.is_receiving_blocks(&key) || self.is_sending(&key, StreamKind::Blocks))
     }
 
     /// Queues a message for the validators in `to`.

@@ -23,7 +23,8 @@ use libp2p::swarm::{
 pub(crate) enum StreamKind {
     /// Votes, certificates, proposals, requests and heartbeats.
     Consensus,
-    /// Responses that carry entries or runs of blocks. They can be several megabytes long.
+    /// Responses that carry entries or runs of blocks. They can be several megabytes long. Also the requests
+    /// for compact runs, whose inventories would delay a vote.
     Blocks,
     /// Acknowledgements, and lists of batches to and from released nodes.
     Batches,
@@ -35,7 +36,7 @@ impl StreamKind {
     /// The stream on which a message travels.
     pub(crate) fn of(message: &Message) -> Self {
         match message {
-            Message::Entries(_) | Message::Run(_) => Self::Blocks,
+            Message::Entries(_) | Message::Run(_) | Message::Fetch(_) => Self::Blocks,
             _ => Self::Consensus,
         }
     }

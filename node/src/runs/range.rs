@@ -21,9 +21,19 @@ pub(crate) fn read(
     origin: Option<Rollback>,
     from_height: u64,
 ) -> Result<Option<BlockRange>, StoreError> {
+    read_up_to(ledger, origin, from_height, RUN_BODIES)
+}
+
+/// Like [`read`], with at most `count` bodies.
+pub(crate) fn read_up_to(
+    ledger: &Ledger,
+    origin: Option<Rollback>,
+    from_height: u64,
+    count: usize,
+) -> Result<Option<BlockRange>, StoreError> {
     let reader = ledger.reader();
     let mut headers = Vec::new();
-    let mut bodies = Bodies::default();
+    let mut bodies = Bodies::up_to(count);
     let mut end = None;
     let is_agreed =
         |header: &BlockHeader| origin == Some(Rollback { height: header.height, block: header.id() });
@@ -52,24 +62,28 @@ pub(crate) fn read(
             break;
         }
     }
-    let Some((count, certificate)) = end else { return Ok(None) };
-    headers.truncate(count);
-    bodies.list.truncate(count);
+    let Some((proven, certificate)) = end else { return Ok(None) };
+    headers.truncate(proven);
+    bodies.list.truncate(proven);
     Ok(Some(BlockRange { headers, bodies: bodies.list, certificate }))
 }
 
 /// The block bodies of a run. The first body is always accepted, whatever its size.
-#[derive(Default)]
 pub(crate) struct Bodies {
     pub list: Vec<Bytes>,
+    most: usize,
     bytes: usize,
     pub(crate) is_full: bool,
 }
 
 impl Bodies {
+    pub(crate) fn up_to(most: usize) -> Self {
+        Self { list: Vec::new(), most, bytes: 0, is_full: false }
+    }
+
     pub(crate) fn push(&mut self, body: Bytes) {
         self.bytes += body.len();
-        self.is_full = self.list.len() == RUN_BODIES || (self.bytes > BLOCK_BYTES && !self.list.is_empty());
+        self.is_full = self.list.len() == self.most || (self.bytes > BLOCK_BYTES && !self.list.is_empty());
         if !self.is_full {
             self.list.push(body);
         }

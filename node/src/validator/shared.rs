@@ -10,7 +10,7 @@ use ledger::Pool;
 use ledger::pool::QueuedFamilies;
 use ledger::store::StoreError;
 use ledger_types::topology::NetKey;
-use ledger_types::{Epoch, setting};
+use ledger_types::{Epoch, Protocol, setting};
 use parking_lot::Mutex;
 use txfamilies::topology::Membership;
 
@@ -116,9 +116,16 @@ impl ValidatorContext {
         Ok(Timing { delta_ms, delta_max_ms, ..Timing::LAN })
     }
 
-    /// The delays, with time for processors if any family needs one, and the routing.
+    /// The delays, with time for processors if any family needs one, and the ways of sending.
     pub(super) fn timing(&self, families: &QueuedFamilies) -> Result<Timing, StoreError> {
-        Ok(Timing { processor_ms: families.processor_ms, relays: self.relays()?, ..self.delays()? })
+        let (relays, compacts) = (self.relays()?, self.compacts()?);
+        Ok(Timing { processor_ms: families.processor_ms, relays, compacts, ..self.delays()? })
+    }
+
+    /// Released nodes ban a peer that asks for a compact run, and only protocol 6 proves that none is left.
+    fn compacts(&self) -> Result<bool, StoreError> {
+        let stored = self.role.ledger.reader().state_at_head(&setting::address(setting::PROTOCOL))?;
+        Ok(Protocol::read(stored.as_deref()).is_ok_and(|protocol| protocol >= Protocol::V6))
     }
 
     /// Released nodes know no arbitrators, and only protocol 3 proves that none is left.

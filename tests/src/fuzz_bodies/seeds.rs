@@ -4,14 +4,16 @@ mod permissions;
 mod validators;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use bytes::Bytes;
 use consensus::Committee;
 use data_encoding::{BASE64, HEXLOWER};
 use genesis::NetworkFile;
+use ledger::pool::{Inventory, KnownChain};
 use ledger::state::{TreeUpdate, presence, tree};
-use ledger::store::{Durability, File, FileOptions};
+use ledger::store::{Durability, File, FileOptions, StoreError};
+use ledger::{BatchSource, Pool};
 use ledger_types::block::{BlockHeader, RejectionReason};
 use ledger_types::codec::Encoder;
 use ledger_types::hash::{sha256, sha512};
@@ -22,7 +24,7 @@ use ledger_types::signature::Curve;
 use ledger_types::topology::{Cluster, NetKey, Validator};
 use ledger_types::{
     Address, Batch, BatchId, Block, BlockId, ConfigHash, Entry, Hash, NetworkId, PrivateKey, PublicKey,
-    Rejection, Topology, Transaction, TransactionId, VoteKey, setting,
+    Rejection, Topology, Transaction, TransactionId, Verified, VoteKey, setting,
 };
 use prost::Message as _;
 use txfamilies::{MemoryContext, UnsignedTransaction, bgt, intkey, registry, settings, sign_batch};
@@ -192,6 +194,39 @@ pub(super) fn block_header() -> Vec<Vec<u8>> {
 pub(super) fn block() -> Vec<Vec<u8>> {
     let block = |entries: Vec<Entry>| Block { header: header(entries.len(), None), entries }.encode();
     vec![block(vec![]), block(entries())]
+}
+
+/// A pool with the batches of [`entries`], and its inventory.
+pub(super) fn stocked_pool() -> &'static (Pool, Bytes) {
+    struct Empty;
+    impl KnownChain for Empty {
+        fn height(&self) -> u64 {
+            0
+        }
+
+        fn has_batch(&self, _: &BatchId) -> Result<bool, StoreError> {
+            Ok(false)
+        }
+
+        fn has_transaction(&self, _: &TransactionId) -> Result<bool, StoreError> {
+            Ok(false)
+        }
+    }
+    static STOCKED: LazyLock<(Pool, Bytes)> = LazyLock::new(|| {
+        let (pool, batches) = (Pool::new(), entries().into_iter().filter_map(Entry::into_batch));
+        let batches = batches.map(Verified::of_final_block).collect();
+        pool.admit(batches, BatchSource::Peer, &Empty, 0).expect("the pool has room");
+        let inventory = pool.inventory(u64::MAX, 7, usize::MAX);
+        (pool, inventory)
+    });
+    &STOCKED
+}
+
+pub(super) fn compact_body() -> Vec<Vec<u8>> {
+    let whole = Bytes::from(Block { header: header(entries().len(), None), entries: entries() }.encode());
+    let compact = Inventory::read(&stocked_pool().1).leave_out_of(whole.clone()).expect("it is a block");
+    assert!(compact.len() < whole.len());
+    vec![whole.into(), compact.into()]
 }
 
 /// An empty receipt, and one with state changes, events and data.

@@ -1,13 +1,14 @@
 //! Fuzz bodies for the stored encodings of blocks and their parts.
 
 use bytes::Bytes;
+use ledger::pool::Inventory;
 use ledger::store::pages::Pages;
 use ledger_types::batch_list;
 use ledger_types::codec::{Decoder, Encoder};
 use ledger_types::receipt::Receipt;
 use ledger_types::{Batch, Block, BlockHeader, Entry, Rejection};
 
-use super::has_one_encoding;
+use super::{has_one_encoding, seeds};
 
 pub fn batch(input: &[u8]) -> bool {
     let mut reader = Decoder::new(Bytes::copy_from_slice(input));
@@ -38,6 +39,16 @@ pub fn block(input: &[u8]) -> bool {
         assert_eq!(block.id(), block.header.id());
         block.encode()
     })
+}
+
+/// Decodes the body of a compact run. What it decodes to must survive leaving its batches out.
+pub fn compact_body(input: &[u8]) -> bool {
+    let (pool, inventory) = seeds::stocked_pool();
+    let Some(block) = pool.fill_in(Bytes::copy_from_slice(input)) else { return false };
+    let compact =
+        Inventory::read(inventory).leave_out_of(block.encode().into()).expect("a block has a compact form");
+    assert_eq!(pool.fill_in(compact).map(|again| again.encode()), Some(block.encode()));
+    true
 }
 
 pub fn block_header(input: &[u8]) -> bool {

@@ -58,7 +58,8 @@ impl World {
                     self.nodes[node].executed.remove(&block);
                 }
                 Effect::SendEntries { to, block, .. } => self.send_entries(node, to, block),
-                Effect::SendRun { to, from_height } => self.send_run(node, to, from_height),
+                Effect::SendRun { to, wanted } => self.send_run(node, to, wanted.from_height),
+                Effect::Fetch { .. } => unreachable!("these nodes ask for whole runs"),
                 Effect::EnterView { .. } | Effect::ViewFailed { .. } | Effect::Confirmed { .. } => {}
                 Effect::Halt { reason, .. } => assert!(reason.is_empty(), "halted: {reason}"),
             }

@@ -337,7 +337,7 @@ pub fn signer_of(message: &Message) -> Option<ValidatorId> {
         Message::GuardRequest(request) => Some(request.signer),
         Message::GuardAnswer(answer) => Some(answer.signer),
         Message::Certificate(_) | Message::Section(_) | Message::Entries(_) | Message::Run(_) => None,
-        Message::Ask { .. } | Message::Locked { .. } => None,
+        Message::Ask { .. } | Message::Locked { .. } | Message::Fetch(_) => None,
     }
 }
 

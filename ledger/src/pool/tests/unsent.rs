@@ -136,6 +136,20 @@ fn unsent_batches_take_the_room_of_clients_but_not_that_of_peers() {
 }
 
 #[test]
+fn an_inventory_has_the_oldest_batches_that_the_wanted_blocks_may_contain() {
+    let (site, batches) = (Site::new(), [1, 2, 3].map(|number| sized(1, number, 0)));
+    site.pool.admit_copies(batches.iter().cloned().zip([8, 9, 3]).collect(), &site, 0).unwrap();
+    let listed = |end_height, most_bytes| {
+        let bytes = site.pool.inventory(end_height, 7, most_bytes);
+        assert!(bytes.len() <= most_bytes);
+        batches.each_ref().map(|batch| crate::pool::Inventory::read(&bytes).contains(&batch.id))
+    };
+    assert_eq!(listed(11, 32), [true; 3]);
+    assert_eq!(listed(10, 32), [true, false, true], "what is pending at 9 is in block 10 or a later one");
+    assert_eq!(listed(11, 24), [true, true, false]);
+}
+
+#[test]
 fn a_copy_is_admitted_only_if_it_was_pending_after_the_rejection() {
     let (site, rejected) = (Site::new(), sized(1, 1, 0));
     site.commit(&[&rejected]);

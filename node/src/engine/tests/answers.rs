@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use consensus::message::{BlockRange, RUN_BODIES};
-use consensus::{Committee, Ed25519Verifier, Message};
+use consensus::{Committee, Ed25519Verifier, Message, RunRequest};
 use ledger_types::limits::BLOCK_BYTES;
 use ledger_types::{Batch, Block, Verified};
 
@@ -16,7 +16,7 @@ use crate::testing::{batch, commit, committee, finalize, large_batch, validator}
 
 fn run_from(bench: &Bench, from_height: u64) -> Option<BlockRange> {
     let (_, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), Links::none(), None);
-    match answerer.answer(Question::Run { from_height }).unwrap() {
+    match answerer.answer(Question::Run(RunRequest::whole(from_height))).unwrap() {
         None => None,
         Some(Message::Run(run)) => Some(*run),
         Some(other) => panic!("{other:?}"),
@@ -41,8 +41,9 @@ fn a_question_is_not_answered_again_while_the_answer_waits_for_the_link() {
     let (bench, links) = (Bench::new(1), Links::to([validator(2)]));
     let (_, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), links.clone(), None);
     let mut answered = Vec::new();
-    let mut is_repeated =
-        |from_height| answerer.is_repeated(validator(2), &Question::Run { from_height }, &mut answered);
+    let mut is_repeated = |from_height| {
+        answerer.is_repeated(validator(2), &Question::Run(RunRequest::whole(from_height)), &mut answered)
+    };
     let peer = links.peers()[0].key;
     assert!(!is_repeated(1));
     links.put_to(&peer, StreamKind::Blocks, &Bytes::from_static(b"run"));
@@ -82,7 +83,7 @@ fn a_run_is_as_long_as_its_bodies_fit_and_longer_only_for_its_proof() {
     };
     assert!(4 * size < BLOCK_BYTES, "the test's blocks must fit into one message");
     let count = |lens: &[usize]| {
-        let mut bodies = Bodies::default();
+        let mut bodies = Bodies::up_to(RUN_BODIES);
         for len in lens {
             bodies.push(Bytes::from(vec![0; *len]));
             if bodies.is_full {
@@ -115,9 +116,9 @@ fn one_peer_cannot_delay_the_requests_of_others() {
     let bench = Bench::new(4);
     let (questions, answerer) = Answerer::new(bench.ledger.clone(), bench.pool.clone(), Links::none(), None);
     for _ in 0..100 {
-        questions.ask(validator(2), Question::Run { from_height: 1 });
+        questions.ask(validator(2), Question::Run(RunRequest::whole(1)));
     }
-    questions.ask(validator(3), Question::Run { from_height: 1 });
+    questions.ask(validator(3), Question::Run(RunRequest::whole(1)));
     let waiting = questions.waiting.clone();
     assert_eq!(waiting.lock().values().copied().collect::<Vec<_>>(), [8, 1]);
     drop(questions);

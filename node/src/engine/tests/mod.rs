@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "tests")]
 
 mod answers;
+mod compact;
 mod entries;
 mod halting;
 mod inbox;
@@ -121,6 +122,7 @@ impl Bench {
             is_quorum_voting: is_quorum_heard,
             offenders: 0,
             relays: false,
+            compacts: false,
             fallbacks: 0,
         };
         EngineHandle {

@@ -1,5 +1,6 @@
 //! Real nodes behind slow links.
 
+mod absences;
 mod imports;
 mod laboratory;
 mod overload;

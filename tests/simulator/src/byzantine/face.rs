@@ -181,7 +181,8 @@ impl Face {
             Effect::Persist { id, .. } => inputs.push_back(Input::Persisted(id)),
             Effect::Send { to, message } => words.push(Word::Say(to, message)),
             Effect::SendEntries { to, block, indices } => words.push(Word::Entries(to, block, indices)),
-            Effect::SendRun { to, from_height } => words.push(Word::Run(to, from_height)),
+            Effect::SendRun { to, wanted } => words.push(Word::Run(to, wanted.from_height)),
+            Effect::Fetch { .. } => unreachable!("a character asks for whole runs"),
             Effect::Commit { header, certificate, .. } => {
                 let height = header.height;
                 self.headers.retain(|_, known| known.height.saturating_add(KEPT_HEIGHTS) > height);
@@ -226,7 +227,7 @@ fn born(stage: &Stage<'_>, head: &BlockHeader) -> (Core, Vec<Effect>) {
         own: stage.own,
         // Accept proposals no matter how far in the future they are dated.
         // The character chooses its own recipients, so as an arbitrator it relays nothing.
-        timing: Timing { drift_ms: u64::MAX / 2, relays: false, ..stage.timing },
+        timing: Timing { drift_ms: u64::MAX / 2, relays: false, compacts: false, ..stage.timing },
         // The character sends votes that this core is unaware of. The rollback guard must not react to those votes.
         start: Start { previous: None, current, standing: Standing::Trusted },
     };

@@ -2,13 +2,14 @@
 
 use bytes::Bytes;
 use consensus::message::{self, BlockRange, Entries};
-use consensus::{Input, Message, Recipients, Scrutiny};
-use ledger::pool::{FailedBatch, LeaderTurn};
+use consensus::{Input, Message, Recipients, RunRequest, Scrutiny};
+use ledger::pool::{FailedBatch, Inventory, LeaderTurn};
 use ledger_types::limits::BLOCK_BYTES;
 use ledger_types::{BatchId, BlockHeader, BlockId, ValidatorId};
 
 use super::batches;
 use super::common::Common;
+use super::compact;
 use super::execution::{self, Order};
 use super::pool::Assembled;
 use super::processors::{Answer, FAMILIES};
@@ -107,6 +108,7 @@ impl Shell {
             Task::CheckStored(header, body) => {
                 common.recorder.count("rule: stored block checked");
                 let block = header.id();
+                let body = compact::fill_in(&body, |batch| self.pool.pending.contains(&batches::id(batch)));
                 Some(match execution::is_body_of(&header, &body) {
                     true => {
                         Input::ProposalChecked { block, valid: self.execute(common, block, &header, &body) }
@@ -341,19 +343,34 @@ impl Shell {
         self.send(common, Recipients::One(to), &Message::Entries(Entries { block, entries }));
     }
 
-    pub(super) fn send_run(&mut self, common: &mut Common, to: usize, from_height: u64) {
-        let Some(mut run) = self.disk.run(from_height, common.origin()) else { return };
+    pub(super) fn fetch(&mut self, common: &mut Common, to: ValidatorId, from_height: u64, count: usize) {
+        let end_height = from_height + count as u64;
+        let inventory = self.pool.pending.inventory(end_height, common.now_ms, message::INVENTORY_BYTES);
+        self.send(common, Recipients::One(to), &Message::Fetch(RunRequest { from_height, count, inventory }));
+    }
+
+    pub(super) fn send_run(&mut self, common: &mut Common, to: usize, wanted: &RunRequest) {
+        let Some(mut run) = self.disk.run(wanted.from_height, common.origin()) else { return };
         if common.scenario.situation().is_some() {
-            self.fill_run(&mut run);
+            self.fill_run(&mut run, wanted.count);
         } else {
             run.bodies.truncate(RUN_BODIES);
+        }
+        run.bodies.truncate(wanted.count);
+        let inventory = Inventory::read(&wanted.inventory);
+        let is_known = |batch| !batches::is_rejected(batch) && inventory.contains(&batches::id(batch));
+        for body in &mut run.bodies {
+            let compact = compact::leave_out(body, is_known);
+            if std::mem::replace(body, compact) != *body {
+                common.recorder.count("rule: batches left out of a body");
+            }
         }
         common.recorder.count("rule: run served");
         self.reply(common, to, &Message::Run(Box::new(run)));
     }
 
     /// Makes a run as long as a real node's.
-    fn fill_run(&self, run: &mut BlockRange) {
+    fn fill_run(&self, run: &mut BlockRange, count: usize) {
         let bytes = |bodies: &[Bytes]| -> usize {
             bodies
                 .iter()
@@ -364,14 +381,13 @@ impl Shell {
         let mut taken = bytes(&run.bodies);
         while let Some(more) = run.headers.last().and_then(|last| self.disk.run(last.height + 1, 0)) {
             taken += bytes(&more.bodies);
-            if taken > BLOCK_BYTES || run.bodies.len() + more.bodies.len() > message::RUN_BODIES {
+            if taken > BLOCK_BYTES || run.bodies.len() + more.bodies.len() > count {
                 break;
             }
             run.headers.extend(more.headers);
             run.bodies.extend(more.bodies);
             run.certificate = more.certificate;
         }
-        run.bodies.truncate(message::RUN_BODIES);
     }
 }
 

@@ -161,11 +161,13 @@ impl Scenario {
     /// Derives all parts of a scenario from a seed, within the limits of the family.
     pub fn draw(seed: u64, family: &Family) -> Self {
         let random = &mut Random::new(mixing::mix(seed, 0x6c69_6e6b));
-        let scenario = match family.links.draw(random, 6) {
+        let mut scenario = match family.links.draw(random, 6) {
             _ if family.situations => Self::draw_situation(seed, family, random),
             true => Self::draw_with_limits(seed, family, random),
             false => Self::draw_unlimited(seed, family),
         };
+        // The other seeds stand for networks of older protocols.
+        scenario.timing.compacts = family.situations || !mixing::mix(seed, 0x636f_6d70).is_multiple_of(4);
         Self { reads_ms: family.reads.then(|| random.below(20..200)), ..scenario }
     }
 

@@ -49,7 +49,13 @@ pub struct Situation {
     /// In bytes per second, for the nodes at which the load is posted.
     pub capacity: u64,
     pub end_ms: u64,
+    /// The validator that is cut off while the others go on. It must vote again within [`RETURN_MS`].
+    #[serde(default)]
+    pub absent: Option<usize>,
 }
+
+/// How long an absent validator may take to catch up, once the faults have ended.
+pub(super) const RETURN_MS: u64 = 60_000;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

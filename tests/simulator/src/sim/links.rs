@@ -2,8 +2,9 @@
 
 use bytes::Bytes;
 use consensus::message::MESSAGE_BYTES;
-use consensus::{Frame, Input, Message, Recipients, Route};
+use consensus::{Frame, Input, Message, Recipients, Route, RunRequest};
 use ledger_types::ValidatorId;
+use ledger_types::certificate::VoteKind;
 
 use super::arbitrators::is_relayed;
 use super::common::Common;
@@ -36,6 +37,11 @@ impl Shell {
             {
                 self.transmit(common, peer, (message, &bytes), delay_ms);
             }
+        }
+        if matches!(message, Message::Vote(vote) if vote.statement.kind() == VoteKind::Notarize)
+            && common.scenario.situation().is_some_and(|it| it.absent == Some(self.node))
+        {
+            common.gauge.on_absentees_vote(common.now_ms);
         }
         if matches!(message, Message::Propose(propose) if propose.header.is_boundary()) {
             common.reach(self.epoch, Moment::Proposed);
@@ -105,7 +111,7 @@ impl Shell {
                 Ok(message) => self.handle(common, Input::Message { from: common.places[from], message }),
                 Err(error) => self.refuse(common, from, "refused: unverified", &error),
             },
-            Route::SendRun { from_height } => self.send_run(common, from, from_height),
+            Route::SendRun { from_height } => self.send_run(common, from, &RunRequest::whole(from_height)),
             Route::SendBoundary { epoch } => self.send_boundary(common, from, epoch),
             Route::Early if frame.epoch == self.epoch + 1 => {
                 self.early.push((common.now_ms, from, bytes.clone()));

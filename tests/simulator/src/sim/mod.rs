@@ -14,6 +14,7 @@ mod boundary;
 mod clients;
 mod clock;
 mod common;
+mod compact;
 mod crypto;
 mod disk;
 pub mod execution;

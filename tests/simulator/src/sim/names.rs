@@ -32,6 +32,7 @@ pub(super) fn sent(message: &Message) -> &'static str {
         Message::Relay(_) => "sent: RELAY",
         Message::Ask { .. } => "sent: ASK",
         Message::Locked { .. } => "sent: LOCKED",
+        Message::Fetch(_) => "sent: FETCH",
     }
 }
 
@@ -87,6 +88,7 @@ pub(super) fn describe(message: &Message) -> String {
         Message::GuardRequest(request) => format!("GUARD_REQUEST incarnation {}", request.current.counter),
         Message::Ask { .. } => "ASK".to_owned(),
         Message::Locked { view, .. } => format!("LOCKED up to view {view}"),
+        Message::Fetch(wanted) => format!("FETCH {} blocks from {}", wanted.count, wanted.from_height),
         Message::GuardAnswer(answer) => format!("GUARD_ANSWER {:?}, mark {}", answer.standing, answer.mark),
     }
 }

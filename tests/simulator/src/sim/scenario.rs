@@ -193,6 +193,8 @@ struct TimingFields {
     drift_ms: u64,
     #[serde(default)]
     relays: bool,
+    #[serde(default)]
+    compacts: bool,
 }
 
 /// The plan for one simulation run.

@@ -26,6 +26,7 @@ use super::queue::Event;
 use super::reads::Read;
 use super::scenario::Model;
 use super::sightings::Sightings;
+use super::uplink::Lane;
 use crate::random::Random;
 
 /// Why the next sync of a vote store fails.
@@ -155,7 +156,10 @@ impl Shell {
         let Some(core) = self.core.as_mut() else { return };
         let roster = &common.rosters[self.epoch as usize];
         let is_arriving = |peer: &ValidatorId| {
-            roster.at(*peer).is_some_and(|seat| common.wires.is_arriving(seat.node, self.node, common.now_ms))
+            roster.at(*peer).is_some_and(|seat| {
+                let is_asking = common.wires.unsent(self.node, seat.node, Lane::Answers) > 0;
+                is_asking || common.wires.is_arriving(seat.node, self.node, common.now_ms)
+            })
         };
         let answering = Vec::from_iter(core.awaited().filter(|_| common.is_limited()).filter(is_arriving));
         let mut effects =
@@ -247,11 +251,12 @@ impl Shell {
             }
             Effect::CheckStored { header, body } => self.order(common, Task::CheckStored(header, body)),
             Effect::SendEntries { to, block, indices } => self.send_entries(common, to, block, &indices),
-            Effect::SendRun { to, from_height } => {
+            Effect::SendRun { to, wanted } => {
                 if let Some(peer) = self.peer_at(common, to) {
-                    self.send_run(common, peer, from_height);
+                    self.send_run(common, peer, &wanted);
                 }
             }
+            Effect::Fetch { to, from_height, count } => self.fetch(common, to, from_height, count),
             Effect::Persist { id, changes } => {
                 if self.is_watched {
                     common.oracle.check(self.epoch, |tally| tally.on_write(self.node, &changes));

@@ -280,8 +280,9 @@ impl Network {
                 self.commit(node, &block, header.height);
             }
             Effect::Halt { reason, .. } => unreachable!("{place} halts: {reason}"),
-            Effect::SendRun { to, from_height } => {
-                let run = self.run(node, from_height).map(|run| Message::Run(Box::new(run)));
+            Effect::Fetch { .. } => unreachable!("these cores ask for whole runs"),
+            Effect::SendRun { to, wanted } => {
+                let run = self.run(node, wanted.from_height).map(|run| Message::Run(Box::new(run)));
                 run.into_iter().for_each(|run| self.send(node, Recipients::One(to), &run));
             }
             Effect::CheckStored { header, .. } => {

@@ -11,7 +11,7 @@ const BUFFER_US: u64 = 200_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Lane {
     Consensus,
-    /// Entries and runs.
+    /// Entries, runs, and the requests for compact runs.
     Answers,
     /// Acknowledgements, and the batches of released nodes.
     Batches,

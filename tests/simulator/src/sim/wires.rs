@@ -12,7 +12,7 @@ use super::limits::{Limits, Outage};
 use super::queue::Event;
 use super::roster::has;
 use super::uplink::{Lane, Line, Uplink};
-use super::{batches, execution, mixing};
+use super::{batches, compact, execution, mixing};
 use crate::random::Random;
 
 /// What a frame takes beside its message or its batches.
@@ -110,9 +110,10 @@ pub(super) fn weigh(message: &Message) -> (Lane, usize) {
     match message {
         Message::Entries(it) => (Lane::Answers, listed(&it.entries).into_iter().map(batches::bytes).sum()),
         Message::Run(run) => {
-            let kept = run.bodies.iter().flat_map(listed).filter(|batch| !batches::is_rejected(*batch));
-            (Lane::Answers, kept.map(batches::bytes).sum())
+            let sent = run.bodies.iter().flat_map(|body| compact::sent(body));
+            (Lane::Answers, sent.filter(|batch| !batches::is_rejected(*batch)).map(batches::bytes).sum())
         }
+        Message::Fetch(_) => (Lane::Answers, 0),
         _ => (Lane::Consensus, 0),
     }
 }

@@ -49,6 +49,9 @@ impl Scenario {
             let bad = self.arbitrators.map(|bad| format!("; {:?} ones: {}", bad.neglect, named(bad.nodes)));
             events.push((0, format!("arbitrators relay{}", bad.unwrap_or_default())));
         }
+        if self.timing.compacts {
+            events.push((0, "runs are compact".into()));
+        }
         if let Some(flood) = &self.flood {
             events.push((
                 0,

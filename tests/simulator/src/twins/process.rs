@@ -156,8 +156,9 @@ impl Process {
                         acts.push(Act::Send(Recipients::One(to), Message::Entries(entries)));
                     }
                 }
-                Effect::SendRun { to, from_height } => {
-                    let run = self.run_from(from_height).map(|run| Message::Run(Box::new(run)));
+                Effect::Fetch { .. } => unreachable!("twins ask for whole runs"),
+                Effect::SendRun { to, wanted } => {
+                    let run = self.run_from(wanted.from_height).map(|run| Message::Run(Box::new(run)));
                     acts.extend(run.map(|run| Act::Send(Recipients::One(to), run)));
                 }
                 Effect::Persist { id, changes: _ } => self.answers.push_back(Input::Persisted(id)),

@@ -180,6 +180,7 @@ fn messages() -> Vec<Message> {
         Message::Section(section()),
         Message::Ask { number: 7 },
         Message::Locked { number: 7, view: VIEW },
+        Message::Fetch(consensus::RunRequest { from_height: 1, count: 8, inventory: vec![7; 24].into() }),
         Message::Entries(entries),
         Message::Run(Box::new(run())),
         Message::Heartbeat(heartbeat()),
@@ -262,6 +263,7 @@ mod tests {
             Message::Relay(_) => 11,
             Message::Ask { .. } => 12,
             Message::Locked { .. } => 13,
+            Message::Fetch(_) => 14,
         }
     }
 
@@ -289,7 +291,7 @@ mod tests {
             assert_eq!(verdict, Ok(()), "{message:?}");
         }
         let numbers: BTreeSet<u8> = messages().iter().map(number).collect();
-        assert_eq!(numbers, (1..=13).collect());
+        assert_eq!(numbers, (1..=14).collect());
     }
 
     #[test]

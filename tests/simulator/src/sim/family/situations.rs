@@ -6,7 +6,7 @@ use ledger_types::limits::{BLOCK_BYTES, POOL_BYTES};
 
 use super::super::crypto::Signatures;
 use super::super::imports::Import;
-use super::super::limits::{LimitedNode, Limits, Manner, Outage, Situation};
+use super::super::limits::{LimitedNode, Limits, Manner, Outage, RETURN_MS, Situation};
 use super::super::network::{Cut, Delay, NetworkPlan};
 use super::super::oracle::Arithmetic;
 use super::super::scenario::{Scenario, Slowness};
@@ -25,8 +25,17 @@ const FAULT_MS: u64 = 7_000;
 const CALM_MS: u64 = 3_000;
 /// How long a situation lasts after its faults.
 const AFTER_MS: u64 = 15_000;
+/// How long an absent validator is cut off. Its links go down, and the others commit many blocks without it.
+const ABSENCE_MS: u64 = 10_000;
+/// The loads beside an absence. Its return is checked up to the highest.
+const ABSENCE_LOADS_PERCENT: [u64; 4] = [30, 50, 60, 60];
 /// About as many batches are posted, unless they would be too large.
 const BATCHES: u64 = 600;
+
+enum Fault {
+    Outage(Outage),
+    Absence { node: usize },
+}
 
 impl Scenario {
     pub(super) fn draw_situation(seed: u64, family: &Family, random: &mut Random) -> Self {
@@ -40,15 +49,23 @@ impl Scenario {
             Slowness { sync_ms: 5, execution_ms: pick(&[40, 100], random), ..scenario.slowness };
         scenario.load.batches = 0;
         let (nodes, spared) = scenario.draw_lines(random);
-        let outage = scenario.draw_fault(random);
-        let end_ms = scenario.heal_ms + AFTER_MS;
+        let (outage, absent) = match scenario.draw_fault(spared, random) {
+            Some(Fault::Outage(outage)) => (Some(outage), None),
+            Some(Fault::Absence { node }) => (None, Some(node)),
+            None => (None, None),
+        };
+        let end_ms = scenario.heal_ms + absent.map_or(0, |_| RETURN_MS) + AFTER_MS;
 
         let fast = Vec::from_iter((0..nodes.len()).filter(|node| spared >> node & 1 == 0));
-        let origins = if random.once_in(2) { vec![pick(&fast, random)] } else { fast.clone() };
+        // A return is hardest if clients post everywhere, since then no uplink is free.
+        let has_one_origin = random.once_in(if absent.is_some() { 4 } else { 2 });
+        let origins = if has_one_origin { vec![pick(&fast, random)] } else { fast.clone() };
         let capacity = scenario.capacity(&nodes, &fast, &origins);
-        let load = capacity * pick(&LOADS_PERCENT, random) / 100;
+        let loads = if absent.is_some() { &ABSENCE_LOADS_PERCENT[..] } else { &LOADS_PERCENT };
+        let load = capacity * pick(loads, random) / 100;
         let of_origin = load / origins.len() as u64;
-        let least_kib = (load * end_ms / 1_000 / BATCHES).div_ceil(1_024);
+        let batches = if absent.is_some() { 4 * BATCHES } else { BATCHES };
+        let least_kib = (load * end_ms / 1_000 / batches).div_ceil(1_024);
         // Singles, lists, or the large batches of an import. A list takes a second at most.
         let second_kib = (of_origin.min(capacity / origins.len() as u64) >> 10).max(1);
         let (large, kib) = pick(&[(1, least_kib), (10, least_kib), (1, second_kib.max(least_kib))], random);
@@ -65,7 +82,7 @@ impl Scenario {
             .iter()
             .map(|node| client(*node, every_ms, (large, kib), LOAD_MS + random.below(0..every_ms)));
         let imports = std::iter::once(probe).chain(clients).collect();
-        let situation = Some(Situation { capacity, end_ms });
+        let situation = Some(Situation { capacity, end_ms, absent });
         Self {
             limits: Some(Limits { nodes, room_kib: POOL_BYTES >> 10, imports, outage, situation }),
             ..scenario
@@ -107,8 +124,8 @@ impl Scenario {
         (nodes, spared)
     }
 
-    /// Lets packets get lost, lines stall or links go down, or none of these.
-    fn draw_fault(&mut self, random: &mut Random) -> Option<Outage> {
+    /// Lets packets get lost, lines stall or links go down, or none of these. Returns what the network's plan cannot say.
+    fn draw_fault(&mut self, spared: u64, random: &mut Random) -> Option<Fault> {
         let delay = Delay { least_ms: 0, usual_ms: 1, slow_permille: 0, most_ms: 0 };
         let (begin_ms, cuts) = (FAULT_MS, Vec::new());
         self.network =
@@ -119,7 +136,14 @@ impl Scenario {
         match random.below(0..6) {
             0 => self.network.loss_permille = pick(&[5, 20], random),
             1 => self.network.cuts.push(Cut { from: nodes, to: all & !nodes, begin_ms, end_ms }),
-            2 => return Some(Outage { nodes, begin_ms, end_ms }),
+            2 => return Some(Fault::Outage(Outage { nodes, begin_ms, end_ms })),
+            3 if spared == 0 && Arithmetic::new(&self.shape).is_quorum(!1) => {
+                let node = random.index(self.size());
+                self.heal_ms = begin_ms + ABSENCE_MS;
+                let (from, end_ms) = (1 << node, self.heal_ms);
+                self.network.cuts.push(Cut { from, to: all & !from, begin_ms, end_ms });
+                return Some(Fault::Absence { node });
+            }
             _ => (self.network.begin_ms, self.heal_ms) = (CALM_MS, CALM_MS),
         }
         None

@@ -7,7 +7,7 @@ use ledger::outbox::BACKLOG_MS;
 
 use crate::sim::batches;
 use crate::sim::imports::{Import, ImportedBatch};
-use crate::sim::limits::{Limits, Manner, Situation};
+use crate::sim::limits::{Limits, Manner, RETURN_MS, Situation};
 use crate::sim::scenario::Scenario;
 
 /// How long after the faults end the rate is measured, and the backlog may still grow.
@@ -26,6 +26,8 @@ pub(in crate::sim) struct Gauge {
     accepted: BTreeMap<u64, Posted>,
     /// When lists were refused, and of which import.
     refused: Vec<(u64, usize)>,
+    /// When the absent validator has sent a NOTARIZE.
+    votes_ms: Vec<u64>,
 }
 
 /// A measurement, whether it holds, and the invariant that says so.
@@ -43,6 +45,10 @@ impl Gauge {
 
     pub(in crate::sim) fn on_commit(&mut self, batch: u64, now_ms: u64) {
         self.accepted.entry(batch).and_modify(|posted| _ = posted.committed_ms.get_or_insert(now_ms));
+    }
+
+    pub(in crate::sim) fn on_absentees_vote(&mut self, now_ms: u64) {
+        self.votes_ms.push(now_ms);
     }
 
     /// The size of the accepted batches for which `counts` holds.
@@ -81,7 +87,7 @@ impl Gauge {
         limits: &Limits,
         situation: Situation,
     ) -> Vec<Reading> {
-        let Situation { capacity, end_ms } = situation;
+        let Situation { capacity, end_ms, absent } = situation;
         let list_bytes = |it: &Import| it.post(0, 0).into_iter().map(batches::bytes).sum::<usize>() as u64;
         let load: u64 = limits.imports.iter().map(|it| list_bytes(it) * 1_000 / it.every_ms).sum();
         // Each client's list may be cut off at either end of a measurement.
@@ -105,6 +111,19 @@ impl Gauge {
             ("L1: longest time without a block, in ms", pause_ms, pause_ms <= STANDSTILL_MS),
         ];
 
+        if absent.is_some() {
+            // A single vote is no return: the node is back after its last long silence.
+            let later = self.votes_ms.iter().copied().filter(|at_ms| *at_ms > scenario.heal_ms);
+            let times = Vec::from_iter([0].into_iter().chain(later).chain([end_ms]));
+            let back_ms =
+                times.windows(2).rfind(|pair| pair[1] - pair[0] > STANDSTILL_MS).map_or(0, |pair| pair[1]);
+            let took_ms = back_ms.saturating_sub(scenario.heal_ms);
+            readings.push((
+                "L7: time until an absent validator votes again, in ms",
+                took_ms,
+                took_ms <= RETURN_MS,
+            ));
+        }
         if load * 100 <= capacity * 60 && is_honest {
             let later = (begin_ms..end_ms).step_by(1_000).map(|at_ms| self.backlog(None, at_ms));
             let peak = (0..=begin_ms).step_by(200).map(|at_ms| self.backlog(None, at_ms)).max().unwrap_or(0);
