@@ -41,11 +41,16 @@ impl Request {
 
     /// Copies the response of the node at `url` to `client` as it arrives, so it may be a stream.
     pub fn pipe(&self, url: &str, mut client: impl io::Write) -> io::Result<()> {
+        io::copy(&mut self.send_to(url)?, &mut client).map(drop)
+    }
+
+    /// Returns the connection on which the node at `url` responds, and which it then closes.
+    pub fn send_to(&self, url: &str) -> io::Result<TcpStream> {
         let mut node = TcpStream::connect(url.replace("http://", ""))?;
         let head =
             format!("{}\r\nconnection: close\r\n\r\n", self.head.trim_end().replace("keep-alive", "close"));
         node.write_all(&[head.as_bytes(), &self.body].concat())?;
-        io::copy(&mut node, &mut client).map(drop)
+        Ok(node)
     }
 
     /// Returns the response of the node at `url`.

@@ -9,6 +9,11 @@
 //! | `post` | Nothing. It posts a transaction of so many `bytes` |
 //! | `event` | Nothing. It reads the first item of a subscription |
 //! | `follow` | The first warning of a subscription `after` a position |
+//! | `commit` | Nothing. It commits a batch with one transaction of `intkey`, which sets a new random name to 1 |
+//! | `many` | How many of `count` calls have succeeded. All begin at once, as threads or promises, and `each` is their order. If one fails, its failure is the answer. With `gather`, they use a new client that shares requests |
+//! | `begin_waits` | Nothing, after 1 s. Before that, `count` threads or promises begin to wait for the verdict on a random batch id. They are left running, and their failures are ignored |
+//! | `idle` | Nothing. Another thread or task follows a `stream`: `events` of all kinds, or `blocks`. After `ms` it is stopped from outside, and the order returns when it has ended. If it has failed before, that is the answer |
+//! | `see` | Nothing. It gives the client a `position`. If that is refused, the `error` is `invalid` |
 //!
 //! Otherwise the answer has an `error`: `conflict`, `rejected`, `undecided`, or `failed` with a `code`.
 //!
@@ -16,19 +21,13 @@
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Command, Stdio};
-use std::sync::mpsc;
 use std::time::Duration;
 
-use dgt_client::api::EventSelector;
-use dgt_client::families::container::{Condition, Payload, Value as Cell, Verb};
-use dgt_client::{Client, Error, SealedPut, sign_final};
-use ledger_types::PrivateKey;
-use ledger_types::signature::Curve;
 use serde_json::{Value, json};
 use tests::user::User;
-use tests::{load, tools, workspace};
+use tests::{tools, workspace};
 
-use super::wallets;
+use super::{rust_driver, wallets};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Kind {
@@ -50,7 +49,7 @@ pub(super) struct Options {
 }
 
 impl Options {
-    fn patience(&self) -> Duration {
+    pub(super) fn patience(&self) -> Duration {
         Duration::from_millis(self.timeout_ms.unwrap_or(60_000))
     }
 }
@@ -61,7 +60,7 @@ pub(super) type Driver = Box<dyn FnMut(&Value) -> Value + Send>;
 pub(super) fn start(kind: Kind, user: &User, options: &Options) -> Driver {
     let folder = workspace::root().join("tests/it/clients/guarantees");
     let mut command = match kind {
-        Kind::Rust => return rust(user, options),
+        Kind::Rust => return rust_driver::start(user, options),
         Kind::Commands => return commands(user, options),
         Kind::Python => Command::new(tools::installed("python-client/bin/python")),
         Kind::JavaScript => Command::new("node"),
@@ -96,86 +95,6 @@ impl Drop for Process {
     fn drop(&mut self) {
         let _ = (self.0.kill(), self.0.wait());
     }
-}
-
-fn rust(user: &User, options: &Options) -> Driver {
-    let key = dgt_client::parse_key(Curve::Ed25519, &user.read("m0.priv")).unwrap();
-    let (urls, limit) = (&options.urls, options.timeout_ms.map(Duration::from_millis));
-    let (warn, warnings) = mpsc::channel();
-    let builder = urls[1..].iter().fold(Client::builder(&urls[0]).no_proxy(), |it, url| it.fallback(url));
-    let builder = options.token.iter().fold(builder, |it, token| it.token_for(&urls[0], token));
-    let builder = limit.iter().fold(builder, |it, limit| it.timeout(*limit));
-    let patience = options.patience();
-    let client = builder
-        .on_retry(move |error| _ = warn.send(error.to_string()))
-        .build()
-        .unwrap()
-        .retrying_for(patience);
-    let perform = move |client: &Client, key: &PrivateKey, order: &Value| -> Result<Value, Error> {
-        let reader = if order["fresh"] == true { client.fresh() } else { client.clone() };
-        let (table, id) = (order["table"].as_str().unwrap_or("plain"), order["key"].as_i64().unwrap_or(0));
-        let row = || reader.row(table, &id.to_string());
-        let events = || client.events([EventSelector::new("*")]);
-        Ok(match order["op"].as_str().unwrap() {
-            "get" => row()?.map_or(json!(0), |row| row.values[1].clone()),
-            "get_version" => row()?.map_or(json!([0, null]), |row| json!([row.values[1], row.version])),
-            "sql" => reader
-                .query("SELECT v FROM plain WHERE id = ?", &[json!(id)])?
-                .rows
-                .first()
-                .map_or(json!(0), |it| it[0].clone()),
-            "post" => {
-                let large = load::raw("intkey", "1.0", vec![0; order["bytes"].as_u64().unwrap() as usize]);
-                client.commit(&load::fresh(key, [large]), patience).map(|_| Value::Null)?
-            }
-            "event" => events().next().unwrap().map(|_| Value::Null)?,
-            "follow" => {
-                let mut events = events().after(order["after"].as_str().unwrap().parse().ok());
-                std::thread::spawn(move || events.next());
-                json!(warnings.recv_timeout(Duration::from_secs(10)).ok())
-            }
-            _ => {
-                let definition = client.definition(&table.parse().unwrap())?.unwrap();
-                let (name, cells) = (definition.name.clone(), vec![Cell::Integer(id)]);
-                let rows = order["v"].as_i64().map(|v| vec![vec![Cell::Integer(id), Cell::Integer(v)]]);
-                let (payload, bodies) = match rows {
-                    None => (Payload::new(name.clone(), Verb::Delete(vec![cells.clone()])), Vec::new()),
-                    Some(rows) if table == "plain" => {
-                        (Payload::new(name.clone(), Verb::Put(rows)), Vec::new())
-                    }
-                    Some(rows) => SealedPut::new(&definition, rows, client.now_ms()?)
-                        .map(|it| (it.payload, it.bodies))
-                        .unwrap(),
-                };
-                let batch = match order.get("version").map(|it| it.as_str().map(|it| it.parse().unwrap())) {
-                    Some(version) => client.sign_if(
-                        key,
-                        &Condition { name, was: None, rows: vec![(cells, version)] },
-                        payload.transaction(),
-                    )?,
-                    None => sign_final(key, [payload.transaction()]).unwrap(),
-                };
-                client.commit_private(&batch, &bodies, patience).map(|_| Value::Null)?
-            }
-        })
-    };
-    Box::new(move |order| {
-        if wallets::is_about_money(order) {
-            return wallets::by_rust(&client, &key, patience, order);
-        }
-        perform(&client, &key, order).map_or_else(|error| failure(&error), |ok| json!({"ok": ok}))
-    })
-}
-
-fn failure(error: &Error) -> Value {
-    let (kind, code) = match error {
-        _ if error.is_conflict() => ("conflict", None),
-        Error::Rejected { .. } => ("rejected", None),
-        Error::Undecided { .. } => ("undecided", None),
-        Error::Refused(refusal) => ("failed", Some(refusal.code)),
-        _ => ("failed", None),
-    };
-    json!({"error": kind, "code": code, "text": error.to_string()})
 }
 
 /// They ask only the first node. For rows, they do what the judge needs: reads that are fresh, and conditional puts.

@@ -10,18 +10,19 @@ use tests::client::Client;
 use super::bank::Bank;
 use super::customer::Customer;
 use super::drivers::CLIENTS;
-use super::suite::run;
+use super::suite::{run, scenarios_in};
 
-const OUTCOMES: &str = include_str!("payments/outcomes.json");
-const LOOKUPS: &str = include_str!("payments/lookups.json");
-const ATTEMPTS: &str = include_str!("payments/attempts.json");
-const STATES: &str = include_str!("payments/states.json");
+const OUTCOMES: &str = "payments/outcomes.json";
+const LOOKUPS: &str = "payments/lookups.json";
+const ATTEMPTS: &str = "payments/attempts.json";
+const STATES: &str = "payments/states.json";
 /// Stands in for [`STATES`] where only the history can be searched, as Python and JavaScript do at a released node.
-const RELEASED: &str = include_str!("payments/released.json");
-const BUSY: &str = include_str!("payments/busy.json");
-const PRUNED: &str = include_str!("payments/pruned.json");
-const PROTOCOL_5: &str = include_str!("payments/protocol-5.json");
-const PROTOCOL_6: &str = include_str!("payments/protocol-6.json");
+const RELEASED: &str = "payments/released.json";
+const GATEWAYS: &str = "payments/gateways.json";
+const BUSY: &str = "payments/busy.json";
+const PRUNED: &str = "payments/pruned.json";
+const PROTOCOL_5: &str = "payments/protocol-5.json";
+const PROTOCOL_6: &str = "payments/protocol-6.json";
 
 /// So many scenarios run at once, because some mostly wait.
 const PLAYERS: usize = 8;
@@ -29,8 +30,8 @@ const PLAYERS: usize = 8;
 const SOME_PAYMENTS: usize = 150;
 
 fn all_play(bank: &Bank, files: &[&str]) {
-    let scenarios =
-        Vec::from_iter(files.iter().flat_map(|file| serde_json::from_str::<Vec<Value>>(file).unwrap()));
+    let scenarios = Vec::from_iter(files.iter().flat_map(|file| scenarios_in(file)));
+    assert!(!scenarios.is_empty(), "DGT_SCENARIO selects nothing in {files:?}");
     let customers = bank.new_customers(scenarios.len() * CLIENTS.len());
     let turns = scenarios.iter().flat_map(|scenario| CLIENTS.map(|kind| (scenario, kind)));
     let turns = Mutex::new(turns.zip(&customers));
@@ -84,6 +85,12 @@ fn all_clients_report_the_payments_outcome() {
     let bank = Bank::under_protocol_6();
     bank.freeze_shop_after(SOME_PAYMENTS);
     all_play(&bank, &[LOOKUPS, ATTEMPTS, OUTCOMES, STATES, BUSY, PROTOCOL_6]);
+}
+
+#[test]
+#[ignore = "needs the libraries' tools"]
+fn all_clients_report_it_behind_gateways() {
+    all_play(&Bank::under_protocol_6(), &[GATEWAYS]);
 }
 
 #[test]

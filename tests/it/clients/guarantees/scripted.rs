@@ -1,13 +1,19 @@
-//! A server that plays a role: one of a stage's real nodes, or the current one with a fault.
+//! A server that plays a role: one of a stage's real nodes, or the current one with a fault. It can also be a
+//! [gateway](super::gateway) or a [firewall](super::firewall).
 
 use std::io::{self, Write as _};
 use std::net::TcpStream;
+use std::sync::Arc;
 
+use dgt_client::api::READY_HEADER;
 use ledger_types::proto::client::{Batch, BatchList};
 use parking_lot::Mutex;
 use prost::Message as _;
 use serde_json::Value;
 use tests::front::{Request, response};
+
+use super::firewall::Firewall;
+use super::gateway::Gateway;
 
 #[derive(Default)]
 pub(super) struct Scripted {
@@ -19,6 +25,8 @@ pub(super) struct Scripted {
     unanswered: Vec<TcpStream>,
     /// Whether it has been sent a batch in this role.
     has_batch: bool,
+    gateway: Arc<Gateway>,
+    pub(super) firewall: Arc<Firewall>,
 }
 
 impl Scripted {
@@ -80,13 +88,26 @@ pub(super) fn play(
         }
         role => role,
     };
+    if let Some(status) = role.strip_prefix("dies after a post with ").filter(|_| is_batch) {
+        node.role = format!("down with {status}");
+    }
+    let (gateway, firewall) = (node.gateway.clone(), node.firewall.clone());
     drop(node);
     let url = urls.get(backend).unwrap_or(&urls["current"]).as_str().unwrap();
-    if role != "released" {
-        return request.pipe(url, client);
+    if role.contains("firewall") {
+        return firewall.carry(&role, url, &request, &client);
     }
+    if let Some(played) = gateway.play(&role, urls, &request, &client) {
+        return played;
+    }
+    let hidden = match backend {
+        "released" => "\r\ndgt-".to_owned(),
+        // When it notices that it is cut off must not decide a scenario.
+        "stale" if !request.target().starts_with("/events") => format!("\r\n{READY_HEADER}"),
+        _ => return request.pipe(url, client),
+    };
     let mut answer = request.pass_to(url);
-    while let Some(header) = answer.windows(6).position(|it| it == b"\r\ndgt-") {
+    while let Some(header) = answer.windows(hidden.len()).position(|it| it == hidden.as_bytes()) {
         answer[header + 2] = b'x';
     }
     client.write_all(&answer)

@@ -1,11 +1,14 @@
-//! Three libraries, one behaviour: each plays the scenarios of `suite.json` against three scripted nodes.
+//! Three libraries, one behaviour: each plays the scenarios of `suite.json` and `surroundings.json` against scripted
+//! nodes. `DGT_SCENARIO=TEXT` selects those whose names contain the text, also among the payments.
 //!
 //! A scenario has its `nodes`, each in a [role](play), and `steps`. A step first changes the roles to `then`, and gives
 //! an `order`. The answer must have the fields in `answer`, and come within `most_ms` but not before `least_ms`. At the
-//! end, the node N must have received the texts in `gets[N]`, and none of those in `never_gets[N]`.
+//! end, the node N must have received the texts in `gets[N]`, and none of those in `never_gets[N]`. No node
+//! may have had more than `most_posts` posts of batches, or more than `most_connections` at once.
 //!
 //! A step may allow a second answer with `or`, and expect another one of the `commands`. Instead of an order, it may run
-//! a script in the user's `shell`, or `deliver` the batches that nodes have held back.
+//! a script in the user's `shell`, `deliver` the batches that nodes have held back, or make firewalls `forget` their
+//! connections.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -13,8 +16,8 @@ use std::time::Instant;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tests::client::{Client, Outcome};
-use tests::front;
 use tests::user::User;
+use tests::{front, workspace};
 
 use super::drivers::{self, Kind, Options};
 use super::scripted::{Scripted, play};
@@ -68,6 +71,10 @@ pub(super) fn run(
             deliver(&nodes, &Client::new(&text(&stage["current"])));
             continue;
         }
+        if step["forget"] == true {
+            nodes.iter().for_each(|node| node.lock().firewall.forget());
+            continue;
+        }
         let mut order = step["order"].clone();
         for value in order.as_object_mut().unwrap().values_mut() {
             *value = match value.as_str() {
@@ -98,6 +105,14 @@ pub(super) fn run(
     }
     for (at, node) in nodes.iter().enumerate() {
         let received = node.lock().received.to_lowercase();
+        let connections = node.lock().firewall.most_connections();
+        for (field, count) in
+            [("most_posts", received.matches("post /batches").count()), ("most_connections", connections)]
+        {
+            if scenario[field].as_u64().is_some_and(|most| count as u64 > most) {
+                return Err(format!("node {at} has had {count}, which is more than {field}"));
+            }
+        }
         for (field, is_wanted) in [("gets", true), ("never_gets", false)] {
             let texts = list(&scenario[field][at.to_string()]);
             if let Some(wrong) =
@@ -118,8 +133,18 @@ fn deliver(nodes: &[Arc<Mutex<Scripted>>], to: &Client) {
     }
 }
 
-fn plays_all_scenarios(kind: Kind) {
-    let scenarios: Vec<Value> = serde_json::from_str(include_str!("suite.json")).unwrap();
+/// The scenarios in a file of this folder that `DGT_SCENARIO` selects.
+pub(super) fn scenarios_in(file: &str) -> Vec<Value> {
+    let path = workspace::root().join("tests/it/clients/guarantees").join(file);
+    let mut scenarios: Vec<Value> = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+    let wanted = std::env::var("DGT_SCENARIO").unwrap_or_default();
+    scenarios.retain(|scenario| scenario["name"].as_str().unwrap().contains(&wanted));
+    scenarios
+}
+
+fn plays_all_scenarios(kind: Kind, file: &str) {
+    let scenarios = scenarios_in(file);
+    assert!(!scenarios.is_empty(), "DGT_SCENARIO selects nothing in {file}");
     let stage = Stage::new();
     let (user, urls) = (&stage.user(), &urls(&stage));
     let failures = std::thread::scope(|scope| {
@@ -139,17 +164,35 @@ fn plays_all_scenarios(kind: Kind) {
 #[test]
 #[ignore = "slow"]
 fn the_rust_library_plays_all_scenarios() {
-    plays_all_scenarios(Kind::Rust);
+    plays_all_scenarios(Kind::Rust, "suite.json");
 }
 
 #[test]
 #[ignore = "needs the Python client's dependencies"]
 fn the_python_library_plays_all_scenarios() {
-    plays_all_scenarios(Kind::Python);
+    plays_all_scenarios(Kind::Python, "suite.json");
 }
 
 #[test]
 #[ignore = "needs Node.js"]
 fn the_javascript_library_plays_all_scenarios() {
-    plays_all_scenarios(Kind::JavaScript);
+    plays_all_scenarios(Kind::JavaScript, "suite.json");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_rust_library_copes_with_its_surroundings() {
+    plays_all_scenarios(Kind::Rust, "surroundings.json");
+}
+
+#[test]
+#[ignore = "needs the Python client's dependencies"]
+fn the_python_library_copes_with_its_surroundings() {
+    plays_all_scenarios(Kind::Python, "surroundings.json");
+}
+
+#[test]
+#[ignore = "needs Node.js"]
+fn the_javascript_library_copes_with_its_surroundings() {
+    plays_all_scenarios(Kind::JavaScript, "surroundings.json");
 }

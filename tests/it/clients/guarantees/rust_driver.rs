@@ -1,0 +1,146 @@
+//! How the Rust library performs the [drivers'](super::drivers) orders.
+
+use std::sync::Barrier;
+use std::sync::mpsc::{self, Receiver};
+use std::time::Duration;
+
+use dgt_client::api::EventSelector;
+use dgt_client::families::container::{Condition, Payload, Value as Cell, Verb};
+use dgt_client::families::intkey;
+use dgt_client::{Builder, Client, Error, SealedPut, new_nonce, sign_final};
+use ledger_types::PrivateKey;
+use ledger_types::signature::Curve;
+use parking_lot::Mutex;
+use serde_json::{Value, json};
+use tests::load;
+use tests::user::User;
+
+use super::drivers::{Driver, Options};
+use super::wallets;
+
+struct Performer {
+    options: Options,
+    key: PrivateKey,
+    warnings: Mutex<Receiver<String>>,
+}
+
+pub(super) fn start(user: &User, options: &Options) -> Driver {
+    let key = dgt_client::parse_key(Curve::Ed25519, &user.read("m0.priv")).unwrap();
+    let (warn, warnings) = mpsc::channel();
+    let performer = Performer { options: options.clone(), key, warnings: Mutex::new(warnings) };
+    let client = performer.client(|builder| builder.on_retry(move |error| _ = warn.send(error.to_string())));
+    Box::new(move |order| {
+        if wallets::is_about_money(order) {
+            return wallets::by_rust(&client, &performer.key, performer.options.patience(), order);
+        }
+        if let Some(position) = order["position"].as_str() {
+            let seen = position.parse().map(|position| client.see(position));
+            return seen.map_or(json!({"error": "invalid"}), |()| json!({"ok": null}));
+        }
+        performer.perform(&client, order).map_or_else(|error| failure(&error), |ok| json!({"ok": ok}))
+    })
+}
+
+impl Performer {
+    fn client(&self, finish: impl FnOnce(Builder) -> Builder) -> Client {
+        let Options { urls, token, timeout_ms } = &self.options;
+        let builder = urls[1..].iter().fold(Client::builder(&urls[0]).no_proxy(), |it, url| it.fallback(url));
+        let builder = token.iter().fold(builder, |it, token| it.token_for(&urls[0], token));
+        let builder = timeout_ms.iter().fold(builder, |it, limit| it.timeout(Duration::from_millis(*limit)));
+        finish(builder).build().unwrap().retrying_for(self.options.patience())
+    }
+
+    fn perform(&self, client: &Client, order: &Value) -> Result<Value, Error> {
+        let reader = if order["fresh"] == true { client.fresh() } else { client.clone() };
+        let (table, id) = (order["table"].as_str().unwrap_or("plain"), order["key"].as_i64().unwrap_or(0));
+        let number = |name: &str| order[name].as_u64().unwrap();
+        let row = || reader.row(table, &id.to_string());
+        let events = || client.events([EventSelector::new("*")]);
+        let commit = |batch| client.commit(&batch, self.options.patience()).map(|_| Value::Null);
+        Ok(match order["op"].as_str().unwrap() {
+            "get" => row()?.map_or(json!(0), |row| row.values[1].clone()),
+            "get_version" => row()?.map_or(json!([0, null]), |row| json!([row.values[1], row.version])),
+            "sql" => reader
+                .query("SELECT v FROM plain WHERE id = ?", &[json!(id)])?
+                .rows
+                .first()
+                .map_or(json!(0), |it| it[0].clone()),
+            "post" => {
+                let large = load::raw("intkey", "1.0", vec![0; number("bytes") as usize]);
+                commit(load::fresh(&self.key, [large]))?
+            }
+            "commit" => {
+                let name = new_nonce().unwrap()[..16].to_owned();
+                let set = intkey::Payload { verb: intkey::Verb::Set, name, value: 1 };
+                commit(sign_final(&self.key, [set.transaction()]).unwrap())?
+            }
+            "event" => events().next().unwrap().map(|_| Value::Null)?,
+            "follow" => {
+                let mut events = events().after(order["after"].as_str().unwrap().parse().ok());
+                std::thread::spawn(move || events.next());
+                json!(self.warnings.lock().recv_timeout(Duration::from_secs(10)).ok())
+            }
+            "many" if order["gather"] == true => {
+                self.at_once(&self.client(Builder::gathering), number("count"), &order["each"])?
+            }
+            "many" => self.at_once(client, number("count"), &order["each"])?,
+            "begin_waits" => {
+                for id in 0..number("count") {
+                    let client = client.clone();
+                    std::thread::spawn(move || {
+                        client.statuses(&[format!("{id:0128}")], Duration::from_secs(30))
+                    });
+                }
+                std::thread::sleep(Duration::from_secs(1));
+                Value::Null
+            }
+            "idle" => json!("cannot be stopped"),
+            _ => self.write(client, (table, id), order).map(|()| Value::Null)?,
+        })
+    }
+
+    fn at_once(&self, client: &Client, count: u64, order: &Value) -> Result<Value, Error> {
+        let start = Barrier::new(count as usize);
+        let call = || {
+            start.wait();
+            self.perform(client, order)
+        };
+        std::thread::scope(|scope| {
+            let calls = Vec::from_iter((0..count).map(|_| scope.spawn(call)));
+            calls.into_iter().try_for_each(|call| call.join().unwrap().map(drop)).map(|()| json!(count))
+        })
+    }
+
+    fn write(&self, client: &Client, (table, id): (&str, i64), order: &Value) -> Result<(), Error> {
+        let definition = client.definition(&table.parse().unwrap())?.unwrap();
+        let (name, cells) = (definition.name.clone(), vec![Cell::Integer(id)]);
+        let rows = order["v"].as_i64().map(|v| vec![vec![Cell::Integer(id), Cell::Integer(v)]]);
+        let (payload, bodies) = match rows {
+            None => (Payload::new(name.clone(), Verb::Delete(vec![cells.clone()])), Vec::new()),
+            Some(rows) if table == "plain" => (Payload::new(name.clone(), Verb::Put(rows)), Vec::new()),
+            Some(rows) => {
+                SealedPut::new(&definition, rows, client.now_ms()?).map(|it| (it.payload, it.bodies)).unwrap()
+            }
+        };
+        let batch = match order.get("version").map(|it| it.as_str().map(|it| it.parse().unwrap())) {
+            Some(version) => client.sign_if(
+                &self.key,
+                &Condition { name, was: None, rows: vec![(cells, version)] },
+                payload.transaction(),
+            )?,
+            None => sign_final(&self.key, [payload.transaction()]).unwrap(),
+        };
+        client.commit_private(&batch, &bodies, self.options.patience()).map(drop)
+    }
+}
+
+fn failure(error: &Error) -> Value {
+    let (kind, code) = match error {
+        _ if error.is_conflict() => ("conflict", None),
+        Error::Rejected { .. } => ("rejected", None),
+        Error::Undecided { .. } => ("undecided", None),
+        Error::Refused(refusal) => ("failed", Some(refusal.code)),
+        _ => ("failed", None),
+    };
+    json!({"error": kind, "code": code, "text": error.to_string()})
+}
