@@ -1,4 +1,4 @@
-//! Overload and outages on limited links. The oracle checks L1 to L6 of `ledger/src/outbox/mod.rs`.
+//! Overload and outages on limited links. The oracle checks L1 to L7 of `ledger/src/outbox/mod.rs`.
 
 use serde_json::Value;
 use simulator::sim::{Family, Summary, Verbosity, play, run};

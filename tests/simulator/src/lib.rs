@@ -51,8 +51,8 @@
 //! # Situations
 //! With `--situations`, a seed is a steady load of singles, lists or large batches, from a tenth of the capacity to
 //! three times as much. Lines carry 2 to 1,000 Mbit/s with delays of up to 100 ms, and need not be equal. Packets may
-//! get lost or links fail for up to 3 s, and nodes that the network can spare may be slow or lie. The oracle checks L1
-//! to L6 of `ledger::outbox`.
+//! get lost or links fail for up to 3 s, and nodes that the network can spare may be slow or lie. Or one validator is
+//! cut off for 10 s while the others go on. The oracle checks L1 to L7 of `ledger::outbox`.
 //!
 //! # Changes of the committee
 //! With `--changes`, a seed has one to four changes, and most faults wait for a moment of a boundary. The oracle also

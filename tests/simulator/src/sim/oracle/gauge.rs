@@ -1,4 +1,4 @@
-//! Checks L1 to L4 of `ledger/src/outbox/mod.rs`, and the rate of L5, by what the clients of a situation have seen.
+//! Checks L1 to L4 and L7 of `ledger/src/outbox/mod.rs`, and the rate of L5, by what the clients of a situation have seen.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
